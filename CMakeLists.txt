@@ -27,6 +27,9 @@ set_target_properties(PkgConfig::re2 PkgConfig::libqb PROPERTIES INTERFACE_COMPI
 pkg_check_modules(mariadb REQUIRED IMPORTED_TARGET libmariadb)
 pkg_check_modules(openssl REQUIRED IMPORTED_TARGET openssl)
 pkg_check_modules(curl REQUIRED IMPORTED_TARGET libcurl)
+pkg_check_modules(prometheus REQUIRED IMPORTED_TARGET prometheus-cpp-core)
+find_library(pam_library pam REQUIRED)
+find_program(esbuild esbuild REQUIRED)
 pkg_check_modules(systemd REQUIRED IMPORTED_TARGET libsystemd)
 # The static library, because an agent that loads no shared library starts in half the time.
 find_library(libnl_archive NAMES libnl-3.a REQUIRED)
@@ -41,7 +44,7 @@ endif()
 include(cmake/precompiled.cmake)
 
 foreach(folder
-        common/base common/bzip2 common/clock common/config common/wire common/icmp common/invite common/log common/multicall common/pattern common/process
+        common/base common/bzip2 common/clock common/config common/wire common/icmp common/invite common/log common/multicall common/pattern common/process common/tls
         cib/model cib/xml cib/store
         crmd/membership crmd/replica crmd/attributes crmd/chronicle crmd/executor crmd/scheduler crmd/controller
         guardian/core guardian/process crmd/io crmd/main pacemaker/protocol pacemaker/server

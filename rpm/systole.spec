@@ -33,6 +33,9 @@ BuildRequires:  re2-devel
 BuildRequires:  libxml2-devel
 BuildRequires:  mariadb-connector-c-devel
 BuildRequires:  openssl-devel
+BuildRequires:  pam-devel
+BuildRequires:  prometheus-cpp-devel
+BuildRequires:  /usr/bin/esbuild
 BuildRequires:  systemd-devel
 BuildRequires:  zlib-devel
 %endif
@@ -95,6 +98,8 @@ cmake --build %{build_folder} %{?_smp_mflags}
 DESTDIR=%{buildroot} cmake --install %{build_folder} >/dev/null
 # Systemd is everywhere here.
 rm -r %{buildroot}%{_sysconfdir}/init.d
+# The PAM rules have other names than on Debian.
+printf '%s\n' 'auth substack password-auth' 'account include password-auth' >%{buildroot}%{_sysconfdir}/pam.d/systole
 # No current distribution with rpm has Heartbeat.
 rm -r %{buildroot}%{_bindir}/cl_status %{buildroot}%{_datadir}/heartbeat
 mkdir -p %{buildroot}%{_sharedstatedir}/systole
@@ -109,6 +114,8 @@ ctest --test-dir %{build_folder} -L unit --output-on-failure
 getent group haclient >/dev/null || groupadd -r haclient || :
 getent passwd hacluster >/dev/null ||
   useradd -r -g haclient -d %{_sharedstatedir}/systole -s /sbin/nologin -c "Cluster administration" hacluster || :
+getent passwd systole-web >/dev/null ||
+  useradd -r -d /run/systole -s /sbin/nologin -c "Systole web page" systole-web || :
 
 %post
 %{?systemd_post:%systemd_post systole.service systole-witness.service}
@@ -149,6 +156,7 @@ fi
 %files
 %license LICENSE
 %dir %{_sysconfdir}/systole
+%config(noreplace) %{_sysconfdir}/pam.d/systole
 %{vendor_lib}
 %exclude %{vendor_lib}/systole-agents
 %exclude %{vendor_lib}/systole-database-agents

@@ -16,4 +16,5 @@ install(FILES systole.sysusers DESTINATION lib/sysusers.d RENAME systole.conf)
 install(FILES systole.tmpfiles DESTINATION lib/tmpfiles.d RENAME systole.conf)
 # With the prefix /usr this is /etc.
 install(PROGRAMS systole.init DESTINATION ${CMAKE_INSTALL_FULL_SYSCONFDIR}/init.d RENAME systole)
+install(FILES systole.pam DESTINATION ${CMAKE_INSTALL_FULL_SYSCONFDIR}/pam.d RENAME systole)
 install(DIRECTORY DESTINATION ${CMAKE_INSTALL_FULL_SYSCONFDIR}/systole)

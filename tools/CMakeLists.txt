@@ -13,14 +13,16 @@ systole_multicall(systole_agent_tools static agent_tools.cpp FILE lib/systole/sy
 systole_library(people_tools KIND outer APART
   SOURCES add.cpp alert_commands.cpp cib_file.cpp cibadmin.cpp commands.cpp continuity.cpp events.cpp failures.cpp helper_program.cpp init.cpp invite.cpp join.cpp link_status.cpp lobby.cpp local_time.cpp resource_xml.cpp
           staged_files.cpp status.cpp status_show.cpp story.cpp
-          tcp.cpp verify.cpp
+          tcp.cpp verify.cpp web_commands.cpp
   USES agent_tools bzip2 cib_xml scheduler config invite mysql_failover)
 add_subdirectory(agent)
 add_subdirectory(alerts)
 add_subdirectory(front_ends)
 add_subdirectory(grow)
 add_subdirectory(heartbeat)
+add_subdirectory(http)
 add_subdirectory(mysql)
 add_subdirectory(simulate)
+add_subdirectory(web)
 systole_multicall(systole shared main_systole.cpp FILE sbin/systole FOLDER ${tools_folder} NAMES cibadmin crm_simulate
   USES people_tools agent_commands grow heartbeat mysql_commands simulate)

@@ -32,6 +32,7 @@
 #include "tools/simulate/crm_simulate.hpp"
 #include "tools/simulate/what_if.hpp"
 #include "tools/status.hpp"
+#include "tools/web_commands.hpp"
 
 namespace {
 
@@ -113,6 +114,7 @@ struct Command {
   ImportOptions import;
   EventsOptions events;
   AlertOptions alert;
+  std::string web_listens = "*";
 };
 
 /// Every option is a step; they happen in the given order.
@@ -168,6 +170,14 @@ int alert(const CLI::App& verb, const AlertOptions& options, Surroundings& here)
   if (what == "add") return add_recipient(here, options);
   if (what == "remove") return remove_recipient(here, options.recipient);
   return what == "test" ? test_alerts(here) : list_recipients(here);
+}
+
+void describe_web(CLI::App& app, std::string& listens) {
+  auto* const web = app.add_subcommand("web", "the web page, which shows the cluster in a browser");
+  web->require_subcommand(1);
+  web->add_subcommand("enable", "turn it on, on all nodes")
+      ->add_option("--listen", listens, "only on this address, as in 192.0.2.1:7630 (default: all, port 7630)");
+  web->add_subcommand("disable", "turn it off");
 }
 
 void describe_paths(CLI::App& verb, FoundingPaths& paths) {
@@ -308,6 +318,7 @@ void describe(CLI::App& app, Command& command) {
   describe_mysql(app, command.mysql);
   describe_looks(app, command);
   describe_alert(app, command.alert);
+  describe_web(app, command.web_listens);
   describe_simulate(app, command);
   auto* const verify = app.add_subcommand("verify", "check cluster.conf, key and CIB");
   verify->add_option("--config", command.verify.config, "the cluster's configuration")->capture_default_str();
@@ -405,6 +416,9 @@ int perform(const CLI::App& app, Command& command, Surroundings& here) {
   if (verb == "status") return status(here, command.json, command.watch);
   if (verb == "events") return events(here, command.events, to_ms(std::chrono::system_clock::now().time_since_epoch()));
   if (verb == "link") return link_status(here, command.json);
+  if (verb == "web")
+    return app.get_subcommands().front()->got_subcommand("enable") ? enable_web(here, command.web_listens)
+                                                                   : disable_web(here);
   if (verb == "alert") return alert(*app.get_subcommands().front(), command.alert, here);
   if (verb == "confirm-lost") return confirm_lost(here, command.node);
   if (verb == "daemon") return reexec(here, pause);

@@ -110,7 +110,8 @@ Daemon::Daemon(const Options& options, Setting setting, Memory memory, Log& log)
       decision_keeper_(context_, options_.state_directory + "/pengine", log_),
       own_attributes_(options_.run_directory, log_),
       chronicle_keeper_(context_, options_.state_directory, log_, [this] { return core_->chronicle().entries(); }),
-      alerts_(context_, find_beside("systole-alerts", {".", "../../lib/systole"}), log_),
+      alerts_(context_, "systole-alerts", log_),
+      web_(context_, "systole-web", log_),
       answers_(context_),
       worker_(context_) {}
 
@@ -274,6 +275,13 @@ void Daemon::learn_addresses(const std::string& document) {
   });
 }
 
+void Daemon::follow_companions(const std::string& document) {
+  if (setting_.conf.nodes[setting_.self].witness) return;
+  alerts_.want(document.find("<alert ") == std::string::npos ? std::nullopt
+                                                             : std::optional(std::vector<std::string>{}));
+  web_.want(web_arguments(document));
+}
+
 int Daemon::run() {
   const std::uint64_t boot = random_number();
   controller::Config config = core_config(setting_, options_);
@@ -290,7 +298,7 @@ int Daemon::run() {
   core_ = std::make_unique<controller::Core>(std::move(config), boot, memory_.vote, std::move(memory_.document),
                                              setting_.first_document, rules_with(setting_.keys), Dice(random_number()),
                                              io::present());
-  follow_alerts(core_->replica().head().document);
+  follow_companions(core_->replica().head().document);
   wait_for_signal();
   look_for_lost_configurations();
   put(membership::Tick{});
@@ -423,7 +431,7 @@ void Daemon::perform(const executor::BeginWatch& effect) {
 
 void Daemon::perform(const controller::StoreDocument& effect) {
   if (pinger_) learn_addresses(effect.document.document);
-  follow_alerts(effect.document.document);
+  follow_companions(effect.document.document);
   worker_.run([this, document = effect.document]() -> io::Worker::AtHome {
     const auto saved = memory_.store->save(document);
     if (saved) return [this, stamp = document.stamp] { put(controller::DocumentStored{stamp}); };
@@ -568,6 +576,7 @@ void Daemon::perform(const controller::StartAgain& effect) {
     queries_of_users_.end();
     chronicle_keeper_.finish();
     alerts_.end();
+    web_.end();
     const Error problem = become_successor(options_.command_line, links_->sockets());
     log_.error("re-exec failed, so crmd keeps running as it is: {}", problem.what);
     starting_again_ = false;

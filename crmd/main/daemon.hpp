@@ -23,8 +23,8 @@
 #include "crmd/io/pinger.hpp"
 #include "crmd/io/worker.hpp"
 #include "crmd/main/acl.hpp"
-#include "crmd/main/alerts_process.hpp"
 #include "crmd/main/chronicle_keeper.hpp"
+#include "crmd/main/companion.hpp"
 #include "crmd/main/deciders.hpp"
 #include "crmd/main/decision_keeper.hpp"
 #include "crmd/main/options.hpp"
@@ -81,9 +81,7 @@ class Daemon {
   void ping();
   void say_alive();
   /// A witness does not know what happens on the nodes.
-  void follow_alerts(const std::string& document) {
-    if (!setting_.conf.nodes[setting_.self].witness) alerts_.follow(document);
-  }
+  void follow_companions(const std::string& document);
   void learn_addresses(const std::string& document);
   void look_for_lost_configurations();
 
@@ -131,7 +129,7 @@ class Daemon {
   DecisionKeeper decision_keeper_;
   OwnAttributes own_attributes_;
   ChronicleKeeper chronicle_keeper_;
-  AlertsProcess alerts_;
+  Companion alerts_, web_;
   // Last, so that their threads end before the members that they use are destroyed. Answers must not delay what is
   // stored.
   io::Worker answers_, worker_;

@@ -148,6 +148,18 @@ Prints who is told.
 
 Sends a test message to all recipients, from this node. The exit status is 1 if one of them could not be reached.
 
+## systole web enable
+
+Turns the web page on, on all nodes: _https://NODE:7630_. It also answers _/metrics_ for Prometheus. See _web.md_ in the package
+_systole-doc_.
+
+*--listen* _ADDRESS_[:_PORT_]
+	Only on this address. Default: all addresses, port 7630.
+
+## systole web disable
+
+Turns the web page off.
+
 ## systole move [RESOURCE] [NODE]
 
 Moves a resource to _NODE_. Without _NODE_, moves it away from its current node. For a promotable clone, such as a database, this moves

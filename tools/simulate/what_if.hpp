@@ -19,9 +19,9 @@ struct Step {
 };
 
 struct WhatIfOptions {
-  std::string cib_file;  // "" is the CIB of the running cluster
-  std::vector<Step> steps;
-  std::optional<bool> quorum;  // overrides the CIB for all steps
+  std::string cib_file = {};  // "" is the CIB of the running cluster
+  std::vector<Step> steps = {};
+  std::optional<bool> quorum = {};  // overrides the CIB for all steps
 };
 int what_if(Surroundings& here, const WhatIfOptions& options);
 

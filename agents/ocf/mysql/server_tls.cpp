@@ -10,7 +10,7 @@
 #include "agents/kit/paths.hpp"
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/owner.hpp"
-#include "agents/ocf/mysql/certificate.hpp"
+#include "common/tls/certificate.hpp"
 #include "common/base/handles.hpp"
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"

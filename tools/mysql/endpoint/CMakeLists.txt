@@ -2,8 +2,8 @@
 systole_library(endpoint_rules KIND outer SOURCES question.cpp lag.cpp decision.cpp USES mysql_record mysql_server people_tools)
 systole_library(endpoint_options KIND outer SOURCES options.cpp USES base)
 systole_library(endpoint KIND shell
-  SOURCES parameters.cpp node_look.cpp shared_look.cpp server_certificate.cpp session.cpp service.cpp
-  USES endpoint_rules endpoint_options agent_mysql cib_xml people_tools PkgConfig::openssl Boost::headers Threads::Threads)
+  SOURCES parameters.cpp node_look.cpp shared_look.cpp session.cpp service.cpp
+  USES endpoint_rules endpoint_options agent_mysql cib_xml people_tools http_server tls PkgConfig::openssl Boost::headers Threads::Threads)
 add_executable(mysql_endpoint main.cpp)
 target_link_libraries(mysql_endpoint PRIVATE endpoint)
 set_target_properties(mysql_endpoint PROPERTIES OUTPUT_NAME systole-mysql-endpoint RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/lib/systole)

@@ -12,9 +12,9 @@
 #include "agents/kit/logging.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/base/text.hpp"
+#include "tools/http/server_certificate.hpp"
 #include "tools/mysql/endpoint/node_look.hpp"
 #include "tools/mysql/endpoint/options.hpp"
-#include "tools/mysql/endpoint/server_certificate.hpp"
 #include "tools/mysql/endpoint/service.hpp"
 
 namespace {
@@ -53,9 +53,9 @@ void survive_broken_pipes() {
   ::sigaction(SIGPIPE, &action, nullptr);
 }
 
-Result<ServerCertificate> read_certificate(const Options& options, Log& log) {
+Result<http::ServerCertificate> read_certificate(const Options& options, Log& log) {
   const std::string& key = options.key.empty() ? options.certificate : options.key;
-  return ServerCertificate::read(options.certificate, key, [&log](const Result<void>& read) {
+  return http::ServerCertificate::read(options.certificate, key, [&log](const Result<void>& read) {
     if (read) log.notice("using the new certificate");
     if (!read) log.warning("{}; the previous certificate stays in use", read.error().what);
   });
@@ -73,7 +73,7 @@ int serve(const Options& options) {
     log.error("{}", error.what);
     return code;
   };
-  std::optional<ServerCertificate> certificate;
+  std::optional<http::ServerCertificate> certificate;
   if (!options.certificate.empty()) {
     auto read = read_certificate(options, log);
     if (!read) return give_up(read.error(), exit_code::configuration);

@@ -8,24 +8,24 @@
 
 namespace systole::endpoint {
 
-namespace http = boost::beast::http;
+namespace beast = boost::beast::http;
 
 namespace {
 
-bool is_understood(http::verb method) {
-  return method == http::verb::get || method == http::verb::head || method == http::verb::options;
+bool is_understood(beast::verb method) {
+  return method == beast::verb::get || method == beast::verb::head || method == beast::verb::options;
 }
 
 /// Returns the status for an invalid header; 0 if the connection is lost.
 unsigned status_of(const boost::system::error_code& error) {
-  if (error == http::error::header_limit || error == http::error::buffer_overflow) return 431;
-  const bool of_parser = error.category() == http::make_error_code(http::error::bad_version).category();
-  return of_parser && error != http::error::end_of_stream && error != http::error::partial_message ? 400 : 0;
+  if (error == beast::error::header_limit || error == beast::error::buffer_overflow) return 431;
+  const bool of_parser = error.category() == beast::make_error_code(beast::error::bad_version).category();
+  return of_parser && error != beast::error::end_of_stream && error != beast::error::partial_message ? 400 : 0;
 }
 
 }  // namespace
 
-Session::Session(boost::asio::ip::tcp::socket socket, SharedLook& look, ServerCertificate* certificate,
+Session::Session(boost::asio::ip::tcp::socket socket, SharedLook& look, http::ServerCertificate* certificate,
                  const SessionLimits& limits)
     : stream_(std::move(socket)), look_(look), certificate_(certificate), limits_(limits) {
   parser_.header_limit(head_bytes_max);
@@ -54,8 +54,8 @@ void Session::encrypt() {
 
 void Session::read_head() {
   with_stream([this](auto& stream) {
-    http::async_read_header(stream, buffer_, parser_,
-                            [self = shared_from_this()](const Code& error, std::size_t) { self->on_head(error); });
+    beast::async_read_header(stream, buffer_, parser_,
+                             [self = shared_from_this()](const Code& error, std::size_t) { self->on_head(error); });
   });
 }
 
@@ -86,13 +86,13 @@ void Session::on_request() {
 void Session::send(const Answer& answer) {
   if (phase_ == Phase::over) return;
   phase_ = Phase::writing;
-  const bool head_only = parser_.is_header_done() && parser_.get().method() == http::verb::head;
+  const bool head_only = parser_.is_header_done() && parser_.get().method() == beast::verb::head;
   response_.version(parser_.is_header_done() ? parser_.get().version() : 11);
   response_.result(answer.status);
-  response_.set(http::field::content_type, "application/json");
-  response_.set(http::field::cache_control, "no-store");
-  if (answer.status == 405) response_.set(http::field::allow, "GET, HEAD, OPTIONS");
-  response_.set(http::field::connection, "close");
+  response_.set(beast::field::content_type, "application/json");
+  response_.set(beast::field::cache_control, "no-store");
+  if (answer.status == 405) response_.set(beast::field::allow, "GET, HEAD, OPTIONS");
+  response_.set(beast::field::connection, "close");
   response_.content_length(answer.body.size());
   response_.body() = answer.body;
   serializer_.emplace(response_);
@@ -100,9 +100,9 @@ void Session::send(const Answer& answer) {
   with_stream([this, head_only](auto& stream) {
     const auto sent = [self = shared_from_this()](const Code& error, std::size_t) { self->on_sent(error); };
     if (head_only)
-      http::async_write_header(stream, *serializer_, sent);
+      beast::async_write_header(stream, *serializer_, sent);
     else
-      http::async_write(stream, *serializer_, sent);
+      beast::async_write(stream, *serializer_, sent);
   });
 }
 

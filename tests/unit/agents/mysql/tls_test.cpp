@@ -7,7 +7,7 @@
 
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/peer_tls.hpp"
-#include "agents/ocf/mysql/certificate.hpp"
+#include "common/tls/certificate.hpp"
 #include "common/base/handles.hpp"
 
 namespace systole::mysql {

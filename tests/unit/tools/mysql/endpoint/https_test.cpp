@@ -6,11 +6,11 @@
 #include <filesystem>
 
 #include "agents/kit/paths.hpp"
-#include "agents/ocf/mysql/certificate.hpp"
+#include "common/tls/certificate.hpp"
 #include "common/clock/clock.hpp"
 #include "tests/golden/facts.hpp"
 #include "tests/unit/tools/mysql/endpoint/running_service.hpp"
-#include "tools/mysql/endpoint/server_certificate.hpp"
+#include "tools/http/server_certificate.hpp"
 
 namespace systole::endpoint {
 namespace {
@@ -34,7 +34,7 @@ class Files {
   std::string path(std::string_view name) const { return fmt::format("{}/{}", folder_, name); }
   void write(std::string_view name, std::string_view text) const { ASSERT_TRUE(agents::write_file(path(name), text)); }
   mysql::Certificate renew() const {
-    const auto made = mysql::make_certificate({"n1"});
+    const auto made = make_certificate({"n1"});
     EXPECT_TRUE(made);
     write("c.pem", made->certificate);
     write("k.pem", made->key);
@@ -80,8 +80,8 @@ class WithCertificate {
 
   Files files_;
   std::vector<std::string> told_;
-  ServerCertificate certificate_ =
-      *ServerCertificate::read(files_.path("c.pem"), files_.path("k.pem"),
+  http::ServerCertificate certificate_ =
+      *http::ServerCertificate::read(files_.path("c.pem"), files_.path("k.pem"),
                                [this](const Result<void>& read) { told_.push_back(read ? "new" : read.error().what); });
 };
 
@@ -131,7 +131,7 @@ TEST_F(EndpointHttps, many_unfinished_handshakes_keep_no_check_away) {
 
 TEST_F(EndpointHttps, uses_a_renewed_certificate_as_soon_as_both_files_are_there) {
   const std::string first = ask_over_tls(client()).certificate;
-  const auto next = mysql::make_certificate({"n1"});
+  const auto next = make_certificate({"n1"});
   files_.write("c.pem", next->certificate);
   EXPECT_EQ(ask_over_tls(client()).certificate, first);
   files_.write("k.pem", next->key);
@@ -153,7 +153,7 @@ TEST(ServerCertificate, can_be_in_one_file_with_its_key) {
 
 TEST(ServerCertificate, that_cannot_be_used_is_an_error_that_names_the_file) {
   const Files files;
-  files.write("other.pem", mysql::make_certificate({"n1"})->key);
+  files.write("other.pem", make_certificate({"n1"})->key);
   files.write("text", "no certificate");
   files.write("secret.pem", "-----BEGIN ENCRYPTED PRIVATE KEY-----\nAA==\n-----END ENCRYPTED PRIVATE KEY-----\n");
   struct Case {
@@ -166,7 +166,7 @@ TEST(ServerCertificate, that_cannot_be_used_is_an_error_that_names_the_file) {
                           {"c.pem", "c.pem", "'{}c.pem' contains no valid private key in PEM format"},
                           {"c.pem", "secret.pem", "the private key in '{}secret.pem' is encrypted"},
                           {"c.pem", "other.pem", "the private key in '{}other.pem' does not belong to"}}) {
-    const auto read = ServerCertificate::read(files.path(one.certificate), files.path(one.key), {});
+    const auto read = http::ServerCertificate::read(files.path(one.certificate), files.path(one.key), {});
     ASSERT_FALSE(read) << one.error;
     const std::string error = fmt::format(fmt::runtime(one.error), files.path(""));
     EXPECT_NE(read.error().what.find(error), std::string::npos) << read.error().what;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // See server_certificate.hpp.
-#include "tools/mysql/endpoint/server_certificate.hpp"
+#include "tools/http/server_certificate.hpp"
 
 #include <fmt/format.h>
 #include <openssl/ssl.h>
@@ -11,7 +11,7 @@
 
 #include "agents/kit/paths.hpp"
 
-namespace systole::endpoint {
+namespace systole::http {
 
 namespace ssl = boost::asio::ssl;
 
@@ -92,4 +92,4 @@ ssl::context& ServerCertificate::current() {
   return context_;
 }
 
-}  // namespace systole::endpoint
+}  // namespace systole::http

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Creates the self-signed certificate of a database server. Random numbers from the TLS library are the only input
+// Creates the self-signed certificate of a server. Random numbers from the TLS library are the only input
 // besides the arguments.
 #pragma once
 
@@ -8,7 +8,7 @@
 
 #include "common/base/result.hpp"
 
-namespace systole::mysql {
+namespace systole {
 
 struct Certificate {
   std::string certificate, key;  // PEM
@@ -18,4 +18,4 @@ struct Certificate {
 /// The certificate never expires, because a wrong clock must not stop replication.
 Result<Certificate> make_certificate(const std::vector<std::string>& hosts);
 
-}  // namespace systole::mysql
+}  // namespace systole

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // See certificate.hpp. The key is an elliptic-curve key (P-256): the database's clients see this certificate, too, and
 // not all of their libraries support Ed25519.
-#include "agents/ocf/mysql/certificate.hpp"
+#include "common/tls/certificate.hpp"
 
 #include <arpa/inet.h>
 #include <fmt/format.h>
@@ -20,7 +20,7 @@
 #include "common/base/handles.hpp"
 #include "common/base/text.hpp"
 
-namespace systole::mysql {
+namespace systole {
 
 namespace {
 
@@ -74,7 +74,7 @@ bool fill(X509* certificate, EVP_PKEY* key, const std::vector<std::string>& host
   std::uint64_t serial = 0;
   if (RAND_bytes(reinterpret_cast<unsigned char*>(&serial), sizeof serial) != 1) return false;
   X509_NAME* const name = X509_get_subject_name(certificate);
-  const auto* const whose = reinterpret_cast<const unsigned char*>("Systole database server");
+  const auto* const whose = reinterpret_cast<const unsigned char*>("Systole");
   return X509_set_version(certificate, 2) == 1 &&  // 2: version 3
          ASN1_INTEGER_set_uint64(X509_get_serialNumber(certificate), serial >> 1) == 1 &&
          ASN1_TIME_set_string(X509_getm_notBefore(certificate), first_day) == 1 &&
@@ -104,4 +104,4 @@ Result<Certificate> make_certificate(const std::vector<std::string>& hosts) {
   return Certificate{.certificate = text_of(shown), .key = text_of(secret)};
 }
 
-}  // namespace systole::mysql
+}  // namespace systole

@@ -11,7 +11,7 @@
 
 #include "common/base/result.hpp"
 
-namespace systole::endpoint {
+namespace systole::http {
 
 class ServerCertificate {
  public:
@@ -39,4 +39,4 @@ class ServerCertificate {
   boost::asio::ssl::context context_;
 };
 
-}  // namespace systole::endpoint
+}  // namespace systole::http

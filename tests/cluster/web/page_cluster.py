@@ -1,0 +1,61 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""A cluster whose nodes have the web page, and users with passwords. Requests come from the client machine."""
+import json
+import shutil
+import subprocess
+
+from harness.cluster import Cluster
+from harness.programs import SOURCES
+
+PORT = 7630
+PASSWORD = "correct horse"
+
+
+class PageCluster(Cluster):
+    tools = (*Cluster.tools, "systole-alerts", "systole-web")
+
+    def stage_programs(self):
+        super().stage_programs()
+        shutil.copytree(self.build / "lib/systole/web", self.stage / "bin/web")
+
+    def write_settings(self, node, number, key):
+        super().write_settings(node, number, key)
+        rules = self.rig.disk(node, "etc") / "pam.d"
+        shutil.copytree("/etc/pam.d", rules, dirs_exist_ok=True)
+        shutil.copy(SOURCES / "system/systole.pam", rules / "systole")
+
+    def add_user(self, node, name, *options):
+        self.at(node, "useradd", *options, name)
+        self.at(node, "chpasswd", data=f"{name}:{PASSWORD}\n")
+
+
+class Browser:
+    """Sends requests to one node, and keeps the cookie."""
+
+    def __init__(self, cluster, node):
+        self.cluster, self.address = cluster, f"{cluster.rig.address(node)}:{PORT}"
+        self.cookie = ""
+
+    def send(self, path, body=None, headers=("X-Systole: 1",), scheme="https", options=()):
+        """Returns the status, the headers (in lower case) and the text."""
+        words = ["curl", "-sk", "-i", "--max-time", "60", *options]
+        for header in (*headers, *([f"Cookie: {self.cookie}"] if self.cookie else [])):
+            words += ["-H", header]
+        if body is not None:
+            words += ["-H", "Content-Type: application/json", "--data-binary", json.dumps(body)]
+        done = subprocess.run(self.cluster.rig.enter("cl", *words, f"{scheme}://{self.address}{path}"),
+                              capture_output=True, text=True)
+        head, _, text = done.stdout.partition("\n\n")
+        first, *lines = head.splitlines()
+        found = {name.lower(): value for name, _, value in (line.partition(": ") for line in lines)}
+        return int(first.split()[1]) if first else 0, found, text
+
+    def log_in(self, user, password=PASSWORD):
+        status, headers, text = self.send("/api/login", {"user": user, "password": password})
+        if status == 200:
+            self.cookie = headers["set-cookie"].partition(";")[0]
+        return status, json.loads(text) if text else {}
+
+    def ask(self, path, body=None):
+        status, _, text = self.send(path, body)
+        return status, json.loads(text)

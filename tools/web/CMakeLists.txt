@@ -1,0 +1,21 @@
+# The web page and the metrics. What needs neither a socket nor root is apart, for tests.
+systole_library(web_answers KIND outer SOURCES answers.cpp frame.cpp history.cpp metrics.cpp switch_over.cpp USES people_tools simulate PkgConfig::prometheus)
+systole_library(web_server KIND shell SOURCES connection.cpp desk_link.cpp gate.cpp server.cpp site.cpp USES web_answers http_server PkgConfig::sodium Threads::Threads)
+add_executable(systole_web main.cpp desk.cpp login.cpp)
+target_link_libraries(systole_web PRIVATE web_server tls process ${pam_library})
+systole_compile_as(systole_web shell)
+set_target_properties(systole_web PROPERTIES OUTPUT_NAME systole-web RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/lib/systole)
+systole_link(systole_web shared)
+install(TARGETS systole_web RUNTIME DESTINATION lib/systole)
+
+# The page: TypeScript with Preact, in one script.
+file(GLOB page_sources CONFIGURE_DEPENDS page/*.ts page/*.tsx)
+set(page ${CMAKE_BINARY_DIR}/lib/systole/web)
+add_custom_command(OUTPUT ${page}/app.js ${page}/index.html ${page}/app.css
+  COMMAND ${CMAKE_COMMAND} -E env NODE_PATH=/usr/share/nodejs ${esbuild} main.tsx --bundle --minify --target=es2020
+          --jsx-factory=h --jsx-fragment=h --log-level=warning --outfile=${page}/app.js
+  COMMAND ${CMAKE_COMMAND} -E copy index.html app.css ${page}
+  WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/page
+  DEPENDS ${page_sources} page/index.html page/app.css)
+add_custom_target(web_page ALL DEPENDS ${page}/app.js)
+install(FILES ${page}/index.html ${page}/app.css ${page}/app.js DESTINATION lib/systole/web)

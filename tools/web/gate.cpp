@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// See gate.hpp.
+#include "tools/web/gate.hpp"
+
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <array>
+#include <cerrno>
+#include <cstring>
+
+namespace systole::web {
+namespace {
+
+/// One byte, and the socket to the new desk; without a socket, there are too many desks.
+struct Message {
+  char byte = 0;
+  iovec data{&byte, 1};
+  alignas(cmsghdr) std::array<char, CMSG_SPACE(sizeof(int))> control{};
+  msghdr head{};
+
+  Message() {
+    head.msg_iov = &data;
+    head.msg_iovlen = 1;
+  }
+  void make_room() {
+    head.msg_control = control.data();
+    head.msg_controllen = control.size();
+  }
+};
+
+bool send_socket(int server, int socket) {
+  Message message;
+  if (socket >= 0) {
+    message.make_room();
+    cmsghdr* const rights = CMSG_FIRSTHDR(&message.head);
+    rights->cmsg_level = SOL_SOCKET;
+    rights->cmsg_type = SCM_RIGHTS;
+    rights->cmsg_len = CMSG_LEN(sizeof socket);
+    std::memcpy(CMSG_DATA(rights), &socket, sizeof socket);
+  }
+  return ::sendmsg(server, &message.head, MSG_NOSIGNAL) == 1;
+}
+
+void reap(unsigned& desks) {
+  while (desks > 0 && ::waitpid(-1, nullptr, WNOHANG) > 0) --desks;
+}
+
+}  // namespace
+
+void run_gate(const Fd& server, const std::function<void(DeskKind, Fd socket)>& serve) {
+  unsigned desks = 0;
+  for (;;) {
+    char kind = 0;
+    const ssize_t got = ::recv(server.get(), &kind, 1, 0);
+    if (got < 0 && errno == EINTR) continue;
+    if (got <= 0) return;
+    reap(desks);
+    std::array<int, 2> ends{-1, -1};
+    const bool possible = desks < desks_max && ::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) == 0;
+    Fd theirs(ends[0]), ours(ends[1]);
+    const pid_t child = possible ? ::fork() : -1;
+    if (child == 0) {
+      theirs.reset();
+      ::close(server.get());
+      serve(static_cast<DeskKind>(kind), std::move(ours));
+      ::_exit(0);
+    }
+    if (child > 0) ++desks;
+    if (!send_socket(server.get(), child > 0 ? theirs.get() : -1)) return;
+  }
+}
+
+Result<Fd> open_desk(int gate, DeskKind kind) {
+  const char byte = static_cast<char>(kind);
+  if (::send(gate, &byte, 1, MSG_NOSIGNAL) != 1) return errno_error("cannot ask for a desk");
+  Message message;
+  message.make_room();
+  if (::recvmsg(gate, &message.head, MSG_CMSG_CLOEXEC) != 1) return errno_error("no answer from the gate");
+  const cmsghdr* const rights = CMSG_FIRSTHDR(&message.head);
+  if (rights == nullptr || rights->cmsg_type != SCM_RIGHTS) return Error{Errc::refused, "too many users are logged in"};
+  int socket = -1;
+  std::memcpy(&socket, CMSG_DATA(rights), sizeof socket);
+  return Fd(socket);
+}
+
+}  // namespace systole::web

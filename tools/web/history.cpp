@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// See history.hpp.
+#include "tools/web/history.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "tools/json.hpp"
+
+namespace systole::web {
+
+void History::add(const tools::Situation& now, std::int64_t now_ms) {
+  for (const auto& [resource, facts] : now.databases)
+    for (const auto& [node, notice] : facts.notices)
+      if (notice.kind == mysql::Notice::Kind::replica)
+        add(fmt::format("{} on {}: replication lag", resource, node), "s", now_ms, notice.behind_s);
+  for (const wire::ipc::NodeInfo& node : now.cluster.nodes)
+    for (std::size_t i = 0; i < node.links.size(); ++i)
+      if (const auto& trip = node.links[i].round_trip)
+        add(fmt::format("{} to {}, link {}: round trip", now.cluster.self, node.name, i), "ms", now_ms,
+            static_cast<double>(trip->average_us) / 1000);
+}
+
+void History::add(const std::string& name, const char* unit, std::int64_t now_ms, double value) {
+  if (!all_.contains(name) && all_.size() >= series_max) return;
+  Series& series = all_[name];
+  series.unit = unit;
+  const std::int64_t begin = now_ms - now_ms % step_ms;
+  if (!series.points.empty() && series.points.back().first == begin) {
+    series.points.back().second = std::max(series.points.back().second, value);
+    return;
+  }
+  series.points.emplace_back(begin, value);
+  if (series.points.size() > points_max) series.points.pop_front();
+}
+
+std::string History::text() const {
+  tools::Json list = tools::Json::array();
+  for (const auto& [name, series] : all_)
+    list.push_back({{"name", name}, {"unit", series.unit}, {"points", series.points}});
+  return tools::printed({{"series", std::move(list)}}, tools::Layout::one_line);
+}
+
+}  // namespace systole::web

@@ -1,0 +1,149 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// See metrics.hpp.
+#include "tools/web/metrics.hpp"
+
+#include <fmt/format.h>
+#include <prometheus/metric_family.h>
+#include <prometheus/text_serializer.h>
+
+#include <utility>
+
+#include "common/base/text.hpp"
+#include "tools/status.hpp"
+
+namespace systole::web {
+namespace {
+
+using prometheus::MetricFamily;
+using Labels = std::vector<prometheus::ClientMetric::Label>;
+
+/// Gauges, in the order in which they were first named.
+class Gauges {
+ public:
+  void set(std::string_view name, std::string_view help, double value, Labels labels = {}) {
+    if (all_.empty() || all_.back().name != name)
+      all_.push_back({std::string(name), std::string(help), prometheus::MetricType::Gauge, {}});
+    prometheus::ClientMetric metric;
+    metric.label = std::move(labels);
+    metric.gauge.value = value;
+    all_.back().metric.push_back(std::move(metric));
+  }
+  std::string text() const { return prometheus::TextSerializer().Serialize(all_); }
+
+ private:
+  std::vector<MetricFamily> all_;
+};
+
+/// Those of ha_cluster_exporter.
+void add_cluster(const tools::StatusView& view, Gauges& to) {
+  for (const tools::NodeView& node : view.nodes) {
+    const auto state = [&](bool is, const char* status) {
+      if (is)
+        to.set("ha_cluster_pacemaker_nodes",
+               "The status of each node in the cluster; 1 means the node is in that status", 1,
+               {{"node", node.info.name}, {"type", "member"}, {"status", status}});
+    };
+    state(node.info.up && !node.standby && !node.maintenance, "online");
+    state(node.standby, "standby");
+    state(node.maintenance, "maintenance");
+    state(node.unclean, "unclean");
+    state(node.info.name == view.cluster.leader, "dc");
+  }
+  for (const tools::ResourceView& resource : view.resources)
+    for (const tools::InstanceView& instance : resource.instances)
+      to.set("ha_cluster_pacemaker_resources",
+             "The status of each resource in the cluster; 1 means the resource is in that status", 1,
+             {{"node", instance.node},
+              {"resource", resource.id},
+              {"role", lower(instance.role)},
+              {"managed", resource.managed ? "true" : "false"},
+              {"status", instance.failed ? "failed" : "active"},
+              {"agent", resource.agent},
+              {"group", resource.kind == "group" ? resource.parent : ""},
+              {"clone", resource.kind == "clone" || resource.kind == "promotable" ? resource.parent : ""}});
+  for (const tools::ResourceView& resource : view.resources)
+    for (const tools::InstanceView& instance : resource.instances)
+      to.set("ha_cluster_pacemaker_fail_count", "The fail count of each resource on each node",
+             instance.fail_count == "INFINITY" ? 1'000'000 : parse_int<int>(instance.fail_count).value_or(0),
+             {{"node", instance.node}, {"resource", resource.id}});
+  to.set("ha_cluster_corosync_quorate", "Whether the cluster is quorate", view.cluster.quorate ? 1 : 0);
+}
+
+void add_databases(const tools::Situation& situation, Gauges& to) {
+  const auto each = [&](const auto& use) {
+    for (const auto& [resource, facts] : situation.databases)
+      for (const auto& [node, notice] : facts.notices)
+        use(facts, notice, Labels{{"resource", resource}, {"node", node}});
+  };
+  using Kind = mysql::Notice::Kind;
+  each([&](const auto&, const mysql::Notice& notice, Labels labels) {
+    to.set("systole_database_primary", "1: the database on this node is the primary", notice.kind == Kind::primary,
+           std::move(labels));
+  });
+  each([&](const mysql::DatabaseFacts& facts, const mysql::Notice&, Labels labels) {
+    const bool in_sync = facts.record.in_sync == labels.back().value;
+    to.set("systole_database_in_sync", "1: this replica has every acknowledged write", in_sync, std::move(labels));
+  });
+  each([&](const auto&, const mysql::Notice& notice, Labels labels) {
+    if (notice.kind == Kind::replica)
+      to.set("systole_database_lag_seconds", "How far this replica is behind; 0 also means: less than apply_lag_max",
+             notice.behind_s, std::move(labels));
+  });
+  each([&](const auto&, const mysql::Notice& notice, Labels labels) {
+    if (notice.kind == Kind::primary)
+      to.set("systole_database_writes_wait", "1: commits wait for a replica that does not acknowledge them",
+             notice.stalled, std::move(labels));
+  });
+}
+
+void add_links(const wire::ipc::ClusterInfo& cluster, Gauges& to) {
+  const auto each = [&](const auto& use) {
+    for (const wire::ipc::NodeInfo& node : cluster.nodes)
+      for (std::size_t i = 0; i < node.links.size(); ++i)
+        use(node.links[i], Labels{{"peer", node.name}, {"link", std::to_string(i)}});
+  };
+  each([&](const wire::ipc::LinkInfo& link, Labels labels) {
+    to.set("systole_link_up", "1: the link to this node works", link.state == "up", std::move(labels));
+  });
+  each([&](const wire::ipc::LinkInfo& link, Labels labels) {
+    if (link.round_trip)
+      to.set("systole_link_round_trip_seconds", "The average round-trip time of the latest packets",
+             static_cast<double>(link.round_trip->average_us) / 1e6, std::move(labels));
+  });
+  each([&](const wire::ipc::LinkInfo& link, Labels labels) {
+    if (link.expected > 0)
+      to.set("systole_link_loss_ratio", "The part of the latest packets that was lost",
+             static_cast<double>(link.lost) / link.expected, std::move(labels));
+  });
+}
+
+/// How long each service was missing when it failed for the last time.
+void add_outages(const std::vector<wire::ChronicleEntry>& entries, Gauges& to) {
+  std::map<std::string, std::int64_t> began, lasted;
+  for (const wire::ChronicleEntry& entry : entries) {
+    if (entry.what == wire::Happened::out_of_service) began[entry.resource] = entry.at_ms;
+    if (entry.what != wire::Happened::in_service || !began.contains(entry.resource)) continue;
+    lasted[entry.resource] = entry.at_ms - began[entry.resource];
+  }
+  for (const auto& [resource, ms] : lasted)
+    to.set("systole_last_outage_seconds", "How long the resource was out of service when it last failed",
+           static_cast<double>(ms) / 1000, {{"resource", resource}});
+}
+
+}  // namespace
+
+std::string metrics_text(const tools::Situation& situation, const std::vector<wire::ChronicleEntry>& entries) {
+  const tools::StatusView view = tools::make_status(situation);
+  Gauges all;
+  all.set("systole_health", "0: well, 1: problems, 2: redundancy is lost, 3: a service is missing",
+          static_cast<double>(view.health()));
+  all.set("systole_lease_seconds", "How long resources may run on this node if its lease is not renewed",
+          static_cast<double>(situation.cluster.lease_ms) / 1000);
+  add_cluster(view, all);
+  add_databases(situation, all);
+  add_links(situation.cluster, all);
+  add_outages(entries, all);
+  return all.text();
+}
+
+}  // namespace systole::web

@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The metrics for Prometheus. Names that begin with ha_cluster_ mean the same as those of ha_cluster_exporter, so that
+// its dashboards work.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "common/wire/chronicle_entry.hpp"
+#include "tools/continuity.hpp"
+
+namespace systole::web {
+
+inline constexpr const char* metrics_type = "text/plain; version=0.0.4; charset=utf-8";
+
+/// Pure. `entries`: the chronicle.
+std::string metrics_text(const tools::Situation& situation, const std::vector<wire::ChronicleEntry>& entries);
+
+}  // namespace systole::web

@@ -1,0 +1,156 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The server's interface: what it answers, and how the page asks. All times are in milliseconds since 1970.
+
+export type Health = "well" | "problems" | "no_redundancy" | "out_of_service";
+
+export interface Link {
+  address: string;
+  state: string;  // "up", "dead"
+  silent_ms: number;
+  loss_percent: number;
+  round_trip: {avg_us: number} | null;
+  trouble: string;
+}
+
+export interface ClusterNode {
+  name: string;
+  up: boolean;
+  joined: boolean;
+  witness: boolean;
+  standby: boolean;
+  maintenance: boolean;
+  unclean: boolean;
+  links: Link[];  // from the node that answers
+}
+
+export interface Instance {
+  node: string;
+  role: string;  // "Started", "Promoted", "Unpromoted", "Stopped"
+  failed: boolean;
+  pending: boolean;
+  failure: string;
+  fail_count: string;  // "0", "3", "INFINITY"
+}
+
+export interface Resource {
+  id: string;
+  agent: string;
+  parent: string;
+  managed: boolean;
+  wanted: boolean;
+  instances_running: number;
+  instances: Instance[];
+}
+
+/** The output of `systole status --json`, without the parts that the page does not show. */
+export interface Status {
+  cluster: string;
+  self: string;
+  mode: string;
+  guarantee: string;
+  leader: string;
+  quorate: boolean;
+  nodes: ClusterNode[];
+  resources: Resource[];
+  under_way: string[];
+  problems: string[];
+  failures: string[];
+  unsupported: string[];
+  moves: string[];
+  cut_off: boolean;
+  version: string;
+}
+
+export interface DatabaseNode {
+  node: string;
+  kind: "primary" | "replica" | "down";
+  streams: boolean;
+  behind_s: number;
+  stalled: boolean;
+}
+
+export interface Database {
+  resource: string;
+  primary: string;
+  in_sync: string;
+  nodes: DatabaseNode[];
+}
+
+export interface Story {
+  at_ms: number;
+  headline: string;
+  lines: {at_ms: number; text: string}[];
+}
+
+export interface Outage {
+  resource: string;
+  from_ms: number;
+  to_ms: number | null;  // null: it lasts
+}
+
+export interface State {
+  user: string;
+  may_act: boolean;
+  now_ms: number;
+  health: Health;
+  verdict: string;
+  status: Status;
+  databases: Database[];
+  stories: Story[];  // oldest first
+  outages: Outage[];
+}
+
+export interface Series {
+  name: string;
+  unit: string;
+  points: [number, number][];
+}
+
+export interface Answer {
+  ok: boolean;
+  text: string;
+}
+
+export interface Action {
+  action: "standby" | "online" | "switch" | "cleanup";
+  node: string;
+  resource: string;
+}
+
+export type Question = {question: "why"; resource: string} | {question: "loss"; node: string};
+
+/** The server refused a request, or could not answer it. */
+export class Refusal extends Error {
+  constructor(readonly status: number, message: string) {
+    super(message);
+  }
+}
+
+async function request<T>(path: string, timeoutMs: number, body?: object): Promise<T> {
+  const abort = new AbortController();
+  const timer = setTimeout(() => abort.abort(), timeoutMs);
+  const headers: Record<string, string> = {"X-Systole": "1"};
+  if (body) headers["Content-Type"] = "application/json";
+  try {
+    const response = await fetch(path, {
+      method: body ? "POST" : "GET",
+      headers,
+      body: body && JSON.stringify(body),
+      cache: "no-cache",
+      signal: abort.signal,
+    });
+    const answer = await response.json().catch(() => ({}));
+    if (!response.ok) throw new Refusal(response.status, answer.error || `The server answered ${response.status}.`);
+    return answer as T;
+  } finally {
+    clearTimeout(timer);
+  }
+}
+
+export const login = (user: string, password: string) =>
+  request<{user: string}>("/api/login", 15_000, {user, password});
+export const logout = () => request<object>("/api/logout", 5_000, {});
+export const getState = () => request<State>("/api/state", 8_000);
+export const getHistory = () => request<{series: Series[]}>("/api/history", 20_000);
+export const ask = (question: Question) => request<Answer>("/api/ask", 60_000, question);
+export const act = (action: Action, really: boolean) => request<Answer>("/api/act", 120_000, {...action, really});

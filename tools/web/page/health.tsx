@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The statement about the cluster's health at the top of the page, in the title of the window and in its icon.
+
+import {h} from "preact";
+import {Health, State} from "./api";
+
+const exclamationMark = "M16 8v10M16 23.5v.1";
+const questionMark = "M12 12.5a4 4 0 1 1 5.5 3.7q-1.5.8-1.5 2.8M16 23.5v.1";
+
+const symbols: Record<Health | "unknown", {title: string; sign: string; colour: string; path: string}> = {
+  well: {title: "all is well", sign: "✓", colour: "#1a7f4b", path: "M9 16.5l5 5 9.5-11"},
+  problems: {title: "problems", sign: "!", colour: "#9a6700", path: exclamationMark},
+  no_redundancy: {title: "no redundancy", sign: "⚠", colour: "#bc4c00", path: exclamationMark},
+  out_of_service: {title: "out of service", sign: "✗", colour: "#c4232f", path: "M10.5 10.5l11 11M21.5 10.5l-11 11"},
+  unknown: {title: "no answer", sign: "?", colour: "#6b7280", path: questionMark},
+};
+
+/** Shows the health in the window's title and icon. "unknown": the server does not answer. */
+export function showInWindow(health: Health | "unknown", cluster: string) {
+  const {title, sign, colour, path} = symbols[health];
+  const text = `${sign} ${title}${cluster && ` – ${cluster}`}`;
+  if (document.title === text) return;
+  document.title = text;
+  const image = `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 32 32"><circle cx="16" cy="16" r="16" ` +
+    `fill="${colour}"/><path d="${path}" fill="none" stroke="#fff" stroke-width="4" stroke-linecap="round"/></svg>`;
+  document.querySelector("link[rel=icon]")?.setAttribute("href", `data:image/svg+xml,${encodeURIComponent(image)}`);
+}
+
+interface Verdict {
+  title: string;
+  reasons: string[];
+  more: string[];
+  advice: string[];
+}
+
+/** Splits the verdict of `systole status`: "OUT OF SERVICE: db runs nowhere; no quorum", more facts, and advice. */
+function parse(verdict: string): Verdict {
+  const lines = verdict.split("\n").filter((line) => line.trim() !== "");
+  const start = lines.indexOf("What to do");
+  const facts = start < 0 ? lines : lines.slice(0, start);
+  const advice = start < 0 ? [] : lines.slice(start + 1).map((line) => line.trim());
+  const first = facts[0] ?? "";
+  const more = facts.slice(1).map(sentenceCase);
+  const [, title, reasons] = /^([A-Z][A-Za-z ]{4,40}): (.*)$/.exec(first) ?? [];
+  if (title) return {title: sentenceCase(title), reasons: reasons.split("; "), more, advice};
+  const end = first.indexOf(". ") + 1;
+  return end > 0 ? {title: first.slice(0, end), reasons: [], more: [first.slice(end + 1), ...more], advice}
+    : {title: first, reasons: [], more, advice};
+}
+
+/** "REDUNDANCY IS GONE: node n2 is offline" becomes "Redundancy is gone: node n2 is offline". */
+const sentenceCase = (text: string) =>
+  text.replace(/^[A-Z]{2}[A-Z ]+(?=:|$)/, (capitals) => capitals[0] + capitals.slice(1).toLowerCase());
+
+const List = ({items}: {items: string[]}) => <ul>{items.map((item) => <li key={item}>{item}</li>)}</ul>;
+
+const Notes = ({title, items}: {title: string; items: string[]}) =>
+  items.length === 0 ? null : <div class="notes"><h3>{title}</h3><List items={items} /></div>;
+
+export function HealthStatement({state}: {state: State}) {
+  const {title, reasons, more, advice} = parse(state.verdict);
+  const status = state.status;
+  const links = status.nodes.flatMap((node) =>
+    node.links.map((link, i) => link.trouble && `link ${i} to ${node.name}: ${link.trouble}`));
+  const problems = [...status.problems, ...links.filter((trouble) => trouble !== "")];
+  return (
+    <section class={`health ${state.health}`} aria-labelledby="health">
+      <svg class="sign" viewBox="0 0 32 32" aria-hidden="true">
+        <path d={symbols[state.health].path} />
+      </svg>
+      <div class="statement" aria-live="polite">
+        <h2 id="health">{title}</h2>
+        {reasons.length > 0 && <List items={reasons} />}
+        {more.map((fact) => <p key={fact}>{fact}</p>)}
+      </div>
+      {advice.length > 0 && <div class="advice"><h3>What to do</h3><List items={advice} /></div>}
+      <Notes title="Problems" items={problems} />
+      <Notes title="Failures" items={status.failures} />
+      <Notes title="Under way" items={status.under_way} />
+      <Notes title="Moves that apply until they are cleared" items={status.moves} />
+      <Notes title="In the configuration, but not supported" items={status.unsupported} />
+    </section>
+  );
+}

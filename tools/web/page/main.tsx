@@ -1,0 +1,135 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The entry of the web page: it asks the server for the state of the cluster, and puts the sections together.
+
+import {Component, h, render} from "preact";
+import {getHistory, getState, logout, Refusal, Series, State} from "./api";
+import {Databases} from "./databases";
+import {AnswerDialog, Wish} from "./dialog";
+import {Events} from "./events";
+import {HealthStatement, showInWindow} from "./health";
+import {Login} from "./login";
+import {Nodes} from "./nodes";
+import {Poller} from "./poller";
+import {Resources} from "./resources";
+import {Timeline} from "./timeline";
+import {exactTimeOf} from "./words";
+
+interface AppState {
+  needsLogin: boolean;
+  data: State | null;  // the last answer
+  answeredAt: number;
+  trouble: string;  // why `data` is old; "" if it is not
+  series: Series[];
+  wish: Wish | null;
+}
+
+const oldAfterMs = 10_000;
+const waiting = "Waiting for an answer…";
+
+const Header = ({state, onLogout}: {state: State; onLogout: () => void}) => (
+  <header>
+    <h1>{state.status.cluster}</h1>
+    <p class="quiet">Systole on {state.status.self}</p>
+    <div class="user">
+      <span>{state.user}</span>
+      <button type="button" onClick={onLogout}>Log out</button>
+    </div>
+  </header>
+);
+
+class App extends Component<{}, AppState> {
+  state: AppState = {needsLogin: false, data: null, answeredAt: 0, trouble: "", series: [], wish: null};
+  private readonly statePoller = new Poller(() => this.update(), 2_000);
+  private readonly historyPoller = new Poller(() => this.updateHistory(), 60_000);
+
+  componentDidMount() {
+    this.begin();
+  }
+
+  componentDidUpdate() {
+    const {needsLogin, data, trouble} = this.state;
+    if (needsLogin) document.title = "Log in – Systole";
+    else if (trouble || data) showInWindow(trouble || !data ? "unknown" : data.health, data?.status.cluster ?? "");
+  }
+
+  private readonly begin = async () => {
+    this.setState({needsLogin: false});
+    await this.statePoller.run();
+    this.historyPoller.run();
+  };
+
+  private async update() {
+    const {needsLogin, data, answeredAt} = this.state;
+    if (needsLogin) return;
+    // The page must not show an old state as the present one, for example when the user returns to it after hours.
+    const age = Date.now() - answeredAt;
+    const timer = setTimeout(() => {
+      if (data && !this.state.trouble) this.setState({trouble: waiting});
+    }, Math.max(700, oldAfterMs - age));
+    try {
+      this.setState({data: await getState(), answeredAt: Date.now(), trouble: ""});
+    } catch (error) {
+      if (error instanceof Refusal && error.status === 401) this.setState({needsLogin: true, data: null, wish: null});
+      else this.setState({trouble: error instanceof Refusal ? error.message : "The server cannot be reached."});
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+
+  private async updateHistory() {
+    if (this.state.needsLogin) return;
+    const history = await getHistory().catch(() => null);  // the plots can wait, and the other poller tells why
+    if (history) this.setState({series: history.series});
+  }
+
+  private readonly logOut = async () => {
+    await logout().catch(() => null);
+    this.statePoller.run();
+  };
+
+  private readonly wishFor = (wish: Wish) => this.setState({wish});
+
+  private readonly closeDialog = () => {
+    this.setState({wish: null});
+    this.statePoller.run();
+  };
+
+  private trouble() {
+    const {trouble, data, answeredAt} = this.state;
+    return (
+      <div role="status" class="trouble">
+        {trouble && <p>
+          <strong>{trouble}</strong>{" "}
+          {data && `This page shows the state of ${exactTimeOf(answeredAt)}. `}
+          {trouble !== waiting && "It retries every few seconds. Other nodes may answer: open this page there."}
+        </p>}
+      </div>
+    );
+  }
+
+  render() {
+    const {needsLogin, data, trouble, series, wish} = this.state;
+    if (needsLogin) return <Login onLogin={this.begin} />;
+    if (!data) return <main>{this.trouble()}</main>;
+    const resources = data.status.resources.map((resource) => resource.id);
+    return (
+      <div>
+        <Header state={data} onLogout={this.logOut} />
+        {this.trouble()}
+        <main class={trouble ? "old" : ""}>
+          <HealthStatement state={data} />
+          <Databases state={data} />
+          <Nodes state={data} onWish={this.wishFor} />
+          <Resources state={data} onWish={this.wishFor} />
+          <Timeline now={Math.max(data.now_ms, Date.now())} resources={resources} outages={data.outages}
+            series={series} />
+          <Events stories={data.stories} />
+        </main>
+        <footer class="quiet">Systole {data.status.version}</footer>
+        {wish && <AnswerDialog wish={wish} onClose={this.closeDialog} />}
+      </div>
+    );
+  }
+}
+
+render(<App />, document.getElementById("app")!);

@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The resources: where each runs and why, its failures, and the switchover of databases.
+
+import {h} from "preact";
+import {Instance, Resource, State} from "./api";
+import {Wish} from "./dialog";
+import {Badge, Button, Tone} from "./parts";
+
+const hasFailures = ({failed, failure, fail_count}: Instance) =>
+  failed || failure !== "" || (fail_count !== "" && fail_count !== "0");
+
+function InstanceBadge({instance}: {instance: Instance}) {
+  const {node, role, failed, pending} = instance;
+  const tone: Tone = failed ? "bad" : role === "Promoted" ? "main" : role === "Stopped" ? "warn" : "plain";
+  const words = failed ? "failed" : role === "Started" ? "" : role.toLowerCase();
+  return <Badge tone={tone}>{node}{words && ` ${words}`}{pending && " (under way)"}</Badge>;
+}
+
+function Nowhere({resource, isKnown}: {resource: Resource; isKnown: boolean}) {
+  if (!isKnown) return <Badge tone="plain">unknown</Badge>;
+  if (!resource.wanted) return <Badge tone="plain">stopped, as configured</Badge>;
+  return <Badge tone="bad">stopped</Badge>;
+}
+
+const Failure = ({instance}: {instance: Instance}) => (
+  <p class="fact warn">
+    {instance.node}: {instance.failure || "failed earlier"}
+    {instance.fail_count !== "" && instance.fail_count !== "0" && ` (fail count ${instance.fail_count})`}
+  </p>
+);
+
+interface RowProps {
+  resource: Resource;
+  state: State;
+  onWish: (wish: Wish) => void;
+}
+
+function ResourceRow({resource, state, onWish}: RowProps) {
+  const {id} = resource;
+  const failures = resource.instances.filter(hasFailures);
+  const database = state.databases.find((each) => each.resource === id);
+  const next = database && database.in_sync !== database.primary ? database.in_sync : "";
+  // A node that is cut off or has just started does not know what runs elsewhere.
+  const isKnown = !state.status.cut_off && !state.verdict.startsWith("STARTING");
+  const isRunning = !isKnown || resource.instances_running > 0;
+  return (
+    <li class="resource">
+      <div class="what">
+        <h3>{id}</h3>
+        <span class="quiet">{resource.agent}{resource.parent && `, in ${resource.parent}`}</span>
+      </div>
+      <div class="where">
+        <p class="badges">
+          {(!isKnown || resource.instances_running === 0) && <Nowhere resource={resource} isKnown={isKnown} />}
+          {resource.instances.map((each) => <InstanceBadge key={each.node} instance={each} />)}
+          {!resource.managed && <Badge tone="warn">unmanaged</Badge>}
+        </p>
+        {failures.map((each) => <Failure key={each.node} instance={each} />)}
+      </div>
+      <div class="buttons">
+        <Button text={isRunning ? "Why here?" : "Why stopped?"} about={`(${id})`} onClick={() => onWish({
+          title: isRunning ? `Why does ${id} run there?` : `Why is ${id} stopped?`,
+          question: {question: "why", resource: id}})} />
+        {state.may_act && failures.length > 0 && <Button text="Clean up" about={`(${id})`} onClick={() => onWish({
+          title: `Forget the failures of ${id}?`, confirm: `Clean up ${id}`,
+          action: {action: "cleanup", node: "", resource: id}})} />}
+        {state.may_act && next && <Button text="Switch over" about={`(${id})`} onClick={() => onWish({
+          title: `Make ${next} the primary of ${id}?`, confirm: `Switch over to ${next}`,
+          action: {action: "switch", node: next, resource: id}})} />}
+      </div>
+    </li>
+  );
+}
+
+export const Resources = ({state, onWish}: {state: State; onWish: (wish: Wish) => void}) => (
+  <section aria-labelledby="resources">
+    <h2 id="resources">Resources</h2>
+    {state.status.resources.length === 0 ? <p class="quiet">None are configured.</p> : (
+      <ul class="card list">
+        {state.status.resources.map((each) =>
+          <ResourceRow key={each.id} resource={each} state={state} onWish={onWish} />)}
+      </ul>
+    )}
+  </section>
+);

@@ -1,0 +1,195 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The outages of the last hours or days as bars, and measured values as plots below, on one time axis. The pointer or
+// the arrow keys select a moment; the values of that moment are then shown beside the names.
+
+import {Child, Component, h} from "preact";
+import {Outage, Series} from "./api";
+import {pathOf, scaleOf, valueAt, viewBoxOf} from "./series";
+import {dayOf, duration, number, timeOf} from "./words";
+
+const hour = 3600_000;
+const firstPlots = 6;
+
+interface Props {
+  now: number;
+  resources: string[];
+  outages: Outage[];
+  series: Series[];
+}
+
+interface TimelineState {
+  days: number;
+  cursor: number | null;  // the selected moment as a fraction of the axis
+  showsAll: boolean;
+}
+
+interface Axis {
+  from: number;
+  to: number;
+  ticks: {ms: number; label: string}[];
+  cursor: number | null;
+}
+
+/** Marks each midnight, or every six hours. */
+function axisOf(to: number, days: number, cursor: number | null): Axis {
+  const from = to - days * 24 * hour;
+  const ticks: Axis["ticks"] = [];
+  const tick = new Date(from);
+  tick.setHours(0, 0, 0, 0);
+  while (tick.getTime() < to) {
+    const ms = tick.getTime();
+    if (ms >= from) ticks.push({ms, label: days > 1 ? dayOf(ms).split(" ")[0] : timeOf(ms)});
+    tick.setHours(tick.getHours() + (days > 1 ? 24 : 6));
+  }
+  return {from, to, ticks, cursor: cursor === null ? null : from + cursor * (to - from)};
+}
+
+const place = (axis: Axis, ms: number) =>
+  `${(100 * Math.min(1, Math.max(0, (ms - axis.from) / (axis.to - axis.from)))).toFixed(3)}%`;
+
+/** Draws one line of the timeline between its grid and the cursor. */
+const track = (axis: Axis, kind: string, content: Child) => (
+  <svg class={`track ${kind}`} aria-hidden="true">
+    {axis.ticks.map(({ms}) => {
+      const x = place(axis, ms);
+      return <line class="grid" x1={x} x2={x} y1="0" y2="100%" />;
+    })}
+    {content}
+    {axis.cursor !== null && <line class="cursor" x1={place(axis, axis.cursor)} x2={place(axis, axis.cursor)}
+      y1="0" y2="100%" />}
+  </svg>
+);
+
+const Row = ({name, value, children}: {name: string; value: string; children?: Child}) => (
+  <div class="row">
+    <p><span>{name}</span><span class="value">{value}</span></p>
+    {children}
+  </div>
+);
+
+const lengthOf = (axis: Axis, {from_ms, to_ms}: Outage) => (to_ms ?? axis.to) - Math.max(from_ms, axis.from);
+
+/** Says whether a resource was out of service at the cursor, or how often and how long in total. */
+function outageWords(axis: Axis, outages: Outage[]): string {
+  const {cursor} = axis;
+  if (cursor !== null) {
+    const reach = (axis.to - axis.from) / 150;  // an outage of seconds is too narrow to be hit
+    const hit = outages.find(({from_ms, to_ms}) => from_ms - reach <= cursor && cursor <= (to_ms ?? axis.to) + reach);
+    if (!hit) return "in service";
+    const length = duration((hit.to_ms ?? axis.to) - hit.from_ms);
+    return hit.to_ms === null ? `out of service since ${timeOf(hit.from_ms)}`
+      : `out of service for ${length} at ${timeOf(hit.from_ms)}`;
+  }
+  const total = duration(outages.reduce((sum, outage) => sum + lengthOf(axis, outage), 0));
+  if (outages.some(({to_ms}) => to_ms === null)) return `out of service now, ${total} in total`;
+  return outages.length === 1 ? `1 outage, ${total}` : `${outages.length} outages, ${total} in total`;
+}
+
+function outageRow(axis: Axis, resource: string, outages: Outage[]) {
+  return (
+    <Row key={`outages ${resource}`} name={resource} value={outageWords(axis, outages)}>
+      {track(axis, "outages", outages.map((outage) => (
+        <rect x={place(axis, outage.from_ms)} width={`${100 * lengthOf(axis, outage) / (axis.to - axis.from)}%`}
+          y="0" height="100%" />
+      )))}
+    </Row>
+  );
+}
+
+function plotRow(axis: Axis, series: Series) {
+  const most = scaleOf(series, axis.from);
+  return (
+    <Row key={`plot ${series.name}`} name={series.name} value={valueAt(series, axis.cursor)}>
+      <div class="plot">
+        {track(axis, "values", [
+          <line class="grid" x1="0" x2="100%" y1="17" y2="17" />,
+          <svg viewBox={viewBoxOf(series, axis.from, axis.to, most)} preserveAspectRatio="none"
+            y="17" width="100%" height="42">
+            <path d={pathOf(series)} vector-effect="non-scaling-stroke" />
+          </svg>,
+        ])}
+        <span class="scale">{number(most)} {series.unit}</span>
+      </div>
+    </Row>
+  );
+}
+
+export class Timeline extends Component<Props, TimelineState> {
+  state: TimelineState = {days: 7, cursor: null, showsAll: false};
+
+  private readonly point = (event: PointerEvent) => {
+    const area = (event.currentTarget as Element).getBoundingClientRect();
+    this.setState({cursor: Math.min(1, Math.max(0, (event.clientX - area.left) / area.width))});
+  };
+
+  private readonly leave = (event: PointerEvent) => {
+    if (event.pointerType === "mouse") this.setState({cursor: null});
+  };
+
+  private readonly step = (event: KeyboardEvent) => {
+    const cursor = this.state.cursor ?? 1;
+    const next = {ArrowLeft: cursor - 0.01, ArrowRight: cursor + 0.01, Home: 0, End: 1}[event.key];
+    if (next === undefined) return;
+    event.preventDefault();
+    this.setState({cursor: Math.min(1, Math.max(0, next))});
+  };
+
+  private rangeButton(days: number, text: string) {
+    const isChosen = this.state.days === days;
+    return (
+      <button type="button" aria-pressed={isChosen ? "true" : "false"} onClick={() => this.setState({days})}>
+        {text}
+      </button>
+    );
+  }
+
+  render() {
+    const {now, resources, outages, series} = this.props;
+    const {days, cursor, showsAll} = this.state;
+    if (resources.length + outages.length + series.length === 0) return null;
+    const axis = axisOf(now, days, cursor);
+    const recent = outages.filter(({to_ms}) => to_ms === null || to_ms > axis.from);
+    const failed = [...new Set(recent.map((outage) => outage.resource))];
+    const steady = resources.filter((name) => !failed.includes(name));
+    const shown = showsAll ? series : series.slice(0, firstPlots);
+    const outagesOf = (name: string) => recent.filter(({resource}) => resource === name);
+    const moment = axis.cursor === null ? "" : `${dayOf(axis.cursor)}, ${timeOf(axis.cursor)}`;
+    const values = [...failed.map((name) => `${name} ${outageWords(axis, outagesOf(name))}`),
+      ...shown.map((each) => `${each.name} ${valueAt(each, axis.cursor)}`)];
+    return (
+      <section aria-labelledby="timeline">
+        <div class="title">
+          <h2 id="timeline">Timeline</h2>
+          <div class="choice" role="group" aria-label="Period">
+            {this.rangeButton(1, "24 hours")}
+            {this.rangeButton(7, "7 days")}
+          </div>
+        </div>
+        <div class="card">
+          <div class="axis-area" role="slider" tabIndex={0} aria-label="Moment" aria-valuemin="0" aria-valuemax="100"
+            aria-valuenow={Math.round(100 * (cursor ?? 1))} aria-valuetext={[moment || "now", ...values].join("; ")}
+            onPointerDown={this.point} onPointerMove={this.point} onPointerLeave={this.leave} onKeyDown={this.step}
+            onFocus={() => this.setState({cursor: this.state.cursor ?? 1})}
+            onBlur={() => this.setState({cursor: null})}>
+            <p class="moment">{moment || (days > 1 ? "Last 7 days" : "Last 24 hours")}</p>
+            {failed.map((name) => outageRow(axis, name, outagesOf(name)))}
+            {steady.length > 0 && <Row key="steady" value="no outages" name={steady.length < 5 ? steady.join(", ")
+              : `${steady.length}${failed.length > 0 ? " other" : ""} resources`}>
+              {track(axis, "outages", null)}
+            </Row>}
+            {shown.map((each) => plotRow(axis, each))}
+            <svg class="track labels" aria-hidden="true">
+              {axis.ticks.filter(({ms}) => ms < axis.to - (axis.to - axis.from) / 10).map(({ms, label}) =>
+                <text x={place(axis, ms)} y="12">{label}</text>)}
+            </svg>
+          </div>
+          {shown.length < series.length && (
+            <button type="button" onClick={() => this.setState({showsAll: true})}>
+              Show all {series.length} plots
+            </button>
+          )}
+        </div>
+      </section>
+    );
+  }
+}

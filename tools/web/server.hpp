@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Accepts browsers, with a limited number of connections. At the limit, the oldest one that waits for its browser is
+// closed.
+#pragma once
+
+#include <list>
+#include <memory>
+
+#include "tools/http/listeners.hpp"
+#include "tools/web/connection.hpp"
+
+namespace systole::web {
+
+class Server {
+ public:
+  static constexpr std::size_t connections_max = 128;
+  static constexpr std::uint16_t default_port = 7630;
+
+  /// `site` and `certificate` must outlive this object.
+  Server(boost::asio::io_context& context, Site& site, http::ServerCertificate& certificate);
+
+  Result<void> listen(std::string_view at) { return listeners_.listen(at); }
+  unsigned short port() const { return listeners_.port(); }
+
+ private:
+  void take(boost::asio::ip::tcp::socket socket);
+
+  Site& site_;
+  http::ServerCertificate& certificate_;
+  std::list<std::weak_ptr<Connection>> connections_;  // the oldest first
+  http::Listeners listeners_;
+};
+
+}  // namespace systole::web

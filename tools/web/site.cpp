@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// See site.hpp.
+#include "tools/web/site.hpp"
+
+#include <fmt/format.h>
+#include <sodium.h>
+
+#include <array>
+#include <utility>
+
+#include "common/clock/clock.hpp"
+#include "tools/json.hpp"
+#include "tools/web/gate.hpp"
+#include "tools/web/metrics.hpp"
+
+namespace systole::web {
+namespace {
+
+constexpr auto sweep_every = std::chrono::minutes(1);
+
+std::string new_token() {
+  std::array<unsigned char, 32> bytes{};
+  std::array<char, 65> text{};
+  randombytes_buf(bytes.data(), bytes.size());
+  sodium_bin2hex(text.data(), text.size(), bytes.data(), bytes.size());
+  return text.data();
+}
+
+std::string cookie(const std::string& token) {
+  return fmt::format("{}={}; Path=/; Secure; HttpOnly; SameSite=Strict{}", cookie_name, token,
+                     token.empty() ? "; Max-Age=0" : "");
+}
+
+Response response_of(Reply reply) {
+  return {.status = reply.status, .body = std::move(reply.body)};
+}
+
+/// A request for a desk. The body is passed on as the JSON that it should be.
+std::string passed_on(const Request& request) {
+  const tools::Json body = tools::Json::parse(request.body, nullptr, false);
+  return tools::printed({{"path", request.path}, {"body", body.is_discarded() ? tools::Json() : body}},
+                        tools::Layout::one_line);
+}
+
+}  // namespace
+
+Site::Site(boost::asio::io_context& context, int gate, std::map<std::string, Response> files)
+    : context_(context), gate_(gate), files_(std::move(files)), broom_(context) {
+  end_old_sessions();
+  ask_metrics("/api/history", [](const Response&) {});  // so that it collects values from now on
+}
+
+void Site::answer(const Request& request, const Receiver& receiver) {
+  const bool reads = request.method == "GET";
+  if (const auto file = files_.find(request.path); file != files_.end())
+    return receiver(reads ? file->second : response_of(refusal(405, "only GET is allowed")));
+  if (request.path == "/metrics" && reads) return ask_metrics(request.path, receiver);
+  if (!request.path.starts_with("/api/")) return receiver(response_of(refusal(404, "there is no such page")));
+  if (!request.of_page) return receiver(response_of(refusal(403, "the header X-Systole is missing")));
+  if (reads != (request.path == "/api/state" || request.path == "/api/history"))
+    return receiver(response_of(refusal(405, "this method is not allowed")));
+  if (request.path == "/api/login") return log_in(request, receiver);
+  const auto session = sessions_.find(request.token);
+  if (session == sessions_.end() || session->second.desk->has_ended())
+    return receiver(response_of(refusal(401, "you are not logged in")));
+  if (request.path == "/api/logout") {
+    log_out(request.token);
+    return receiver({.body = "{}", .cookie = cookie("")});
+  }
+  session->second.used = boot_time();
+  if (request.path == "/api/history") return ask_metrics(request.path, receiver);
+  session->second.desk->ask(passed_on(request), [receiver](Reply reply) { receiver(response_of(std::move(reply))); });
+}
+
+void Site::log_in(const Request& request, const Receiver& receiver) {
+  log_out(request.token);
+  if (logins_ >= logins_max) return receiver(response_of(refusal(429, "too many users log in at once: try again")));
+  auto socket = open_desk(gate_, DeskKind::user);
+  if (!socket) return receiver(response_of(refusal(503, socket.error().what)));
+  const auto desk = std::make_shared<DeskLink>(context_, std::move(*socket));
+  ++logins_;
+  desk->ask(passed_on(request), [this, desk, receiver](Reply reply) {
+    --logins_;
+    if (reply.status != 200) {
+      desk->end();
+      return receiver(response_of(std::move(reply)));
+    }
+    const std::string token = new_token();
+    sessions_[token] = {.desk = desk, .began = boot_time(), .used = boot_time()};
+    Response response = response_of(std::move(reply));
+    response.cookie = cookie(token);
+    receiver(std::move(response));
+  });
+}
+
+void Site::log_out(const std::string& token) {
+  const auto session = sessions_.find(token);
+  if (session == sessions_.end()) return;
+  session->second.desk->end();
+  sessions_.erase(session);
+}
+
+void Site::ask_metrics(const std::string& path, const Receiver& receiver) {
+  if (!metrics_ || metrics_->has_ended()) {
+    auto socket = open_desk(gate_, DeskKind::metrics);
+    if (!socket) return receiver(response_of(refusal(503, socket.error().what)));
+    metrics_ = std::make_shared<DeskLink>(context_, std::move(*socket));
+  }
+  metrics_->ask(passed_on({.path = path}), [path, receiver](Reply reply) {
+    Response response = response_of(std::move(reply));
+    if (path == "/metrics" && response.status == 200) response.type = metrics_type;
+    receiver(std::move(response));
+  });
+}
+
+void Site::end_old_sessions() {
+  const Time now = boot_time();
+  std::erase_if(sessions_, [now](const auto& each) {
+    const Session& session = each.second;
+    const bool over = session.desk->has_ended() || now - session.used > idle_max || now - session.began > session_max;
+    if (over) session.desk->end();
+    return over;
+  });
+  broom_.expires_after(sweep_every);
+  broom_.async_wait([this](const boost::system::error_code& stopped) {
+    if (!stopped) end_old_sessions();
+  });
+}
+
+}  // namespace systole::web

@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Decides how the web server answers each request: with a file of the page, or with what a desk says to the user who
+// has logged in.
+//
+// A stranger's page cannot use a user's session: the cookie is sent to no request from elsewhere (SameSite=Strict), and
+// every request to /api/ needs a header that other pages may not send.
+#pragma once
+
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/steady_timer.hpp>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+
+#include "common/base/time.hpp"
+#include "tools/web/desk_link.hpp"
+
+namespace systole::web {
+
+struct Request {
+  std::string method = "GET", path = {}, body = {};
+  std::string token = {};  // the value of the cookie
+  bool of_page = false;    // has the header that our page sends
+};
+struct Response {
+  unsigned status = 200;
+  std::string type = "application/json", body = {};
+  std::string cookie = {};  // the whole Set-Cookie header; "": none
+};
+
+/// The name of the session's cookie. Browsers accept this prefix only from the same host, over TLS.
+inline constexpr std::string_view cookie_name = "__Host-systole";
+
+class Site {
+ public:
+  using Receiver = std::function<void(Response)>;
+  static constexpr unsigned logins_max = 4;
+  static constexpr Duration idle_max = 1h, session_max = 12h;
+
+  /// `gate`: the socket to the gate. `files`: by path, such as "/app.js".
+  Site(boost::asio::io_context& context, int gate, std::map<std::string, Response> files);
+
+  void answer(const Request& request, const Receiver& receiver);
+
+ private:
+  struct Session {
+    std::shared_ptr<DeskLink> desk;
+    Time began{}, used{};
+  };
+  void log_in(const Request& request, const Receiver& receiver);
+  void log_out(const std::string& token);
+  void ask_metrics(const std::string& path, const Receiver& receiver);
+  void end_old_sessions();
+
+  boost::asio::io_context& context_;
+  const int gate_;
+  const std::map<std::string, Response> files_;
+  std::map<std::string, Session> sessions_;  // by token
+  std::shared_ptr<DeskLink> metrics_;
+  unsigned logins_ = 0;
+  boost::asio::steady_timer broom_;
+};
+
+}  // namespace systole::web

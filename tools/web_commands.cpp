@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// See web_commands.hpp. crmd runs systole-web while the CIB has this property set.
+#include "tools/web_commands.hpp"
+
+#include <fmt/format.h>
+
+#include "common/base/text.hpp"
+#include "tools/tcp.hpp"
+
+namespace systole::tools {
+namespace {
+
+namespace ipc = wire::ipc;
+
+constexpr std::string_view tool = "systole web";
+constexpr std::uint16_t default_port = 7630;
+
+int change(Surroundings& here, cib::Request request) {
+  request.scope = "crm_config";
+  request.client = "systole";
+  const auto reply = here.daemon->ask(ipc::ChangeCib{std::move(request)});
+  if (!reply) return fail(here, tool, reply.error());
+  return reply->exit_code == exit_code::ok ? exit_code::ok : fail(here, tool, refusal(*reply));
+}
+
+}  // namespace
+
+int enable_web(Surroundings& here, const std::string& listen) {
+  const bool everywhere = listen.starts_with('*');
+  const auto at = parse_endpoint(everywhere ? "0.0.0.0" + listen.substr(1) : listen, default_port);
+  if (!at) return usage(here, tool, at.error().what);
+  const std::string address = everywhere ? fmt::format("*:{}", at->port) : text_of(*at);
+  const int code = change(here, {.change = cib::Change::modify,
+                                 .xml = fmt::format(R"(<crm_config><cluster_property_set id="systole-web">)"
+                                                    R"(<nvpair id="systole-web-listen" name="listen" value="{}"/>)"
+                                                    R"(</cluster_property_set></crm_config>)",
+                                                    escape_xml(address)),
+                                 .allow_create = true});
+  if (code == exit_code::ok)
+    here.out += fmt::format(
+        "The web page is on port {} of {}, as in https://{}:{}\n"
+        "Members of the group haclient can log in with their password for this machine.\n",
+        at->port, everywhere ? "every node" : "the node with that address", everywhere ? "NODE" : at->address,
+        at->port);
+  return code;
+}
+
+int disable_web(Surroundings& here) {
+  const int code = change(here, {.change = cib::Change::erase, .xpath = "//cluster_property_set[@id='systole-web']"});
+  if (code == exit_code::ok) here.out += "The web page is off.\n";
+  return code;
+}
+
+}  // namespace systole::tools
