@@ -32,6 +32,7 @@ BuildRequires:  libsodium-devel
 BuildRequires:  re2-devel
 BuildRequires:  libxml2-devel
 BuildRequires:  mariadb-connector-c-devel
+BuildRequires:  ncurses-devel
 BuildRequires:  openssl-devel
 BuildRequires:  pam-devel
 BuildRequires:  prometheus-cpp-devel

@@ -11,7 +11,7 @@ systole_multicall(systole_agent_tools static agent_tools.cpp FILE lib/systole/sy
   NAMES attrd_updater crm_attribute crm_master crm_node USES agent_tools)
 
 systole_library(people_tools KIND outer APART
-  SOURCES add.cpp alert_commands.cpp cib_file.cpp cibadmin.cpp commands.cpp continuity.cpp events.cpp failures.cpp helper_program.cpp init.cpp invite.cpp join.cpp link_status.cpp lobby.cpp local_time.cpp resource_xml.cpp
+  SOURCES add.cpp alert_commands.cpp certificates.cpp cib_file.cpp cibadmin.cpp commands.cpp continuity.cpp events.cpp failures.cpp helper_program.cpp init.cpp invite.cpp join.cpp link_status.cpp lobby.cpp local_time.cpp resource_xml.cpp
           staged_files.cpp status.cpp status_show.cpp story.cpp
           tcp.cpp verify.cpp web_commands.cpp
   USES agent_tools bzip2 cib_xml scheduler config invite mysql_failover)
@@ -22,7 +22,9 @@ add_subdirectory(grow)
 add_subdirectory(heartbeat)
 add_subdirectory(http)
 add_subdirectory(mysql)
+add_subdirectory(report)
 add_subdirectory(simulate)
+add_subdirectory(top)
 add_subdirectory(web)
 systole_multicall(systole shared main_systole.cpp FILE sbin/systole FOLDER ${tools_folder} NAMES cibadmin crm_simulate
-  USES people_tools agent_commands grow heartbeat mysql_commands simulate)
+  USES people_tools agent_commands grow heartbeat mysql_commands report simulate)

@@ -29,10 +29,21 @@ Result<std::vector<cib::Recipient>> recipients(DaemonLink& daemon) {
 
 int change(Surroundings& here, cib::Request request) {
   request.scope = "alerts";
-  request.client = "systole";
+  request.client = request.change == cib::Change::erase ? "systole alert remove" : "systole alert add";
   const auto reply = here.daemon->ask(ipc::ChangeCib{std::move(request)});
   if (!reply) return fail(here, tool, reply.error());
   return reply->exit_code == exit_code::ok ? exit_code::ok : fail(here, tool, refusal(*reply));
+}
+
+/// Ids appear in logs and events, so they must not contain the path of a webhook, which is a secret.
+std::string id_for(const std::string& recipient, const std::vector<cib::Recipient>& known) {
+  if (const auto same = std::ranges::find(known, recipient, &cib::Recipient::value); same != known.end())
+    return same->id;
+  const std::string stem = safe_id("tell-" + webhook_host(recipient).value_or(recipient));
+  std::string id = stem;
+  for (int number = 2; std::ranges::count(known, id, &cib::Recipient::id) > 0; ++number)
+    id = fmt::format("{}-{}", stem, number);
+  return id;
 }
 
 std::string pair_xml(const std::string& id, std::string_view name, const std::string& value) {
@@ -52,11 +63,20 @@ Result<std::vector<cib::Alert>> configured_alerts(DaemonLink& daemon) {
   return cib::parse_alerts(reply->text);
 }
 
+std::optional<std::string> webhook_host(const std::string& recipient) {
+  if (!recipient.starts_with("http://") && !recipient.starts_with("https://")) return std::nullopt;
+  std::string host = recipient.substr(recipient.find("//") + 2);
+  host = host.substr(0, host.find_first_of("/?#"));
+  host = host.substr(host.rfind('@') + 1);
+  return lower(host.substr(0, host.find(':', host.rfind(']') + 1)));
+}
+
 int add_recipient(Surroundings& here, const AlertOptions& options) {
-  const bool webhook = options.recipient.starts_with("http://") || options.recipient.starts_with("https://");
-  if (!webhook && options.recipient.find('@') == std::string::npos)
+  if (!webhook_host(options.recipient) && options.recipient.find('@') == std::string::npos)
     return usage(here, tool, fmt::format("'{}' is neither a mail address nor a URL", options.recipient));
-  const std::string id = safe_id("tell-" + options.recipient);
+  const auto known = recipients(*here.daemon);
+  if (!known) return fail(here, tool, known.error());
+  const std::string id = id_for(options.recipient, *known);
   const std::string pairs = pair_xml(id, "smtp", options.smtp) + pair_xml(id, "from", options.from);
   const std::string settings =
       pairs.empty() ? "" : fmt::format(R"(<instance_attributes id="{}-settings">{}</instance_attributes>)", id, pairs);

@@ -26,4 +26,7 @@ int list_recipients(Surroundings& here);
 /// Sends a test message to all recipients, from this node.
 int test_alerts(Surroundings& here);
 
+/// Returns the host in the URL of a webhook, without login and port; nullopt if the recipient is not a webhook.
+std::optional<std::string> webhook_host(const std::string& recipient);
+
 }  // namespace systole::tools

@@ -211,6 +211,10 @@ int move_resource(Surroundings& here, const MoveOptions& options, const Pause& p
         tool, target->id, options.node, why);
     return exit_code::needs_force;
   }
+  if (options.dry_run) {
+    situation->configuration.locations.push_back(wanted);
+    return options.dry_run(*situation);
+  }
   // An earlier move of the resource would contradict this one.
   const std::string client(trim(fmt::format("systole move {} {}", target->id, options.node)));
   const auto forgotten = change(*here.daemon, client, cib::Change::erase, own_constraints(target->id), "");
@@ -236,6 +240,16 @@ int move_resource(Surroundings& here, const MoveOptions& options, const Pause& p
 }
 
 namespace {
+
+Situation with_standby(Situation situation, const NodeName& name, bool on) {
+  for (cib::Node& node : situation.configuration.nodes) {
+    if (node.uname != name) continue;
+    for (cib::AttributeSet& set : node.attributes)
+      std::erase_if(set.pairs, [](const auto& pair) { return pair.first == "standby"; });
+    if (on) situation.status.nodes[name].transient["standby"] = "on";
+  }
+  return situation;
+}
 
 /// Stores the value, or deletes the attribute if it is empty. Returns the exit code after telling why it failed.
 int keep(Surroundings& here, const StoredAttribute& attribute, const std::string& value, std::string client) {
@@ -263,6 +277,7 @@ int standby(Surroundings& here, const StandbyOptions& options, const Pause& paus
                                        fmt::format("standby of {}", attribute.node));
         code != 0)
       return code;
+  if (options.dry_run) return options.dry_run(with_standby(*situation, NodeName{attribute.node}, !options.off));
   if (const int code = keep(here, attribute, options.off ? "" : "on", "systole standby " + attribute.node); code != 0)
     return code;
   here.out += options.off

@@ -9,10 +9,14 @@
 
 namespace systole::tools {
 
+struct Situation;
 struct StatusView;
 
 /// Waits between two queries of the daemon. Tests pass a function that only counts.
 using Pause = std::function<void(Duration)>;
+
+/// Gets the situation as a command would leave it, instead of changing the cluster. Returns the exit code.
+using DryRun = std::function<int(const Situation& after)>;
 
 struct MoveOptions {
   std::string resource;
@@ -21,6 +25,7 @@ struct MoveOptions {
   bool force = false;  // even if a service stops
   Duration lasts{};    // how long the constraint stays; zero keeps it until it is cleared
   Duration patience = 120s;
+  DryRun dry_run = {};
 };
 int move_resource(Surroundings& here, const MoveOptions& options, const Pause& pause);
 
@@ -29,6 +34,7 @@ struct StandbyOptions {
   bool off = false, wait = false;
   bool force = false;  // even if a service stops
   Duration patience = 120s;
+  DryRun dry_run = {};
 };
 int standby(Surroundings& here, const StandbyOptions& options, const Pause& pause);
 

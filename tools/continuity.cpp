@@ -422,14 +422,17 @@ std::string how_to_end_standby(const std::string& node) {
   return fmt::format("to let {0} run resources again: systole standby {0} --off", node);
 }
 
-std::vector<Ending> endings_without(const Situation& now, const std::string& node) {
-  Case after = case_of(now);
-  cib::NodeState& state = after.status.nodes[NodeName{node}];
+Situation without_node(Situation now, const std::string& node) {
+  cib::NodeState& state = now.status.nodes[NodeName{node}];
   state.member = state.online = false;
   state.join = "down";
   state.transient.clear();
-  after.quorate = keeps_quorum_without(now.cluster, node);
-  return Judge(now, std::move(after), node).endings();
+  now.cluster.quorate = keeps_quorum_without(now.cluster, node);
+  return now;
+}
+
+std::vector<Ending> endings_without(const Situation& now, const std::string& node) {
+  return Judge(now, case_of(without_node(now, node)), node).endings();
 }
 
 std::vector<Ending> endings_in_standby(const Situation& now, const std::string& node) {

@@ -22,6 +22,7 @@ struct Situation {
   cib::Status status;
   std::map<std::string, mysql::DatabaseFacts> databases;  // by resource; only databases with a primary record
   std::int64_t now_s = 0;                                 // wall clock, in seconds since 1970, for failure-timeout
+  std::map<std::string, std::string> web = {};  // by node: the value of web_attribute, while the web page is enabled
 };
 
 /// Returns the primary records, as the CIB has them. What the servers report is not in the CIB.
@@ -48,6 +49,8 @@ Recovery recovery_of(const Situation& now, const Failure& failure);
 std::string how_to_end_standby(const std::string& node);
 inline constexpr std::string_view how_to_end_maintenance = "to end the maintenance: systole maintenance --off";
 
+/// Returns the situation right after the node has lost power.
+Situation without_node(Situation now, const std::string& node);
 std::vector<Ending> endings_without(const Situation& now, const std::string& node);
 std::vector<Ending> endings_in_standby(const Situation& now, const std::string& node);
 /// Predicts the effect of one more location constraint.

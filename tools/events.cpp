@@ -38,6 +38,10 @@ std::optional<std::int64_t> parse_since(const std::string& text, std::int64_t no
   return std::nullopt;
 }
 
+std::string invalid_since(const std::string& text) {
+  return fmt::format("--since: '{}' is not a time. Examples: yesterday, 2h, 03:00, '2026-12-19 03:00'", text);
+}
+
 namespace {
 
 std::string_view name_of(Happened what) {
@@ -76,6 +80,10 @@ std::string_view name_of(Happened what) {
       return "trouble-over";
     case Happened::told:
       return "told";
+    case Happened::noted:
+      return "noted";
+    case Happened::warned:
+      return "warned";
   }
   return "unknown";
 }
@@ -89,35 +97,35 @@ Json entry_json(const ChronicleEntry& entry) {
 
 }  // namespace
 
-std::optional<wire::ipc::ChronicleReply> chronicle_in(const wire::ipc::Reply& reply) {
-  return wire::decode<wire::ipc::ChronicleReply>(reply.text);
+Result<bool> update_chronicle(DaemonLink& daemon, wire::ipc::ChronicleReply& known) {
+  const auto reply = daemon.ask(wire::ipc::QueryChronicle{known.mark});
+  if (!reply) return reply.error();
+  if (reply->exit_code != 0) return refusal(*reply);
+  auto chronicle = wire::decode<wire::ipc::ChronicleReply>(reply->text);
+  if (!chronicle) return Error{Errc::protocol, "crmd runs another version, whose events are unknown here"};
+  if (chronicle->mark == known.mark) return false;
+  known = std::move(*chronicle);
+  return true;
 }
 
 int events(Surroundings& here, const EventsOptions& options, std::int64_t now_ms) {
   const auto since = parse_since(options.since, now_ms);
-  if (!since)
-    return usage(
-        here, "systole",
-        fmt::format("--since: '{}' is not a time. Examples: yesterday, 2h, 03:00, '2026-12-19 03:00'", options.since));
-  const auto reply = here.daemon->ask(wire::ipc::QueryChronicle{});
-  if (!reply) return fail(here, "systole", reply.error());
-  if (reply->exit_code != 0) return fail(here, "systole", refusal(*reply));
-  auto chronicle = chronicle_in(*reply);
-  if (!chronicle)
-    return fail(here, "systole", {Errc::protocol, "crmd runs another version, whose events are unknown here"});
+  if (!since) return usage(here, "systole", invalid_since(options.since));
+  wire::ipc::ChronicleReply chronicle;
+  if (const auto read = update_chronicle(*here.daemon, chronicle); !read) return fail(here, "systole", read.error());
   if (options.json) {
-    std::erase_if(chronicle->entries, [&](const ChronicleEntry& entry) { return entry.at_ms < *since; });
-    here.out += printed(array(chronicle->entries, entry_json));
+    std::erase_if(chronicle.entries, [&](const ChronicleEntry& entry) { return entry.at_ms < *since; });
+    here.out += printed(array(chronicle.entries, entry_json));
     return exit_code::ok;
   }
   const auto view = gather_status(*here.daemon);
   if (!view) return fail(here, "systole", view.error());
-  std::vector<Story> stories = stories_of(chronicle->entries);
+  std::vector<Story> stories = stories_of(chronicle.entries);
   std::erase_if(stories, [&](const Story& story) { return story.lines.empty() || story.lines.back().at_ms < *since; });
   for (const Story& story : stories) here.out += story_text(story) + "\n";
   if (stories.empty())
     here.out += fmt::format("Nothing has happened since {}.\n", local_time(*since / 1000, "%Y-%m-%d %H:%M"));
-  here.out += fmt::format("{}Now: {}", stories.empty() ? "\n" : "", verdict_text(*view));
+  here.out += fmt::format("{}Now: {}", stories.empty() ? "\n" : "", verdict_with_problems(*view));
   return exit_code::ok;
 }
 

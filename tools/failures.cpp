@@ -14,11 +14,6 @@ namespace {
 
 constexpr std::int64_t day_s = 24 * 3600;
 
-/// Changes " at 10:35:40" and " on 2026-12-20 at …" to " since …".
-std::string since(const std::string& when) {
-  return when.empty() ? when : " since" + when.substr(3);
-}
-
 std::string what_failed(const cib::OperationResult& result) {
   // After a crash, a demote fails because the resource is not running.
   if (result.rc == int(OcfCode::not_running) && result.operation != "start") return "stopped running";
@@ -43,6 +38,11 @@ std::string clock_words(std::int64_t time_s, std::int64_t now_s) {
   if (time_s <= 0) return {};
   const char* const form = std::abs(now_s - time_s) < day_s ? " at %H:%M:%S" : " on %Y-%m-%d at %H:%M:%S";
   return local_time(time_s, form);
+}
+
+std::string since_words(std::int64_t time_s, std::int64_t now_s) {
+  const std::string when = clock_words(time_s, now_s);
+  return when.empty() ? when : " since" + when.substr(3);
 }
 
 std::vector<Failure> failures_in(const cib::Status& status, std::int64_t now_s) {
@@ -76,7 +76,7 @@ std::vector<Complaint> complaints_in(const cib::Status& status, std::int64_t now
         if (!result.degraded() || outdated) continue;
         all.push_back({resource.value, node.value,
                        fmt::format("{} on {}{}: {}", resource.value, node.value,
-                                   since(clock_words(result.last_rc_change, now_s)), why(result))});
+                                   since_words(result.last_rc_change, now_s), why(result))});
         break;
       }
     }

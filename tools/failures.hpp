@@ -29,4 +29,7 @@ std::vector<Complaint> complaints_in(const cib::Status& status, std::int64_t now
 /// Returns " at 10:35:40", with the date if that is more than a day away; "" for 0.
 std::string clock_words(std::int64_t time_s, std::int64_t now_s);
 
+/// The same with " since" instead of " at".
+std::string since_words(std::int64_t time_s, std::int64_t now_s);
+
 }  // namespace systole::tools

@@ -3,9 +3,15 @@
 #include "tools/local_time.hpp"
 
 #include <array>
+#include <chrono>
 #include <ctime>
 
 namespace systole::tools {
+
+std::int64_t epoch_ms() {
+  using namespace std::chrono;
+  return duration_cast<milliseconds>(system_clock::now().time_since_epoch()).count();
+}
 
 std::string local_time(std::int64_t epoch_s, const char* form) {
   const std::time_t time = epoch_s;

@@ -26,8 +26,11 @@
 #include "tools/heartbeat/commands.hpp"
 #include "tools/heartbeat/ha_log.hpp"
 #include "tools/heartbeat/import.hpp"
+#include "tools/helper_program.hpp"
 #include "tools/link_status.hpp"
+#include "tools/local_time.hpp"
 #include "tools/mysql/commands.hpp"
+#include "tools/report/report.hpp"
 #include "tools/sandbox.hpp"
 #include "tools/simulate/crm_simulate.hpp"
 #include "tools/simulate/what_if.hpp"
@@ -113,6 +116,7 @@ struct Command {
   GrowOptions grow;
   ImportOptions import;
   EventsOptions events;
+  ReportOptions report;
   AlertOptions alert;
   std::string web_listens = "*";
 };
@@ -298,6 +302,10 @@ void describe_looks(CLI::App& app, Command& command) {
   events->add_option("--since", command.events.since, "today, yesterday, 03:00, '2026-12-19 03:00', or 2h")
       ->capture_default_str();
   events->add_flag("--json", command.events.json, "print every single event as JSON");
+  app.add_subcommand("top", "watch the cluster live, with keys for why, move and standby");
+  auto* const report = app.add_subcommand("report", "pack logs, decisions and configuration, without secrets");
+  report->add_option("file", command.report.file, "the archive to create (default: systole-report-NODE-TIME.tar.gz)");
+  report->add_option("--since", command.report.since, "as for 'systole events'")->capture_default_str();
   auto* const link = app.add_subcommand("link", "the links to the other nodes");
   link->require_subcommand(1);
   auto* const link_status = link->add_subcommand(
@@ -414,7 +422,9 @@ int perform(const CLI::App& app, Command& command, Surroundings& here) {
     return mysql_command(here, *app.get_subcommands().front(), command.mysql);
   }
   if (verb == "status") return status(here, command.json, command.watch);
-  if (verb == "events") return events(here, command.events, to_ms(std::chrono::system_clock::now().time_since_epoch()));
+  if (verb == "events") return events(here, command.events, epoch_ms());
+  if (verb == "report") return report(here, command.report);
+  if (verb == "top") return become_program(here, "systole top", "systole-top", {});
   if (verb == "link") return link_status(here, command.json);
   if (verb == "web")
     return app.get_subcommands().front()->got_subcommand("enable") ? enable_web(here, command.web_listens)

@@ -13,8 +13,10 @@
 #include "common/base/text.hpp"
 #include "common/base/time_zone.hpp"
 #include "crmd/scheduler/scheduler.hpp"
+#include "tools/certificates.hpp"
 #include "tools/failures.hpp"
 #include "tools/link_status.hpp"
+#include "tools/web_commands.hpp"
 
 namespace systole::tools {
 namespace {
@@ -160,6 +162,32 @@ void judge_unmanaged(const std::string& id, const mysql::DatabaseFacts& facts, S
                                      facts.record.primary));
 }
 
+/// `endings`: what would stop if its node failed now.
+void count_copies(const Situation& situation, const std::vector<Ending>& endings, StatusView& view) {
+  for (const auto& [id, facts] : situation.databases) {
+    const std::string &primary = facts.record.primary, &next = facts.record.in_sync;
+    const auto told = facts.notices.find(primary);
+    const auto resource = std::ranges::find(view.resources, id, &ResourceView::id);
+    if (told == facts.notices.end() || told->second.kind != mysql::Notice::Kind::primary ||
+        resource == view.resources.end() || resource->promoted_running == 0)
+      continue;
+    DatabaseView database{.resource = id, .primary = primary, .copies = {primary}, .summary = {}, .risk = {}};
+    const bool has_second = !next.empty() && !mysql::obstacle_to_takeover(facts, id, next);
+    if (has_second) database.copies.push_back(next);
+    // The helper's time is that of the record, which may still name a replica that has just failed.
+    if (const auto figures = facts.figures.find(primary); figures != facts.figures.end() && has_second == !next.empty())
+      database.since_s = figures->second.since_s;
+    database.summary = fmt::format("{} ({}){}", has_second ? "2 usable copies" : "only 1 usable copy",
+                                   join(database.copies, ", "), since_words(database.since_s, situation.now_s));
+    const bool stops = !resource->managed || std::ranges::find(endings, id, &Ending::resource) != endings.end();
+    database.risk = fmt::format("if {} fails now, {}", primary,
+                                !has_second ? "the service stops, and newer writes exist only on its disk"
+                                : stops     ? "the service stops, but no acknowledged write is lost"
+                                            : next + " takes over with every acknowledged write");
+    view.databases.push_back(std::move(database));
+  }
+}
+
 /// Adds databases that cannot work, and resources that would stop if their node failed.
 void judge_continuity(const Situation& situation, StatusView& view) {
   for (const auto& [resource, facts] : situation.databases) {
@@ -181,7 +209,9 @@ void judge_continuity(const Situation& situation, StatusView& view) {
       add(view.advice, trouble->advice);
     }
   }
-  for (const Ending& ending : without_takeover(situation)) {
+  const std::vector<Ending> endings = without_takeover(situation);
+  count_copies(situation, endings, view);
+  for (const Ending& ending : endings) {
     if (ending.nodes_missing && !view.missing.empty()) continue;  // the offline nodes are listed already
     add(view.missing, fmt::format("{} cannot fail over: {}", ending.resource, ending.why));
     if (ending.heals) add(view.healing, view.missing.back());
@@ -316,7 +346,11 @@ void judge(const Situation& situation, StatusView& view) {
     for (std::size_t i = 0; node.info.up && i < node.info.links.size(); ++i) {
       if (node.info.links[i].state != "dead") continue;
       view.missing.push_back(fmt::format("link {} to {} is dead", i, node.info.name));
-      if (is_new_here(node.info)) view.healing.push_back(view.missing.back());
+      if (is_new_here(node.info))
+        view.healing.push_back(view.missing.back());
+      else
+        add(view.advice, fmt::format("check the cable, switch and firewall of link {} between {} and {}", i,
+                                     view.cluster.self, node.info.name));
     }
   }
   for (const ResourceView& resource : view.resources) judge_resource(resource, view);
@@ -431,12 +465,16 @@ StatusView make_status(const Situation& situation) {
   if (view.knows_only_itself()) return view;
   add_failures(situation, view);
   add_complaints(situation, view);
+  for (const std::string& each : certificate_problems(situation)) add(view.cluster.problems, each);
+  for (const auto& [node, value] : situation.web)
+    if (!parse_int<std::int64_t>(value))
+      add(view.cluster.problems, fmt::format("the web page cannot start on {}: {}", node, value));
   return view;
 }
 
 namespace {
 
-/// Returns, by node, an attribute of the databases' helper processes.
+/// Returns, by node, the values of a private attribute.
 Result<std::map<std::string, std::string>> told(DaemonLink& daemon, const std::string& attribute) {
   ipc::QueryAttribute query;
   query.name = attribute;
@@ -473,6 +511,9 @@ Result<Situation> gather_situation(DaemonLink& daemon) {
   for (auto& [resource, facts] : situation.databases) {
     const auto notices = told(daemon, mysql::notice_attribute(resource));
     const auto troubles = told(daemon, mysql::trouble_attribute(resource));
+    const auto figures = told(daemon, mysql::figures_attribute(resource));
+    if (!figures) return figures.error();
+    for (const auto& [node, text] : *figures) facts.figures[node] = mysql::parse_figures(text);
     if (!notices) return notices.error();
     if (!troubles) return troubles.error();
     for (const auto& [node, text] : *notices)
@@ -480,6 +521,8 @@ Result<Situation> gather_situation(DaemonLink& daemon) {
     for (const auto& [node, text] : *troubles)
       if (const auto trouble = mysql::parse_trouble(text)) facts.troubles[node] = *trouble;
   }
+  if (std::ranges::count(situation.configuration.cluster_properties, web_properties, &cib::AttributeSet::id) > 0)
+    if (auto web = told(daemon, web_attribute)) situation.web = std::move(*web);
   return situation;
 }
 

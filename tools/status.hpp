@@ -37,6 +37,15 @@ struct NodeView {
   bool awaited = false;  // not heard yet, because the local node has just connected
 };
 
+/// How safe the acknowledged writes of a database are.
+struct DatabaseView {
+  std::string resource, primary;
+  std::vector<std::string> copies;  // the nodes that have every acknowledged write and can serve it, the primary first
+  std::int64_t since_s = 0;         // when the primary or its in-sync replica last changed; 0: unknown
+  std::string summary;              // "2 usable copies (n1, n2) since 03:12:05"
+  std::string risk;                 // "if n1 fails now, n2 takes over, and no acknowledged write is lost"
+};
+
 /// From well to worst.
 enum class Health { well, problems, no_redundancy, out_of_service };
 std::string_view to_words(Health health);
@@ -45,10 +54,11 @@ struct StatusView {
   wire::ipc::ClusterInfo cluster;
   std::vector<NodeView> nodes;
   std::vector<ResourceView> resources;
-  std::vector<std::string> missing;  // lost redundancy, such as a resource that does not run on all of its nodes
-  std::vector<std::string> outages;  // resources that should run, but do not
-  std::vector<std::string> advice;   // what the administrator can do about them
-  std::vector<std::string> healing;  // those of `missing` and `outages` that usually end soon by themselves
+  std::vector<DatabaseView> databases;  // those that have a working primary
+  std::vector<std::string> missing;     // lost redundancy, such as a resource that does not run on all of its nodes
+  std::vector<std::string> outages;     // resources that should run, but do not
+  std::vector<std::string> advice;      // what the administrator can do about them
+  std::vector<std::string> healing;     // those of `missing` and `outages` that usually end soon by themselves
   std::vector<std::string> failures;
   std::vector<std::string> unsupported;
   std::vector<std::string> moves;  // constraints of `systole move` that are still in force
@@ -77,6 +87,11 @@ Result<Situation> gather_situation(DaemonLink& daemon);
 Result<StatusView> gather_status(DaemonLink& daemon);
 
 std::string status_text(const StatusView& view, bool colours);
+/// Return single lines of that text, without colours.
+std::string node_text(const StatusView& view, const NodeView& node);
+std::string resource_text(const StatusView& view, const ResourceView& resource);
+/// Returns the verdict, followed by the problems that it only mentions. For places that do not show the whole status.
+std::string verdict_with_problems(const StatusView& view);
 /// Returns the last lines of the status: what is wrong and what to do.
 std::string verdict_text(const StatusView& view);
 std::string status_json(const StatusView& view);

@@ -3,6 +3,7 @@
 // new ones may be added.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <map>
 
 #include "common/base/text.hpp"
@@ -154,6 +155,14 @@ Json instance_json(const InstanceView& instance) {
           {"pending", instance.pending}, {"failure", instance.failure}, {"fail_count", instance.fail_count}};
 }
 
+Json database_json(const DatabaseView& database) {
+  return {{"resource", database.resource},
+          {"primary", database.primary},
+          {"copies", database.copies},
+          {"since_s", database.since_s},
+          {"risk", database.risk}};
+}
+
 Json resource_json(const ResourceView& resource) {
   return {{"id", resource.id},
           {"agent", resource.agent},
@@ -170,8 +179,22 @@ Json resource_json(const ResourceView& resource) {
 
 }  // namespace
 
+std::string node_text(const StatusView& view, const NodeView& node) {
+  return node_line(node, view.cluster, Paint{});
+}
+
+std::string resource_text(const StatusView& view, const ResourceView& resource) {
+  return resource_lines(resource, !view.knows_only_itself(), Paint{});
+}
+
 std::string verdict_text(const StatusView& view) {
   return verdict(view, Paint{});
+}
+
+std::string verdict_with_problems(const StatusView& view) {
+  std::vector<std::string> problems = view.cluster.problems;
+  std::ranges::move(link_troubles(view.cluster), std::back_inserter(problems));
+  return verdict_text(view) + list("Problems", problems);
 }
 
 std::string status_text(const StatusView& view, bool colours) {
@@ -190,6 +213,9 @@ std::string status_text(const StatusView& view, bool colours) {
   if (view.resources.empty()) text += "  none are configured\n";
   for (const ResourceView& resource : view.resources)
     text += resource_lines(resource, !view.knows_only_itself(), paint);
+  if (!view.databases.empty()) text += "\nData\n";
+  for (const DatabaseView& database : view.databases)
+    text += fmt::format("  {}: {}\n    {}\n", database.resource, database.summary, database.risk);
   text += "\n";
   text += list("Under way", cluster.under_way);
   text += list(paint.yellow("Problems"), cluster.problems);
@@ -216,6 +242,8 @@ std::string status_json(const StatusView& view) {
                   {"settled", cluster.settled},
                   {"nodes", array(view.nodes, node_json)},
                   {"resources", array(view.resources, resource_json)},
+                  {"databases", array(view.databases, database_json)},
+                  {"health", to_words(view.health())},
                   {"under_way", cluster.under_way},
                   {"problems", cluster.problems},
                   {"unsupported", view.unsupported},

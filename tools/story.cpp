@@ -89,6 +89,9 @@ std::string sentence(const ChronicleEntry& entry) {
       if (entry.operation.find(' ') != std::string::npos)  // a command of `systole`
         return fmt::format("{} ran '{}' on {}", words(entry.why).front(), entry.operation, entry.node);
       return fmt::format("{} on {}, with {}", entry.why, entry.node, entry.operation);
+    case Happened::noted:
+    case Happened::warned:
+      return fmt::format("{}{}{}: {}", entry.resource, entry.resource.empty() ? "" : " on ", entry.node, entry.why);
     case Happened::trouble:
       return entry.why;
     case Happened::trouble_over:
@@ -119,6 +122,7 @@ bool is_cause(const ChronicleEntry& entry) {
     case Happened::degraded:
     case Happened::configured:
     case Happened::trouble:
+    case Happened::warned:
       return true;
     case Happened::leads:
     case Happened::joined:
@@ -127,6 +131,7 @@ bool is_cause(const ChronicleEntry& entry) {
     case Happened::recovered:
     case Happened::trouble_over:
     case Happened::told:
+    case Happened::noted:
       return false;
   }
   return false;
@@ -188,6 +193,8 @@ std::optional<std::pair<Fact, std::string>> fact_in(const ChronicleEntry& entry)
     case Happened::trouble:
     case Happened::trouble_over:
     case Happened::told:
+    case Happened::noted:
+    case Happened::warned:
       return std::nullopt;
   }
   return std::nullopt;

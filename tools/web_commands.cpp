@@ -13,11 +13,10 @@ namespace {
 namespace ipc = wire::ipc;
 
 constexpr std::string_view tool = "systole web";
-constexpr std::uint16_t default_port = 7630;
 
 int change(Surroundings& here, cib::Request request) {
   request.scope = "crm_config";
-  request.client = "systole";
+  request.client = request.change == cib::Change::erase ? "systole web disable" : "systole web enable";
   const auto reply = here.daemon->ask(ipc::ChangeCib{std::move(request)});
   if (!reply) return fail(here, tool, reply.error());
   return reply->exit_code == exit_code::ok ? exit_code::ok : fail(here, tool, refusal(*reply));
@@ -27,15 +26,16 @@ int change(Surroundings& here, cib::Request request) {
 
 int enable_web(Surroundings& here, const std::string& listen) {
   const bool everywhere = listen.starts_with('*');
-  const auto at = parse_endpoint(everywhere ? "0.0.0.0" + listen.substr(1) : listen, default_port);
+  const auto at = parse_endpoint(everywhere ? "0.0.0.0" + listen.substr(1) : listen, web_default_port);
   if (!at) return usage(here, tool, at.error().what);
   const std::string address = everywhere ? fmt::format("*:{}", at->port) : text_of(*at);
-  const int code = change(here, {.change = cib::Change::modify,
-                                 .xml = fmt::format(R"(<crm_config><cluster_property_set id="systole-web">)"
-                                                    R"(<nvpair id="systole-web-listen" name="listen" value="{}"/>)"
-                                                    R"(</cluster_property_set></crm_config>)",
-                                                    escape_xml(address)),
-                                 .allow_create = true});
+  const int code =
+      change(here, {.change = cib::Change::modify,
+                    .xml = fmt::format(R"(<crm_config><cluster_property_set id="systole-web">)"
+                                       R"(<nvpair id="systole-web-listen" name="systole-web-listen" value="{}"/>)"
+                                       R"(</cluster_property_set></crm_config>)",
+                                       escape_xml(address)),
+                    .allow_create = true});
   if (code == exit_code::ok)
     here.out += fmt::format(
         "The web page is on port {} of {}, as in https://{}:{}\n"

@@ -10,6 +10,7 @@
 
 #include "agents/kit/attributes.hpp"
 #include "agents/kit/process.hpp"
+#include "common/base/agent_events.hpp"
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
 
@@ -91,6 +92,14 @@ bool crmd_called(const Environment& env) {
 std::string_view manager_of(const Environment& env) {
   if (crmd_called(env)) return "crmd";
   return pacemaker_called(env) ? "pacemaker" : "";
+}
+
+void report_event(Call& call, const std::string& text, bool warns) {
+  if (!crmd_called(call.environment())) return;
+  const std::string name =
+      std::string(warns ? warning_attribute_prefix : event_attribute_prefix) + call.meta().resource();
+  if (const auto told = Attributes(call.environment()).set_private(name, text, {}, boot_time() + 1s); !told)
+    call.log().info("cannot report an event: {}", told.error().what);
 }
 
 Managed standing_of(std::string_view crm_mon_xml, const Question& question) {

@@ -14,6 +14,10 @@ bool crmd_called(const Environment& env);
 /// Returns "crmd" or "pacemaker"; "": no cluster manager called the agent.
 std::string_view manager_of(const Environment& env);
 
+/// Adds a sentence about the resource to `systole events`. `warns`: a problem begins. Does nothing unless crmd called
+/// the agent. Takes a second at most; a failure is only logged.
+void report_event(Call& call, const std::string& text, bool warns);
+
 /// How Pacemaker manages a resource.
 enum class Managed {
   managed,     // runs on this node under Pacemaker's control: report failures

@@ -100,6 +100,11 @@ std::optional<ProcessId> identify(pid_t pid) {
   return stat && !stat->has_ended() ? std::optional(ProcessId{pid, stat->start}) : std::nullopt;
 }
 
+bool is_suspended(const ProcessId& process) {
+  const auto stat = read_process_stat(process.pid);
+  return stat && stat->state == 'T';
+}
+
 bool is_alive(const ProcessId& process) {
   return identify(process.pid) == process;
 }

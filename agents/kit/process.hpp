@@ -46,6 +46,8 @@ std::optional<std::string> find_in_path(const std::string& name, const Environme
 /// Returns nullopt if there is no such process. A zombie counts as none.
 std::optional<ProcessId> identify(pid_t pid);
 bool is_alive(const ProcessId& process);
+/// Reports whether a signal such as SIGSTOP has stopped the process.
+bool is_suspended(const ProcessId& process);
 /// Sends a signal, after a check that the pid still belongs to the process. Succeeds if it has already exited.
 Result<void> kill_process(const ProcessId& process, int signal);
 

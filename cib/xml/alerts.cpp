@@ -42,6 +42,11 @@ Result<std::vector<Alert>> parse_alerts(std::string_view section) {
     if (const xmlNode* const select = xml::child(element, "select")) {
       alert.nodes = xml::child(select, "select_nodes") != nullptr;
       alert.resources = xml::child(select, "select_resources") != nullptr;
+      for (const xmlNode* const chosen : xml::elements(select, "select_attributes")) {
+        alert.attributes = true;
+        for (const xmlNode* const each : xml::elements(chosen, "attribute"))
+          alert.attribute_names.push_back(xml::text_of(each, "name"));
+      }
     }
     alerts.push_back(std::move(alert));
   }

@@ -15,6 +15,7 @@
 #include <openssl/x509v3.h>
 
 #include <array>
+#include <ctime>
 #include <memory>
 
 #include "common/base/handles.hpp"
@@ -102,6 +103,16 @@ Result<Certificate> make_certificate(const std::vector<std::string>& hosts) {
       PEM_write_bio_PrivateKey(secret.get(), key.get(), nullptr, nullptr, 0, nullptr, nullptr) != 1)
     return failure();
   return Certificate{.certificate = text_of(shown), .key = text_of(secret)};
+}
+
+std::optional<std::int64_t> certificate_end(std::string_view pem) {
+  const Text text(BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())));
+  const auto no_passphrase = [](char*, int, int, void*) { return 0; };
+  const Signed certificate(text ? PEM_read_bio_X509(text.get(), nullptr, no_passphrase, nullptr) : nullptr);
+  std::tm end{};
+  const bool found = certificate && ASN1_TIME_to_tm(X509_get0_notAfter(certificate.get()), &end) == 1;
+  ERR_clear_error();
+  return found ? std::optional<std::int64_t>(::timegm(&end)) : std::nullopt;
 }
 
 }  // namespace systole

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Creates the self-signed certificate of a server. Random numbers from the TLS library are the only input
-// besides the arguments.
+// Creates the self-signed certificate of a server, and reads when a certificate expires.
 #pragma once
 
+#include <cstdint>
+#include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "common/base/result.hpp"
@@ -17,5 +19,8 @@ struct Certificate {
 /// Returns a certificate for a server that other nodes reach at `hosts`, which are names or addresses (see is_host()).
 /// The certificate never expires, because a wrong clock must not stop replication.
 Result<Certificate> make_certificate(const std::vector<std::string>& hosts);
+
+/// Returns when the first certificate in a PEM text expires, in seconds since 1970; nullopt if there is none.
+std::optional<std::int64_t> certificate_end(std::string_view pem);
 
 }  // namespace systole

@@ -154,8 +154,14 @@ struct WriteChronicle {
   }
 };
 
+/// Exit code 0: the ACLs let this user change something. For front ends that offer only what is allowed.
+struct QueryRights {
+  template <class Archive>
+  void fields(Archive&) {}
+};
+
 using Request = std::variant<QueryCib, ChangeCib, SetAttribute, QueryAttribute, QueryCluster, Why, Cleanup, ConfirmLost,
-                             Reexec, Reload, ActAs, ReportFailure, QueryChronicle, WriteChronicle>;
+                             Reexec, Reload, ActAs, ReportFailure, QueryChronicle, WriteChronicle, QueryRights>;
 
 /// Round-trip times of the latest packets: out over the fastest link, back over this one.
 struct RoundTripInfo {

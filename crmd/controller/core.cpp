@@ -43,7 +43,10 @@ void Core::Impl::take(Now now, std::vector<membership::Effect> effects) {
     std::visit(Overloaded{
                    [&](membership::Transmit& transmit) { out.push_back(std::move(transmit)); },
                    [&](membership::StoreVote& store) { out.push_back(store); },
-                   [&](membership::Note& line) { out.push_back(std::move(line)); },
+                   [&](membership::Note& line) {
+                     tell_note(now, line);
+                     out.push_back(std::move(line));
+                   },
                    [&](const membership::LeaderChanged& changed) { leader_changed(now, changed); },
                    [&](const membership::QuorumChanged&) {},
                    [&](const membership::PeerUp& up) {

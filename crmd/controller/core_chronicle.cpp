@@ -3,6 +3,7 @@
 // Witnesses take no part in the exchange, because entries name resources.
 #include <algorithm>
 
+#include "common/base/agent_events.hpp"
 #include "common/base/exit_codes.hpp"
 #include "crmd/controller/core_impl.hpp"
 
@@ -64,6 +65,25 @@ void Core::Impl::write_chronicle(Now now, std::uint64_t client, wire::ChronicleE
     return reply(client, exit_code::usage, "only the cluster itself writes what happened");
   tell(now, std::move(entry));
   reply(client, exit_code::ok, "");
+}
+
+/// Returns false for an ordinary attribute.
+bool Core::Impl::tell_for_agent(Now now, std::uint64_t client, const wire::ipc::SetAttribute& wanted) {
+  const bool warns = wanted.name.starts_with(warning_attribute_prefix);
+  if (!wanted.is_private || !wanted.value || !(warns || wanted.name.starts_with(event_attribute_prefix))) return false;
+  tell(now, {.what = warns ? wire::Happened::warned : wire::Happened::noted,
+             .node = self_name().value,
+             .resource = wanted.name.substr((warns ? warning_attribute_prefix : event_attribute_prefix).size()),
+             .why = *wanted.value});
+  reply(client, exit_code::ok, "");
+  return true;
+}
+
+void Core::Impl::tell_note(Now now, const membership::Note& line) {
+  if (!line.is_event) return;
+  const bool warns = line.level == membership::Note::Level::warning;
+  tell(now,
+       {.what = warns ? wire::Happened::warned : wire::Happened::noted, .node = self_name().value, .why = line.text});
 }
 
 }  // namespace systole::controller

@@ -105,6 +105,8 @@ struct Core::Impl {
   void send_missing(NodeId to, const wire::EntryNumbers& theirs);
   void share_chronicle(Now now);
   void tell_chronicle(std::uint64_t client, const wire::ipc::QueryChronicle& query);
+  bool tell_for_agent(Now now, std::uint64_t client, const wire::ipc::SetAttribute& wanted);
+  void tell_note(Now now, const membership::Note& line);
   void write_chronicle(Now now, std::uint64_t client, wire::ChronicleEntry entry);
 
   // ---- leaving
@@ -166,9 +168,9 @@ struct Core::Impl {
   Time lease_until() const { return std::max(members.lease_until(), inherited_until); }
   Time target_answered_at{};  // mode ping; the start counts as an answer
   chronicle::Chronicle past;
-  std::uint64_t shared = 0;                      // the version of the chronicle that was last saved and sent
+  std::uint64_t shared = 0;                       // the version of the chronicle that was last saved and sent
   std::map<NodeId, wire::EntryNumbers> in_their;  // by node that is up: what its chronicle has
-  std::map<NodeId, Time> last_heard;             // of lost nodes
+  std::map<NodeId, Time> last_heard;              // of lost nodes
   bool leaving = false, stopping_alone = false, ended = false;
   std::optional<Time> departs_since;  // the leader has permitted it
   bool stops_rest = false;            // resources that the leader could not move are being stopped

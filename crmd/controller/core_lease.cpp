@@ -87,6 +87,9 @@ void Core::Impl::look_at_ping_targets(Now now) {
                                   silent ? std::optional<std::string>("silent") : std::nullopt, Duration{}, true};
   static_cast<void>(known.attributes.apply(change));
   if (decider()) send(decider(), AttributesWanted{{change}});
+  tell(now, {.what = silent ? wire::Happened::warned : wire::Happened::noted,
+             .node = self_name().value,
+             .why = silent ? "no ping target answers" : "a ping target answers again"});
   settle(now);
 }
 

@@ -78,7 +78,12 @@ void Core::Impl::ask(Now now, const ClientRequest& request) {
                  [&](const wire::ipc::WriteChronicle& write) { write_chronicle(now, request.client, write.entry); },
                  [&](const wire::ipc::ConfirmLost& lost) { confirm_lost(now, request.client, lost.node); },
                  [&](const wire::ipc::Reexec&) { begin_reexec(now, request.client); },
-                 [&](const wire::ipc::SetAttribute& wanted) { set_attribute(request.client, wanted); },
+                 [&](const wire::ipc::SetAttribute& wanted) {
+                   if (!tell_for_agent(now, request.client, wanted)) set_attribute(request.client, wanted);
+                 },
+                 [&](const wire::ipc::QueryRights&) {  // the shell has checked the ACLs
+                   reply(request.client, exit_code::ok, "");
+                 },
                  [&](const wire::ipc::QueryAttribute& wanted) { get_attribute(request.client, wanted); },
                  [&](const wire::ipc::Reload&) {  // handled by the shell
                    reply(request.client, exit_code::usage, "this process has no configuration to reload");

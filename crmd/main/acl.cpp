@@ -28,8 +28,9 @@ std::optional<Need> need_of(const ipc::Request& request) {
   constexpr Need nothing{}, see_status{"/cib/status"}, change_status{"/cib/status", true}, change_all{"/cib", true};
   const Need need = std::visit(
       Overloaded{
-          [&](const ipc::QueryCib&) { return nothing; },   // the reply has only what the user may read
-          [&](const ipc::ChangeCib&) { return nothing; },  // see below; the leader checks what it changes
+          [&](const ipc::QueryCib&) { return nothing; },     // the reply has only what the user may read
+          [&](const ipc::ChangeCib&) { return nothing; },    // see below; the leader checks what it changes
+          [&](const ipc::QueryRights&) { return nothing; },  // see below
           [&](const ipc::QueryCluster&) { return nothing; },
           [&](const ipc::QueryAttribute&) { return see_status; },
           [&](const ipc::Why&) { return see_all_resources; },
@@ -66,7 +67,9 @@ bool may_see_all_resources(const std::string& document, const cib::Caller& calle
 std::optional<ipc::Reply> refused_by_acl(const std::string& document, const cib::Caller& caller,
                                          const ipc::Request& request) {
   // A change is costly for the leader, so it gets none from users who can change nothing.
-  if (std::holds_alternative<ipc::ChangeCib>(request) && !cib::may_change_something(document, caller))
+  const bool changes =
+      std::holds_alternative<ipc::ChangeCib>(request) || std::holds_alternative<ipc::QueryRights>(request);
+  if (changes && !cib::may_change_something(document, caller))
     return ipc::Reply{
         exit_code::denied_by_acl,
         fmt::format("Permission denied: the cluster's ACLs do not let user '{}' change anything", caller.user),

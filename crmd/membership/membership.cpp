@@ -273,15 +273,19 @@ void Membership::Impl::look_at_links(Time now, Peer& peer) {
     if (dead == link.told_dead || peer.links.size() == 1) continue;
     link.told_dead = dead;
     probe(dead ? "link dead" : "link recovered");
+    std::string text = fmt::format("link {} to {} ", i, peer.name);
     if (dead)
-      say(Note::Level::warning, fmt::format("link {} to {} is dead: silent for {}; other links still work", i,
-                                            peer.name, seconds(config.deadtime)));
+      text += fmt::format("is dead: silent for {}; other links still work", seconds(config.deadtime));
     else if (const Duration probation = link.health.probation(now); probation > Duration::zero())
-      say(Note::Level::notice,
-          fmt::format("link {} to {} recovered ({} flaps); it will be used for messages after {} without interruption",
-                      i, peer.name, link.health.flaps(), seconds(probation)));
+      text += fmt::format("recovered ({} flaps); it will be used for messages after {} without interruption",
+                          link.health.flaps(), seconds(probation));
     else
-      say(Note::Level::notice, fmt::format("link {} to {} recovered", i, peer.name));
+      text += "recovered";
+    // If all links fail, the loss of the node is the event.
+    const bool is_heard =
+        std::ranges::any_of(peer.links, [&](const Link& each) { return each.health.state(now) == LinkState::up; });
+    effects.push_back(Note{
+        .level = dead ? Note::Level::warning : Note::Level::notice, .text = std::move(text), .is_event = is_heard});
   }
 }
 

@@ -124,6 +124,7 @@ struct Note {
   enum class Level { info, notice, warning } level = Level::info;
   std::string text;
   std::string_view message_id = {};  // from common/base/message_ids.hpp; "": has no catalog entry
+  bool is_event = false;             // `systole events` shows it, too
 };
 using Effect = std::variant<Transmit, StoreVote, PeerUp, PeerLost, LeaderChanged, QuorumChanged, Deliver, Note>;
 

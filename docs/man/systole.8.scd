@@ -101,6 +101,39 @@ order in which you give them. Each of them can be given several times.
 *--quorum* *yes* | *no*
 	Whether the cluster has quorum, regardless of the events. Default: the current state.
 
+## systole top
+
+Shows the cluster live in a terminal: the verdict of *systole status*, nodes, resources and the latest events. Select a node or a resource
+with the arrow keys, or with *j* and *k*. Each command first shows a dry run, and changes nothing until you press *y*. If *NO_COLOR* is set,
+there are no colours.
+
+*w*
+	For a resource: why it runs where it does. For a node: what would happen if it failed now.
+
+*m*
+	Move the resource. For a database, switch over to the replica.
+
+*s*
+	Put the node into standby, or end its standby.
+
+*c*
+	Forget the failures of the resource.
+
+*e*, *d*, *q*
+	Show all events, show the whole status, quit.
+
+## systole report [FILE]
+
+Packs what is needed to understand an incident into a tar.gz archive that only you can read: the cluster's events, status and CIB, and this
+node's _cluster.conf_, latest 200 decisions and logs, including the error log of its database. Run it on each node. It also works while
+*crmd* is not running, and names what it could not collect. _FILE_ must not exist. Default: _systole-report-NODE-TIME.tar.gz_.
+
+Keys are never included. Passwords, tokens and the URLs of webhooks are removed. Logs can still quote rows of your database, so read them
+before you pass the archive on.
+
+*--since* _TIME_
+	As for *systole events*. It applies to events, decisions and the journal; of log files, the last 8 MiB are included.
+
 ## systole verify
 
 Checks _cluster.conf_, the key and the CIB, and prints what the mode guarantees. The exit status is 78 if there are errors.

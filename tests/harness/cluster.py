@@ -109,8 +109,8 @@ class Cluster(Machines):
         nodes = ""
         for i, name in enumerate(self.names, 1):
             role = "        witness: yes\n" if name == self.witness else ""
-            nodes += (f"    node {{\n        nodeid: {i}\n        name: {name}\n"
-                      f"        ring0_addr: {self.rig.address(name)}\n{role}    }}\n")
+            links = "".join(f"        ring{k}_addr: {self.rig.address(name, k)}\n" for k in range(self.links))
+            nodes += f"    node {{\n        nodeid: {i}\n        name: {name}\n{links}{role}    }}\n"
         (etc / "systole/cluster.conf").write_text(CLUSTER_CONF.format(
             name=self.rig.prefix, keepalive=self.keepalive, deadtime=self.deadtime, nodes=nodes, quorum=self.quorum))
         (etc / "systole/authkey").write_text(key + "\n")
@@ -137,6 +137,15 @@ class Cluster(Machines):
     def configure(self, seconds=30):
         """Loads the configuration as soon as there is a leader."""
         replace_configuration(self, self.configuration(), seconds)
+
+    def start(self, seconds=300):
+        """Switches the prepared nodes on, and returns the primary once the cluster is redundant and idle."""
+        for node in self.names:
+            self.rig.poweron(node)
+        self.configure(seconds)
+        primary = wait_until(self.redundant, seconds, "a primary and a replica in sync", 0.2)
+        self.at(primary, "systole", "wait", "--timeout", seconds)
+        return primary
 
     # -- looking ---------------------------------------------------------------------------------------------------
     def ask(self, node, *words, seconds=3):

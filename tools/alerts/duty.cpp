@@ -41,6 +41,8 @@ bool is_alarm(const ChronicleEntry& entry) {
     case Happened::configured:
     case Happened::trouble_over:
     case Happened::told:
+    case Happened::noted:
+    case Happened::warned:  // if the problem lasts, the cluster's health changes
       return false;
   }
   return false;

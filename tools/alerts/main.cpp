@@ -8,7 +8,6 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include <chrono>
 #include <string_view>
 
 #include "common/base/exit_codes.hpp"
@@ -16,6 +15,7 @@
 #include "tools/alert_commands.hpp"
 #include "tools/alerts/reporter.hpp"
 #include "tools/alerts/send.hpp"
+#include "tools/local_time.hpp"
 
 namespace {
 
@@ -23,10 +23,6 @@ using namespace systole;
 using namespace systole::tools;
 
 constexpr int look_every_ms = 1000;
-
-std::int64_t now_ms() {
-  return to_ms(std::chrono::system_clock::now().time_since_epoch());
-}
 
 void log(const std::string& line) {
   fmt::print(stderr, "systole-alerts: {}\n", line);
@@ -52,7 +48,7 @@ int test(DaemonLink& daemon) {
     if (!is_own(alert)) continue;
     for (const cib::Recipient& recipient : alert.recipients) {
       ++count;
-      const auto sent = send(test_message(*view), recipient, now_ms() / 1000);
+      const auto sent = send(test_message(*view), recipient, epoch_ms() / 1000);
       fmt::print("{}: {}\n", recipient.value, sent ? "sent" : sent.error().what);
       if (!sent) ++failures;
     }
@@ -64,15 +60,15 @@ int test(DaemonLink& daemon) {
 int report(SocketLink& daemon, pid_t parent) {
   // crmd starts another one when it is started again.
   ::prctl(PR_SET_PDEATHSIG, SIGTERM);
-  Reporter reporter(daemon,
-                    {.send = [](const Message& message,
-                                const cib::Recipient& recipient) { return send(message, recipient, now_ms() / 1000); },
-                     .run_programs = run_programs,
-                     .log = log});
+  Reporter reporter(
+      daemon, {.send = [](const Message& message,
+                          const cib::Recipient& recipient) { return send(message, recipient, epoch_ms() / 1000); },
+               .run_programs = run_programs,
+               .log = log});
   std::string trouble;
   while (::getppid() == parent) {
     while (::waitpid(-1, nullptr, WNOHANG) > 0) continue;
-    const auto looked = reporter.look(now_ms());
+    const auto looked = reporter.look(epoch_ms());
     const std::string now = looked ? "" : looked.error().what;
     if (!now.empty() && now != trouble) log(now);
     trouble = now;

@@ -12,7 +12,6 @@
 #include "common/base/utf8.hpp"
 #include "tools/events.hpp"
 #include "tools/json.hpp"
-#include "tools/link_status.hpp"
 
 namespace systole::tools {
 namespace {
@@ -62,6 +61,29 @@ std::string date_header(std::int64_t now_s) {
                      parts.tm_sec);
 }
 
+/// Slack reads <…> as a link or a mention.
+Json for_slack(const Message& message) {
+  std::string text;
+  for (const char c : fmt::format("*{}*\n```{}```", message.subject, message.text))
+    text += c == '&' ? "&amp;" : c == '<' ? "&lt;" : c == '>' ? "&gt;" : std::string(1, c);
+  return {{"text", text}};
+}
+
+/// The workflows of Teams accept only an Adaptive Card, whose text blocks ignore single line breaks.
+Json for_teams(const Message& message) {
+  Json body = Json::array();
+  body.push_back({{"type", "TextBlock"}, {"text", message.subject}, {"weight", "Bolder"}, {"wrap", true}});
+  for (const std::string& line : split(message.text, '\n'))
+    if (!line.empty())
+      body.push_back({{"type", "TextBlock"},
+                      {"text", trim(line)},
+                      {"spacing", line.starts_with(' ') ? "None" : "Small"},
+                      {"wrap", true}});
+  const Json card{{"type", "AdaptiveCard"}, {"version", "1.2"}, {"body", std::move(body)}};
+  const Json attachment{{"contentType", "application/vnd.microsoft.card.adaptive"}, {"content", card}};
+  return {{"type", "message"}, {"attachments", Json::array({attachment})}};
+}
+
 }  // namespace
 
 Message message_about(const StatusView& now, const std::vector<wire::ChronicleEntry>& entries, std::int64_t until_ms) {
@@ -76,10 +98,7 @@ Message message_about(const StatusView& now, const std::vector<wire::ChronicleEn
   const bool is_well = message.health == Health::well;
   if (headlines.empty() || is_well) headlines.push_back(is_well ? "all is well" : first_line(verdict));
   message.subject = fmt::format("{}: {}", message.cluster, join(headlines, "; "));
-  message.text = fmt::format("Now\n{}", verdict);
-  for (const std::string& problem : now.cluster.problems) message.text += fmt::format("  {}\n", problem);
-  for (const std::string& trouble : link_troubles(now.cluster)) message.text += fmt::format("  {}\n", trouble);
-  message.text += "\n";
+  message.text = fmt::format("Now\n{}\n", verdict_with_problems(now));
   if (!stories.empty()) message.text += "What happened\n";
   if (std::ssize(stories) > stories_max) {
     message.text +=
@@ -107,7 +126,10 @@ std::string mail_text(const Message& message, const std::string& from, const std
       from, to, header_value(message.subject), date_header(now_s), message.text);
 }
 
-std::string webhook_json(const Message& message) {
+std::string webhook_json(const Message& message, std::string_view host) {
+  if (host == "hooks.slack.com") return printed(for_slack(message), Layout::one_line);
+  for (const std::string_view domain : {".logic.azure.com", ".powerplatform.com", ".webhook.office.com"})
+    if (host.ends_with(domain)) return printed(for_teams(message), Layout::one_line);
   return printed({{"text", message.subject + "\n\n" + message.text},
                   {"cluster", message.cluster},
                   {"subject", message.subject},

@@ -23,6 +23,7 @@ Message test_message(const StatusView& now);
 /// The mail with its header. Lines end with a line feed.
 std::string mail_text(const Message& message, const std::string& from, const std::string& to, std::int64_t now_s);
 /// JSON for webhooks. Slack, Mattermost, Teams and others show the member "text".
-std::string webhook_json(const Message& message);
+/// Slack and Teams, recognized by the webhook's `host`, get their own formats.
+std::string webhook_json(const Message& message, std::string_view host = {});
 
 }  // namespace systole::tools

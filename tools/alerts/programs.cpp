@@ -50,7 +50,14 @@ std::optional<agents::Environment> alert_environment(const Occasion& occasion, c
                                                      const cib::Recipient& recipient) {
   const ChronicleEntry& entry = occasion.entry;
   agents::Environment about;
-  if (alert.nodes && (entry.what == Happened::lost || entry.what == Happened::joined)) {
+  if (!occasion.attribute.empty()) {
+    if (!alert.attributes || !(alert.attribute_names.empty() || has(alert.attribute_names, occasion.attribute)))
+      return std::nullopt;
+    about = {{"kind", "attribute"},
+             {"attribute_name", occasion.attribute},
+             {"attribute_value", occasion.value},
+             {"nodeid", std::to_string(occasion.node_id)}};
+  } else if (alert.nodes && (entry.what == Happened::lost || entry.what == Happened::joined)) {
     about = {{"kind", "node"},
              {"desc", entry.what == Happened::lost ? "lost" : "member"},
              {"nodeid", std::to_string(occasion.node_id)}};

@@ -18,6 +18,8 @@ struct Occasion {
   wire::ChronicleEntry entry;
   std::uint32_t node_id = 0;   // of the entry's node
   std::uint64_t sequence = 0;  // counts the events of this node
+  /// A changed node attribute; then `entry` has only the time and the node. A deleted attribute has an empty value.
+  std::string attribute = {}, value = {};
 };
 
 /// Returns the environment for the recipient; nullopt if the alert does not want this kind of event. Pure.

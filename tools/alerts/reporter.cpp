@@ -27,11 +27,11 @@ Result<void> Reporter::look(std::int64_t now_ms) {
   if (!reply) return reply.error();
   if (!reply->cluster) return refusal(*reply);
   if (const auto read = read_alerts(*reply->cluster); !read) return read;
-  const std::uint64_t before = mark_;
+  const std::uint64_t before = chronicle_.mark;
   if (const auto read = read_chronicle(); !read) return read;
   if (!reports(*reply->cluster, now_ms)) return {};
-  run_programs(*reply->cluster);
-  if (people_.empty() || (before == mark_ && now_ms < looked_ms_ + status_every_ms)) return {};
+  run_programs(*reply->cluster, now_ms);
+  if (people_.empty() || (before == chronicle_.mark && now_ms < looked_ms_ + status_every_ms)) return {};
   looked_ms_ = now_ms;
   return inform(now_ms);
 }
@@ -54,35 +54,57 @@ Result<void> Reporter::read_alerts(const ipc::ClusterInfo& cluster) {
 
 /// Entries that are there at the first call are no news.
 Result<void> Reporter::read_chronicle() {
-  const auto reply = daemon_.ask(ipc::QueryChronicle{mark_});
-  if (!reply) return reply.error();
-  auto chronicle = chronicle_in(*reply);
-  if (reply->exit_code != 0 || !chronicle) return Error{Errc::protocol, "crmd does not tell what happened"};
-  if (chronicle->mark == mark_) return {};
-  mark_ = chronicle->mark;
-  entries_ = std::move(chronicle->entries);
+  const auto changed = update_chronicle(daemon_, chronicle_);
+  if (!changed) return changed.error();
+  if (!*changed) return {};
   if (seen_)
-    for (wire::ChronicleEntry& entry : beyond(*seen_, entries_)) news_.push_back(std::move(entry));
-  seen_ = numbers_of(entries_);
+    for (wire::ChronicleEntry& entry : beyond(*seen_, chronicle_.entries)) news_.push_back(std::move(entry));
+  seen_ = numbers_of(chronicle_.entries);
   return {};
 }
 
 bool Reporter::reports(const ipc::ClusterInfo& cluster, std::int64_t now_ms) {
   if (!cluster.leader.empty()) {
     leaderless_ms_ = 0;
-    if (cluster.leader != cluster.self) news_.clear();
+    if (cluster.leader != cluster.self) {
+      news_.clear();
+      attributes_.reset();
+    }
     return cluster.leader == cluster.self;
   }
   if (leaderless_ms_ == 0) leaderless_ms_ = now_ms;
   return now_ms - leaderless_ms_ >= without_leader_ms;
 }
 
-void Reporter::run_programs(const ipc::ClusterInfo& cluster) {
+/// Attributes change too often for the chronicle, so they are compared with those of the previous look.
+std::vector<Occasion> Reporter::changed_attributes(std::int64_t now_ms) {
+  std::vector<Occasion> changes;
+  if (std::ranges::none_of(programs_, &cib::Alert::attributes)) {
+    attributes_.reset();
+    return changes;
+  }
+  const auto situation = gather_situation(daemon_);
+  if (!situation) return changes;
+  const bool is_first = !attributes_;
+  if (is_first) attributes_.emplace();
+  for (const auto& [node, state] : situation->status.nodes) {
+    cib::Pairs before = std::exchange((*attributes_)[node], state.transient), now = state.transient;
+    for (const auto& [name, value] : before) now.try_emplace(name);
+    for (const auto& [name, value] : now)
+      if (!is_first && before[name] != value)
+        changes.push_back({.entry = {.at_ms = now_ms, .node = node.value}, .attribute = name, .value = value});
+  }
+  return changes;
+}
+
+void Reporter::run_programs(const ipc::ClusterInfo& cluster, std::int64_t now_ms) {
   std::vector<Occasion> occasions;
-  for (wire::ChronicleEntry& entry : std::exchange(news_, {})) {
-    const auto node = std::ranges::find(cluster.nodes, entry.node, &ipc::NodeInfo::name);
-    const std::uint32_t id = node == cluster.nodes.end() ? 0 : node->id;
-    occasions.push_back({.entry = std::move(entry), .node_id = id, .sequence = ++sequence_});
+  for (wire::ChronicleEntry& entry : std::exchange(news_, {})) occasions.push_back({.entry = std::move(entry)});
+  std::ranges::move(changed_attributes(now_ms), std::back_inserter(occasions));
+  for (Occasion& occasion : occasions) {
+    const auto node = std::ranges::find(cluster.nodes, occasion.entry.node, &ipc::NodeInfo::name);
+    occasion.node_id = node == cluster.nodes.end() ? 0 : node->id;
+    occasion.sequence = ++sequence_;
   }
   if (!programs_.empty() && !occasions.empty()) outlets_.run_programs(occasions, programs_);
 }
@@ -96,14 +118,14 @@ Result<void> Reporter::inform(std::int64_t now_ms) {
 }
 
 Result<void> Reporter::inform(const cib::Recipient& recipient, const StatusView& view, std::int64_t now_ms) {
-  const Informed known = Duty::informed(entries_, recipient.id);
+  const Informed known = Duty::informed(chronicle_.entries, recipient.id);
   if (known.until_ms == 0) return note(recipient, view, now_ms);  // it is new: the past does not concern it
   const Condition condition{view.health(), !view.healing.empty()};
-  if (!duty_.is_due(entries_, recipient.id, condition, now_ms)) return {};
+  if (!duty_.is_due(chronicle_.entries, recipient.id, condition, now_ms)) return {};
   Pause& pause = pauses_[recipient.id];
   const bool worse = condition.health > known.health;
   if (now_ms < pause.until_ms && !(worse && pause.length_ms > pause_min_ms)) return {};
-  const auto sent = outlets_.send(message_about(view, entries_, known.until_ms), recipient);
+  const auto sent = outlets_.send(message_about(view, chronicle_.entries, known.until_ms), recipient);
   const bool goes_on = sent && now_ms < pause.until_ms + pause.length_ms;
   pause.length_ms = goes_on ? std::min(pause.length_ms * pause_factor, pause_max_ms) : pause_min_ms;
   pause.until_ms = now_ms + pause.length_ms;

@@ -35,7 +35,8 @@ class Reporter {
   Result<void> read_alerts(const wire::ipc::ClusterInfo& cluster);
   Result<void> read_chronicle();
   bool reports(const wire::ipc::ClusterInfo& cluster, std::int64_t now_ms);
-  void run_programs(const wire::ipc::ClusterInfo& cluster);
+  std::vector<Occasion> changed_attributes(std::int64_t now_ms);
+  void run_programs(const wire::ipc::ClusterInfo& cluster, std::int64_t now_ms);
   Result<void> inform(std::int64_t now_ms);
   Result<void> inform(const cib::Recipient& recipient, const StatusView& view, std::int64_t now_ms);
   Result<void> note(const cib::Recipient& recipient, const StatusView& view, std::int64_t now_ms);
@@ -46,8 +47,8 @@ class Reporter {
   std::vector<cib::Alert> programs_;
   std::vector<cib::Recipient> people_;
   Duty duty_;
-  Duty::Entries entries_;
-  std::uint64_t mark_ = 0;
+  wire::ipc::ChronicleReply chronicle_;
+  std::optional<std::map<NodeName, cib::Pairs>> attributes_;    // of the nodes, while an alert selects them
   std::optional<std::map<std::uint64_t, std::uint32_t>> seen_;  // the newest entry of each daemon
   Duty::Entries news_;                                          // not yet passed to the programs
   std::uint64_t sequence_ = 0;

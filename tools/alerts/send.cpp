@@ -12,6 +12,7 @@
 #include "agents/kit/child.hpp"
 #include "common/base/handles.hpp"
 #include "common/clock/clock.hpp"
+#include "tools/alert_commands.hpp"
 #include "tools/founding.hpp"
 
 namespace systole::tools {
@@ -61,7 +62,7 @@ Result<void> post(const Message& message, const std::string& url) {
   const Curl transfer(curl_easy_init());
   const Words headers(curl_slist_append(nullptr, "Content-Type: application/json"));
   if (!transfer || !headers) return Error{Errc::io, "not enough memory"};
-  const std::string body = webhook_json(message);
+  const std::string body = webhook_json(message, webhook_host(url).value_or(""));
   curl_easy_setopt(transfer.get(), CURLOPT_URL, url.c_str());
   curl_easy_setopt(transfer.get(), CURLOPT_PROTOCOLS_STR, "http,https");
   curl_easy_setopt(transfer.get(), CURLOPT_HTTPHEADER, headers.get());
@@ -78,7 +79,8 @@ Result<void> send_by_smtp(const std::string& mail, const std::string& server, co
   std::string_view rest = mail;
   curl_easy_setopt(transfer.get(), CURLOPT_URL, server.c_str());
   curl_easy_setopt(transfer.get(), CURLOPT_PROTOCOLS_STR, "smtp,smtps");
-  curl_easy_setopt(transfer.get(), CURLOPT_USE_SSL, static_cast<long>(CURLUSESSL_TRY));
+  const bool logs_in = server.find('@') != std::string::npos;  // a password is never sent unencrypted
+  curl_easy_setopt(transfer.get(), CURLOPT_USE_SSL, static_cast<long>(logs_in ? CURLUSESSL_ALL : CURLUSESSL_TRY));
   curl_easy_setopt(transfer.get(), CURLOPT_MAIL_FROM, fmt::format("<{}>", from).c_str());
   curl_easy_setopt(transfer.get(), CURLOPT_MAIL_RCPT, recipients.get());
   curl_easy_setopt(transfer.get(), CURLOPT_READFUNCTION, &read_rest);
@@ -102,7 +104,7 @@ Result<void> send_by_sendmail(const std::string& mail, const std::string& from, 
 
 Result<void> send(const Message& message, const cib::Recipient& recipient, std::int64_t now_s) {
   const std::string &to = recipient.value, server = value_of(recipient, "smtp");
-  if (to.starts_with("http://") || to.starts_with("https://")) return post(message, to);
+  if (webhook_host(to)) return post(message, to);
   std::string from = value_of(recipient, "from");
   if (from.empty()) from = "systole@" + host_name();
   if (to.empty() || !is_one_line(to) || !is_one_line(from))

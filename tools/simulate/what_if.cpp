@@ -203,6 +203,14 @@ int what_if(Surroundings& here, const WhatIfOptions& options) {
   return rests ? exit_code::ok : exit_code::error;
 }
 
+int show_reaction(Surroundings& here, const Situation& situation) {
+  World world = World::of(situation);
+  here.out += "The cluster would:\n";
+  const bool rests = react(world, here.out);
+  here.out += outcome(world);
+  return rests ? exit_code::ok : exit_code::error;
+}
+
 int why_not_on(Surroundings& here, const std::string& cib_file, const std::string& resource, const std::string& node) {
   auto world = read_world(here, cib_file);
   if (!world) return fail(here, "systole", world.error());

@@ -25,6 +25,10 @@ struct WhatIfOptions {
 };
 int what_if(Surroundings& here, const WhatIfOptions& options);
 
+struct Situation;
+/// Prints what the cluster would do in this situation, and where its resources would run in the end.
+int show_reaction(Surroundings& here, const Situation& situation);
+
 /// An empty `cib_file` is the running cluster.
 int why_not_on(Surroundings& here, const std::string& cib_file, const std::string& resource, const std::string& node);
 

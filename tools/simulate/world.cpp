@@ -11,6 +11,7 @@
 #include "common/base/text.hpp"
 #include "common/base/time_zone.hpp"
 #include "crmd/scheduler/outcome.hpp"
+#include "tools/continuity.hpp"
 
 namespace systole::tools {
 
@@ -57,11 +58,27 @@ Result<World> World::of(std::string text, std::int64_t now_s) {
     if (node.id == dc) world.dc_ = node.uname;
   world.said_time_ = parse_int<std::int64_t>(header_value(cib, "execution-date"));
   world.now_s_ = world.said_time_.value_or(now_s);
-  for (const auto& [name, node] : world.status_.nodes)
-    for (const auto& [id, history] : node.history)
-      for (const auto& [key, entry] : history.entries) world.call_id_ = std::max(world.call_id_, entry.call_id);
-  world.learn_names();
+  world.read_history();
   return world;
+}
+
+World World::of(const Situation& situation) {
+  World world;
+  world.configuration_ = situation.configuration;
+  world.status_ = situation.status;
+  world.quorate_ = situation.cluster.quorate;
+  world.dc_ = NodeName{situation.cluster.leader};
+  world.now_s_ = situation.now_s;
+  world.as_crmd();
+  world.read_history();
+  return world;
+}
+
+void World::read_history() {
+  for (const auto& [name, node] : status_.nodes)
+    for (const auto& [id, history] : node.history)
+      for (const auto& [key, entry] : history.entries) call_id_ = std::max(call_id_, entry.call_id);
+  learn_names();
 }
 
 /// Without fencing, the histories of offline nodes do not count.

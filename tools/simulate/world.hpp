@@ -17,6 +17,8 @@
 
 namespace systole::tools {
 
+struct Situation;
+
 /// Removes the instance number: "db:0" becomes "db".
 std::string without_number(const std::string& id);
 
@@ -24,6 +26,9 @@ class World {
  public:
   /// `now_s` is in seconds since 1970, and used if the CIB contains no time.
   static Result<World> of(std::string text, std::int64_t now_s);
+
+  /// A cluster of crmd. It has no document().
+  static World of(const Situation& situation);
 
   scheduler::View view() const;
   /// Follows the rules of crmd from now on: there is no fencing, and a lost node has stopped its resources when its
@@ -89,6 +94,7 @@ class World {
   NodeName dc_;
   std::int64_t now_s_ = 0;
   std::optional<std::int64_t> said_time_;
+  void read_history();
   void learn_names();
   std::set<std::string> known_;  // resources with a history that counts
   std::int32_t call_id_ = 0;

@@ -3,17 +3,14 @@
 #include "tools/web/answers.hpp"
 
 #include <fmt/format.h>
-#include <sys/mman.h>
 
 #include <algorithm>
-#include <optional>
+#include <map>
 
-#include "tools/commands.hpp"
 #include "tools/events.hpp"
-#include "tools/simulate/what_if.hpp"
+#include "tools/simulate/interactive.hpp"
 #include "tools/status.hpp"
 #include "tools/story.hpp"
-#include "tools/web/switch_over.hpp"
 
 namespace systole::web {
 namespace {
@@ -27,16 +24,6 @@ using wire::Happened;
 namespace ipc = wire::ipc;
 
 constexpr std::int64_t week_ms = 7 * 86'400'000LL;
-
-std::string text_in(const Json& body, const char* name) {
-  const auto found = body.is_object() ? body.find(name) : body.end();
-  return body.is_object() && found != body.end() && found->is_string() ? found->get<std::string>() : std::string{};
-}
-
-bool is_set(const Json& body, const char* name) {
-  const auto found = body.is_object() ? body.find(name) : body.end();
-  return body.is_object() && found != body.end() && found->is_boolean() && found->get<bool>();
-}
 
 const char* name_of(tools::Health health) {
   switch (health) {
@@ -72,7 +59,7 @@ Json databases_json(const tools::Situation& situation) {
       nodes.push_back({{"node", node},
                        {"kind", name_of(notice.kind)},
                        {"streams", notice.streams},
-                       {"behind_s", notice.behind_s},
+                       {"behind_s", mysql::lag_of(facts, node)},
                        {"stalled", notice.stalled}});
     all.push_back({{"resource", resource},
                    {"primary", facts.record.primary},
@@ -96,63 +83,26 @@ Json outages_json(const std::vector<ChronicleEntry>& entries) {
   return all;
 }
 
-/// Runs a command of `systole`, and returns what it prints.
-template <class Command>
-Reply run(tools::DaemonLink& daemon, const Command& command) {
-  tools::Surroundings here;
-  here.environment = tools::own_environment;
-  here.daemon = &daemon;
-  const int code = command(here);
-  return {200, printed({{"ok", code == exit_code::ok}, {"text", here.out + here.err}}, Layout::one_line)};
-}
-
-Reply say(const std::string& text) {
-  return {200, printed({{"ok", true}, {"text", text}}, Layout::one_line)};
-}
-
-Reply ask(tools::DaemonLink& daemon, const Json& body) {
-  const std::string question = text_in(body, "question"), node = text_in(body, "node");
-  if (question == "why")
-    return run(daemon, [&](tools::Surroundings& here) { return tools::why(here, text_in(body, "resource")); });
-  if (question != "loss" || node.empty()) return refusal(400, "an unknown question");
-  return run(daemon, [&](tools::Surroundings& here) {
-    return tools::what_if(here, {.steps = {{tools::Step::What::node_dies, node}}});
-  });
-}
-
-Reply standby(tools::DaemonLink& daemon, const std::string& node, bool off, bool really) {
-  return run(daemon, [&](tools::Surroundings& here) {
-    if (really) return tools::standby(here, {.node = node, .off = off, .force = true}, [](Duration) {});
-    const std::string change = fmt::format("{}:standby={}", node, off ? "off" : "on");
-    return tools::what_if(here, {.steps = {{tools::Step::What::attribute, change}}});
-  });
-}
-
-Reply act(tools::DaemonLink& daemon, const Json& body) {
-  const std::string action = text_in(body, "action"), node = text_in(body, "node"),
-                    resource = text_in(body, "resource");
-  const bool really = is_set(body, "really");
-  if ((action == "standby" || action == "online") && !node.empty())
-    return standby(daemon, node, action == "online", really);
-  if (action == "cleanup" && !resource.empty()) {
-    if (!really)
-      return say(
-          fmt::format("The cluster will forget the failures of {}, and try again to run it on all nodes.\n", resource));
-    return run(daemon, [&](tools::Surroundings& here) { return tools::cleanup(here, resource, ""); });
-  }
-  if (action == "switch" && !resource.empty() && !node.empty())
-    return run(daemon, [&](tools::Surroundings& here) {
-      return really ? switch_over(here, resource, node) : show_switch_over(here, resource, node);
-    });
-  return refusal(400, "an unknown action");
+Reply interact(tools::DaemonLink& daemon, const Json& body, bool asks) {
+  using Kind = tools::Interaction::Kind;
+  static const std::map<std::string, Kind> kinds{
+      {"why", Kind::why},       {"loss", Kind::loss},          {"standby", Kind::standby},
+      {"online", Kind::online}, {"switch", Kind::switch_over}, {"cleanup", Kind::cleanup}};
+  const auto kind = kinds.find(text_in(body, asks ? "question" : "action"));
+  if (kind == kinds.end()) return refusal(400, "unknown question or action");
+  const tools::Interaction wanted{kind->second, text_in(body, "resource"), text_in(body, "node")};
+  const bool of_resource = wanted.kind == Kind::why || wanted.kind == Kind::cleanup;
+  if (wanted.is_question() != asks || (of_resource ? wanted.resource : wanted.node).empty())
+    return refusal(400, "invalid question or action");
+  const auto result = tools::interact(daemon, wanted, body.contains("really") && body["really"] == true);
+  return {200, printed({{"ok", result.ok}, {"text", result.text}}, Layout::one_line)};
 }
 
 }  // namespace
 
 Reply Answers::answer(const std::string& path, const Json& body, std::int64_t now_ms) {
   if (path == "/api/state") return state(now_ms);
-  if (path == "/api/ask") return ask(daemon_, body);
-  if (path == "/api/act") return act(daemon_, body);
+  if (path == "/api/ask" || path == "/api/act") return interact(daemon_, body, path == "/api/ask");
   return refusal(404, "there is no such page");
 }
 
@@ -174,30 +124,27 @@ Reply Answers::state(std::int64_t now_ms) {
 }
 
 Result<void> Answers::read_chronicle(std::int64_t now_ms) {
-  const auto reply = daemon_.ask(ipc::QueryChronicle{mark_});
-  if (!reply) return reply.error();
-  if (reply->exit_code != 0) return tools::refusal(*reply);
-  auto chronicle = tools::chronicle_in(*reply);
-  if (!chronicle) return Error{Errc::protocol, "crmd runs another version"};
-  if (chronicle->mark == mark_) return {};
-  mark_ = chronicle->mark;
-  std::erase_if(chronicle->entries, [&](const ChronicleEntry& entry) { return entry.at_ms < now_ms - week_ms; });
+  ipc::ChronicleReply chronicle{mark_, {}};
+  const auto changed = tools::update_chronicle(daemon_, chronicle);
+  if (!changed) return changed.error();
+  if (!*changed) return {};
+  mark_ = chronicle.mark;
+  std::erase_if(chronicle.entries, [&](const ChronicleEntry& entry) { return entry.at_ms < now_ms - week_ms; });
   const auto line_json = [](const tools::StoryLine& line) { return Json{{"at_ms", line.at_ms}, {"text", line.text}}; };
   stories_ = printed(
       array(
-          tools::stories_of(chronicle->entries),
+          tools::stories_of(chronicle.entries),
           [&](const tools::Story& story) {
             return Json{{"at_ms", story.at_ms}, {"headline", story.headline}, {"lines", array(story.lines, line_json)}};
           }),
       Layout::one_line);
-  outages_ = printed(outages_json(chronicle->entries), Layout::one_line);
+  outages_ = printed(outages_json(chronicle.entries), Layout::one_line);
   return {};
 }
 
-/// Asks for something that only those who may act can ask for, and that does nothing.
 bool Answers::may_act() {
-  const auto reply = daemon_.ask(ipc::Cleanup{.resource = {}, .node = "?"});
-  return reply && reply->exit_code == exit_code::no_such;
+  const auto reply = daemon_.ask(ipc::QueryRights{});
+  return reply && reply->exit_code == exit_code::ok;
 }
 
 }  // namespace systole::web

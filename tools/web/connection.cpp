@@ -42,7 +42,12 @@ std::string token_in(std::string_view cookies) {
 }  // namespace
 
 Connection::Connection(boost::asio::ip::tcp::socket socket, Site& site, http::ServerCertificate& certificate)
-    : stream_(std::move(socket)), site_(site), certificate_(certificate), buffer_(head_bytes_max + body_bytes_max) {}
+    : stream_(std::move(socket)), site_(site), certificate_(certificate), buffer_(head_bytes_max + body_bytes_max) {
+  Code ignored;
+  address_ = stream_.socket().remote_endpoint(ignored).address().to_string();
+  if (constexpr std::string_view mapped = "::ffff:"; address_.starts_with(mapped)) address_.erase(0, mapped.size());
+  stream_.socket().set_option(boost::asio::ip::tcp::no_delay(true), ignored);
+}
 
 void Connection::begin() {
   stream_.expires_after(begin_max);
@@ -68,7 +73,6 @@ void Connection::encrypt() {
 }
 
 void Connection::read() {
-  answering_ = false;
   parser_.emplace();
   parser_->header_limit(head_bytes_max);
   parser_->body_limit(body_bytes_max);
@@ -82,7 +86,6 @@ void Connection::read() {
 }
 
 void Connection::on_request() {
-  answering_ = true;
   if (!tls_) return send_elsewhere();
   const auto& request = parser_->get();
   const std::string target = text_of(request.target());
@@ -91,7 +94,9 @@ void Connection::on_request() {
                 .path = target.substr(0, target.find('?')),
                 .body = request.body(),
                 .token = token_in(text_of(request[beast::field::cookie])),
-                .of_page = request.count("X-Systole") > 0},
+                .of_page = request.count("X-Systole") > 0,
+                .address = address_,
+                .accepts = text_of(request[beast::field::accept])},
                [self = shared_from_this()](Response response) { self->send(std::move(response)); });
 }
 

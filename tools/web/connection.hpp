@@ -24,8 +24,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
 
   void begin();
   void end();
-  /// Returns whether it is waiting for the browser.
-  bool is_idle() const { return !answering_; }
+  /// Returns the browser's address.
+  const std::string& address() const { return address_; }
 
  private:
   using Code = boost::system::error_code;
@@ -49,7 +49,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   boost::beast::flat_buffer buffer_;
   std::optional<boost::beast::http::request_parser<boost::beast::http::string_body>> parser_;
   boost::beast::http::response<boost::beast::http::string_body> response_;
-  bool answering_ = false;
+  std::string address_;
 };
 
 }  // namespace systole::web

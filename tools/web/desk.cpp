@@ -2,90 +2,130 @@
 // See desk.hpp.
 #include "tools/web/desk.hpp"
 
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <poll.h>
-#include <string.h>
-#include <sys/prctl.h>
+#include <unistd.h>
 
-#include <chrono>
-
+#include "agents/kit/paths.hpp"
+#include "common/clock/clock.hpp"
 #include "tools/events.hpp"
+#include "tools/local_time.hpp"
 #include "tools/status.hpp"
 #include "tools/web/answers.hpp"
 #include "tools/web/frame.hpp"
 #include "tools/web/history.hpp"
 #include "tools/web/login.hpp"
 #include "tools/web/metrics.hpp"
+#include "tools/web_commands.hpp"
 
 namespace systole::web {
 namespace {
 
-using tools::Json;
+using tools::epoch_ms;
 
-constexpr Duration patience = 10s;
-constexpr int sample_every_ms = 15'000;
+constexpr Duration daemon_timeout = 10s, sample_every = 15s, account_check_every = 30s;
+/// Strangers may ask for the metrics as often as they like, without keeping crmd busy.
+constexpr Duration metrics_valid = 1s;
+constexpr unsigned login_timeout_s = 60;
 
-std::int64_t now_ms() {
-  return to_ms(std::chrono::system_clock::now().time_since_epoch());
+/// Returns false if the account was removed or its groups have changed since the login.
+bool is_unchanged(const std::string& name, const ProcessUser& before) {
+  const auto now = user_by_name(name);
+  return now && now->user == before.user && now->groups == before.groups;
 }
 
-std::string text_in(const Json& json, const char* name) {
-  return json.is_object() && json.contains(name) && json[name].is_string() ? json[name].get<std::string>() : "";
-}
+/// Collects the values for the plots and the metrics.
+class Collector {
+ public:
+  Collector(Fd file, std::string_view saved, std::int64_t certificate_end_s)
+      : file_(std::move(file)), history_(saved), state_(std::to_string(certificate_end_s)) {
+    daemon_.set_patience(daemon_timeout);
+  }
 
-Reply serve_metrics(tools::DaemonLink& daemon, const std::string& path, const History& history) {
-  if (path == "/api/history") return {200, history.text()};
-  const auto situation = tools::gather_situation(daemon);
-  if (!situation) return refusal(503, situation.error().what);
-  const auto reply = daemon.ask(wire::ipc::QueryChronicle{});
-  const auto chronicle = reply ? tools::chronicle_in(*reply) : std::nullopt;
-  return {200, metrics_text(*situation, chronicle ? chronicle->entries : std::vector<wire::ChronicleEntry>{})};
-}
+  void sample() {
+    auto situation = tools::gather_situation(daemon_);
+    if (!situation) return;
+    if (situation->web[situation->cluster.self] != state_) publish_state(daemon_, state_);
+    if (!history_.add(*situation, epoch_ms())) return;
+    // After a crash in the middle of this, the plots begin again.
+    const std::string bytes = history_.saved();
+    if (::pwrite(file_.get(), bytes.data(), bytes.size(), 0) != std::ssize(bytes) ||
+        ::ftruncate(file_.get(), std::ssize(bytes)) != 0)
+      fmt::print(stderr, "systole-web: {}\n", errno_error("cannot save the plots").what);
+  }
+
+  Reply answer(const std::string& path) {
+    if (path == "/api/history") return {200, history_.text()};
+    if (boot_time() < metrics_until_) return metrics_;
+    const auto situation = tools::gather_situation(daemon_);
+    const auto read = situation ? tools::update_chronicle(daemon_, chronicle_) : situation.error();
+    metrics_ = read ? Reply{200, metrics_text(*situation, chronicle_.entries)} : refusal(503, read.error().what);
+    metrics_until_ = boot_time() + metrics_valid;
+    return metrics_;
+  }
+
+ private:
+  tools::SocketLink daemon_;
+  Fd file_;
+  History history_;
+  std::string state_;
+  wire::ipc::ChronicleReply chronicle_;
+  Reply metrics_;
+  Time metrics_until_{};
+};
 
 }  // namespace
 
+void publish_state(tools::DaemonLink& daemon, const std::string& state) {
+  wire::ipc::SetAttribute set;
+  set.name = tools::web_attribute;
+  set.value = state;
+  set.is_private = true;
+  static_cast<void>(daemon.ask(set));  // callers repeat it
+}
+
 void serve_user(const Fd& server) {
-  auto first = read_frame(server.get(), request_bytes_max);
-  if (!first) return;
-  const Json login = Json::parse(*first, nullptr, false);
-  ::explicit_bzero(first->data(), first->size());
-  const std::string name = login.is_object() && login.contains("body") ? text_in(login["body"], "user") : "";
-  const auto user = log_in(name, login.is_object() && login.contains("body") ? text_in(login["body"], "password") : "");
+  ::alarm(login_timeout_s);  // a PAM module may hang
+  auto login = read_request(server.get(), 3);
+  if (!login) return;
+  const std::string name = (*login)[0];
+  const auto user = log_in(name, (*login)[1], (*login)[2]);
+  ::alarm(0);
   const auto refuse = [&](std::string_view why) { write_frame(server.get(), reply_text(refusal(403, why))); };
   if (!user) return refuse(user.error().what);
   if (!become_user(*user)) return refuse("this server cannot work as that user");
-  tools::SocketLink daemon;
-  daemon.set_patience(patience);
-  if (const auto known = daemon.ask(wire::ipc::QueryCluster{}); !known)
-    return refuse(
-        fmt::format("{} may not see the cluster, or it does not run here. Members of group haclient may", name));
   if (!write_frame(server.get(), reply_text({200, tools::printed({{"user", name}}, tools::Layout::one_line)}))) return;
+  tools::SocketLink daemon;
+  daemon.set_patience(daemon_timeout);
   Answers answers(daemon, name);
-  while (const auto text = read_frame(server.get(), request_bytes_max)) {
-    const Json request = Json::parse(*text, nullptr, false);
-    const Json body = request.is_object() && request.contains("body") ? request["body"] : Json();
-    if (!write_frame(server.get(), reply_text(answers.answer(text_in(request, "path"), body, now_ms())))) return;
+  Time checked = boot_time();
+  while (const auto request = read_request(server.get(), 2)) {
+    const std::string& path = request->front();
+    if (path != "/api/state" || boot_time() > checked + account_check_every) {
+      if (!is_unchanged(name, *user)) return;
+      checked = boot_time();
+    }
+    if (!write_frame(server.get(), reply_text(answers.answer(path, parse_body(request->back()), epoch_ms())))) return;
   }
 }
 
-void serve_metrics(const Fd& server) {
+void serve_metrics(const Fd& server, std::int64_t certificate_end_s) {
+  const std::string path = agents::paths_from(agents::process_environment()).kept + "/web-plots";
+  Fd file(::open(path.c_str(), O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600));
+  const auto saved = file ? agents::read_file(path) : std::string();
   const auto user = user_by_name("hacluster");
   if (!user || !become_user(*user)) return;
-  tools::SocketLink daemon;
-  daemon.set_patience(patience);
-  History history;
-  std::int64_t next_ms = 0;
-  for (;;) {
-    if (now_ms() >= next_ms || next_ms > now_ms() + sample_every_ms) {
-      next_ms = now_ms() + sample_every_ms;
-      if (const auto situation = tools::gather_situation(daemon)) history.add(*situation, now_ms());
+  Collector collector(std::move(file), saved ? *saved : "", certificate_end_s);
+  for (Time next{};;) {
+    if (boot_time() >= next) {
+      collector.sample();
+      next = boot_time() + sample_every;
     }
     pollfd waits{server.get(), POLLIN, 0};
-    if (::poll(&waits, 1, static_cast<int>(std::max<std::int64_t>(next_ms - now_ms(), 0))) <= 0) continue;
-    const auto text = read_frame(server.get(), request_bytes_max);
-    if (!text) return;
-    const std::string path = text_in(Json::parse(*text, nullptr, false), "path");
-    if (!write_frame(server.get(), reply_text(serve_metrics(daemon, path, history)))) return;
+    if (::poll(&waits, 1, poll_ms(next)) <= 0) continue;
+    const auto request = read_request(server.get(), 1);
+    if (!request || !write_frame(server.get(), reply_text(collector.answer(request->front())))) return;
   }
 }
 

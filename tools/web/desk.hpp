@@ -3,6 +3,7 @@
 #pragma once
 
 #include "common/base/handles.hpp"
+#include "tools/daemon_link.hpp"
 
 namespace systole::web {
 
@@ -10,6 +11,10 @@ namespace systole::web {
 void serve_user(const Fd& server);
 
 /// Works as user hacluster: collects values for the plots all the time, and answers /metrics and /api/history.
-void serve_metrics(const Fd& server);
+/// `certificate_end_s` is for tools::web_attribute.
+void serve_metrics(const Fd& server, std::int64_t certificate_end_s);
+
+/// Sets tools::web_attribute, so that `systole status` knows whether the page works.
+void publish_state(tools::DaemonLink& daemon, const std::string& state);
 
 }  // namespace systole::web

@@ -23,7 +23,7 @@ class DeskLink : public std::enable_shared_from_this<DeskLink> {
 
   DeskLink(boost::asio::io_context& context, Fd socket);
 
-  /// `request` is JSON. The answer has status 502 if the desk has ended, and 429 if too many requests wait.
+  /// `request`: see request_text(). The answer has status 502 if the desk has ended, and 429 if too many requests wait.
   void ask(const std::string& request, Receiver receiver);
   bool has_ended() const { return !socket_.is_open(); }
   /// The desk then ends, too.

@@ -6,9 +6,9 @@
 #include <sys/socket.h>
 
 #include <cerrno>
+#include <cstring>
 
 #include "common/base/text.hpp"
-#include "tools/json.hpp"
 
 namespace systole::web {
 namespace {
@@ -45,6 +45,30 @@ bool write_frame(int socket, std::string_view text) {
     rest.remove_prefix(static_cast<std::size_t>(sent));
   }
   return true;
+}
+
+std::string request_text(const std::vector<std::string>& fields) {
+  return join(fields, std::string_view("\0", 1));
+}
+
+std::optional<std::vector<std::string>> read_request(int socket, std::size_t count) {
+  auto frame = read_frame(socket, request_bytes_max);
+  if (!frame) return std::nullopt;
+  std::vector<std::string> fields = split(*frame, '\0');
+  ::explicit_bzero(frame->data(), frame->size());  // it may contain a password
+  return fields.size() == count ? std::optional(std::move(fields)) : std::nullopt;
+}
+
+std::string text_in(const tools::Json& body, const char* name) {
+  const auto found = body.find(name);
+  return found != body.end() && found->is_string() ? found->get<std::string>() : std::string{};
+}
+
+tools::Json parse_body(std::string_view text) {
+  using tools::Json;
+  Json body = Json::parse(
+      text, [](int depth, Json::parse_event_t, Json&) { return depth < 2; }, false);
+  return body.is_object() ? body : Json();
 }
 
 std::string reply_text(const Reply& reply) {

@@ -2,6 +2,7 @@
 // See gate.hpp.
 #include "tools/web/gate.hpp"
 
+#include <poll.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -49,14 +50,19 @@ void reap(unsigned& desks) {
 
 }  // namespace
 
-void run_gate(const Fd& server, const std::function<void(DeskKind, Fd socket)>& serve) {
+void run_gate(const Fd& server, const std::function<void(DeskKind, Fd socket)>& serve,
+              const std::function<bool()>& continues) {
+  constexpr int look_every_ms = 5000;
   unsigned desks = 0;
-  for (;;) {
+  while (continues()) {
+    pollfd waits{server.get(), POLLIN, 0};
+    const bool is_asked = ::poll(&waits, 1, look_every_ms) > 0;
+    reap(desks);
+    if (!is_asked) continue;
     char kind = 0;
     const ssize_t got = ::recv(server.get(), &kind, 1, 0);
     if (got < 0 && errno == EINTR) continue;
     if (got <= 0) return;
-    reap(desks);
     std::array<int, 2> ends{-1, -1};
     const bool possible = desks < desks_max && ::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) == 0;
     Fd theirs(ends[0]), ours(ends[1]);

@@ -15,10 +15,12 @@ enum class DeskKind : char {
   user = 'u',     // lets a user log in, and then works as that user
   metrics = 'm',  // answers without a login, and shows nothing but numbers and names
 };
-inline constexpr unsigned desks_max = 24;
+inline constexpr unsigned desks_max = 48;
 
-/// Runs until the other end of the socket is closed. `serve` runs in a new process, which then exits.
-void run_gate(const Fd& server, const std::function<void(DeskKind, Fd socket)>& serve);
+/// Runs until the other end of the socket is closed, or `continues`, which is called every few seconds, returns false.
+/// `serve` runs in a new process, which then exits.
+void run_gate(const Fd& server, const std::function<void(DeskKind, Fd socket)>& serve,
+              const std::function<bool()>& continues);
 
 /// Asks the gate for a new desk. Returns the socket to it. Errc::refused: there are too many.
 Result<Fd> open_desk(int gate, DeskKind kind);

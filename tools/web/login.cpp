@@ -2,10 +2,15 @@
 // See login.hpp.
 #include "tools/web/login.hpp"
 
+#include <grp.h>
+#include <poll.h>
 #include <security/pam_appl.h>
 
+#include <algorithm>
 #include <cstdlib>
 #include <cstring>
+
+#include "common/clock/clock.hpp"
 
 namespace systole::web {
 namespace {
@@ -20,23 +25,35 @@ int converse(int count, const pam_message** questions, pam_response** answers, v
   return PAM_SUCCESS;
 }
 
-}  // namespace
+bool may_log_in(const ProcessUser& account) {
+  const group* const clients = ::getgrnam("haclient");
+  return account.user != 0 && clients != nullptr &&
+         (account.group == clients->gr_gid || std::ranges::count(account.groups, clients->gr_gid) > 0);
+}
 
-Result<ProcessUser> log_in(const std::string& user, const std::string& password) {
-  const Error wrong{Errc::permission, "the user name or the password is wrong"};
-  std::string secret = password;
-  const pam_conv conversation{converse, secret.data()};
+bool is_accepted(const std::string& user, std::string& password, const std::string& address) {
+  const pam_conv conversation{converse, password.data()};
   pam_handle_t* pam = nullptr;
-  int result = ::pam_start("systole", user.c_str(), &conversation, &pam);
-  if (result != PAM_SUCCESS) return Error{Errc::io, "PAM cannot be used"};
-  result = ::pam_authenticate(pam, PAM_DISALLOW_NULL_AUTHTOK);
+  if (::pam_start("systole", user.c_str(), &conversation, &pam) != PAM_SUCCESS) return false;
+  void (*const no_delay)(int, unsigned, void*) = [](int, unsigned, void*) {};  // log_in() has its own
+  ::pam_set_item(pam, PAM_FAIL_DELAY, reinterpret_cast<const void*>(no_delay));
+  int result = ::pam_set_item(pam, PAM_RHOST, address.c_str());
+  if (result == PAM_SUCCESS) result = ::pam_authenticate(pam, PAM_DISALLOW_NULL_AUTHTOK);
   if (result == PAM_SUCCESS) result = ::pam_acct_mgmt(pam, PAM_DISALLOW_NULL_AUTHTOK);
   ::pam_end(pam, result);
-  ::explicit_bzero(secret.data(), secret.size());
-  if (result != PAM_SUCCESS) return wrong;
+  return result == PAM_SUCCESS;
+}
+
+}  // namespace
+
+Result<ProcessUser> log_in(const std::string& user, std::string& password, const std::string& address) {
+  const Time refuse_at = boot_time() + 2s;
   auto account = user_by_name(user);
-  if (account && account->user == 0) return wrong;
-  return account;
+  const bool accepted = account && may_log_in(*account) && is_accepted(user, password, address);
+  ::explicit_bzero(password.data(), password.size());
+  if (accepted) return account;
+  ::poll(nullptr, 0, poll_ms(refuse_at));
+  return Error{Errc::permission, "the user name or the password is wrong, or the user is not in the group haclient"};
 }
 
 }  // namespace systole::web

@@ -21,16 +21,19 @@
 #include "tools/web/desk.hpp"
 #include "tools/web/gate.hpp"
 #include "tools/web/server.hpp"
+#include "tools/web_commands.hpp"
 
 namespace {
 
 using namespace systole;
 using namespace systole::web;
 
-constexpr const char *given_certificate = "/etc/systole/web.pem", *empty_folder = "/run/systole/empty";
+constexpr const char *given_certificate = tools::web_certificate_file, *empty_folder = "/run/systole/empty";
 
 int fail(const Error& error) {
   fmt::print(stderr, "systole-web: {}\n", error.what);
+  tools::SocketLink daemon;
+  publish_state(daemon, error.what);
   return exit_code::error;
 }
 
@@ -45,6 +48,22 @@ Result<std::string> certificate_file() {
   if (!made) return made.error();
   if (const auto kept = agents::write_file(own, made->certificate + made->key, true, 0600); !kept) return kept.error();
   return own;
+}
+
+/// Returns when the administrator's certificate was last changed; 0 if there is none.
+std::int64_t certificate_version() {
+  struct stat file {};
+  static_cast<void>(::stat(given_certificate, &file));
+  return file.st_ctim.tv_sec * 1'000'000'000 + file.st_ctim.tv_nsec;
+}
+
+/// Erases what it has read, because the file contains the key, and the caller becomes another user.
+std::int64_t given_certificate_end() {
+  auto text = agents::read_file(given_certificate);
+  if (!text) return 0;
+  const auto end = certificate_end(*text);
+  ::sodium_memzero(text->data(), text->size());
+  return end.value_or(0);
 }
 
 Result<std::map<std::string, Response>> read_page() {
@@ -73,7 +92,7 @@ Result<void> give_up_rights() {
   return {};
 }
 
-int serve(const Fd& gate, const std::string& at) {
+int serve(const Fd& gate, pid_t parent, const std::string& at) {
   const auto file = certificate_file();
   if (!file) return fail(file.error());
   auto certificate = http::ServerCertificate::read(*file, *file, [](const Result<void>&) {});
@@ -85,6 +104,9 @@ int serve(const Fd& gate, const std::string& at) {
   Server server(context, site, *certificate);
   if (const auto listens = server.listen(at); !listens) return fail(listens.error());
   if (const auto gone = give_up_rights(); !gone) return fail(gone.error());
+  ::prctl(PR_SET_PDEATHSIG, SIGKILL);  // only now, because a change of the user cancels it
+  if (::getppid() != parent) return exit_code::ok;
+  site.begin();
   context.run();
   return exit_code::ok;
 }
@@ -99,16 +121,20 @@ int main(int argc, char** argv) {
   std::array<int, 2> ends{-1, -1};
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0) return fail(errno_error("socketpair"));
   Fd ours(ends[0]), theirs(ends[1]);
-  const pid_t server = ::fork();
+  const std::int64_t version = certificate_version();
+  const pid_t gate = ::getpid(), server = ::fork();
   if (server < 0) return fail(errno_error("fork"));
   if (server == 0) {
-    ::prctl(PR_SET_PDEATHSIG, SIGKILL);
     ours.reset();
-    return serve(theirs, argc > 1 ? argv[1] : "*");
+    return serve(theirs, gate, argc > 1 ? argv[1] : "*");
   }
   theirs.reset();
-  run_gate(ours, [](DeskKind kind, const Fd& socket) {
-    return kind == DeskKind::metrics ? serve_metrics(socket) : serve_user(socket);
-  });
+  // The server cannot read a renewed certificate, so all processes end then, and crmd starts them again.
+  run_gate(
+      ours,
+      [](DeskKind kind, const Fd& socket) {
+        return kind == DeskKind::metrics ? serve_metrics(socket, given_certificate_end()) : serve_user(socket);
+      },
+      [version] { return certificate_version() == version; });
   return exit_code::ok;
 }

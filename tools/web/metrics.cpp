@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "common/base/text.hpp"
+#include "tools/certificates.hpp"
 #include "tools/status.hpp"
 
 namespace systole::web {
@@ -28,7 +29,7 @@ class Gauges {
     metric.gauge.value = value;
     all_.back().metric.push_back(std::move(metric));
   }
-  std::string text() const { return prometheus::TextSerializer().Serialize(all_); }
+  std::string text() const { return prometheus::TextSerializer().Serialize(all_) + "# EOF\n"; }
 
  private:
   std::vector<MetricFamily> all_;
@@ -43,7 +44,7 @@ void add_cluster(const tools::StatusView& view, Gauges& to) {
                "The status of each node in the cluster; 1 means the node is in that status", 1,
                {{"node", node.info.name}, {"type", "member"}, {"status", status}});
     };
-    state(node.info.up && !node.standby && !node.maintenance, "online");
+    state(node.info.up, "online");
     state(node.standby, "standby");
     state(node.maintenance, "maintenance");
     state(node.unclean, "unclean");
@@ -84,10 +85,10 @@ void add_databases(const tools::Situation& situation, Gauges& to) {
     const bool in_sync = facts.record.in_sync == labels.back().value;
     to.set("systole_database_in_sync", "1: this replica has every acknowledged write", in_sync, std::move(labels));
   });
-  each([&](const auto&, const mysql::Notice& notice, Labels labels) {
+  each([&](const mysql::DatabaseFacts& facts, const mysql::Notice& notice, Labels labels) {
+    const auto lag = static_cast<double>(mysql::lag_of(facts, labels.back().value));
     if (notice.kind == Kind::replica)
-      to.set("systole_database_lag_seconds", "How far this replica is behind; 0 also means: less than apply_lag_max",
-             notice.behind_s, std::move(labels));
+      to.set("systole_database_lag_seconds", "How far this replica is behind", lag, std::move(labels));
   });
   each([&](const auto&, const mysql::Notice& notice, Labels labels) {
     if (notice.kind == Kind::primary)
@@ -132,6 +133,12 @@ void add_outages(const std::vector<wire::ChronicleEntry>& entries, Gauges& to) {
 
 }  // namespace
 
+const char* metrics_type(std::string_view accepts) {
+  return accepts.find("application/openmetrics-text") != std::string_view::npos
+             ? "application/openmetrics-text; version=1.0.0; charset=utf-8"
+             : "text/plain; version=0.0.4; charset=utf-8";
+}
+
 std::string metrics_text(const tools::Situation& situation, const std::vector<wire::ChronicleEntry>& entries) {
   const tools::StatusView view = tools::make_status(situation);
   Gauges all;
@@ -141,6 +148,15 @@ std::string metrics_text(const tools::Situation& situation, const std::vector<wi
           static_cast<double>(situation.cluster.lease_ms) / 1000);
   add_cluster(view, all);
   add_databases(situation, all);
+  for (const auto& [resource, facts] : situation.databases) {
+    const auto found = std::ranges::find(view.databases, resource, &tools::DatabaseView::resource);
+    all.set("systole_database_copies", "Usable copies with every acknowledged write; 0 without a working primary",
+            found == view.databases.end() ? 0 : static_cast<double>(found->copies.size()), {{"resource", resource}});
+  }
+  for (const tools::CertificateView& each : tools::certificates_in(situation))
+    all.set("systole_certificate_expiry_timestamp_seconds",
+            "When a TLS certificate expires; without a resource: that of the web page",
+            static_cast<double>(each.expires_s), {{"resource", each.resource}, {"node", each.node}});
   add_links(situation.cluster, all);
   add_outages(entries, all);
   return all.text();

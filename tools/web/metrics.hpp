@@ -11,7 +11,9 @@
 
 namespace systole::web {
 
-inline constexpr const char* metrics_type = "text/plain; version=0.0.4; charset=utf-8";
+/// Returns the content type for a client's Accept header. The text is valid both as OpenMetrics and in the older
+/// format.
+const char* metrics_type(std::string_view accepts);
 
 /// Pure. `entries`: the chronicle.
 std::string metrics_text(const tools::Situation& situation, const std::vector<wire::ChronicleEntry>& entries);

@@ -3,6 +3,9 @@
 #include "tools/web/server.hpp"
 
 #include <algorithm>
+#include <map>
+
+#include "tools/web_commands.hpp"
 
 namespace systole::web {
 
@@ -11,15 +14,17 @@ using boost::asio::ip::tcp;
 Server::Server(boost::asio::io_context& context, Site& site, http::ServerCertificate& certificate)
     : site_(site),
       certificate_(certificate),
-      listeners_(context, default_port, [this](tcp::socket socket) { take(std::move(socket)); }) {}
+      listeners_(context, tools::web_default_port, [this](tcp::socket socket) { take(std::move(socket)); }) {}
 
 void Server::take(tcp::socket socket) {
   std::erase_if(connections_, [](const auto& each) { return each.expired(); });
   if (connections_.size() >= connections_max) {
-    const auto idle = std::ranges::find_if(connections_, [](const auto& each) { return each.lock()->is_idle(); });
-    if (idle == connections_.end()) return;  // closes the new one
-    idle->lock()->end();
-    connections_.erase(idle);
+    std::map<std::string, unsigned> counts;
+    for (const auto& each : connections_) ++counts[each.lock()->address()];
+    const auto surplus =
+        std::ranges::max_element(connections_, {}, [&](const auto& each) { return counts[each.lock()->address()]; });
+    surplus->lock()->end();
+    connections_.erase(surplus);
   }
   const auto connection = std::make_shared<Connection>(std::move(socket), site_, certificate_);
   connections_.push_back(connection);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Accepts browsers, with a limited number of connections. At the limit, the oldest one that waits for its browser is
-// closed.
+// Accepts browsers, with a limited number of connections. At the limit, the address with the most connections loses
+// its oldest one, so that one machine cannot keep the others out.
 #pragma once
 
 #include <list>
@@ -14,7 +14,6 @@ namespace systole::web {
 class Server {
  public:
   static constexpr std::size_t connections_max = 128;
-  static constexpr std::uint16_t default_port = 7630;
 
   /// `site` and `certificate` must outlive this object.
   Server(boost::asio::io_context& context, Site& site, http::ServerCertificate& certificate);

@@ -35,26 +35,21 @@ Response response_of(Reply reply) {
   return {.status = reply.status, .body = std::move(reply.body)};
 }
 
-/// A request for a desk. The body is passed on as the JSON that it should be.
-std::string passed_on(const Request& request) {
-  const tools::Json body = tools::Json::parse(request.body, nullptr, false);
-  return tools::printed({{"path", request.path}, {"body", body.is_discarded() ? tools::Json() : body}},
-                        tools::Layout::one_line);
-}
-
 }  // namespace
 
 Site::Site(boost::asio::io_context& context, int gate, std::map<std::string, Response> files)
-    : context_(context), gate_(gate), files_(std::move(files)), broom_(context) {
+    : context_(context), gate_(gate), files_(std::move(files)), broom_(context) {}
+
+void Site::begin() {
   end_old_sessions();
-  ask_metrics("/api/history", [](const Response&) {});  // so that it collects values from now on
+  ask_metrics({.path = "/api/history"}, [](const Response&) {});  // so that it collects values from now on
 }
 
 void Site::answer(const Request& request, const Receiver& receiver) {
   const bool reads = request.method == "GET";
   if (const auto file = files_.find(request.path); file != files_.end())
     return receiver(reads ? file->second : response_of(refusal(405, "only GET is allowed")));
-  if (request.path == "/metrics" && reads) return ask_metrics(request.path, receiver);
+  if (request.path == "/metrics" && reads) return ask_metrics(request, receiver);
   if (!request.path.starts_with("/api/")) return receiver(response_of(refusal(404, "there is no such page")));
   if (!request.of_page) return receiver(response_of(refusal(403, "the header X-Systole is missing")));
   if (reads != (request.path == "/api/state" || request.path == "/api/history"))
@@ -68,29 +63,43 @@ void Site::answer(const Request& request, const Receiver& receiver) {
     return receiver({.body = "{}", .cookie = cookie("")});
   }
   session->second.used = boot_time();
-  if (request.path == "/api/history") return ask_metrics(request.path, receiver);
-  session->second.desk->ask(passed_on(request), [receiver](Reply reply) { receiver(response_of(std::move(reply))); });
+  if (request.path == "/api/history") return ask_metrics(request, receiver);
+  session->second.desk->ask(request_text({request.path, request.body}),
+                            [receiver](Reply reply) { receiver(response_of(std::move(reply))); });
 }
 
 void Site::log_in(const Request& request, const Receiver& receiver) {
   log_out(request.token);
-  if (logins_ >= logins_max) return receiver(response_of(refusal(429, "too many users log in at once: try again")));
+  if (logins_.size() >= logins_max || logins_.contains(request.address))
+    return receiver(response_of(refusal(429, "too many users log in at once: try again")));
   auto socket = open_desk(gate_, DeskKind::user);
   if (!socket) return receiver(response_of(refusal(503, socket.error().what)));
   const auto desk = std::make_shared<DeskLink>(context_, std::move(*socket));
-  ++logins_;
-  desk->ask(passed_on(request), [this, desk, receiver](Reply reply) {
-    --logins_;
+  const tools::Json body = parse_body(request.body);
+  const std::string user = text_in(body, "user");
+  logins_.insert(request.address);
+  const std::string login = request_text({user, text_in(body, "password"), request.address});
+  desk->ask(login, [this, desk, receiver, user, address = request.address](Reply reply) {
+    logins_.erase(address);
     if (reply.status != 200) {
       desk->end();
       return receiver(response_of(std::move(reply)));
     }
     const std::string token = new_token();
-    sessions_[token] = {.desk = desk, .began = boot_time(), .used = boot_time()};
+    make_room_for(user);
+    sessions_[token] = {.desk = desk, .user = user, .began = boot_time(), .used = boot_time()};
     Response response = response_of(std::move(reply));
     response.cookie = cookie(token);
     receiver(std::move(response));
   });
+}
+
+/// Ends the session that the user has not used for the longest time, so that one user cannot occupy all desks.
+void Site::make_room_for(const std::string& user) {
+  std::multimap<Time, std::string> own;
+  for (const auto& [token, session] : sessions_)
+    if (session.user == user) own.emplace(session.used, token);
+  if (own.size() >= sessions_per_user_max) log_out(own.begin()->second);
 }
 
 void Site::log_out(const std::string& token) {
@@ -100,15 +109,15 @@ void Site::log_out(const std::string& token) {
   sessions_.erase(session);
 }
 
-void Site::ask_metrics(const std::string& path, const Receiver& receiver) {
+void Site::ask_metrics(const Request& request, const Receiver& receiver) {
   if (!metrics_ || metrics_->has_ended()) {
     auto socket = open_desk(gate_, DeskKind::metrics);
     if (!socket) return receiver(response_of(refusal(503, socket.error().what)));
     metrics_ = std::make_shared<DeskLink>(context_, std::move(*socket));
   }
-  metrics_->ask(passed_on({.path = path}), [path, receiver](Reply reply) {
+  metrics_->ask(request.path, [request, receiver](Reply reply) {
     Response response = response_of(std::move(reply));
-    if (path == "/metrics" && response.status == 200) response.type = metrics_type;
+    if (request.path == "/metrics" && response.status == 200) response.type = metrics_type(request.accepts);
     receiver(std::move(response));
   });
 }

@@ -11,6 +11,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 
 #include "common/base/time.hpp"
@@ -20,8 +21,10 @@ namespace systole::web {
 
 struct Request {
   std::string method = "GET", path = {}, body = {};
-  std::string token = {};  // the value of the cookie
-  bool of_page = false;    // has the header that our page sends
+  std::string token = {};    // the value of the cookie
+  bool of_page = false;      // has the header that our page sends
+  std::string address = {};  // of the browser
+  std::string accepts = {};  // the Accept header
 };
 struct Response {
   unsigned status = 200;
@@ -35,22 +38,26 @@ inline constexpr std::string_view cookie_name = "__Host-systole";
 class Site {
  public:
   using Receiver = std::function<void(Response)>;
-  static constexpr unsigned logins_max = 4;
+  static constexpr unsigned logins_max = 8, sessions_per_user_max = 6;
   static constexpr Duration idle_max = 1h, session_max = 12h;
 
   /// `gate`: the socket to the gate. `files`: by path, such as "/app.js".
   Site(boost::asio::io_context& context, int gate, std::map<std::string, Response> files);
 
+  /// Begins to collect values for the plots.
+  void begin();
   void answer(const Request& request, const Receiver& receiver);
 
  private:
   struct Session {
     std::shared_ptr<DeskLink> desk;
+    std::string user;
     Time began{}, used{};
   };
   void log_in(const Request& request, const Receiver& receiver);
+  void make_room_for(const std::string& user);
   void log_out(const std::string& token);
-  void ask_metrics(const std::string& path, const Receiver& receiver);
+  void ask_metrics(const Request& request, const Receiver& receiver);
   void end_old_sessions();
 
   boost::asio::io_context& context_;
@@ -58,7 +65,7 @@ class Site {
   const std::map<std::string, Response> files_;
   std::map<std::string, Session> sessions_;  // by token
   std::shared_ptr<DeskLink> metrics_;
-  unsigned logins_ = 0;
+  std::set<std::string> logins_;  // addresses whose password is being checked: one at a time for each
   boost::asio::steady_timer broom_;
 };
 

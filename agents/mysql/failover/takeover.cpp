@@ -149,6 +149,11 @@ std::string identity_of(const DatabaseFacts& facts, const std::string& node) {
   return told == facts.notices.end() ? std::string{} : told->second.identity;
 }
 
+std::int64_t lag_of(const DatabaseFacts& facts, const std::string& node) {
+  const auto figures = facts.figures.find(node);
+  return figures == facts.figures.end() ? 0 : figures->second.lag_s;
+}
+
 std::vector<std::string> holders(const DatabaseFacts& facts) {
   std::vector<std::string> all;
   for (const std::string& node : {facts.record.primary, facts.record.in_sync})

@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "agents/mysql/failover/figures.hpp"
 #include "agents/mysql/failover/lineage.hpp"
 #include "common/base/result.hpp"
 
@@ -51,10 +52,13 @@ struct DatabaseFacts {
   Record record = {};
   std::map<std::string, Notice> notices = {};
   std::map<std::string, Trouble> troubles = {};
+  std::map<std::string, Figures> figures = {};
 };
 
 /// Returns what the node reports about its database; "" if unknown.
 std::string identity_of(const DatabaseFacts& facts, const std::string& node);
+/// Returns how many seconds the replica on this node is behind.
+std::int64_t lag_of(const DatabaseFacts& facts, const std::string& node);
 /// Returns the nodes with every acknowledged write: those in the record, unless their disk was replaced.
 std::vector<std::string> holders(const DatabaseFacts& facts);
 

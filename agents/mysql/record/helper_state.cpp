@@ -59,7 +59,8 @@ std::string helper_file(const agents::Paths& paths, std::string_view resource, s
 }
 
 std::optional<HelperState> read_helper_state(const agents::Paths& paths, std::string_view resource) {
-  if (!agents::find_background(helper_file(paths, resource, "pid"))) return std::nullopt;
+  const auto helper = agents::find_background(helper_file(paths, resource, "pid"));
+  if (!helper || agents::is_suspended(*helper)) return std::nullopt;
   const auto state = agents::read_file(helper_file(paths, resource, "state"));
   return state ? parse_helper_state(*state) : HelperState{};
 }

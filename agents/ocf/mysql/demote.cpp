@@ -30,7 +30,8 @@ std::string wait_for_replicas(const std::set<std::string>& hosts, const Settings
     GtidList reached;
     Deadline further = deadline;
     for (;;) {
-      const auto peer = ask_peer(settings, {.host = host, .port = settings.peer_port()}, deadline.within(1s));
+      const auto peer =
+          ask_peer(settings, PrimaryAddress{.host = host, .port = settings.peer_port()}, deadline.within(1s));
       if (peer && contains(peer->position, last)) break;
       if (peer && settings.keeps_record() && peer->position != reached) {
         reached = peer->position;

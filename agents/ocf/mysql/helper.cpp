@@ -20,6 +20,7 @@
 #include "agents/mysql/server/credentials.hpp"
 #include "agents/mysql/server/danger_words.hpp"
 #include "agents/mysql/server/database_identity.hpp"
+#include "agents/ocf/mysql/bulletin.hpp"
 #include "agents/ocf/mysql/client_ports.hpp"
 #include "agents/ocf/mysql/cluster.hpp"
 #include "agents/ocf/mysql/compare_process.hpp"
@@ -97,6 +98,7 @@ class Helper {
       ask_silent_primary(seen);
       give_up_takeover(seen);
       if (alive) see_to_troubles();
+      bulletin_.step(seen, lineage_.record(), troubles_.published());
       if (alive) continue;
       if (!died) {
         died = boot_time();
@@ -326,6 +328,7 @@ class Helper {
   /// Logs that a change by hand was undone, and shows it in the status.
   void report_undone(const std::string& text) {
     say(Level::warning, text);
+    agents::report_event(call_, text, true);
     state_.undone = fmt::format("{}: {}", local_time_of_day(), text);
     written_ = false;
   }
@@ -535,6 +538,7 @@ class Helper {
   Giver giver_;
   TroubleNotice troubles_;
   ClientPorts ports_;
+  Bulletin bulletin_{call_, look_};
   std::optional<Trouble> not_asked_;  // why the invited replica, or the silent primary, could not be asked
   std::optional<Time> silent_since_, unheard_since_, alone_since_;
   Time next_question_{};

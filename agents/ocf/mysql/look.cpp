@@ -3,6 +3,7 @@
 #include "agents/ocf/mysql/look.hpp"
 
 #include <fmt/format.h>
+#include <time.h>
 
 #include "agents/ocf/mysql/opened_replica.hpp"
 #include "common/base/text.hpp"
@@ -212,6 +213,27 @@ Result<void> Look::end_connection(unsigned long id, Duration patience) {
   Server* const own = server(deadline);
   if (own == nullptr) return Error{Errc::not_connected, "the server does not answer"};
   return own->run(fmt::format("KILL CONNECTION {}", id), deadline);
+}
+
+/// The server tells this only on an encrypted connection. Its file may already contain a newer certificate.
+Result<std::int64_t> Look::certificate_end(Duration patience) {
+  const Deadline deadline = Deadline::in(patience);
+  Server* const own = server(deadline);
+  if (own == nullptr) return Error{Errc::not_connected, "the server does not answer"};
+  const auto file = own->ask("SELECT @@global.ssl_cert", deadline);
+  if (!file) {
+    server_.reset();
+    return file.error();
+  }
+  if (file->value().empty() || file->value() == settings_.peers.server_file()) return 0;  // ours never expires
+  sql::Endpoint endpoint = settings_.local();
+  endpoint.tls.required = true;
+  auto encrypted = sql::Connection::open(endpoint, settings_.control, deadline);
+  const auto answer =
+      encrypted ? encrypted->query("SHOW STATUS LIKE 'Ssl_server_not_after'", deadline) : encrypted.error();
+  if (!answer) return answer.error();
+  std::tm end{};
+  return ::strptime(answer->text(0, "Value").c_str(), "%b %d %H:%M:%S %Y GMT", &end) != nullptr ? ::timegm(&end) : 0;
 }
 
 Result<void> Look::end_streams(Duration patience) {

@@ -47,6 +47,8 @@ class Look {
   Result<void> end_streams(Duration patience);
   Result<void> flush(bool on, Duration patience);
   Result<void> bind_right(Duration patience);
+  /// Returns when the server's TLS certificate expires, in seconds since 1970; 0 if there is none that does.
+  Result<std::int64_t> certificate_end(Duration patience);
 
   /// Commits a row under semi-synchronous replication, on a connection of its own, and returns its GTID. If a replica
   /// acknowledges it, the replica has everything that was committed before.

@@ -108,8 +108,12 @@ void see_to_helper(Call& call, const Settings& settings) {
   if (state && !state->complaint.empty()) return call.log().error("since {}: {}", state->since, state->complaint);
   if (state) return;
   call.log().warning("the resident helper was not running: restarted it");
-  if (const auto launched = launch_helper(call, settings); !launched)
-    call.log().error("the resident helper: {}", launched.error().what);
+  const auto launched = launch_helper(call, settings);
+  if (!launched) call.log().error("the resident helper: {}", launched.error().what);
+  agents::report_event(call,
+                       "its helper process had stopped, and " +
+                           (launched ? "was restarted" : "cannot be restarted: " + launched.error().what),
+                       true);
 }
 
 /// Starts the rejoin of a server with errant transactions. Meanwhile the instance is degraded, not failed: a restart

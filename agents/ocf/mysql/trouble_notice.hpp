@@ -27,6 +27,8 @@ class TroubleNotice {
   /// nullopt: not known yet; what was published before stays valid, because a demotion for lack of space restarts the
   /// helper.
   std::optional<bool> gives_way() const { return gives_way_; }
+  /// Returns the problem that the other nodes know about.
+  std::optional<Trouble> published() const { return parse_trouble(told_.value_or("")); }
   /// Returns whether the server's disk is nearly full.
   bool disk_is_scarce() const { return disk_.is_scarce(); }
 

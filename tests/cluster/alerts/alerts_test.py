@@ -10,14 +10,17 @@ import sys
 import time
 import unittest
 
-from harness.cluster import Cluster, lines_of
+from harness import inbox
+from harness.cluster import Cluster
 from harness.programs import build_folder
 from harness.waiting import wait_until
 
 BUILD = build_folder()
 SAMPLE = "/usr/share/pacemaker/alerts/alert_file.sh.sample"
 LOG = "/var/log/alerts.log"
-PROGRAM = f"""<alerts><alert id="file" path="{SAMPLE}"><recipient id="file-1" value="{LOG}"/></alert></alerts>"""
+PROGRAM = f"""<alerts><alert id="file" path="{SAMPLE}">
+<select><select_nodes/><select_resources/><select_attributes/></select>
+<recipient id="file-1" value="{LOG}"/></alert></alerts>"""
 PATIENCE = 300
 
 
@@ -33,17 +36,13 @@ class AlertsTest(unittest.TestCase):
         self.addCleanup(self.cluster.stop)
         self.cluster.prepare()
         self.cluster.make_databases()
+        self.cluster.client("inbox", inbox.__file__)
+        self.primary = self.cluster.start()
         for node in self.cluster.names:
-            self.cluster.rig.poweron(node)
             self.cluster.at(node, "install", "-o", "hacluster", "/dev/null", LOG)
-        self.cluster.client("inbox", pathlib.Path(__file__).with_name("inbox.py"))
-        self.cluster.configure()
-        self.primary = wait_until(self.cluster.redundant, PATIENCE, "a primary and a replica in sync", 0.2)
-        self.cluster.at(self.primary, "systole", "wait", "--timeout", PATIENCE)
 
     def inbox(self, kind):
-        got = [json.loads(line) for line in lines_of(self.cluster.logs / "inbox.out")]
-        return [message["text"] for message in got if message["kind"] == kind]
+        return inbox.received(self.cluster, kind)
 
     def tell(self, recipient, *options):
         self.cluster.at(self.primary, "systole", "alert", "add", recipient, *options)
@@ -63,7 +62,7 @@ class AlertsTest(unittest.TestCase):
         self.assertIn("this is a test", json.loads(self.inbox("webhook")[0])["subject"])
         other = self.cluster.other(self.primary)
         # From now on, they know what happened before.
-        people = {"tell-ann.example.org", f"tell-http...{server}.8080.hook"}
+        people = {"tell-ann.example.org", f"tell-{server}"}
         wait_until(lambda: self.told(other, people), PATIENCE, "systole-alerts to know its recipients")
 
         begun = time.monotonic()
@@ -80,6 +79,9 @@ class AlertsTest(unittest.TestCase):
         agents_log = self.cluster.file(other, LOG.lstrip("/"))
         self.assertRegex(agents_log, rf"\d\d:\d\d:\d\d\.\d{{6}}: Node '{self.primary}' is now 'lost'")
         self.assertRegex(agents_log, rf"Resource operation 'promote' for 'db' on '{other}': ok")
+        self.cluster.at(other, "attrd_updater", "-n", "colour", "-U", "red")
+        wait_until(lambda: re.search(f"'colour'.*'{other}'.*'red'", self.cluster.file(other, LOG.lstrip("/"))),
+                   PATIENCE, "the agent to be called for an attribute")
         time.sleep(15)
         self.assertEqual([len(self.inbox(kind)) for kind in ("mail", "webhook")], [2, 2], "one message for an incident")
 

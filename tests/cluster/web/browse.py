@@ -3,6 +3,7 @@
 """Drives Chromium. Reads one command per line, a JSON list, and answers with a line of JSON: the page's title and text,
 or an error. It runs on the client machine, with Debian's own Python, which has Selenium."""
 import json
+import shutil
 import sys
 
 from selenium import webdriver
@@ -10,16 +11,15 @@ from selenium.common.exceptions import WebDriverException
 from selenium.webdriver.common.by import By
 from selenium.webdriver.common.keys import Keys
 
-PATIENCE = 60
-
 
 def start():
     options = webdriver.ChromeOptions()
-    for word in ("--headless=new", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage"):
+    for word in ("--headless=new", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage",
+                 "--disable-background-networking", "--disable-component-update"):
         options.add_argument(word)
     options.accept_insecure_certs = True
     options.set_capability("goog:loggingPrefs", {"browser": "ALL"})
-    return webdriver.Chrome(service=webdriver.chrome.service.Service("/usr/bin/chromedriver"), options=options)
+    return webdriver.Chrome(service=webdriver.chrome.service.Service(shutil.which("chromedriver")), options=options)
 
 
 def button(browser, name):
@@ -41,7 +41,8 @@ def perform(browser, verb, *words):
         browser.switch_to.active_element.send_keys(getattr(Keys, words[0]))
     elif verb == "show":
         width, height, scheme, path = words
-        browser.set_window_size(width, height)
+        browser.execute_cdp_cmd("Emulation.setDeviceMetricsOverride",
+                                {"width": width, "height": height, "deviceScaleFactor": 1, "mobile": False})
         browser.execute_cdp_cmd("Emulation.setEmulatedMedia",
                                 {"features": [{"name": "prefers-color-scheme", "value": scheme}]})
         browser.save_screenshot(path)

@@ -1,18 +1,15 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""A person looks at the web page in Chromium while the primary's machine loses power. Screenshots stay beside the
-logs."""
+"""A person looks at the web page in Chromium while the primary's machine loses power, and Prometheus scrapes the
+metrics. Screenshots stay beside the logs."""
 import json
-import os
 import pathlib
+import re
 import subprocess
-import sys
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).parent))
-from page_cluster import PASSWORD, PORT, Browser, PageCluster
-
-from harness.programs import build_folder
+from harness.page import PASSWORD, PORT, PageCluster
+from harness.programs import SOURCES, build_folder
 from harness.waiting import wait_until
 
 BUILD = build_folder()
@@ -51,21 +48,28 @@ class Chromium:
 
 class BrowserTest(unittest.TestCase):
     def setUp(self):
-        # The nodes must not lose each other on a busy machine.
-        self.cluster = PageCluster(BUILD, f"page{os.getpid() % 10000}", pathlib.Path(BUILD, "page-logs"),
-                                   keepalive=500, deadtime=3000)
+        self.cluster = PageCluster(BUILD, "page")
         self.addCleanup(self.cluster.stop)
-        self.cluster.prepare()
-        self.cluster.make_databases()
-        for node in self.cluster.names:
-            self.cluster.rig.poweron(node)
-            self.cluster.add_user(node, "ann", "-G", "haclient")
-        self.cluster.configure()
-        self.primary = wait_until(self.cluster.redundant, PATIENCE, "a primary and a replica in sync", 0.2)
+        self.primary = self.cluster.start_with_page()
         self.other = self.cluster.other(self.primary)
-        self.cluster.at("n1", "systole", "wait", "--timeout", PATIENCE)
-        self.cluster.at("n1", "systole", "web", "enable")
-        wait_until(lambda: Browser(self.cluster, self.other).send("/")[0] == 200, PATIENCE, "the page", 0.2)
+        self.start_prometheus()
+
+    def start_prometheus(self):
+        """It uses the shipped rules, but does not wait for minutes before it fires."""
+        folder = self.cluster.logs
+        rules = (SOURCES / "docs/examples/prometheus-alerts.yml").read_text()
+        (folder / "rules.yml").write_text(re.sub(r"for: \w+", "for: 1s", rules))
+        targets = [f"{self.cluster.rig.address(node)}:{PORT}" for node in self.cluster.names]
+        (folder / "prometheus.yml").write_text(json.dumps({
+            "global": {"scrape_interval": "2s", "evaluation_interval": "2s"}, "rule_files": ["rules.yml"],
+            "scrape_configs": [{"job_name": "systole", "scheme": "https", "tls_config": {"insecure_skip_verify": True},
+                                "static_configs": [{"targets": targets}]}]}))
+        self.cluster.client("prometheus", "prometheus", f"--config.file={folder}/prometheus.yml",
+                            f"--storage.tsdb.path={folder}/series", "--web.listen-address=127.0.0.1:9090")
+
+    def wait_for_series(self, query):
+        ask = ("promtool", "query", "instant", "http://127.0.0.1:9090", query)
+        wait_until(lambda: "=>" in self.cluster.at("cl", *ask, check=False).stdout, PATIENCE, f"a result of {query}", 1)
 
     def test_a_failover(self):
         browser, shots = Chromium(self.cluster), self.cluster.logs
@@ -74,24 +78,43 @@ class BrowserTest(unittest.TestCase):
         wait_until(lambda: "error" not in browser.do("write", "user", "ann"), PATIENCE, "the form", 0.2)
         browser.do("write", "password", PASSWORD)
         browser.do("press", "ENTER")
-        browser.wait_for("All is well", f"Every acknowledged write is on {self.primary} and on {self.other}.")
+        browser.wait_for("All is well", f"2 usable copies ({self.primary}, {self.other})")
         browser.do("show", 1280, 1600, "light", shots / "well.png")
 
         browser.click(f"What if it fails? ({self.primary})")
-        browser.wait_for(f"node {self.primary} dies", "promote")
+        browser.wait_for(f"promote db on {self.other}")
         browser.do("press", "ESCAPE")
         browser.click(f"Standby ({self.other})")
         browser.wait_for("Dry run: nothing has been changed yet.")
+        browser.do("show", 1280, 900, "light", shots / "dry-run.png")
         browser.click("Cancel")
+        self.wait_for_series("systole_health == 0")
 
         self.cluster.rig.poweroff(self.primary)
         browser.wait_for("Redundancy is gone", f"check {self.primary}", "Clients are not affected now.",
                          f"{self.primary} was lost")
         self.assertIn("no redundancy", browser.do("look")["title"])
         browser.do("show", 1280, 1600, "dark", shots / "lost.png")
-        self.assertFalse(browser.do("show", 500, 900, "light", shots / "phone.png")["wide"], "it scrolls sideways")
+        self.assertFalse(browser.do("show", 390, 1900, "light", shots / "phone.png")["wide"], "it scrolls sideways")
         complaints = [line for line in browser.do("log")["log"] if "401" not in line]
         self.assertEqual(complaints, [], "the browser's console")
+        self.wait_for_series('ALERTS{alertname="SystoleRedundancyLost",alertstate="firing"}')
+
+        self.cluster.rig.poweron(self.primary)
+        browser.wait_for("All is well")
+        browser.click("Switch over (db)")
+        browser.wait_for(f"promote db on {self.primary}")
+        browser.click(f"Switch over to {self.primary}")
+        browser.wait_for("Done.")
+        browser.do("press", "ESCAPE")
+        browser.wait_for(f"2 usable copies ({self.primary}, {self.other})")
+        dashboard = json.loads((SOURCES / "docs/examples/grafana-dashboard.json").read_text())
+        for panel in dashboard["panels"]:
+            for target in panel["targets"]:
+                self.wait_for_series(target["expr"].replace("$job", "systole"))
+
+        self.cluster.rig.poweroff(self.other)
+        browser.wait_for("This page shows the state of")
 
 
 if __name__ == "__main__":

@@ -1,42 +1,34 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""What people and programs can see and do through the web page of a running cluster, and what they cannot."""
+"""What people and programs can see and do through the web page of a running cluster, and what they cannot. The same
+cluster serves for `systole top` and `systole report`."""
 import json
-import os
-import pathlib
-import sys
+import re
+import subprocess
+import tarfile
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).parent))
-from page_cluster import PORT, Browser, PageCluster
-
+from harness.page import PORT, Browser, PageCluster
 from harness.programs import build_folder
 from harness.waiting import wait_until
 
 BUILD = build_folder()
 PATIENCE = 300
+READERS = """<acls><acl_role id="look"><acl_permission id="look-all" kind="read" xpath="/cib"/></acl_role>
+<acl_group id="watchers"><role id="look"/></acl_group></acls>"""
+SLOW_CLIENTS = """import socket, sys, time
+all = [socket.create_connection((sys.argv[1], int(sys.argv[2]))) for _ in range(500)]
+print("connected", flush=True)
+time.sleep(3000)"""
 
 
 class WebTest(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        # The nodes must not lose each other on a busy machine.
-        cls.cluster = PageCluster(BUILD, f"web{os.getpid() % 10000}", pathlib.Path(BUILD, "web-logs"), keepalive=500,
-                                  deadtime=3000)
+        cls.cluster = PageCluster(BUILD, "web")
         cls.addClassCleanup(cls.cluster.stop)
-        cls.cluster.prepare()
-        cls.cluster.make_databases()
-        for node in cls.cluster.names:
-            cls.cluster.rig.poweron(node)
-            cls.cluster.add_user(node, "ann", "-G", "haclient")
-            cls.cluster.add_user(node, "eve")
-        cls.cluster.configure()
-        wait_until(cls.cluster.redundant, PATIENCE, "a primary and a replica in sync", 0.2)
-        cls.cluster.at("n1", "systole", "wait", "--timeout", PATIENCE)
-        said = cls.cluster.at("n1", "systole", "web", "enable").stdout
-        assert f"port {PORT}" in said, said
-        for node in cls.cluster.names:
-            wait_until(lambda: Browser(cls.cluster, node).send("/")[0] == 200, PATIENCE, f"the page of {node}", 0.2)
+        cls.cluster.start_with_page()
+        cls.cluster.add_user("n1", "eve")
 
     def browser(self, node="n1", user="ann"):
         browser = Browser(self.cluster, node)
@@ -45,7 +37,7 @@ class WebTest(unittest.TestCase):
 
     def setUp(self):
         """An earlier test may have left the cluster busy."""
-        wait_until(lambda: self.cluster.redundant() and self.cluster.status("n1")["exit_code"] == 0, PATIENCE,
+        wait_until(lambda: self.cluster.redundant() and self.cluster.status("n1")["health"] == "well", PATIENCE,
                    "redundancy", 0.2)
         type(self).primary = self.cluster.primary()
 
@@ -78,6 +70,8 @@ class WebTest(unittest.TestCase):
         self.assertFalse(self.is_in_standby(other))
         self.assertTrue(browser.ask("/api/act", standby | {"really": True})[1]["ok"])
         self.assertTrue(self.is_in_standby(other))
+        refused = browser.ask("/api/act", standby | {"node": self.primary, "really": True})[1]
+        self.assertFalse(refused["ok"], "the last node must not go to standby")
         self.assertTrue(browser.ask("/api/act", standby | {"action": "online", "really": True})[1]["ok"])
 
     def test_the_database_gets_another_primary(self):
@@ -89,6 +83,7 @@ class WebTest(unittest.TestCase):
         answer = self.browser().ask("/api/act", switch | {"really": True})[1]
         self.assertTrue(answer["ok"], answer)
         wait_until(lambda: self.cluster.redundant() == other, PATIENCE, f"{other} to be the primary", 0.2)
+        self.cluster.at("n1", "systole", "move", "--clear")
 
     def is_in_standby(self, node):
         return next(each["standby"] for each in self.cluster.status("n1")["nodes"] if each["name"] == node)
@@ -130,19 +125,104 @@ class WebTest(unittest.TestCase):
         status, headers, text = Browser(self.cluster, "n1").send("/metrics", headers=())
         self.assertEqual((status, headers["content-type"].partition(";")[0]), (200, "text/plain"))
         self.assertIn("systole_health 0\n", text)
+        checked = subprocess.run(["promtool", "check", "metrics"], input=text, capture_output=True, text=True)
+        # The one name that promtool dislikes is that of ha_cluster_exporter.
+        self.assertEqual([line for line in checked.stderr.splitlines() if "pacemaker_fail_count" not in line], [])
         self.assertRegex(text, r'ha_cluster_pacemaker_nodes{node="n2",type="member",status="online"} 1\n')
         self.assertRegex(text, r'systole_database_in_sync{resource="db",node="n[12]"} 1\n')
 
     def test_the_server_has_no_rights(self):
-        mine = [pid for pid in self.cluster.rig.node_pids("n1")
-                if pathlib.Path(f"/proc/{pid}/comm").read_text().strip() == "systole-web"]
-        users = {pathlib.Path(f"/proc/{pid}/status").read_text().split("Uid:")[1].split()[0] for pid in mine}
-        self.assertGreaterEqual(len(users), 3, "the gate, the server, and a desk")
+        listening = self.cluster.at("n1", "ss", "-Hltnp", f"sport = :{PORT}").stdout
+        pid, = re.findall(r"pid=(\d+)", listening)
+        status = self.cluster.at("n1", "cat", f"/proc/{pid}/status").stdout
+        self.assertRegex(status, r"Uid:\s+[1-9]")
+        self.assertRegex(status, r"CapPrm:\s+0+\n")
+        self.assertEqual(self.cluster.at("n1", "ls", "-A", f"/proc/{pid}/root/").stdout, "")
 
     def test_what_is_in_the_plots(self):
         status, history = self.browser().ask("/api/history")
         self.assertEqual(status, 200)
         self.assertIn("n1 to n2, link 0: round trip", json.dumps(history))
+
+    def test_a_reader_changes_nothing_and_loses_his_session_with_his_group(self):
+        self.cluster.at("n1", "groupadd", "watchers")
+        self.cluster.add_user("n1", "bob", "-G", "haclient,watchers")
+        self.cluster.at("n1", "cibadmin", "--modify", "--allow-create", "--scope", "acls", "--xml-pipe", data=READERS)
+        self.cluster.at("n1", "crm_attribute", "-n", "enable-acl", "-v", "true")
+        self.addCleanup(self.cluster.at, "n1", "crm_attribute", "-n", "enable-acl", "-D")
+        browser, other = self.browser(user="bob"), self.cluster.other(self.primary)
+        self.assertFalse(browser.ask("/api/state")[1]["may_act"])
+        for action in ("standby", "switch", "cleanup"):
+            answer = browser.ask("/api/act", {"action": action, "node": other, "resource": "db", "really": True})[1]
+            self.assertEqual((answer["ok"], "ACL" in answer["text"]), (False, True), answer)
+        self.cluster.at("n1", "gpasswd", "-d", "bob", "haclient")
+        self.assertNotEqual(browser.ask("/api/ask", {"question": "why", "resource": "db"})[0], 200)
+        self.assertEqual(browser.ask("/api/state")[0], 401)
+
+    def test_slow_clients_keep_nobody_out(self):
+        self.cluster.background("slow", "gw", "/usr/bin/python3", "-c", SLOW_CLIENTS, self.cluster.rig.address("n1"),
+                                PORT)
+        self.addCleanup(self.cluster.end_children, "slow")
+        wait_until((self.cluster.logs / "slow.out").read_text, PATIENCE, "500 connections")
+        self.assertEqual(self.browser().ask("/api/state")[0], 200)
+
+    def test_nothing_runs_while_it_is_off_and_status_names_a_bad_certificate(self):
+        def wait_for_problem(*facts):
+            wait_until(lambda: all(fact in str(self.cluster.status("n2")["problems"]) for fact in facts), PATIENCE,
+                       f"a problem with {facts}", 0.5)
+
+        self.browser()
+        self.cluster.at("n1", "systole", "web", "disable")
+        wait_until(lambda: not self.cluster.pids_of("n1", "systole-web"), PATIENCE, "all its processes to end")
+        self.cluster.rig.disk("n1", "etc/systole/web.pem").write_text("nonsense")
+        self.cluster.at("n1", "systole", "web", "enable")
+        wait_for_problem("n1", "web.pem", "PEM")
+        self.cluster.make_certificate("n1", "/etc/systole/web.pem", days=3)
+        wait_for_problem("n1", "certificate", "expires")
+        self.cluster.make_certificate("n1", "/etc/systole/web.pem", days=90)
+        self.setUp()
+
+    def test_top_in_a_terminal(self):
+        def tmux(*words):
+            return self.cluster.at("n1", "tmux", *words).stdout
+
+        def press(keys, fact):
+            tmux("send-keys", *keys)
+            wait_until(lambda: fact in tmux("capture-pane", "-p"), PATIENCE, f"top to show '{fact}'", 0.2,
+                       lambda: tmux("capture-pane", "-p"))
+            screens.write(tmux("capture-pane", "-p"))
+
+        other = self.cluster.other(self.primary)
+        tmux("new-session", "-d", "-x", 80, "-y", 24, "systole top; echo exit code $?; cat")
+        self.addCleanup(tmux, "kill-server")
+        with open(self.cluster.logs / "top.txt", "w") as screens:
+            press([""], "All is well")
+            press(["Down" if other == "n2" else "Up", "s"], f"stop db on {other}")
+            self.assertFalse(self.is_in_standby(other))
+            press(["y", "Enter"], f"{other} is in standby")
+            press(["s", "y", "Enter"], "All is well")
+            press(["q"], "exit code 0")
+
+    def test_a_report_has_no_secrets(self):
+        self.cluster.at("n1", "systole", "alert", "add", "https://chat.invalid/services/Sesame4711")
+        self.addCleanup(self.cluster.at, "n1", "systole", "alert", "remove", "https://chat.invalid/services/Sesame4711")
+        node = self.cluster.status("n1")["leader"]
+        self.cluster.at(node, "sh", "-c", "echo \"CREATE USER x IDENTIFIED BY 'Sesame4711'\" >>/var/log/mysql.log")
+        self.cluster.at(node, "systole", "report", "/var/tmp/r.tar.gz")
+        self.assertNotEqual(self.cluster.at(node, "systole", "report", "/var/tmp/r.tar.gz", check=False).returncode, 0)
+        path = self.cluster.rig.disk(node, "var/tmp/r.tar.gz")
+        self.assertEqual(path.stat().st_mode & 0o777, 0o600)
+        with tarfile.open(path) as archive:
+            files = {each.name.partition("/")[2]: archive.extractfile(each).read().decode()
+                     for each in archive if each.isfile()}
+        self.assertLessEqual({"cib.xml", "cluster.conf", "events.txt", "logs/systole.log", "logs/database-db.log"},
+                             set(files))
+        key = self.cluster.file(node, "etc/systole/authkey").strip()
+        for name, text in files.items():
+            self.assertNotRegex(text, f'Sesame4711|{key}|passwd" value="repl', name)
+        decision = files[max(name for name in files if name.startswith("decisions/"))]
+        self.cluster.rig.disk(node, "var/tmp/decision.xml").write_text(decision)
+        self.assertIn("Promoted", self.cluster.at(node, "systole", "simulate", "--cib", "/var/tmp/decision.xml").stdout)
 
 
 if __name__ == "__main__":

@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "crmd/scheduler/scheduler.hpp"
+#include "tests/golden/facts.hpp"
 #include "tests/unit/tools/shop.hpp"
 #include "tools/commands.hpp"
 #include "tools/json.hpp"
@@ -235,6 +236,25 @@ TEST_F(StatusTest, maintenance_is_a_property_of_the_cluster_and_goes_again) {
   EXPECT_TRUE(view().maintenance);
   EXPECT_EQ(maintenance(here, true), 0) << here.err;
   EXPECT_FALSE(view().maintenance);
+}
+
+TEST_F(StatusTest, counts_only_usable_copies) {
+  record("n2");
+  tell("n1", "figures", fmt::format("since={}", noon_s));
+  EXPECT_TRUE(tests::has_facts(view().databases.at(0).summary, {"n1, n2", "12:00:00"}));
+  tell("n2", "trouble", "applier error 1062");
+  EXPECT_EQ(view().databases.at(0).copies, std::vector<std::string>{"n1"});
+  lose("n1");
+  EXPECT_TRUE(view().databases.empty());
+}
+
+TEST_F(StatusTest, names_a_certificate_two_weeks_before_its_end) {
+  record("n2");
+  tell("n2", "figures", fmt::format("expires={}", noon_s + 15 * 86'400));
+  EXPECT_EQ(view().health(), Health::well);
+  tell("n2", "figures", fmt::format("expires={}", noon_s + 13 * 86'400));
+  EXPECT_TRUE(tests::each_has_facts(view().cluster.problems, {{"db on n2", "2026-01-14", "ssl_cert"}}));
+  EXPECT_EQ(view().exit_code(), 0);
 }
 
 }  // namespace

@@ -52,6 +52,7 @@ export interface Status {
   quorate: boolean;
   nodes: ClusterNode[];
   resources: Resource[];
+  databases: {resource: string; copies: string[]; since_s: number; risk: string}[];
   under_way: string[];
   problems: string[];
   failures: string[];

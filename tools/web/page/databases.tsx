@@ -4,22 +4,25 @@
 import {h} from "preact";
 import {Database, DatabaseNode, State, Status} from "./api";
 import {Badge, Tone} from "./parts";
-import {duration} from "./words";
+import {dayOf, duration, timeOf} from "./words";
 
 function replication(node: DatabaseNode): {text: string; tone: Tone} {
   if (node.kind === "down") return {text: "no server", tone: "bad"};
   if (node.kind === "primary")
     return {text: node.stalled ? "writes are blocked until the replica acknowledges them" : "", tone: "bad"};
-  if (node.behind_s > 0) return {text: `at least ${duration(node.behind_s * 1000)} behind`, tone: "warn"};
+  if (node.behind_s > 0) return {text: `${duration(node.behind_s * 1000)} behind`, tone: "warn"};
   return node.streams ? {text: "replication runs", tone: "good"} : {text: "replication is not confirmed", tone: "warn"};
 }
 
 /** Says where the acknowledged writes are. */
-function summary({primary, in_sync, nodes}: Database, {self, cut_off}: Status): string {
+function summary({resource}: Database, {self, cut_off, databases}: Status): string {
   if (cut_off) return `${self} is cut off, so this may have changed since.`;
-  if (!nodes.some((node) => node.kind === "primary")) return "No node is the primary now.";
-  return in_sync ? `Every acknowledged write is on ${primary} and on ${in_sync}.`
-    : `New writes are stored only on ${primary} until a replica is in sync.`;
+  const judged = databases.find((each) => each.resource === resource);
+  if (!judged) return "No node is the primary now.";
+  const {copies, since_s, risk} = judged;
+  const since = since_s ? ` since ${dayOf(since_s * 1000)}, ${timeOf(since_s * 1000)}` : "";
+  const count = copies.length > 1 ? `${copies.length} usable copies` : "Only 1 usable copy";
+  return `${count} (${copies.join(", ")})${since}. ${risk[0].toUpperCase()}${risk.slice(1)}.`;
 }
 
 const DatabaseCard = ({database, status}: {database: Database; status: Status}) => (

@@ -3,6 +3,7 @@
 #include "tools/alerts/message.hpp"
 
 #include "tests/unit/tools/shop.hpp"
+#include "tools/json.hpp"
 
 namespace systole::tools::test {
 namespace {
@@ -83,6 +84,14 @@ TEST(Message, as_json_has_what_chat_programs_show) {
   EXPECT_NE(json.find(R"("text":")"), std::string::npos) << json;
   EXPECT_NE(json.find(R"("health":"well")"), std::string::npos) << json;
   EXPECT_EQ(json.find('\n'), json.size() - 1);
+}
+
+TEST(Webhooks, of_slack_and_teams_get_their_own_formats) {
+  const Message message{.cluster = "shop", .subject = "lost", .text = "<!channel>\n  two\n", .health = Health::well};
+  EXPECT_EQ(Json::parse(webhook_json(message, "hooks.slack.com"))["text"], "*lost*\n```&lt;!channel&gt;\n  two\n```");
+  Json card = Json::parse(webhook_json(message, "prod-1.westeurope.logic.azure.com"))["attachments"][0]["content"];
+  EXPECT_EQ(card["type"], "AdaptiveCard");
+  EXPECT_EQ(card["body"][2]["text"], "two");
 }
 
 }  // namespace

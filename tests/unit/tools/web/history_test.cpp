@@ -29,5 +29,12 @@ TEST(History, keeps_the_highest_value_of_each_quarter_of_an_hour_for_seven_days)
   EXPECT_EQ(series[0]["points"].back(), (tools::Json{(quarters - 1) * History::step_ms, 3.0}));
 }
 
+TEST(History, survives_a_restart_and_a_damaged_file) {
+  History history;
+  history.add(with_round_trip(1000), History::step_ms);
+  EXPECT_EQ(History(history.saved()).text(), history.text());
+  EXPECT_EQ(History(history.saved().substr(1)).text(), History().text());
+}
+
 }  // namespace
 }  // namespace systole::web

@@ -31,7 +31,7 @@ class SiteTest : public testing::Test {
     std::array<int, 2> ends{};
     EXPECT_EQ(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()), 0);
     theirs_.reset(ends[0]);
-    gate_ = std::thread([ours = Fd(ends[1])]() mutable { run_gate(ours, serve); });
+    gate_ = std::thread([ours = Fd(ends[1])]() mutable { run_gate(ours, serve, [] { return true; }); });
     site_.emplace(context_, theirs_.get(), std::map<std::string, Response>{{"/", {.body = "the page"}}});
   }
   ~SiteTest() override {
@@ -46,8 +46,10 @@ class SiteTest : public testing::Test {
     return got.value_or(Response{.status = 0});
   }
   std::string log_in(const std::string& password = "right") {
-    const Response response =
-        ask({.method = "POST", .path = "/api/login", .body = "\"" + password + "\"", .of_page = true});
+    const Response response = ask({.method = "POST",
+                                   .path = "/api/login",
+                                   .body = tools::Json{{"user", "ann"}, {"password", password}}.dump(),
+                                   .of_page = true});
     const std::size_t begin = response.cookie.find('=') + 1;
     return response.status == 200 ? response.cookie.substr(begin, response.cookie.find(';') - begin) : "";
   }
@@ -96,6 +98,25 @@ TEST_F(SiteTest, ends_a_session_whose_desk_has_ended) {
 TEST_F(SiteTest, has_metrics_for_everybody) {
   EXPECT_EQ(ask({.path = "/metrics"}).type, "text/plain; version=0.0.4; charset=utf-8");
   EXPECT_EQ(status("", "GET", "/api/history"), 401U);
+}
+
+TEST_F(SiteTest, checks_one_password_at_a_time_for_each_address) {
+  Request login{.method = "POST", .path = "/api/login", .of_page = true, .address = "192.0.2.66"};
+  site_->answer(login, [](const Response&) {});
+  EXPECT_EQ(ask(login).status, 429U);
+  EXPECT_NE(log_in(), "");
+}
+
+TEST_F(SiteTest, ends_the_oldest_of_too_many_sessions) {
+  const std::string first = log_in();
+  for (unsigned i = 0; i < Site::sessions_per_user_max; ++i) EXPECT_NE(log_in(), "");
+  EXPECT_EQ(status(first), 401U);
+}
+
+TEST(Body, may_be_nested_to_any_depth) {
+  EXPECT_EQ(
+      text_in(parse_body(R"({"user":"ann","x":)" + std::string(30'000, '[') + std::string(30'000, ']') + "}"), "user"),
+      "ann");
 }
 
 }  // namespace

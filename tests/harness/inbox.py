@@ -14,6 +14,12 @@ def keep(kind, text):
         print(json.dumps({"kind": kind, "text": text}), flush=True)
 
 
+def received(cluster, kind):
+    """Returns the texts that the client "inbox" of the cluster has received: "mail" or "webhook"."""
+    complete = (cluster.logs / "inbox.out").read_text().split("\n")[:-1]
+    return [message["text"] for message in map(json.loads, complete) if message["kind"] == kind]
+
+
 class Mail(socketserver.StreamRequestHandler):
     def say(self, line):
         self.wfile.write(f"{line}\r\n".encode())

@@ -1,18 +1,52 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """A cluster whose nodes have the web page, and users with passwords. Requests come from the client machine."""
 import json
+import os
 import shutil
 import subprocess
 
 from harness.cluster import Cluster
 from harness.programs import SOURCES
+from harness.rig import run
+from harness.waiting import wait_until
 
 PORT = 7630
 PASSWORD = "correct horse"
 
 
 class PageCluster(Cluster):
-    tools = (*Cluster.tools, "systole-alerts", "systole-web")
+    tools = (*Cluster.tools, "systole-alerts", "systole-top", "systole-web")
+
+    def __init__(self, build, name):
+        # The nodes must not lose each other on a busy machine.
+        super().__init__(build, f"{name[:6]}{os.getpid() % 10000}", build / f"{name}-logs", keepalive=500,
+                         deadtime=3000)
+
+    def start_with_page(self):
+        """Returns the primary. The user ann can log in."""
+        self.prepare()
+        self.make_databases()
+        primary = self.start()
+        for node in self.names:
+            self.add_user(node, "ann", "-G", "haclient")
+        self.enable_page()
+        return primary
+
+    def enable_page(self):
+        self.at("n1", "systole", "web", "enable")
+        for node in self.names:
+            wait_until(lambda: Browser(self, node).send("/")[0] == 200, 300, f"the page of {node}", 0.2)
+
+    def pids_of(self, node, program):
+        """Returns the host's PIDs."""
+        found = subprocess.run(["pgrep", "-x", program], capture_output=True, text=True).stdout.split()
+        return sorted(set(map(int, found)) & set(self.rig.node_pids(node)))
+
+    def make_certificate(self, node, path, days):
+        """Writes a certificate and its key into one file."""
+        made = run("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj",
+                   "/CN=bought", "-days", days, "-keyout", "-")
+        self.rig.disk(node, path).write_text(made.stdout)
 
     def stage_programs(self):
         super().stage_programs()
@@ -46,7 +80,7 @@ class Browser:
         done = subprocess.run(self.cluster.rig.enter("cl", *words, f"{scheme}://{self.address}{path}"),
                               capture_output=True, text=True)
         head, _, text = done.stdout.partition("\n\n")
-        first, *lines = head.splitlines()
+        first, *lines = head.split("\n")
         found = {name.lower(): value for name, _, value in (line.partition(": ") for line in lines)}
         return int(first.split()[1]) if first else 0, found, text
 

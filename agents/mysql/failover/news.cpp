@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// See news.hpp.
+#include "agents/mysql/failover/news.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace systole::mysql {
+namespace {
+
+/// A problem that returns within this time is still the same one.
+constexpr Duration problem_over_after = 3s;
+constexpr Duration noticeable_wait = 500ms;
+
+std::string in_seconds(Duration time) {
+  return fmt::format("{:.1f} s", static_cast<double>(to_ms(time)) / 1000);
+}
+
+/// The sentences for the beginning and for the end of a problem.
+using Sentences = std::pair<std::string, std::string>;
+
+Sentences sentences_for(const Trouble& trouble) {
+  switch (trouble.kind) {
+    case Trouble::Kind::applier:
+      return {"replication stopped: " + trouble.text, "the replication error is gone"};
+    case Trouble::Kind::login:
+      return {"cannot log in to the other database: " + trouble.text, "the login no longer fails"};
+    case Trouble::Kind::network:
+      return {"cannot connect to the other database: " + trouble.text, "the connection no longer fails"};
+    case Trouble::Kind::disk:
+    case Trouble::Kind::folder:
+      return {"cannot write to its disk: " + trouble.text, "it can write to its disk again"};
+    case Trouble::Kind::rejoin:
+    case Trouble::Kind::other:
+      break;
+  }
+  return {"cannot replicate: " + trouble.text, "the obstacle to replication is gone"};
+}
+
+std::vector<Sentences> problems_in(const News::Seen& seen) {
+  const SeenServer& server = seen.server;
+  std::vector<Sentences> all;
+  if (seen.trouble) all.push_back(sentences_for(*seen.trouble));
+  if (server.scarce) all.emplace_back("its disk is nearly full", "the warning about disk space has ended");
+  if (server.refuses)
+    all.emplace_back("it refuses clients, because max_connections are open", "it accepts clients again");
+  if (server.locked)
+    all.emplace_back("writes wait for a lock of all tables, such as that of a backup",
+                     "writes no longer wait for the lock");
+  if (!server.shut.empty())
+    all.emplace_back(fmt::format("the port for clients seems to be closed on {}", server.shut),
+                     "the port for clients is open again");
+  if (!server.lacks.empty())
+    all.emplace_back("it is not a complete copy: " + server.lacks, "it is a complete copy again");
+  if (server.receipts)
+    all.emplace_back("writes that the primary never had were removed and saved; see 'systole mysql receipts'",
+                     "the removed writes were reviewed");
+  return all;
+}
+
+}  // namespace
+
+std::vector<News::Event> News::step(Time now, const Seen& seen) {
+  std::vector<Event> out;
+  if (!seen.server.answers) return out;
+  for (auto& [begins, ends] : problems_in(seen)) {
+    const auto [problem, is_new] = problems_.try_emplace(std::move(ends), Problem{now, now});
+    problem->second.last_seen = now;
+    if (is_new) out.push_back({std::move(begins), true});
+  }
+  std::erase_if(problems_, [&](const auto& each) {
+    const Problem& problem = each.second;
+    if (now - problem.last_seen < problem_over_after) return false;
+    out.push_back({fmt::format("{} (after {})", each.first, in_seconds(problem.last_seen - problem.began))});
+    return true;
+  });
+  follow_replica(seen, out);
+  return out;
+}
+
+void News::follow_replica(const Seen& seen, std::vector<Event>& out) {
+  if (seen.server.longest_wait >= noticeable_wait) {
+    waited_ = std::max(waited_, seen.server.longest_wait);
+    return;
+  }
+  if (const Duration waited = std::exchange(waited_, {}); waited > Duration{})
+    out.push_back(
+        {fmt::format("clients could not write for {}, because commits waited for the replica", in_seconds(waited))});
+  if (!seen.server.writable) return in_sync_.reset();
+  if (std::exchange(in_sync_, seen.in_sync) == seen.in_sync) return;
+  out.push_back({seen.in_sync.empty() ? "no replica is in sync, so new writes are stored only here"
+                                      : fmt::format("{} is in sync and has every acknowledged write", seen.in_sync)});
+}
+
+}  // namespace systole::mysql

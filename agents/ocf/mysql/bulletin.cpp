@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// See bulletin.hpp.
+#include "agents/ocf/mysql/bulletin.hpp"
+
+#include <ctime>
+
+#include "agents/kit/attributes.hpp"
+#include "agents/kit/manager.hpp"
+
+namespace systole::mysql {
+
+void Bulletin::step(const SeenServer& seen, const Record& record, std::optional<Trouble> trouble) {
+  constexpr Duration figures_every = 5s, certificate_every = 30s, timeout = 1s;
+  if (!agents::crmd_called(call_.environment()) || !seen.answers) return;
+  const Time now = boot_time();
+  for (const News::Event& event : news_.step(now, {seen, record.in_sync, std::move(trouble)}))
+    agents::report_event(call_, event.text, event.warns);
+  if (const std::pair copies(record.primary, record.in_sync); copies != copies_) {
+    copies_ = copies;
+    figures_.since_s = std::time(nullptr);
+    next_figures_ = now;
+  }
+  if (now < next_figures_) return;
+  next_figures_ = now + figures_every;
+  figures_.lag_s = to_ms(seen.behind) / 1000;
+  if (now >= next_certificate_) {
+    next_certificate_ = now + certificate_every;
+    if (const auto end = look_.certificate_end(timeout)) figures_.expires_s = *end;
+  }
+  if (published_ == figures_) return;
+  const agents::Attributes attributes(call_.environment());
+  if (attributes.set_private(figures_attribute(call_.meta().resource()), to_string(figures_), {},
+                             boot_time() + timeout))
+    published_ = figures_;
+}
+
+}  // namespace systole::mysql

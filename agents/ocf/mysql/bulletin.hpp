@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Publishes what the resident helper knows and only people need: events, and figures for status and metrics. Under
+// other cluster managers than crmd, it does nothing.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "agents/kit/agent.hpp"
+#include "agents/mysql/failover/figures.hpp"
+#include "agents/mysql/failover/news.hpp"
+#include "agents/ocf/mysql/look.hpp"
+
+namespace systole::mysql {
+
+class Bulletin {
+ public:
+  /// Both must outlive this object.
+  Bulletin(agents::Call& call, Look& look) : call_(call), look_(look) {}
+
+  /// Call this after each look at the server, when everything urgent is done.
+  void step(const SeenServer& seen, const Record& record, std::optional<Trouble> trouble);
+
+ private:
+  agents::Call& call_;
+  Look& look_;
+  News news_;
+  std::pair<std::string, std::string> copies_;  // the primary and the in-sync replica
+  Figures figures_;
+  std::optional<Figures> published_;
+  Time next_figures_{}, next_certificate_{};
+};
+
+}  // namespace systole::mysql

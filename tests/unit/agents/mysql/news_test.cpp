@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Tests what a helper tells people about its server.
+#include "agents/mysql/failover/news.hpp"
+
+#include "tests/golden/facts.hpp"
+
+namespace systole::mysql {
+namespace {
+
+struct NewsTest : testing::Test {
+  std::vector<std::string> during(Duration time) {
+    std::vector<std::string> all;
+    for (const Time end = now + time; now < end; now += 100ms)
+      for (const News::Event& event : news.step(now, seen)) all.push_back(event.text);
+    return all;
+  }
+  News news;
+  News::Seen seen{.server = {.answers = true}};
+  Time now{};
+};
+
+TEST_F(NewsTest, tells_a_flickering_problem_once) {
+  seen.trouble = Trouble{Trouble::Kind::applier, "error 1062"};
+  EXPECT_TRUE(tests::each_has_facts(during(10s), {{"1062"}}));
+  const auto trouble = std::exchange(seen.trouble, std::nullopt);
+  EXPECT_TRUE(during(1s).empty());
+  seen.trouble = trouble;
+  EXPECT_TRUE(during(1s).empty());
+  seen = {};
+  EXPECT_TRUE(during(1min).empty()) << "a server that does not answer is not repaired";
+  seen.server.answers = true;
+  EXPECT_TRUE(tests::each_has_facts(during(1min), {{"11.9 s"}}));
+}
+
+TEST_F(NewsTest, tells_how_long_commits_waited_when_it_is_over) {
+  seen.server.writable = true;
+  seen.in_sync = "n2";
+  EXPECT_TRUE(tests::each_has_facts(during(1s), {{"n2"}}));
+  seen.server.longest_wait = 1300ms;
+  seen.in_sync = "";
+  EXPECT_TRUE(during(1s).empty());
+  seen.server.longest_wait = {};
+  EXPECT_TRUE(tests::each_has_facts(during(1s), {{"1.3 s"}, {"no replica"}}));
+}
+
+TEST(Figures, survive_their_text_and_ignore_nonsense) {
+  const Figures figures{1, 2, 3};
+  EXPECT_EQ(parse_figures(to_string(figures) + " new=4"), figures);
+  EXPECT_EQ(parse_figures("lag=-1 since=x expires"), Figures{});
+}
+
+}  // namespace
+}  // namespace systole::mysql

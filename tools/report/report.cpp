@@ -1,0 +1,206 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// See report.hpp.
+#include "tools/report/report.hpp"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <filesystem>
+#include <map>
+
+#include "agents/kit/paths.hpp"
+#include "agents/kit/process.hpp"
+#include "agents/kit/rights.hpp"
+#include "cib/xml/cib_xml.hpp"
+#include "common/base/text.hpp"
+#include "common/clock/clock.hpp"
+#include "tools/cib_file.hpp"
+#include "tools/commands.hpp"
+#include "tools/events.hpp"
+#include "tools/founding.hpp"
+#include "tools/link_status.hpp"
+#include "tools/local_time.hpp"
+#include "tools/report/secrets.hpp"
+#include "tools/status.hpp"
+
+namespace systole::tools {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr std::string_view tool = "systole report";
+constexpr off_t log_bytes_max = 8 << 20;
+constexpr std::size_t decisions_max = 200;
+
+/// Returns the last complete lines of a log.
+Result<std::string> read_log(const std::string& path) {
+  const Fd file(::open(path.c_str(), O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC));
+  struct stat facts {};
+  if (!file || ::fstat(file.get(), &facts) != 0) return errno_error(fmt::format("cannot read '{}'", path));
+  if (!S_ISREG(facts.st_mode)) return Error{Errc::invalid, fmt::format("'{}' is not a regular file", path)};
+  const off_t skipped = std::max<off_t>(facts.st_size - log_bytes_max, 0);
+  std::string text(static_cast<std::size_t>(facts.st_size - skipped), '\0');
+  const ssize_t got = ::pread(file.get(), text.data(), text.size(), skipped);
+  if (got < 0) return errno_error(fmt::format("cannot read '{}'", path));
+  text.resize(static_cast<std::size_t>(got));
+  return skipped > 0 ? text.substr(text.find('\n') + 1) : text;
+}
+
+/// The server's user controls where the path leads, so the file is read with that user's rights.
+Result<std::string> read_database_log(const cib::Primitive& database) {
+  const auto user = user_by_name(cib::value_of(database.instance, "user").value_or("mysql"));
+  if (!user) return user.error();
+  const auto rights = agents::Rights::of(*user);
+  if (!rights) return rights.error();
+  return read_log(cib::value_of(database.instance, "log").value_or("/var/log/mysqld.log"));
+}
+
+Result<std::string> output_of(const std::vector<std::string>& command) {
+  auto ran = agents::run_program(command, agents::process_environment(), boot_time() + 60s);
+  if (!ran) return ran.error();
+  if (ran->code != 0)
+    return Error{Errc::io, fmt::format("{} exited with code {}: {}", command[0], ran->code, trim(ran->err))};
+  return std::move(ran->out);
+}
+
+class Collection {
+ public:
+  Collection(DaemonLink& daemon, std::int64_t since_s) : daemon_(daemon), since_s_(since_s) {}
+
+  /// Call this first: the configuration tells which secrets the other files may contain.
+  void add_configuration() {
+    const auto reply = daemon_.ask(wire::ipc::QueryCib{});
+    const auto cib = reply && reply->exit_code == 0 ? reply->text : read_whole(state_ + "/cib.xml");
+    add("cib.xml", cib ? secrets_.clean_cib(*cib) : cib);
+    add_decisions();
+    add_text("cluster.conf", agents::read_file(std::string(config::default_cluster_conf)));
+    if (auto parsed = cib ? cib::parse_configuration(*cib) : cib.error()) configuration_ = std::move(*parsed);
+  }
+
+  void add_state(const std::string& since) {
+    const auto view = gather_status(daemon_);
+    if (!view) return add("status and events", view.error());
+    add_text("status.txt", status_text(*view, false));
+    add_text("links.txt", links_text(view->cluster));
+    add_command("why.txt", [](Surroundings& here) { why(here, ""); });
+    add_command("events.txt", [&](Surroundings& here) { events(here, {since, false}, epoch_ms()); });
+  }
+
+  void add_logs() {
+    const auto conf = config::read_cluster_conf(std::string(config::default_cluster_conf));
+    if (conf && conf->logging.to_logfile) add_text("logs/systole.log", read_log(conf->logging.logfile));
+    // Newest first, because long output is cut off.
+    const auto journal = [this](const char* which) {
+      return output_of(
+          {"journalctl", "--reverse", "--output=short-iso-precise", fmt::format("--since=@{}", since_s_), which});
+    };
+    add_text("logs/journal.txt", journal("--unit=systole*"));
+    add_text("logs/kernel.txt", journal("_TRANSPORT=kernel"));
+    for (const cib::Primitive* const each : cib::primitives_of(configuration_))
+      if (each->type == "mysql")
+        add_text(fmt::format("logs/database-{}.log", agents::last_part(each->id.value)), read_database_log(*each));
+    add_text("machine/kernel.txt", output_of({"uname", "-a"}));
+    add_text("machine/disks.txt", output_of({"df", "-hl"}));
+    add_text("machine/addresses.txt", output_of({"ip", "address"}));
+  }
+
+  const std::string& missing() const { return missing_; }
+
+  /// Writes the files into a new folder.
+  Result<void> write(const std::string& folder) {
+    files_["README.txt"] = fmt::format(
+        "Report of Systole {} on {}, made {}.\nBegin with events.txt and status.txt. To repeat a decision, run "
+        "'systole simulate --cib decisions/FILE'.\nSecrets were replaced by ****.\n{}",
+        SYSTOLE_VERSION, host_name(), local_time(epoch_ms() / 1000, "%F %T %z"), missing_);
+    for (const auto& [name, text] : files_) {
+      const std::string path = fmt::format("{}/{}", folder, name);
+      if (const auto made = agents::make_folder(agents::folder_of(path)); !made) return made;
+      if (const auto written = agents::write_file(path, text); !written) return written;
+    }
+    return {};
+  }
+
+ private:
+  void add(const std::string& name, Result<std::string> content) {
+    if (content)
+      files_[name] = std::move(*content);
+    else
+      missing_ += fmt::format("Not included: {}: {}\n", name, secrets_.clean_text(content.error().what));
+  }
+  void add_text(const std::string& name, const Result<std::string>& text) {
+    add(name, text ? secrets_.clean_text(*text) : text);
+  }
+  void add_command(const std::string& name, const std::function<void(Surroundings&)>& command) {
+    Surroundings here;
+    here.daemon = &daemon_;
+    command(here);
+    add_text(name, here.out + here.err);
+  }
+
+  void add_decisions() {
+    std::multimap<std::int64_t, fs::path> found;  // by time
+    std::error_code error;
+    for (fs::directory_iterator each(state_ + "/pengine", error), end; each != end; each.increment(error))
+      if (struct stat facts{};
+          each->path().extension() == ".bz2" && ::stat(each->path().c_str(), &facts) == 0 && facts.st_mtime >= since_s_)
+        found.emplace(facts.st_mtime, each->path());
+    if (error && error != std::errc::no_such_file_or_directory) add("decisions", Error{Errc::io, error.message()});
+    while (found.size() > decisions_max) found.erase(found.begin());
+    for (const auto& [time_s, path] : found) {
+      const auto cib = read_whole(path);
+      add(fmt::format("decisions/{}-{}.xml", local_time(time_s, "%Y%m%d-%H%M%S"), path.stem().string()),
+          cib ? secrets_.clean_cib(*cib) : cib);
+    }
+  }
+
+  DaemonLink& daemon_;
+  const std::int64_t since_s_;
+  const std::string state_ = agents::paths_from(agents::process_environment()).kept;
+  cib::Configuration configuration_;
+  Secrets secrets_;
+  std::map<std::string, std::string> files_;
+  std::string missing_;
+};
+
+/// The archive is made in a private folder beside it, so that it appears complete or not at all.
+Result<void> pack(Collection& collection, const std::string& name, const std::string& file) {
+  std::string work = agents::folder_of(file) + "/.systole-report-XXXXXX";
+  if (::mkdtemp(work.data()) == nullptr) return errno_error(fmt::format("cannot create '{}'", file));
+  const auto make = [&]() -> Result<void> {
+    const std::string archive = work + "/archive";
+    if (const auto written = collection.write(fmt::format("{}/{}", work, name)); !written) return written;
+    if (const auto packed = output_of({"tar", "--force-local", "-czf", archive, "-C", work, name}); !packed)
+      return packed.error();
+    if (::chmod(archive.c_str(), 0600) != 0 || ::link(archive.c_str(), file.c_str()) != 0)
+      return errno_error(fmt::format("cannot create '{}'", file));
+    return {};
+  };
+  const auto made = make();
+  std::error_code ignored;
+  fs::remove_all(work, ignored);
+  return made;
+}
+
+}  // namespace
+
+int report(Surroundings& here, const ReportOptions& options) {
+  const auto since_ms = parse_since(options.since, epoch_ms());
+  if (!since_ms) return usage(here, tool, invalid_since(options.since));
+  Collection collection(*here.daemon, *since_ms / 1000);
+  collection.add_configuration();
+  collection.add_state(options.since);
+  collection.add_logs();
+  const std::string name =
+      fmt::format("systole-report-{}-{}", host_name(), local_time(epoch_ms() / 1000, "%Y%m%d-%H%M%S"));
+  const std::string file = options.file.empty() ? name + ".tar.gz" : options.file;
+  if (const auto packed = pack(collection, name, file); !packed) return fail(here, tool, packed.error());
+  here.out += fmt::format(
+      "{}Wrote {}. It has the logs of this node only: run the command on the other nodes, too.\n"
+      "Passwords were removed, but logs can quote your data. Read them before you pass the file on.\n",
+      collection.missing(), file);
+  return exit_code::ok;
+}
+
+}  // namespace systole::tools
