@@ -153,15 +153,21 @@ std::optional<Retry> next_attempt(const Situation& now, const Failure& failure) 
   return std::nullopt;
 }
 
+bool mentions(const std::string& text, std::initializer_list<std::string_view> phrases) {
+  return std::ranges::any_of(phrases, [&](std::string_view each) { return text.find(each) != std::string::npos; });
+}
+
 /// Returns whether a database server ended because its files are damaged, and not, for example, because of an invalid
 /// option.
 bool speaks_of_damage(const std::string& why) {
-  return std::ranges::any_of(std::initializer_list<std::string_view>{"InnoDB", "Aria", "corrupt", "Corrupt", "damaged"},
-                             [&](std::string_view word) { return why.find(word) != std::string::npos; });
+  return mentions(why, {"InnoDB", "Aria", "corrupt", "Corrupt", "damaged"});
 }
 
 /// Returns what helps if the resource fails again and again, the most probable cure first.
 std::vector<std::string> cures_of(const Situation& now, const Failure& failure) {
+  if (mentions(failure.why, {"error 28 ", "errno: 28", "No space left", "is full"}))
+    return {fmt::format("on {}, make room on the disk (df -h), then run 'systole cleanup {}'", failure.node,
+                        failure.resource)};
   const auto database = now.databases.find(failure.resource);
   if (database == now.databases.end() || !failure.why.starts_with(mysql::ended_while_starting) ||
       !mysql::has_whole_copy_elsewhere(database->second, failure.node))

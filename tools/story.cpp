@@ -28,6 +28,11 @@ bool is_own_record(const ChronicleEntry& change) {
          change.why.find("mysql_replication") != std::string::npos;
 }
 
+/// Returns whether the change was made by a command of `systole` that names itself.
+bool is_command(const ChronicleEntry& change) {
+  return change.operation.find(' ') != std::string::npos;
+}
+
 std::string seconds(std::int64_t ms) {
   if (ms < 60'000) return fmt::format("{:.1f} s", static_cast<double>(ms) / 1000);
   const std::int64_t minutes = ms / 60'000;
@@ -86,7 +91,7 @@ std::string sentence(const ChronicleEntry& entry) {
       return fmt::format("{} on {} no longer reports a problem", entry.resource, entry.node);
     case Happened::configured:
       if (is_own_record(entry)) return {};
-      if (entry.operation.find(' ') != std::string::npos)  // a command of `systole`
+      if (is_command(entry))
         return fmt::format("{} ran '{}' on {}", words(entry.why).front(), entry.operation, entry.node);
       return fmt::format("{} on {}, with {}", entry.why, entry.node, entry.operation);
     case Happened::noted:
@@ -117,13 +122,14 @@ bool is_cause(const ChronicleEntry& entry) {
     case Happened::lost:
     case Happened::lease_over:
     case Happened::expelled:
-    case Happened::failed:
     case Happened::out_of_service:
     case Happened::degraded:
     case Happened::configured:
     case Happened::trouble:
     case Happened::warned:
       return true;
+    case Happened::failed:
+      return entry.why != mysql::planned_restart;
     case Happened::leads:
     case Happened::joined:
     case Happened::done:
@@ -158,7 +164,7 @@ std::string headline_of(Fact fact, const std::vector<std::string>& about) {
     case Fact::problem:
       return fmt::format("problem with {}", names);
     case Fact::changed:
-      return "the configuration was changed";
+      return about.size() == 1 && !names.empty() ? names : "the configuration was changed";
     case Fact::joined:
       return fmt::format("{} joined", names);
   }
@@ -179,7 +185,8 @@ std::optional<std::pair<Fact, std::string>> fact_in(const ChronicleEntry& entry)
     case Happened::degraded:
       return std::pair(Fact::problem, fmt::format("{} on {}", entry.resource, entry.node));
     case Happened::configured:
-      return is_own_record(entry) ? std::nullopt : std::optional(std::pair(Fact::changed, entry.by));
+      if (is_own_record(entry)) return std::nullopt;
+      return std::pair(Fact::changed, is_command(entry) ? sentence(entry) : "");
     case Happened::joined:
       return std::pair(Fact::joined, entry.node);
     case Happened::started:
@@ -311,6 +318,36 @@ class Teller {
   Outages outages_;                                       // what works again
 };
 
+/// The cluster retries a failed start every minute. That is one incident, so the first failure tells of the others.
+std::vector<ChronicleEntry> without_retries(std::vector<ChronicleEntry> entries) {
+  struct Series {
+    std::size_t first = 0;
+    std::string why;
+    unsigned retries = 0;
+  };
+  std::map<std::pair<std::string, std::string>, Series> failing;  // by node and resource
+  std::vector<ChronicleEntry> kept;
+  for (ChronicleEntry& entry : entries) {
+    const std::pair key(entry.node, entry.resource);
+    if (entry.what == Happened::failed && entry.operation == "start") {
+      const auto [found, is_first] = failing.try_emplace(key, Series{kept.size(), entry.why});
+      if (Series& series = found->second; !is_first) {
+        kept[series.first].why = fmt::format("{}; {} attempts failed, the last one on {}{}", series.why,
+                                             ++series.retries + 1, local_time(entry.at_ms / 1000, "%a at %H:%M"),
+                                             entry.why == series.why ? "" : because(entry.why));
+        continue;
+      }
+    } else if (entry.what == Happened::done && failing.contains(key)) {
+      if (entry.operation == "stop") continue;  // follows each attempt
+      failing.erase(key);
+    } else if (entry.what == Happened::started || (entry.what == Happened::configured && !is_own_record(entry))) {
+      failing.clear();  // somebody may have tried to repair it, and wants to know the result
+    }
+    kept.push_back(std::move(entry));
+  }
+  return kept;
+}
+
 }  // namespace
 
 std::vector<ChronicleEntry> noteworthy(const std::vector<ChronicleEntry>& entries) {
@@ -343,7 +380,7 @@ std::vector<ChronicleEntry> noteworthy(const std::vector<ChronicleEntry>& entrie
     }
     kept.push_back(std::move(entry));
   }
-  return kept;
+  return without_retries(std::move(kept));
 }
 
 std::vector<Story> stories_of(const std::vector<ChronicleEntry>& entries) {
@@ -355,7 +392,8 @@ std::vector<Story> stories_of(const std::vector<ChronicleEntry>& entries) {
 std::string story_text(const Story& story) {
   std::string text = fmt::format("{}  {}\n", local_time(story.at_ms / 1000, "%a %Y-%m-%d %H:%M:%S"), story.headline);
   for (const StoryLine& line : story.lines)
-    text += fmt::format("    {}  {}\n", local_time(line.at_ms / 1000, "%H:%M:%S"), line.text);
+    if (line.text != story.headline)
+      text += fmt::format("    {}  {}\n", local_time(line.at_ms / 1000, "%H:%M:%S"), line.text);
   return text;
 }
 

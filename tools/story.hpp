@@ -12,7 +12,8 @@
 namespace systole::tools {
 
 /// Returns the entries as people see them: without what was to be expected after a shutdown, what a node says that was
-/// itself lost, and restarts that were planned. `why` of `started` is set if the machine was not shut down before.
+/// itself lost, restarts that were planned, and retries of a failed start. `why` of `started` is set if the machine was
+/// not shut down before.
 std::vector<wire::ChronicleEntry> noteworthy(const std::vector<wire::ChronicleEntry>& entries);
 
 /// Times are in milliseconds since 1970.

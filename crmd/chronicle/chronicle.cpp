@@ -39,6 +39,8 @@ void make_printable(std::string& text) {
   text.resize(utf8_prefix(text, text_bytes_max).size());
   std::ranges::replace_if(
       text, [](char c) { return static_cast<unsigned char>(c) < ' ' || c == '\x7f'; }, ' ');
+  for (std::size_t i = 1; i < text.size(); ++i)  // U+0080 to U+009F control terminals, too
+    if (text[i - 1] == '\xc2' && static_cast<unsigned char>(text[i]) < 0xa0) text[i - 1] = text[i] = ' ';
 }
 
 void tidy(ChronicleEntry& entry) {

@@ -278,10 +278,10 @@ class Cluster(Machines):
 
     def background(self, name, where, *command):
         """Starts a program in a node or on the client machine. Its output goes to the logs."""
-        out, err = open(self.logs / f"{name}.out", "wb"), open(self.logs / f"{name}.err", "wb")
-        # In a new session, so that Ctrl-C does not reach it, and a signal to the group reaches the child of nsenter.
-        child = subprocess.Popen(self.rig.enter(where, *command), stdin=subprocess.DEVNULL, stdout=out, stderr=err,
-                                 cwd="/", start_new_session=True)
+        with open(self.logs / f"{name}.out", "wb") as out, open(self.logs / f"{name}.err", "wb") as err:
+            # In a new session: Ctrl-C does not reach it, and a signal to the group reaches the child of nsenter.
+            child = subprocess.Popen(self.rig.enter(where, *command), stdin=subprocess.DEVNULL, stdout=out, stderr=err,
+                                     cwd="/", start_new_session=True)
         self.children[name] = child
         return child
 

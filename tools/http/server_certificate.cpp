@@ -4,7 +4,6 @@
 
 #include <fmt/format.h>
 #include <openssl/ssl.h>
-#include <sys/stat.h>
 
 #include <boost/asio/buffer.hpp>
 #include <utility>
@@ -59,16 +58,7 @@ Result<ServerCertificate> ServerCertificate::read(std::string certificate, std::
 }
 
 ServerCertificate::Version ServerCertificate::version() const {
-  Version version{};
-  auto next = version.begin();
-  for (const std::string& path : {certificate_, key_}) {
-    struct stat file {};
-    static_cast<void>(::stat(path.c_str(), &file));  // a missing file has a version, too: zeros
-    *next++ = static_cast<std::int64_t>(file.st_ino);
-    *next++ = file.st_size;
-    *next++ = file.st_ctim.tv_sec * 1'000'000'000 + file.st_ctim.tv_nsec;
-  }
-  return version;
+  return {version_of_file(certificate_), version_of_file(key_)};
 }
 
 Result<void> ServerCertificate::load() {

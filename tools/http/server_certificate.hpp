@@ -10,6 +10,7 @@
 #include <string>
 
 #include "common/base/result.hpp"
+#include "tools/http/file_version.hpp"
 
 namespace systole::http {
 
@@ -26,8 +27,7 @@ class ServerCertificate {
   boost::asio::ssl::context& current();
 
  private:
-  /// Of each file: inode, size, and the time of the last change.
-  using Version = std::array<std::int64_t, 6>;
+  using Version = std::array<FileVersion, 2>;
 
   ServerCertificate(std::string certificate, std::string key, Receiver told);
   Version version() const;

@@ -32,7 +32,7 @@ namespace fs = std::filesystem;
 
 constexpr std::string_view tool = "systole report";
 constexpr off_t log_bytes_max = 8 << 20;
-constexpr std::size_t decisions_max = 200;
+constexpr std::size_t decisions_max = 200, archive_bytes_max = 256 << 20;
 
 /// Returns the last complete lines of a log.
 Result<std::string> read_log(const std::string& path) {
@@ -52,6 +52,7 @@ Result<std::string> read_log(const std::string& path) {
 Result<std::string> read_database_log(const cib::Primitive& database) {
   const auto user = user_by_name(cib::value_of(database.instance, "user").value_or("mysql"));
   if (!user) return user.error();
+  if (user->user == 0) return Error{Errc::permission, "the server runs as root, so its log could be any file"};
   const auto rights = agents::Rights::of(*user);
   if (!rights) return rights.error();
   return read_log(cib::value_of(database.instance, "log").value_or("/var/log/mysqld.log"));
@@ -164,18 +165,27 @@ class Collection {
   std::string missing_;
 };
 
-/// The archive is made in a private folder beside it, so that it appears complete or not at all.
+/// Other users may control the folder, so the file is used only through its descriptor.
+Result<void> write_new(const std::string& path, std::string_view bytes) {
+  const Fd file(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
+  if (!file) return errno_error(fmt::format("cannot create '{}'", path));
+  while (!bytes.empty()) {
+    const ssize_t written = ::write(file.get(), bytes.data(), bytes.size());
+    if (written <= 0) return errno_error(fmt::format("'{}' is incomplete", path));
+    bytes.remove_prefix(static_cast<std::size_t>(written));
+  }
+  return {};
+}
+
 Result<void> pack(Collection& collection, const std::string& name, const std::string& file) {
-  std::string work = agents::folder_of(file) + "/.systole-report-XXXXXX";
-  if (::mkdtemp(work.data()) == nullptr) return errno_error(fmt::format("cannot create '{}'", file));
+  std::string work = "/dev/shm/systole-report-XXXXXX";  // in memory, because a full disk may be the incident
+  if (::mkdtemp(work.data()) == nullptr) return errno_error("cannot create a folder in /dev/shm");
   const auto make = [&]() -> Result<void> {
     const std::string archive = work + "/archive";
     if (const auto written = collection.write(fmt::format("{}/{}", work, name)); !written) return written;
-    if (const auto packed = output_of({"tar", "--force-local", "-czf", archive, "-C", work, name}); !packed)
-      return packed.error();
-    if (::chmod(archive.c_str(), 0600) != 0 || ::link(archive.c_str(), file.c_str()) != 0)
-      return errno_error(fmt::format("cannot create '{}'", file));
-    return {};
+    if (const auto packed = output_of({"tar", "-czf", archive, "-C", work, name}); !packed) return packed.error();
+    const auto bytes = agents::read_file(archive, archive_bytes_max);
+    return bytes ? write_new(file, *bytes) : bytes.error();
   };
   const auto made = make();
   std::error_code ignored;

@@ -18,14 +18,21 @@ constexpr const char* hidden = "****";
 constexpr auto any_bytes = RE2::Latin1;
 
 std::string without_patterns(std::string text) {
+  // What comes before a secret. MariaDB's "(using password: YES)" has none.
   static const RE2 assignment(
-      R"re((?i)((?:passw\w*|passphrase|pwd|secret\w*|token|api_?key|community)["']?[ \t]*=[ \t]*|--passw\w*[ \t]+|)re"
-      R"re((?:identified[ \t]+(?:with[ \t]+\w+[ \t]+)?(?:by|as)(?:[ \t]+password)?|bearer)[ \t]+|password[ \t]*\())re"
-      R"re(((?:password\()?'(?:[^'\\\n]|\\.|'')*'|"(?:[^"\\\n]|\\.)*"|\S+))re",
+      R"re((?i)(using password: \w+\))|)re"
+      R"re(((?:passw\w*|passphrase|pwd|secret\w*|token|api_?key|community)["']?[ \t]*[=:][ \t]*|)re"
+      R"re((?:--passw\w*|--token|--secret|bearer|authorization: \w+)[ \t]+|password[ \t]*\(|)re"
+      R"re(identified[ \t]+(?:with[ \t]+\w+[ \t]+)?(?:by|as)(?:[ \t]+password)?[ \t]+|)re"
+      R"re((?:^|\s)(?-i:-p|-P ?|-u ?\w+:)))re"
+      R"re((?:(?:password\()?'(?:[^'\\\n]|\\.|'')*'|"(?:[^"\\\n]|\\.)*"|\S+))re",
       any_bytes);
-  static const RE2 login(R"((://)[^\s/]*@)", any_bytes);
-  RE2::GlobalReplace(&text, assignment, "\\1****");
+  static const RE2 login(R"((://)[^\s/]*@)", any_bytes), path(R"((https?://[^\s/?]+)[/?][^\s"']+)", any_bytes);
+  static const RE2 harmless(R"((using password: \w+\))\*{4})", any_bytes);
+  RE2::GlobalReplace(&text, assignment, "\\1\\2****");
+  RE2::GlobalReplace(&text, harmless, "\\1");
   RE2::GlobalReplace(&text, login, "\\1****@");
+  RE2::GlobalReplace(&text, path, "\\1/****");
   return text;
 }
 
@@ -37,7 +44,7 @@ void Secrets::add(std::string_view secret) {
 }
 
 std::string Secrets::clean_value(std::string_view name, const std::string& value) {
-  static const RE2 secret_name("(?i)pass|pwd|secret|token|key$|community|credential|authorization", any_bytes);
+  static const RE2 secret_name("(?i)pass|pwd|secret|token|key$|community|credential|auth$|authorization", any_bytes);
   static const RE2 url(R"((\w+://)(?:[^:/]*:(.*)@)?([^/?]*)(.*))", any_bytes);
   if (RE2::PartialMatch(std::string(name), secret_name)) {
     add(value);

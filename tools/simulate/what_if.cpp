@@ -76,7 +76,7 @@ std::string differences(const std::map<std::string, std::string>& before,
 }
 
 /// Simulates transitions until nothing is left to do. Returns false if that never happens.
-bool react(World& world, std::string& out) {
+bool react(World& world, std::string& out, bool with_differences = true) {
   const auto before = places(world);
   std::vector<std::string> said;
   bool rests = false;
@@ -94,7 +94,7 @@ bool react(World& world, std::string& out) {
   for (const std::string& line : said) out += line;
   const std::string changed = differences(before, places(world));
   if (said.empty() && changed.empty()) out += "  no actions\n";
-  if (!changed.empty()) out += "  then:\n" + changed;
+  if (with_differences && !changed.empty()) out += "  then:\n" + changed;
   if (!rests)
     out += fmt::format("  ! after {} transitions the cluster still had actions to run: it never becomes idle\n",
                        rounds_max);
@@ -206,8 +206,9 @@ int what_if(Surroundings& here, const WhatIfOptions& options) {
 int show_reaction(Surroundings& here, const Situation& situation) {
   World world = World::of(situation);
   here.out += "The cluster would:\n";
-  const bool rests = react(world, here.out);
-  here.out += outcome(world);
+  const bool rests = react(world, here.out, false);
+  here.out += "\nActive afterwards:\n";
+  for (const auto& [place, role] : places(world)) here.out += fmt::format("  {} ({})\n", place, role);
   return rests ? exit_code::ok : exit_code::error;
 }
 

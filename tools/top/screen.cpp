@@ -121,6 +121,7 @@ void Screen::press_in_dialog(int key) {
   } else if (key == 'y' && dialog_->waits) {
     const auto result = tools::interact(daemon_, *dialog_->waits, true);
     dialog_ = Dialog{result.ok ? "Done" : "This did not work", result.text};
+    update();
   } else if (key >= '1' && key <= '9' && key - '1' < std::ssize(dialog_->choices)) {
     open(Interaction(dialog_->choices[static_cast<std::size_t>(key - '1')]));
   } else if (key == key_escape || key == 'q' || key == 'n' || key == '\n') {

@@ -10,6 +10,7 @@
 #include "agents/kit/paths.hpp"
 #include "common/clock/clock.hpp"
 #include "tools/events.hpp"
+#include "tools/http/file_version.hpp"
 #include "tools/local_time.hpp"
 #include "tools/status.hpp"
 #include "tools/web/answers.hpp"
@@ -90,6 +91,8 @@ void serve_user(const Fd& server) {
   auto login = read_request(server.get(), 3);
   if (!login) return;
   const std::string name = (*login)[0];
+  // Without root, a desk cannot see whose account was locked or got a new password. So any such change ends it.
+  const auto passwords = http::version_of_file("/etc/shadow");
   const auto user = log_in(name, (*login)[1], (*login)[2]);
   ::alarm(0);
   const auto refuse = [&](std::string_view why) { write_frame(server.get(), reply_text(refusal(403, why))); };
@@ -103,7 +106,7 @@ void serve_user(const Fd& server) {
   while (const auto request = read_request(server.get(), 2)) {
     const std::string& path = request->front();
     if (path != "/api/state" || boot_time() > checked + account_check_every) {
-      if (!is_unchanged(name, *user)) return;
+      if (!is_unchanged(name, *user) || http::version_of_file("/etc/shadow") != passwords) return;
       checked = boot_time();
     }
     if (!write_frame(server.get(), reply_text(answers.answer(path, parse_body(request->back()), epoch_ms())))) return;

@@ -3,6 +3,7 @@
 #include "tools/web/gate.hpp"
 
 #include <poll.h>
+#include <signal.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -44,8 +45,15 @@ bool send_socket(int server, int socket) {
   return ::sendmsg(server, &message.head, MSG_NOSIGNAL) == 1;
 }
 
+/// Users with a shell could stop their own desks, so that they never end and others get none.
 void reap(unsigned& desks) {
-  while (desks > 0 && ::waitpid(-1, nullptr, WNOHANG) > 0) --desks;
+  int status = 0;
+  for (pid_t child = 0; desks > 0 && (child = ::waitpid(-1, &status, WNOHANG | WUNTRACED)) > 0;) {
+    if (WIFSTOPPED(status))
+      ::kill(child, SIGKILL);
+    else
+      --desks;
+  }
 }
 
 }  // namespace

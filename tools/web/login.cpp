@@ -3,14 +3,11 @@
 #include "tools/web/login.hpp"
 
 #include <grp.h>
-#include <poll.h>
 #include <security/pam_appl.h>
 
 #include <algorithm>
 #include <cstdlib>
 #include <cstring>
-
-#include "common/clock/clock.hpp"
 
 namespace systole::web {
 namespace {
@@ -35,7 +32,7 @@ bool is_accepted(const std::string& user, std::string& password, const std::stri
   const pam_conv conversation{converse, password.data()};
   pam_handle_t* pam = nullptr;
   if (::pam_start("systole", user.c_str(), &conversation, &pam) != PAM_SUCCESS) return false;
-  void (*const no_delay)(int, unsigned, void*) = [](int, unsigned, void*) {};  // log_in() has its own
+  void (*const no_delay)(int, unsigned, void*) = [](int, unsigned, void*) {};  // the server delays refusals
   ::pam_set_item(pam, PAM_FAIL_DELAY, reinterpret_cast<const void*>(no_delay));
   int result = ::pam_set_item(pam, PAM_RHOST, address.c_str());
   if (result == PAM_SUCCESS) result = ::pam_authenticate(pam, PAM_DISALLOW_NULL_AUTHTOK);
@@ -47,12 +44,10 @@ bool is_accepted(const std::string& user, std::string& password, const std::stri
 }  // namespace
 
 Result<ProcessUser> log_in(const std::string& user, std::string& password, const std::string& address) {
-  const Time refuse_at = boot_time() + 2s;
   auto account = user_by_name(user);
   const bool accepted = account && may_log_in(*account) && is_accepted(user, password, address);
   ::explicit_bzero(password.data(), password.size());
   if (accepted) return account;
-  ::poll(nullptr, 0, poll_ms(refuse_at));
   return Error{Errc::permission, "the user name or the password is wrong, or the user is not in the group haclient"};
 }
 

@@ -50,13 +50,6 @@ Result<std::string> certificate_file() {
   return own;
 }
 
-/// Returns when the administrator's certificate was last changed; 0 if there is none.
-std::int64_t certificate_version() {
-  struct stat file {};
-  static_cast<void>(::stat(given_certificate, &file));
-  return file.st_ctim.tv_sec * 1'000'000'000 + file.st_ctim.tv_nsec;
-}
-
 /// Erases what it has read, because the file contains the key, and the caller becomes another user.
 std::int64_t given_certificate_end() {
   auto text = agents::read_file(given_certificate);
@@ -121,7 +114,7 @@ int main(int argc, char** argv) {
   std::array<int, 2> ends{-1, -1};
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0) return fail(errno_error("socketpair"));
   Fd ours(ends[0]), theirs(ends[1]);
-  const std::int64_t version = certificate_version();
+  const auto version = http::version_of_file(given_certificate);
   const pid_t gate = ::getpid(), server = ::fork();
   if (server < 0) return fail(errno_error("fork"));
   if (server == 0) {
@@ -135,6 +128,6 @@ int main(int argc, char** argv) {
       [](DeskKind kind, const Fd& socket) {
         return kind == DeskKind::metrics ? serve_metrics(socket, given_certificate_end()) : serve_user(socket);
       },
-      [version] { return certificate_version() == version; });
+      [version] { return http::version_of_file(given_certificate) == version; });
   return exit_code::ok;
 }

@@ -16,6 +16,7 @@
 namespace systole::web {
 namespace {
 
+constexpr auto refusal_delay = std::chrono::seconds(2);
 constexpr auto sweep_every = std::chrono::minutes(1);
 
 std::string new_token() {
@@ -70,21 +71,28 @@ void Site::answer(const Request& request, const Receiver& receiver) {
 
 void Site::log_in(const Request& request, const Receiver& receiver) {
   log_out(request.token);
-  if (logins_.size() >= logins_max || logins_.contains(request.address))
+  if (checks_ >= logins_max || logins_.contains(request.address))
     return receiver(response_of(refusal(429, "too many users log in at once: try again")));
   auto socket = open_desk(gate_, DeskKind::user);
   if (!socket) return receiver(response_of(refusal(503, socket.error().what)));
   const auto desk = std::make_shared<DeskLink>(context_, std::move(*socket));
   const tools::Json body = parse_body(request.body);
   const std::string user = text_in(body, "user");
+  ++checks_;
   logins_.insert(request.address);
+  // A refusal always takes the same time. It slows down this address, but no other.
+  const auto delay = std::make_shared<boost::asio::steady_timer>(context_, refusal_delay);
   const std::string login = request_text({user, text_in(body, "password"), request.address});
-  desk->ask(login, [this, desk, receiver, user, address = request.address](Reply reply) {
-    logins_.erase(address);
+  desk->ask(login, [this, desk, delay, receiver, user, address = request.address](Reply reply) {
+    --checks_;
     if (reply.status != 200) {
       desk->end();
-      return receiver(response_of(std::move(reply)));
+      return delay->async_wait([this, delay, receiver, address, reply](const boost::system::error_code&) {
+        logins_.erase(address);
+        receiver(response_of(reply));
+      });
     }
+    logins_.erase(address);
     const std::string token = new_token();
     make_room_for(user);
     sessions_[token] = {.desk = desk, .user = user, .began = boot_time(), .used = boot_time()};
@@ -115,10 +123,13 @@ void Site::ask_metrics(const Request& request, const Receiver& receiver) {
     if (!socket) return receiver(response_of(refusal(503, socket.error().what)));
     metrics_ = std::make_shared<DeskLink>(context_, std::move(*socket));
   }
-  metrics_->ask(request.path, [request, receiver](Reply reply) {
-    Response response = response_of(std::move(reply));
-    if (request.path == "/metrics" && response.status == 200) response.type = metrics_type(request.accepts);
-    receiver(std::move(response));
+  // All clients that wait share one answer, so that none can fill the desk's queue.
+  auto& waiting = waiting_[request.path];
+  waiting.emplace_back(request.path == "/metrics" ? metrics_type(request.accepts) : "application/json", receiver);
+  if (waiting.size() > 1) return;
+  metrics_->ask(request.path, [&waiting](const Reply& reply) {
+    for (const auto& [type, each] : std::exchange(waiting, {}))
+      each(reply.status == 200 ? Response{.type = type, .body = reply.body} : response_of(reply));
   });
 }
 

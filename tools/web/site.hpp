@@ -65,7 +65,9 @@ class Site {
   const std::map<std::string, Response> files_;
   std::map<std::string, Session> sessions_;  // by token
   std::shared_ptr<DeskLink> metrics_;
-  std::set<std::string> logins_;  // addresses whose password is being checked: one at a time for each
+  std::map<std::string, std::vector<std::pair<std::string, Receiver>>> waiting_;  // for it, by path; with content type
+  unsigned checks_ = 0;                                                           // of passwords, in progress
+  std::set<std::string> logins_;  // addresses that wait for the answer to a login
   boost::asio::steady_timer broom_;
 };
 

@@ -53,7 +53,7 @@ def replica_error(cluster, _, replica):
     cluster.sql(replica, "SET sql_log_bin=0; DROP TABLE demo.ledger", 60)
 
 
-@incident("{primary}.*cannot write to its disk", "db was promoted on {replica}", "df -h")
+@incident("{primary}.*(cannot write to its disk|is full|error 28)", "db was promoted on {replica}", "df -h")
 def full_disk(cluster, primary, _):
     small_var.fill(cluster.rig, primary)
 
@@ -80,9 +80,9 @@ def certificate_expires(cluster, _, replica):
     cluster.sql(replica, "FLUSH LOCAL SSL", 60)
 
 
-@incident(r"(?m)^ +\d\d:.*ping", "router")
+@incident(r"\d\d  n\d: .*ping", "router")
 def silent_ping_target(cluster, *_):
-    cluster.rig.cut("gw")
+    cluster.at("gw", "sysctl", "net.ipv4.icmp_echo_ignore_all=1")
 
 
 @incident("db on {primary}: .*lock of all tables", "SHOW PROCESSLIST")

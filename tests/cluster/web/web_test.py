@@ -159,6 +159,12 @@ class WebTest(unittest.TestCase):
         self.assertNotEqual(browser.ask("/api/ask", {"question": "why", "resource": "db"})[0], 200)
         self.assertEqual(browser.ask("/api/state")[0], 401)
 
+    def test_a_session_ends_when_its_account_is_locked(self):
+        self.cluster.add_user("n1", "carl", "-G", "haclient")
+        browser = self.browser(user="carl")
+        self.cluster.at("n1", "usermod", "-L", "carl")
+        self.assertNotEqual(browser.ask("/api/act", {"action": "cleanup", "resource": "db", "really": True})[0], 200)
+
     def test_slow_clients_keep_nobody_out(self):
         self.cluster.background("slow", "gw", "/usr/bin/python3", "-c", SLOW_CLIENTS, self.cluster.rig.address("n1"),
                                 PORT)
@@ -199,7 +205,8 @@ class WebTest(unittest.TestCase):
             press([""], "All is well")
             press(["Down" if other == "n2" else "Up", "s"], f"stop db on {other}")
             self.assertFalse(self.is_in_standby(other))
-            press(["y", "Enter"], f"{other} is in standby")
+            press(["y", "Enter"], f"systole standby {other}'")
+            press([""], "REDUNDANCY IS GONE")
             press(["s", "y", "Enter"], "All is well")
             press(["q"], "exit code 0")
 

@@ -8,6 +8,7 @@
 #include <cstdlib>
 #include <ctime>
 
+#include "tests/golden/facts.hpp"
 #include "tests/unit/tools/fake_daemon.hpp"
 
 namespace systole::tools::test {
@@ -169,6 +170,23 @@ TEST_F(EventsSince, selects_what_is_printed) {
   EXPECT_NE(here.out.find(R"("event": "joined")"), std::string::npos);
   EXPECT_EQ(here.out.find(R"("event": "lost")"), std::string::npos);
   EXPECT_EQ(print({.since = "soon"}), exit_code::usage);
+}
+
+TEST(Retries, of_a_failed_start_are_one_story) {
+  std::vector<wire::ChronicleEntry> night;
+  const auto add = [&](wire::Happened what, const char* operation) {
+    night.push_back(
+        {.at_ms = std::ssize(night) * 70'000, .what = what, .node = "n2", .resource = "db", .operation = operation});
+  };
+  for (int i = 0; i < 400; ++i) {
+    add(wire::Happened::failed, "start");
+    add(wire::Happened::done, "stop");
+  }
+  ASSERT_EQ(stories_of(night).size(), 1U);
+  EXPECT_TRUE(tests::has_facts(story_text(stories_of(night)[0]), {"400 attempts"}));
+  add(wire::Happened::done, "start");
+  add(wire::Happened::failed, "start");
+  EXPECT_EQ(stories_of(night).size(), 3U);
 }
 
 }  // namespace

@@ -257,5 +257,11 @@ TEST_F(StatusTest, names_a_certificate_two_weeks_before_its_end) {
   EXPECT_EQ(view().exit_code(), 0);
 }
 
+TEST_F(StatusTest, advises_no_new_copy_for_a_full_disk) {
+  record("");
+  cannot_start("n2", "db", "the server ended while starting: InnoDB: preallocating failed with error 28 (log: x)");
+  EXPECT_TRUE(tests::each_has_facts(view().advice, {{"n2", "df -h"}}));
+}
+
 }  // namespace
 }  // namespace systole::tools

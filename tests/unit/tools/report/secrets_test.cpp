@@ -22,9 +22,10 @@ TEST(Secrets, leave_the_cib_and_every_log_that_repeats_them) {
 }
 
 TEST(Secrets, are_recognized_by_their_form) {
-  for (const char* const line :
-       {"MASTER_PASSWORD = 'a Sesame'", "identified by 'it''s Sesame'", "x --password Sesame",
-        "SET PASSWORD = PASSWORD('a Sesame')", "IDENTIFIED BY PASSWORD '*Sesame'", "smtp://ann:Sesame@mail"})
+  for (const char* const line : {"MASTER_PASSWORD = 'a Sesame'", "identified by 'it''s Sesame'", "x --password Sesame",
+                                 "SET PASSWORD = PASSWORD('a Sesame')", "IDENTIFIED BY PASSWORD '*Sesame'",
+                                 "smtp://ann:Sesame@mail", "mysql -pSesame", "curl -u bob:Sesame https://host/Sesame",
+                                 "ipmitool -P Sesame", "Authorization: Basic Sesame", "{\"password\": \"Sesame\"}"})
     EXPECT_EQ(Secrets().clean_text(line).find("Sesame"), std::string::npos) << line;
   const std::string harmless = "Access denied for user 'repl'@'n2' (using password: YES)";
   EXPECT_EQ(Secrets().clean_text(harmless), harmless);

@@ -119,5 +119,12 @@ TEST(Body, may_be_nested_to_any_depth) {
       "ann");
 }
 
+TEST_F(SiteTest, answers_prometheus_while_a_stranger_asks_all_the_time) {
+  for (int i = 0; i < 100; ++i) site_->answer({.path = "/metrics"}, [](const Response&) {});
+  const Response response = ask({.path = "/metrics", .accepts = "application/openmetrics-text;version=1.0.0"});
+  EXPECT_EQ(response.status, 200U);
+  EXPECT_TRUE(response.type.starts_with("application/openmetrics-text"));
+}
+
 }  // namespace
 }  // namespace systole::web
