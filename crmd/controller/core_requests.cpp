@@ -239,8 +239,8 @@ wire::ipc::ClusterInfo Core::Impl::cluster_info(Now now) const {
   for (const auto& [node, values] : known.attributes.memory())
     if (values.contains(ping_attribute))
       info.problems.push_back(
-          fmt::format("no ping_target answers {0}: if the other node failed now, {0} would not take "
-                      "over. Check the router, and ping_target in cluster.conf",
+          fmt::format("{0} cannot reach any ping_target: it would not take over now, and clients may be "
+                      "cut off, too. Check the router, and ping_target in cluster.conf",
                       node.value));
   const auto& nodes = config.membership.nodes;
   if (const auto lead = std::ranges::find(nodes, members.leader(), &membership::Member::id); lead != nodes.end())

@@ -48,6 +48,18 @@ bool is_alarm(const ChronicleEntry& entry) {
   return false;
 }
 
+/// Returns whether the entry is about a resource that had already failed on this node when people were last told.
+bool had_failed(const ChronicleEntry& entry, const Duty::Entries& entries, std::int64_t told_ms) {
+  bool failed = false;
+  for (const ChronicleEntry& earlier : entries) {
+    if (earlier.at_ms > told_ms) continue;
+    if (earlier.what == Happened::told && static_cast<Health>(earlier.rc) < Health::no_redundancy) failed = false;
+    if (earlier.what == Happened::failed && earlier.node == entry.node && earlier.resource == entry.resource)
+      failed = true;
+  }
+  return failed && entry.what == Happened::failed;
+}
+
 /// While the cluster is configured, some things are missing for a moment.
 bool is_over(const ChronicleEntry& trouble, const Duty::Entries& entries) {
   return trouble.what == Happened::trouble && std::ranges::any_of(entries, [&](const ChronicleEntry& later) {
@@ -77,10 +89,13 @@ bool Duty::is_due(const Entries& entries, const std::string& recipient, const Co
   std::optional<std::int64_t> first;
   std::int64_t last = 0;
   const Entries news = since(noteworthy(entries), known.until_ms);
+  // Until the repair, the cluster keeps retrying, and each attempt can fail in a new way.
+  const bool awaits_repair = known.health >= Health::no_redundancy && now.health == known.health;
   for (const ChronicleEntry& entry : news) {
     if (entry.what == Happened::told) continue;
     last = std::max(last, entry.at_ms);
-    if (!first && is_alarm(entry) && !is_over(entry, news)) first = entry.at_ms;
+    const bool is_retry = awaits_repair && had_failed(entry, entries, known.until_ms);
+    if (!first && is_alarm(entry) && !is_retry && !is_over(entry, news)) first = entry.at_ms;
   }
   const bool incident = first.has_value();
   if (now.health == known.health)

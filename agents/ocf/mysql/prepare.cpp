@@ -162,9 +162,7 @@ OcfCode prepare(const Settings& settings, Call& call, Cluster& cluster, const Re
                        settings.user, folder, parameter);
   }
   // Fail at once: the server would need seconds to fail, and the promotion of another node would wait for it.
-  if (is_full(settings.datadir))
-    return call.fail(OcfCode::error, "the disk of '{}' is full: make room, and the next start will succeed",
-                     settings.datadir);
+  if (is_full(settings.datadir)) return call.fail(OcfCode::error, "the disk of '{}' is full", settings.datadir);
   // No server runs here. A server could not replace a pid file of root's, which a manual start may have left.
   if (const auto gone = owner.remove_file(settings.pid); !gone)
     return call.explain(OcfCode::permission, gone.error().what);

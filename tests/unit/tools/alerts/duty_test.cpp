@@ -46,6 +46,15 @@ TEST_F(DutyTest, one_message_when_the_incident_is_over) {
   EXPECT_EQ(due(117, 1000, well), 0);
 }
 
+TEST_F(DutyTest, a_retry_that_fails_in_a_new_way_is_not_a_new_incident) {
+  happens(100, Happened::failed, Health::well, "the server ended");
+  happens(110, Happened::told, Health::no_redundancy);
+  happens(190, Happened::failed, Health::well, "the disk is full");
+  EXPECT_EQ(due(190, 400, lacking), 0);
+  happens(400, Happened::lost);
+  EXPECT_EQ(due(400, 500, lacking), 410);
+}
+
 TEST_F(DutyTest, one_that_goes_on_is_told_after_a_minute) {
   for (std::int64_t second = 100; second < 300; second += 5) happens(second, Happened::failed);
   EXPECT_EQ(due(100, 300, lacking), 160);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Tests what the server answers, with a gate and desks that are threads of the test.
+// Tests what the server answers, with a gate that is a thread of the test.
 #include "tools/web/site.hpp"
 
 #include <gtest/gtest.h>
@@ -36,12 +36,13 @@ class SiteTest : public testing::Test {
   }
   ~SiteTest() override {
     site_.reset();
-    theirs_.reset();
+    ::shutdown(theirs_.get(), SHUT_RDWR);  // the desks have inherited it
     gate_.join();
   }
   Response ask(Request request) {
     std::optional<Response> got;
     site_->answer(request, [&](Response response) { got = std::move(response); });
+    context_.restart();
     while (!got && context_.run_one() > 0) continue;
     return got.value_or(Response{.status = 0});
   }

@@ -6,8 +6,8 @@
 #include <filesystem>
 
 #include "agents/kit/paths.hpp"
-#include "common/tls/certificate.hpp"
 #include "common/clock/clock.hpp"
+#include "common/tls/certificate.hpp"
 #include "tests/golden/facts.hpp"
 #include "tests/unit/tools/mysql/endpoint/running_service.hpp"
 #include "tools/http/server_certificate.hpp"
@@ -33,7 +33,7 @@ class Files {
 
   std::string path(std::string_view name) const { return fmt::format("{}/{}", folder_, name); }
   void write(std::string_view name, std::string_view text) const { ASSERT_TRUE(agents::write_file(path(name), text)); }
-  mysql::Certificate renew() const {
+  Certificate renew() const {
     const auto made = make_certificate({"n1"});
     EXPECT_TRUE(made);
     write("c.pem", made->certificate);
@@ -80,9 +80,9 @@ class WithCertificate {
 
   Files files_;
   std::vector<std::string> told_;
-  http::ServerCertificate certificate_ =
-      *http::ServerCertificate::read(files_.path("c.pem"), files_.path("k.pem"),
-                               [this](const Result<void>& read) { told_.push_back(read ? "new" : read.error().what); });
+  http::ServerCertificate certificate_ = *http::ServerCertificate::read(
+      files_.path("c.pem"), files_.path("k.pem"),
+      [this](const Result<void>& read) { told_.push_back(read ? "new" : read.error().what); });
 };
 
 class EndpointHttps : protected WithCertificate, public EndpointService {
@@ -148,7 +148,7 @@ TEST(ServerCertificate, can_be_in_one_file_with_its_key) {
   const Files files;
   const auto made = files.renew();
   files.write("both.pem", made.certificate + made.key);
-  EXPECT_TRUE(ServerCertificate::read(files.path("both.pem"), files.path("both.pem"), {}));
+  EXPECT_TRUE(http::ServerCertificate::read(files.path("both.pem"), files.path("both.pem"), {}));
 }
 
 TEST(ServerCertificate, that_cannot_be_used_is_an_error_that_names_the_file) {

@@ -66,7 +66,7 @@ class Client {
 
 class EndpointService : public testing::Test {
  protected:
-  explicit EndpointService(ServerCertificate* certificate = nullptr)
+  explicit EndpointService(http::ServerCertificate* certificate = nullptr)
       : look_(
             context_, {.patience = 300ms},
             [this] {
