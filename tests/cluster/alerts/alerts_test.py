@@ -71,7 +71,8 @@ class AlertsTest(unittest.TestCase):
             wait_until(lambda: len(self.inbox(kind)) > 1, PATIENCE, f"a message about the failure ({kind})")
         print(f"told after {time.monotonic() - begun:.0f} s", file=sys.stderr)
         mail = self.inbox("mail")[1]
-        self.assertRegex(mail, rf"Subject: \S+: {self.primary} was lost; db .*out of service for .* s\r\n")
+        # If the cluster has only just started, that is part of the same story.
+        self.assertRegex(mail, rf"Subject: .* {self.primary} was lost; db .*out of service for .* s\r\n")
         self.assertIn(f"REDUNDANCY IS GONE: node {self.primary} is offline", mail)
         self.assertIn(f"db was promoted on {other}", mail)
         self.assertEqual(json.loads(self.inbox("webhook")[1])["health"], "no redundancy")

@@ -13,7 +13,7 @@ from harness.programs import SOURCES
 BARE_DEBIAN = SOURCES / "build/package/debian"
 INSIDE = ("systemd", "systemd-sysv", "dbus", "iproute2", "procps", "iputils-ping", "man-db", "mariadb-server",
           "mariadb-backup", "libfmt9", "libsodium23", "libre2-9", "libxml2", "libmariadb3", "libssl3",
-          "libbz2-1.0", "libsystemd0", "libqb100", "libcurl4", "libprometheus-cpp-core1.0", "libncursesw6")
+          "libbz2-1.0", "libsystemd0", "libqb100", "curl", "libprometheus-cpp-core1.0", "libncursesw6")
 
 
 @contextlib.contextmanager

@@ -39,8 +39,9 @@ const Header = ({state, onLogout}: {state: State; onLogout: () => void}) => (
 
 class App extends Component<{}, AppState> {
   state: AppState = {needsLogin: false, data: null, answeredAt: 0, trouble: "", series: [], wish: null};
-  private readonly statePoller = new Poller(() => this.update(), 2_000);
-  private readonly historyPoller = new Poller(() => this.updateHistory(), 60_000);
+  private readonly statePoller =
+    new Poller(() => this.update(), () => this.state.data?.health === "well" ? 5_000 : 2_000);
+  private readonly historyPoller = new Poller(() => this.updateHistory(), () => 60_000);
 
   componentDidMount() {
     this.begin();

@@ -6,7 +6,7 @@ export class Poller {
   private isRunning = false;
 
   /** The task must not throw. It runs again `pauseMs` after it has ended, and whenever the page becomes visible. */
-  constructor(private readonly task: () => Promise<void>, private readonly pauseMs: number) {
+  constructor(private readonly task: () => Promise<void>, private readonly pauseMs: () => number) {
     document.addEventListener("visibilitychange", () => this.run());
   }
 
@@ -16,6 +16,6 @@ export class Poller {
     this.isRunning = true;
     await this.task();
     this.isRunning = false;
-    this.timer = window.setTimeout(() => this.run(), this.pauseMs);
+    this.timer = window.setTimeout(() => this.run(), this.pauseMs());
   }
 }

@@ -42,6 +42,7 @@ TEST_F(AnswersTest, show_the_state_as_the_tools_do) {
 TEST_F(AnswersTest, tell_when_a_service_was_missing) {
   happens(Happened::out_of_service, now_ms - 8 * 86'400'000LL);  // too old
   happens(Happened::in_service, now_ms - 8 * 86'400'000LL + 1);
+  happens(Happened::failed, now_ms - 5000);
   happens(Happened::out_of_service, now_ms - 5000);
   happens(Happened::in_service, now_ms - 4000);
   happens(Happened::out_of_service, now_ms - 1000);
