@@ -47,7 +47,7 @@ include(cmake/precompiled.cmake)
 foreach(folder
         common/base common/bzip2 common/clock common/config common/wire common/icmp common/invite common/log common/multicall common/pattern common/process common/tls
         cib/model cib/xml cib/store
-        crmd/membership crmd/replica crmd/attributes crmd/chronicle crmd/executor crmd/scheduler crmd/controller
+        crmd/membership crmd/replica crmd/attributes crmd/chronicle crmd/executor crmd/fencer crmd/scheduler crmd/controller
         guardian/core guardian/process crmd/io crmd/main pacemaker/protocol pacemaker/server
         agents/kit agents/mysql agents/ocf agents/lsb agents/systemd tools docs)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)

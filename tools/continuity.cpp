@@ -65,6 +65,8 @@ Places present(const Case& each) {
   for (const scheduler::Active& active : scheduler::observe_active(each.view())) {
     const std::string id = plain(active.resource);
     const Role least = promotable(each.configuration, id) != nullptr ? Role::promoted : Role::started;
+    const cib::Primitive* const primitive = cib::find_primitive(each.configuration, ResourceId{id});
+    if (primitive != nullptr && primitive->standard == "stonith") continue;  // no client uses it
     if (!active.failed && active.role >= least) places[id].insert(active.node.value);
   }
   return places;
@@ -422,6 +424,11 @@ Recovery recovery_of(const Situation& now, const Failure& failure) {
   return {.text = fmt::format("{}; the cluster tries again{}", failure.text, when),
           .advice = std::move(cures),
           .heals = !hopeless};
+}
+
+bool lacks_fencing(const Situation& now) {
+  return now.cluster.mode == "fencing" &&
+         !parse_bool(cib::property(now.configuration, "stonith-enabled").value_or("")).value_or(true);
 }
 
 std::string how_to_end_standby(const std::string& node) {

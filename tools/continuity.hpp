@@ -45,6 +45,9 @@ struct Recovery {
 };
 Recovery recovery_of(const Situation& now, const Failure& failure);
 
+/// Returns true in mode fencing as long as stonith-enabled is false: then a failover needs an administrator.
+bool lacks_fencing(const Situation& now);
+
 /// Returns advice for the administrator.
 std::string how_to_end_standby(const std::string& node);
 inline constexpr std::string_view how_to_end_maintenance = "to end the maintenance: systole maintenance --off";

@@ -84,6 +84,8 @@ std::string_view name_of(Happened what) {
       return "noted";
     case Happened::warned:
       return "warned";
+    case Happened::fenced:
+      return "fenced";
   }
   return "unknown";
 }

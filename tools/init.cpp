@@ -22,6 +22,10 @@ std::string what_mode_means(const std::string& mode) {
     return "Mode none: if one of two nodes fails, the other continues. If only the network between them fails, both\n"
            "continue, and the writes of one of them are lost. A witness on a third machine prevents this:\n"
            "  systole invite --witness\n";
+  if (mode == "fencing")
+    return "Mode fencing: if one of two nodes fails, the other switches it off and then continues. When both run, add "
+           "a\n"
+           "device for each with 'systole fence add', then run 'systole fence enable'.\n";
   if (mode == "ping")
     return "Mode ping: if one of two nodes fails, the other continues if it reaches a ping_target. If both reach it,\n"
            "but not each other, both continue. A witness on a third machine prevents this:\n"

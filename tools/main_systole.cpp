@@ -21,6 +21,7 @@
 #include "tools/cibadmin.hpp"
 #include "tools/commands.hpp"
 #include "tools/events.hpp"
+#include "tools/fence_commands.hpp"
 #include "tools/founding.hpp"
 #include "tools/grow/grow.hpp"
 #include "tools/heartbeat/commands.hpp"
@@ -118,6 +119,7 @@ struct Command {
   EventsOptions events;
   ReportOptions report;
   AlertOptions alert;
+  FenceOptions fence;
   std::string web_listens = "*";
 };
 
@@ -176,6 +178,23 @@ int alert(const CLI::App& verb, const AlertOptions& options, Surroundings& here)
   return what == "test" ? test_alerts(here) : list_recipients(here);
 }
 
+void describe_fence(CLI::App& app, FenceOptions& options) {
+  auto* const fence = app.add_subcommand("fence", "devices with which the cluster switches a failed node off");
+  fence->require_subcommand(1);
+  fence->callback([fence, &options] { options.verb = fence->get_subcommands().front()->get_name(); });
+  auto* const add = fence->add_subcommand("add", "add or replace the device of a node, and test it");
+  fence->add_subcommand("test", "ask the devices whether each node has power; changes nothing");
+  fence->add_subcommand("enable", "test the devices, then let the cluster use them");
+  auto* const reboot = fence->add_subcommand("reboot", "switch a node off and on again");
+  auto* const off = fence->add_subcommand("off", "switch a node off");
+  for (auto* const verb : {add, reboot, off, fence->add_subcommand("on", "switch a node on")})
+    verb->add_option("node", options.node, "the node")->required();
+  for (auto* const verb : {reboot, off})
+    verb->add_flag("--yes", options.yes, "do it; otherwise the command only says what it would do");
+  add->add_option("agent", options.agent, "the fence agent, such as fence_ipmilan")->required();
+  add->add_option("parameters", options.parameters, "NAME=VALUE, as in the agent's manual page");
+}
+
 void describe_web(CLI::App& app, std::string& listens) {
   auto* const web = app.add_subcommand("web", "the web page, which shows the cluster in a browser");
   web->require_subcommand(1);
@@ -214,7 +233,7 @@ void describe_founding(CLI::App& app, Command& command) {
       ->allow_extra_args(false);
   init->add_option("--node", founding.node_name, "name of this node (default: the host name)");
   init->add_option("--mode", founding.mode, "which nodes continue when the nodes lose contact with each other")
-      ->check(CLI::IsMember({"none", "ping", "witness", "majority"}))
+      ->check(CLI::IsMember({"none", "ping", "fencing", "witness", "majority"}))
       ->capture_default_str();
   init->add_option("--ping-target", founding.ping_targets,
                    "for mode ping: the router, or another machine that answers pings")
@@ -326,6 +345,7 @@ void describe(CLI::App& app, Command& command) {
   describe_mysql(app, command.mysql);
   describe_looks(app, command);
   describe_alert(app, command.alert);
+  describe_fence(app, command.fence);
   describe_web(app, command.web_listens);
   describe_simulate(app, command);
   auto* const verify = app.add_subcommand("verify", "check cluster.conf, key and CIB");
@@ -425,6 +445,7 @@ int perform(const CLI::App& app, Command& command, Surroundings& here) {
   if (verb == "events") return events(here, command.events, epoch_ms());
   if (verb == "report") return report(here, command.report);
   if (verb == "top") return become_program(here, "systole top", "systole-top", {});
+  if (verb == "fence") return fence_command(here, command.fence);
   if (verb == "link") return link_status(here, command.json);
   if (verb == "web")
     return app.get_subcommands().front()->got_subcommand("enable") ? enable_web(here, command.web_listens)
@@ -474,6 +495,7 @@ int run_systole(int argc, char** argv) {
     return app.exit(problem) == 0 ? 0 : exit_code::usage;
   }
   SocketLink daemon;
+  if (verb == "fence") daemon.set_patience(11min);  // crmd gives up after ten
   Surroundings here;
   here.daemon = &daemon;
   const int code = perform(app, command, here);

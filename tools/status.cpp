@@ -124,7 +124,12 @@ std::string why_not_promoted(const std::string& id, const std::vector<std::strin
 void judge_resource(const ResourceView& resource, StatusView& view) {
   if (!resource.wanted) return;
   const int running = resource.instances_running;
-  if (running == 0) {
+  if (resource.agent.starts_with("stonith:")) {
+    if (running == 0 && view.missing.empty() && view.cluster.settled) {
+      view.missing.push_back(fmt::format("the fencing device {} does not work", resource.id));
+      view.advice.emplace_back("'systole fence test' says why");
+    }
+  } else if (running == 0) {
     view.outages.push_back(fmt::format("{} runs nowhere", resource.id));
   } else if (resource.promoted_running < std::min(resource.promoted_wanted, 1)) {
     view.outages.push_back(why_not_promoted(resource.id, view.cluster.under_way));
@@ -179,7 +184,8 @@ void count_copies(const Situation& situation, const std::vector<Ending>& endings
       database.since_s = figures->second.since_s;
     database.summary = fmt::format("{} ({}){}", has_second ? "2 usable copies" : "only 1 usable copy",
                                    join(database.copies, ", "), since_words(database.since_s, situation.now_s));
-    const bool stops = !resource->managed || std::ranges::find(endings, id, &Ending::resource) != endings.end();
+    const bool stops = !resource->managed || lacks_fencing(situation) ||
+                       std::ranges::find(endings, id, &Ending::resource) != endings.end();
     database.risk = fmt::format("if {} fails now, {}", primary,
                                 !has_second ? "the service stops, and newer writes exist only on its disk"
                                 : stops     ? "the service stops, but no acknowledged write is lost"
@@ -247,6 +253,8 @@ void judge_cut_off(StatusView& view) {
   view.others_may_serve = !silent.empty() || !stores;
   if (!stores) judge_disk(*own, view);
   if (silent.empty()) return;
+  if (view.cluster.mode == "fencing")
+    view.advice.emplace_back("if the other node is switched off, let this one start with 'systole confirm-lost NODE'");
   view.advice.emplace_back("run 'systole status' on the other nodes: they may serve the clients");
   view.advice.push_back(
       fmt::format("if they do, repair the network of {0}, and it rejoins by itself. If not, clients have no service "
@@ -281,6 +289,9 @@ void judge_node(const NodeView& node, StatusView& view) {
     view.advice.push_back(
         fmt::format("check {}: it must be on and respond (if it hangs, reset it), run {}, and have a working network",
                     name, node.info.witness ? "systole-witness" : "systole"));
+    if (node.unclean)
+      view.advice.push_back(fmt::format(
+          "{0} is not fenced yet. If that fails, switch it off, then run 'systole confirm-lost {0}'", name));
   } else if (!node.info.stores) {
     judge_disk(node, view);
   } else if (!node.info.joined && !node.info.witness && !view.cluster.leader.empty()) {
@@ -324,6 +335,13 @@ void judge(const Situation& situation, StatusView& view) {
     std::vector<std::string> others;
     for (const NodeView& node : view.nodes)
       if (!node.info.up && node.info.name != view.cluster.self) others.push_back(node.info.name);
+    if (view.cluster.mode == "fencing" && !others.empty()) {
+      view.outages.push_back(fmt::format("{} waits until it hears {}", view.cluster.self, others.front()));
+      view.advice.push_back(
+          fmt::format("start {0} or repair the network. If {0} is off and stays off, run 'systole confirm-lost {0}'",
+                      others.front()));
+      return;
+    }
     view.outages.push_back(fmt::format(
         "{} {}. What runs already keeps running", view.cluster.self,
         others.empty() ? "waits for a leader" : fmt::format("waits for {} for some seconds", join(others, " and "))));
@@ -341,6 +359,7 @@ void judge(const Situation& situation, StatusView& view) {
     view.missing.emplace_back("the cluster is in maintenance, so nothing is monitored or restarted");
     view.advice.emplace_back(how_to_end_maintenance);
   }
+  if (lacks_fencing(situation)) view.missing.emplace_back("fencing is not enabled");
   for (const NodeView& node : view.nodes) {
     judge_node(node, view);
     for (std::size_t i = 0; node.info.up && i < node.info.links.size(); ++i) {
@@ -507,6 +526,9 @@ Result<Situation> gather_situation(DaemonLink& daemon) {
                       .status = std::move(whole->status),
                       .databases = {},
                       .now_s = now};
+  // The scheduler counts what ran on a lost node as active until the node is fenced. For clients, it is gone.
+  for (auto& [name, node] : situation.status.nodes)
+    if (!node.online) node.history.clear();
   situation.databases = recorded_databases(situation.configuration);
   for (auto& [resource, facts] : situation.databases) {
     const auto notices = told(daemon, mysql::notice_attribute(resource));

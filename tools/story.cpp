@@ -97,6 +97,8 @@ std::string sentence(const ChronicleEntry& entry) {
     case Happened::noted:
     case Happened::warned:
       return fmt::format("{}{}{}: {}", entry.resource, entry.resource.empty() ? "" : " on ", entry.node, entry.why);
+    case Happened::fenced:
+      return fencing_text(entry);
     case Happened::trouble:
       return entry.why;
     case Happened::trouble_over:
@@ -138,6 +140,7 @@ bool is_cause(const ChronicleEntry& entry) {
     case Happened::trouble_over:
     case Happened::told:
     case Happened::noted:
+    case Happened::fenced:
       return false;
   }
   return false;
@@ -202,6 +205,7 @@ std::optional<std::pair<Fact, std::string>> fact_in(const ChronicleEntry& entry)
     case Happened::told:
     case Happened::noted:
     case Happened::warned:
+    case Happened::fenced:
       return std::nullopt;
   }
   return std::nullopt;
@@ -349,6 +353,14 @@ std::vector<ChronicleEntry> without_retries(std::vector<ChronicleEntry> entries)
 }
 
 }  // namespace
+
+std::string fencing_text(const ChronicleEntry& entry) {
+  const char* const what = entry.operation == "on" ? "unfenced" : "fenced";
+  if (entry.rc != 0) return fmt::format("{} could not be {}: {}", entry.node, what, entry.why);
+  if (entry.resource.empty()) return fmt::format("an administrator confirmed that {} is off", entry.node);
+  return fmt::format("{} was {} by {} ({}) in {}", entry.node, what, entry.resource, entry.operation,
+                     seconds(entry.lasted_ms));
+}
 
 std::vector<ChronicleEntry> noteworthy(const std::vector<ChronicleEntry>& entries) {
   enum class State { unknown, here, left, lost };

@@ -16,6 +16,9 @@ namespace systole::tools {
 /// not shut down before.
 std::vector<wire::ChronicleEntry> noteworthy(const std::vector<wire::ChronicleEntry>& entries);
 
+/// Returns the sentence for an entry of the kind `fenced`.
+std::string fencing_text(const wire::ChronicleEntry& entry);
+
 /// Times are in milliseconds since 1970.
 struct StoryLine {
   std::int64_t at_ms = 0;

@@ -43,7 +43,7 @@ class Report {
 
 void verify_timing(const config::ClusterConf& conf, Report& report) {
   const std::string promise = fmt::format("mode {}: {}", config::mode_of(conf), config::guarantee_of(conf));
-  if (conf.mode == config::QuorumMode::majority && conf.nodes.size() > 2)
+  if (conf.fences || (conf.mode == config::QuorumMode::majority && conf.nodes.size() > 2))
     report.fine(promise);
   else
     report.warning(promise);

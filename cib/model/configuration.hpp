@@ -173,6 +173,15 @@ struct Version {
   }
 };
 
+/// <fencing-level>: one way to fence the nodes with this name, pattern or attribute. Levels are tried by ascending
+/// index.
+struct FencingLevel {
+  int index = 1;
+  std::string target, pattern, attribute, value;
+  std::vector<std::string> devices;  // all of them must succeed
+  bool operator==(const FencingLevel&) const = default;
+};
+
 struct Configuration {
   Version version;
   std::string last_change;                       // for display: version, time and author
@@ -183,6 +192,7 @@ struct Configuration {
   std::vector<Colocation> colocations;
   std::vector<Order> orders;
   std::vector<AttributeSet> resource_defaults, operation_defaults;
+  std::vector<FencingLevel> fencing_levels = {};
   /// Parts of the document that have no effect here, as "element id". verify reports them.
   std::vector<std::string> unsupported;
   bool operator==(const Configuration&) const = default;

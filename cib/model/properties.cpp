@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Cluster options that have no effect in this product: unsupported ones, unless they are set to their default, and
-// names that are probably misspelled. Fencing options are not listed as unsupported, because stonith-enabled=true is
-// reported separately.
+// names that are probably misspelled.
 #include <fmt/format.h>
 
 #include <algorithm>

@@ -105,7 +105,7 @@ struct NodeState {
   bool seen = true;               // in_ccm is present; false only in a CIB from Pacemaker
   bool online = false;            // crmd="online": its crmd has joined
   std::string join = "down";      // down, pending, member
-  std::string expected = "down";  // down, member
+  std::string expected = "down";  // down: known to run nothing; member; "": never heard of
   Pairs transient;                // transient_attributes
   std::map<ResourceId, ResourceHistory> history;
   bool operator==(const NodeState&) const = default;

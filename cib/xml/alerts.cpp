@@ -41,6 +41,7 @@ Result<std::vector<Alert>> parse_alerts(std::string_view section) {
       alert.recipients.push_back({.id = alert.id, .value = {}, .instance = instance, .meta = meta});
     if (const xmlNode* const select = xml::child(element, "select")) {
       alert.nodes = xml::child(select, "select_nodes") != nullptr;
+      alert.fencing = xml::child(select, "select_fencing") != nullptr;
       alert.resources = xml::child(select, "select_resources") != nullptr;
       for (const xmlNode* const chosen : xml::elements(select, "select_attributes")) {
         alert.attributes = true;

@@ -18,10 +18,10 @@ struct Recipient {
 };
 
 struct Alert {
-  std::string id, path;                                     // path: the program to run
-  std::vector<Recipient> recipients;                        // without any, the program is run once, with an empty value
-  bool nodes = true, resources = true, attributes = false;  // what is selected
-  std::vector<std::string> attribute_names = {};            // empty: all
+  std::string id, path;               // path: the program to run
+  std::vector<Recipient> recipients;  // without any, the program is run once, with an empty value
+  bool nodes = true, resources = true, fencing = true, attributes = false;  // what is selected
+  std::vector<std::string> attribute_names = {};                            // empty: all
   bool operator==(const Alert&) const = default;
 };
 

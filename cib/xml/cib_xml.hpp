@@ -50,8 +50,8 @@ Result<Whole> parse_whole(std::string_view cib);
 /// section.
 Result<std::string> render(std::string_view document, const Header& header, const Status& status);
 
-/// Like render(), but marked as the input of a decision by crmd, which differs from Pacemaker's because crmd cannot
-/// fence.
+/// Like render(), but marked as the input of a decision by crmd, which differs from Pacemaker's in the ways that
+/// ADR 41 lists.
 Result<std::string> render_decision(std::string_view document, const Header& header, const Status& status);
 bool is_decision_of_crmd(std::string_view cib);
 

@@ -114,10 +114,15 @@ class Reader {
     for (const xmlNode* node : elements(child(configuration, "nodes"), "node")) read_node(node);
     for (const xmlNode* resource : elements(child(configuration, "resources"))) read_resource(resource);
     for (const xmlNode* constraint : elements(child(configuration, "constraints"))) read_constraint(constraint);
+    for (const xmlNode* level : elements(child(configuration, "fencing-topology"), "fencing-level"))
+      out_.fencing_levels.push_back({parse_int<int>(text_of(level, "index")).value_or(1), text_of(level, "target"),
+                                     text_of(level, "target-pattern"), text_of(level, "target-attribute"),
+                                     text_of(level, "target-value"), split(text_of(level, "devices"), ',')});
     for (const xmlNode* section : elements(configuration)) {
       const std::string_view tag = tag_of(section);
       const bool known = tag == "crm_config" || tag == "nodes" || tag == "resources" || tag == "constraints" ||
-                         tag == "rsc_defaults" || tag == "op_defaults" || tag == "acls" || tag == "alerts";
+                         tag == "rsc_defaults" || tag == "op_defaults" || tag == "acls" || tag == "alerts" ||
+                         tag == "fencing-topology";
       if (known) continue;
       for (const xmlNode* inner : elements(section)) unsupported(inner);
     }

@@ -129,11 +129,14 @@ Setter into_mode(Draft& draft) {
   return [&draft](const std::string& value) -> Problem {
     static const std::map<std::string, QuorumMode> modes{{"majority", QuorumMode::majority},
                                                          {"witness", QuorumMode::majority},
+                                                         {"fencing", QuorumMode::none},
                                                          {"ping", QuorumMode::ping},
                                                          {"none", QuorumMode::none}};
     const auto found = modes.find(value);
-    if (found == modes.end()) return fmt::format("'{}' is invalid; valid: majority, witness, ping, none", value);
+    if (found == modes.end())
+      return fmt::format("'{}' is invalid; valid: majority, witness, ping, none, fencing", value);
     draft.mode = found->second;
+    draft.conf.fences = value == "fencing";
     draft.witness_wanted = value == "witness";
     return {};
   };

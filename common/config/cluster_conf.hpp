@@ -87,6 +87,7 @@ struct ClusterConf {
   std::vector<NodeConf> nodes;
   /// The effective mode: a single node, which others have yet to join, always has mode majority.
   QuorumMode mode = QuorumMode::majority;
+  bool fences = false;  // 'mode: fencing': mode none, but nothing is taken over from a node until it is fenced
   std::vector<std::string> ping_targets;  // IP literals; at least one if the file says mode ping, otherwise none
   bool wait_for_all = false;              // after a start, run no resources before all nodes were seen once
   GuardianConf guardian;

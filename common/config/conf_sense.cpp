@@ -175,7 +175,10 @@ Result<void> settle_quorum(Draft& draft, std::string_view file) {
     return error_at(
         file, draft.quorum_line,
         fmt::format("mode {} is for two nodes, and there are {}: with three or more nodes, use mode majority",
-                    draft.mode == QuorumMode::none ? "none (two_node)" : "ping", count));
+                    draft.conf.fences                ? "fencing"
+                    : draft.mode == QuorumMode::none ? "none (two_node)"
+                                                     : "ping",
+                    count));
   if (count == 2 && !draft.mode && !draft.conf.has_witness())
     return Error{
         Errc::invalid,
@@ -186,6 +189,9 @@ Result<void> settle_quorum(Draft& draft, std::string_view file) {
             "resources). A third node with 'witness: yes' is the best solution",
             file)};
   draft.conf.mode = count == 1 ? QuorumMode::majority : draft.mode.value_or(QuorumMode::majority);
+  draft.conf.fences = draft.conf.fences && count == 2;
+  // A fenced node that boots while the network is still down must not fence the survivor in turn.
+  draft.conf.wait_for_all = draft.conf.wait_for_all || draft.conf.fences;
   return {};
 }
 

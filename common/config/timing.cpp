@@ -95,7 +95,7 @@ std::string mode_of(const ClusterConf& conf) {
     case QuorumMode::ping:
       return "ping";
     case QuorumMode::none:
-      return "none";
+      return conf.fences ? "fencing" : "none";
   }
   return "?";
 }
@@ -119,6 +119,8 @@ std::string guarantee_of(const ClusterConf& conf) {
       return "two owners and lost changes are possible only if the nodes are disconnected from each other while both "
              "reach the ping target and neither answers at its addresses";
     case QuorumMode::none:
+      if (conf.fences)
+        return "a resource never runs on two nodes at once, unless a fencing device reports a false success";
       return "if the network between the nodes fails, both become active, and the changes of one side are lost";
   }
   return "?";

@@ -19,6 +19,7 @@ constexpr std::string_view what_modes_mean =
     R"(    # Which nodes keep running resources when the nodes cannot reach each other:
     #   none      two nodes: the surviving node continues. In a network partition both continue, each with its own data
     #   ping      two nodes: the surviving node continues if it reaches a ping_target
+    #   fencing   two nodes: the surviving node switches the other one off, then continues (systole fence)
     #   witness   a third machine votes and runs no resources: only one side continues (systole invite --witness)
     #   majority  three or more nodes: the side with more than half of them continues
 )";
@@ -114,7 +115,8 @@ std::string change_to_witness(Lines& lines, const Section* quorum) {
   const Word* const mode = find_word(quorum, "mode");
   const Word* const two_node = find_word(quorum, "two_node");
   const bool two = two_node != nullptr && two_node->value == "1";
-  if (!two && (mode == nullptr || (mode->value != "none" && mode->value != "ping"))) return "";
+  if (!two && (mode == nullptr || (mode->value != "none" && mode->value != "ping" && mode->value != "fencing")))
+    return "";
   std::string before = mode == nullptr ? "none" : mode->value;
   if (mode != nullptr) lines.replace(mode->line, "mode", "witness");
   if (mode == nullptr)

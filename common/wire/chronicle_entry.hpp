@@ -34,6 +34,8 @@ enum class Happened : std::uint8_t {
            // (rc: tools::Health::level)
   noted,   // `why` is a sentence from `node`: from the agent of `resource`, or from crmd if that is empty
   warned,  // the same, about a problem that begins
+  fenced,  // `operation` (off, reboot, on) of `node` by the device `resource`, or confirmed by a person if that is
+           // empty; rc: 0, or 1 if it failed
 };
 
 struct ChronicleEntry {

@@ -160,8 +160,19 @@ struct QueryRights {
   void fields(Archive&) {}
 };
 
+/// Asks the leader to use fencing devices. The reply comes when they have succeeded or failed, which can take minutes.
+struct Fence {
+  /// off, reboot, on or status of `node`; monitor or list of `device`; confirm: the administrator knows that `node` is
+  /// off; devices: Reply::text has a line "ID AGENT" for each device that may fence `node`, or for all.
+  std::string action, node = {}, device = {};
+  template <class Archive>
+  void fields(Archive& a) {
+    a(action)(node)(device);
+  }
+};
+
 using Request = std::variant<QueryCib, ChangeCib, SetAttribute, QueryAttribute, QueryCluster, Why, Cleanup, ConfirmLost,
-                             Reexec, Reload, ActAs, ReportFailure, QueryChronicle, WriteChronicle, QueryRights>;
+                             Reexec, Reload, ActAs, ReportFailure, QueryChronicle, WriteChronicle, QueryRights, Fence>;
 
 /// Round-trip times of the latest packets: out over the fastest link, back over this one.
 struct RoundTripInfo {

@@ -48,6 +48,7 @@ std::optional<bool> works(const cib::NodeState& node, const std::string& id, boo
 void Services::configure(const cib::Configuration& configuration) {
   std::map<std::string, Service, std::less<>> now;
   for (const cib::Primitive* const primitive : cib::primitives_of(configuration)) {
+    if (primitive->standard == "stonith") continue;  // no client uses it
     Service& service = now[primitive->id.value];
     if (const auto before = services_.find(primitive->id.value); before != services_.end())
       service.works_on = std::move(before->second.works_on);

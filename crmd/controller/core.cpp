@@ -52,6 +52,7 @@ void Core::Impl::take(Now now, std::vector<membership::Effect> effects) {
                    [&](const membership::PeerUp& up) {
                      if (reexec) reexec->asked.reset();
                      greet(up.peer);
+                     expect(up.peer, true);
                      take(now, documents.members(members.up()));
                      lead(now, up);
                    },
@@ -128,6 +129,7 @@ void Core::Impl::leader_changed(Now now, const membership::LeaderChanged& change
   known.progress = {};
   offer.reset();
   if (reexec) reexec->asked.reset();
+  expect(changed.leader, true);
   const bool elected = changed.leader == config.membership.self;
   if (elected && may_hand_over()) {
     std::map<NodeId, Time> released;
@@ -146,71 +148,65 @@ void Core::Impl::leader_changed(Now now, const membership::LeaderChanged& change
 
 void Core::Impl::handle(Now now, NodeId from, const Message& message) {
   if (!may_say(from, message)) return;
-  std::visit(
-      Overloaded{
-          [&](const JoinOffer& wanted) {
-            if (!from_leader(from, wanted.term)) return;
-            offer = wanted;
-            if (!lapsed) join(wanted);
-          },
-          [&](const Welcome& welcome) {
-            if (!from_leader(from, welcome.term)) return;
-            known.status = welcome.status;
-            known.attributes.replace(welcome.memory);
-            known.num_updates = welcome.num_updates;
-          },
-          [&](const RunOperation& order) {
-            if (!from_leader(from, order.term) || lapsed) return;
-            const bool begins = order.request.operation == "start" || order.request.operation == "promote";
-            if (begins && now.at >= members.lease_until())
-              return lapse(now, fmt::format("the leader requested {} of {} after that", order.request.operation,
-                                            order.request.resource.value));
-            take(runner.request(now, order.request));
-          },
-          [&](const Updates& updates) {
-            if (!from_leader(from, updates.term)) return;
-            for (const Update& update : updates.list) learn(known, update);
-          },
-          [&](const Forget& forget) {
-            send(from, Forgotten{});
-            if (!from_leader(from, forget.term)) return;
-            forget.failures_only ? runner.forget_failures(forget.resource) : take(runner.forget(forget.resource));
-          },
-          [&](const Expelled& expelled) {
-            if (!from_leader(from, expelled.term)) return;
-            probe("expelled by the leader");
-            lapse(now, "expelled by the leader: it " + expelled.reason);
-          },
-          [&](const Restarting& wish) {
-            members.set_restarting(now, from);
-            send(from, RestartAgreed{wish.number, members.term()});
-          },
-          [&](const RestartAgreed& promise) { agreed(from, promise); },
-          [&](const Forward& forward) {
-            if (auto refused = refusal_of(from, forward.request))
-              return send(from, Forwarded{forward.id, std::move(*refused)});
-            if (leader) return lead(now, FromTool{Origin{from, forward.id, forward.user}, forward.request});
-            send(from,
-                 Forwarded{
-                     forward.id,
-                     wire::ipc::Reply{
-                         exit_code::no_quorum, "the node that was asked is no longer the leader; try again", {}, {}}});
-          },
-          [&](const Forwarded& answer) {
-            const auto waiting = asked.find(answer.id);
-            if (waiting == asked.end()) return;
-            out.push_back(Reply{waiting->second.client, answer.reply});
-            asked.erase(waiting);
-          },
-          [&](const ChronicleExtent& theirs) { send_missing(from, theirs.extent); },
-          [&](const ChronicleEntries& news) { add_to_chronicle(from, news); },
-          [&](const MayLeave& leave) { may_leave(now, from, leave); },
-          [&](const replica::Message& inner) { take_document(now, from, inner); },
-          [&](const auto& for_the_leader) {  // JoinRequest, ResultOf, AttributesWanted, Leaving, Forgotten
-            lead(now, FromMember{from, Message{for_the_leader}});
-          },
-      },
-      message);
+  std::visit(Overloaded{
+                 [&](const JoinOffer& wanted) {
+                   if (!from_leader(from, wanted.term)) return;
+                   offer = wanted;
+                   if (!lapsed) join(wanted);
+                 },
+                 [&](const Welcome& welcome) {
+                   if (!from_leader(from, welcome.term)) return;
+                   known.status = welcome.status;
+                   known.attributes.replace(welcome.memory);
+                   known.num_updates = welcome.num_updates;
+                 },
+                 [&](const RunOperation& order) {
+                   if (!from_leader(from, order.term) || lapsed) return;
+                   const bool begins = order.request.operation == "start" || order.request.operation == "promote";
+                   if (begins && now.at >= members.lease_until())
+                     return lapse(now, fmt::format("the leader requested {} of {} after that", order.request.operation,
+                                                   order.request.resource.value));
+                   take(runner.request(now, order.request));
+                 },
+                 [&](const Updates& updates) {
+                   if (!from_leader(from, updates.term)) return;
+                   for (const Update& update : updates.list) learn(known, update);
+                 },
+                 [&](const Forget& forget) {
+                   send(from, Forgotten{});
+                   if (!from_leader(from, forget.term)) return;
+                   forget.failures_only ? runner.forget_failures(forget.resource)
+                                        : take(runner.forget(forget.resource));
+                 },
+                 [&](const Expelled& expelled) {
+                   if (!from_leader(from, expelled.term)) return;
+                   probe("expelled by the leader");
+                   expelled_in = expelled.term;
+                   lapse(now, "expelled by the leader: it " + expelled.reason);
+                 },
+                 [&](const Restarting& wish) {
+                   members.set_restarting(now, from);
+                   send(from, RestartAgreed{wish.number, members.term()});
+                 },
+                 [&](const RestartAgreed& promise) { agreed(from, promise); },
+                 [&](const Forward& forward) { forwarded(now, from, forward); },
+                 [&](const Forwarded& answer) {
+                   const auto waiting = asked.find(answer.id);
+                   if (waiting == asked.end()) return;
+                   out.push_back(Reply{waiting->second.client, answer.reply});
+                   asked.erase(waiting);
+                 },
+                 [&](const ChronicleExtent& theirs) { send_missing(from, theirs.extent); },
+                 [&](const ChronicleEntries& news) { add_to_chronicle(from, news); },
+                 [&](const CallDevice& call) { call_device(from, call); },
+                 [&](const Farewell&) { expect(from, false); },
+                 [&](const MayLeave& leave) { may_leave(now, from, leave); },
+                 [&](const replica::Message& inner) { take_document(now, from, inner); },
+                 [&](const auto& for_the_leader) {
+                   lead(now, FromMember{from, Message{for_the_leader}});
+                 },
+             },
+             message);
 }
 
 // ---------------------------------------------------------------- the leader
@@ -319,7 +315,7 @@ void Core::Impl::step(Now now, const Event& event) {
                  },
                  [&](const DocumentStoreFailed& failed) { not_stored(now, failed); },
                  [&](const AgentDone& done) {
-                   take(runner.done(now, done.call, done.outcome));
+                   if (!device_answered(done)) take(runner.done(now, done.call, done.outcome));
                    if (leaving && !ended) leave_alone(now);
                  },
                  [&](const WatchEnded& watch) { take(runner.watch_ended(now, watch.call, watch.offered)); },

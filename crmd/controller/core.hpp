@@ -37,6 +37,7 @@ struct Config {
   Duration was_off{};  // how long crmd had not been running; zero if that is unknown
   // true: the shell answers each Decide and each Try; false: the core does.
   bool decides_apart = false;
+  bool has_watchdog = false;  // a watchdog resets this machine if its resources outlive the lease
 };
 
 // ---- events, besides those of membership, Decided and Tried

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The private part of Core. Its functions are in core.cpp (routing), core_chronicle.cpp, core_lease.cpp,
-// core_nodes.cpp, core_requests.cpp (tools) and core_witness.cpp.
+// The private part of Core. Its functions are in core.cpp (routing), core_chronicle.cpp, core_fencing.cpp,
+// core_lease.cpp, core_nodes.cpp, core_requests.cpp (tools) and core_witness.cpp.
 #pragma once
 
 #include <algorithm>
@@ -77,10 +77,11 @@ struct Core::Impl {
   // ---- tools
   void ask(Now now, const ClientRequest& asked);
   void ask_leader(Now now, const ClientRequest& asked);
+  void forwarded(Now now, NodeId from, const Forward& forward);
   void pass_on_waiting(Now now);
   void pass_on(Now now, std::uint64_t id);
   void expire(Now now);
-  void confirm_lost(Now now, std::uint64_t client, const std::string& name);
+  void confirm_lost(Now now, const ClientRequest& request, const std::string& name);
   void set_attribute(std::uint64_t client, const wire::ipc::SetAttribute& wanted);
   void get_attribute(std::uint64_t client, const wire::ipc::QueryAttribute& wanted);
   wire::ipc::ClusterInfo cluster_info(Now now) const;
@@ -109,7 +110,13 @@ struct Core::Impl {
   void tell_note(Now now, const membership::Note& line);
   void write_chronicle(Now now, std::uint64_t client, wire::ChronicleEntry entry);
 
+  // ---- fencing
+  void call_device(NodeId from, const CallDevice& asked_for);
+  bool device_answered(const AgentDone& done);
+  void expect(NodeId id, bool may_be_active);
+
   // ---- leaving
+  void end(Now now, std::string reason);
   void begin_reexec(Now now, std::uint64_t client);
   void look_at_reexec(Now now);
   bool led_by_another(Now now);
@@ -176,6 +183,10 @@ struct Core::Impl {
   bool stops_rest = false;            // resources that the leader could not move are being stopped
   // Since then, this node's resources run without a cluster manager and without the guardian. Only during a shutdown.
   std::optional<Time> released_at;
+  std::optional<Term> expelled_in;  // until the leader of that term is told that nothing runs here
+  bool may_have_remains = false;    // the guardian has dropped resources, but it cannot undo a mount, for example
+  std::map<std::uint64_t, std::pair<Term, std::uint64_t>> device_calls;  // by call: who asked, and its id there
+  std::uint64_t last_device_call = 1ULL << 62;                           // above the calls of the executor
   std::vector<Effect> out;
 };
 

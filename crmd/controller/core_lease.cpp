@@ -47,6 +47,7 @@ void Core::Impl::lapse(Now now, std::string why) {
   if (lapsed) return;
   lapsed = true;
   all_dropped = runner.active().empty();
+  may_have_remains = !all_dropped || (may_have_remains && runner.history().empty());
   note(membership::Note::Level::warning,
        fmt::format("this node's lease has expired ({}): {}", why,
                    all_dropped ? "no resources were running" : "stopping its resources"),
@@ -64,6 +65,8 @@ void Core::Impl::end_lapse(Now now) {
   lapsed = false;
   runner.active().clear();
   note(membership::Note::Level::notice, "all resources on this node are stopped; rejoining the cluster");
+  if (const auto term = std::exchange(expelled_in, std::nullopt); term && !may_have_remains)
+    send(term->node, Emptied{*term});
   if (offer && from_leader(offer->term.node, offer->term)) join(*offer);
 }
 
@@ -126,9 +129,7 @@ void Core::Impl::may_leave(Now now, NodeId from, const MayLeave& leave) {
 void Core::Impl::look_at_departure(Now now) {
   if (!departs_since || ended || (stops_rest && !runner.idle())) return;
   if (now.at < depart_at() && !led_by_another(now)) return;
-  ended = true;
-  if (leader) resign();
-  out.push_back(Ended{"all resources have left this node"});
+  end(now, "all resources have left this node");
 }
 
 Time Core::Impl::depart_at() const {
@@ -157,9 +158,7 @@ void Core::Impl::look_at_release(Now now) {
   const bool others =
       std::ranges::any_of(members.up(), [this](NodeId id) { return id != config.membership.self && !is_witness(id); });
   if (leader && others && now.at < leave_alone_at()) return;
-  ended = true;
-  if (leader) resign();
-  out.push_back(Ended{"this node's resources keep running"});
+  end(now, "this node's resources keep running");
 }
 
 /// Without a leader, no other node moves the resources. After a while they are stopped here, so that none is left
@@ -176,10 +175,7 @@ void Core::Impl::leave_alone(Now now) {
          message_id::no_leader);
     take(runner.stop_everything(now));
   }
-  if (stopping_alone && runner.idle()) {
-    ended = true;
-    out.push_back(Ended{"left without a leader"});
-  }
+  if (stopping_alone && runner.idle()) end(now, "left without a leader");
 }
 
 // ---------------------------------------------------------------- re-exec
@@ -214,7 +210,7 @@ void Core::Impl::look_at_reexec(Now now) {
     reexec.reset();
   };
   if (!led_by_another(now)) return waits_for("no other node has become the leader", successor_patience);
-  if (!runner.idle()) return waits_for("agents were running all the time", pause_patience);
+  if (!runner.idle() || !device_calls.empty()) return waits_for("agents were running all the time", pause_patience);
   if (!all_agreed(now)) return waits_for("not all members have agreed to wait for this node", pause_patience);
   take(runner.end_watches());
   out.push_back(StartAgain{reexec->client});
@@ -223,7 +219,8 @@ void Core::Impl::look_at_reexec(Now now) {
 
 /// A leader resigns, and again if it is elected again.
 bool Core::Impl::led_by_another(Now now) {
-  if (members.up().size() == 1) return true;
+  // In mode fencing, the new process would manage nothing until the other node is back.
+  if (members.up().size() == 1) return !config.membership.fences;
   if (leader) {
     resign();
     settle(now);

@@ -8,6 +8,7 @@
 #include "common/base/limits.hpp"
 #include "common/base/overloaded.hpp"
 #include "common/base/probe.hpp"
+#include "common/base/text.hpp"
 #include "crmd/controller/core_impl.hpp"
 #include "crmd/controller/mode.hpp"
 
@@ -51,6 +52,7 @@ std::string mode_name(membership::Mode mode) {
 }
 
 std::string mode_name(const membership::Config& config) {
+  if (config.fences) return "fencing";
   return std::ranges::any_of(config.nodes, &membership::Member::witness) ? "witness" : mode_name(config.mode);
 }
 
@@ -76,7 +78,7 @@ void Core::Impl::ask(Now now, const ClientRequest& request) {
                  },
                  [&](const wire::ipc::QueryChronicle& query) { tell_chronicle(request.client, query); },
                  [&](const wire::ipc::WriteChronicle& write) { write_chronicle(now, request.client, write.entry); },
-                 [&](const wire::ipc::ConfirmLost& lost) { confirm_lost(now, request.client, lost.node); },
+                 [&](const wire::ipc::ConfirmLost& lost) { confirm_lost(now, request, lost.node); },
                  [&](const wire::ipc::Reexec&) { begin_reexec(now, request.client); },
                  [&](const wire::ipc::SetAttribute& wanted) {
                    if (!tell_for_agent(now, request.client, wanted)) set_attribute(request.client, wanted);
@@ -109,8 +111,15 @@ void Core::Impl::pass_on(Now now, std::uint64_t id) {
   Asked& one = asked.at(id);
   if (!decider()) return;
   one.sent = true;
-  one.until = now.at + 60s;
+  one.until = now.at + (std::holds_alternative<wire::ipc::Fence>(one.request) ? 600s : 60s);
   send(decider(), Forward{id, one.request, one.user});
+}
+
+void Core::Impl::forwarded(Now now, NodeId from, const Forward& forward) {
+  if (auto refused = refusal_of(from, forward.request)) return send(from, Forwarded{forward.id, std::move(*refused)});
+  if (leader) return lead(now, FromTool{Origin{from, forward.id, forward.user}, forward.request});
+  send(from, Forwarded{forward.id,
+                       {exit_code::no_quorum, "the node that was asked is no longer the leader; try again", {}, {}}});
 }
 
 void Core::Impl::pass_on_waiting(Now now) {
@@ -147,14 +156,16 @@ void Core::Impl::expire(Now now) {
 
 /// An administrator says that another node is off. This ends the waiting of a node that is alone. In mode majority, it
 /// cannot replace a vote.
-void Core::Impl::confirm_lost(Now now, std::uint64_t client, const std::string& name) {
+void Core::Impl::confirm_lost(Now now, const ClientRequest& request, const std::string& name) {
+  const std::uint64_t client = request.client;
   const auto& nodes = config.membership.nodes;
   const auto node = std::ranges::find(nodes, name, &membership::Member::name);
   if (node == nodes.end()) return reply(client, exit_code::no_host, fmt::format("there is no node '{}'", name));
   if (node->id == config.membership.self) return reply(client, exit_code::usage, fmt::format("{} is this node", name));
   if (members.up().contains(node->id))
     return reply(client, exit_code::error, fmt::format("{} is not lost: this node receives its heartbeats", name));
-  if (config.membership.mode == membership::Mode::majority)
+  const bool replaces_fencing = config.membership.fences || has(known.progress.unfenced, name);
+  if (config.membership.mode == membership::Mode::majority && !replaces_fencing)
     return reply(client, exit_code::error,
                  fmt::format("in mode {}, more than half of the {} nodes must agree, and a confirmation cannot replace "
                              "a vote. Start one of the nodes that are down",
@@ -162,6 +173,7 @@ void Core::Impl::confirm_lost(Now now, std::uint64_t client, const std::string& 
   note(membership::Note::Level::warning, fmt::format("an administrator confirmed that node {} is lost", name));
   members.confirm_lost();
   take(now, members.step(now, membership::Tick{}));
+  if (replaces_fencing) return ask_leader(now, {client, wire::ipc::Fence{"confirm", name}, request.user});
   reply(client, exit_code::ok, fmt::format("{} is now considered lost until it is heard again", name));
 }
 

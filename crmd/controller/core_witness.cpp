@@ -25,6 +25,7 @@ bool is_change(const wire::ipc::Request& request) {
                         [](const wire::ipc::ChangeCib&) { return true; },
                         [](const wire::ipc::SetAttribute&) { return true; },
                         [](const wire::ipc::Cleanup&) { return true; },
+                        [](const wire::ipc::Fence&) { return true; },
                         [](const wire::ipc::ReportFailure&) { return true; },
                         [](const auto&) { return false; },
                     },

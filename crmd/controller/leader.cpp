@@ -7,6 +7,7 @@
 #include <algorithm>
 
 #include "common/base/ensure.hpp"
+#include "common/base/fencing.hpp"
 #include "common/base/message_ids.hpp"
 #include "common/base/probe.hpp"
 #include "common/base/text.hpp"
@@ -18,8 +19,6 @@ namespace {
 
 /// How long a member that is up but does not answer the offer can delay decisions.
 constexpr Duration join_patience = 5s;
-/// How long a member may take to store the configuration.
-constexpr Duration store_timeout = 5s;
 
 std::string random_uuid(Dice& dice) {
   const std::uint64_t a = dice.next(), b = dice.next();
@@ -57,7 +56,8 @@ Leader::Leader(const Config& config, Term term, Known& known, replica::Replica& 
       replica_(replica),
       rules_(rules),
       next_order_(term.number << 32),
-      uuid_(random_uuid(dice)) {}
+      uuid_(random_uuid(dice)),
+      fencer_(config.membership.deadtime + config.membership.takeover_delay, Dice(dice.next())) {}
 
 std::vector<LeaderEffect> Leader::step(Now now, LeaderEvent event) {
   std::visit([&](auto& which) { on(now, std::move(which)); }, event);
@@ -98,7 +98,7 @@ void Leader::changed(std::string why) {
   if (run_) run_->abort(std::move(why));
 }
 
-void Leader::on(Now /*now*/, const TermBegins& term) {
+void Leader::on(Now now, const TermBegins& term) {
   const auto& [up, released, heard] = term;
   before_term_ = known_.status;
   heard_ = heard;
@@ -112,13 +112,14 @@ void Leader::on(Now /*now*/, const TermBegins& term) {
     }
     if (!up.contains(node.id)) unreleased_[node.id] = released.at(node.id);
     const auto before = known_.status.nodes.find(NodeName{node.name});
-    const bool expected = before != known_.status.nodes.end() && before->second.expected == "member";
+    const std::string expected = before == known_.status.nodes.end() ? "" : before->second.expected;
     const bool here = up.contains(node.id);
     if (here) peers_[node.id];
-    learn(known_, NodeChanged{NodeName{node.name}, std::to_string(node.id.value), here, false, "down",
-                              expected ? "member" : "down"});
-    if (!here) learn(known_, NodeGone{NodeName{node.name}});
+    learn(known_, NodeChanged{NodeName{node.name}, std::to_string(node.id.value), here, false, "down", expected});
+    if (!here && known_.attributes.find(NodeName{node.name}, fenced_attribute) == nullptr)
+      learn(known_, NodeGone{NodeName{node.name}});
   }
+  tell_fencer_of_members(now);
   note(membership::Note::Level::notice,
        fmt::format("this node is the leader in term {}; {} of {} nodes are connected", term_.number, up.size(),
                    config_.membership.nodes.size()),
@@ -199,88 +200,6 @@ void Leader::look_at_joins(Now now) {
   }
 }
 
-/// A member that must store the configuration and does not would block all changes.
-void Leader::look_at_stores(Now now) {
-  for (auto& [id, peer] : peers_) {
-    if (replica_.kept_by(id) >= peer.behind) peer.behind_since = never;
-    if (replica_.holds_head(id)) {
-      if (std::exchange(peer.forsaken, false)) {
-        probe("member stores again");
-        note(membership::Note::Level::notice, fmt::format("node {} stores the configuration again", name_of(id).value));
-      }
-      look_at_disk(now, id, peer);
-      continue;
-    }
-    if (peer.behind_since == never) {
-      peer.behind = replica_.head().stamp.index;
-      peer.behind_since = now.at;
-    } else if (!peer.forsaken && now.at >= peer.behind_since + store_timeout) {
-      peer.forsaken = true;
-      does_not_store(now, id, peer);
-    }
-  }
-}
-
-void Leader::does_not_store(Now now, NodeId id, Peer& peer) {
-  probe("member does not store");
-  const std::string reason =
-      fmt::format("has not stored the configuration for {} (is its disk full or hanging?)", to_text(store_timeout));
-  if (id == config_.membership.self) {
-    note(membership::Note::Level::warning, fmt::format("this node {}: it gives up the lead", reason),
-         message_id::not_stored);
-    out_.push_back(Resign{});
-    return;
-  }
-  if (runs_nothing(id)) {
-    note(membership::Note::Level::warning, fmt::format("witness {} {}", name_of(id).value, reason));
-  } else if (runs_nothing(config_.membership.self)) {
-    // A node that has stored a newer change, even an unacknowledged one, does not accept an older document from a
-    // witness.
-    note(membership::Note::Level::notice,
-         fmt::format("node {} does not accept the configuration of this witness; the witness resigns as leader",
-                     name_of(id).value));
-    out_.push_back(Resign{});
-    return;
-  } else {
-    if (peer.released == never) expel(now, id, reason);
-    pass_on(replica_.forsake(id));
-  }
-  tell_disk(name_of(id), false);
-}
-
-/// A node with a full disk cannot vote, which would otherwise be noticed only when its vote is needed.
-void Leader::look_at_disk(Now now, NodeId id, Peer& peer) {
-  if (peer.disk_checked == never) peer.disk_checked = now.at;  // it has just stored something
-  if (replica_.in_doubt(id)) {
-    if (now.at >= peer.disk_checked + store_timeout) tell_disk(name_of(id), false);
-    return;
-  }
-  tell_disk(name_of(id), true);
-  if (now.at < peer.disk_checked + config_.disk_check_interval) return;
-  peer.disk_checked = now.at;
-  pass_on(replica_.ask_again(id));
-}
-
-Time Leader::disk_deadline(NodeId id, const Peer& peer) const {
-  if (peer.disk_checked == never || !replica_.holds_head(id)) return never;
-  if (!replica_.in_doubt(id)) return peer.disk_checked + config_.disk_check_interval;
-  return known_.attributes.find(name_of(id), disk_attribute) != nullptr ? never : peer.disk_checked + store_timeout;
-}
-
-void Leader::tell_disk(const NodeName& node, bool works) {
-  const bool told = known_.attributes.find(node, disk_attribute) != nullptr;
-  if (told != works) return;
-  tell({.what = works ? wire::Happened::trouble_over : wire::Happened::trouble,
-        .why = fmt::format("{} cannot write to its disk", node.value)});
-  probe(works ? "disk works again" : "disk does not work");
-  note(works ? membership::Note::Level::notice : membership::Note::Level::warning,
-       works ? fmt::format("{} can write to its disk again", node.value)
-             : fmt::format("{} cannot write to its disk (is it full or hanging?), so it has no vote", node.value));
-  std::optional<std::string> value;
-  if (!works) value = "failed";
-  publish(AttributeChanged{{node, disk_attribute, value, std::nullopt, true}});
-}
-
 std::vector<std::string> Leader::problems() const {
   std::vector<std::string> all = last_.problems;
   if (!undecided_.empty()) all.insert(all.begin(), undecided_);
@@ -315,6 +234,8 @@ void Leader::on(Now now, const membership::PeerUp& up) {
   const NodeName name = name_of(peer);
   const std::string expected = known_.status.nodes[name].expected;
   publish(NodeChanged{name, std::to_string(peer.value), true, false, "pending", expected});
+  unfenced_.erase(name.value);
+  tell_fencer_of_members(now);
   if (ready_) offer(now, peer);
   changed(fmt::format("node {} was added", name.value));
   proceed(now);
@@ -346,6 +267,8 @@ void Leader::on(Now now, const membership::PeerLost& lost) {
   publish(NodeGone{name});
   note(membership::Note::Level::warning, fmt::format("node {} is lost: {}", name.value, reason), message_id::node_lost);
   tell_lost_services(now, peer, fmt::format("{} was lost", name.value), heard);
+  tell_fencer_of_members(now);
+  shut_out_.erase(name.value);
   changed(fmt::format("node {} is lost", name.value));
   proceed(now);
 }
@@ -385,6 +308,13 @@ void Leader::on(Now now, const FromMember& said) {
   if (const auto* request = std::get_if<JoinRequest>(&message)) return join(now, from, *request);
   std::deque<Forget>& forgets = peers_.at(from).forgets;
   if (std::holds_alternative<Forgotten>(message) && !forgets.empty()) forgets.pop_front();
+  if (const auto* answer = std::get_if<DeviceAnswered>(&message); answer && answer->term == term_) {
+    tell_fencer(now, answer->ended);
+    return proceed(now);
+  }
+  if (const auto* emptied = std::get_if<Emptied>(&message);
+      emptied && emptied->term == term_ && !peers_.at(from).joined && !runs_nothing(from))
+    publish(NodeChanged{name_of(from), std::to_string(from.value), true, false, "pending", "down"});
   if (!peers_.at(from).joined) return;
   if (const auto* result_of = std::get_if<ResultOf>(&message)) result(now, from, result_of->report);
   // Attributes from members are news; the fail counts of this leader are not.
@@ -476,6 +406,7 @@ void Leader::configuration_committed() {
     primitives_[primitive->id.value] = primitive;
   document_ = replica_.head().document;
   services_.configure(*configuration_);
+  check_devices();
 }
 
 void Leader::on(Now now, const replica::Committed& document) {
@@ -518,6 +449,7 @@ void Leader::on(Now now, const membership::Tick& /*tick*/) {
   look_at_stores(now);
   look_at_joins(now);
   step_back_as_witness();
+  look_at_fencing(now);
   if (run_) {
     for (const int late : run_->overdue(now.at)) {
       const scheduler::Action& action = run_->action(late);
@@ -540,7 +472,9 @@ void Leader::on(Now now, const membership::Tick& /*tick*/) {
 }
 
 Time Leader::next_deadline() const {
-  Time soonest = std::min(known_.attributes.next_deadline(), show_again_);
+  Time soonest = std::min({known_.attributes.next_deadline(), show_again_, fencer_.next_deadline()});
+  for (const auto* const nodes : {&unfenced_, &shut_out_})
+    for (const auto& [node, attempts] : *nodes) soonest = std::min(soonest, attempts.retry_at);
   if (run_) soonest = std::min(soonest, run_->next_deadline());
   if (recheck_) soonest = std::min(soonest, *recheck_);
   if (!dirty_.empty() && !run_ && not_before_ > looked_at_) soonest = std::min(soonest, not_before_);

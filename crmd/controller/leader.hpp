@@ -89,6 +89,7 @@ class Leader {
   struct Peer {
     bool joined = false;
     bool leaving = false;
+    bool was_unfenced = false;
     Time offered = never;     // when the last offer was sent
     std::uint64_t offer = 0;  // its number
     Time released = never;    // when the lease of an expelled member ends; never: not expelled
@@ -117,11 +118,6 @@ class Leader {
   bool runs_nothing(NodeId id) const { return member(id).witness; }
   void expel(Now now, NodeId id, const std::string& reason);
   void look_at_joins(Now now);
-  void look_at_stores(Now now);
-  void does_not_store(Now now, NodeId id, Peer& peer);
-  void look_at_disk(Now now, NodeId id, Peer& peer);
-  void tell_disk(const NodeName& node, bool works);
-  Time disk_deadline(NodeId id, const Peer& peer) const;
   std::vector<std::string> problems() const;
   void forget_orders(const NodeName& name);
   void step_back_as_witness();
@@ -180,6 +176,34 @@ class Leader {
   void let_go(NodeId id, bool keeps_resources = false);
   void show_progress(Now now);
 
+  // leader_disks.cpp
+  /// How long a member may take to store the configuration.
+  static constexpr Duration store_timeout = 5s;
+  void look_at_stores(Now now);
+  void does_not_store(Now now, NodeId id, Peer& peer);
+  void look_at_disk(Now now, NodeId id, Peer& peer);
+  void tell_disk(const NodeName& node, bool works);
+  Time disk_deadline(NodeId id, const Peer& peer) const;
+
+  // leader_fencing.cpp
+  bool fencing_is_enabled() const;
+  bool waits_for_fencing() const;
+  std::vector<std::string> unaccounted() const;
+  void plan_fencing(Now now, scheduler::Transition& transition);
+  void fence(Now now, const scheduler::Action& action);
+  bool steps_aside_for(const std::string& target);
+  fencer::Request fencing_request(const std::string& action, const std::string& target) const;
+  Duration race_delay(const scheduler::Action& action) const;
+  void unfence(Now now);
+  void fence_for_tool(Now now, const Origin& origin, const wire::ipc::Fence& request);
+  void tell_fencer(Now now, fencer::Event event);
+  void tell_fencer_of_members(Now now);
+  void fencing_ended(Now now, const fencer::Done& done);
+  void mark_down(const NodeName& node);
+  void check_devices();
+  void look_at_fencing(Now now);
+  void add_fencing(Progress& progress) const;
+
   // leader_requests.cpp: tools
   void on(Now now, const FromTool& asked) { request(now, asked.origin, asked.request); }
   void on(Now now, Tried answer);
@@ -229,6 +253,17 @@ class Leader {
   std::string uuid_;
   scheduler::Transition last_;   // for `systole why`, and for its problems
   std::optional<Time> recheck_;  // when time alone may change the decision
+  fencer::Fencer fencer_;
+  /// The attempts to fence or unfence a node.
+  struct Attempts {
+    unsigned failures = 0;
+    std::string why = {};   // the last one failed
+    Time retry_at = never;  // never: the next decision may try again
+  };
+  std::map<std::string, Attempts> unfenced_;  // by node that must be fenced
+  std::map<std::string, Attempts> shut_out_;  // by member that must be unfenced
+  std::map<std::uint64_t, Origin> fence_askers_;
+  std::vector<std::string> fencing_problems_;  // of the configuration
   chronicle::Services services_;
   cib::Status before_term_;       // the status when this term began
   std::map<NodeId, Time> heard_;  // TermBegins::heard

@@ -35,7 +35,7 @@ bool Leader::knows_what_runs(Now now) const {
 
 bool Leader::may_schedule(Now now) const {
   return ready_ && configuration_ && !run_ && !deciding_ && !dirty_.empty() && now.at >= not_before_ &&
-         knows_what_runs(now);
+         knows_what_runs(now) && !waits_for_fencing();
 }
 
 /// A node that is shutting down must be cleared like one in standby. A witness runs no resources.
@@ -44,8 +44,14 @@ cib::Status Leader::status_for_decisions() const {
   for (const membership::Member& node : config_.membership.nodes)
     if (node.witness) status.nodes.erase(NodeName{node.name});
   for (const auto& [id, peer] : peers_) {
-    if (peer.leaving && !runs_nothing(id)) status.nodes[name_of(id)].transient["standby"] = "on";
+    if ((peer.leaving && !runs_nothing(id)) || shut_out_.contains(name_of(id).value))
+      status.nodes[name_of(id)].transient["standby"] = "on";
   }
+  if (!fencing_is_enabled()) return status;
+  // To the scheduler, a node without a status was never seen (startup-fencing).
+  std::erase_if(status.nodes, [](const auto& node) { return node.second.expected.empty(); });
+  for (auto& [name, node] : status.nodes)
+    if (!node.online && node.expected == "down") node.history.clear();
   return status;
 }
 
@@ -123,6 +129,12 @@ void Leader::on(Now now, Decided answer) {
     const std::int64_t wait_s = std::clamp<std::int64_t>(*last_.recheck_at - now.epoch_s(), 1, 1'000'000);
     recheck_ = std::min(*recheck_, now.at + std::chrono::seconds(wait_s));
   }
+  plan_fencing(now, last_);
+  if (!dirty_.empty() || waits_for_fencing()) {
+    keep_decision(now, std::move(asked.status));
+    if (dirty_.empty()) dirty_ = asked.why;
+    return proceed(now);
+  }
   if (last_.empty()) {
     if (asked.why != time_has_passed) keep_decision(now, std::move(asked.status));
     settled_ = true;
@@ -168,6 +180,7 @@ void Leader::proceed(Now now) {
       if (!run_->done()) break;
       finish_run();
     }
+    if (may_schedule(now)) unfence(now);
     if (!may_schedule(now)) break;
     schedule(now);
   }
@@ -267,14 +280,19 @@ void Leader::let_all_go_together() {
 }
 
 void Leader::let_go(NodeId id, bool keeps_resources) {
-  if (!runs_nothing(id)) publish(NodeChanged{name_of(id), std::to_string(id.value), true, true, "member", "down"});
+  // The node stops unmanaged and blocked resources itself. If that succeeds, it sends Farewell.
+  const auto is_inactive = [](const auto& each) { return cib::shows_inactive(each.second); };
+  if (!runs_nothing(id) && std::ranges::all_of(known_.status.nodes[name_of(id)].history, is_inactive))
+    publish(NodeChanged{name_of(id), std::to_string(id.value), true, true, "member", "down"});
   send(id, MayLeave{term_, keeps_resources});
 }
 
 void Leader::show_progress(Now now) {
   Progress progress{settled_, run_ ? run_->under_way(now.at) : std::vector<std::string>{}, problems()};
+  add_fencing(progress);
   if (!ready_) progress.under_way = {"waiting until enough nodes have stored the configuration"};
   const bool same = progress.settled == known_.progress.settled && progress.problems == known_.progress.problems &&
+                    progress.unfenced == known_.progress.unfenced &&
                     progress.under_way.empty() == known_.progress.under_way.empty();
   if (same && now.at < show_again_) return;
   tell_problems(known_.progress.problems, progress.problems);

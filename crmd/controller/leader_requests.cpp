@@ -28,6 +28,7 @@ void Leader::request(Now now, const Origin& origin, const wire::ipc::Request& wa
                  },
                  [&](const wire::ipc::Cleanup& ask) { cleanup(now, origin, ask); },
                  [&](const wire::ipc::ReportFailure& ask) { report_failure(origin, ask); },
+                 [&](const wire::ipc::Fence& ask) { fence_for_tool(now, origin, ask); },
                  [&](const wire::ipc::Why& ask) { why(origin, ask); },
                  // The node that receives the other requests answers them; they never reach a leader.
                  [&](const auto&) { reply(origin, exit_code::usage, "the leader does not handle this request"); },

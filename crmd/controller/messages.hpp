@@ -14,6 +14,7 @@
 #include "crmd/attributes/attributes.hpp"
 #include "crmd/chronicle/chronicle.hpp"
 #include "crmd/executor/executor.hpp"
+#include "crmd/fencer/fencer.hpp"
 #include "crmd/replica/replica.hpp"
 
 namespace systole::controller {
@@ -141,10 +142,11 @@ struct AttributeWritten {
 struct Progress {
   bool settled = false;
   std::vector<std::string> under_way, problems;
+  std::vector<std::string> unfenced = {};  // nodes that must be fenced
   bool operator==(const Progress&) const = default;
   template <class Archive>
   void fields(Archive& a) {
-    a(settled)(under_way)(problems);
+    a(settled)(under_way)(problems)(unfenced);
   }
 };
 using Update = std::variant<NodeChanged, NodeJoined, NodeGone, HistoryAdded, HistoryForgotten, AttributeChanged,
@@ -267,9 +269,42 @@ struct ChronicleEntries {
   }
 };
 
-using Message = std::variant<JoinOffer, JoinRequest, Welcome, RunOperation, ResultOf, Updates, AttributesWanted, Forget,
-                             Forward, Forwarded, Leaving, MayLeave, Expelled, replica::Message, Restarting,
-                             RestartAgreed, Forgotten, ChronicleExtent, ChronicleEntries>;
+/// Leader to member: run a fence agent.
+struct CallDevice {
+  Term term;
+  fencer::Call call;
+  template <class Archive>
+  void fields(Archive& a) {
+    a(term)(call);
+  }
+};
+/// Member to leader: this is how it ended.
+struct DeviceAnswered {
+  Term term;
+  fencer::CallEnded ended;
+  template <class Archive>
+  void fields(Archive& a) {
+    a(term)(ended);
+  }
+};
+/// To the leader that has expelled this node: all its resources are stopped, so it need not be fenced.
+struct Emptied {
+  Term term;
+  template <class Archive>
+  void fields(Archive& a) {
+    a(term);
+  }
+};
+/// To all nodes: this daemon exits and leaves nothing running, so its node need not be fenced.
+struct Farewell {
+  template <class Archive>
+  void fields(Archive&) {}
+};
+
+using Message =
+    std::variant<JoinOffer, JoinRequest, Welcome, RunOperation, ResultOf, Updates, AttributesWanted, Forget, Forward,
+                 Forwarded, Leaving, MayLeave, Expelled, replica::Message, Restarting, RestartAgreed, Forgotten,
+                 ChronicleExtent, ChronicleEntries, CallDevice, DeviceAnswered, Emptied, Farewell>;
 
 /// A private attribute that the leader sets for a node or witness that cannot write to its disk.
 inline constexpr const char* disk_attribute = "systole-disk";

@@ -56,6 +56,7 @@ struct Outcome {
   cib::OpStatus status = cib::OpStatus::done;  // done, timed_out, not_installed, error (signal, cannot exec)
   std::string exit_reason;                     // text after the last ocf-exit-reason:, or our own description
   Duration ran{};
+  std::string output = {};  // only of a fence agent
 };
 
 // ---- effects

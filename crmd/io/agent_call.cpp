@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <signal.h>
+#include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -27,6 +28,14 @@ constexpr Duration default_timeout = 20s;     // Pacemaker's default for operati
 constexpr Duration patience_after_kill = 1s;  // a process in D state cannot die yet, but the call must end
 constexpr int reads_of_last_words = 256;      // of 16 KiB each, in case a grandchild floods the pipe
 
+/// A file in memory, because writing to a pipe could block.
+Fd input_with(const std::string& text) {
+  if (text.empty()) return Fd(::open("/dev/null", O_RDONLY | O_CLOEXEC));
+  Fd file(::memfd_create("input", MFD_CLOEXEC));
+  if (file && ::pwrite(file.get(), text.data(), text.size(), 0) != std::ssize(text)) file.reset();
+  return file;
+}
+
 }  // namespace
 
 AgentCall::AgentCall(asio::io_context& context, executor::RunAgent run, OnEnd on_end)
@@ -45,7 +54,7 @@ void AgentCall::begin(AgentCommand command) {
   started_ = boot_time();
   auto output = make_pipe();
   auto errors = make_pipe();
-  const Fd input(::open("/dev/null", O_RDONLY | O_CLOEXEC));
+  const Fd input = input_with(command.input);
   const Fd cgroup = command.cgroup.empty() ? Fd() : Cgroups::door_of(command.cgroup);
   if (!command.cgroup.empty() && !cgroup) return post_ending(cannot_run(command.program, errno));
   if (!output || !errors || !input) return post_ending(cannot_run(command.program, errno));

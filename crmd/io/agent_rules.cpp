@@ -165,6 +165,47 @@ void prepare_heartbeat_call(const AgentSettings& settings, const executor::RunAg
     command.environment.push_back(fmt::format(fmt::runtime(each), settings.heartbeat_folder));
 }
 
+/// A fence agent reads its options from standard input, where other users cannot see the passwords. A device has no
+/// state on a node: a start only checks it, like a monitor. `run.resource` is empty if the fencer calls.
+std::variant<AgentCommand, Outcome> prepare_fence_call(const AgentSettings& settings, const executor::RunAgent& run,
+                                                       AgentCommand command) {
+  constexpr std::string_view prefix = "OCF_RESKEY_";
+  std::string action = run.action;
+  if (!run.resource.empty()) {
+    const bool checks = action == "start" || run.environment.contains("OCF_RESKEY_CRM_meta_interval");
+    if (!checks) return ended(action == "monitor" ? OcfCode::not_running : OcfCode::ok, OpStatus::done, "");
+    const auto other = run.environment.find("OCF_RESKEY_pcmk_monitor_action");
+    action = other == run.environment.end() ? "monitor" : other->second;
+  }
+  if (!is_plain_name(run.type) || !run.type.starts_with("fence_")) return invalid_name("a fence agent", run.type);
+  if (!is_plain_name(run.action)) return invalid_name("an action", run.action);
+  for (const auto& [variable, value] : run.environment) {
+    const std::string name = variable.starts_with(prefix) ? variable.substr(prefix.size()) : "";
+    if (name.empty() || name.starts_with("pcmk_") || name.starts_with("CRM_meta_") ||
+        has({"action", "provides", "crm_feature_set"}, name))
+      continue;
+    if ((name + value).find_first_of("\r\n") != std::string::npos)
+      return ended(OcfCode::not_configured, OpStatus::error,
+                   fmt::format("the parameter '{}' contains a line break", name));
+    command.input += fmt::format("{}={}\n", name, value);
+  }
+  command.input += fmt::format("action={}\n", action);
+  command.arguments.clear();
+  std::erase_if(command.environment, [&](const std::string& each) { return each.starts_with(prefix); });
+  command.program = fmt::format("{}/{}", settings.tools_folder, run.type);
+  if (settings.tools_folder.empty() || ::access(command.program.c_str(), F_OK) != 0)
+    command.program = fmt::format("{}/{}", settings.fence_folder, run.type);
+  return command;
+}
+
+/// Returns the first error that a fence agent has logged, without its time, or else its last line.
+std::string reason_of_fence_agent(std::string_view errors) {
+  errors = trim(errors);
+  const std::string line =
+      between(std::string(errors) + "\n", "ERROR: ", "\n").value_or(std::string(errors.substr(errors.rfind('\n') + 1)));
+  return std::string(utf8_prefix(line, limits::exit_reason_bytes_max));
+}
+
 }  // namespace
 
 std::variant<AgentCommand, Outcome> prepare_call(const AgentSettings& settings, const executor::RunAgent& run,
@@ -174,6 +215,7 @@ std::variant<AgentCommand, Outcome> prepare_call(const AgentSettings& settings, 
                        .arguments = {run.action == "monitor" && !is_ocf ? "status" : run.action},
                        .environment = call_environment(settings, run, inherited),
                        .cgroup = ""};
+  if (run.standard == "stonith") return prepare_fence_call(settings, run, std::move(command));
   // Resources of another class cannot run, so they need no stop either.
   if (!is_ocf && run.standard != "lsb" && run.standard != "heartbeat")
     return ended(OcfCode::not_installed, OpStatus::not_installed,
@@ -213,6 +255,11 @@ Outcome judge_ending(std::string_view standard, std::string_view action, const E
   if (standard == "ocf" || standard == "systemd") {
     outcome.rc = known_ocf_code(WEXITSTATUS(status));
     outcome.exit_reason = exit_reason_of(ending.errors);
+  } else if (standard == "stonith") {
+    constexpr std::size_t list_bytes_max = 64 << 10;
+    outcome.rc = action == "status" ? WEXITSTATUS(status) : std::min(WEXITSTATUS(status), 1);
+    outcome.output = utf8_prefix(ending.output, list_bytes_max);
+    if (outcome.rc != 0) outcome.exit_reason = reason_of_fence_agent(ending.errors);
   } else if (standard == "heartbeat") {
     outcome.rc = ocf_code_of_heartbeat(action, ending);
   } else {

@@ -21,6 +21,7 @@ struct AgentSettings {
   std::string run_directory;                   // SYSTOLE_RUNDIR for the tools that agents call
   std::string tools_folder;                    // has crm_attribute and similar tools, first in PATH; "": none
   std::string unit_program = {};               // systole-unit, for class systemd; "": not found
+  std::string fence_folder = "/usr/sbin";      // has the fence agents, unless tools_folder has
 };
 
 /// The command for a call that can be made.
@@ -29,6 +30,7 @@ struct AgentCommand {
   std::vector<std::string> arguments;
   std::vector<std::string> environment;  // NAME=value, sorted
   std::string cgroup;                    // for the process and all that it starts; "": the daemon's own
+  std::string input = {};                // for its standard input
 };
 
 /// Replaces class service by lsb if there is an init script of this name, and by systemd otherwise.

@@ -57,7 +57,7 @@ void Agents::run(const executor::RunAgent& asked) {
   const executor::RunAgent run = with_real_class(settings_, asked);
   auto prepared = prepare_call(settings_, run, environ);
   if (auto* const outcome = std::get_if<executor::Outcome>(&prepared)) {
-    log_.info("{}: {}", name_of(run), outcome->exit_reason);
+    if (!outcome->exit_reason.empty()) log_.info("{}: {}", name_of(run), outcome->exit_reason);
     boost::asio::post(context_, [this, call = run.call, ending = *outcome] { on_done_(call, ending); });
     return;
   }

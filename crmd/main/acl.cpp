@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "common/base/exit_codes.hpp"
+#include "common/base/fencing.hpp"
 #include "common/base/overloaded.hpp"
 #include "crmd/io/peer_identity.hpp"
 
@@ -24,6 +25,11 @@ constexpr Need see_all_resources{
     "/cib/configuration/resources", false,
     "/cib/configuration/resources//*[self::primitive or self::group or self::clone or self::master or self::bundle]"};
 
+/// Agents trust private attributes and the proof of fencing, and `terminate` has a node fenced.
+bool is_privileged(const ipc::SetAttribute& set) {
+  return set.is_private || set.pattern || set.name == fenced_attribute || set.name == "terminate";
+}
+
 std::optional<Need> need_of(const ipc::Request& request) {
   constexpr Need nothing{}, see_status{"/cib/status"}, change_status{"/cib/status", true}, change_all{"/cib", true};
   const Need need = std::visit(
@@ -36,11 +42,11 @@ std::optional<Need> need_of(const ipc::Request& request) {
           [&](const ipc::Why&) { return see_all_resources; },
           [&](const ipc::QueryChronicle&) { return see_all_resources; },
           [&](const ipc::WriteChronicle&) { return change_all; },
-          // Other agents trust private attributes, so that only users with all rights may set them.
-          [&](const ipc::SetAttribute& set) { return set.is_private || set.pattern ? change_all : change_status; },
+          [&](const ipc::SetAttribute& set) { return is_privileged(set) ? change_all : change_status; },
           [&](const ipc::Cleanup&) { return change_status; },
           [&](const ipc::ReportFailure&) { return change_status; },
           [&](const ipc::ConfirmLost&) { return change_all; },
+          [&](const ipc::Fence& fence) { return fence.action == "devices" ? see_all_resources : change_all; },
           [&](const ipc::Reexec&) { return change_all; },
           [&](const ipc::Reload&) { return change_all; },
           [&](const ipc::ActAs&) { return change_all; },

@@ -63,6 +63,7 @@ struct Config {
   Duration lease = 500ms;           // how long a grant lasts; see lease.hpp
   bool wait_for_all = false;        // modes ping and none: no solo term before the peer was seen once
   bool may_have_forgotten = false;  // the stored document replaces a damaged one that may have been newer
+  bool fences = false;  // mode none: nothing is taken over from a node until it is fenced; users call this mode fencing
 };
 
 // ---- events

@@ -180,7 +180,7 @@ void give_up_role(const Plan& plan, Item& item) {
 void create_for_leaf(Plan& plan, Item& item) {
   const std::vector<Act*> cancels = find_acts(item, Task::cancel);
   for (Act* cancel : cancels)  // a stop ends the monitors anyway
-    if (item.allocated == nowhere && plan.view.whole) cancel->runnable = false;
+    if (item.allocated == nowhere && !plan.view.can.trust_history) cancel->runnable = false;
   give_up_role(plan, item);
   const Change change = change_of(plan, item);
   for (const int node : item.left_over_on)
@@ -297,7 +297,7 @@ void create_for(Plan& plan, Item& item) {
   for (const Task up : {Task::start, Task::promote}) miss_members(plan, item, up);
   if (item.kind == Kind::group) group_edges(plan, item);
   if (item.kind == Kind::clone) clone_edges(plan, item);
-  if (item.promotable && !plan.view.whole) hold_promotions(plan, item);
+  if (item.promotable && plan.view.can.guard_promotion) hold_promotions(plan, item);
   if (item.kind == Kind::clone && item.ordered) order_instances(plan, item);
 }
 

@@ -52,7 +52,7 @@ void ban(Plan& plan, Item& item, int node, Score count) {
 
 /// Checks all instances with this history. In Pacemaker, the others do not know about it, and ban the clone.
 bool is_cleared(const Plan& plan, const Item& item, int node) {
-  if (plan.view.whole) return item.cleared_on.contains(node);
+  if (!plan.view.can.avoid_churn) return item.cleared_on.contains(node);
   return std::ranges::any_of(with_history(plan, item.history_id),
                              [&](const Item* other) { return other->cleared_on.contains(node); });
 }
@@ -66,7 +66,7 @@ void count_failures(Plan& plan, Item& item, int node) {
   const std::int64_t last = cib::last_failure(*state, item.history_id);
   if (is_cleared(plan, item, node)) return;
   if (count.points == 0) {  // expired, with no entry left in the history
-    if (!plan.view.whole) item.cleared_on.try_emplace(node, failures_are_over(item));
+    if (plan.view.can.trust_history) item.cleared_on.try_emplace(node, failures_are_over(item));
     return;
   }
   if (item.failure_timeout_s > 0 && last > 0) recheck(plan, last + item.failure_timeout_s);
@@ -80,7 +80,7 @@ void ban_after_failures(Plan& plan) {
   for (Item& item : plan.items) {
     const Item* clone = clone_of(item);
     // Instance 0 counts for all. In Pacemaker, each one counts for itself.
-    const bool shares = !plan.view.whole && clone != nullptr && !clone->unique && item.instance != 0;
+    const bool shares = plan.view.can.avoid_churn && clone != nullptr && !clone->unique && item.instance != 0;
     if (!item.leaf() || item.orphan || shares) continue;
     for (std::size_t node = 0; node < plan.nodes.size(); ++node) count_failures(plan, item, int(node));
   }

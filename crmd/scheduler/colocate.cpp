@@ -161,7 +161,7 @@ void with_clone(Plan& plan, Item& dependent, Item& primary, const Coloc& colocat
   if (primary.promotable && colocation.primary_role) return with_promotable(plan, dependent, primary, colocation);
   const Item* clone = clone_of(dependent);
   // An instance that keeps apart from one partner only would swap places with another again and again, as in Pacemaker.
-  if (clone != nullptr && clone->interleave && (colocation.score.points > 0 || plan.view.whole)) {
+  if (clone != nullptr && clone->interleave && (colocation.score.points > 0 || !plan.view.can.avoid_churn)) {
     if (Item* partner = partner_of(plan, dependent, primary)) {
       apply_colocation(plan, dependent, *partner, colocation);
     } else if (colocation.score.points >= Score::inf) {

@@ -56,14 +56,15 @@ bool only_secrets(const cib::Digests& then, const cib::Pairs& now, std::optional
 }
 
 /// Pacemaker ignores demotions: there, a demoted instance keeps old parameters until its next start.
-bool counts(const cib::OperationResult& entry, bool whole) {
-  return (entry.operation == "demote" && !whole) || entry.interval != Duration{} || entry.operation == "start" ||
-         entry.operation == "monitor" || entry.operation == "promote" || entry.operation == "migrate_from";
+bool counts(const cib::OperationResult& entry, bool with_demotions) {
+  return (entry.operation == "demote" && with_demotions) || entry.interval != Duration{} ||
+         entry.operation == "start" || entry.operation == "monitor" || entry.operation == "promote" ||
+         entry.operation == "migrate_from";
 }
 
 /// An active instance may be promoted and demoted with the parameters of its start.
 bool as_at_start(const Plan& plan, const Item& item, int node, const cib::OperationResult& entry) {
-  if (plan.view.whole || (entry.operation != "promote" && entry.operation != "demote")) return false;
+  if (!plan.view.can.trust_history || (entry.operation != "promote" && entry.operation != "demote")) return false;
   return entry.digests.all == cib::digest_of(parameters_of(plan, item, node, find_operation(item, "start", {})));
 }
 
@@ -71,7 +72,8 @@ bool as_at_start(const Plan& plan, const Item& item, int node, const cib::Operat
 
 Changed changed_since(const Plan& plan, const Item& item, int node, const cib::OperationResult& entry) {
   const cib::Digests& then = entry.digests;
-  if (!counts(entry, plan.view.whole) || (then.all.empty() && !plan.view.whole)) return Changed::no;
+  if (!counts(entry, plan.view.can.trust_history) || (then.all.empty() && plan.view.can.trust_history))
+    return Changed::no;
   const bool once = entry.interval == Duration{};
   const cib::Operation* operation = find_operation(item, entry.operation, entry.interval);
   const cib::Pairs now = parameters_of(plan, item, node, operation);

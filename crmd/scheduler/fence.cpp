@@ -57,8 +57,22 @@ Act& add_node_act(Plan& plan, Task task, int node, std::string reason) {
   return act;
 }
 
+/// priority-fencing-delay protects the node with the most important resources. A promoted instance counts one more.
+void set_priority_delay(const Plan& plan, Act& fence) {
+  const auto delay = cib::property(plan.configuration, "priority-fencing-delay");
+  if (!delay || parse_duration(*delay).value_or(Duration{}) <= Duration{}) return;
+  std::vector<std::int64_t> sums(plan.nodes.size());
+  for (const Item& item : plan.items)
+    for (const int node : item.running_on)
+      if (item.leaf() && item.priority.points != 0)
+        sums[std::size_t(node)] += item.priority.points + (item.role == Role::promoted ? 1 : 0);
+  const auto [least, most] = std::ranges::minmax(sums);
+  if (least != most) fence.extra_meta["priority_fencing_delay"] = sums[std::size_t(fence.node)] == most ? *delay : "0";
+}
+
 Act& fence(Plan& plan, int node) {
   Act& act = add_node_act(plan, Task::fence, node, plan.nodes[std::size_t(node)].fence_why);
+  set_priority_delay(plan, act);
   for (Item& item : plan.items) {
     if (!item.leaf() || !item.managed) continue;
     hold_starts(plan, item, act);
@@ -85,7 +99,7 @@ Act& shut_down(Plan& plan, int node) {
 
 bool can_fence(const Plan& plan, const PlanNode& node) {
   const Options& options = plan.options;
-  if (!plan.view.whole || !options.stonith || !options.have_stonith_device) return false;
+  if (!options.stonith || !options.have_stonith_device) return false;
   return plan.view.quorate || options.no_quorum_policy == "ignore" || node.online;
 }
 
@@ -105,7 +119,7 @@ void create_node_acts(Plan& plan) {
       }
       if (!plan.options.concurrent_fencing && !fencing.empty()) add_edge(plan, *fencing.back(), act, edge::order);
       fencing.push_back(&act);
-    } else if (facts.online && facts.leaving) {
+    } else if (facts.online && facts.leaving && !plan.view.can.manage_nodes) {
       Act& act = shut_down(plan, int(node));
       if (is_dc) {
         of_dc = &act;

@@ -80,9 +80,9 @@ Task opposite(Task task) {
 }
 
 namespace {
-/// With fencing, an unclean node that is still online is tried, and fenced if necessary.
-bool reachable(const PlanNode& node, bool fences) {
-  return node.online && !node.pending && (fences || !node.unclean);
+/// An unclean node that is still online is tried, and fenced if necessary.
+bool reachable(const PlanNode& node) {
+  return node.online && !node.pending;
 }
 
 bool quorum_forbids(const Plan& plan, const Item& item, Task task) {
@@ -98,7 +98,7 @@ bool quorum_forbids(const Plan& plan, const Item& item, Task task) {
 void put_on(const Plan& plan, Act& act, int node) {
   act.node = node;
   if (act.pseudo) return;
-  act.runnable = node != nowhere && reachable(plan.nodes[std::size_t(node)], plan.view.whole);
+  act.runnable = node != nowhere && reachable(plan.nodes[std::size_t(node)]);
   // Pacemaker gives no cause for resources that need nothing from the cluster.
   if (node != nowhere && act.task == Task::start && needs_of(plan, *act.item) == Needs::nothing) act.cause.clear();
   if (!quorum_forbids(plan, *act.item, act.task)) return;
@@ -119,7 +119,7 @@ Act& add_act(Plan& plan, Item& item, Task task, int node, bool optional, std::st
                        task == Task::forget;
   if (changes && item.leaf() && !item.managed) act.optional = true;
   put_on(plan, act, node);
-  act.shown_alone = !item.leaf() && plan.view.whole;
+  act.shown_alone = !item.leaf() && !plan.view.can.omit_empty_steps;
   item.acts.push_back(&act);
   return act;
 }

@@ -23,7 +23,7 @@ bool agent_changed(const Item& item, const cib::ResourceHistory& history) {
 
 void forget(Plan& plan, Item& item, int node, const std::string& why) {
   const PlanNode& facts = plan.nodes[std::size_t(node)];
-  if (!plan.view.whole || item.failed || facts.unclean || !facts.online) return;
+  if (plan.view.can.trust_history || item.failed || facts.unclean || !facts.online) return;
   add_act(plan, item, Task::forget, node, false, why).runnable = true;
 }
 
@@ -117,7 +117,7 @@ void check_entries(Plan& plan, const Seen& seen) {
   for (const cib::OperationResult* entry : valid.entries) {
     // Another entry shows the current state of a recurring operation; its failure remains here.
     const bool is_failure = failure != seen.history->entries.end() && entry == &failure->second;
-    if (plan.view.whole || !is_failure || entry->interval == Duration{}) check_entry(plan, seen, *entry);
+    if (!plan.view.can.trust_history || !is_failure || entry->interval == Duration{}) check_entry(plan, seen, *entry);
   }
 }
 
@@ -139,7 +139,7 @@ void check(Plan& plan, const Seen& seen) {
 
 /// Clears the history of a surplus instance if its number belongs to another instance, which would take it for its own.
 void check_namesake(Plan& plan, const Seen& seen) {
-  if (!plan.view.whole || seen.id == seen.item->history_id) return;
+  if (plan.view.can.trust_history || seen.id == seen.item->history_id) return;
   for (Item& item : plan.items) {
     if (!item.leaf() || &item == seen.item || item.orphan || item.id != seen.id.value) continue;
     if (!active_on(item, seen.node) && agent_changed(item, *seen.history))
@@ -155,7 +155,8 @@ Recurring recurs(const Plan& plan, const Item& item, int node, const cib::Operat
   const auto history = facts.state->history.find(history_on(item, node));
   if (history == facts.state->history.end()) return Recurring::no;
   auto found = history->second.entries.find(fmt::format("{}_{}", operation.name, to_ms(operation.interval)));
-  if (plan.view.whole && found == history->second.entries.end()) found = history->second.entries.find("last_failure_0");
+  if (!plan.view.can.trust_history && found == history->second.entries.end())
+    found = history->second.entries.find("last_failure_0");
   if (found == history->second.entries.end() || found->second.interval != operation.interval ||
       found->second.operation != operation.name)
     return Recurring::no;
@@ -220,7 +221,7 @@ void check_histories(Plan& plan) {
   std::ranges::stable_sort(by_node, {}, &Seen::node);
   for (const Seen* seen : by_node) {
     const PlanNode& node = plan.nodes[std::size_t(seen->node)];
-    if (!node.can_run() && !node.maintenance) continue;
+    if (!node.can_run() && !node.maintenance && !(node.online && node.standby && plan.options.maintenance)) continue;
     check(plan, *seen);
     check_namesake(plan, *seen);
   }

@@ -77,13 +77,14 @@ void judge_without_fencing(PlanNode& node) {
   if (!state.online && state.expected == "member" && !node.leaving) make_unclean(node, "peer is unexpectedly down");
 }
 
-/// Like Pacemaker, for callers that can fence.
-void judge_whole(Plan& plan, PlanNode& node) {
+void judge(Plan& plan, PlanNode& node) {
   node.standby = node.state != nullptr && attribute_true(node, "standby");
   node.maintenance = attribute_true(node, "maintenance");
   node.leaving = wants_to_leave(node);
   if (node.state == nullptr) {
     if (plan.options.stonith && plan.options.startup_fencing) make_unclean(node, "node is unclean");
+  } else if (plan.view.can.manage_nodes && node.state->member && node.state->join == "pending") {
+    node.pending = true;  // the leader waits for it, or has it fenced
   } else if (plan.options.stonith) {
     judge_with_fencing(node);
   } else {
@@ -91,25 +92,6 @@ void judge_whole(Plan& plan, PlanNode& node) {
   }
   if (plan.options.no_quorum_policy == "suicide" && !plan.view.quorate && node.online && node.state != nullptr)
     make_unclean(node, "cluster does not have quorum");
-}
-
-void judge(Plan& plan, PlanNode& node) {
-  if (plan.view.whole) return judge_whole(plan, node);
-  const cib::NodeState* state = node.state;
-  const bool up = state != nullptr && state->member && state->online;
-  node.online = up && state->join == "member";
-  node.pending = state != nullptr && state->member && !node.online && state->join != "down";
-  node.standby = attribute_true(node, "standby");
-  node.maintenance = attribute_true(node, "maintenance") || plan.options.maintenance;
-  node.leaving = wants_to_leave(node);
-  if (!plan.options.stonith || node.online || node.pending) return;
-  node.unclean = state == nullptr ? plan.options.startup_fencing : state->expected == "member" || state->member;
-  if (!node.unclean) return;
-  plan.problems.push_back(
-      fmt::format("node {} is lost and stonith-enabled is true: its resources may still be running there, so they are "
-                  "not started elsewhere. Fencing is not available in this version: set stonith-enabled=false, or make "
-                  "sure that the node is off and bring it back.",
-                  node.name.value));
 }
 
 }  // namespace
@@ -147,12 +129,11 @@ void read_quorum_policy(Plan& plan) {
   policy = cib::property(plan.configuration, "no-quorum-policy").value_or("stop");
   if (policy == "stop" || policy == "ignore" || policy == "freeze" || policy == "demote") return;
   // A cluster that has never had quorum cannot have lost it.
-  if (policy == "suicide" && plan.view.whole && plan.options.stonith && (plan.view.had_quorum || plan.view.quorate))
-    return;
+  if (policy == "suicide" && plan.options.stonith && (plan.view.had_quorum || plan.view.quorate)) return;
   if (policy != "suicide") {
     plan.problems.push_back(fmt::format(
         "no-quorum-policy={} is invalid (valid: stop, freeze, demote, ignore, suicide); using stop", policy));
-  } else if (!plan.options.stonith || !plan.view.whole) {
+  } else if (!plan.options.stonith) {
     plan.problems.push_back("no-quorum-policy=suicide needs fencing; using stop");
   }
   policy = "stop";
@@ -171,8 +152,8 @@ void read_options(Plan& plan) {
   options.stop_orphans = property_bool(plan, "stop-orphan-resources", true);
   options.stop_orphan_actions = property_bool(plan, "stop-orphan-actions", true);
   options.concurrent_fencing = property_bool(plan, "concurrent-fencing", true);
-  options.stonith_action = cib::property(plan.configuration, "stonith-action").value_or("reboot");
-  if (options.stonith_action == "poweroff") options.stonith_action = "off";
+  const std::string action = lower(cib::property(plan.configuration, "stonith-action").value_or(""));
+  options.stonith_action = action == "off" || action == "poweroff" ? "off" : "reboot";
   const auto primitives = cib::primitives_of(plan.configuration);
   // A node that its own watchdog resets needs no other device.
   options.have_stonith_device =
@@ -184,7 +165,7 @@ void read_options(Plan& plan) {
   if (options.stonith && !options.have_stonith_device) {
     plan.problems.push_back(
         "stonith-enabled is true (the default) and there is no fencing device: no resource is started or stopped. "
-        "Fencing is not available in this version: set stonith-enabled=false.");
+        "Add a device (systole fence add), or set stonith-enabled=false.");
   }
 }
 
@@ -198,7 +179,7 @@ void judge_nodes(Plan& plan) {
   }
   for (const auto& [name, state] : plan.status.nodes) {  // nodes that the configuration does not know yet
     const auto same = [&name = name](const PlanNode& node) { return node.name == name; };
-    if (plan.view.whole || std::ranges::any_of(plan.nodes, same)) continue;
+    if (!plan.view.can.manage_nodes || std::ranges::any_of(plan.nodes, same)) continue;
     PlanNode node;
     node.name = name;
     node.id = state.id;

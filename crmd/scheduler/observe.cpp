@@ -309,17 +309,12 @@ void act_on_failure(Plan& plan, Item& item, int node, const Replay& replay) {
       plan.problems.push_back(
           fmt::format("node {} is put in standby: {} of {}", plan.node_name(node), item.failure, item.id));
       break;
-    case OnFail::fence:
-      if (plan.view.whole && plan.options.stonith) {
-        PlanNode& facts = plan.nodes[std::size_t(node)];
-        item.failed = facts.unclean = true;
-        if (facts.fence_why.empty()) facts.fence_why = fmt::format("{} failed there", item.id);
-        break;
-      }
-      block(plan, item,
-            fmt::format("{} on {}, on-fail=fence, and fencing is not available in this version", item.failure,
-                        plan.node_name(node)));
+    case OnFail::fence: {
+      PlanNode& facts = plan.nodes[std::size_t(node)];
+      item.failed = facts.unclean = true;
+      if (facts.fence_why.empty()) facts.fence_why = fmt::format("{} failed there", item.id);
       break;
+    }
   }
 }
 
@@ -407,7 +402,7 @@ namespace {
 /// What was active on a lost node may still run.
 void suspect(Plan& plan, const Item& item, int index) {
   PlanNode& node = plan.nodes[std::size_t(index)];
-  if (!plan.view.whole || !plan.options.stonith || node.online || node.maintenance || !item.managed) return;
+  if (!plan.options.stonith || node.online || node.maintenance || !item.managed) return;
   if (node.fence_why.empty()) node.fence_why = fmt::format("{} may still be running there", item.id);
   node.unclean = true;
 }
@@ -415,7 +410,7 @@ void suspect(Plan& plan, const Item& item, int index) {
 void observe(Plan& plan, int index, const ResourceId& id, const cib::ResourceHistory& history) {
   const PlanNode& node = plan.nodes[std::size_t(index)];
   const ResourceId plain = plain_id(plan, id);
-  if (history.entries.empty() || (!plan.view.whole && forgotten(plan, plain, history))) return;
+  if (history.entries.empty() || (plan.view.can.trust_history && forgotten(plan, plain, history))) return;
   Item& item = item_for(plan, index, plain, history);
   if (!item.leaf()) return;
   if (plain != id) item.numbered_on[index] = id;
@@ -435,7 +430,7 @@ void observe(Plan& plan, int index, const ResourceId& id, const cib::ResourceHis
   if (!active) return;
   suspect(plan, item, index);
   // Fencing the node stops everything on it, so no reaction to a failure is needed.
-  const bool lost = plan.view.whole && node.unclean;
+  const bool lost = node.unclean;
   if (!replay.words.empty() && !lost) item.failure = replay.words;
   if (replay.step_down && !item.target) item.target = Role::unpromoted;
   if (!lost) act_on_failure(plan, item, index, replay);  // before add_running(): a blocked resource stays where it is
@@ -459,9 +454,8 @@ std::vector<int> node_order(const Plan& plan) {
 void observe_status(Plan& plan) {
   for (const int index : node_order(plan)) {
     const PlanNode& node = plan.nodes[std::size_t(index)];
-    const bool heard = plan.view.whole && plan.options.stonith;
     // Lost without fencing: counts as stopped.
-    if (node.state == nullptr || (!node.online && !heard && (plan.view.whole || !node.unclean))) continue;
+    if (node.state == nullptr || (!node.online && !plan.options.stonith)) continue;
     const auto& all = node.state->history;
     const auto ordered = std::ranges::find(plan.view.order, node.name, &cib::HistoryOrder::node);
     if (ordered == plan.view.order.end()) {

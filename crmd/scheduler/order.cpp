@@ -38,7 +38,7 @@ std::vector<Act*> ends_of(Plan& plan, Item& item, Task task) {
 /// restarts it, unless another constraint has the same two actions: then the first one counts.
 Flags flags_between(const Plan& plan, const Ordering& order) {
   const bool excludes = !goes_up(order.first_task) && goes_up(order.then_task);
-  return excludes && !plan.view.whole ? order.flags & ~edge::implies_then : order.flags;
+  return excludes && plan.view.can.avoid_churn ? order.flags & ~edge::implies_then : order.flags;
 }
 
 void connect(Plan& plan, const Ordering& order) {
@@ -48,7 +48,7 @@ void connect(Plan& plan, const Ordering& order) {
   for (Act* first : ends_of(plan, *order.first, order.first_task)) {
     for (Act* second : then) {
       const bool is_new = plan.ordered.insert({first->index, second->index}).second;
-      if (is_new || !plan.view.whole) add_edge(plan, *first, *second, flags);
+      if (is_new || plan.view.can.avoid_churn) add_edge(plan, *first, *second, flags);
     }
   }
   if (order.first_task != Task::stop) return;

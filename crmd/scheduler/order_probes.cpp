@@ -73,7 +73,7 @@ void create_probe_orders(Plan& plan) {
     for (Act* probe : find_acts(item, Task::probe)) {
       Item* clone = clone_of(item);
       for (const Task task : {Task::start, Task::promote, Task::reload}) {
-        if (task == Task::promote && plan.view.whole) continue;
+        if (task == Task::promote && !plan.view.can.guard_promotion) continue;
         const bool holds_up = !probe->runnable && item.running_on.empty();
         for (Act* up : find_acts(clone != nullptr ? *clone : item, task))
           add_edge(plan, *probe, *up, holds_up ? edge::needs_first : edge::order);

@@ -52,7 +52,7 @@ void probe_clone(Plan& plan, Item& clone, int node) {
     return;
   }
   for (Item* child : clone.children)
-    if (plan.view.whole && knows(*child, node))
+    if (!plan.view.can.trust_history && knows(*child, node))
       return probe_below(plan, *child, node);  // a surplus instance needs no probe
   for (Item* child : clone.children) {
     if (location(*child) == node) return probe_below(plan, *child, node);
@@ -67,7 +67,7 @@ void create_probes(Plan& plan) {
   if (!plan.options.startup_probes) return;
   for (std::size_t node = 0; node < plan.nodes.size(); ++node) {
     if (!plan.nodes[node].online || plan.nodes[node].unclean) continue;
-    if (plan.nodes[node].leaving && !plan.view.whole) continue;  // crmd lets it leave without a probe
+    if (plan.nodes[node].leaving && plan.view.can.manage_nodes) continue;  // crmd lets it leave without a probe
     for (Item* root : plan.roots) {
       if (root->kind == Kind::clone) {
         probe_clone(plan, *root, int(node));

@@ -103,7 +103,7 @@ void weigh(Plan& plan, Item& clone, Item& instance) {
   }
   add_role_locations(plan, instance, instance, node);
   add_role_locations(plan, instance, clone, node);
-  for (const Coloc* colocation : clone.this_with) {
+  for (const Coloc* colocation : all_this_with(instance)) {
     if (colocation->dependent_role && *colocation->dependent_role >= Role::unpromoted) {
       apply_colocation(plan, instance, *colocation->primary, *colocation);
     }

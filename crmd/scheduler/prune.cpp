@@ -143,6 +143,7 @@ Action to_node_action(const Plan& plan, const Act& act) {
   action.operation = act.task == Task::fence ? plan.options.stonith_action : to_words(act.task);
   action.node = plan.nodes[std::size_t(act.node)].name;
   action.reason = act.reason;
+  action.meta = act.extra_meta;
   return action;
 }
 

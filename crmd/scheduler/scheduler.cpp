@@ -25,7 +25,7 @@ Transition decide(Plan& plan) {
   place_all(plan);
   create_probes(plan);
   create_acts(plan);
-  if (plan.view.whole) create_node_acts(plan);
+  create_node_acts(plan);
   create_orders(plan);
   propagate(plan);
   drop_reloads(plan);
@@ -99,8 +99,8 @@ std::vector<NodeFitness> observe_nodes(const View& view) {
   look(plan);
   std::vector<NodeFitness> fitness;
   for (const PlanNode& node : plan.nodes) {
-    fitness.push_back(
-        {node.name, node.online, node.standby || node.standby_on_fail, node.maintenance, node.unclean, node.pending});
+    fitness.push_back({node.name, node.online, node.standby || node.standby_on_fail,
+                       node.maintenance || plan.options.maintenance, node.unclean, node.pending});
   }
   return fitness;
 }

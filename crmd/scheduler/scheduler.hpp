@@ -16,6 +16,23 @@
 
 namespace systole::scheduler {
 
+/// Where crmd decides differently from Pacemaker 2.1.5; ADR 41 has the reasons. crm_simulate turns them off for a CIB
+/// of Pacemaker.
+struct Capabilities {
+  /// The leader admits and dismisses nodes itself: no shutdown actions, and a node counts before it is in the CIB.
+  bool manage_nodes = true;
+  /// The history is exact, and the leader removes obsolete entries itself: no actions to clear it, and no guesses.
+  bool trust_history = true;
+  /// No instance is promoted before all nodes are probed, or while the demotion of another one is blocked.
+  bool guard_promotion = true;
+  /// Running resources are not restarted or swapped without need, and anonymous instances count as alike.
+  bool avoid_churn = true;
+  /// Groups and clones get no pseudo actions if no member can act.
+  bool omit_empty_steps = true;
+
+  static Capabilities of_pacemaker() { return {false, false, false, false, false}; }
+};
+
 /// Everything on which a decision may depend.
 struct View {
   const cib::Configuration* configuration = nullptr;
@@ -23,9 +40,7 @@ struct View {
   bool quorate = false;
   NodeName dc;               // the leader
   std::int64_t epoch_s = 0;  // wall clock time, for failure-timeout and for dates in rules
-  /// The caller can fence nodes, shut down leaving nodes and clear histories on request, like Pacemaker. Used by
-  /// crm_simulate. crmd does the latter two by itself, and cannot fence.
-  bool whole = false;
+  Capabilities can = {};
   cib::StatusOrder order = {};    // histories are read in this order; empty: by name
   bool had_quorum = true;         // at least once; until then, no-quorum-policy=suicide means stop
   std::int64_t utc_offset_s = 0;  // of local time, which applies to rules without a time zone

@@ -13,7 +13,7 @@ crm_simulate - show what a cluster would do with a given CIB
 *crm_simulate* reads a CIB, applies the events that you specify, such as a failed node, and shows what the cluster would do. It never
 changes the cluster.
 
-It plans as Pacemaker 2.1.5 does, including fencing, so that you can test the CIB of a Pacemaker cluster. With *--live-check*, or with a
+It plans as Pacemaker 2.1.5 does, so that you can test the CIB of a Pacemaker cluster. With *--live-check*, or with a
 CIB that the leader of a Systole cluster has recorded, it plans as *crmd*(8) does. On standard error, it names the parts of the CIB that
 the plan does not consider, such as bundles and utilization.
 

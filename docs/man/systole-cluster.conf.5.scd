@@ -121,7 +121,7 @@ A section inside *nodelist* that describes one node.
 
 ## quorum
 
-*mode:* *witness* | *majority* | *ping* | *none*
+*mode:* *witness* | *majority* | *fencing* | *ping* | *none*
 	Which nodes continue when the nodes lose contact with each other. Required for two nodes without a witness. Otherwise, the default is
 	*majority*.
 
@@ -129,6 +129,9 @@ A section inside *nodelist* that describes one node.
 
 	*majority*: the nodes that together are more than half of all nodes. In a cluster of two nodes without a witness, the remaining node
 	stops its resources.
+
+	*fencing*: for two nodes. The remaining node takes over when it has fenced the other one; see *systole fence add* in *systole*(8).
+	After a start, a node always waits for the other one.
 
 	*ping*: for two nodes. The remaining node continues if it can reach a *ping_target*.
 

@@ -78,7 +78,10 @@ terminal for _n2_.
 *watchdog*, *logfile*, *logfacility*, *cluster*
 	The same in _cluster.conf_.
 
-*serial*, *stonith*, *stonith_host*
+*stonith*, *stonith_host*
+	Not imported. Add the devices with *systole fence add*.
+
+*serial*
 	Not supported. Use a second network between the nodes, and a witness: *systole invite --witness*.
 
 *crm*, *pacemaker*

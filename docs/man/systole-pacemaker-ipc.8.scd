@@ -17,7 +17,7 @@ runs the tool.
 The service _systole-pacemaker-ipc_ starts together with _systole_ if Pacemaker's tools are installed. It runs as the user _hacluster_. If
 it stops, only these tools stop working.
 
-*crmd* has no fencing devices, so *stonith_admin* finds none.
+*stonith_admin* uses the fencing devices and levels in the CIB. It cannot register others.
 
 # OPTIONS
 

@@ -302,6 +302,40 @@ configuration while it could not be stopped, the cluster tries to stop it again.
 Confirms that _NODE_ is powered off, so that this node stops waiting for it. *Make sure that this is true.* Otherwise, both nodes may use
 the same address, and writes are lost.
 
+# FENCING COMMANDS
+
+See also _fencing.md_ in the package _systole-doc_.
+
+## systole fence add NODE AGENT [NAME=VALUE...]
+
+Adds the device that can switch _NODE_ off, or replaces it, and checks that it answers. _AGENT_ is a fence agent, such as *fence_ipmilan*.
+
+## systole fence test
+
+Asks the device of each node whether the power is on. The exit status is 1 if a device does not answer, or calls a running node off.
+
+## systole fence enable
+
+Sets *stonith-enabled* to *true*, if every node has a device that answers.
+
+## systole fence reboot NODE
+
+Switches _NODE_ off and on again, without a shutdown.
+
+*--yes*
+	Do it. Without this option, the command only says what would happen.
+
+## systole fence off NODE
+
+Switches _NODE_ off, without a shutdown.
+
+*--yes*
+	Do it. Without this option, the command only says what would happen.
+
+## systole fence on NODE
+
+Switches _NODE_ on.
+
 # DATABASE COMMANDS
 
 These commands are for databases that *ocf_systole_mysql*(7) manages. They also work under Pacemaker.
@@ -470,7 +504,7 @@ files.
 *--node* _NAME_
 	The name of this node. Default: the host name.
 
-*--mode* *none* | *ping* | *witness* | *majority*
+*--mode* *none* | *ping* | *fencing* | *witness* | *majority*
 	Which nodes continue when the nodes lose contact with each other, see *systole-cluster.conf*(5). Default: *none*.
 
 *--ping-target* _ADDRESS_

@@ -1,14 +1,16 @@
 # Pacemaker's own scheduler cases, out of its source package, which apt-get fetches once.
 add_test(NAME conformance
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/suite --binary ${product}/lib/systole/bin/crm_simulate --folder ${CMAKE_BINARY_DIR}/conformance)
+add_test(NAME conformance_production COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/suite --binary ${product}/lib/systole/bin/crm_simulate
+         --folder ${CMAKE_BINARY_DIR}/conformance --production)
 # A sample of the cases must be planned alike with other names, and where Pacemaker is not installed.
 foreach(way renamed alone)
   add_test(NAME conformance_${way} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/suite --binary ${product}/lib/systole/bin/crm_simulate
            --folder ${CMAKE_BINARY_DIR}/conformance --${way} --every 8)
 endforeach()
-set_tests_properties(conformance PROPERTIES LABELS conformance)
+set_tests_properties(conformance conformance_production PROPERTIES LABELS conformance)
 set_tests_properties(conformance_renamed conformance_alone PROPERTIES LABELS full)
-set_tests_properties(conformance conformance_renamed conformance_alone PROPERTIES COST 140 TIMEOUT 900 SKIP_RETURN_CODE 77 PROCESSORS 2
+set_tests_properties(conformance conformance_production conformance_renamed conformance_alone PROPERTIES COST 140 TIMEOUT 900 SKIP_RETURN_CODE 77 PROCESSORS 2
                      RESOURCE_LOCK conformance_cases) # fetched by whoever is first
 # Random clusters beside Debian's own crm_simulate: a short slice here, more by hand.
 add_test(NAME conformance_differential

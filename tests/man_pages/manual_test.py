@@ -182,7 +182,7 @@ class Completion(unittest.TestCase):
                 self.assertEqual(said, self.complete(*verbs, "--"))
 
     def test_bash_offers_values_and_is_quiet_where_no_daemon_runs(self):
-        self.assertEqual({"none", "ping", "witness", "majority"}, self.complete("init", "--mode", ""))
+        self.assertEqual({"none", "ping", "fencing", "witness", "majority"}, self.complete("init", "--mode", ""))
         self.assertEqual(set(), self.complete("move", ""))
         self.assertEqual(set(), self.complete("why", "--not", ""))
 

@@ -53,6 +53,7 @@ int World::act(Node& node, const std::string& resource, const Agent& agent) {
 }
 
 void World::run_agent(Node& node, const executor::RunAgent& run) {
+  if (run.resource.empty()) return call_device(node, run);
   const auto instance = run.environment.find("OCF_RESOURCE_INSTANCE");
   if (instance == run.environment.end()) return judge_.broken("an agent was run for no resource");
   const std::string resource = without_number(instance->second);
@@ -164,6 +165,10 @@ void World::count_owners(const Node& newest, const std::string& resource) {
   }
   if (owners.empty() || newest.active.at(resource) < owns) return;
   const std::string what = wanted->everywhere ? "promoted" : "active";
+  if (plan_.fencing && device_lied_) return count("two owners: a device lied");
+  if (plan_.fencing)  // there are no excuses
+    return judge_.broken(fmt::format("{} is {} on node {} while it is on node{}, in spite of fencing", resource, what,
+                                     newest.id.value, owners));
   const bool cut = plan_.mode != membership::Mode::majority && now_ < last_trouble_ + 3 * plan_.lost_after();
   const std::string newer = excuse_of(newest);
   if (!cut && excuse.empty() && newer.empty())

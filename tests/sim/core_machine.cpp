@@ -92,6 +92,9 @@ class WholeCore final : public Machine {
             [&](const CleanUp& cleanup) {
               request(now, 0, wire::ipc::Cleanup{cleanup.resource, ""});
             },
+            [&](const FenceByHand& fence) {
+              request(now, 0, wire::ipc::Fence{"reboot", name_of(fence.target)});
+            },
             [&](const Answered& answered) { answer(now, answered); },
         },
         input);
@@ -287,6 +290,22 @@ std::unique_ptr<Machine> edited_core_machine(membership::Config config, std::uin
   std::string first = first_document;
   const std::size_t begin = first.find("<constraints>"), end = first.find("</constraints>");
   first.erase(begin, end - begin).insert(begin, "<constraints>");
+  return std::make_unique<WholeCore>(std::move(config), boot, disk, dice, now, std::move(first));
+}
+
+std::unique_ptr<Machine> fenced_core_machine(membership::Config config, std::uint64_t boot, const Disk& disk, Dice dice,
+                                             Now now) {
+  config.fences = config.wait_for_all = config.mode == membership::Mode::none;
+  std::string first = first_document;
+  first.replace(first.find("false"), 5, "true");  // stonith-enabled
+  first.insert(
+      first.find("</resources>"),
+      fmt::format(R"(<primitive id="power" class="stonith" type="fence_sim"><instance_attributes id="p">)"
+                  R"(<nvpair id="p1" name="pcmk_host_check" value="none"/>)"
+                  R"(<nvpair id="p2" name="pcmk_delay_base" value="node1:{0}ms"/>)"
+                  R"(<nvpair id="p3" name="pcmk_reboot_timeout" value="{0}ms"/>)"
+                  R"(<nvpair id="p4" name="pcmk_off_timeout" value="{0}ms"/></instance_attributes></primitive>)",
+                  to_ms(config.deadtime)));
   return std::make_unique<WholeCore>(std::move(config), boot, disk, dice, now, std::move(first));
 }
 

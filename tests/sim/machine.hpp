@@ -61,9 +61,12 @@ struct Answered {  // the process that decides has answered this question, or di
   std::uint64_t question = 0;
   bool died = false;
 };
+struct FenceByHand {
+  NodeId target;
+};
 using Input = std::variant<membership::Tick, membership::PacketIn, membership::VoteStored, membership::PingAnswered,
                            DocumentStored, DocumentFailed, AgentDone, WatchEnded, Write, Resign, Reexec, Leave,
-                           AgentSays, Inherited, Dropped, Reload, Edit, CleanUp, Answered>;
+                           AgentSays, Inherited, Dropped, Reload, Edit, CleanUp, Answered, FenceByHand>;
 
 // ---- outputs
 struct StoreDocument {
@@ -142,6 +145,9 @@ std::unique_ptr<Machine> core_machine(membership::Config config, std::uint64_t b
                                       Now now);
 /// The same without constraints, which would keep resources from being deleted.
 std::unique_ptr<Machine> edited_core_machine(membership::Config config, std::uint64_t boot, const Disk& disk, Dice dice,
+                                             Now now);
+/// The same as core_machine, with a fencing device for all nodes.
+std::unique_ptr<Machine> fenced_core_machine(membership::Config config, std::uint64_t boot, const Disk& disk, Dice dice,
                                              Now now);
 /// The resources in core_machine's first document.
 const std::vector<Expected>& core_resources();

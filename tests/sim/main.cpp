@@ -21,15 +21,17 @@ using namespace systole;
 using namespace systole::sim;
 
 constexpr const char* usage =
-    "usage: sim [--core|--edits] [--seeds A..B] [--nodes N] [--mode majority|ping|none] [--jobs N] [--no-rare]\n"
+    "usage: sim [--core|--edits|--fencing] [--seeds A..B] [--nodes N] [--mode majority|ping|none] [--jobs N] "
+    "[--no-rare]\n"
     "           [--until-failure]\n"
-    "       sim [--core|--edits] --seed N [--trace] [--nodes N] [--mode majority|ping|none]\n"
+    "       sim [--core|--edits|--fencing] --seed N [--trace] [--nodes N] [--mode majority|ping|none]\n"
     "--core: nodes run the whole core of crmd with agents; without it membership and replica under a toy controller\n"
-    "--edits: the same, and resources are edited while they run\n";
+    "--edits: the same, and resources are edited while they run\n"
+    "--fencing: the same as --core, with fencing devices\n";
 
 struct Options {
   std::uint64_t first = 1, last = 1000;
-  bool trace = false, rare = true, core = false, edits = false, until_failure = false;
+  bool trace = false, rare = true, core = false, edits = false, fencing = false, until_failure = false;
   std::optional<std::size_t> nodes;
   std::optional<membership::Mode> mode;
   unsigned jobs = std::max(1U, std::thread::hardware_concurrency());
@@ -66,6 +68,18 @@ constexpr const char* rare_branches_of_edits[] = {
     "agent failed: monitor",
     "edits: all as configured without a cleanup",
     "edits: something failed and waits for a cleanup",
+};
+constexpr const char* rare_branches_of_fencing[] = {
+    "fencing: a node is down",
+    "fencing: a call failed",
+    "fencing: a call timed out",
+    "fencing: failed",
+    "fencing: no longer necessary",
+    "fencing: the node returned before the result",
+    "fencing: the leader steps aside",
+    "fencing: no delay for a node that is off",
+    "daemon began again as its successor",
+    "two owners: a device lied",
 };
 constexpr const char* rare_branches_of_core[] = {
     "leader hears too few nodes",
@@ -198,6 +212,8 @@ std::optional<Options> parse_options(int argc, char** argv) {
       options.until_failure = true;
     } else if (name == "--core") {
       options.core = true;
+    } else if (name == "--fencing") {
+      options.core = options.fencing = true;
     } else if (name == "--edits") {
       options.core = options.edits = true;
     } else {
@@ -227,11 +243,14 @@ Plan plan_of(const Options& options, std::uint64_t seed) {
   plan.resources = core_resources();
   plan.extra_time = 20s;
   plan.edits = options.edits;
+  plan.fencing = options.fencing;
+  if (plan.fencing) plan.changes_nodes = false;  // a node that is removed from the list is not fenced
   draw_rest(plan);
   return plan;
 }
 
 Factory factory_of(const Options& options) {
+  if (options.fencing) return fenced_core_machine;
   return options.edits ? edited_core_machine : options.core ? core_machine : small_machine;
 }
 
@@ -264,9 +283,10 @@ void run_one(const Options& options, std::uint64_t seed, Total& total) {
   if (!options.trace && total.failures == 1) story_of(options, plan, 60);
   fmt::print("FAILED at {:.4f} s: {}\n  {}\n  replay: sim{} --seed {} --trace{}{}\n",
              std::chrono::duration<double>(report.at.time_since_epoch()).count(), *report.verdict, plan.text(),
-             options.edits  ? " --edits"
-             : options.core ? " --core"
-                            : "",
+             options.fencing ? " --fencing"
+             : options.edits ? " --edits"
+             : options.core  ? " --core"
+                             : "",
              seed, options.nodes ? fmt::format(" --nodes {}", *options.nodes) : "",
              options.mode ? fmt::format(" --mode {}", *options.mode == membership::Mode::none   ? "none"
                                                       : *options.mode == membership::Mode::ping ? "ping"
@@ -305,9 +325,10 @@ int main(int argc, char** argv) {
   work();
   for (std::thread& thread : threads) thread.join();
   const std::chrono::duration<double> took = std::chrono::steady_clock::now() - begun;
-  const std::span<const char* const> names = options->edits  ? std::span<const char* const>(rare_branches_of_edits)
-                                             : options->core ? std::span<const char* const>(rare_branches_of_core)
-                                                             : std::span<const char* const>(rare_branches);
+  const std::span<const char* const> names = options->fencing ? std::span<const char* const>(rare_branches_of_fencing)
+                                             : options->edits ? std::span<const char* const>(rare_branches_of_edits)
+                                             : options->core  ? std::span<const char* const>(rare_branches_of_core)
+                                                              : std::span<const char* const>(rare_branches);
   const bool rare = !options->rare || all_rare_taken(total, names);
   fmt::print("{} seeds, {} steps, {} of {} writes acknowledged, slowest to settle {} (seed {}), {} failed, {:.1f} s\n",
              options->last - options->first + 1, total.steps, total.acknowledged, total.writes, to_text(total.slowest),

@@ -74,6 +74,7 @@ class Small final : public Machine {
                    [&](const Edit&) {},
                    [&](const CleanUp&) {},
                    [&](const Answered&) {},
+                   [&](const FenceByHand&) {},
                },
                input);
     if (now.at >= retry_at_) {

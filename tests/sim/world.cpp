@@ -133,6 +133,7 @@ Report World::run() {
     editor_.emplace(plan_.seed);
     at(now_ + plan_.deadtime * 4, [this] { edit(); });
   }
+  if (plan_.fencing) at(now_ + some(plan_.deadtime * 3, plan_.deadtime * 9), [this] { fence_by_hand(); });
   if (plan_.changes_nodes) {
     next_stage_ = now_ + some(plan_.deadtime * 3, plan_.deadtime * 10);
     administer();
@@ -217,6 +218,7 @@ void World::settle_down() {
     if (node.paused) resume(node);
   }
   if (editor_) finish_edits();
+  if (plan_.fencing) run_until(now_ + 12s);  // a request to fence by hand may still take effect
   const Time calm = now_;
   const Time bound = calm + plan_.deadtime * 8 + plan_.extra_time;
   while (!judge_.verdict() && !settled() && now_ < bound) run_until(now_ + plan_.keepalive / 4);

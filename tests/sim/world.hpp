@@ -41,6 +41,7 @@ struct Plan {  // the properties of a run
   Duration watchdog_timeout{};
   bool changes_nodes = false;  // one node is added, and later another one is removed
   bool edits = false;          // resources are edited while they run, and their agents fail now and then
+  bool fencing = false;        // the nodes have fencing devices; mode none then is mode fencing
   Duration lost_after() const { return deadtime + takeover_delay; }
   Duration extra_time{};            // to settle, in addition to eight deadtimes, because agents take time
   std::vector<Expected> resources;  // and where they must be active in the end
@@ -205,6 +206,11 @@ class World {
   void count_owners(const Node& newest, const std::string& resource);
   std::string excuse_of(const Node& node) const;
 
+  // ---- fencing devices (devices.cpp)
+  void call_device(Node& node, const executor::RunAgent& run);
+  void cut_power(Node& target);
+  void fence_by_hand();
+
   // ---- resources that are edited (editor.cpp)
   void edit();
   bool agent_fails(const std::string& action);
@@ -297,6 +303,7 @@ class World {
   Time now_{};
   std::priority_queue<Happening, std::vector<Happening>, std::greater<>> happenings_;
   std::uint64_t next_order_ = 0, next_write_ = 1;
+  bool device_lied_ = false;  // about a node that could not prove the opposite
   bool storming_ = true;
   bool switching_off_ = false;
   enum class Stage { waiting, adding, added, removing, done } stage_ = Stage::waiting;

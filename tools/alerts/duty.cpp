@@ -27,6 +27,8 @@ bool is_alarm(const ChronicleEntry& entry) {
     case Happened::degraded:
     case Happened::trouble:
       return true;
+    case Happened::fenced:
+      return entry.operation != "on" || entry.rc != 0;
     case Happened::failed:
       return entry.why != mysql::planned_restart;
     case Happened::started:

@@ -10,6 +10,7 @@
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
 #include "tools/local_time.hpp"
+#include "tools/story.hpp"
 
 namespace systole::tools {
 namespace {
@@ -61,6 +62,11 @@ std::optional<agents::Environment> alert_environment(const Occasion& occasion, c
     about = {{"kind", "node"},
              {"desc", entry.what == Happened::lost ? "lost" : "member"},
              {"nodeid", std::to_string(occasion.node_id)}};
+  } else if (alert.fencing && entry.what == Happened::fenced) {
+    about = {{"kind", "fencing"},
+             {"desc", fencing_text(entry)},
+             {"task", "st_notify_fence"},
+             {"rc", std::to_string(entry.rc)}};
   } else if (alert.resources && (entry.what == Happened::done || entry.what == Happened::failed)) {
     about = {{"kind", "resource"},
              {"desc", description(entry)},

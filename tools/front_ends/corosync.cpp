@@ -50,7 +50,7 @@ std::string membership(const ipc::ClusterInfo& cluster, bool with_device) {
 
 std::string quorum(const ipc::ClusterInfo& cluster) {
   const auto online = std::ranges::count(cluster.nodes, true, &ipc::NodeInfo::up);
-  const bool one_is_enough = cluster.mode == "none" || cluster.mode == "ping";
+  const bool one_is_enough = cluster.mode == "none" || cluster.mode == "ping" || cluster.mode == "fencing";
   return fmt::format(
       "Quorum information\n------------------\nDate:             {:%a %b %e %H:%M:%S %Y}\n"
       "Quorum provider:  systole (mode {})\nNodes:            {}\nNode ID:          {}\nRing ID:          {}\n"

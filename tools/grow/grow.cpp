@@ -168,7 +168,8 @@ class Growing {
     for (const std::string& node : missing_members()) faults_.push_back(fmt::format("{} is offline", node));
     const auto classes = find_attributes(cib, "primitive", "class");
     if (!grows() && std::ranges::find(classes, "stonith") != classes.end())
-      faults_.emplace_back("Systole controls no fencing devices: first delete them, and set stonith-enabled to false");
+      faults_.emplace_back(
+          "a node could be fenced during the move: first delete the devices, and set stonith-enabled to false");
     if (grows() && std::ranges::find(classes, "heartbeat") != classes.end())
       faults_.emplace_back(
           "Pacemaker no longer has the class heartbeat: first replace these resources by OCF agents, init scripts or "

@@ -171,8 +171,7 @@ void warn(const HaCf& conf, const Strings& targets, Strings& notes) {
         "A node that loses the other one continues only if it reaches a ping target. If both reach one, but not each "
         "other, both continue. A witness on a third machine prevents this: systole invite --witness");
   if (conf.fencing)
-    notes.emplace_back(
-        "Systole cannot fence: the devices of 'stonith' are not used. Set up a witness before you rely on it");
+    notes.emplace_back("the devices of 'stonith' are not imported. Run 'systole fence add', or set up a witness");
 }
 
 /// Returns the ping targets that are not nodes themselves.

@@ -17,9 +17,14 @@ using scheduler::ShownAct;
 using scheduler::ShownResource;
 using Kind = ShownResource::Kind;
 
+/// The widths of the columns. They grow with each line, in the same steps as Pacemaker's.
+struct Columns {
+  std::size_t resource = 5, place = 5;
+};
+
 class Change {
  public:
-  explicit Change(const ShownResource& resource) : it_(resource) {
+  Change(const ShownResource& resource, Columns& columns) : it_(resource), columns_(columns) {
     if (!it_.running_on.empty()) from_ = it_.running_on.front();
     to_ = it_.next_node;
     start_ = to_ ? act("start", to_) : nullptr;
@@ -88,7 +93,11 @@ class Change {
     if (source == nullptr) source = act;
     std::string why = source->cause.empty() ? "" : fmt::format("  due to {}", source->cause);
     if (!act->runnable) why += why.empty() ? "  blocked" : " (blocked)";
-    return fmt::format("  * {:<10} {} ( {} ){}\n", word, it_.id, place(from, to), why);
+    const std::string where = place(from, to);
+    if (it_.id.size() > columns_.resource) columns_.resource = it_.id.size() + 2;
+    columns_.place = std::max(columns_.place, where.size());
+    return fmt::format("  * {:<8}   {:<{}}   ( {:>{}} ){}\n", word, it_.id, columns_.resource, where, columns_.place,
+                       why);
   }
 
   std::string place(const std::optional<NodeName>& from, const std::optional<NodeName>& to) const {
@@ -104,15 +113,16 @@ class Change {
   }
 
   const ShownResource& it_;
+  Columns& columns_;
   std::optional<NodeName> from_, to_;
   const ShownAct *start_ = nullptr, *stop_ = nullptr, *promote_ = nullptr, *demote_ = nullptr;
   const ShownAct* reload_ = nullptr;
 };
 
-std::string changes_of(const ShownResource& resource) {
-  if (resource.kind == Kind::primitive) return Change(resource).text();
+std::string changes_of(const ShownResource& resource, Columns& columns) {
+  if (resource.kind == Kind::primitive) return Change(resource, columns).text();
   std::string all;
-  for (const ShownResource& child : resource.children) all += changes_of(child);
+  for (const ShownResource& child : resource.children) all += changes_of(child, columns);
   return all;
 }
 
@@ -123,7 +133,9 @@ std::string show_changes(const Picture& picture) {
   for (auto node = picture.nodes.rbegin(); node != picture.nodes.rend(); ++node)
     if (!node->fenced.empty())
       all += fmt::format("  * Fence ({}) {} '{}'\n", node->fenced, node->name.value, node->fence_why);
-  for (const ShownResource& resource : picture.resources) all += changes_of(resource);
+  Columns columns;
+  for (const ShownResource& resource : picture.resources) changes_of(resource, columns);  // only measures
+  for (const ShownResource& resource : picture.resources) all += changes_of(resource, columns);
   return all;
 }
 

@@ -43,6 +43,8 @@ Result<World> read_world(Surroundings& here, const std::string& cib_file) {
 
 /// Returns nullopt for probes, monitors and pseudo actions, which are not shown.
 std::optional<std::string> words_of(const Action& action) {
+  if (action.kind == ActionKind::fence)
+    return fmt::format("fence {} ({}): {}", action.node.value, action.operation, action.reason);
   if (action.kind == ActionKind::clear_failure)
     return fmt::format("forget the failures of {} on {}", action.resource.value, action.node.value);
   const bool told = action.operation == "start" || action.operation == "stop" || action.operation == "promote" ||

@@ -46,7 +46,7 @@ Result<World> World::of(std::string text, std::int64_t now_s) {
   const std::string_view cib = world.source_;
   auto whole = cib::parse_whole(cib);
   if (!whole) return whole.error();
-  world.whole_ = !cib::is_decision_of_crmd(cib);
+  world.as_pacemaker_ = !cib::is_decision_of_crmd(cib);
   world.configuration_ = std::move(whole->configuration);
   world.status_ = std::move(whole->status);
   world.order_ = std::move(whole->order);
@@ -96,7 +96,7 @@ scheduler::View World::view() const {
           .quorate = quorate_,
           .dc = dc_,
           .epoch_s = now_s_,
-          .whole = whole_,
+          .can = as_pacemaker_ ? scheduler::Capabilities::of_pacemaker() : scheduler::Capabilities{},
           .order = order_,
           .had_quorum = quorate_ || panics_,
           .utc_offset_s = utc_offset(now_s_)};
@@ -146,13 +146,13 @@ bool World::do_action(const Action& action, const std::vector<ImaginedResult>& f
                       std::vector<std::string>& lines) {
   lines.push_back(line_of(action));
   // Like Pacemaker's tool, ignore actions that only change the cluster's own data.
-  if (whole_ && (action.kind == ActionKind::clear_failure || action.kind == ActionKind::forget)) return false;
+  if (as_pacemaker_ && (action.kind == ActionKind::clear_failure || action.kind == ActionKind::forget)) return false;
   const bool call = action.kind == ActionKind::operation;
   const ImaginedResult* imagined = call ? named_in(failing, action, shown_name(action)) : nullptr;
   ++call_id_;
   if (imagined == nullptr) {
     // If the history exists twice, Pacemaker's tool cannot record a stop, and the resource stays active.
-    if (whole_ && action.operation == "stop" && stands_twice(action)) return false;
+    if (as_pacemaker_ && action.operation == "stop" && stands_twice(action)) return false;
     scheduler::succeed(status_, action, call_id_, now_s_);
   } else {
     const cib::NodeState& state = status_.nodes[action.node];

@@ -31,9 +31,8 @@ class World {
   static World of(const Situation& situation);
 
   scheduler::View view() const;
-  /// Follows the rules of crmd from now on: there is no fencing, and a lost node has stopped its resources when its
-  /// lease expired. Otherwise Pacemaker's rules apply, unless crmd wrote the CIB.
-  void as_crmd() { whole_ = false; }
+  /// Follows the rules of crmd from now on. Otherwise Pacemaker's rules apply, unless crmd wrote the CIB.
+  void as_crmd() { as_pacemaker_ = false; }
   /// Returns the time in the CIB, in seconds since 1970; nullopt if there is none.
   std::optional<std::int64_t> said_time() const { return said_time_; }
   /// Returns whether the CIB disables schema validation.
@@ -90,7 +89,7 @@ class World {
   cib::Status status_;
   cib::StatusOrder order_;
   std::set<std::pair<NodeName, ResourceId>> mentioned_;  // the resources in order_, once needed
-  bool quorate_ = false, panics_ = false, unchecked_ = false, whole_ = true;
+  bool quorate_ = false, panics_ = false, unchecked_ = false, as_pacemaker_ = true;
   NodeName dc_;
   std::int64_t now_s_ = 0;
   std::optional<std::int64_t> said_time_;

@@ -34,7 +34,7 @@ cib::Header World::header() const {
 Result<std::string> World::document() const {
   const auto document = cib::to_document(source_);
   if (!document) return document.error();
-  return (whole_ ? cib::render : cib::render_decision)(*document, header(), status_);
+  return (as_pacemaker_ ? cib::render : cib::render_decision)(*document, header(), status_);
 }
 
 Result<void> World::set_property(const std::string& name, const std::string& value) {
@@ -138,8 +138,8 @@ Result<std::vector<std::string>> World::happen(const Events& events) {
     state.transient.clear();
   };
   if (auto down = each(events.down, "  * Taking node {} offline", leave); !down) return down.error();
-  // Pacemaker does not know what runs there until it has fenced the node; crmd knows that nothing does.
-  const auto vanish = [&](cib::NodeState& state) { whole_ ? set_state(state, false, true) : leave(state); };
+  // Pacemaker does not know what runs there until it has fenced the node; for crmd, this has already happened.
+  const auto vanish = [&](cib::NodeState& state) { as_pacemaker_ ? set_state(state, false, true) : leave(state); };
   if (auto gone = each(events.fails, "  * Failing node {}", vanish); !gone) return gone.error();
   for (const ImaginedResult& result : events.results)
     if (const auto done = happen(result, lines); !done) return done.error();

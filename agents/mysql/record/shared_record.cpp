@@ -11,6 +11,7 @@
 
 #include "agents/kit/manager.hpp"
 #include "agents/kit/process.hpp"
+#include "common/base/fencing.hpp"
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
 
@@ -134,7 +135,7 @@ Result<void> SharedRecord::publish(const Notice& notice, Time deadline) const {
 }
 
 bool SharedRecord::fencing(Time deadline) const {
-  if (agents::crmd_called(env_)) return false;  // crmd has no fencing devices
+  if (agents::crmd_called(env_)) return mode(deadline) == "fencing";
   const auto text = attributes_.property("stonith-enabled", {}, deadline);
   if (!text) return text.error().code == Errc::not_found;  // not set: Pacemaker's default is true
   return parse_bool(*text).value_or(false);
@@ -142,6 +143,10 @@ bool SharedRecord::fencing(Time deadline) const {
 
 bool SharedRecord::fenced(const std::string& node, std::int64_t last_seen_s, Time deadline) const {
   if (!fencing(deadline) || node.find('\'') != std::string::npos) return false;
+  if (agents::crmd_called(env_)) {
+    const auto fenced = attributes_.everywhere(fenced_attribute, deadline);
+    return fenced && fenced->contains(node);
+  }
   const auto state = agents::run_program(
       {"cibadmin", "--query", "--no-children", "--xpath", fmt::format("//node_state[@uname='{}']", node)}, env_,
       deadline);
@@ -155,17 +160,21 @@ bool SharedRecord::fenced(const std::string& node, std::int64_t last_seen_s, Tim
 }
 
 bool SharedRecord::majority(Time deadline) const {
-  if (!agents::crmd_called(env_)) return false;
-  if (const auto mode = agents::value_or(env_, "SYSTOLE_MODE", ""); !mode.empty()) return needs_majority(mode);
+  return agents::crmd_called(env_) && needs_majority(mode(deadline));
+}
+
+/// Returns the mode of crmd's cluster; "" if it is unknown.
+std::string SharedRecord::mode(Time deadline) const {
+  if (const auto given = agents::value_or(env_, "SYSTOLE_MODE", ""); !given.empty()) return std::string(given);
   const Time now = boot_time();
-  if (majority_ && now - majority_at_ < majority_again) return *majority_;
+  if (mode_ && now - mode_at_ < majority_again) return *mode_;
   const auto ran = agents::run_program({"systole", "status", "--json"}, env_, deadline);
-  if (!ran) return false;
+  if (!ran) return "";
   const auto status = nlohmann::json::parse(ran->out, nullptr, false);
-  if (!status.is_object() || !status.contains("mode")) return false;
-  majority_at_ = now;
-  majority_ = needs_majority(status["mode"].is_string() ? status["mode"].get<std::string>() : "");
-  return *majority_;
+  if (!status.is_object() || !status.contains("mode")) return "";
+  mode_at_ = now;
+  mode_ = status["mode"].is_string() ? status["mode"].get<std::string>() : "";
+  return *mode_;
 }
 
 namespace {

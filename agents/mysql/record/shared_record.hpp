@@ -45,13 +45,14 @@ class SharedRecord {
   Result<void> publish(const std::optional<Trouble>& trouble, Time deadline) const;
   /// Returns whether a majority has stored each write that was answered: crmd with three or more votes.
   bool majority(Time deadline) const;
-  /// Returns whether Pacemaker fences lost nodes before it recovers their resources.
+  /// Returns whether the cluster fences lost nodes before it recovers their resources.
   bool fencing(Time deadline) const;
-  /// Returns whether Pacemaker has fenced the node since it was last seen (seconds since 1970), and the node is not
+  /// Returns whether the cluster has fenced the node since it was last seen (seconds since 1970), and the node is not
   /// back.
   bool fenced(const std::string& node, std::int64_t last_seen_s, Time deadline) const;
 
  private:
+  std::string mode(Time deadline) const;
   Outcome create(const Record& wanted, Time deadline) const;
   std::string notice_name() const { return notice_attribute(resource_); }
 
@@ -59,8 +60,8 @@ class SharedRecord {
   Log& log_;
   agents::Attributes attributes_;
   std::string resource_;
-  mutable std::optional<bool> majority_;  // cached at majority_at_: it rarely changes, and asking runs a program
-  mutable Time majority_at_{};
+  mutable std::optional<std::string> mode_;  // cached at mode_at_: it rarely changes, and asking runs a program
+  mutable Time mode_at_{};
 };
 
 /// Returns a snapshot of all of this.

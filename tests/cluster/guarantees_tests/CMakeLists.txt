@@ -15,7 +15,7 @@ set_tests_properties(guarantees_in_short PROPERTIES LABELS cluster TIMEOUT 900)
 
 # All scenarios with a witness, and in the other modes those in which the mode decides who may be the owner. Other
 # cluster managers are compared by hand.
-foreach(mode witness none majority ping)
+foreach(mode witness none majority ping fencing)
   add_test(NAME guarantees_${mode} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/../guarantees --build ${product}
     --prefix test-f-${mode} --logs ${CMAKE_BINARY_DIR}/guarantees --driver systole --mode ${mode} ${scenarios})
   set_tests_properties(guarantees_${mode} PROPERTIES LABELS full TIMEOUT 1500

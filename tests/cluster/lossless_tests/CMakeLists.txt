@@ -34,12 +34,13 @@ lossless_test(pacemaker --manager pacemaker
   --only kill-server power-primary switch-over replica-in-standby drain empty-disk)
 lossless_test(fencing --manager pacemaker --mode fencing --only power-primary cut-all cut-replication-then-kill switch-over
   donor-dies)
+lossless_test(crmd_fencing --mode fencing --only power-primary power-replica cut-all cut-replication-then-kill switch-over)
 # Three databases: the replica in sync loses its place behind a cut, and comes back.
 lossless_test(three --mode majority --databases 3 --only returning-in-sync)
 set_tests_properties(lossless_three PROPERTIES LABELS full TIMEOUT 900)
-set_tests_properties(lossless_witness lossless_majority lossless_none lossless_pacemaker lossless_fencing PROPERTIES
+set_tests_properties(lossless_witness lossless_majority lossless_none lossless_pacemaker lossless_fencing lossless_crmd_fencing PROPERTIES
   LABELS full
   TIMEOUT 5400 SKIP_REGULAR_EXPRESSION "\n  skipped: not installed")
 # One at a time, because their databases wait for the same disk.
 set_tests_properties(lossless_notices_no_drain lossless_notices_shell_agent lossless_witness lossless_majority lossless_none
-  lossless_pacemaker lossless_fencing lossless_three PROPERTIES RESOURCE_LOCK lossless)
+  lossless_pacemaker lossless_fencing lossless_crmd_fencing lossless_three PROPERTIES RESOURCE_LOCK lossless)

@@ -214,7 +214,7 @@ class WhoMayChange(Case):
                   '<acl_permission id="viewer-status" kind="write" xpath="/cib/status"/></acl_role>')
         self.root("attrd_updater", "--name", "of-agents", "--update", "1", "--private")
         self.assertEqual(self.ask_as(ANN, HACLIENT, [], "attrd_updater", "-n", "seen", "-U", "1").returncode, 0)
-        for name, *private in (("of-agents",), ("of-agents", "-p"), ("new", "-p")):
+        for name, *private in (("of-agents",), ("of-agents", "-p"), ("new", "-p"), ("systole-fenced",), ("terminate",)):
             done = self.ask_as(ANN, HACLIENT, [], "attrd_updater", "-n", name, "-U", "2", *private)
             self.assertEqual(done.returncode, 4, (name, private))
         self.assertEqual(self.ask_as(ANN, HACLIENT, [], "systole", "confirm-lost", "n1").returncode, 4)

@@ -13,7 +13,7 @@
 //   colocation ID SCORE RSC[:ROLE] WITH[:ROLE]
 //   order ID [KIND] FIRST[:ACTION] THEN[:ACTION] [symmetrical=false]
 //   order-sets ID [KIND] set a b [sequential=false] [require-all=false] set c …        colocation-sets ID SCORE set …
-//   whole                                    as for crm_simulate: fencing, shutdowns, histories to be cleared
+//   whole                                    as for a CIB of Pacemaker: without the Capabilities of crmd
 //   history n1 db probe=7 start=0 monitor/10000=0 …   results in this order;
 //   OP[/ms][@epoch][!expected]=RC|pending|timeout[~PARAMETERS]; PARAMETERS, with which it ran: NAME=VALUE,… (a monitor
 //                                            also with a timeout of 20 s), and ^NAME,…: only those need a restart
@@ -36,7 +36,9 @@ struct Story {
   std::int64_t epoch_s = 1'000'000;
   bool whole = false;
 
-  View view() const { return {&configuration, &status, quorate, dc, epoch_s, whole}; }
+  View view() const {
+    return {&configuration, &status, quorate, dc, epoch_s, whole ? Capabilities::of_pacemaker() : Capabilities{}};
+  }
 };
 
 Result<Story> parse_story(std::string_view text);

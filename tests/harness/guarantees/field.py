@@ -6,7 +6,7 @@ import subprocess
 import threading
 import time
 
-from harness import small_var
+from harness import fencing, small_var
 from harness.cluster import VIP, Cluster, lines_of
 from harness.guarantees import account
 from harness.rig import run
@@ -144,7 +144,8 @@ class Field(Cluster):
 
     def power_on(self, node):
         with self.switching:
-            self.rig.poweron(node)
+            if not self.is_on(node):  # a fencing device may have been faster
+                self.rig.poweron(node)
             self.left_on.add(node)
 
     def power_off(self, *nodes):
@@ -198,3 +199,8 @@ class Field(Cluster):
             if self.is_on(node):
                 self.rig.resume(node)
         super().stop(keep)
+
+
+class FencedField(fencing.Fenced, Field):
+    def power_functions(self):
+        return self.power_off, self.power_on

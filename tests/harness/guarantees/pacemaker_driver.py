@@ -1,10 +1,11 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Debian's Pacemaker and Corosync with two nodes, without fencing, and with ocf:heartbeat:IPaddr2."""
+"""Debian's Pacemaker and Corosync with two nodes, with or without fencing, and with ocf:heartbeat:IPaddr2."""
 import shutil
 import signal
 import subprocess
 import xml.etree.ElementTree as ElementTree
 
+from harness import fencing
 from harness.guarantees.driver import Driver
 from harness.guarantees.systole_driver import configuration
 from harness.pacemaker.machine import members_in, view_of, write_settings
@@ -16,6 +17,8 @@ AGENT = "/usr/lib/ocf/resource.d/heartbeat/IPaddr2"
 
 # Starts Corosync, then Pacemaker, as systemd does. If Corosync has ended, first waits until Pacemaker has ended, too.
 START = """#!/bin/bash
+agent=/opt/systole/bin/fence_systole_test
+[ -e $agent ] && mount --bind $agent /usr/sbin/fence_legacy
 install -d -m 750 -o hacluster -g haclient /run/crm
 export PCMK_logfile=/var/log/pacemaker/pacemaker.log PCMK_logfacility=none
 for i in {1..100}; do pidof corosync || ! pidof pacemakerd || sleep 0.1; done >/dev/null
@@ -32,10 +35,10 @@ def versions(*packages):
 
 class Pacemaker(Driver):
     """The daemon is Corosync, because it sends the heartbeats."""
-    name, mode, daemon = "pacemaker", "no fencing", "corosync"
+    name, daemon = "pacemaker", "corosync"
 
-    def __init__(self, token):
-        self.token = token
+    def __init__(self, token, mode):
+        self.token, self.mode = token, mode
 
     def missing(self):
         absent = sorted({package for program, package in PACKAGES.items() if not shutil.which(program)})
@@ -50,11 +53,13 @@ class Pacemaker(Driver):
         return START
 
     def write_settings(self, field, node, number, key):
-        write_settings(field.rig, field.names, node, self.token, wait_for_all=False)
+        write_settings(field.rig, field.names, node, self.token, wait_for_all=self.mode == "fencing")
 
     def configure(self, field):
         text = configuration([], None, "ignore", "heartbeat", "IPaddr2").replace("<nodes></nodes>", "")
         parts, last = ElementTree.fromstring(text), ["its nodes do not see each other"]
+        if self.mode == "fencing":
+            fencing.configure(parts, field.names, "fence_legacy")
 
         def taken():
             if not self.members(field, "n1") == 2:

@@ -237,6 +237,8 @@ DAEMON_GONE = {"freeze-daemon", "kill-daemon"}  # the guardian removes the addre
 
 def possible(mode, guarded):
     """Returns the scenarios in which this mode of Systole does not guarantee a single owner."""
+    if mode == "fencing":
+        return set()
     found = PAUSED | (set() if guarded else GUARDIAN_GONE | DAEMON_GONE)
     if mode == "none":
         return found | CUTS | GUARDIAN_GONE | DAEMON_GONE

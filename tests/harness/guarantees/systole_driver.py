@@ -2,7 +2,9 @@
 """Systole: crmd from a build folder, with an address and without databases."""
 import shutil
 import subprocess
+import xml.etree.ElementTree as xml
 
+from harness import fencing
 from harness.cluster import VIP, replace_configuration
 from harness.guarantees.driver import Driver
 from harness.programs import find_program
@@ -17,6 +19,7 @@ MODES = {
     "majority": (3, ("mode: majority",)),
     "witness": (3, ("mode: witness",)),
     "ping": (2, ("mode: ping", "ping_target: 10.77.0.254")),
+    "fencing": (2, ("mode: fencing",)),
 }
 
 CIB = """<configuration>
@@ -102,6 +105,8 @@ class Systole(Driver):
         away = field.witness if self.mode == "majority" else None
         names = [n for n in field.names if n != field.witness or away]
         text = configuration(names, away, policy, "systole", "IPaddr", self.monitor)
+        if self.mode == "fencing":
+            text = xml.tostring(fencing.configure(xml.fromstring(text), names), encoding="unicode")
         replace_configuration(field, text, 30)
 
     def refusal(self, field):

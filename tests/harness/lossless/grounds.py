@@ -9,16 +9,15 @@ import signal
 import subprocess
 import xml.etree.ElementTree as xml
 
-from harness import small_var
+from harness import fencing, small_var
 from harness.cluster import Cluster, configuration, replace_configuration
 from harness.mariadb import DATABASE_SQL
-from harness.pacemaker import fencing
 from harness.pacemaker.cluster import PacemakerCluster, missing_packages
 from harness.programs import find_program
 from harness.waiting import Failure, wait_until
 
 # {mode: (number of nodes, no-quorum-policy)}
-MODES = {"witness": (3, "stop"), "majority": (3, "stop"), "none": (2, "ignore")}
+MODES = {"witness": (3, "stop"), "majority": (3, "stop"), "none": (2, "ignore"), "fencing": (2, "ignore")}
 SMALL_VAR_MB = 512
 
 
@@ -179,29 +178,17 @@ class PacemakerGrounds(Grounds, PacemakerCluster):
         self.at(node, "timeout", "30", "crm_resource", "--cleanup", check=False)
 
 
-class FencedGrounds(PacemakerGrounds):
+class FencedGrounds(fencing.Fenced, PacemakerGrounds):
     """The same with fencing: a lost node is switched off before its resources are recovered."""
     mode = "fencing"
-    switch = None
-
-    def stage_programs(self):
-        super().stage_programs()
-        fencing.stage(self.stage)
-
-    def prepare(self):
-        super().prepare()
-        self.switch = fencing.PowerSwitch(self.rig, self.stage / "power")
-        self.switch.start()
 
     def configuration_tree(self, nodes):
-        tree = super().configuration_tree(nodes)
-        fencing.configure(tree, nodes)
-        return tree
+        return fencing.configure(super().configuration_tree(nodes), nodes, "fence_legacy")
 
-    def stop(self, keep=False):
-        if self.switch:
-            self.switch.end()
-        super().stop(keep)
+
+class FencedCrmdGrounds(fencing.Fenced, CrmdGrounds):
+    def configuration_tree(self, nodes):
+        return fencing.configure(super().configuration_tree(nodes), nodes)
 
 
 SHELL_ACCOUNTS = "".join(f"CREATE USER repl@{host} IDENTIFIED BY 'repl';\nGRANT ALL ON *.* TO repl@{host};\n"
@@ -275,4 +262,5 @@ def make(args, logs):
     if args.manager == "pacemaker":
         kind = FencedGrounds if args.mode == "fencing" else PacemakerGrounds
         return kind(args.build, args.prefix, logs, args.deadtime)
-    return CrmdGrounds(args.build, args.prefix, logs, args.mode, args.deadtime, args.databases)
+    kind = FencedCrmdGrounds if args.mode == "fencing" else CrmdGrounds
+    return kind(args.build, args.prefix, logs, args.mode, args.deadtime, args.databases)

@@ -92,6 +92,7 @@ class FakeDaemon : public DaemonLink {
   Reply answer(const wire::ipc::Reexec&) { return reply(0, "re-exec started"); }
   Reply answer(const wire::ipc::Reload&) { return reply(0, "cluster.conf was reloaded: node 'n3' is new"); }
   Reply answer(const wire::ipc::QueryRights&) { return reply(0, ""); }
+  Reply answer(const wire::ipc::Fence&) { return reply(0, "on"); }
   Reply answer(const wire::ipc::ActAs&) { return reply(0, ""); }
   Reply answer(const wire::ipc::Why&) { return reply(0, "because\n"); }
   Reply answer(const wire::ipc::ReportFailure&) { return reply(0, "'db' is recovered on n1"); }

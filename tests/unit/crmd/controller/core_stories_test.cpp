@@ -449,7 +449,7 @@ TEST(Core, a_silent_ping_target_is_reported_by_all_nodes) {
   Cores cluster(2, membership::Mode::ping);
   const auto silent_for_n2 = [&](std::uint32_t asked) {
     const auto problems = cluster.seen_by(asked).problems;
-    return std::ranges::any_of(problems, [](const std::string& each) { return each.find("answers n2") != each.npos; });
+    return std::ranges::any_of(problems, [](const std::string& each) { return each.starts_with("n2 cannot reach"); });
   };
   const auto run = [&](const std::set<std::uint32_t>& answered) {
     for (int i = 0; i < 100; ++i) {

@@ -20,10 +20,11 @@ namespace systole::controller {
 class Cores {
  public:
   explicit Cores(std::uint32_t nodes, membership::Mode mode = membership::Mode::majority,
-                 const std::set<std::uint32_t>& witnesses = {}, bool decides_apart = false)
+                 const std::set<std::uint32_t>& witnesses = {}, bool decides_apart = false, bool fences = false)
       : decides_apart_(decides_apart) {
     membership_.cluster = "test";
     membership_.mode = mode;
+    membership_.fences = membership_.wait_for_all = fences;
     for (std::uint32_t id = 1; id <= nodes; ++id) {
       membership_.nodes.push_back({NodeId{id}, fmt::format("n{}", id), 1, witnesses.contains(id)});
       configuration.nodes.push_back({std::to_string(id), NodeName{fmt::format("n{}", id)}, "member", {}});
@@ -100,7 +101,9 @@ class Cores {
   void step(std::uint32_t id, const Event& event) {
     for (Effect& effect : cores_.at(id)->step(Now{now, to_ms(now.time_since_epoch())}, event)) {
       std::visit(Overloaded{
-                     [&](const membership::Transmit& packet) { send(packet); },
+                     [&](const membership::Transmit& packet) {
+                       if (!is_split) send(packet);
+                     },
                      [&](const membership::StoreVote& vote) {
                        votes_[id] = vote.vote;
                        later(id, membership::VoteStored{vote.vote});
@@ -172,6 +175,7 @@ class Cores {
   std::map<std::uint64_t, wire::ipc::Reply> replies;  // by client
   std::map<std::uint32_t, std::string> told;          // log messages, by node
   std::set<std::uint32_t> began_again;
+  bool is_split = false;                          // all packets are lost
   bool no_decisions = false, no_changes = false;  // the process that makes them always crashes
   std::set<std::uint32_t>
       stolen;  // witnesses that an attacker controls: after their next start, their cluster.conf calls them nodes

@@ -96,7 +96,11 @@ TEST(Messages, every_kind_survives_the_wire) {
       RestartAgreed{7, {2, NodeId{1}}},
       Forgotten{},
       ChronicleExtent{{{7, 3}}},
-      ChronicleEntries{{{.life = 7, .number = 3, .node = "n1"}}}};
+      ChronicleEntries{{{.life = 7, .number = 3, .node = "n1"}}},
+      CallDevice{{}, {7, "n1", "fence_test", "off", {{"port", "n2"}}, 5s}},
+      DeviceAnswered{{}, {7, 1, true, "no route"}},
+      Emptied{},
+      Farewell{}};
   EXPECT_EQ(all.size(), std::variant_size_v<Message>);
   for (const Message& message : all) {
     const std::string bytes = wire::encode(message);

@@ -9,8 +9,8 @@
 
 #include "cib/xml/cib_xml.hpp"
 #include "common/bzip2/bzip2.hpp"
-#include "tests/unit/tools/simulate/cluster.hpp"
 #include "tests/unit/tools/fake_daemon.hpp"
+#include "tests/unit/tools/simulate/cluster.hpp"
 #include "tools/simulate/what_if.hpp"
 
 namespace systole::tools {
@@ -88,7 +88,7 @@ TEST_F(CrmSimulate, shows_scores_among_bare_lines_as_pacemaker_does) {
             "pcmk__primitive_assign: a allocation score on n2: 0\n"
             "pcmk__primitive_assign: b allocation score on n1: 0\n"
             "pcmk__primitive_assign: b allocation score on n2: 0\n\n"
-            "Start      b ( n2 )\n");
+            "Start      b       (    n2 )\n");
 }
 
 TEST_F(CrmSimulate, shows_what_resources_use_of_their_nodes_as_pacemaker_does) {

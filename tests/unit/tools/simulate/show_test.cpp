@@ -41,11 +41,12 @@ TEST(Simulate, names_nodes_that_are_not_simply_up) {
 }
 
 TEST(Simulate, says_in_one_word_what_becomes_of_a_resource) {
-  EXPECT_EQ(changes_of(world_of(cib(primitive("a")))), "  * Start      a ( n1 )\n");
+  EXPECT_EQ(changes_of(world_of(cib(primitive("a")))), "  * Start      a       (    n1 )\n");
   const std::string off =
       R"(<primitive id="a" class="ocf" provider="systole" type="Dummy"><meta_attributes id="m"><nvpair id="m1" )"
       R"(name="target-role" value="Stopped"/></meta_attributes></primitive>)";
-  EXPECT_EQ(changes_of(world_of(cib(off, started("a")))), "  * Stop       a ( n1 )  due to node availability\n");
+  EXPECT_EQ(changes_of(world_of(cib(off, started("a")))),
+            "  * Stop       a       (    n1 )  due to node availability\n");
 }
 
 TEST(Simulate, plays_what_would_be_done_and_shows_what_comes_of_it) {

@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Each node's part in fencing: it runs fence agents for the leader, and keeps track of which nodes are known to run
+// nothing (cib::NodeState::expected). A node that becomes the leader relies on that.
+#include "common/base/fencing.hpp"
+#include "crmd/controller/core_impl.hpp"
+
+namespace systole::controller {
+
+/// The call is not killed when the leader changes: a reboot that ends halfway would leave the machine off.
+void Core::Impl::call_device(NodeId from, const CallDevice& asked_for) {
+  if (!from_leader(from, asked_for.term) || is_witness(config.membership.self)) return;
+  const fencer::Call& call = asked_for.call;
+  cib::Pairs environment;
+  for (const auto& [name, value] : call.options) environment["OCF_RESKEY_" + name] = value;
+  device_calls[++last_device_call] = {asked_for.term, call.id};
+  out.push_back(executor::RunAgent{last_device_call, "stonith", "", call.agent, call.action, std::move(environment),
+                                   call.timeout});
+}
+
+/// Returns false if the call was the executor's.
+bool Core::Impl::device_answered(const AgentDone& done) {
+  const auto call = device_calls.extract(done.call);
+  if (call.empty()) return false;
+  const auto& [term, id] = call.mapped();
+  const executor::Outcome& outcome = done.outcome;
+  const std::int32_t code = outcome.status == cib::OpStatus::done ? outcome.rc : 1;
+  send(term.node, DeviceAnswered{term,
+                                 {id, code, outcome.status == cib::OpStatus::timed_out,
+                                  code == 0 ? outcome.output : outcome.exit_reason}});
+  return true;
+}
+
+/// A node that is heard, or that leads, may start resources without our knowledge: its next message may be lost.
+void Core::Impl::expect(NodeId id, bool may_be_active) {
+  const auto node = std::ranges::find(config.membership.nodes, id, &membership::Member::id);
+  if (node == config.membership.nodes.end() || node->witness) return;
+  const NodeName name{node->name};
+  cib::NodeState& state = known.status.nodes[name];
+  state.uname = name;
+  state.id = std::to_string(id.value);
+  state.expected = may_be_active ? "member" : "down";
+  if (known.attributes.find(name, fenced_attribute) != nullptr) known.attributes.forget(name);
+}
+
+void Core::Impl::end(Now now, std::string reason) {
+  ended = true;
+  if (leader) resign();
+  // Without a history, nothing was probed since the start or since a teardown, which leaves mounts behind.
+  if (!runner.history().empty() && runner.active().empty() && !released_at) {
+    for (const NodeId peer : members.up())
+      if (peer != config.membership.self && !is_witness(config.membership.self)) send(peer, Farewell{});
+  }
+  settle(now);
+  out.push_back(Ended{std::move(reason)});
+}
+
+}  // namespace systole::controller

@@ -1,0 +1,1 @@
+systole_library(fencer SOURCES devices.cpp fencer.cpp USES cib_model pattern base)

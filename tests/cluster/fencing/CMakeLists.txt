@@ -1,0 +1,3 @@
+# Fencing with real daemons and databases. Needs root.
+add_test(NAME fencing COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/fencing_test.py ${product})
+set_tests_properties(fencing PROPERTIES COST 100 LABELS cluster TIMEOUT 1800)

@@ -1,0 +1,1 @@
+systole_test(unit_fencer SOURCES fencer_test.cpp USES fencer)
