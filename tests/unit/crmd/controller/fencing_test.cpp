@@ -28,6 +28,14 @@ struct ModeFencing : testing::Test {
     at_start = std::exchange(calls, {});
     ASSERT_EQ(at_start.back(), "start by n1");
   }
+  void shut_down_with_unmanaged_address() {
+    begin();
+    std::get<cib::Primitive>(cores.configuration.resources[0]).meta[0].pairs["is-managed"] = "false";
+    cores.change(1, 1, "unmanaged");
+    cores.run(3s);
+    cores.step(1, Shutdown{});
+    cores.run(30s);
+  }
   void confirm_n1() {
     cores.step(2, ClientRequest{1, wire::ipc::ConfirmLost{"n1"}, "root"});
     cores.run(3s);
@@ -74,14 +82,14 @@ TEST_P(Race, leaves_the_first_node_four_seconds_to_cut_the_power) {
 }
 INSTANTIATE_TEST_SUITE_P(ModeFencing, Race, testing::Range(0, 400, 20));
 
+TEST_F(ModeFencing, does_not_fence_a_leaving_node_that_stops_its_unmanaged_resource) {
+  shut_down_with_unmanaged_address();
+  EXPECT_EQ(calls, Calls{});
+}
+
 TEST_F(ModeFencing, fences_a_leaving_node_whose_unmanaged_resource_does_not_stop) {
-  begin();
-  std::get<cib::Primitive>(cores.configuration.resources[0]).meta[0].pairs["is-managed"] = "false";
-  cores.change(1, 1, "unmanaged");
-  cores.run(3s);
   failing = {"stop"};
-  cores.step(1, Shutdown{});
-  cores.run(30s);
+  shut_down_with_unmanaged_address();
   EXPECT_TRUE(has(calls, "reboot by n2"));
 }
 
