@@ -42,14 +42,17 @@ void Core::Impl::expect(NodeId id, bool may_be_active) {
   if (known.attributes.find(name, fenced_attribute) != nullptr) known.attributes.forget(name);
 }
 
+/// Without a history, nothing was probed since the start or since a teardown, which leaves mounts behind.
+void Core::Impl::say_farewell() {
+  if (runner.history().empty() || !runner.active().empty() || released_at) return;
+  for (const NodeId peer : members.up())
+    if (peer != config.membership.self) send(peer, Farewell{});
+}
+
 void Core::Impl::end(Now now, std::string reason) {
   ended = true;
   if (leader) resign();
-  // Without a history, nothing was probed since the start or since a teardown, which leaves mounts behind.
-  if (!runner.history().empty() && runner.active().empty() && !released_at) {
-    for (const NodeId peer : members.up())
-      if (peer != config.membership.self && !is_witness(config.membership.self)) send(peer, Farewell{});
-  }
+  say_farewell();
   settle(now);
   out.push_back(Ended{std::move(reason)});
 }

@@ -33,6 +33,7 @@ void Core::Impl::join(const JoinOffer& to) {
   send(to.term.node,
        JoinRequest{to.term, to.number, runner.history(), own == memory.end() ? attributes::OfNode{} : own->second,
                    runner.in_flight(), leaving});
+  if (ended) say_farewell();  // a node that has joined counts as active again
 }
 
 void Core::Impl::check_lease(Now now) {

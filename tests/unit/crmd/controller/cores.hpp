@@ -128,7 +128,8 @@ class Cores {
                      },
                      [&](const Decide& question) {
                        Decider decider({.parse = [this](const std::string&) { return configuration; }, .apply = {}});
-                       later(id, no_decisions ? Decided{question.number, {}, "it crashed"} : decider.answer(question));
+                       later(id, no_decisions ? Decided{question.number, {}, "it crashed"} : decider.answer(question),
+                             decision_time);
                      },
                      [&](const Try& change) {
                        if (no_changes) return later(id, Tried{change.number, {}, Errc::refused, "it crashed"});
@@ -175,6 +176,7 @@ class Cores {
   std::map<std::uint64_t, wire::ipc::Reply> replies;  // by client
   std::map<std::uint32_t, std::string> told;          // log messages, by node
   std::set<std::uint32_t> began_again;
+  Duration decision_time = 1ms;
   bool is_split = false;                          // all packets are lost
   bool no_decisions = false, no_changes = false;  // the process that makes them always crashes
   std::set<std::uint32_t>

@@ -19,6 +19,7 @@ struct ModeFencing : testing::Test {
         cib::Primitive{ResourceId{"vip"}, "ocf", "test", "plain", {{"", {}, {}, {{"priority", "1"}}}}, {}, {}},
         cib::Primitive{ResourceId{"power"}, "stonith", "", "fence_test", {}, {{"", {}, {}, std::move(device)}}, {}}};
     cores.agent = [this](std::uint32_t node, const executor::RunAgent& run) {
+      if (run.resource == "vip" && run.action == "stop") on_stop_of_address();
       const bool switches = run.resource.empty() && run.action != "status";
       if (switches || (run.resource == "vip" && run.action == "start"))
         calls.push_back(fmt::format("{} by n{}", run.action, node));
@@ -42,8 +43,9 @@ struct ModeFencing : testing::Test {
     EXPECT_EQ(cores.replies.at(1).exit_code, 0);
   }
 
-  Cores cores{2, membership::Mode::none, {}, false, true};
+  Cores cores{2, membership::Mode::none, {}, true, true};
   Calls calls, at_start;
+  std::function<void()> on_stop_of_address = [] {};
   std::set<std::string> failing;  // actions
 };
 
@@ -83,7 +85,10 @@ TEST_P(Race, leaves_the_first_node_four_seconds_to_cut_the_power) {
 INSTANTIATE_TEST_SUITE_P(ModeFencing, Race, testing::Range(0, 400, 20));
 
 TEST_F(ModeFencing, does_not_fence_a_leaving_node_that_stops_its_unmanaged_resource) {
+  // The leader does not get to decide again before the node is gone.
+  on_stop_of_address = [this] { cores.decision_time = 5s; };
   shut_down_with_unmanaged_address();
+  EXPECT_TRUE(cores.ended.contains(1));
   EXPECT_EQ(calls, Calls{});
 }
 
@@ -140,6 +145,7 @@ TEST_F(ModeFencing, takes_nothing_over_while_fencing_is_disabled) {
 
 TEST_F(ModeFencing, does_not_fence_a_node_that_shuts_down) {
   begin();
+  cores.decision_time = 500ms;  // a leader that leaves is gone before its successor has decided anything
   for (const bool leads : {true, false}) {
     const std::uint32_t node = leads ? cores.leader() : 3 - cores.leader();
     cores.step(node, Shutdown{});
