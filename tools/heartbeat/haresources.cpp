@@ -76,10 +76,15 @@ bool is_address(const HaResource& resource) {
   return resource.script == "IPaddr" || resource.script == "IPaddr2";
 }
 
+Result<lsb::ResourceCall> call_of(const HaResource& resource) {
+  std::vector<std::string> all = resource.arguments;
+  all.emplace_back("start");
+  return lsb::parse_resource_call(resource.script, all);
+}
+
 std::string ip_of(const HaResource& resource) {
-  if (!is_address(resource) || resource.arguments.empty()) return "";
-  const std::string& text = resource.arguments.front();
-  return text.substr(0, text.find('/'));
+  auto call = call_of(resource);
+  return call && is_address(resource) ? call->parameters["ip"] : "";
 }
 
 HaResources parse_haresources(std::string_view text, const std::vector<std::string>& nodes) {

@@ -6,6 +6,8 @@
 #include <string_view>
 #include <vector>
 
+#include "agents/lsb/positional.hpp"
+
 namespace systole::tools {
 
 /// One word of haresources, such as "Filesystem::/dev/drbd0::/mnt::ext4". A bare address is IPaddr.
@@ -16,6 +18,8 @@ struct HaResource {
 
 bool is_database(const HaResource& resource);
 bool is_address(const HaResource& resource);
+/// Returns the agent and the parameters that the arguments stand for. Error invalid: the script does not take them.
+Result<lsb::ResourceCall> call_of(const HaResource& resource);
 /// Returns the address without its netmask and interface; "" if there is none.
 std::string ip_of(const HaResource& resource);
 

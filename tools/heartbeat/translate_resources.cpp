@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <array>
 
-#include "agents/lsb/positional.hpp"
 #include "common/base/nearest.hpp"
 #include "common/base/text.hpp"
 #include "tools/heartbeat/translation.hpp"
@@ -189,12 +188,6 @@ class Resources {
     return call && !call->parameters.empty() && machine_.ocf_agents.contains(resource.script);
   }
 
-  static Result<lsb::ResourceCall> call_of(const HaResource& resource) {
-    Strings all = resource.arguments;
-    all.emplace_back("start");
-    return lsb::parse_resource_call(resource.script, all);
-  }
-
   std::optional<Member> translate_agent(const HaResource& resource, int line) {
     const auto call = call_of(resource);
     if (!call || call->parameters.empty()) {
@@ -202,7 +195,11 @@ class Resources {
       return {};
     }
     const bool address = is_address(resource);
-    if (const std::string ip = address ? call->parameters.at("ip") : ""; address) {
+    if (const std::string ip = ip_of(resource); address) {
+      if (ip.empty()) {
+        fault(line, fmt::format("{0} needs an address: write {0}::ADDRESS", resource.script));
+        return {};
+      }
       const bool valid = parse_wanted_address(ip).has_value();
       if (!valid || !addresses_.insert(ip).second) {
         fault(line, fmt::format("{} {}", ip, valid ? "is there twice" : "is not an IP address"));

@@ -163,6 +163,19 @@ TEST(Translation, addresses_are_checked) {
   EXPECT_NE(systole::join(translated("", "a 192.0.2.50\nb 192.0.2.50/24").faults, "").find("twice"), std::string::npos);
 }
 
+TEST(Translation, named_parameters_without_an_address_are_refused) {
+  for (const char* const line : {"a IPaddr::nic=eth0", "a IPaddr2::1=2.0.2.50/24", "a IPaddr::ip="})
+    EXPECT_NE(systole::join(translated("", line).faults, "").find("haresources:1"), std::string::npos) << line;
+}
+
+TEST(Translation, an_address_can_be_a_named_parameter) {
+  const char* const line = "a IPaddr::nic=eth0::ip=192.0.2.100";
+  EXPECT_NE(xml_of(translated("", line)).find(R"(id="ip-192.0.2.100")"), std::string::npos);
+  HaMachine later = machine();
+  later.addresses_of_others = {{"192.0.2.100", "db-vip"}};
+  EXPECT_EQ(xml_of(translated("", line, later)).find("192.0.2.100"), std::string::npos) << "it would have two owners";
+}
+
 TEST(Translation, a_replicated_database_is_left_alone) {
   HaMachine replica = machine();
   replica.replication = HaMachine::Replication::yes;

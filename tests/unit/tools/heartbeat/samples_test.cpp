@@ -20,6 +20,7 @@ namespace systole::tools {
 namespace {
 
 using nlohmann::json;
+using namespace std::string_view_literals;
 
 struct Sample {
   std::string name, ha_cf, haresources, authkeys, ha_cf_of_second;
@@ -175,7 +176,7 @@ TEST(HeartbeatSamples, give_the_same_cluster_on_both_nodes) {
 std::string damage(std::string text, std::mt19937& dice) {
   for (unsigned n = dice() % 4 + 1; n > 0 && !text.empty(); --n) {
     const std::size_t at = dice() % text.size(), length = dice() % 12 + 1;
-    static constexpr std::string_view special = "#\\:/ \n\t\"'<&,\0\xff.0-";
+    static constexpr std::string_view special = "#\\:/ \n\t\"'<&,=\0\xff.0-"sv;
     switch (dice() % 4) {
       case 0:
         text[at] = static_cast<char>(dice());
@@ -193,9 +194,10 @@ std::string damage(std::string text, std::mt19937& dice) {
   return text;
 }
 
+/// The seed is fixed, so that a failure is caused by the commit. For others, use --gtest_shuffle --gtest_repeat=N.
 TEST(HeartbeatSamples, damaged_files_give_an_error_or_a_valid_cluster) {
-  const unsigned seed = std::random_device()();
-  SCOPED_TRACE(fmt::format("seed {}", seed));
+  const auto seed = static_cast<unsigned>(GTEST_FLAG_GET(shuffle) ? testing::UnitTest::GetInstance()->random_seed() : 1);
+  fmt::print("seed {}\n", seed);
   std::mt19937 dice(seed);
   const std::vector<Sample> all = samples();
   int valid = 0;
