@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "common/base/limits.hpp"
 #include "common/base/text.hpp"
 #include "tools/local_time.hpp"
 #include "tools/web_commands.hpp"
@@ -20,10 +21,9 @@ std::vector<CertificateView> certificates_in(const Situation& now) {
 }
 
 std::vector<std::string> certificate_problems(const Situation& now) {
-  constexpr std::int64_t warning_s = 14 * 86'400;  // automatic renewals usually happen 30 days before the end
   std::vector<std::string> all;
   for (const CertificateView& each : certificates_in(now)) {
-    if (each.expires_s > now.now_s + warning_s) continue;
+    if (each.expires_s > now.now_s + limits::certificate_warning_s) continue;
     const bool of_page = each.resource.empty();
     all.push_back(
         fmt::format("the TLS certificate of {} on {} {} on {}: {}", of_page ? "the web page" : each.resource, each.node,

@@ -37,5 +37,7 @@ inline constexpr std::size_t change_bytes_max = 12 << 20, other_request_bytes_ma
 inline constexpr std::size_t reply_text_bytes_max = 1 << 20;
 inline constexpr std::size_t clients_max = 256;          // connected tools
 inline constexpr std::size_t queued_writes_max = 1'024;  // CIB changes that wait for the leader
+// A certificate is reported this long before it expires. Automatic renewals usually happen 30 days before.
+inline constexpr long certificate_warning_s = 14 * 86'400;
 
 }  // namespace systole::limits

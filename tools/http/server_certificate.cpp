@@ -6,6 +6,7 @@
 #include <openssl/ssl.h>
 
 #include <boost/asio/buffer.hpp>
+#include <ctime>
 #include <utility>
 
 #include "agents/kit/paths.hpp"
@@ -80,6 +81,12 @@ ssl::context& ServerCertificate::current() {
     told_(load());
   }
   return context_;
+}
+
+std::int64_t ServerCertificate::expires_s() {
+  std::tm end{};
+  ASN1_TIME_to_tm(X509_get0_notAfter(SSL_CTX_get0_certificate(current().native_handle())), &end);
+  return ::timegm(&end);
 }
 
 }  // namespace systole::http

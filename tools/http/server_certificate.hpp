@@ -26,6 +26,9 @@ class ServerCertificate {
   /// one of them has been replaced so far, the previous certificate stays in use.
   boost::asio::ssl::context& current();
 
+  /// Returns when the current certificate expires, in seconds since 1970.
+  std::int64_t expires_s();
+
  private:
   using Version = std::array<FileVersion, 2>;
 

@@ -6,8 +6,11 @@
 #include <signal.h>
 #include <unistd.h>
 
+#include <ctime>
+
 #include "agents/kit/resident.hpp"
 #include "agents/ocf/mysql-endpoint/probe.hpp"
+#include "common/base/limits.hpp"
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
 #include "common/process/process.hpp"
@@ -41,7 +44,8 @@ About make_about() {
                      {.name = "certificate",
                       .brief = "PEM file with a certificate, to serve HTTPS",
                       .about = "The file must be on each node. Without this parameter, the endpoint serves plain HTTP. "
-                               "A renewed certificate is used without a restart."},
+                               "A renewed certificate is used without a restart. From two weeks before it expires, "
+                               "monitor returns 190 (degraded)."},
                      {.name = "key",
                       .brief = "PEM file with the certificate's private key",
                       .about = "Not needed if the key is in the same file as the certificate."}},
@@ -73,7 +77,7 @@ int become(std::vector<std::string> argv, const Environment& env) {
 }
 
 /// Asks at the first of the addresses.
-Result<void> look(const Call& call, Time deadline) {
+Result<Greeting> look(const Call& call, Time deadline) {
   const auto place = place_of(words(call.params().text("listen")).front());
   return place ? ask(*place, deadline) : place.error();
 }
@@ -141,7 +145,12 @@ OcfCode MysqlEndpoint::stop(Call& call) {
 OcfCode MysqlEndpoint::monitor(Call& call) {
   if (!find_background(pid_file(call))) return OcfCode::not_running;
   const auto answers = look(call, call.deadline());
-  return answers ? OcfCode::ok : call.fail(OcfCode::error, "it is running, but {}", answers.error().what);
+  if (!answers) return call.fail(OcfCode::error, "it is running, but {}", answers.error().what);
+  const auto expires_s = answers->certificate_expires_s;
+  if (!expires_s || *expires_s > std::time(nullptr) + limits::certificate_warning_s) return OcfCode::ok;
+  return call.fail(OcfCode::degraded, "its TLS certificate {}: replace {}",
+                   *expires_s < std::time(nullptr) ? "has expired" : "expires within two weeks",
+                   call.params().text("certificate"));
 }
 
 }  // namespace systole::agents::endpoint

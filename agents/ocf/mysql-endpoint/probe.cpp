@@ -43,7 +43,7 @@ Result<Place> place_of(std::string_view listen) {
   return Place{.address = address == "*" ? "127.0.0.1" : std::string(address), .port = std::to_string(*port)};
 }
 
-Result<void> ask(const Place& place, Time deadline) {
+Result<Greeting> ask(const Place& place, Time deadline) {
   addrinfo wanted{};
   wanted.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV;
   wanted.ai_socktype = SOCK_STREAM;
@@ -55,13 +55,15 @@ Result<void> ask(const Place& place, Time deadline) {
   if (!socket) return errno_error("make a socket");
   if (::connect(socket.get(), found->ai_addr, found->ai_addrlen) != 0 && errno != EINPROGRESS)
     return Error{Errc::not_connected, fmt::format("no program listens on {} port {}", place.address, place.port)};
-  if (const auto ready = wait_for(socket.get(), POLLOUT, deadline); !ready) return ready;
+  if (const auto ready = wait_for(socket.get(), POLLOUT, deadline); !ready) return ready.error();
   if (::send(socket.get(), request.data(), request.size(), MSG_NOSIGNAL) != static_cast<ssize_t>(request.size()))
     return Error{Errc::not_connected, fmt::format("no program listens on {} port {}", place.address, place.port)};
-  if (const auto ready = wait_for(socket.get(), POLLIN, deadline); !ready) return ready;
-  std::array<char, 16> answer{};
-  const ssize_t got = ::recv(socket.get(), answer.data(), answer.size(), 0);
-  if (got >= 5 && std::string_view(answer.data(), 5) == "HTTP/") return {};
+  if (const auto ready = wait_for(socket.get(), POLLIN, deadline); !ready) return ready.error();
+  std::array<char, 512> bytes{};  // the endpoint sends its answer in one piece
+  const ssize_t got = ::recv(socket.get(), bytes.data(), bytes.size(), 0);
+  if (const std::string_view answer(bytes.data(), got > 0 ? static_cast<std::size_t>(got) : 0);
+      answer.starts_with("HTTP/"))
+    return Greeting{parse_int<std::int64_t>(between(answer, "Certificate-Expires: ", "\r").value_or(""))};
   return Error{Errc::protocol,
                fmt::format("the program that listens on {} port {} does not use HTTP", place.address, place.port)};
 }

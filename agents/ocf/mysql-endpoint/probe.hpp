@@ -2,6 +2,8 @@
 // Checks whether a program answers in HTTP at an address of this machine.
 #pragma once
 
+#include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -19,8 +21,12 @@ struct Place {
 /// the text has none of these forms.
 Result<Place> place_of(std::string_view listen);
 
+struct Greeting {
+  std::optional<std::int64_t> certificate_expires_s;  // seconds since 1970; nullopt: it serves plain HTTP
+};
+
 /// Succeeds with any HTTP status, because an endpoint works even if its database is down. Errors: not_connected: no
 /// program listens there; timeout: it does not answer; protocol: it does not speak HTTP.
-Result<void> ask(const Place& place, Time deadline);
+Result<Greeting> ask(const Place& place, Time deadline);
 
 }  // namespace systole::agents::endpoint

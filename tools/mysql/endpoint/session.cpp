@@ -38,6 +38,8 @@ void Session::begin() {
   boost::beast::async_detect_ssl(stream_, buffer_, [self = shared_from_this()](const Code& error, bool handshake) {
     if (error || self->phase_ == Phase::over) return self->end();
     if (handshake) return self->encrypt();
+    // The agent has no TLS library, and learns it in this way.
+    self->response_.set("Certificate-Expires", std::to_string(self->certificate_->expires_s()));
     self->send(refusal(400, "this port serves HTTPS, not plain HTTP"));
   });
 }

@@ -7,6 +7,8 @@
 
 #include "agents/kit/paths.hpp"
 #include "common/clock/clock.hpp"
+#include "agents/ocf/mysql-endpoint/probe.hpp"
+#include "common/clock/clock.hpp"
 #include "common/tls/certificate.hpp"
 #include "tests/golden/facts.hpp"
 #include "tests/unit/tools/mysql/endpoint/running_service.hpp"
@@ -107,6 +109,12 @@ TEST_F(EndpointHttps, tells_a_client_without_tls_to_use_https) {
   const std::string answer = said(request);
   EXPECT_TRUE(is(answer, 400)) << answer;
   EXPECT_NE(answer.find("HTTPS"), std::string::npos) << answer;
+}
+
+TEST_F(EndpointHttps, tells_the_agent_when_the_certificate_expires) {
+  const auto greeting = agents::endpoint::ask({"127.0.0.1", std::to_string(service_.port())}, boot_time() + 60s);
+  ASSERT_TRUE(greeting);
+  EXPECT_EQ(greeting->certificate_expires_s, certificate_end(make_certificate({"n1"})->certificate));
 }
 
 TEST_F(EndpointHttps, a_client_that_does_not_finish_the_handshake_is_disconnected) {
