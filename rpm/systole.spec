@@ -12,6 +12,8 @@ Summary:        Compact cluster resource manager for two or three servers
 License:        GPL-2.0-or-later
 URL:            https://systole.invalid/
 Source0:        %{name}-%{version}.tar.gz
+# The web page is built with Preact, which these distributions do not package.
+Source1:        https://registry.npmjs.org/preact/-/preact-8.2.5.tgz
 
 %if %{with names}
 BuildRequires:  cmake >= 3.25
@@ -25,6 +27,7 @@ BuildRequires:  cli11-devel
 BuildRequires:  fmt-devel
 BuildRequires:  glibc-static
 BuildRequires:  libstdc++-static
+BuildRequires:  json-devel
 BuildRequires:  libcurl-devel
 BuildRequires:  libnl3-devel
 BuildRequires:  libqb-devel
@@ -88,6 +91,8 @@ decisions, and examples of configurations.
 
 %build
 %if 0%{!?systole_build:1}
+mkdir -p node_modules/preact
+tar --extract --file %{SOURCE1} --directory node_modules/preact --strip-components=1
 # The archives that static programs are linked with are no objects of an interprocedural optimization.
 %global _lto_cflags %{nil}
 cmake -S . -B %{build_folder} -G Ninja -DCMAKE_BUILD_TYPE=RelWithDebInfo -DCMAKE_INSTALL_PREFIX=%{_prefix} \

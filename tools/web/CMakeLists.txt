@@ -8,7 +8,7 @@ set_target_properties(systole_web PROPERTIES OUTPUT_NAME systole-web RUNTIME_OUT
 systole_link(systole_web shared)
 install(TARGETS systole_web RUNTIME DESTINATION lib/systole)
 
-# The page: TypeScript with Preact, in one script.
+# The page: TypeScript with Preact, in one script. Preact comes from Debian, or from node_modules at the top of the sources.
 file(GLOB page_sources CONFIGURE_DEPENDS page/*.ts page/*.tsx)
 set(page ${CMAKE_BINARY_DIR}/lib/systole/web)
 add_custom_command(OUTPUT ${page}/app.js ${page}/index.html ${page}/app.css
