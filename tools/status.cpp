@@ -365,6 +365,7 @@ void judge(const Situation& situation, StatusView& view) {
     for (std::size_t i = 0; node.info.up && i < node.info.links.size(); ++i) {
       if (node.info.links[i].state != "dead") continue;
       view.missing.push_back(fmt::format("link {} to {} is dead", i, node.info.name));
+      ++view.dead_links;
       if (is_new_here(node.info))
         view.healing.push_back(view.missing.back());
       else

@@ -58,6 +58,7 @@ struct StatusView {
   std::vector<std::string> missing;     // lost redundancy, such as a resource that does not run on all of its nodes
   std::vector<std::string> outages;     // resources that should run, but do not
   std::vector<std::string> advice;      // what the administrator can do about them
+  std::size_t dead_links = 0;           // how many of `missing` are links to nodes that are heard on another link
   std::vector<std::string> healing;     // those of `missing` and `outages` that usually end soon by themselves
   std::vector<std::string> failures;
   std::vector<std::string> unsupported;

@@ -34,6 +34,7 @@ bool is_command(const ChronicleEntry& change) {
 }
 
 std::string seconds(std::int64_t ms) {
+  if (ms < 50) return "less than 0.1 s";
   if (ms < 60'000) return fmt::format("{:.1f} s", static_cast<double>(ms) / 1000);
   const std::int64_t minutes = ms / 60'000;
   return minutes < 60 ? fmt::format("{} min", minutes) : fmt::format("{} h {} min", minutes / 60, minutes % 60);

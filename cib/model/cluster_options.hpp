@@ -8,7 +8,7 @@
 namespace systole::cib {
 
 struct ClusterOption {
-  enum class Effect { yes, none, with_fencing };
+  enum class Effect { yes, none };
 
   std::string_view name;
   Effect effect = Effect::yes;

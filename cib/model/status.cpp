@@ -98,6 +98,11 @@ bool shows_inactive(const ResourceHistory& history) {
          (last.rc == static_cast<int>(OcfCode::not_running) || last.rc == static_cast<int>(OcfCode::not_installed));
 }
 
+bool shows_inactive(const NodeState& node) {
+  return std::ranges::all_of(
+      node.history, [](const auto& each) { return each.second.standard == "stonith" || shows_inactive(each.second); });
+}
+
 std::string fail_count_name(const ResourceId& resource, std::string_view operation, Duration interval) {
   return "fail-count-" + resource.value + "#" + std::string(operation) + "_" + std::to_string(to_ms(interval));
 }

@@ -115,6 +115,9 @@ struct NodeState {
   }
 };
 
+/// Returns true if the history shows no active resource. Fencing devices do not count, because they have no process.
+bool shows_inactive(const NodeState& node);
+
 struct Status {
   std::map<NodeName, NodeState> nodes;
   bool operator==(const Status&) const = default;

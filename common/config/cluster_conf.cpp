@@ -176,6 +176,7 @@ Result<void> read_guardian(const Section& section, std::string_view file, Draft&
   const Table table{
       {"watchdog_device", into_path(guardian.watchdog_device)},
       {"watchdog_timeout", into_seconds(guardian.watchdog_timeout, 1s, 600s)},
+      {"watchdog_fencing", into_bool(guardian.watchdog_fencing)},
   };
   if (!section.sections.empty())
     return error_at(file, section.sections.front().line, "'guardian' must not contain sections");

@@ -9,7 +9,7 @@
 //   nodelist { node { nodeid: 1  name: alpha  ring0_addr: 192.0.2.1  ring1_addr: 198.51.100.1  witness: no } … }
 //   quorum   { mode: majority|witness|ping|none (two_node: 1 is mode none)  ping_target: ADDR, ADDR …
 //              wait_for_all: 0  provider: corosync_votequorum  expected_votes: N }
-//   guardian { watchdog_device: /dev/watchdog  watchdog_timeout: SECONDS }
+//   guardian { watchdog_device: /dev/watchdog  watchdog_timeout: SECONDS  watchdog_fencing: yes }
 //   logging  { to_syslog: yes  syslog_facility: daemon  to_logfile: no  logfile: PATH  to_stderr: yes  debug: off }
 //
 // Unlike in corosync, two_node does not enable wait_for_all: a node that is alone after power-on starts resources after
@@ -71,6 +71,7 @@ struct LoggingConf {
 struct GuardianConf {
   std::string watchdog_device;               // "" disables the watchdog
   std::optional<Duration> watchdog_timeout;  // nullopt: see watchdog_timeout(); only set with a device
+  bool watchdog_fencing = false;             // the end of the lease always resets a machine with active resources
   bool operator==(const GuardianConf&) const = default;
 };
 

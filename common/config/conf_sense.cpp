@@ -195,15 +195,25 @@ Result<void> settle_quorum(Draft& draft, std::string_view file) {
   return {};
 }
 
+Result<void> check_watchdog(const Draft& draft, std::string_view file) {
+  const GuardianConf& guardian = draft.conf.guardian;
+  if (guardian.watchdog_timeout && guardian.watchdog_device.empty())
+    return error_at(file, draft.guardian_line, "watchdog_timeout has no effect without a watchdog_device");
+  // Only a node that needs a majority for its lease is sure to lose it when it is cut off.
+  if (guardian.watchdog_fencing && (guardian.watchdog_device.empty() || draft.conf.mode != QuorumMode::majority))
+    return error_at(file, draft.guardian_line,
+                    "watchdog_fencing needs a watchdog_device, and the mode witness or majority");
+  return {};
+}
+
 }  // namespace
 
 Result<void> settle(Draft& draft, std::string_view file) {
   if (const auto done = settle_times(draft, file); !done) return done.error();
   if (const auto done = check_nodes(draft.conf, file); !done) return done.error();
   if (const auto done = settle_links(draft, file); !done) return done.error();
-  if (draft.conf.guardian.watchdog_timeout && draft.conf.guardian.watchdog_device.empty())
-    return error_at(file, draft.guardian_line, "watchdog_timeout has no effect without a watchdog_device");
   if (const auto done = settle_quorum(draft, file); !done) return done.error();
+  if (const auto done = check_watchdog(draft, file); !done) return done.error();
   if (const auto done = check_ping(draft, file); !done) return done.error();
   return check_witnesses(draft, file);
 }

@@ -36,6 +36,7 @@ void compare_cluster(const ClusterConf& present, const ClusterConf& wanted, std:
   differs(present.wait_for_all != wanted.wait_for_all, "wait_for_all");
   differs(present.guardian.watchdog_device != wanted.guardian.watchdog_device, "watchdog_device");
   differs(present.guardian.watchdog_timeout != wanted.guardian.watchdog_timeout, "watchdog_timeout");
+  differs(present.guardian.watchdog_fencing != wanted.guardian.watchdog_fencing, "watchdog_fencing");
   differs(present.links.size() != wanted.links.size(), "the number of links");
   for (std::size_t i = 0; i < std::min(present.links.size(), wanted.links.size()); ++i)
     differs(present.links[i] != wanted.links[i], fmt::format("port, interface or group of link {}", i));

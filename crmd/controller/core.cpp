@@ -44,7 +44,7 @@ void Core::Impl::take(Now now, std::vector<membership::Effect> effects) {
                    [&](membership::Transmit& transmit) { out.push_back(std::move(transmit)); },
                    [&](membership::StoreVote& store) { out.push_back(store); },
                    [&](membership::Note& line) {
-                     tell_note(now, line);
+                     if (line.is_event) tell_news(now, line.level == membership::Note::Level::warning, line.text);
                      out.push_back(std::move(line));
                    },
                    [&](const membership::LeaderChanged& changed) { leader_changed(now, changed); },

@@ -71,19 +71,18 @@ void Core::Impl::write_chronicle(Now now, std::uint64_t client, wire::ChronicleE
 bool Core::Impl::tell_for_agent(Now now, std::uint64_t client, const wire::ipc::SetAttribute& wanted) {
   const bool warns = wanted.name.starts_with(warning_attribute_prefix);
   if (!wanted.is_private || !wanted.value || !(warns || wanted.name.starts_with(event_attribute_prefix))) return false;
-  tell(now, {.what = warns ? wire::Happened::warned : wire::Happened::noted,
-             .node = self_name().value,
-             .resource = wanted.name.substr((warns ? warning_attribute_prefix : event_attribute_prefix).size()),
-             .why = *wanted.value});
+  const std::string_view prefix = warns ? warning_attribute_prefix : event_attribute_prefix;
+  tell_news(now, warns, *wanted.value, wanted.name.substr(prefix.size()));
   reply(client, exit_code::ok, "");
   return true;
 }
 
-void Core::Impl::tell_note(Now now, const membership::Note& line) {
-  if (!line.is_event) return;
-  const bool warns = line.level == membership::Note::Level::warning;
-  tell(now,
-       {.what = warns ? wire::Happened::warned : wire::Happened::noted, .node = self_name().value, .why = line.text});
+/// Writes a sentence about this node, or about one of its resources.
+void Core::Impl::tell_news(Now now, bool warns, std::string text, std::string resource) {
+  tell(now, {.what = warns ? wire::Happened::warned : wire::Happened::noted,
+             .node = self_name().value,
+             .resource = std::move(resource),
+             .why = std::move(text)});
 }
 
 }  // namespace systole::controller

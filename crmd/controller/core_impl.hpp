@@ -107,7 +107,7 @@ struct Core::Impl {
   void share_chronicle(Now now);
   void tell_chronicle(std::uint64_t client, const wire::ipc::QueryChronicle& query);
   bool tell_for_agent(Now now, std::uint64_t client, const wire::ipc::SetAttribute& wanted);
-  void tell_note(Now now, const membership::Note& line);
+  void tell_news(Now now, bool warns, std::string text, std::string resource = {});
   void write_chronicle(Now now, std::uint64_t client, wire::ChronicleEntry entry);
 
   // ---- fencing

@@ -91,9 +91,7 @@ void Core::Impl::look_at_ping_targets(Now now) {
                                   silent ? std::optional<std::string>("silent") : std::nullopt, Duration{}, true};
   static_cast<void>(known.attributes.apply(change));
   if (decider()) send(decider(), AttributesWanted{{change}});
-  tell(now, {.what = silent ? wire::Happened::warned : wire::Happened::noted,
-             .node = self_name().value,
-             .why = silent ? "no ping target answers" : "a ping target answers again"});
+  tell_news(now, silent, silent ? "no ping target answers" : "a ping target answers again");
   settle(now);
 }
 
@@ -210,6 +208,9 @@ void Core::Impl::look_at_reexec(Now now) {
           fmt::format("re-exec aborted after {}: {}; crmd keeps running", to_text(waited), what));
     reexec.reset();
   };
+  if (config.membership.fences && members.up().size() == 1)
+    return waits_for("in mode fencing, a new process would manage nothing until the other node is back",
+                     successor_patience);
   if (!led_by_another(now)) return waits_for("no other node has become the leader", successor_patience);
   if (!runner.idle() || !device_calls.empty()) return waits_for("agents were running all the time", pause_patience);
   if (!all_agreed(now)) return waits_for("not all members have agreed to wait for this node", pause_patience);
@@ -218,10 +219,9 @@ void Core::Impl::look_at_reexec(Now now) {
   reexec.reset();
 }
 
-/// A leader resigns, and again if it is elected again.
+/// Returns true for a node that is alone, too. A leader resigns, and again if it is elected again.
 bool Core::Impl::led_by_another(Now now) {
-  // In mode fencing, the new process would manage nothing until the other node is back.
-  if (members.up().size() == 1) return !config.membership.fences;
+  if (members.up().size() == 1) return true;
   if (leader) {
     resign();
     settle(now);

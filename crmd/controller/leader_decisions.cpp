@@ -165,9 +165,7 @@ void Leader::undecided(Now now, const std::string& why) {
   // The scheduler cannot say what is active, but the history can.
   for (const auto& [id, peer] : peers_) {
     const auto node = known_.status.nodes.find(name_of(id));
-    const bool empty =
-        node == known_.status.nodes.end() ||
-        std::ranges::all_of(node->second.history, [](const auto& entry) { return cib::shows_inactive(entry.second); });
+    const bool empty = node == known_.status.nodes.end() || cib::shows_inactive(node->second);
     if (peer.leaving && peer.joined && empty) let_go(id);
   }
 }
@@ -281,8 +279,7 @@ void Leader::let_all_go_together() {
 
 void Leader::let_go(NodeId id, bool keeps_resources) {
   // The node stops unmanaged and blocked resources itself. If that succeeds, it sends Farewell.
-  const auto is_inactive = [](const auto& each) { return cib::shows_inactive(each.second); };
-  if (!runs_nothing(id) && std::ranges::all_of(known_.status.nodes[name_of(id)].history, is_inactive))
+  if (!runs_nothing(id) && cib::shows_inactive(known_.status.nodes[name_of(id)]))
     publish(NodeChanged{name_of(id), std::to_string(id.value), true, true, "member", "down"});
   send(id, MayLeave{term_, keeps_resources});
 }

@@ -24,6 +24,11 @@ bool is_node_fencing(const scheduler::Action& action) {
   return action.kind == scheduler::ActionKind::fence;
 }
 
+Duration watchdog_wait(const cib::Configuration& configuration) {
+  const auto wait = parse_duration(cib::property(configuration, "stonith-watchdog-timeout").value_or(""));
+  return std::clamp<Duration>(wait.value_or(Duration{}), {}, 1h);
+}
+
 /// Turns the chosen actions and all that come after them into pseudo actions, which do nothing.
 void leave_out(scheduler::Transition& transition, const std::function<bool(const scheduler::Action&)>& is_chosen) {
   std::set<int> out;
@@ -93,10 +98,7 @@ void Leader::fence(Now now, const scheduler::Action& action) {
   if (unfenced_[target].retry_at != never || steps_aside_for(target)) return;
   // A node that is about to leave must not switch off the one that serves the clients.
   const NodeId self = config_.membership.self;
-  const auto is_inactive = [](const auto& each) {
-    return each.second.standard == "stonith" || cib::shows_inactive(each.second);
-  };
-  if (peers_.at(self).leaving && std::ranges::all_of(known_.status.nodes[name_of(self)].history, is_inactive)) return;
+  if (peers_.at(self).leaving && cib::shows_inactive(known_.status.nodes[name_of(self)])) return;
   note(membership::Note::Level::warning, fmt::format("fencing {} ({}): {}", target, action.operation, action.reason));
   fencer::Request request = fencing_request(action.operation, target);
   if (!peers_.contains(id_of(action.node))) request.delay = race_delay(action);
@@ -118,11 +120,7 @@ bool Leader::steps_aside_for(const std::string& target) {
 
 fencer::Request Leader::fencing_request(const std::string& action, const std::string& target) const {
   fencer::Request request{.action = action, .target = target, .levels = fencer::levels_for(*configuration_, target)};
-  // Only a node that needs a majority for its lease is sure to stop its resources or to be reset.
-  if (fencer::is_fencing(action) && config_.has_watchdog && config_.membership.mode == membership::Mode::majority)
-    request.watchdog = std::clamp<Duration>(
-        parse_duration(cib::property(*configuration_, "stonith-watchdog-timeout").value_or("")).value_or(Duration{}),
-        {}, 1h);
+  if (fencer::is_fencing(action) && config_.watchdog_fences) request.watchdog = watchdog_wait(*configuration_);
   return request;
 }
 
@@ -250,7 +248,11 @@ void Leader::check_devices() {
     fencing_problems_.emplace_back(
         "fencing is not enabled, so there is no automatic failover: run 'systole fence add' for each node, then "
         "'systole fence enable'");
-  if (!fencing_is_enabled() || fencer::devices_in(*configuration_).empty()) return;  // the scheduler reports that
+  if (!fencing_is_enabled()) return;
+  if (watchdog_wait(*configuration_) > Duration{} && !config_.watchdog_fences)
+    fencing_problems_.emplace_back(
+        "stonith-watchdog-timeout has no effect: set watchdog_fencing in cluster.conf on all nodes, and restart them");
+  if (fencer::devices_in(*configuration_).empty()) return;  // the scheduler reports that
   for (const membership::Member& node : config_.membership.nodes)
     if (const auto request = fencing_request("off", node.name);
         !node.witness && request.levels.empty() && request.watchdog == Duration{})

@@ -174,6 +174,7 @@ void GuardianClient::spawn() {
   if (!settings_.watchdog.empty())
     words.insert(words.end(), {"--watchdog", settings_.watchdog, "--watchdog-timeout",
                                std::to_string(settings_.watchdog_timeout.count())});
+  if (settings_.watchdog_fences) words.emplace_back("--watchdog-fencing");
   const auto started = settings_.program.empty()
                            ? Error{Errc::not_found, "systole-guardian is missing beside crmd: reinstall the package"}
                            : spawn_apart(settings_.program, words);

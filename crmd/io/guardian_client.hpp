@@ -31,6 +31,7 @@ struct GuardianSettings {
   std::string program = {};   // "": the result of find_guardian()
   std::string watchdog = {};  // the device; "": none
   std::chrono::seconds watchdog_timeout{5};
+  bool watchdog_fences = false;  // see guardian::Settings
 };
 
 /// Returns the path of systole-guardian: $SYSTOLE_GUARDIAN, beside this program, or in the build tree; "": none.

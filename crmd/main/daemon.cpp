@@ -188,6 +188,7 @@ void Daemon::find_guardian() {
   io::GuardianSettings settings;
   settings.run_directory = options_.run_directory;
   settings.watchdog = setting_.conf.guardian.watchdog_device;
+  settings.watchdog_fences = setting_.conf.guardian.watchdog_fencing;
   settings.watchdog_timeout = std::chrono::ceil<std::chrono::seconds>(config::watchdog_timeout(setting_.conf));
   io::GuardianClient::Callbacks callbacks;
   callbacks.on_state = [this](const guardian::State& state, bool first) {

@@ -269,7 +269,7 @@ controller::Config core_config(const Setting& setting, const Options& options) {
   core.membership.takeover_delay = setting.timing.takeover_delay;
   core.membership.lease = setting.timing.lease;
   core.membership.fences = conf.fences;
-  core.has_watchdog = !conf.guardian.watchdog_device.empty();
+  core.watchdog_fences = conf.guardian.watchdog_fencing;
   core.run_directory = options.run_directory;
   core.version = "2.1.5 (Systole " SYSTOLE_VERSION ")";  // as cibadmin prints it
   if (conf.logging.to_syslog) core.agent_environment["HA_LOGFACILITY"] = conf.logging.facility;

@@ -165,6 +165,11 @@ A section inside *nodelist* that describes one node.
 	The watchdog resets the machine if it has not been fed for this long. 1 to 600. Default: 5. Valid only with *watchdog_device*. The other
 	nodes wait this much longer before they take over, except with *mode: none*.
 
+*watchdog_fencing:* *yes* | *no*
+	Lets the watchdog reset the machine whenever the lease expires while resources are active, even if the guardian could stop them. Only then
+	does the cluster option *stonith-watchdog-timeout* apply. A node whose watchdog cannot be opened starts no resources. Valid only with
+	*watchdog_device*, and with *mode: witness* or *mode: majority*. Default: no.
+
 ## logging
 
 *to_syslog:* *yes* | *no*

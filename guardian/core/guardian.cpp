@@ -52,7 +52,8 @@ void Guardian::take(Time, const Remembered& event) {
 /// Up to a third of the timeout may have passed since the watchdog was last fed. The teardown gets another third, and
 /// the last third is a margin in case the watchdog fires early.
 void Guardian::take(Time, const Armed& event) {
-  settings_ = {.watchdog_timeout = event.timeout, .watchdog_patience = event.timeout / 3};
+  settings_.watchdog_timeout = event.timeout;
+  settings_.watchdog_patience = event.timeout / 3;
 }
 
 void Guardian::take(Time, const CrmdHere&) {
@@ -105,14 +106,14 @@ void Guardian::take(Time, const Unreachable& event) {
 void Guardian::take(Time now, const TeardownRan& event) {
   if (!teardown_ || !teardown_->running) return;
   teardown_->running = false;
-  if (!event.all_gone) {
+  if (!event.all_gone || settings_.watchdog_fences) {
     teardown_->again = now + teardown_retry;
-    teardown_->left = event.what_is_left;
+    teardown_->left = event.all_gone ? "what only a reset can undo (watchdog_fencing is set)" : event.what_is_left;
     if (std::exchange(teardown_->told, true)) return;
     return report({teardown_->began, false,
                    fmt::format("self-fencing after the lease expired is not complete: {} should be stopped, but this "
                                "is left: {}; retrying every {} ms",
-                               names_of(active_), event.what_is_left, to_ms(teardown_retry))});
+                               names_of(active_), teardown_->left, to_ms(teardown_retry))});
   }
   report({teardown_->began, true,
           fmt::format("the lease expired and was not renewed: dropped the addresses and killed the processes of {}; "
@@ -144,7 +145,8 @@ void Guardian::act(Time now) {
     out_.push_back(RunTeardown{active_});
   }
   remember();
-  if (to_accept_ && !teardown_) out_.push_back(Accept{*std::exchange(to_accept_, {})});
+  const bool may_accept = !teardown_ && (has_watchdog() || !settings_.watchdog_fences || active_.empty());
+  if (to_accept_ && may_accept) out_.push_back(Accept{*std::exchange(to_accept_, {})});
   if (teardown_ && has_watchdog() && now - teardown_->began >= settings_.watchdog_patience) {
     starving_ = true;
     out_.push_back(StopFeeding{});

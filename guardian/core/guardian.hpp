@@ -112,6 +112,9 @@ struct Settings {
   Duration watchdog_timeout{};  // zero: there is no watchdog
   /// How long a teardown may leave something behind before the watchdog is no longer fed.
   Duration watchdog_patience = 1s;
+  /// Other nodes count this one as fenced when it is silent. A teardown cannot undo a mount, for example, so it is never
+  /// complete: only the reset ends it. Without a watchdog, no list is accepted, so that nothing starts.
+  bool watchdog_fences = false;
 };
 
 inline constexpr Duration teardown_retry = 100ms;

@@ -28,17 +28,20 @@ constexpr const char* program = "systole-guardian";
 constexpr int priority_above_crmd = 10;  // a crmd that spins at real-time priority must not starve the guardian
 
 constexpr const char* usage =
-    "systole-guardian [--rundir DIR] [--watchdog DEVICE] [--watchdog-timeout SECONDS]\nStops this node's resources if "
-    "its lease expires because crmd has not renewed it. crmd starts this program.\n  --rundir DIR                "
-    "directory of the socket, the lease and the lock (default $SYSTOLE_RUNDIR or /run/systole)\n  --watchdog DEVICE    "
-    "       feed this watchdog, and stop feeding it if a resource cannot be stopped\n  --watchdog-timeout SECONDS  "
-    "time after which the watchdog resets the machine (default 5)\n  --help, --version           print this help or "
-    "the version, and exit\nExit codes: 0 exited while guarding nothing, 64 usage, 71 privileges or kernel, 74 "
-    "directory unusable,\n            108 already running.\n";
+    "systole-guardian [--rundir DIR] [--watchdog DEVICE] [--watchdog-timeout SECONDS] [--watchdog-fencing]\n"
+    "Stops this node's resources if its lease expires because crmd has not renewed it. crmd starts this program.\n"
+    "  --rundir DIR                directory of the socket, the lease and the lock (default $SYSTOLE_RUNDIR or "
+    "/run/systole)\n"
+    "  --watchdog DEVICE           feed this watchdog, and stop feeding it if a resource cannot be stopped\n"
+    "  --watchdog-timeout SECONDS  time after which the watchdog resets the machine (default 5)\n"
+    "  --watchdog-fencing          let the watchdog reset the machine even if all resources could be stopped\n"
+    "  --help, --version           print this help or the version, and exit\n"
+    "Exit codes: 0 exited while guarding nothing, 64 usage, 71 privileges or kernel, 74 directory unusable,\n"
+    "            108 already running.\n";
 
 struct Options {
-  std::string run_directory = "/run/systole", watchdog;
-  std::chrono::seconds watchdog_timeout{5};
+  std::string run_directory = "/run/systole";
+  guardian::WatchdogSetup watchdog;
 };
 
 /// Returns nullopt if the program must exit with *code.
@@ -48,6 +51,7 @@ std::optional<Options> read_options(int argc, char** argv, int* code) {
   constexpr option known[] = {{"rundir", required_argument, nullptr, 'r'},
                               {"watchdog", required_argument, nullptr, 'w'},
                               {"watchdog-timeout", required_argument, nullptr, 't'},
+                              {"watchdog-fencing", no_argument, nullptr, 'f'},
                               {"help", no_argument, nullptr, 'h'},
                               {"version", no_argument, nullptr, 'v'},
                               {}};
@@ -56,8 +60,9 @@ std::optional<Options> read_options(int argc, char** argv, int* code) {
     const std::string value = optarg != nullptr ? optarg : "";
     const auto seconds = parse_int<int>(value);
     if (which == 'r') options.run_directory = value;
-    if (which == 'w') options.watchdog = value;
-    if (which == 't' && seconds) options.watchdog_timeout = std::chrono::seconds(*seconds);
+    if (which == 'w') options.watchdog.device = value;
+    if (which == 'f') options.watchdog.fences = true;
+    if (which == 't' && seconds) options.watchdog.timeout = std::chrono::seconds(*seconds);
     if (which == 'h' || which == 'v') {
       fmt::print("{}", which == 'h' ? usage : "systole-guardian " SYSTOLE_VERSION "\n");
       *code = exit_code::ok;
@@ -121,7 +126,7 @@ int run(const Options& options) {
   const auto lock = LockFile::take(fmt::format("{}/{}", options.run_directory, guardian::lock_name));
   if (!lock) return say(lock.error(), exit_code::io);
   ask_for_privileges(log);
-  auto station = guardian::Server::open(options.run_directory, {options.watchdog, options.watchdog_timeout}, log);
+  auto station = guardian::Server::open(options.run_directory, options.watchdog, log);
   if (!station) return say(station.error(), exit_code::system);
   (*station)->run();
   return exit_code::ok;

@@ -71,6 +71,7 @@ Server::Server(LeaseFile page, StateFile active, Teardown teardown, WatchdogSetu
       active_(std::move(active)),
       teardown_(std::move(teardown)),
       wanted_(std::move(watchdog)),
+      guardian_({.watchdog_fences = wanted_.fences}),
       buffer_(message_bytes_max + 1, '\0') {}
 
 Result<std::unique_ptr<Server>> Server::open(const std::string& run_directory, WatchdogSetup watchdog, Log& log) {

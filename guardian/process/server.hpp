@@ -26,6 +26,7 @@ namespace systole::guardian {
 struct WatchdogSetup {
   std::string device;  // "": none
   std::chrono::seconds timeout{5};
+  bool fences = false;  // see Settings
 };
 
 class Server {

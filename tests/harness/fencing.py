@@ -17,11 +17,13 @@ class PowerSwitch(threading.Thread):
         self.rig, self.folder = rig, folder
         self.power_off, self.power_on = power_off, power_on
         self.works, self.cut, self.ended = True, [], threading.Event()
+        self.calls = 0
 
     def run(self):
         while not self.ended.wait(0.02):
             for request in sorted(self.folder.glob("*.ask")):
                 action, node = request.read_text().split()
+                self.calls += 1
                 request.with_suffix(".done").write_text(str(self.obey(action, node) if self.works else 1))
                 request.unlink()
 

@@ -52,6 +52,7 @@ bool is_alarm(const ChronicleEntry& entry) {
 
 /// Returns whether the entry is about a resource that had already failed on this node when people were last told.
 bool had_failed(const ChronicleEntry& entry, const Duty::Entries& entries, std::int64_t told_ms) {
+  if (entry.what != Happened::failed) return false;
   bool failed = false;
   for (const ChronicleEntry& earlier : entries) {
     if (earlier.at_ms > told_ms) continue;
@@ -59,7 +60,7 @@ bool had_failed(const ChronicleEntry& entry, const Duty::Entries& entries, std::
     if (earlier.what == Happened::failed && earlier.node == entry.node && earlier.resource == entry.resource)
       failed = true;
   }
-  return failed && entry.what == Happened::failed;
+  return failed;
 }
 
 /// While the cluster is configured, some things are missing for a moment.

@@ -225,7 +225,7 @@ Result<std::string> rejoin_instead(agents::Call& call, const Settings& settings,
   if (UndecidedMark(settings).is_set() && !asked)
     return fmt::format("you must decide which database is right before this one is replaced: {}", cause.what);
   // The rest is advice for the case that the agent may not do this itself.
-  return fmt::format("rejoining (no action is needed): {}", cause.what.substr(0, cause.what.find(". ")));
+  return fmt::format("rejoining, which repairs this automatically: {}", cause.what.substr(0, cause.what.find(". ")));
 }
 
 void look_whether_apart(agents::Call& call, const Settings& settings, bool written_to) {

@@ -7,7 +7,7 @@ import time
 
 from harness.cluster import lines_of
 from harness.guarantees import account
-from harness.guarantees.field import Field
+from harness.guarantees.field import FencedField, Field
 from harness.waiting import wait_until
 
 ASK_EVERY = 2  # ms
@@ -26,6 +26,14 @@ while True:
     number += 1
     threading.Thread(target=change, args=(number,), daemon=True).start()
     time.sleep(0.025)
+"""
+
+# Runs in a node, and prints how long a call of the fence agent takes without a cluster manager: the median, in seconds.
+TIME_THE_DEVICE = """
+import os, statistics, subprocess, timeit
+def call():
+    subprocess.run(["fence_systole_test"], input=f"action=status\\nport={os.uname().nodename}\\n", text=True)
+print(statistics.median(timeit.repeat(call, number=1, repeat=5)))
 """
 
 
@@ -104,3 +112,15 @@ class Track(Field):
             accepted = [float(words[1]) for words in lines if len(words) == 3 and words[2] == "0"]
             return min((at for at in accepted if at > moment), default=None)
         return wait_until(found, 30, "a change to be accepted", 0.05) - moment
+
+
+class FencedTrack(FencedField, Track):
+    def power_off_owner(self):
+        """Returns the seconds without the time that the device needs for the calls that it gets."""
+        other = self.pair()[1]
+        each_call = float(self.at(other, "/usr/bin/python3", "-c", TIME_THE_DEVICE).stdout)
+        before = self.switch.calls
+        seconds = super().power_off_owner()
+        calls = self.switch.calls - before
+        print(f"        {seconds * 1000:.0f} ms, of which the device took {calls} x {each_call * 1000:.0f} ms")
+        return seconds - calls * each_call

@@ -62,7 +62,7 @@ inline const std::vector<Scene>& scenes_of_replication() {
          shop.record("-");
          shop.tell("n2", "lineage",
                    "replica 3.7 lacks: either one may be right, because the primary has changed since they were equal");
-         reported_earlier(shop, "rejoining (no action is needed): the databases differ");
+         reported_earlier(shop, "rejoining, which repairs this automatically: the databases differ");
        }},
       {"the other machine was replaced, and has not joined the database", 1, [](Shop& shop) { replace_machine(shop); }},
       {"the replica had writes that the primary never had, and the primary's disk is nearly full", 0,

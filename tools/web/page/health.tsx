@@ -50,7 +50,7 @@ function parse(verdict: string): Verdict {
 
 /** "REDUNDANCY IS GONE: node n2 is offline" becomes "Redundancy is gone: node n2 is offline". */
 const sentenceCase = (text: string) =>
-  text.replace(/^[A-Z]{2}[A-Z ]+(?=:|$)/, (capitals) => capitals[0] + capitals.slice(1).toLowerCase());
+  text.replace(/^[A-Z][A-Z ]{2,}(?=:|$)/, (capitals) => capitals[0] + capitals.slice(1).toLowerCase());
 
 const List = ({items}: {items: string[]}) => <ul>{items.map((item) => <li key={item}>{item}</li>)}</ul>;
 

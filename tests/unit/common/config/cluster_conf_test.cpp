@@ -177,6 +177,8 @@ TEST(ClusterConf, the_guardian_arms_the_watchdog_that_is_named) {
   EXPECT_EQ(conf->guardian, (GuardianConf{"/dev/watchdog", Duration{5s}}));
   EXPECT_TRUE(has_facts(complaint(two_nodes + "guardian {\nwatchdog_timeout: 5\n}\n"),
                         {"cluster.conf:36:", "watchdog_timeout", "watchdog_device"}));
+  EXPECT_TRUE(has_facts(complaint(two_nodes + "guardian {\nwatchdog_device: /dev/watchdog\nwatchdog_fencing: yes\n}\n"),
+                        {"cluster.conf:36:", "watchdog_fencing", "witness"}));
 }
 
 TEST(ClusterConf, waiting_for_all_nodes_is_off_unless_asked_for) {

@@ -123,6 +123,27 @@ TEST_F(ModeFencing, refuses_a_reexec_of_the_only_node) {
   EXPECT_NE(cores.replies.at(1).exit_code, 0);
 }
 
+TEST_F(ModeFencing, lets_the_only_node_shut_down_at_once) {
+  begin();
+  cores.kill(2);
+  cores.run(10s);
+  cores.step(1, Shutdown{});
+  cores.run(1s);
+  EXPECT_TRUE(cores.ended.contains(1));
+}
+
+/// The guardian kills processes and drops addresses, but a file system would still be mounted.
+TEST_F(ModeFencing, fences_an_expelled_node_although_its_guardian_has_dropped_all) {
+  begin();
+  cores.hold_disk(1);
+  cores.change(2, 1, "a change that n1 cannot store");
+  while (!cores.core(1).executor().active().empty() && cores.now < Time{} + 60s) cores.run(1ms);
+  ASSERT_EQ(calls, Calls{});
+  cores.step(1, Dropped{"nothing is left"});
+  cores.run(3s);
+  EXPECT_EQ(calls, Calls{"reboot by n2"});
+}
+
 TEST_F(ModeFencing, blocks_until_an_administrator_confirms) {
   begin();
   failing = {"reboot", "off"};

@@ -414,6 +414,29 @@ TEST(Guardian, without_a_watchdog_nothing_bites_and_the_ladder_goes_on) {
   }
 }
 
+TEST(Guardian, a_watchdog_that_fences_is_not_fed_after_a_teardown) {
+  Machine machine = with_lease_and({vip}, {.watchdog_fences = true});
+  machine.at(0s, Armed{3s});
+  machine.tick(1s);
+  for (Duration now = 1020ms; now < 9s; now += 200ms) {
+    EXPECT_EQ(find<FeedWatchdog>(machine.at(now, TeardownRan{true, ""})), nullptr);
+    EXPECT_EQ(find<FeedWatchdog>(machine.at(now + 100ms, LeaseUntil{start + now + 1s})), nullptr);
+  }
+  EXPECT_FALSE(machine.guardian.unheard()->all_gone) << "crmd would rejoin the cluster";
+}
+
+TEST(Guardian, a_watchdog_that_fences_spares_a_node_without_resources) {
+  Machine machine = with_lease_and({}, {.watchdog_timeout = 3s, .watchdog_fences = true});
+  EXPECT_NE(find<FeedWatchdog>(machine.tick(10s)), nullptr);
+}
+
+TEST(Guardian, nothing_starts_without_the_watchdog_that_fences) {
+  Machine machine = with_lease_and({vip}, {.watchdog_fences = true});
+  EXPECT_TRUE(machine.accepted.empty());
+  machine.at(10ms, Armed{3s});
+  EXPECT_EQ(machine.accepted.size(), 1U);
+}
+
 // ---- a guardian that was killed
 
 TEST(Guardian, what_it_holds_is_written_down_for_the_next_one_before_it_is_accepted) {
