@@ -93,7 +93,7 @@ decisions, and examples of configurations.
 %if 0%{!?systole_build:1}
 mkdir -p node_modules/preact
 tar --extract --file %{SOURCE1} --directory node_modules/preact --strip-components=1
-# The archives that static programs are linked with are no objects of an interprocedural optimization.
+# The archives that static programs are linked with are not subject to interprocedural optimization.
 %global _lto_cflags %{nil}
 cmake -S . -B %{build_folder} -G Ninja -DCMAKE_BUILD_TYPE=RelWithDebInfo -DCMAKE_INSTALL_PREFIX=%{_prefix} \
   -DCMAKE_INSTALL_SYSCONFDIR=%{_sysconfdir} -DSYSTOLE_PCH=ON -DBUILD_TESTING=%{?with_check:ON}%{!?with_check:OFF}
@@ -126,7 +126,7 @@ getent passwd systole-web >/dev/null ||
 %post
 %{?systemd_post:%systemd_post systole.service systole-witness.service}
 journalctl --update-catalog >/dev/null 2>&1 || :
-# An upgrade lets go of nothing: the manager becomes the new one in place.
+# An upgrade stops nothing: crmd replaces itself with the new version.
 if [ "$1" -gt 1 ]; then
   # A witness of several clusters has a manager for each.
   for socket in /run/systole/crmd.sock /run/systole/*/crmd.sock; do

@@ -60,14 +60,14 @@ const cib::Primitive* database_in(const cib::Resource& top) {
   return primitive != nullptr && primitive->provider == "systole" && primitive->type == "mysql" ? primitive : nullptr;
 }
 
-int change(Surroundings& here, cib::Request request) {
+int change(ToolContext& here, cib::Request request) {
   request.client = tool;
   const auto reply = here.daemon->ask(ipc::ChangeCib{std::move(request)});
   if (!reply) return fail(here, tool, reply.error());
   return reply->exit_code == exit_code::ok ? exit_code::ok : fail(here, tool, refusal(*reply));
 }
 
-int start(Surroundings& here, const std::string& id, const std::string& resource, const std::string& constraints,
+int start(ToolContext& here, const std::string& id, const std::string& resource, const std::string& constraints,
           Duration patience, const Pause& pause) {
   const int changed = change(
       here, {.change = cib::Change::modify,
@@ -143,7 +143,7 @@ std::string objection(const cib::Resource& top, const std::string& name) {
 
 }  // namespace
 
-int add_address(Surroundings& here, const AddOptions& options, const Pause& pause) {
+int add_address(ToolContext& here, const AddOptions& options, const Pause& pause) {
   auto address = parse_wanted_address(options.what);
   if (!address) return usage(here, tool, fmt::format("'{}' is not a valid ADDRESS[/PREFIX]", options.what));
   address->nic = options.nic;
@@ -170,7 +170,7 @@ int add_address(Surroundings& here, const AddOptions& options, const Pause& paus
   return start(here, *id, address_xml(*id, *address), constraints, options.patience, pause);
 }
 
-int add_service(Surroundings& here, const AddOptions& options, const Pause& pause) {
+int add_service(ToolContext& here, const AddOptions& options, const Pause& pause) {
   constexpr std::string_view suffix = ".service";
   const std::string unit =
       options.what.ends_with(suffix) ? options.what.substr(0, options.what.size() - suffix.size()) : options.what;
@@ -197,7 +197,7 @@ int add_service(Surroundings& here, const AddOptions& options, const Pause& paus
   return code;
 }
 
-int remove_resource(Surroundings& here, const std::string& name, Duration patience, const Pause& pause) {
+int remove_resource(ToolContext& here, const std::string& name, Duration patience, const Pause& pause) {
   const auto situation = gather_situation(*here.daemon);
   if (!situation) return fail(here, tool, situation.error());
   const cib::Resource* const top = cib::find_top(situation->configuration, ResourceId{name});

@@ -18,10 +18,10 @@ struct AddOptions {
   bool everywhere = false;   // services only: run on every node
   Duration patience = 120s;
 };
-int add_address(Surroundings& here, const AddOptions& options, const Pause& pause);
-int add_service(Surroundings& here, const AddOptions& options, const Pause& pause);
+int add_address(ToolContext& here, const AddOptions& options, const Pause& pause);
+int add_service(ToolContext& here, const AddOptions& options, const Pause& pause);
 
 /// Stops the resource and deletes it with the constraints that name it.
-int remove_resource(Surroundings& here, const std::string& name, Duration patience, const Pause& pause);
+int remove_resource(ToolContext& here, const std::string& name, Duration patience, const Pause& pause);
 
 }  // namespace systole::tools

@@ -27,7 +27,7 @@ Result<std::vector<cib::Recipient>> recipients(DaemonLink& daemon) {
   return own->recipients;
 }
 
-int change(Surroundings& here, cib::Request request) {
+int change(ToolContext& here, cib::Request request) {
   request.scope = "alerts";
   request.client = request.change == cib::Change::erase ? "systole alert remove" : "systole alert add";
   const auto reply = here.daemon->ask(ipc::ChangeCib{std::move(request)});
@@ -71,7 +71,7 @@ std::optional<std::string> webhook_host(const std::string& recipient) {
   return lower(host.substr(0, host.find(':', host.rfind(']') + 1)));
 }
 
-int add_recipient(Surroundings& here, const AlertOptions& options) {
+int add_recipient(ToolContext& here, const AlertOptions& options) {
   if (!webhook_host(options.recipient) && options.recipient.find('@') == std::string::npos)
     return usage(here, tool, fmt::format("'{}' is neither a mail address nor a URL", options.recipient));
   const auto known = recipients(*here.daemon);
@@ -90,7 +90,7 @@ int add_recipient(Surroundings& here, const AlertOptions& options) {
   return code;
 }
 
-int remove_recipient(Surroundings& here, const std::string& recipient) {
+int remove_recipient(ToolContext& here, const std::string& recipient) {
   const auto all = recipients(*here.daemon);
   if (!all) return fail(here, tool, all.error());
   const auto found = std::ranges::find(*all, recipient, &cib::Recipient::value);
@@ -104,15 +104,15 @@ int remove_recipient(Surroundings& here, const std::string& recipient) {
   return code;
 }
 
-int list_recipients(Surroundings& here) {
+int list_recipients(ToolContext& here) {
   const auto all = recipients(*here.daemon);
   if (!all) return fail(here, tool, all.error());
   for (const cib::Recipient& recipient : *all) here.out += recipient.value + "\n";
-  if (all->empty()) here.out += "Nobody is told what happens. Add somebody: systole alert add ADDRESS\n";
+  if (all->empty()) here.out += "No recipient is configured. Add one: systole alert add ADDRESS\n";
   return exit_code::ok;
 }
 
-int test_alerts(Surroundings& here) {
+int test_alerts(ToolContext& here) {
   return become_program(here, tool, "systole-alerts", {"--test"});
 }
 

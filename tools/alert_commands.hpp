@@ -20,11 +20,11 @@ struct AlertOptions {
   std::string smtp, from;  // "": this machine's sendmail; systole@HOST
 };
 
-int add_recipient(Surroundings& here, const AlertOptions& options);
-int remove_recipient(Surroundings& here, const std::string& recipient);
-int list_recipients(Surroundings& here);
+int add_recipient(ToolContext& here, const AlertOptions& options);
+int remove_recipient(ToolContext& here, const std::string& recipient);
+int list_recipients(ToolContext& here);
 /// Sends a test message to all recipients, from this node.
-int test_alerts(Surroundings& here);
+int test_alerts(ToolContext& here);
 
 /// Returns the host in the URL of a webhook, without login and port; nullopt if the recipient is not a webhook.
 std::optional<std::string> webhook_host(const std::string& recipient);

@@ -39,7 +39,7 @@ const std::vector<Option>& options() {
   return options;
 }
 
-int answer(Surroundings& here, const Result<ipc::Reply>& reply) {
+int answer(ToolContext& here, const Result<ipc::Reply>& reply) {
   if (!reply) return fail(here, tool, reply.error());
   if (reply->exit_code != 0) here.err += fmt::format("{}: {}\n", tool, reply->text);
   return reply->exit_code;
@@ -57,7 +57,7 @@ std::string quoted(std::string_view text) {
   return safe;
 }
 
-int query(Surroundings& here, const std::string& name, const std::string& node, bool all) {
+int query(ToolContext& here, const std::string& name, const std::string& node, bool all) {
   ipc::QueryAttribute query;
   query.name = name;
   query.node = node;
@@ -75,7 +75,7 @@ int query(Surroundings& here, const std::string& name, const std::string& node, 
   return 0;
 }
 
-int update(Surroundings& here, const Arguments& arguments, ipc::SetAttribute set) {
+int update(ToolContext& here, const Arguments& arguments, ipc::SetAttribute set) {
   const char action = arguments.last_of("UvBYD");
   if (action == 'B' || action == 'Y') {
     const auto delay = arguments.value('d');
@@ -98,7 +98,7 @@ int update(Surroundings& here, const Arguments& arguments, ipc::SetAttribute set
 
 }  // namespace
 
-int attrd_updater(Surroundings& here) {
+int attrd_updater(ToolContext& here) {
   const auto arguments = Arguments::parse(options(), here.words);
   if (!arguments) return usage(here, tool, arguments.error().what);
   if (arguments->has('?')) {

@@ -80,13 +80,13 @@ std::string_view words_for(int code) {
   }
 }
 
-int failed(Surroundings& here, const ipc::Reply& reply) {
+int failed(ToolContext& here, const ipc::Reply& reply) {
   here.err += fmt::format("Call failed: {}\n", words_for(reply.exit_code));
   if (!reply.text.empty()) here.err += fmt::format("{}: {}\n", tool, reply.text);
   return reply.exit_code;
 }
 
-int run(Surroundings& here, const ipc::Request& request, std::string* answer = nullptr) {
+int run(ToolContext& here, const ipc::Request& request, std::string* answer = nullptr) {
   const auto reply = here.daemon->ask(request);
   if (!reply) {
     here.err += fmt::format("{}: {}\n", tool, reply.error().what);
@@ -99,7 +99,7 @@ int run(Surroundings& here, const ipc::Request& request, std::string* answer = n
   return 0;
 }
 
-int query(Surroundings& here, const Arguments& arguments) {
+int query(ToolContext& here, const Arguments& arguments) {
   ipc::QueryCib query;
   query.scope = arguments.value('o').value_or("");
   query.xpath = arguments.value('A').value_or("");
@@ -152,7 +152,7 @@ cib::Change change_of(char action) {
   }
 }
 
-int change(Surroundings& here, const Arguments& arguments, char action) {
+int change(ToolContext& here, const Arguments& arguments, char action) {
   ipc::ChangeCib change;
   cib::Request& request = change.request;
   request.change = change_of(action);
@@ -186,7 +186,7 @@ int change(Surroundings& here, const Arguments& arguments, char action) {
   return run(here, change);
 }
 
-int run_cibadmin(Surroundings& here) {
+int run_cibadmin(ToolContext& here) {
   const auto arguments = Arguments::parse(options(), here.words);
   if (!arguments) return usage(here, tool, arguments.error().what);
   if (arguments->has('?')) {
@@ -210,7 +210,7 @@ int run_cibadmin(Surroundings& here) {
 
 }  // namespace
 
-int cibadmin(Surroundings& here) {
+int cibadmin(ToolContext& here) {
   return on_cib_file<run_cibadmin>(here);
 }
 

@@ -6,6 +6,6 @@
 
 namespace systole::tools {
 
-int cibadmin(Surroundings& here);
+int cibadmin(ToolContext& here);
 
 }  // namespace systole::tools

@@ -24,7 +24,7 @@ constexpr std::string_view tool = "systole";
 constexpr Duration look_again = 200ms, tell_after = 5s, tell_again = 10s;
 constexpr int quiet_looks = 3;
 
-int answer(Surroundings& here, const Result<ipc::Reply>& reply) {
+int answer(ToolContext& here, const Result<ipc::Reply>& reply) {
   if (!reply) return fail(here, tool, reply.error());
   if (reply->exit_code != 0) here.err += fmt::format("{}: {}\n", tool, reply->text);
   return reply->exit_code;
@@ -87,7 +87,7 @@ bool is_own(const cib::Location& each, const std::string& resource) {
                                              each.id.starts_with(fmt::format("cli-ban-{}-on-", resource)));
 }
 
-int clear_moves(Surroundings& here, const std::string& resource) {
+int clear_moves(ToolContext& here, const std::string& resource) {
   const std::string xpath = resource.empty()
                                 ? "//rsc_location[starts-with(@id,'cli-prefer-') or starts-with(@id,'cli-ban-')]"
                                 : own_constraints(resource);
@@ -121,7 +121,7 @@ std::string xml_of(const cib::Location& location, std::int64_t until_s) {
 }
 
 /// Returns exit code 107 and prints the reasons if services would stop.
-int refuse_to_end(Surroundings& here, const std::vector<Ending>& endings, std::string_view what) {
+int refuse_to_end(ToolContext& here, const std::vector<Ending>& endings, std::string_view what) {
   if (endings.empty()) return exit_code::ok;
   here.err += fmt::format("{}: {} would end a service:\n", tool, what);
   for (const Ending& ending : endings) {
@@ -133,7 +133,7 @@ int refuse_to_end(Surroundings& here, const std::vector<Ending>& endings, std::s
 }
 
 /// Waits until the cluster is idle and everything that worked before works again.
-int wait_for_service(Surroundings& here, Duration patience, const Pause& pause, const StatusView& before) {
+int wait_for_service(ToolContext& here, Duration patience, const Pause& pause, const StatusView& before) {
   return wait_until(here, patience, pause, [&](const StatusView& now) -> std::string {
     for (const std::string& outage : now.outages)
       if (std::ranges::find(before.outages, outage) == before.outages.end()) return outage;
@@ -153,7 +153,7 @@ std::string why_no_leader(const ipc::ClusterInfo& cluster) {
 }  // namespace
 
 /// Needs several queries in a row, because the cluster does not react to a change immediately.
-int wait_until(Surroundings& here, Duration patience, const Pause& pause,
+int wait_until(ToolContext& here, Duration patience, const Pause& pause,
                const std::function<std::string(const StatusView&)>& what_is_missing, const Tell& tell) {
   int quiet = 0;
   std::string last = "crmd did not answer", told;
@@ -184,7 +184,7 @@ int wait_until(Surroundings& here, Duration patience, const Pause& pause,
   return exit_code::timeout;
 }
 
-int move_resource(Surroundings& here, const MoveOptions& options, const Pause& pause) {
+int move_resource(ToolContext& here, const MoveOptions& options, const Pause& pause) {
   if (options.clear && options.resource.empty()) return clear_moves(here, "");
   if (options.resource.empty()) return usage(here, tool, "move: the resource is missing");
   auto situation = gather_situation(*here.daemon);
@@ -252,7 +252,7 @@ Situation with_standby(Situation situation, const NodeName& name, bool on) {
 }
 
 /// Stores the value, or deletes the attribute if it is empty. Returns the exit code after telling why it failed.
-int keep(Surroundings& here, const StoredAttribute& attribute, const std::string& value, std::string client) {
+int keep(ToolContext& here, const StoredAttribute& attribute, const std::string& value, std::string client) {
   if (value.empty()) client += " --off";
   const auto done =
       value.empty() ? erase(*here.daemon, attribute, client) : store(*here.daemon, attribute, value, client);
@@ -263,7 +263,7 @@ int keep(Surroundings& here, const StoredAttribute& attribute, const std::string
 
 }  // namespace
 
-int standby(Surroundings& here, const StandbyOptions& options, const Pause& pause) {
+int standby(ToolContext& here, const StandbyOptions& options, const Pause& pause) {
   const auto situation = gather_situation(*here.daemon);
   if (!situation) return fail(here, tool, situation.error());
   StoredAttribute attribute;
@@ -287,7 +287,7 @@ int standby(Surroundings& here, const StandbyOptions& options, const Pause& paus
   return options.wait ? wait_for_service(here, options.patience, pause, make_status(*situation)) : 0;
 }
 
-int maintenance(Surroundings& here, bool off) {
+int maintenance(ToolContext& here, bool off) {
   const StoredAttribute attribute{
       .where = StoredAttribute::Where::crm_config, .name = "maintenance-mode", .node = {}, .set = {}, .id = {}};
   if (const int code = keep(here, attribute, off ? "" : "true", "systole maintenance"); code != 0) return code;
@@ -299,7 +299,7 @@ int maintenance(Surroundings& here, bool off) {
   return exit_code::ok;
 }
 
-int cleanup(Surroundings& here, const std::string& resource, const std::string& node) {
+int cleanup(ToolContext& here, const std::string& resource, const std::string& node) {
   ipc::Cleanup cleanup;
   cleanup.resource = resource;
   cleanup.node = node;
@@ -309,14 +309,14 @@ int cleanup(Surroundings& here, const std::string& resource, const std::string& 
   return code;
 }
 
-int confirm_lost(Surroundings& here, const std::string& node) {
+int confirm_lost(ToolContext& here, const std::string& node) {
   const auto reply = here.daemon->ask(ipc::ConfirmLost{node});
   const int code = answer(here, reply);
   if (code == 0) here.out += reply->text + ".\n";
   return code;
 }
 
-int reexec(Surroundings& here, const Pause& pause) {
+int reexec(ToolContext& here, const Pause& pause) {
   const auto reply = here.daemon->ask(ipc::Reexec{});
   if (const int code = answer(here, reply); code != 0) return code;
   for (int n = 0; n < 50; ++n) {
@@ -330,7 +330,7 @@ int reexec(Surroundings& here, const Pause& pause) {
   return exit_code::timeout;
 }
 
-int reload(Surroundings& here) {
+int reload(ToolContext& here) {
   const auto reply = here.daemon->ask(ipc::Reload{});
   const int code = answer(here, reply);
   if (code == 0) here.out += reply->text + "\n";
@@ -339,14 +339,14 @@ int reload(Surroundings& here) {
 
 namespace {
 
-void say(Surroundings& here, std::string_view kind, const std::string& text, const std::vector<std::string>& advice) {
+void say(ToolContext& here, std::string_view kind, const std::string& text, const std::vector<std::string>& advice) {
   here.out += fmt::format("{}: {}\n", kind, text);
   for (const std::string& each : advice) here.out += fmt::format("  what to do: {}\n", each);
 }
 
 }  // namespace
 
-int why(Surroundings& here, const std::string& resource) {
+int why(ToolContext& here, const std::string& resource) {
   ipc::Why why;
   why.resource = resource;
   const auto reply = here.daemon->ask(why);
@@ -421,7 +421,7 @@ std::string_view words_of(KeyStep step) {
 
 }  // namespace
 
-int keygen(Surroundings& here, const std::string& path, KeyStep step) {
+int keygen(ToolContext& here, const std::string& path, KeyStep step) {
   if (step == KeyStep::for_witness) {
     const auto keys = config::read_key_file(path);
     if (!keys) return fail(here, tool, keys.error());
@@ -441,7 +441,7 @@ int keygen(Surroundings& here, const std::string& path, KeyStep step) {
   return 0;
 }
 
-int wait_until_ready(Surroundings& here, Duration patience, const Pause& pause, const Tell& tell) {
+int wait_until_ready(ToolContext& here, Duration patience, const Pause& pause, const Tell& tell) {
   std::string verdict;
   int code = 0;
   const auto heals = [&](const StatusView& now) {

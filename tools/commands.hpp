@@ -27,7 +27,7 @@ struct MoveOptions {
   Duration patience = 120s;
   DryRun dry_run = {};
 };
-int move_resource(Surroundings& here, const MoveOptions& options, const Pause& pause);
+int move_resource(ToolContext& here, const MoveOptions& options, const Pause& pause);
 
 struct StandbyOptions {
   std::string node;  // "" is the local node
@@ -36,36 +36,36 @@ struct StandbyOptions {
   Duration patience = 120s;
   DryRun dry_run = {};
 };
-int standby(Surroundings& here, const StandbyOptions& options, const Pause& pause);
+int standby(ToolContext& here, const StandbyOptions& options, const Pause& pause);
 
 /// Makes the cluster leave all resources as they are, or manage them again.
-int maintenance(Surroundings& here, bool off);
+int maintenance(ToolContext& here, bool off);
 
-int cleanup(Surroundings& here, const std::string& resource, const std::string& node);
-int confirm_lost(Surroundings& here, const std::string& node);
+int cleanup(ToolContext& here, const std::string& resource, const std::string& node);
+int confirm_lost(ToolContext& here, const std::string& node);
 /// Waits up to 10 s until the new crmd answers.
-int reexec(Surroundings& here, const Pause& pause);
+int reexec(ToolContext& here, const Pause& pause);
 /// Makes crmd read cluster.conf and the keys again, without a restart.
-int reload(Surroundings& here);
-int why(Surroundings& here, const std::string& resource);
+int reload(ToolContext& here);
+int why(ToolContext& here, const std::string& resource);
 /// The steps of replacing the cluster's key. `first` creates a key file; `for_witness` prints the key file for
 /// witnesses.
 enum class KeyStep { first, add, use_new, drop_old, for_witness };
-int keygen(Surroundings& here, const std::string& path, KeyStep step);
+int keygen(ToolContext& here, const std::string& path, KeyStep step);
 
 /// Prints a line at once, while a command is still running.
 using Tell = std::function<void(const std::string&)>;
 /// Waits until the cluster is idle and `what_is_missing` returns "". Returns exit code 124 on a timeout. If this takes
 /// longer than a few seconds, `tell` gets what it waits for.
-int wait_until(Surroundings& here, Duration patience, const Pause& pause,
+int wait_until(ToolContext& here, Duration patience, const Pause& pause,
                const std::function<std::string(const StatusView&)>& what_is_missing, const Tell& tell = {});
 /// Waits until the cluster is idle and no replica is still catching up. Returns the exit code of `systole status`.
-int wait_until_ready(Surroundings& here, Duration patience, const Pause& pause, const Tell& tell = {});
+int wait_until_ready(ToolContext& here, Duration patience, const Pause& pause, const Tell& tell = {});
 
 struct VerifyOptions {
   std::string config = "/etc/systole/cluster.conf", node, cib_file;
   std::string units = "/etc/systemd/system";  // where systemd keeps the links to units that start at boot
 };
-int verify(Surroundings& here, const VerifyOptions& options);
+int verify(ToolContext& here, const VerifyOptions& options);
 
 }  // namespace systole::tools

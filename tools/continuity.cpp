@@ -8,8 +8,8 @@
 #include <set>
 
 #include "common/base/text.hpp"
-#include "crmd/scheduler/picture.hpp"
 #include "crmd/scheduler/scheduler.hpp"
+#include "crmd/scheduler/snapshot.hpp"
 
 namespace systole::tools {
 namespace {
@@ -135,7 +135,7 @@ struct Retry {
 };
 
 /// Asks the scheduler what it will do when failure-timeout or another rule changes its decision. Returns nullopt if the
-/// failure lasts until somebody clears it.
+/// failure lasts until it is cleaned up.
 std::optional<Retry> next_attempt(const Situation& now, const Failure& failure) {
   constexpr int looks_max = 5;
   Case each = case_of(now);

@@ -49,7 +49,7 @@ struct Wish {
   bool quiet = false, pattern = false;
 };
 
-int finish(Surroundings& here, const Wish& wish, int code, const std::string& text) {
+int finish(ToolContext& here, const Wish& wish, int code, const std::string& text) {
   if (code == 0) return 0;
   const bool missing = code == exit_code::no_such;
   here.err +=
@@ -57,7 +57,7 @@ int finish(Surroundings& here, const Wish& wish, int code, const std::string& te
   return code;
 }
 
-int print_value(Surroundings& here, const Wish& wish, const std::optional<std::string>& value) {
+int print_value(ToolContext& here, const Wish& wish, const std::optional<std::string>& value) {
   const std::optional<std::string>& shown = value ? value : wish.fallback;
   if (!shown) return finish(here, wish, exit_code::no_such, "");
   here.out +=
@@ -65,7 +65,7 @@ int print_value(Surroundings& here, const Wish& wish, const std::optional<std::s
   return 0;
 }
 
-int transient(Surroundings& here, const Wish& wish) {
+int transient(ToolContext& here, const Wish& wish) {
   if (wish.action == 'G') {
     ipc::QueryAttribute query;
     query.name = wish.name;
@@ -88,7 +88,7 @@ int transient(Surroundings& here, const Wish& wish) {
   return finish(here, wish, reply->exit_code, reply->text);
 }
 
-int stored(Surroundings& here, Wish wish) {
+int stored(ToolContext& here, Wish wish) {
   if (is_of_node(wish.where) && wish.node.empty()) {
     const auto reply = here.daemon->ask(ipc::QueryCluster{});
     if (!reply) return fail(here, wish.tool, reply.error());
@@ -116,7 +116,7 @@ int stored(Surroundings& here, Wish wish) {
 }
 
 /// Returns "" and sets *problem to a message for the user if the name is missing.
-std::string name_of(const Surroundings& here, const Arguments& arguments, bool promotion, std::string* problem) {
+std::string name_of(const ToolContext& here, const Arguments& arguments, bool promotion, std::string* problem) {
   if (!promotion) {
     if (!arguments.value('n') || arguments.value('n')->empty()) *problem = "the name of the attribute is missing (-n)";
     return arguments.value('n').value_or("");
@@ -140,7 +140,7 @@ std::optional<Where> where_of(const Arguments& arguments, bool promotion, bool h
   return promotion ? Where::status : Where::crm_config;
 }
 
-int run(Surroundings& here, const std::string& tool, const Arguments& arguments, bool promotion) {
+int run(ToolContext& here, const std::string& tool, const Arguments& arguments, bool promotion) {
   Wish wish;
   wish.tool = tool;
   std::string problem;
@@ -169,7 +169,7 @@ int run(Surroundings& here, const std::string& tool, const Arguments& arguments,
 
 }  // namespace
 
-int crm_attribute(Surroundings& here) {
+int crm_attribute(ToolContext& here) {
   const auto arguments = Arguments::parse(options(), here.words);
   if (!arguments) return usage(here, "crm_attribute", arguments.error().what);
   if (arguments->has('?')) {
@@ -183,7 +183,7 @@ int crm_attribute(Surroundings& here) {
   return run(here, "crm_attribute", *arguments, arguments->has('p'));
 }
 
-int crm_master(Surroundings& here) {
+int crm_master(ToolContext& here) {
   std::vector<Option> mine = options();
   std::erase_if(mine, [](const Option& option) { return option.letter == 'z'; });
   mine.push_back({'r', {"resource"}, Takes::value, "the resource (default: $OCF_RESOURCE_INSTANCE)"});

@@ -49,7 +49,7 @@ std::string list_partition(const ipc::ClusterInfo& cluster) {
   return text + "\n";
 }
 
-int print_name_for_id(Surroundings& here, const ipc::ClusterInfo& cluster, const std::string& id) {
+int print_name_for_id(ToolContext& here, const ipc::ClusterInfo& cluster, const std::string& id) {
   const auto wanted = parse_int<std::uint32_t>(id);
   for (const ipc::NodeInfo& node : cluster.nodes)
     if (wanted && node.id == *wanted) {
@@ -61,7 +61,7 @@ int print_name_for_id(Surroundings& here, const ipc::ClusterInfo& cluster, const
 }
 
 /// As in Pacemaker, removing a node that the configuration does not have succeeds.
-int remove_node(Surroundings& here, const ipc::ClusterInfo& cluster, const std::string& name) {
+int remove_node(ToolContext& here, const ipc::ClusterInfo& cluster, const std::string& name) {
   if (std::ranges::find(cluster.nodes, name, &ipc::NodeInfo::name) != cluster.nodes.end()) {
     here.err += fmt::format(
         "{}: {} still belongs to the cluster: delete it in cluster.conf on every node and run 'systole reload' there "
@@ -82,7 +82,7 @@ int remove_node(Surroundings& here, const ipc::ClusterInfo& cluster, const std::
 
 }  // namespace
 
-int crm_node(Surroundings& here) {
+int crm_node(ToolContext& here) {
   const auto arguments = Arguments::parse(options(), here.words);
   if (!arguments) return usage(here, tool, arguments.error().what);
   if (arguments->has('?')) {

@@ -110,7 +110,7 @@ Result<bool> update_chronicle(DaemonLink& daemon, wire::ipc::ChronicleReply& kno
   return true;
 }
 
-int events(Surroundings& here, const EventsOptions& options, std::int64_t now_ms) {
+int events(ToolContext& here, const EventsOptions& options, std::int64_t now_ms) {
   const auto since = parse_since(options.since, now_ms);
   if (!since) return usage(here, "systole", invalid_since(options.since));
   wire::ipc::ChronicleReply chronicle;

@@ -27,6 +27,6 @@ struct EventsOptions {
   std::string since = "yesterday";
   bool json = false;
 };
-int events(Surroundings& here, const EventsOptions& options, std::int64_t now_ms);
+int events(ToolContext& here, const EventsOptions& options, std::int64_t now_ms);
 
 }  // namespace systole::tools

@@ -19,7 +19,7 @@ namespace ipc = wire::ipc;
 
 constexpr std::string_view tool = "systole fence";
 
-Result<std::string> ask(Surroundings& here, const ipc::Request& request) {
+Result<std::string> ask(ToolContext& here, const ipc::Request& request) {
   const auto reply = here.daemon->ask(request);
   if (!reply) return reply.error();
   if (reply->exit_code != exit_code::ok) return refusal(*reply);
@@ -27,7 +27,7 @@ Result<std::string> ask(Surroundings& here, const ipc::Request& request) {
 }
 
 /// A device that calls a running node off controls another machine. Fencing would succeed at once, and do nothing.
-bool test_node(Surroundings& here, const ipc::NodeInfo& node) {
+bool test_node(ToolContext& here, const ipc::NodeInfo& node) {
   const auto power = ask(here, ipc::Fence{"status", node.name});
   const bool is_wrong = power && *power == "off" && node.up;
   here.out += fmt::format(
@@ -38,12 +38,12 @@ bool test_node(Surroundings& here, const ipc::NodeInfo& node) {
   return power && !is_wrong;
 }
 
-bool test_all(Surroundings& here, const Situation& now) {
+bool test_all(ToolContext& here, const Situation& now) {
   return std::ranges::count_if(now.cluster.nodes,
                                [&](const auto& node) { return !node.witness && !test_node(here, node); }) == 0;
 }
 
-int add_device(Surroundings& here, const FenceOptions& options, const Situation& now, const ipc::NodeInfo& node) {
+int add_device(ToolContext& here, const FenceOptions& options, const Situation& now, const ipc::NodeInfo& node) {
   if (!options.agent.starts_with("fence_"))
     return usage(here, tool,
                  fmt::format("'{}' is not a fence agent; 'ls /usr/sbin/fence_*' lists them", options.agent));
@@ -78,7 +78,7 @@ int add_device(Surroundings& here, const FenceOptions& options, const Situation&
   return works ? exit_code::ok : exit_code::error;
 }
 
-int enable(Surroundings& here, const Situation& now) {
+int enable(ToolContext& here, const Situation& now) {
   if (!test_all(here, now))
     return fail(here, tool, {Errc::refused, "nothing was changed, because not every node can be fenced"});
   const StoredAttribute property{StoredAttribute::Where::crm_config, "stonith-enabled", {}, {}, {}};
@@ -90,7 +90,7 @@ int enable(Surroundings& here, const Situation& now) {
   return exit_code::ok;
 }
 
-int switch_power(Surroundings& here, const FenceOptions& options, const Situation& now) {
+int switch_power(ToolContext& here, const FenceOptions& options, const Situation& now) {
   if (!options.yes && options.verb != "on") {
     here.out += fmt::format("This cuts the power of {} without a shutdown.\n", options.node);
     for (const Ending& ending : endings_without(now, options.node))
@@ -105,7 +105,7 @@ int switch_power(Surroundings& here, const FenceOptions& options, const Situatio
 
 }  // namespace
 
-int fence_command(Surroundings& here, const FenceOptions& options) {
+int fence_command(ToolContext& here, const FenceOptions& options) {
   const auto now = gather_situation(*here.daemon);
   if (!now) return fail(here, tool, now.error());
   if (options.verb == "test") return test_all(here, *now) ? exit_code::ok : exit_code::error;

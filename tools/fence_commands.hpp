@@ -16,6 +16,6 @@ struct FenceOptions {
   bool yes = false;
 };
 /// A device may take minutes to answer, so `here.daemon` must be patient.
-int fence_command(Surroundings& here, const FenceOptions& options);
+int fence_command(ToolContext& here, const FenceOptions& options);
 
 }  // namespace systole::tools

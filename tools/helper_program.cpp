@@ -11,7 +11,7 @@
 #include "common/process/process.hpp"
 
 namespace systole::tools {
-int become_program(Surroundings& here, std::string_view tool, const std::string& program,
+int become_program(ToolContext& here, std::string_view tool, const std::string& program,
                    std::vector<std::string> words) {
   const std::string path = find_beside(program, {".", "../lib/systole"});
   if (path.empty())

@@ -12,7 +12,7 @@ namespace systole::tools {
 
 /// Replaces this process by the program, which is in lib/systole. Returns an exit code only if that fails. `tool` is
 /// the command's name for the message.
-int become_program(Surroundings& here, std::string_view tool, const std::string& program,
+int become_program(ToolContext& here, std::string_view tool, const std::string& program,
                    std::vector<std::string> words);
 
 }  // namespace systole::tools

@@ -108,7 +108,7 @@ class Invitation {
   Invitation(const Voice& voice, const InviteOptions& options, Cluster cluster)
       : voice_(voice), options_(options), cluster_(std::move(cluster)) {}
 
-  enum class End { nobody, joined };
+  enum class End { no_guest, joined };
   End talk_to(Lobby::Guest guest);
   const config::Newcomer& newcomer() const { return newcomer_; }
   void say_what_is_left() const;
@@ -167,7 +167,7 @@ std::optional<Invitation::End> Invitation::step(invite::Host& host, const invite
       if (!conf) {
         note(peer_, conf.error().what);
         reply = host.refuse(conf.error().what);
-        return End::nobody;
+        return End::no_guest;
       }
       reply = host.offer({cluster_.here().name, *conf, cluster_.keys, cluster_.first_cib});
       return {};
@@ -177,15 +177,15 @@ std::optional<Invitation::End> Invitation::step(invite::Host& host, const invite
       committed_ = static_cast<bool>(written);
       if (!written) note(peer_, written.error().what);
       reply = written ? host.commit() : host.refuse(written.error().what);
-      return written ? std::optional<End>() : End::nobody;
+      return written ? std::optional<End>() : End::no_guest;
     }
     case What::arrived:
       return End::joined;
     case What::failed:
       note(peer_, event.why);
-      return End::nobody;
+      return End::no_guest;
   }
-  return End::nobody;
+  return End::no_guest;
 }
 
 Invitation::End Invitation::talk_to(Lobby::Guest guest) {
@@ -200,7 +200,7 @@ Invitation::End Invitation::talk_to(Lobby::Guest guest) {
       end = step(guest.host, *heard.event, heard.reply);
     }
     if (const auto sent = guest.connection.send(heard.reply, boot_time() + talk_patience); !sent) break;
-    if (end && (*end != End::nobody || !committed_)) return *end;
+    if (end && (*end != End::no_guest || !committed_)) return *end;
     if (end) break;
     const auto bytes = guest.connection.receive(until);
     if (!bytes) {
@@ -209,7 +209,7 @@ Invitation::End Invitation::talk_to(Lobby::Guest guest) {
     }
     heard = guest.host.hear(*bytes);
   }
-  if (!committed_) return End::nobody;
+  if (!committed_) return End::no_guest;
   // The guest has the files, but has not confirmed that it moved them into place.
   note(peer_, fmt::format("'{0}' was added to {1}, but did not confirm that it saved its files. If 'systole join' "
                           "there did not report success, run: systole invite --again {0}",

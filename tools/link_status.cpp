@@ -84,7 +84,7 @@ std::string links_json(const ipc::ClusterInfo& cluster) {
   return printed({{"cluster", cluster.cluster}, {"self", cluster.self}, {"peers", peers}});
 }
 
-int link_status(Surroundings& here, bool json) {
+int link_status(ToolContext& here, bool json) {
   const auto reply = here.daemon->ask(ipc::QueryCluster{});
   if (!reply) return fail(here, "systole", reply.error());
   if (!reply->cluster) return fail(here, "systole", refusal(*reply));

@@ -18,6 +18,6 @@ Json link_json(const wire::ipc::LinkInfo& link);
 std::vector<std::string> link_troubles(const wire::ipc::ClusterInfo& cluster);
 
 /// Returns exit code 1 if a link has a problem.
-int link_status(Surroundings& here, bool json);
+int link_status(ToolContext& here, bool json);
 
 }  // namespace systole::tools

@@ -69,7 +69,7 @@ void look_at_cluster_conf(StatusView& view) {
     view.cluster.problems.push_back(std::move(unread));
 }
 
-int status(Surroundings& here, bool json, bool watch) {
+int status(ToolContext& here, bool json, bool watch) {
   const bool terminal = ::isatty(STDOUT_FILENO) == 1;
   for (;;) {
     auto view = gather_status(*here.daemon);
@@ -160,7 +160,7 @@ void describe_simulate(CLI::App& app, Command& command) {
 void describe_alert(CLI::App& app, AlertOptions& options) {
   auto* const alert = app.add_subcommand("alert", "who is told when something happens");
   alert->require_subcommand(1);
-  auto* const add = alert->add_subcommand("add", "tell somebody: one message for each incident");
+  auto* const add = alert->add_subcommand("add", "add a recipient, who gets one message for each incident");
   add->add_option("recipient", options.recipient, "a mail address, or the URL of a webhook")->required();
   add->add_option("--smtp", options.smtp, "the mail server, as in smtp://mail.example.org:587 (default: sendmail)");
   add->add_option("--from", options.from, "the sender's address");
@@ -171,7 +171,7 @@ void describe_alert(CLI::App& app, AlertOptions& options) {
   alert->add_subcommand("test", "send a test message to all of them");
 }
 
-int alert(const CLI::App& verb, const AlertOptions& options, Surroundings& here) {
+int alert(const CLI::App& verb, const AlertOptions& options, ToolContext& here) {
   const std::string what = verb.get_subcommands().front()->get_name();
   if (what == "add") return add_recipient(here, options);
   if (what == "remove") return remove_recipient(here, options.recipient);
@@ -422,7 +422,7 @@ KeyStep key_step(const Command& command) {
   return command.drop_old_keys ? KeyStep::drop_old : KeyStep::first;
 }
 
-int perform(const CLI::App& app, Command& command, Surroundings& here) {
+int perform(const CLI::App& app, Command& command, ToolContext& here) {
   const std::string verb = app.get_subcommands().front()->get_name();
   const Duration patience = std::chrono::seconds(command.timeout_s);
   command.move.lasts = std::chrono::seconds(command.move_lasts_s);
@@ -496,7 +496,7 @@ int run_systole(int argc, char** argv) {
   }
   SocketLink daemon;
   if (verb == "fence") daemon.set_patience(11min);  // crmd gives up after ten
-  Surroundings here;
+  ToolContext here;
   here.daemon = &daemon;
   const int code = perform(app, command, here);
   print(stdout, here.out);

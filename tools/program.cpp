@@ -28,7 +28,7 @@ std::optional<std::string> own_environment(std::string_view name) {
 
 int run_program(Program program, int argc, char** argv) {
   SocketLink daemon;
-  Surroundings here;
+  ToolContext here;
   here.words.assign(argv + 1, argv + argc);
   here.environment = own_environment;
   here.daemon = &daemon;
@@ -38,17 +38,17 @@ int run_program(Program program, int argc, char** argv) {
   return code;
 }
 
-int fail(Surroundings& here, std::string_view tool, const Error& error) {
+int fail(ToolContext& here, std::string_view tool, const Error& error) {
   here.err += fmt::format("{}: {}\n", tool, error.what);
   return exit_code_of(error);
 }
 
-int usage(Surroundings& here, std::string_view tool, std::string_view problem) {
+int usage(ToolContext& here, std::string_view tool, std::string_view problem) {
   here.err += fmt::format("{}: {} (see {} --help)\n", tool, problem, tool);
   return exit_code::usage;
 }
 
-std::string node_of_environment(const Surroundings& here) {
+std::string node_of_environment(const ToolContext& here) {
   return here.environment("OCF_RESKEY_CRM_meta_on_node").value_or("");
 }
 

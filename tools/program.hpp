@@ -15,14 +15,14 @@
 
 namespace systole::tools {
 
-struct Surroundings {
+struct ToolContext {
   std::vector<std::string> words;  // the arguments, without the program's name
   std::function<std::optional<std::string>(std::string_view name)> environment;
   DaemonLink* daemon = nullptr;
   std::string out, err;  // what the tool prints when it exits
 };
 
-using Program = int (*)(Surroundings& here);
+using Program = int (*)(ToolContext& here);
 
 /// Returns a variable of this process's environment.
 std::optional<std::string> own_environment(std::string_view name);
@@ -36,16 +36,16 @@ int run_as(int argc, char** argv) {
   return run_program(program, argc, argv);
 }
 
-int crm_attribute(Surroundings& here);
-int crm_master(Surroundings& here);
-int attrd_updater(Surroundings& here);
-int crm_node(Surroundings& here);
+int crm_attribute(ToolContext& here);
+int crm_master(ToolContext& here);
+int attrd_updater(ToolContext& here);
+int crm_node(ToolContext& here);
 
 /// Prints "TOOL: …" to `err` and returns the exit code of the error.
-int fail(Surroundings& here, std::string_view tool, const Error& error);
-int usage(Surroundings& here, std::string_view tool, std::string_view problem);
+int fail(ToolContext& here, std::string_view tool, const Error& error);
+int usage(ToolContext& here, std::string_view tool, std::string_view problem);
 
 /// Returns the node that an agent means if it names none (OCF_RESKEY_CRM_meta_on_node); "" is the local one.
-std::string node_of_environment(const Surroundings& here);
+std::string node_of_environment(const ToolContext& here);
 
 }  // namespace systole::tools

@@ -127,7 +127,8 @@ std::string verdict(const StatusView& view, const Paint& paint) {
            (view.healing.size() == view.missing.size() || (!view.healing.empty() && !view.cluster.settled)))
     text += paint.yellow(fmt::format("Redundancy is being restored: {}", missing)) + "\n";
   else if (!missing.empty())
-    text += paint.red(fmt::format("{}: {}", view.dead_links == view.missing.size() ? "A LINK IS DOWN" : "REDUNDANCY IS GONE", missing)) +
+    text += paint.red(fmt::format(
+                "{}: {}", view.dead_links == view.missing.size() ? "A LINK IS DOWN" : "REDUNDANCY IS GONE", missing)) +
             (view.outages.empty() ? "\nClients are not affected now.\n" : "\n");
   if (!text.empty() && view.advice.empty() && !view.cluster.settled && !view.cut_off)
     return text + "The cluster is still working on this.\n";

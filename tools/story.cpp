@@ -346,7 +346,7 @@ std::vector<ChronicleEntry> without_retries(std::vector<ChronicleEntry> entries)
       if (entry.operation == "stop") continue;  // follows each attempt
       failing.erase(key);
     } else if (entry.what == Happened::started || (entry.what == Happened::configured && !is_own_record(entry))) {
-      failing.clear();  // somebody may have tried to repair it, and wants to know the result
+      failing.clear();  // an operator may have tried to repair it, and wants to know the result
     }
     kept.push_back(std::move(entry));
   }

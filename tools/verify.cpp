@@ -27,7 +27,7 @@ namespace ipc = wire::ipc;
 
 class Report {
  public:
-  explicit Report(Surroundings& here) : here_(here) {}
+  explicit Report(ToolContext& here) : here_(here) {}
   void fine(std::string_view text) { here_.out += fmt::format("ok       {}\n", text); }
   void warning(std::string_view text) { here_.out += fmt::format("warning  {}\n", text); }
   void error(std::string_view text) {
@@ -37,7 +37,7 @@ class Report {
   int errors() const { return errors_; }
 
  private:
-  Surroundings& here_;
+  ToolContext& here_;
   int errors_ = 0;
 };
 
@@ -93,7 +93,7 @@ Result<std::string> cib_in_file(const std::string& path) {
   return std::move(whole->document);
 }
 
-Result<std::string> get_cib(Surroundings& here, const VerifyOptions& options) {
+Result<std::string> get_cib(ToolContext& here, const VerifyOptions& options) {
   if (!options.cib_file.empty()) return cib_in_file(options.cib_file);
   auto reply = here.daemon->ask(ipc::QueryCib{});
   if (!reply) return reply.error();
@@ -176,7 +176,7 @@ void verify_cib(const std::string& cib, const std::string& name, const std::stri
 
 }  // namespace
 
-int verify(Surroundings& here, const VerifyOptions& options) {
+int verify(ToolContext& here, const VerifyOptions& options) {
   Report report(here);
   verify_cluster_conf(options, report);
   const auto cib = get_cib(here, options);

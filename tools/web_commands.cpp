@@ -14,7 +14,7 @@ namespace ipc = wire::ipc;
 
 constexpr std::string_view tool = "systole web";
 
-int change(Surroundings& here, cib::Request request) {
+int change(ToolContext& here, cib::Request request) {
   request.scope = "crm_config";
   request.client = request.change == cib::Change::erase ? "systole web disable" : "systole web enable";
   const auto reply = here.daemon->ask(ipc::ChangeCib{std::move(request)});
@@ -24,7 +24,7 @@ int change(Surroundings& here, cib::Request request) {
 
 }  // namespace
 
-int enable_web(Surroundings& here, const std::string& listen) {
+int enable_web(ToolContext& here, const std::string& listen) {
   const bool everywhere = listen.starts_with('*');
   const auto at = parse_endpoint(everywhere ? "0.0.0.0" + listen.substr(1) : listen, web_default_port);
   if (!at) return usage(here, tool, at.error().what);
@@ -45,7 +45,7 @@ int enable_web(Surroundings& here, const std::string& listen) {
   return code;
 }
 
-int disable_web(Surroundings& here) {
+int disable_web(ToolContext& here) {
   const int code = change(here, {.change = cib::Change::erase, .xpath = "//cluster_property_set[@id='systole-web']"});
   if (code == exit_code::ok) here.out += "The web page is off.\n";
   return code;

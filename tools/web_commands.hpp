@@ -18,7 +18,7 @@ inline constexpr const char* web_certificate_file = "/etc/systole/web.pem";
 inline constexpr const char* web_attribute = "systole-web";
 
 /// `listen`: an address with or without a port, as in "192.0.2.1:7630"; "*" for all.
-int enable_web(Surroundings& here, const std::string& listen);
-int disable_web(Surroundings& here);
+int enable_web(ToolContext& here, const std::string& listen);
+int disable_web(ToolContext& here);
 
 }  // namespace systole::tools

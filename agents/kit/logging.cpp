@@ -24,24 +24,24 @@ std::string on_one_line(std::string text) {
 
 }  // namespace
 
-void open_log(Log& log, const Environment& env, std::string_view agent, const LogSurroundings& surroundings) {
+void open_log(Log& log, const Environment& env, std::string_view agent, const LogContext& cluster_facts) {
   if (value_or(env, "HA_debug", "0") != "0") log.limit(Level::debug);
   const std::string instance = on_one_line(Meta(env).instance());
   const std::string name = fmt::format("{}({})", agent, instance);
   const std::string tag = fmt::format("{}[{}]", name, ::getpid());
-  if (surroundings.stderr_is_terminal) {
+  if (cluster_facts.stderr_is_terminal) {
     log.add(make_stderr_sink(tag));
     return;
   }
   const auto facility = value_or(env, "HA_LOGFACILITY", value_or(env, "HA_logfacility", "none"));
   const auto file = value_or(env, "HA_LOGFILE", value_or(env, "HA_logfile", "none"));
-  if (facility != "none") log.add(make_syslog_sink(tag, std::string(facility), surroundings.syslog));
+  if (facility != "none") log.add(make_syslog_sink(tag, std::string(facility), cluster_facts.syslog));
   if (file != "none" && file != "/dev/null") log.add(make_file_sink(tag, std::string(file)));
   if (log.has_sinks() || file == "/dev/null") return;
-  if (is_there(surroundings.journal))
-    log.add(make_journal_sink(name, surroundings.journal, {"OCF_RESOURCE_INSTANCE=" + instance}));
-  else if (is_there(surroundings.syslog))
-    log.add(make_syslog_sink(tag, "daemon", surroundings.syslog));
+  if (is_there(cluster_facts.journal))
+    log.add(make_journal_sink(name, cluster_facts.journal, {"OCF_RESOURCE_INSTANCE=" + instance}));
+  else if (is_there(cluster_facts.syslog))
+    log.add(make_syslog_sink(tag, "daemon", cluster_facts.syslog));
   else
     log.add(make_stderr_sink(tag));
 }

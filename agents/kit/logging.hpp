@@ -20,7 +20,7 @@
 namespace systole::agents {
 
 /// The logs that are available.
-struct LogSurroundings {
+struct LogContext {
   bool stderr_is_terminal = false;
   std::string journal{journal_socket};
   std::string syslog{syslog_socket};
@@ -28,6 +28,6 @@ struct LogSurroundings {
 
 /// Adds the sinks. Each line has the names of the agent and of the resource and, unless the log adds it itself, the
 /// pid: "ping(net)[123]". In the journal there is also the field OCF_RESOURCE_INSTANCE.
-void open_log(Log& log, const Environment& env, std::string_view agent, const LogSurroundings& surroundings);
+void open_log(Log& log, const Environment& env, std::string_view agent, const LogContext& cluster_facts);
 
 }  // namespace systole::agents

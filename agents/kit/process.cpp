@@ -75,7 +75,7 @@ Result<Ran> run_program(const std::vector<std::string>& argv, const Environment&
   if (!err) return err.error();
   std::vector<std::string> words = argv;
   std::vector<std::string> settings = assignments(secrets == Secrets::handed_on ? env : without_secrets(env));
-  // In the caller's group: whoever kills an agent kills its programs.
+  // In the caller's group: a signal that kills the agent kills its programs, too.
   const Launched child = launch_and_wait({.program = program->c_str(),
                                           .arguments = c_strings(words).data(),
                                           .environment = c_strings(settings).data(),

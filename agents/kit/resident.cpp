@@ -55,7 +55,7 @@ int work_in(const Call& starter, const std::string& task, const std::function<in
 bool has_other_manager(const Call& call, const std::string& pid_file) {
   const std::string_view manager = manager_of(call.environment());
   const auto text = read_file(pid_file);
-  if (manager.empty() || !text) return false;  // somebody runs the agent by hand
+  if (manager.empty() || !text) return false;  // the agent is run by hand
   const auto parts = words(*text);
   return parts.size() < 3 || parts[2] != manager;
 }

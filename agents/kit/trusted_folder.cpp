@@ -25,7 +25,7 @@ void put_first(std::deque<std::string>& parts, const std::string& path) {
   parts.insert(parts.begin(), names.begin(), names.end());
 }
 
-/// In a folder with the sticky bit, such as /tmp, nobody can replace what root has created.
+/// In a folder with the sticky bit, such as /tmp, other users cannot replace what root has created.
 bool can_change(const struct stat& folder, const ProcessUser& user) {
   if (folder.st_uid != 0) return true;
   if ((folder.st_mode & S_ISVTX) != 0) return false;

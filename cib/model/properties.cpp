@@ -14,7 +14,7 @@ namespace systole::cib {
 
 namespace {
 
-// Agents store data of their own among the properties, so an unknown name alone is no mistake.
+// Agents store data of their own among the properties, so an unknown name alone is not a mistake.
 constexpr std::size_t misspelled_at_most = 2;  // letters
 constexpr int names_compared_at_most = 100;    // so that a huge CIB does not delay the daemon
 

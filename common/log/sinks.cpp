@@ -30,7 +30,7 @@ std::string stamp() {
   return std::string(text.data(), std::strftime(text.data(), text.size(), "%b %d %H:%M:%S", &parts));
 }
 
-/// Sends each line to the path anew, so that a restarted receiver gets it.
+/// Sends each line to the path by name, so that a restarted receiver gets it.
 class Datagrams {
  public:
   explicit Datagrams(std::string path) : path_(std::move(path)) {}

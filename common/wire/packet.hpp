@@ -3,7 +3,7 @@
 // session, when the sender last heard the receiver, which term it knows and whether it leads. It may also carry a
 // ballot and a part of the message stream. crmd/membership interprets it, and crmd/io encrypts it.
 //
-// Each side numbers its sessions anew after a start and after a loss of the peer. to_session is the receiver's number
+// Each side uses a new session number after a start and after a loss of the peer. to_session is the receiver's number
 // as the sender heard it; 0 makes the packet a hello, which does not prove that the sender hears the receiver.
 #pragma once
 

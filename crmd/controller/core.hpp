@@ -126,7 +126,7 @@ struct RenewLease {
   Time until{};
 };
 /// The process may re-exec: no agent runs, and this node does not lead. This is the last effect.
-struct StartAgain {
+struct ReplaceProcess {
   std::uint64_t client = 0;
 };
 struct Reconfigured {
@@ -139,7 +139,7 @@ struct Ended {
 using Effect =
     std::variant<membership::Transmit, membership::StoreVote, membership::Note, executor::RunAgent, executor::KillAgent,
                  executor::BeginWatch, executor::EndWatch, StoreDocument, KeepAside, KeepDecision, KeepAttributes,
-                 KeepChronicle, Guard, RenewLease, Reply, ReplyCib, Reconfigured, StartAgain, Ended, Decide, Try>;
+                 KeepChronicle, Guard, RenewLease, Reply, ReplyCib, Reconfigured, ReplaceProcess, Ended, Decide, Try>;
 
 class Core {
  public:

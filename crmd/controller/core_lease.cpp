@@ -215,7 +215,7 @@ void Core::Impl::look_at_reexec(Now now) {
   if (!runner.idle() || !device_calls.empty()) return waits_for("agents were running all the time", pause_patience);
   if (!all_agreed(now)) return waits_for("not all members have agreed to wait for this node", pause_patience);
   take(runner.end_watches());
-  out.push_back(StartAgain{reexec->client});
+  out.push_back(ReplaceProcess{reexec->client});
   reexec.reset();
 }
 

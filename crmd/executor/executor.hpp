@@ -46,7 +46,7 @@ struct Request {
   }
 };
 
-/// An operation that runs no agent: the history gets a failure that somebody has reported. Pacemaker has this name for
+/// An operation that runs no agent: the history gets a failure that a tool has reported. Pacemaker has this name for
 /// it.
 inline constexpr const char* reported_failure = "asyncmon";
 

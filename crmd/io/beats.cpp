@@ -74,13 +74,13 @@ bool Beats::is_news(Time now, const wire::Packet& packet) {
   if (!times_.patient || !of_session(packet) || packet.ballot || packet.urgent || !packet.fragments.empty())
     return true;
   Peer& peer = peers_.at(packet.from);
-  const bool leads_anew = packet.role == wire::Role::leader && packet.sent > peer.led_known;
-  if (leads_anew) peer.led_known = packet.sent;
+  const bool confirms_lead = packet.role == wire::Role::leader && packet.sent > peer.led_known;
+  if (confirms_lead) peer.led_known = packet.sent;
   const bool answers = std::exchange(peer.asked, false);
   const auto lasting = [](const wire::Packet& p) {
     return std::tie(p.boot, p.session, p.to_session, p.term, p.role, p.grants, p.deserts, p.ack);
   };
-  if (lasting(peer.known) == lasting(packet)) return leads_anew || answers || now >= fed_ + late();
+  if (lasting(peer.known) == lasting(packet)) return confirms_lead || answers || now >= fed_ + late();
   peer.known = packet;
   return true;
 }

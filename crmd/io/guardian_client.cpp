@@ -261,7 +261,7 @@ void GuardianClient::take(const guardian::State& state) {
             guardian::names_of(state.active), state.watchdog);
   complained_ = false;
   const bool first = talk_.meet(state);
-  if (callbacks_.on_state) callbacks_.on_state(state, first);  // may call hold()
+  if (callbacks_.on_state) callbacks_.on_state(state, first);  // may call guard()
   say(talk_.follow_up(state));
 }
 

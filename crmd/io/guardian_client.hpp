@@ -40,13 +40,13 @@ std::string find_guardian();
 class GuardianClient {
  public:
   struct Callbacks {
-    /// Called when a guardian has connected, each time. `first` is true for the first one of this crmd: its holdings
-    /// are from the previous crmd, to be adopted or released. State::laddered: a teardown that no crmd knows of yet.
+    /// Called when a guardian has connected, each time. `first` is true for the first one of this crmd: its resources
+    /// are from the previous crmd, to be adopted or released. State::teardown: a teardown that no crmd knows of yet.
     std::function<void(const guardian::State&, bool first)> on_state;
     /// Called when the lease has expired and the guardian has stopped the resources, at most twice: if something is
-    /// left, and when all is gone. Then only what was passed to hold() in the meantime is held.
+    /// left, and when all is gone. Then only what was passed to guard() in the meantime is guarded.
     std::function<void(const guardian::TeardownReport&)> on_teardown;
-    /// The guardian holds the list with this number, and the lease is valid. Otherwise on_laddered() is called.
+    /// The guardian has accepted the list with this number, and the lease is valid. Otherwise on_teardown() is called.
     std::function<void(std::uint64_t number)> on_accepted;
   };
 

@@ -33,7 +33,7 @@ class IpcServer {
 
   /// Replies to the request with this number. Nothing happens if its client has disconnected.
   void reply(std::uint64_t client, const wire::ipc::Reply& reply);
-  /// Accepts no more connections. Pending requests can still be answered.
+  /// Stops accepting connections. Pending requests can still be answered.
   void close();
 
  private:

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Pinger implements mode ping: it sends ICMP echo requests to the ping targets and to the addresses that the other node
 // should have. An answer is reported with the time at which its request was sent; a missing answer is not reported.
-// Requests contain a number that only this process knows, so that nobody can answer them in advance.
+// Requests contain a number that only this process knows, so that no host can answer them in advance.
 #pragma once
 
 #include <boost/asio/io_context.hpp>

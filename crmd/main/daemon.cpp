@@ -566,7 +566,7 @@ void Daemon::admit(std::uint64_t client, ipc::Request request, std::string user)
   });
 }
 
-void Daemon::perform(const controller::StartAgain& effect) {
+void Daemon::perform(const controller::ReplaceProcess& effect) {
   starting_again_ = true;
   tools_->reply(effect.client, ipc::Reply{0, "re-exec started", {}, {}});
   last_words_.expires_after(time_for_reply);

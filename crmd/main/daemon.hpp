@@ -65,7 +65,7 @@ class Daemon {
   void perform(const controller::RenewLease& effect);
   void perform(const controller::Reply& effect);
   void perform(const controller::ReplyCib& effect);
-  void perform(const controller::StartAgain& effect);
+  void perform(const controller::ReplaceProcess& effect);
   void perform(const controller::Reconfigured& effect);
   void perform(const controller::Ended& effect);
   void perform(const controller::Decide& question) { deciders_->ask(question); }
@@ -121,7 +121,7 @@ class Daemon {
   std::vector<std::string> service_addresses_;    // from the configuration: a node that answers there is alive
   Time last_step_{};                              // the core's time must never go back
   bool pump_is_due_ = false, leaving_ = false;
-  bool starting_again_ = false;    // the core gets no more events
+  bool starting_again_ = false;    // the core receives no further events
   std::uint64_t newest_vote_ = 0;  // counts StoreVote effects
   int exit_code_ = 0;
   Queries queries_, queries_of_users_;  // apart, so that users whom ACLs restrict cannot delay the others' queries

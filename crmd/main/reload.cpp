@@ -27,7 +27,7 @@ void Daemon::refuse_reload(std::optional<std::uint64_t> client, const Failure& w
 }
 
 /// Checks the new configuration and proposes it to the core. If a single change needs a restart, all changes are
-/// refused, because nobody has written a configuration with only a part of them.
+/// refused, because the administrator has not written a configuration with only a part of them.
 void Daemon::propose(std::optional<std::uint64_t> client, const Setting& read) {
   const config::NodeConf& self = setting_.conf.nodes[setting_.self];
   const config::Differences differences = config::compare(setting_.conf, read.conf, self.id);

@@ -27,13 +27,13 @@ Duration desertion_after(const Config& config) {
 }
 
 Lease::Lease(const Config& config)
-    : needs_nobody_(config.mode == Mode::none || config.nodes.size() == 1),
+    : needs_no_votes_(config.mode == Mode::none || config.nodes.size() == 1),
       length_(config.lease),
       restart_length_(config.lease + (config.deadtime + config.takeover_delay) * 98 / 100),
       others_needed_(config.nodes.size() / 2) {}
 
 void Lease::reconfigure(const Config& config) {
-  needs_nobody_ = config.mode == Mode::none || config.nodes.size() == 1;
+  needs_no_votes_ = config.mode == Mode::none || config.nodes.size() == 1;
   others_needed_ = config.nodes.size() / 2;
   const auto gone = [&](const auto& entry) {
     return std::ranges::find(config.nodes, entry.first, &Member::id) == config.nodes.end();
@@ -65,11 +65,11 @@ void Lease::agreed_restart(Time asked) {
 }
 
 void Lease::tick(Time now) {
-  if (needs_nobody_) authority_ = now + length_;
+  if (needs_no_votes_) authority_ = now + length_;
 }
 
 void Lease::heartbeat(Time sent) {
-  if (needs_nobody_) until_ = std::max(until_, sent + length_);
+  if (needs_no_votes_) until_ = std::max(until_, sent + length_);
 }
 
 }  // namespace systole::membership

@@ -78,12 +78,12 @@ class Lease {
   Time authority() const { return authority_; }
   /// Returns when the newest packet was sent that a majority has confirmed in this term; zero: none; never: not needed.
   Time confirmed() const {
-    if (needs_nobody_) return never;
+    if (needs_no_votes_) return never;
     return authority_ == Time{} ? Time{} : authority_ - length_;
   }
 
  private:
-  bool needs_nobody_ = false;
+  bool needs_no_votes_ = false;
   Duration length_, restart_length_;
   std::size_t others_needed_;  // for a majority, besides this node
   std::map<NodeId, Time> followers_, deserters_;

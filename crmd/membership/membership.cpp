@@ -218,7 +218,7 @@ void Membership::Impl::forgive_own_stall(Time now) {
   const Duration late = now - wake_at;
   // An answer to our offer that has waited here for so long proves nothing about the present.
   if (late > lost_after)
-    for (Peer& peer : peers) peer.offer_anew(fresh_number());
+    for (Peer& peer : peers) peer.renew_offer(fresh_number());
   if (config.mode == Mode::majority || late <= std::max(config.keepalive, config.deadtime / 4)) return;
   probe("daemon did not run for a while");
   say(Note::Level::warning,

@@ -195,7 +195,7 @@ class Membership {
   bool forgetful() const;          // the store was damaged, and no leader has sent a document since
   bool quorate() const;            // enough nodes for decisions: a majority, or with two nodes any leader
   Time lease_until() const;        // until when this node may run its resources
-  Duration restart_lease() const;  // how long held() extends the lease, counted from `asked`
+  Duration restart_lease() const;  // how long agreed_restart() extends the lease, counted from `asked`
   /// Leader: returns from when on a node that is not up runs no resources.
   Time released_at(NodeId peer) const;
   std::set<NodeId> up() const;  // including this node

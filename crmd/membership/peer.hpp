@@ -72,7 +72,7 @@ class Peer {
   /// The offer remains valid, because a hello may have been answered with it.
   void end();
   /// Answers to the previous offer no longer prove anything.
-  void offer_anew(std::uint64_t offer) { offer_ = offer; }
+  void renew_offer(std::uint64_t offer) { offer_ = offer; }
   /// Sets the session and sequence numbers of the next packet to this peer. hello_answer: it answers the newest hello.
   void address(Time now, wire::Packet& packet, bool hello_answer);
 

@@ -37,14 +37,14 @@ std::ptrdiff_t active_count(const Plan& plan, const Item& item) {
 }
 
 /// An impossible start is not made required: it only blocks what depends on it.
-Act& ask(Plan& plan, Item& item, Task task, int node, bool optional, const std::string& reason) {
-  Act* act = find_act(item, task, node);
+PlanAction& ask(Plan& plan, Item& item, Task task, int node, bool optional, const std::string& reason) {
+  PlanAction* act = find_action(item, task, node);
   if (act == nullptr) {
-    act = find_act(item, task, nowhere);
+    act = find_action(item, task, nowhere);
     if (act != nullptr && act->node == nowhere) {
       put_on(plan, *act, node);
     } else {
-      act = &add_act(plan, item, task, node, true, "");
+      act = &add_action(plan, item, task, node, true, "");
     }
   }
   if (!optional && item.managed && (task != Task::start || act->runnable)) require(*act, reason);
@@ -91,7 +91,7 @@ bool is_expected(const Item& item, int node) {
 void stop_all(Plan& plan, Item& item, bool optional, const std::string& why) {
   for (const int node : item.running_on) {
     if (is_expected(item, node)) continue;
-    Act& stop = ask(plan, item, Task::stop, node, optional, why);
+    PlanAction& stop = ask(plan, item, Task::stop, node, optional, why);
     if (item.allocated == nowhere) stop.cause = "node availability";
     if (item.stop_unexpected) stop.cause = "being multiply active";
     if (!item.managed) stop.runnable = false;
@@ -109,7 +109,8 @@ void restart(Plan& plan, Item& item, const Change& change) {
   if (item.role == Role::promoted) demote_all(plan, item, !again, change.why_down);
   stop_all(plan, item, !change.need_stop, change.why_down);
   if (item.role > item.next() || item.blocked || item.allocated == nowhere) return;
-  Act& start = ask(plan, item, Task::start, item.allocated, !change.need_stop && !change.need_start, change.why_up);
+  PlanAction& start =
+      ask(plan, item, Task::start, item.allocated, !change.need_stop && !change.need_start, change.why_up);
   start.pseudo = is_expected(item, item.allocated);
   if (item.role == Role::promoted) ask(plan, item, Task::promote, item.allocated, !again, why_role(plan, item));
 }
@@ -127,7 +128,7 @@ void change_role(Plan& plan, Item& item, const Change& change) {
   // If a stop turns out to be necessary later, this start brings the resource up again. It is required after a change
   // of parameters, and repeats a start that was in progress.
   if (next == Role::stopped || item.blocked) return;
-  Act& start = ask(plan, item, Task::start, item.allocated, !change.need_start, change.why_up);
+  PlanAction& start = ask(plan, item, Task::start, item.allocated, !change.need_start, change.why_up);
   if (item.start_pending && item.managed && start.optional)
     start.always = true, start.reason = "a start was in progress";
 }
@@ -136,37 +137,39 @@ void change_role(Plan& plan, Item& item, const Change& change) {
 /// is treated as managed.
 void own_edges(Plan& plan, Item& item) {
   if (!item.managed && (!plan.options.stonith || plan.options.have_stonith_device)) return;
-  for (Act* stop : find_acts(item, Task::stop)) {
+  for (PlanAction* stop : find_actions(item, Task::stop)) {
     const Flags flags = stop->aside ? edge::restart : edge::restart | edge::implies_then;
-    for (Act* start : find_acts(item, Task::start)) add_edge(plan, *stop, *start, flags);
-    if (Act* demote = find_act(item, Task::demote, stop->node)) add_edge(plan, *demote, *stop, edge::demote_first);
+    for (PlanAction* start : find_actions(item, Task::start)) add_edge(plan, *stop, *start, flags);
+    if (PlanAction* demote = find_action(item, Task::demote, stop->node))
+      add_edge(plan, *demote, *stop, edge::demote_first);
   }
-  Act* promote = find_act(item, Task::promote, nowhere);
+  PlanAction* promote = find_action(item, Task::promote, nowhere);
   if (promote == nullptr) return;
-  for (Act* start : find_acts(item, Task::start)) {
+  for (PlanAction* start : find_actions(item, Task::start)) {
     add_edge(plan, *start, *promote, edge::needs_first | edge::implies_then);
   }
   const bool member = item.parent != nullptr && item.parent->kind == Kind::group;  // the group has this edge as a whole
-  for (Act* demote : member ? std::vector<Act*>{} : find_acts(item, Task::demote))
+  for (PlanAction* demote : member ? std::vector<PlanAction*>{} : find_actions(item, Task::demote))
     add_edge(plan, *demote, *promote, edge::order);
 }
 
 void clear_failures(Plan& plan, Item& item) {
   for (std::size_t node = 0; item.orphan && item.parent == nullptr && node < plan.nodes.size(); ++node) {
     if (!item.managed || !plan.nodes[node].online || effective_fail_count(plan, item, int(node)).points <= 0) continue;
-    Act& act = add_act(plan, item, Task::clear_failure, int(node), false, "it is no longer in the configuration");
-    for (Act* stop : find_acts(item, Task::stop)) add_edge(plan, act, *stop, edge::order);
+    PlanAction& act =
+        add_action(plan, item, Task::clear_failure, int(node), false, "it is no longer in the configuration");
+    for (PlanAction* stop : find_actions(item, Task::stop)) add_edge(plan, act, *stop, edge::order);
   }
 }
 
 /// Makes cancelling and forgetting wait for a stop, and a start wait for forgetting.
-void history_edges(Plan& plan, Item& item, const std::vector<Act*>& cancels) {
-  for (Act* stop : find_acts(item, Task::stop)) {
-    for (Act* act : cancels) add_edge(plan, *stop, *act, edge::order);
-    for (Act* act : find_acts(item, Task::forget)) add_edge(plan, *stop, *act, edge::order);
+void history_edges(Plan& plan, Item& item, const std::vector<PlanAction*>& cancels) {
+  for (PlanAction* stop : find_actions(item, Task::stop)) {
+    for (PlanAction* act : cancels) add_edge(plan, *stop, *act, edge::order);
+    for (PlanAction* act : find_actions(item, Task::forget)) add_edge(plan, *stop, *act, edge::order);
   }
-  for (Act* forgotten : find_acts(item, Task::forget))
-    for (Act* start : find_acts(item, Task::start)) add_edge(plan, *forgotten, *start, edge::order);
+  for (PlanAction* forgotten : find_actions(item, Task::forget))
+    for (PlanAction* start : find_actions(item, Task::start)) add_edge(plan, *forgotten, *start, edge::order);
 }
 
 /// Without quorum, no-quorum-policy=demote demotes a promoted resource but leaves it on its node, so this comes last.
@@ -178,8 +181,8 @@ void give_up_role(const Plan& plan, Item& item) {
 }
 
 void create_for_leaf(Plan& plan, Item& item) {
-  const std::vector<Act*> cancels = find_acts(item, Task::cancel);
-  for (Act* cancel : cancels)  // a stop ends the monitors anyway
+  const std::vector<PlanAction*> cancels = find_actions(item, Task::cancel);
+  for (PlanAction* cancel : cancels)  // a stop ends the monitors anyway
     if (item.allocated == nowhere && !plan.view.can.trust_history) cancel->runnable = false;
   give_up_role(plan, item);
   const Change change = change_of(plan, item);
@@ -202,21 +205,22 @@ std::vector<Task> tasks_of(const Item& item) {
 }
 
 void bracket(Plan& plan, Item& collective, Task task) {
-  Act& begin = add_act(plan, collective, task, nowhere, true, "");
-  Act& end = add_act(plan, collective, completion(task), nowhere, true, "");
+  PlanAction& begin = add_action(plan, collective, task, nowhere, true, "");
+  PlanAction& end = add_action(plan, collective, completion(task), nowhere, true, "");
   const bool spans =
       task == Task::start || task == Task::stop || (task == Task::demote && collective.kind == Kind::clone);
   if (spans) add_edge(plan, begin, end, edge::order);
   const Flags shown = collective.kind == Kind::clone && task == Task::promote ? edge::order : edge::shown;
   for (Item* child : collective.children) {
-    for (Act* act : find_acts(*child, task)) add_edge(plan, begin, *act, shown);
-    for (Act* act : find_acts(*child, child->leaf() ? task : completion(task))) add_edge(plan, *act, end, shown);
+    for (PlanAction* act : find_actions(*child, task)) add_edge(plan, begin, *act, shown);
+    for (PlanAction* act : find_actions(*child, child->leaf() ? task : completion(task)))
+      add_edge(plan, *act, end, shown);
     if (task == Task::stop) add_probe_edges(plan, *child, end);
   }
 }
 
 void link(Plan& plan, Item& item, Task first, Task then, Flags flags) {
-  Act *a = find_act(item, first, nowhere), *b = find_act(item, then, nowhere);
+  PlanAction *a = find_action(item, first, nowhere), *b = find_action(item, then, nowhere);
   if (a != nullptr && b != nullptr) add_edge(plan, *a, *b, flags);
 }
 
@@ -236,9 +240,9 @@ void clone_edges(Plan& plan, Item& clone) {
 void hold_promotions(Plan& plan, Item& clone) {
   for (Item* down : leaves(clone)) {
     if (down->role != Role::promoted || down->next() == Role::promoted) continue;
-    for (Act* demote : find_acts(*down, Task::demote))
+    for (PlanAction* demote : find_actions(*down, Task::demote))
       for (Item* up : leaves(clone))
-        for (Act* promote : up == down ? std::vector<Act*>{} : find_acts(*up, Task::promote))
+        for (PlanAction* promote : up == down ? std::vector<PlanAction*>{} : find_actions(*up, Task::promote))
           add_edge(plan, *demote, *promote, edge::needs_first);
   }
 }
@@ -246,10 +250,10 @@ void hold_promotions(Plan& plan, Item& clone) {
 /// A member that will not do its part gets an impossible action, which blocks what must come after it or be with the
 /// whole.
 void miss_members(Plan& plan, Item& collective, Task task) {
-  Act* end = find_act(collective, completion(task), nowhere);
+  PlanAction* end = find_action(collective, completion(task), nowhere);
   for (Item* member : end == nullptr ? std::vector<Item*>{} : collective.children)
-    if (member->leaf() && find_act(*member, task, nowhere) == nullptr)
-      add_edge(plan, add_act(plan, *member, task, nowhere, true, ""), *end, edge::shown);
+    if (member->leaf() && find_action(*member, task, nowhere) == nullptr)
+      add_edge(plan, add_action(plan, *member, task, nowhere, true, ""), *end, edge::shown);
 }
 
 void group_edges(Plan& plan, Item& group) {
@@ -259,18 +263,19 @@ void group_edges(Plan& plan, Item& group) {
   Item* last_active = nullptr;
   for (Item* member : group.children) {  // skips members that are not running
     if (member->running_on.empty()) continue;
-    for (Act* first : find_acts(*member, Task::stop))
-      for (Act* then : last_active == nullptr ? std::vector<Act*>{} : find_acts(*last_active, Task::stop))
+    for (PlanAction* first : find_actions(*member, Task::stop))
+      for (PlanAction* then :
+           last_active == nullptr ? std::vector<PlanAction*>{} : find_actions(*last_active, Task::stop))
         add_edge(plan, *first, *then, edge::order);
     last_active = member;
   }
   for (std::size_t i = 1; i < group.children.size(); ++i) {
     Item &before = *group.children[i - 1], &member = *group.children[i];
     for (const Task up : {Task::start, Task::promote}) {
-      for (Act* then : find_acts(member, up))
-        add_edge(plan, *find_act(before, up, nowhere), *then, edge::needs_first | edge::implies_then);
-      for (Act* then : find_acts(before, opposite(up))) {
-        for (Act* first : find_acts(member, opposite(up)))
+      for (PlanAction* then : find_actions(member, up))
+        add_edge(plan, *find_action(before, up, nowhere), *then, edge::needs_first | edge::implies_then);
+      for (PlanAction* then : find_actions(before, opposite(up))) {
+        for (PlanAction* first : find_actions(member, opposite(up)))
           add_edge(plan, *first, *then, up == Task::start ? edge::restart : edge::order);
         if (up == Task::start) add_probe_edges(plan, member, *then);
       }
@@ -283,10 +288,10 @@ void order_instances(Plan& plan, Item& clone) {
   const auto end = [](const Item& item, Task task) { return item.leaf() ? task : completion(task); };
   for (std::size_t i = 1; i < clone.children.size(); ++i) {
     Item &before = *clone.children[i - 1], &after = *clone.children[i];
-    for (Act* first : find_acts(before, end(before, Task::start)))
-      for (Act* then : find_acts(after, Task::start)) add_edge(plan, *first, *then, edge::order);
-    for (Act* first : find_acts(after, end(after, Task::stop)))
-      for (Act* then : find_acts(before, Task::stop)) add_edge(plan, *first, *then, edge::order);
+    for (PlanAction* first : find_actions(before, end(before, Task::start)))
+      for (PlanAction* then : find_actions(after, Task::start)) add_edge(plan, *first, *then, edge::order);
+    for (PlanAction* first : find_actions(after, end(after, Task::stop)))
+      for (PlanAction* then : find_actions(before, Task::stop)) add_edge(plan, *first, *then, edge::order);
   }
 }
 
@@ -303,7 +308,7 @@ void create_for(Plan& plan, Item& item) {
 
 }  // namespace
 
-void create_acts(Plan& plan) {
+void create_actions(Plan& plan) {
   for (Item* root : plan.roots) create_for(plan, *root);
 }
 

@@ -19,7 +19,7 @@ namespace {
 
 enum class Effect { none, location, role };
 
-Effect effect_of(const Coloc& colocation, const Item& dependent, const Item& primary) {
+Effect effect_of(const PlanColocation& colocation, const Item& dependent, const Item& primary) {
   if (primary.provisional) return Effect::none;
   const Item* clone = clone_of(dependent);
   if (colocation.dependent_role && *colocation.dependent_role >= Role::unpromoted && clone != nullptr &&
@@ -47,7 +47,7 @@ void bind(Item& dependent, std::string words) {
   if (std::ranges::find(dependent.bound, words) == dependent.bound.end()) dependent.bound.push_back(std::move(words));
 }
 
-void to_weights(Plan& plan, Item& dependent, const Item& primary, const Coloc& colocation) {
+void to_weights(Plan& plan, Item& dependent, const Item& primary, const PlanColocation& colocation) {
   const int place = primary.allocated;
   if (place == nowhere && colocation.score.points < 0) return;
   Weights work = dependent.weights;
@@ -75,7 +75,7 @@ void to_weights(Plan& plan, Item& dependent, const Item& primary, const Coloc& c
   for (Note& each : notes) dependent.notes.push_back(std::move(each));
 }
 
-void to_priority(Plan& plan, Item& dependent, const Item& primary, const Coloc& colocation) {
+void to_priority(Plan& plan, Item& dependent, const Item& primary, const PlanColocation& colocation) {
   if (primary.allocated == nowhere || dependent.allocated == nowhere) return;
   if (primary.allocated != dependent.allocated) {
     if (colocation.score.points >= Score::inf && colocation.dependent_role == Role::promoted) {
@@ -106,7 +106,7 @@ void only_on(Plan& plan, Item& dependent, const std::set<int>& places, const std
 }
 
 /// Binds a dependent that is being placed to the nodes on which the primary has the role.
-void bind_to_role(Plan& plan, Item& dependent, const Item& primary, const Coloc& colocation) {
+void bind_to_role(Plan& plan, Item& dependent, const Item& primary, const PlanColocation& colocation) {
   const bool must = colocation.score.points >= Score::inf;
   // If both must be promoted, the dependent may run elsewhere without that role.
   const bool both = colocation.dependent_role == Role::promoted && colocation.primary_role == Role::promoted;
@@ -134,7 +134,7 @@ void bind_to_role(Plan& plan, Item& dependent, const Item& primary, const Coloc&
                         to_words(*colocation.primary_role)));
 }
 
-void with_promotable(Plan& plan, Item& dependent, Item& primary, const Coloc& colocation) {
+void with_promotable(Plan& plan, Item& dependent, Item& primary, const PlanColocation& colocation) {
   if (!dependent.provisional) {  // it is already placed; only its role can still change
     if (colocation.dependent_role != Role::promoted) return;
     if (instance_on(primary, location(dependent), colocation.primary_role) != nullptr) {
@@ -157,7 +157,7 @@ Item* partner_of(const Plan& plan, const Item& dependent, const Item& primary) {
 }
 
 /// An instance of an interleaved clone is paired with one on its node; other dependents follow all instances.
-void with_clone(Plan& plan, Item& dependent, Item& primary, const Coloc& colocation) {
+void with_clone(Plan& plan, Item& dependent, Item& primary, const PlanColocation& colocation) {
   if (primary.promotable && colocation.primary_role) return with_promotable(plan, dependent, primary, colocation);
   const Item* clone = clone_of(dependent);
   // An instance that keeps apart from one partner only would swap places with another again and again, as in Pacemaker.
@@ -214,7 +214,7 @@ void add_wish(const Plan& plan, const Item& item, Weights& work, double factor, 
 
 }  // namespace
 
-void apply_colocation(Plan& plan, Item& dependent, Item& primary, const Coloc& colocation) {
+void apply_colocation(Plan& plan, Item& dependent, Item& primary, const PlanColocation& colocation) {
   if (primary.kind == Kind::clone) {
     if (!primary.provisional) with_clone(plan, dependent, primary, colocation);
     return;
@@ -236,7 +236,7 @@ void apply_colocation(Plan& plan, Item& dependent, Item& primary, const Coloc& c
   }
 }
 
-void apply_this_with(Plan& plan, Item& item, const Coloc& colocation) {
+void apply_this_with(Plan& plan, Item& item, const PlanColocation& colocation) {
   const bool may_revert = colocation.dependent_role == Role::promoted ||
                           (colocation.score.points < 0 && colocation.score.points > -Score::inf);
   Weights before;
@@ -268,9 +268,9 @@ void add_colocated_scores(Plan& plan, Item& item, Weights& into, double factor, 
   } else if (plan.colocations_followed < colocations_followed_max) {
     const Item& last = item.kind == Kind::group ? *item.children.back() : item;
     const double sign = factor < 0 ? -1.0 : 1.0;
-    const std::vector<const Coloc*> heard = all_heard(last);
+    const std::vector<const PlanColocation*> heard = all_heard(last);
     plan.colocations_followed += heard.size();
-    for (const Coloc* colocation : heard)
+    for (const PlanColocation* colocation : heard)
       add_colocated_scores(plan, *colocation->dependent, work, sign * colocation->score.points / Score::inf,
                            made_active(select));
   }
@@ -299,7 +299,7 @@ void add_primaries(Plan& plan, Item& item, Weights& into, double factor, bool ow
   const bool possible = any_available(plan, work);
   if (possible && plan.colocations_followed < colocations_followed_max) {
     plan.colocations_followed += item.this_with.size();
-    for (const Coloc* colocation : item.this_with) {
+    for (const PlanColocation* colocation : item.this_with) {
       const double weakened = (factor < 0 ? -1.0 : 1.0) * colocation->score.points / Score::inf;
       add_primaries(plan, *colocation->primary, work, weakened, false);
     }
@@ -315,7 +315,7 @@ Weights scores_with_primaries(Plan& plan, Item& item) {
   return scores;
 }
 
-void add_dependent_scores(Plan& plan, Item& item, const Coloc& colocation) {
+void add_dependent_scores(Plan& plan, Item& item, const PlanColocation& colocation) {
   const double factor = double(colocation.score.points) / Score::inf;
   const Weights before = item.weights;
   add_colocated_scores(plan, *colocation.dependent, item.weights, factor,
@@ -330,11 +330,11 @@ void add_dependent_scores(Plan& plan, Item& item, const Coloc& colocation) {
 
 namespace {
 /// A clone's constraints apply to its instances; optional ones only if there are fewer instances than nodes.
-void from_above(const Item& item, bool dependent, std::vector<const Coloc*>& found) {
+void from_above(const Item& item, bool dependent, std::vector<const PlanColocation*>& found) {
   const Item* parent = item.parent;
   if (parent == nullptr || (parent->provisional && !parent->assigning)) return;
   if (parent->kind == Kind::clone) {
-    for (const Coloc* colocation : dependent ? parent->this_with : parent->heard) {
+    for (const PlanColocation* colocation : dependent ? parent->this_with : parent->heard) {
       const bool always = colocation->score.points < 0 || (dependent && colocation->mandatory());
       if (always || parent->all_colocations) found.push_back(colocation);
     }
@@ -348,7 +348,7 @@ void from_above(const Item& item, bool dependent, std::vector<const Coloc*>& fou
     const auto end = std::ranges::find(parent->children, &item);
     if (dependent && std::any_of(parent->children.begin(), end, [](const Item* before) { return !before->managed; }))
       std::ranges::copy_if(own, std::back_inserter(found),
-                           [](const Coloc* each) { return each->score == Score::infinity(); });
+                           [](const PlanColocation* each) { return each->score == Score::infinity(); });
     return;
   }
   found.insert(found.end(), own.begin(), own.end());
@@ -356,14 +356,14 @@ void from_above(const Item& item, bool dependent, std::vector<const Coloc*>& fou
 }
 }  // namespace
 
-std::vector<const Coloc*> all_this_with(const Item& item) {
-  std::vector<const Coloc*> found = item.this_with;
+std::vector<const PlanColocation*> all_this_with(const Item& item) {
+  std::vector<const PlanColocation*> found = item.this_with;
   from_above(item, true, found);
   return found;
 }
 
-std::vector<const Coloc*> all_heard(const Item& item) {
-  std::vector<const Coloc*> found = item.heard;
+std::vector<const PlanColocation*> all_heard(const Item& item) {
+  std::vector<const PlanColocation*> found = item.heard;
   from_above(item, false, found);
   return found;
 }

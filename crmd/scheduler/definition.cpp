@@ -90,9 +90,9 @@ Changed changed_since(const Plan& plan, const Item& item, int node, const cib::O
 }
 
 void drop_reloads(Plan& plan) {
-  for (Act& reload : plan.acts) {
+  for (PlanAction& reload : plan.acts) {
     if (reload.task != Task::reload) continue;
-    for (const Act* act : reload.item->acts)
+    for (const PlanAction* act : reload.item->acts)
       if ((act->task == Task::stop || act->task == Task::demote) && act->required()) reload.optional = true;
   }
 }

@@ -151,7 +151,7 @@ std::string sentence_for(const Plan& plan, const Item& item) {
     const std::string why = comparison(plan, item);
     return why.empty() ? "stopped: there is no node" : fmt::format("stopped: {}", why);
   }
-  const Act* start = find_act(item, Task::start, item.allocated);
+  const PlanAction* start = find_action(item, Task::start, item.allocated);
   if (start != nullptr && !start->runnable)
     return fmt::format("cannot start on {}: {}", plan.node_name(item.allocated), start->reason);
   std::string text = fmt::format("runs on {}: score {} ({})", plan.node_name(item.allocated),
@@ -172,7 +172,7 @@ void explain(const Plan& plan, Transition& transition) {
     Decision decision;
     decision.resource = ResourceId{item.id};
     if (item.allocated != nowhere) decision.node = plan.nodes[std::size_t(item.allocated)].name;
-    const Act* start = item.allocated == nowhere ? nullptr : find_act(item, Task::start, item.allocated);
+    const PlanAction* start = item.allocated == nowhere ? nullptr : find_action(item, Task::start, item.allocated);
     const bool runs = item.allocated != nowhere && (start == nullptr || start->runnable || !item.managed);
     decision.role = to_words(runs ? item.next() : Role::stopped);
     if (!runs) decision.node = {};

@@ -21,9 +21,9 @@ bool might_be_there(const Item& item, int node) {
   return item.weights[std::size_t(node)].present && !item.known_on.contains(node);
 }
 
-void hold_starts(Plan& plan, Item& item, Act& fence) {
+void hold_starts(Plan& plan, Item& item, PlanAction& fence) {
   for (const Task task : {Task::start, Task::promote}) {
-    for (Act* act : find_acts(item, task)) {
+    for (PlanAction* act : find_actions(item, task)) {
       if (needs_fencing(plan, item)) {
         add_edge(plan, fence, *act, edge::order);
       } else if (task == Task::start && needs_of(plan, item) == Needs::quorum && might_be_there(item, fence.node)) {
@@ -33,32 +33,32 @@ void hold_starts(Plan& plan, Item& item, Act& fence) {
   }
 }
 
-void imply(Plan& plan, Item& item, Act& act, Act& fence) {
+void imply(Plan& plan, Item& item, PlanAction& act, PlanAction& fence) {
   act.pseudo = act.runnable = true;
   if (needs_fencing(plan, item)) add_edge(plan, fence, act, edge::order);
 }
 
-void imply_stops(Plan& plan, Item& item, Act& fence) {
+void imply_stops(Plan& plan, Item& item, PlanAction& fence) {
   const PlanNode& node = plan.nodes[std::size_t(fence.node)];
-  for (Act* stop : find_acts(item, Task::stop)) {
+  for (PlanAction* stop : find_actions(item, Task::stop)) {
     if (stop->node != fence.node) continue;
     imply(plan, item, *stop, fence);
     Item& top = top_of(item);
-    Act* whole = &top == &item ? nullptr : find_act(top, Task::stop, nowhere);
+    PlanAction* whole = &top == &item ? nullptr : find_action(top, Task::stop, nowhere);
     if (whole != nullptr && needs_fencing(plan, item)) add_edge(plan, fence, *whole, edge::order);
   }
-  for (Act* demote : find_acts(item, Task::demote))
+  for (PlanAction* demote : find_actions(item, Task::demote))
     if (demote->node == fence.node && (!node.online || node.unclean || item.failed)) imply(plan, item, *demote, fence);
 }
 
-Act& add_node_act(Plan& plan, Task task, int node, std::string reason) {
-  Act& act = add_act(plan, plan.cluster, task, node, false, std::move(reason));
+PlanAction& add_node_action(Plan& plan, Task task, int node, std::string reason) {
+  PlanAction& act = add_action(plan, plan.cluster, task, node, false, std::move(reason));
   act.runnable = true;
   return act;
 }
 
 /// priority-fencing-delay protects the node with the most important resources. A promoted instance counts one more.
-void set_priority_delay(const Plan& plan, Act& fence) {
+void set_priority_delay(const Plan& plan, PlanAction& fence) {
   const auto delay = cib::property(plan.configuration, "priority-fencing-delay");
   if (!delay || parse_duration(*delay).value_or(Duration{}) <= Duration{}) return;
   std::vector<std::int64_t> sums(plan.nodes.size());
@@ -70,8 +70,8 @@ void set_priority_delay(const Plan& plan, Act& fence) {
   if (least != most) fence.extra_meta["priority_fencing_delay"] = sums[std::size_t(fence.node)] == most ? *delay : "0";
 }
 
-Act& fence(Plan& plan, int node) {
-  Act& act = add_node_act(plan, Task::fence, node, plan.nodes[std::size_t(node)].fence_why);
+PlanAction& fence(Plan& plan, int node) {
+  PlanAction& act = add_node_action(plan, Task::fence, node, plan.nodes[std::size_t(node)].fence_why);
   set_priority_delay(plan, act);
   for (Item& item : plan.items) {
     if (!item.leaf() || !item.managed) continue;
@@ -81,12 +81,12 @@ Act& fence(Plan& plan, int node) {
   return act;
 }
 
-Act& shut_down(Plan& plan, int node) {
-  Act& act = add_node_act(plan, Task::shutdown, node, "shutdown was requested");
+PlanAction& shut_down(Plan& plan, int node) {
+  PlanAction& act = add_node_action(plan, Task::shutdown, node, "shutdown was requested");
   for (Item& item : plan.items) {
     if (!item.leaf() || item.maintenance || plan.nodes[std::size_t(node)].maintenance) continue;
     if (!item.managed && !item.blocked) continue;
-    for (Act* stop : find_acts(item, Task::stop)) {
+    for (PlanAction* stop : find_actions(item, Task::stop)) {
       if (stop->node != node) continue;
       stop->optional = false;
       add_edge(plan, *stop, act, edge::needs_first);
@@ -103,16 +103,16 @@ bool can_fence(const Plan& plan, const PlanNode& node) {
   return plan.view.quorate || options.no_quorum_policy == "ignore" || node.online;
 }
 
-void create_node_acts(Plan& plan) {
+void create_node_actions(Plan& plan) {
   const bool any_managed =
       std::ranges::any_of(plan.items, [](const Item& item) { return item.leaf() && item.managed; });
-  std::vector<Act*> fencing, leaving;
-  Act* of_dc = nullptr;
+  std::vector<PlanAction*> fencing, leaving;
+  PlanAction* of_dc = nullptr;
   for (std::size_t node = 0; node < plan.nodes.size(); ++node) {
     const PlanNode& facts = plan.nodes[node];
     const bool is_dc = facts.name == plan.view.dc;
     if (any_managed && facts.unclean && can_fence(plan, facts)) {
-      Act& act = fence(plan, int(node));
+      PlanAction& act = fence(plan, int(node));
       if (is_dc) {
         of_dc = &act;
         continue;
@@ -120,7 +120,7 @@ void create_node_acts(Plan& plan) {
       if (!plan.options.concurrent_fencing && !fencing.empty()) add_edge(plan, *fencing.back(), act, edge::order);
       fencing.push_back(&act);
     } else if (facts.online && facts.leaving && !plan.view.can.manage_nodes) {
-      Act& act = shut_down(plan, int(node));
+      PlanAction& act = shut_down(plan, int(node));
       if (is_dc) {
         of_dc = &act;
       } else {
@@ -130,8 +130,8 @@ void create_node_acts(Plan& plan) {
   }
   if (of_dc == nullptr) return;  // the leader comes last
   if (of_dc->task == Task::shutdown)
-    for (Act* act : leaving) add_edge(plan, *act, *of_dc, edge::order);
-  for (Act* act : fencing)
+    for (PlanAction* act : leaving) add_edge(plan, *act, *of_dc, edge::order);
+  for (PlanAction* act : fencing)
     if (plan.options.concurrent_fencing || act == fencing.back()) add_edge(plan, *act, *of_dc, edge::order);
 }
 

@@ -95,7 +95,7 @@ bool quorum_forbids(const Plan& plan, const Item& item, Task task) {
 }
 }  // namespace
 
-void put_on(const Plan& plan, Act& act, int node) {
+void put_on(const Plan& plan, PlanAction& act, int node) {
   act.node = node;
   if (act.pseudo) return;
   act.runnable = node != nowhere && reachable(plan.nodes[std::size_t(node)]);
@@ -107,8 +107,8 @@ void put_on(const Plan& plan, Act& act, int node) {
   if (act.task == Task::start) act.cause = plan.options.no_quorum_policy == "freeze" ? "quorum freeze" : "no quorum";
 }
 
-Act& add_act(Plan& plan, Item& item, Task task, int node, bool optional, std::string reason) {
-  Act& act = plan.acts.emplace_back();
+PlanAction& add_action(Plan& plan, Item& item, Task task, int node, bool optional, std::string reason) {
+  PlanAction& act = plan.acts.emplace_back();
   act.index = plan.acts.size() - 1;
   act.item = &item;
   act.task = task;
@@ -124,57 +124,57 @@ Act& add_act(Plan& plan, Item& item, Task task, int node, bool optional, std::st
   return act;
 }
 
-void add_probe_edges(Plan& plan, const Item& first, Act& then) {
+void add_probe_edges(Plan& plan, const Item& first, PlanAction& then) {
   if (&first == then.item) return;
-  for (Act* probe : find_acts(first, Task::probe)) add_edge(plan, *probe, then, edge::order);
+  for (PlanAction* probe : find_actions(first, Task::probe)) add_edge(plan, *probe, then, edge::order);
 }
 
-Act& add_unplaced(Plan& plan, Item& item, Task task) {
-  Act* known = find_act(item, task, nowhere);
-  Act& act = known != nullptr ? *known : add_act(plan, item, task, nowhere, true, "");
-  for (Act* stop : task == Task::start ? find_acts(item, Task::stop) : std::vector<Act*>{}) {
+PlanAction& add_unplaced(Plan& plan, Item& item, Task task) {
+  PlanAction* known = find_action(item, task, nowhere);
+  PlanAction& act = known != nullptr ? *known : add_action(plan, item, task, nowhere, true, "");
+  for (PlanAction* stop : task == Task::start ? find_actions(item, Task::stop) : std::vector<PlanAction*>{}) {
     add_edge(plan, *stop, act, edge::restart | edge::implies_then);
     if (stop->required()) require(act, stop->reason);
   }
   if (item.parent == nullptr) return act;
-  if (Act* begin = find_act(*item.parent, task, nowhere)) add_edge(plan, *begin, act, edge::order);
-  if (Act* end = find_act(*item.parent, completion(task), nowhere)) add_edge(plan, act, *end, edge::order);
+  if (PlanAction* begin = find_action(*item.parent, task, nowhere)) add_edge(plan, *begin, act, edge::order);
+  if (PlanAction* end = find_action(*item.parent, completion(task), nowhere)) add_edge(plan, act, *end, edge::order);
   return act;
 }
 
-Act* find_act(const Item& item, Task task, int node) {
-  for (Act* act : item.acts) {
+PlanAction* find_action(const Item& item, Task task, int node) {
+  for (PlanAction* act : item.acts) {
     if (act->task == task && (node == nowhere || act->node == node)) return act;
   }
   return nullptr;
 }
 
-std::vector<Act*> find_acts(const Item& item, Task task) {
-  std::vector<Act*> found;
-  std::ranges::copy_if(item.acts, std::back_inserter(found), [&](const Act* act) { return act->task == task; });
+std::vector<PlanAction*> find_actions(const Item& item, Task task) {
+  std::vector<PlanAction*> found;
+  std::ranges::copy_if(item.acts, std::back_inserter(found), [&](const PlanAction* act) { return act->task == task; });
   return found;
 }
 
-void require(Act& act, const std::string& reason) {
+void require(PlanAction& act, const std::string& reason) {
   if (!act.optional) return;
   act.optional = false;
   if (act.reason.empty()) act.reason = reason;
 }
 
-void add_edge(Plan& plan, Act& first, Act& then, Flags flags) {
+void add_edge(Plan& plan, PlanAction& first, PlanAction& then, Flags flags) {
   if (&first != &then) plan.edges.push_back({&first, &then, flags});
 }
 
 namespace {
-ActState look_at_group(Act& act, int node) {
+ActState look_at_group(PlanAction& act, int node) {
   const Task task = beginning(act.task);
   ActState state{.optional = true, .runnable = true};
   for (Item* member : act.item->children) {
-    const Act* below = find_act(*member, task, node);
+    const PlanAction* below = find_action(*member, task, node);
     if (below == nullptr) {
       // A member that will not start or be promoted blocks the end of the group's action, not the beginning.
       if (task == Task::stop || task == Task::demote) continue;
-      const bool elsewhere = find_act(*member, task, nowhere) != nullptr;
+      const bool elsewhere = find_action(*member, task, nowhere) != nullptr;
       if (elsewhere || task != act.task) state.runnable = false;
       if (!elsewhere && task != act.task) act.runnable = false;
       continue;
@@ -185,10 +185,11 @@ ActState look_at_group(Act& act, int node) {
   return state;
 }
 
-ActState look_at_clone(Act& act, int node) {
+ActState look_at_clone(PlanAction& act, int node) {
   ActState state{.optional = true, .runnable = false};
   for (Item* child : act.item->children) {
-    Act* below = find_act(*child, child->leaf() ? beginning(act.task) : act.task, child->leaf() ? node : nowhere);
+    PlanAction* below =
+        find_action(*child, child->leaf() ? beginning(act.task) : act.task, child->leaf() ? node : nowhere);
     if (below == nullptr) continue;
     const ActState each = look_at(*below, node);
     if (!each.optional) state.optional = act.optional = false;
@@ -200,7 +201,7 @@ ActState look_at_clone(Act& act, int node) {
 
 }  // namespace
 
-ActState look_at(Act& act, int node) {
+ActState look_at(PlanAction& act, int node) {
   if (act.item->kind == Kind::clone) return look_at_clone(act, node);
   if (act.item->kind == Kind::group) return look_at_group(act, node);
   return {.optional = act.optional, .runnable = act.runnable};

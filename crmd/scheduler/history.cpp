@@ -24,7 +24,7 @@ bool agent_changed(const Item& item, const cib::ResourceHistory& history) {
 void forget(Plan& plan, Item& item, int node, const std::string& why) {
   const PlanNode& facts = plan.nodes[std::size_t(node)];
   if (plan.view.can.trust_history || item.failed || facts.unclean || !facts.online) return;
-  add_act(plan, item, Task::forget, node, false, why).runnable = true;
+  add_action(plan, item, Task::forget, node, false, why).runnable = true;
 }
 
 /// The valid entries of a history, in order: those since the last start, or since the last stop if that was later.
@@ -61,9 +61,9 @@ void reload(Plan& plan, Item& item, int node) {
   if (!item.managed || item.failed) return;
   // It may have started with either definition, so it needs a restart.
   if (item.start_pending)
-    return require(add_act(plan, item, Task::stop, node, false, "its definition has changed"), "");
-  if (find_act(item, Task::reload, node) == nullptr)
-    add_act(plan, item, Task::reload, node, false, "its definition has changed");
+    return require(add_action(plan, item, Task::stop, node, false, "its definition has changed"), "");
+  if (find_action(item, Task::reload, node) == nullptr)
+    add_action(plan, item, Task::reload, node, false, "its definition has changed");
 }
 
 /// Returns true if the parameters have changed.
@@ -74,14 +74,14 @@ bool renew(Plan& plan, Item& item, int node, const cib::OperationResult& entry) 
       break;
     case Changed::needs_restart:
       item.redefined = true;
-      if (find_act(item, Task::start, nowhere) == nullptr)
-        add_act(plan, item, Task::start, nowhere, true, "").cause = "resource definition change";
+      if (find_action(item, Task::start, nowhere) == nullptr)
+        add_action(plan, item, Task::start, nowhere, true, "").cause = "resource definition change";
       break;
     case Changed::needs_reload:
       reload(plan, item, node);
       break;
     case Changed::needs_recurring:
-      recurring_act(plan, item, node, entry.operation, entry.interval).again = true;
+      recurring_action(plan, item, node, entry.operation, entry.interval).again = true;
       break;
   }
   return changed != Changed::no;
@@ -89,9 +89,9 @@ bool renew(Plan& plan, Item& item, int node, const cib::OperationResult& entry) 
 
 /// A failure with another definition says nothing about the current one.
 void forgive(Plan& plan, Item& item, int node) {
-  if (effective_fail_count(plan, item, node).points == 0 || find_act(item, Task::clear_failure, node) != nullptr)
+  if (effective_fail_count(plan, item, node).points == 0 || find_action(item, Task::clear_failure, node) != nullptr)
     return;
-  add_act(plan, item, Task::clear_failure, node, false, "its definition has changed");
+  add_action(plan, item, Task::clear_failure, node, false, "its definition has changed");
 }
 
 void check_entry(Plan& plan, const Seen& seen, const cib::OperationResult& entry) {
@@ -99,10 +99,10 @@ void check_entry(Plan& plan, const Seen& seen, const cib::OperationResult& entry
   const bool recurring = entry.interval != Duration{};
   const bool quiet = item.maintenance || plan.nodes[std::size_t(seen.node)].maintenance;
   if (recurring && quiet) {
-    cancelling_act(plan, item, seen.node, entry.operation, entry.interval, "maintenance");
+    cancelling_action(plan, item, seen.node, entry.operation, entry.interval, "maintenance");
   } else if (recurring && find_operation(item, entry.operation, entry.interval) == nullptr) {
     if (plan.options.stop_orphan_actions)
-      cancelling_act(plan, item, seen.node, entry.operation, entry.interval, "it is no longer configured");
+      cancelling_action(plan, item, seen.node, entry.operation, entry.interval, "it is no longer configured");
     forgive(plan, item, seen.node);
   } else if (renew(plan, item, seen.node, entry)) {
     forgive(plan, item, seen.node);
@@ -129,8 +129,8 @@ void check(Plan& plan, const Seen& seen) {
     return;
   }
   const bool active = active_on(item, seen.node), changed = agent_changed(item, *seen.history);
-  if (changed && active && find_act(item, Task::stop, seen.node) == nullptr)
-    add_act(plan, item, Task::stop, seen.node, true, "");
+  if (changed && active && find_action(item, Task::stop, seen.node) == nullptr)
+    add_action(plan, item, Task::stop, seen.node, true, "");
   if (changed) forget(plan, item, seen.node, "its agent has changed");
   if (!active) return;
   item.agent_changed = item.agent_changed || changed;
@@ -177,34 +177,34 @@ void remember(Plan& plan, const Seen& seen) {
   if (!plan.nodes[std::size_t(seen.node)].online) return;
   for (const cib::OperationResult* entry : still_valid(*seen.history).entries)
     if (entry->interval != Duration{} && !entry->pending())
-      recurring_act(plan, item, seen.node, entry->operation, entry->interval);
-  const auto mended = item.mended_by.find(seen.node);
-  if (mended != item.mended_by.end() && find_act(item, mended->second, seen.node) == nullptr)
-    add_act(plan, item, mended->second, seen.node, true, "");
+      recurring_action(plan, item, seen.node, entry->operation, entry->interval);
+  const auto recovery = item.recovered_by.find(seen.node);
+  if (recovery != item.recovered_by.end() && find_action(item, recovery->second, seen.node) == nullptr)
+    add_action(plan, item, recovery->second, seen.node, true, "");
 }
 
 }  // namespace
 
-Act* find_recurring(const Item& item, int node, const std::string& name, Duration interval) {
-  for (Act* act : item.acts)
+PlanAction* find_recurring(const Item& item, int node, const std::string& name, Duration interval) {
+  for (PlanAction* act : item.acts)
     if (act->task == Task::monitor && act->node == node && act->name == name && act->interval == interval) return act;
   return nullptr;
 }
 
-Act& recurring_act(Plan& plan, Item& item, int node, const std::string& name, Duration interval) {
-  if (Act* known = find_recurring(item, node, name, interval)) return *known;
-  Act& act = add_act(plan, item, Task::monitor, node, true, "");
+PlanAction& recurring_action(Plan& plan, Item& item, int node, const std::string& name, Duration interval) {
+  if (PlanAction* known = find_recurring(item, node, name, interval)) return *known;
+  PlanAction& act = add_action(plan, item, Task::monitor, node, true, "");
   act.name = name;
   act.interval = interval;
   return act;
 }
 
-Act& cancelling_act(Plan& plan, Item& item, int node, const std::string& name, Duration interval,
-                    const std::string& why) {
-  for (Act* known : item.acts)  // another entry of the same operation requested it
+PlanAction& cancelling_action(Plan& plan, Item& item, int node, const std::string& name, Duration interval,
+                              const std::string& why) {
+  for (PlanAction* known : item.acts)  // another entry of the same operation requested it
     if (known->task == Task::cancel && known->node == node && known->name == name && known->interval == interval)
       return *known;
-  Act& act = recurring_act(plan, item, node, name, interval);
+  PlanAction& act = recurring_action(plan, item, node, name, interval);
   act.task = Task::cancel;
   act.optional = false;
   act.reason = why;
@@ -214,7 +214,7 @@ Act& cancelling_act(Plan& plan, Item& item, int node, const std::string& name, D
 void check_histories(Plan& plan) {
   for (Item& item : plan.items)
     for (const auto& [node, why] : item.cleared_on)
-      if (plan.nodes[std::size_t(node)].online) add_act(plan, item, Task::clear_failure, node, false, why);
+      if (plan.nodes[std::size_t(node)].online) add_action(plan, item, Task::clear_failure, node, false, why);
   for (const Seen& seen : plan.histories) remember(plan, seen);
   std::vector<const Seen*> by_node;
   for (const Seen& seen : plan.histories) by_node.push_back(&seen);

@@ -30,9 +30,9 @@ int main_place(const Plan& plan, const std::vector<int>& places) {
 int wished_for(Plan& plan, const Item& clone, int node) {
   Weights table(plan.nodes.size());
   table[std::size_t(node)].present = true;
-  for (const Coloc* with : clone.this_with)
+  for (const PlanColocation* with : clone.this_with)
     add_colocated_scores(plan, *with->primary, table, double(with->score.points) / Score::inf, Select::plain);
-  for (const Coloc* with : clone.heard)
+  for (const PlanColocation* with : clone.heard)
     add_colocated_scores(plan, *with->dependent, table, double(with->score.points) / Score::inf, Select::nonnegative);
   return table[std::size_t(node)].score.points;
 }

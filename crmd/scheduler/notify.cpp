@@ -14,7 +14,7 @@ namespace systole::scheduler {
 
 namespace {
 
-bool happens(const Act& act) {
+bool happens(const PlanAction& act) {
   return act.required() && act.runnable && act.item->managed;
 }
 
@@ -40,7 +40,7 @@ void put(cib::Pairs& meta, const std::string& key, Entries entries) {
 Entries acting(const Plan& plan, Item& clone, Task task) {
   Entries entries;
   for (const Item* leaf : leaves(clone)) {
-    for (const Act* act : find_acts(*leaf, task)) {
+    for (const PlanAction* act : find_actions(*leaf, task)) {
       if (happens(*act)) entries.push_back({leaf->id, plan.node_name(act->node)});
     }
   }
@@ -86,16 +86,17 @@ struct Phase {
   std::string key;        // start before, running after
 };
 
-Act& boundary(Plan& plan, Item& clone, const std::string& prefix, const Phase& phase) {
-  Act& act = add_act(plan, clone, Task::boundary, nowhere, false, fmt::format("notifications of {}", clone.id));
+PlanAction& boundary(Plan& plan, Item& clone, const std::string& prefix, const Phase& phase) {
+  PlanAction& act =
+      add_action(plan, clone, Task::boundary, nowhere, false, fmt::format("notifications of {}", clone.id));
   act.name = fmt::format("{}_{}_{}_0", clone.id, prefix, phase.key);
   return act;
 }
 
 /// Returns the node whose instance is notified: it must be active at that time.
 int recipient(const Item& leaf, Task task, const Phase& phase) {
-  const Act* start = find_act(leaf, Task::start, nowhere);
-  const Act* stop = find_act(leaf, Task::stop, nowhere);
+  const PlanAction* start = find_action(leaf, Task::start, nowhere);
+  const PlanAction* stop = find_action(leaf, Task::stop, nowhere);
   const bool starts = start != nullptr && happens(*start), stops = stop != nullptr && happens(*stop);
   const bool runs = !leaf.running_on.empty();
   const int now = runs ? leaf.running_on.front() : nowhere;
@@ -109,12 +110,13 @@ int recipient(const Item& leaf, Task task, const Phase& phase) {
   return starts ? leaf.allocated : stops ? nowhere : now;
 }
 
-void notify_all(Plan& plan, Item& clone, Task task, const Phase& phase, Act& from, Act& to, const cib::Pairs& lists) {
+void notify_all(Plan& plan, Item& clone, Task task, const Phase& phase, PlanAction& from, PlanAction& to,
+                const cib::Pairs& lists) {
   for (Item* leaf : leaves(clone)) {
     const int node = recipient(*leaf, task, phase);
     if (node == nowhere || !plan.nodes[std::size_t(node)].online || leaf->blocked) continue;
-    Act& act = add_act(plan, *leaf, Task::notify, node, false,
-                       fmt::format("{} {} of {}", phase.pre ? "before" : "after", phase.operation, clone.id));
+    PlanAction& act = add_action(plan, *leaf, Task::notify, node, false,
+                                 fmt::format("{} {} of {}", phase.pre ? "before" : "after", phase.operation, clone.id));
     act.name = "notify";
     act.notify_type = phase.pre ? "pre" : "post";
     act.notify_operation = phase.operation;
@@ -124,19 +126,19 @@ void notify_all(Plan& plan, Item& clone, Task task, const Phase& phase, Act& fro
     add_edge(plan, from, act, edge::order);
     add_edge(plan, act, to, edge::loose);
     // Monitors begin after the notifications, so that they see what the agents have changed.
-    for (Act* monitor : phase.pre ? std::vector<Act*>{} : find_acts(*leaf, Task::monitor))
+    for (PlanAction* monitor : phase.pre ? std::vector<PlanAction*>{} : find_actions(*leaf, Task::monitor))
       add_edge(plan, to, *monitor, edge::order);
   }
 }
 
 struct Brackets {
-  Act *pre = nullptr, *confirmed_post = nullptr;
+  PlanAction *pre = nullptr, *confirmed_post = nullptr;
 };
 
 /// What waits for an action of this clone waits for its notifications, too: an address that follows a promotion starts
 /// when the replicas have been informed.
-void hold_followers(Plan& plan, Item& clone, Task task, Act& confirmed_post) {
-  Act* end = find_act(clone, completion(task), nowhere);
+void hold_followers(Plan& plan, Item& clone, Task task, PlanAction& confirmed_post) {
+  PlanAction* end = find_action(clone, completion(task), nowhere);
   for (Edge& each : plan.edges)
     if (each.first == end && !within(*each.then->item, clone)) each.first = &confirmed_post;
 }
@@ -144,15 +146,15 @@ void hold_followers(Plan& plan, Item& clone, Task task, Act& confirmed_post) {
 Brackets surround(Plan& plan, Item& clone, Task task, const cib::Pairs& lists) {
   const Phase before{true, std::string(to_words(task)), std::string(to_words(task))};
   const Phase after{false, std::string(to_words(task)), std::string(to_words(completion(task)))};
-  Act& pre = boundary(plan, clone, "pre_notify", before);
-  Act& confirmed_pre = boundary(plan, clone, "confirmed-pre_notify", before);
-  Act& post = boundary(plan, clone, "post_notify", after);
-  Act& confirmed_post = boundary(plan, clone, "confirmed-post_notify", after);
+  PlanAction& pre = boundary(plan, clone, "pre_notify", before);
+  PlanAction& confirmed_pre = boundary(plan, clone, "confirmed-pre_notify", before);
+  PlanAction& post = boundary(plan, clone, "post_notify", after);
+  PlanAction& confirmed_post = boundary(plan, clone, "confirmed-post_notify", after);
   add_edge(plan, pre, confirmed_pre, edge::order);
   add_edge(plan, post, confirmed_post, edge::order);
   add_edge(plan, confirmed_pre, post, edge::order);
-  if (Act* begin = find_act(clone, task, nowhere)) add_edge(plan, confirmed_pre, *begin, edge::order);
-  if (Act* end = find_act(clone, completion(task), nowhere)) add_edge(plan, *end, post, edge::order);
+  if (PlanAction* begin = find_action(clone, task, nowhere)) add_edge(plan, confirmed_pre, *begin, edge::order);
+  if (PlanAction* end = find_action(clone, completion(task), nowhere)) add_edge(plan, *end, post, edge::order);
   notify_all(plan, clone, task, before, pre, confirmed_pre, lists);
   notify_all(plan, clone, task, after, post, confirmed_post, lists);
   hold_followers(plan, clone, task, confirmed_post);
@@ -161,20 +163,20 @@ Brackets surround(Plan& plan, Item& clone, Task task, const cib::Pairs& lists) {
 
 /// Fencing a node also stops its instance. The other instances are notified when the node is off.
 void tell_of_fenced(Plan& plan, Item& clone, Item& gone) {
-  for (const Act* stop : find_acts(gone, Task::stop)) {
-    Act* fence = stop->pseudo ? find_act(plan.cluster, Task::fence, stop->node) : nullptr;
+  for (const PlanAction* stop : find_actions(gone, Task::stop)) {
+    PlanAction* fence = stop->pseudo ? find_action(plan.cluster, Task::fence, stop->node) : nullptr;
     if (fence == nullptr) continue;
-    const auto point = [&](const char* name, const char* shown) -> Act& {
-      Act& act = add_act(plan, gone, Task::boundary, nowhere, false, "");
+    const auto point = [&](const char* name, const char* shown) -> PlanAction& {
+      PlanAction& act = add_action(plan, gone, Task::boundary, nowhere, false, "");
       act.name = fmt::format("{}_{}_notify_stonith_0", shown_id(gone), name);
       act.shown_name = fmt::format("{}_{}_0", shown_id(gone), shown);
       return act;
     };
-    Act &post = point("post", "post_notify_stop"), &confirmed = point("confirmed-post", "notified");
+    PlanAction &post = point("post", "post_notify_stop"), &confirmed = point("confirmed-post", "notified");
     add_edge(plan, *fence, post, edge::order);
     add_edge(plan, post, confirmed, edge::order);
     for (Item* leaf : leaves(clone)) {
-      for (Act* told : find_acts(*leaf, Task::notify)) {
+      for (PlanAction* told : find_actions(*leaf, Task::notify)) {
         if (told->notify_type != "post" || told->notify_operation != "stop") continue;
         told->notify_key_operation = "stonith";
         add_edge(plan, post, *told, edge::order);
@@ -196,7 +198,7 @@ void notify_about(Plan& plan, Item& clone) {
     if (acting(plan, clone, task).empty()) continue;
     made[task] = surround(plan, clone, task, lists);
     for (Item* leaf : leaves(clone)) {
-      for (Act* act : find_acts(*leaf, task)) act->extra_meta = lists;
+      for (PlanAction* act : find_actions(*leaf, task)) act->extra_meta = lists;
       if (task == Task::stop) tell_of_fenced(plan, clone, *leaf);
     }
   }

@@ -289,12 +289,12 @@ void act_on_failure(Plan& plan, Item& item, int node, const Replay& replay) {
       break;
     case OnFail::demote:
       item.failed = item.demote_on_fail = true;
-      item.mended_by[node] = Task::demote;
+      item.recovered_by[node] = Task::demote;
       break;
     case OnFail::restart:
       item.failed = true;
       item.demote_on_fail = false;
-      item.mended_by[node] = Task::stop;
+      item.recovered_by[node] = Task::stop;
       break;
     case OnFail::block:
       block(plan, item, fmt::format("{} on {}", item.failure, plan.node_name(node)));

@@ -27,8 +27,8 @@ bool goes_up(Task task) {
 
 /// Returns the actions that complete the first half. A missing start is added as an impossible one, which blocks what
 /// needs it.
-std::vector<Act*> ends_of(Plan& plan, Item& item, Task task) {
-  std::vector<Act*> acts = find_acts(item, item.leaf() ? task : completion(task));
+std::vector<PlanAction*> ends_of(Plan& plan, Item& item, Task task) {
+  std::vector<PlanAction*> acts = find_actions(item, item.leaf() ? task : completion(task));
   const bool missing = acts.empty() || (item.leaf() && acts.front()->node == nowhere);
   if (missing && goes_up(task)) return {&add_unplaced(plan, item, task)};
   return acts;
@@ -42,17 +42,17 @@ Flags flags_between(const Plan& plan, const Ordering& order) {
 }
 
 void connect(Plan& plan, const Ordering& order) {
-  const std::vector<Act*> then = find_acts(*order.then, order.then_task);
+  const std::vector<PlanAction*> then = find_actions(*order.then, order.then_task);
   if (then.empty()) return;
   const Flags flags = flags_between(plan, order);
-  for (Act* first : ends_of(plan, *order.first, order.first_task)) {
-    for (Act* second : then) {
+  for (PlanAction* first : ends_of(plan, *order.first, order.first_task)) {
+    for (PlanAction* second : then) {
       const bool is_new = plan.ordered.insert({first->index, second->index}).second;
       if (is_new || plan.view.can.avoid_churn) add_edge(plan, *first, *second, flags);
     }
   }
   if (order.first_task != Task::stop) return;
-  for (Act* second : then) add_probe_edges(plan, *order.first, *second);
+  for (PlanAction* second : then) add_probe_edges(plan, *order.first, *second);
 }
 
 }  // namespace
@@ -78,7 +78,7 @@ Item* partner_of(const Plan& plan, const Item& clone, const Item& instance, int 
 namespace {
 
 int act_node(const Item& item, Task task) {
-  if (const Act* act = find_act(item, task, nowhere); act != nullptr && item.leaf()) return act->node;
+  if (const PlanAction* act = find_action(item, task, nowhere); act != nullptr && item.leaf()) return act->node;
   for (const Item* child : item.children) {
     if (const int node = act_node(*child, task); node != nowhere) return node;
   }
@@ -133,18 +133,18 @@ Flags flags_of(cib::OrderKind kind, Task first, Symmetry symmetry) {
   return edge::order;
 }
 
-Act& add_some_of(Plan& plan, const std::string& name, int needed, const std::vector<Item*>& first, Task task) {
-  Act& point = add_act(plan, plan.cluster, Task::boundary, nowhere, true, "");
+PlanAction& add_some_of(Plan& plan, const std::string& name, int needed, const std::vector<Item*>& first, Task task) {
+  PlanAction& point = add_action(plan, plan.cluster, Task::boundary, nowhere, true, "");
   point.name = name;
   point.pseudo = point.runnable = true;
   point.needed = std::max(1, needed);
   for (Item* item : first)
-    for (Act* act : ends_of(plan, *item, task)) add_edge(plan, *act, point, edge::one_of);
+    for (PlanAction* act : ends_of(plan, *item, task)) add_edge(plan, *act, point, edge::one_of);
   return point;
 }
 
-void add_after(Plan& plan, Act& point, Item& then, Task task, Flags flags) {
-  for (Act* act : find_acts(then, task)) add_edge(plan, point, *act, flags | edge::needs_first);
+void add_after(Plan& plan, PlanAction& point, Item& then, Task task, Flags flags) {
+  for (PlanAction* act : find_actions(then, task)) add_edge(plan, point, *act, flags | edge::needs_first);
 }
 
 namespace {
@@ -159,7 +159,8 @@ int enough_of(const Item& first, const cib::Order& order) {
 
 void simple_order(Plan& plan, const cib::Order& order, const Ordering& pair) {
   if (const int needed = enough_of(*pair.first, order); needed > 0) {
-    Act& point = add_some_of(plan, "clone-one-or-more:" + order.id, needed, pair.first->children, pair.first_task);
+    PlanAction& point =
+        add_some_of(plan, "clone-one-or-more:" + order.id, needed, pair.first->children, pair.first_task);
     add_after(plan, point, *pair.then, pair.then_task, pair.flags);
   } else {
     add_ordering(plan, pair);
@@ -197,12 +198,12 @@ void user_orders(Plan& plan) {
 }
 
 void on_one_node(Plan& plan, const Item& first, Task first_task, const Item& then, Task then_task) {
-  for (Act* second : find_acts(then, then_task)) {
-    for (Act* act : find_acts(first, first_task))
+  for (PlanAction* second : find_actions(then, then_task)) {
+    for (PlanAction* act : find_actions(first, first_task))
       if (act->node == nowhere || second->node == nowhere || act->node == second->node)
         add_edge(plan, *act, *second, edge::order);
     if (first_task != Task::stop) continue;
-    for (Act* probe : find_acts(first, Task::probe))
+    for (PlanAction* probe : find_actions(first, Task::probe))
       if (second->node == nowhere || probe->node == second->node) add_edge(plan, *probe, *second, edge::order);
   }
 }
@@ -221,7 +222,7 @@ void apart_one_way(Plan& plan, const Item& first, std::optional<Role> first_role
 }
 
 void apart_orders(Plan& plan) {
-  for (const Coloc& colocation : plan.colocations) {
+  for (const PlanColocation& colocation : plan.colocations) {
     if (colocation.score.points > -Score::inf) continue;
     const Item &one = *colocation.dependent, &other = *colocation.primary;
     apart_one_way(plan, one, colocation.dependent_role, other, colocation.primary_role);

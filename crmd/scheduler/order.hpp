@@ -22,9 +22,9 @@ void add_ordering(Plan& plan, const Ordering& order);
 void add_inverse(Plan& plan, const Ordering& order);
 
 /// Adds a boundary, called `name`, that is reached only if at least `needed` of the `first` items can do the task.
-Act& add_some_of(Plan& plan, const std::string& name, int needed, const std::vector<Item*>& first, Task task);
+PlanAction& add_some_of(Plan& plan, const std::string& name, int needed, const std::vector<Item*>& first, Task task);
 /// Makes `then` wait for that boundary.
-void add_after(Plan& plan, Act& point, Item& then, Task task, Flags flags);
+void add_after(Plan& plan, PlanAction& point, Item& then, Task task, Flags flags);
 
 void add_set_orders(Plan& plan, const cib::Order& order);
 

@@ -17,19 +17,19 @@ class Restarts {
     for (std::size_t at = 0; at < plan.edges.size(); ++at) out_[plan.edges[at].first->index].push_back(at);
   }
 
-  void wait_for(Act& probe) {
+  void wait_for(PlanAction& probe) {
     probe_ = &probe;
     for (const std::size_t at : out_[probe.index]) {
-      Act& up = *plan_.edges[at].then;
+      PlanAction& up = *plan_.edges[at].then;
       if ((up.task == Task::start || up.task == Task::promote) && within(*probe.item, *up.item)) visit(up);
     }
   }
 
  private:
-  void visit(Act& after) {
-    std::vector<Act*> open{&after};
+  void visit(PlanAction& after) {
+    std::vector<PlanAction*> open{&after};
     while (!open.empty()) {
-      Act& act = *open.back();
+      PlanAction& act = *open.back();
       open.pop_back();
       if (seen_for_[act.index] == probe_) continue;
       seen_for_[act.index] = probe_;
@@ -39,9 +39,9 @@ class Restarts {
     }
   }
 
-  void hold(const Act& up) {
+  void hold(const PlanAction& up) {
     if (up.task != Task::start && up.task != Task::promote) return;
-    for (Act* down : find_acts(*up.item, opposite(up.task)))
+    for (PlanAction* down : find_actions(*up.item, opposite(up.task)))
       if (!down->pseudo) add_edge(plan_, *probe_, *down, edge::order);
   }
 
@@ -58,8 +58,8 @@ class Restarts {
 
   Plan& plan_;
   std::vector<std::vector<std::size_t>> out_;
-  std::vector<const Act*> seen_for_;  // by action: the last probe for which it was visited
-  Act* probe_ = nullptr;
+  std::vector<const PlanAction*> seen_for_;  // by action: the last probe for which it was visited
+  PlanAction* probe_ = nullptr;
 };
 
 }  // namespace
@@ -70,12 +70,12 @@ class Restarts {
 void create_probe_orders(Plan& plan) {
   for (Item& item : plan.items) {
     if (!item.leaf()) continue;
-    for (Act* probe : find_acts(item, Task::probe)) {
+    for (PlanAction* probe : find_actions(item, Task::probe)) {
       Item* clone = clone_of(item);
       for (const Task task : {Task::start, Task::promote, Task::reload}) {
         if (task == Task::promote && !plan.view.can.guard_promotion) continue;
         const bool holds_up = !probe->runnable && item.running_on.empty();
-        for (Act* up : find_acts(clone != nullptr ? *clone : item, task))
+        for (PlanAction* up : find_actions(clone != nullptr ? *clone : item, task))
           add_edge(plan, *probe, *up, holds_up ? edge::needs_first : edge::order);
       }
     }

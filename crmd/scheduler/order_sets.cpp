@@ -65,7 +65,7 @@ void order_sets(Plan& plan, const cib::Order& order, const cib::ResourceSet& fir
   const Flags flags = flags_of(order.kind, then_task, symmetry);
   const bool goes_up = first_task == Task::start || first_task == Task::promote;
   if (!first.require_all && goes_up) {
-    Act& point = add_some_of(plan, "one-or-more:" + first.id, 1, members_of(plan, order, first), first_task);
+    PlanAction& point = add_some_of(plan, "one-or-more:" + first.id, 1, members_of(plan, order, first), first_task);
     for (Item* item : members_of(plan, order, then)) add_after(plan, point, *item, then_task, flags);
     return;
   }

@@ -38,8 +38,8 @@ int best_node(const Plan& plan, const Item& item, int prefer) {
 }
 
 void assign_primitive(Plan& plan, Item& item, int prefer) {
-  for (const Coloc* colocation : all_this_with(item)) apply_this_with(plan, item, *colocation);
-  for (const Coloc* colocation : all_heard(item)) add_dependent_scores(plan, item, *colocation);
+  for (const PlanColocation* colocation : all_this_with(item)) apply_this_with(plan, item, *colocation);
+  for (const PlanColocation* colocation : all_heard(item)) add_dependent_scores(plan, item, *colocation);
   if (item.target) item.next_role = *item.target;
   if (item.target == Role::stopped) {
     add_score(plan, item, nowhere, Score::minus_infinity(), "target-role is Stopped");

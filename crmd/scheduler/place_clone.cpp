@@ -132,8 +132,8 @@ void keep_in_place(Item& clone) {
 
 void assign_clone(Plan& plan, Item& clone, int prefer) {
   if (clone.promotable) add_promotion_scores(plan, clone);
-  for (const Coloc* colocation : clone.this_with) assign(plan, *colocation->primary, prefer);
-  for (const Coloc* colocation : clone.heard) add_dependent_scores(plan, clone, *colocation);
+  for (const PlanColocation* colocation : clone.this_with) assign(plan, *colocation->primary, prefer);
+  for (const PlanColocation* colocation : clone.heard) add_dependent_scores(plan, clone, *colocation);
   keep_scores(plan, clone, ShownScore::For::clone);
   sort_instances(plan, clone, false);
   place_instances(plan, clone);

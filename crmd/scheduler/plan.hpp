@@ -6,8 +6,8 @@
 //     → explain
 //
 // A configured resource becomes one Item (primitive) or a tree of them (group, clone with its instances). Every
-// possible action becomes an Act, necessary or not, and every ordering between two of them an Edge. Only at the end,
-// unnecessary and impossible ones are removed. Pacemaker works like this, too, and it must be so: an ordering
+// possible action becomes an PlanAction, necessary or not, and every ordering between two of them an Edge. Only at the
+// end, unnecessary and impossible ones are removed. Pacemaker works like this, too, and it must be so: an ordering
 // constraint may require an action that was unnecessary before (a resource restarts because one that it depends on
 // restarts).
 //
@@ -21,7 +21,7 @@
 #include <string>
 #include <vector>
 
-#include "crmd/scheduler/picture.hpp"
+#include "crmd/scheduler/snapshot.hpp"
 
 namespace systole::scheduler {
 
@@ -85,10 +85,10 @@ enum class Task {
   boundary,
 };
 
-struct Act;
+struct PlanAction;
 struct Item;
 
-struct Coloc {
+struct PlanColocation {
   std::string id;
   Item* dependent = nullptr;
   Item* primary = nullptr;
@@ -145,8 +145,8 @@ struct Item {
   std::vector<int> not_installed_on;  // where a probe returned "not installed"
   std::string pending;                // operation in progress, except probes
   int pending_on = nowhere;
-  bool demote_on_fail = false;    // on-fail=demote: demote and promote again, no stop
-  std::map<int, Task> mended_by;  // by node: what recovers it from its failure there
+  bool demote_on_fail = false;       // on-fail=demote: demote and promote again, no stop
+  std::map<int, Task> recovered_by;  // by node: what recovers it from its failure there
   bool failure_ignored = false;
   std::string failure;                    // in words
   std::map<int, std::string> cleared_on;  // nodes on which this transition clears the fail count, and why
@@ -156,8 +156,8 @@ struct Item {
   Weights weights;
   std::vector<Note> notes;
   std::vector<std::string> bound;  // describes what it must be with
-  std::vector<const Coloc*> this_with, with_this;
-  std::vector<const Coloc*> heard;  // those of with_this whose dependents influence where this item is placed
+  std::vector<const PlanColocation*> this_with, with_this;
+  std::vector<const PlanColocation*> heard;  // those of with_this whose dependents influence where this item is placed
   std::vector<RoleLocation> role_locations;
   bool provisional = true, assigning = false, merging = false;
   bool all_colocations = false;  // clones with fewer instances than nodes: optional colocations apply to instances, too
@@ -169,7 +169,7 @@ struct Item {
   Score sort_index;
 
   // The actions that lead to it.
-  std::vector<Act*> acts;
+  std::vector<PlanAction*> acts;
 
   bool leaf() const { return kind == Kind::primitive; }
   Role next() const { return next_role.value_or(allocated == nowhere ? Role::stopped : Role::started); }
@@ -192,7 +192,7 @@ inline constexpr Flags needs_first = 4;    // if the first is impossible, so is 
 inline constexpr Flags restart = 8;        // from the stop to the start of one resource
 inline constexpr Flags demote_first = 16;  // from demote to stop: only if it is promoted now
 inline constexpr Flags asymmetric = 32;    // symmetrical=false
-inline constexpr Flags one_of = 128;       // the second needs Act::needed of its predecessors
+inline constexpr Flags one_of = 128;       // the second needs PlanAction::needed of its predecessors
 inline constexpr Flags pairs = 256;  // between interleaved clones: only the edges between their instances are binding
 inline constexpr Flags partnered = 512;  // an instance of the second needs one of the first on its node
 inline constexpr Flags shown = 1024;     // shows the action of a group or clone if a member's is required
@@ -200,12 +200,12 @@ inline constexpr Flags loose = 64;       // the second waits until the first has
 }  // namespace edge
 
 struct Edge {
-  Act* first = nullptr;
-  Act* then = nullptr;
+  PlanAction* first = nullptr;
+  PlanAction* then = nullptr;
   Flags flags = 0;
 };
 
-struct Act {
+struct PlanAction {
   std::size_t index = 0;
   Item* item = nullptr;
   Task task = Task::start;
@@ -268,10 +268,10 @@ struct Plan {
   std::map<std::string, Item*, std::less<>> by_name;
   std::map<ResourceId, std::vector<Item*>> by_history;  // primitives by history_id
   std::deque<cib::Primitive> orphan_primitives;
-  std::deque<Coloc> colocations;
+  std::deque<PlanColocation> colocations;
   std::size_t colocations_followed = 0;  // to consider what dependents of dependents prefer
   std::vector<Seen> histories;           // by node
-  std::deque<Act> acts;
+  std::deque<PlanAction> acts;
   Item cluster;  // has the actions for whole nodes
   std::vector<Edge> edges;
   std::size_t own_edges = 0;                              // how many edges were not created by constraints
@@ -293,9 +293,9 @@ void ban_after_failures(Plan& plan);
 void apply_scores(Plan& plan);
 void check_histories(Plan& plan);
 void place_all(Plan& plan);
-void create_acts(Plan& plan);
+void create_actions(Plan& plan);
 void create_probes(Plan& plan);
-void create_node_acts(Plan& plan);
+void create_node_actions(Plan& plan);
 void create_notifications(Plan& plan);
 void create_orders(Plan& plan);
 void propagate(Plan& plan);
@@ -304,8 +304,8 @@ void drop_reloads(Plan& plan);
 Transition prune(Plan& plan);
 void explain(const Plan& plan, Transition& transition);
 /// Returns true if the action is part of the transition.
-bool stays(const Act& act);
-Picture draw(const Plan& plan);
+bool stays(const PlanAction& act);
+PlanSnapshot draw(const Plan& plan);
 
 // Functions that several steps share.
 /// Sets and patterns are resolved to pairs of resources, and to single ones.
@@ -355,16 +355,16 @@ Score effective_fail_count(const Plan& plan, const Item& item, int node);
 std::string failures_are_over(const Item& item);
 
 // Colocation.
-void apply_colocation(Plan& plan, Item& dependent, Item& primary, const Coloc& colocation);
-void apply_this_with(Plan& plan, Item& item, const Coloc& colocation);
-void add_dependent_scores(Plan& plan, Item& item, const Coloc& colocation);
+void apply_colocation(Plan& plan, Item& dependent, Item& primary, const PlanColocation& colocation);
+void apply_this_with(Plan& plan, Item& item, const PlanColocation& colocation);
+void add_dependent_scores(Plan& plan, Item& item, const PlanColocation& colocation);
 /// active: scores that leave no node are ignored. nonnegative: none makes a node's score negative.
 enum class Select { plain, nonnegative, active, active_nonnegative };
 void add_colocated_scores(Plan& plan, Item& item, Weights& into, double factor, Select select);
 /// Returns a resource's scores with those of the resources that it must be with, weakened by each constraint's score.
 Weights scores_with_primaries(Plan& plan, Item& item);
-std::vector<const Coloc*> all_this_with(const Item& item);
-std::vector<const Coloc*> all_heard(const Item& item);
+std::vector<const PlanColocation*> all_this_with(const Item& item);
+std::vector<const PlanColocation*> all_heard(const Item& item);
 
 // Placement.
 /// Sorts the roots into the order in which they are placed.
@@ -397,32 +397,32 @@ Changed changed_since(const Plan& plan, const Item& item, int node, const cib::O
 /// Whether a recurring operation runs on a node, according to the history. failed: its last result is a failure.
 enum class Recurring { no, runs, failed };
 Recurring recurs(const Plan& plan, const Item& item, int node, const cib::Operation& operation);
-Act* find_recurring(const Item& item, int node, const std::string& name, Duration interval);
+PlanAction* find_recurring(const Item& item, int node, const std::string& name, Duration interval);
 /// Returns the action of a recurring operation on a node: the one made for its history, or a new one.
-Act& recurring_act(Plan& plan, Item& item, int node, const std::string& name, Duration interval);
+PlanAction& recurring_action(Plan& plan, Item& item, int node, const std::string& name, Duration interval);
 /// The same, but the action cancels the operation.
-Act& cancelling_act(Plan& plan, Item& item, int node, const std::string& name, Duration interval,
-                    const std::string& why);
+PlanAction& cancelling_action(Plan& plan, Item& item, int node, const std::string& name, Duration interval,
+                              const std::string& why);
 
 // Actions.
-Act& add_act(Plan& plan, Item& item, Task task, int node, bool optional, std::string reason);
+PlanAction& add_action(Plan& plan, Item& item, Task task, int node, bool optional, std::string reason);
 /// Assigns a node to an action that has none.
-void put_on(const Plan& plan, Act& act, int node);
+void put_on(const Plan& plan, PlanAction& act, int node);
 /// Makes an action that waits for the stop of an item wait for its probes, too: they may find it where it must stop.
-void add_probe_edges(Plan& plan, const Item& first, Act& then);
+void add_probe_edges(Plan& plan, const Item& first, PlanAction& then);
 /// Adds a start or promotion that will not happen. It blocks everything that needs it.
-Act& add_unplaced(Plan& plan, Item& item, Task task);
-Act* find_act(const Item& item, Task task, int node);  // nowhere: on any node
-std::vector<Act*> find_acts(const Item& item, Task task);
-void require(Act& act, const std::string& reason);
-void add_edge(Plan& plan, Act& first, Act& then, Flags flags);
+PlanAction& add_unplaced(Plan& plan, Item& item, Task task);
+PlanAction* find_action(const Item& item, Task task, int node);  // nowhere: on any node
+std::vector<PlanAction*> find_actions(const Item& item, Task task);
+void require(PlanAction& act, const std::string& reason);
+void add_edge(Plan& plan, PlanAction& first, PlanAction& then, Flags flags);
 void create_recurring(Plan& plan, Item& item);
 struct ActState {
   bool optional, runnable;
 };
 /// Returns the state of an action. That of a group or clone follows from its members and is updated here. node: only
 /// members on it count.
-ActState look_at(Act& act, int node);
+ActState look_at(PlanAction& act, int node);
 const cib::Operation* find_operation(const Item& item, std::string_view name, Duration interval);
 /// Returns an operation's setting: from its attributes, its meta attributes or op_defaults, in this order.
 std::optional<std::string> operation_value(const Plan& plan, const cib::Operation* operation, std::string_view name);

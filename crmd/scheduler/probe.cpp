@@ -27,7 +27,7 @@ bool known(const Item& item, int node) {
 
 void probe(Plan& plan, Item& item, int node) {
   if (item.orphan || known(item, node) || never_there(item, node)) return;
-  Act& act = add_act(plan, item, Task::probe, node, false, "its state there is unknown");
+  PlanAction& act = add_action(plan, item, Task::probe, node, false, "its state there is unknown");
   act.name = "monitor";
   act.expected_rc = int(OcfCode::not_running);
 }

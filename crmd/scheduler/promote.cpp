@@ -103,7 +103,7 @@ void weigh(Plan& plan, Item& clone, Item& instance) {
   }
   add_role_locations(plan, instance, instance, node);
   add_role_locations(plan, instance, clone, node);
-  for (const Coloc* colocation : all_this_with(instance)) {
+  for (const PlanColocation* colocation : all_this_with(instance)) {
     if (colocation->dependent_role && *colocation->dependent_role >= Role::unpromoted) {
       apply_colocation(plan, instance, *colocation->primary, *colocation);
     }
@@ -127,12 +127,12 @@ void add_wishes(Plan& plan, Item& clone) {
     Weight& weight = clone.weights[std::size_t(node)];
     weight.score = weight.score + child->sort_index;
   }
-  for (const Coloc* colocation : clone.this_with) {
+  for (const PlanColocation* colocation : clone.this_with) {
     if (colocation->dependent_role != Role::promoted) continue;
     add_colocated_scores(plan, *colocation->primary, clone.weights, double(colocation->score.points) / Score::inf,
                          colocation->mandatory() ? Select::plain : Select::active);
   }
-  for (const Coloc* colocation : clone.heard) {
+  for (const PlanColocation* colocation : clone.heard) {
     if (colocation->primary_role != Role::promoted) continue;
     add_colocated_scores(plan, *colocation->dependent, clone.weights, double(colocation->score.points) / Score::inf,
                          Select::active_nonnegative);

@@ -17,20 +17,20 @@ namespace systole::scheduler {
 
 namespace {
 
-std::string name_of(const Plan& plan, const Act& act) {
+std::string name_of(const Plan& plan, const PlanAction& act) {
   std::string text = fmt::format("{} of {}", to_words(beginning(act.task)), act.item->id);
   if (act.node != nowhere) text += fmt::format(" on {}", plan.node_name(act.node));
   return text;
 }
 
 /// Returns why an action that needs this one is impossible.
-std::string lack_of(const Plan& plan, const Act& act) {
+std::string lack_of(const Plan& plan, const PlanAction& act) {
   if (act.needed > 0) return fmt::format("too few instances can run for {}", act.name.substr(act.name.find(':') + 1));
   return fmt::format("no {}", name_of(plan, act));
 }
 
 /// The first cause counts. A resource's actions are not causes for each other.
-void blame(Act& act, std::string_view change, const Act& because) {
+void blame(PlanAction& act, std::string_view change, const PlanAction& because) {
   if (act.item == because.item || !act.cause.empty()) return;
   // What waits for the end of a clone's action waits for its notifications.
   const bool notified = because.item->notify && because.task != beginning(because.task);
@@ -40,13 +40,13 @@ void blame(Act& act, std::string_view change, const Act& because) {
 }
 
 /// Returns the node on which a clone at the other end of an edge is considered.
-int place_of(const Act& act) {
+int place_of(const PlanAction& act) {
   return act.item->kind == Kind::group && act.task == Task::start ? location(*act.item) : act.node;
 }
 
 /// Seen from a node, a clone's action is required if the instance there requires it, and possible if any instance can
 /// do it.
-ActState look_from(Act& act, int node) {
+ActState look_from(PlanAction& act, int node) {
   const ActState whole = look_at(act, nowhere);
   if (node == nowhere || act.item->kind != Kind::clone) return whole;
   const ActState there = look_at(act, node);
@@ -62,7 +62,7 @@ bool inhibit(Plan& plan, const Item& first, Item& instance) {
     leaf->allocated = nowhere;
     changed = true;
     leaf->next_role = Role::stopped;
-    for (Act* act : leaf->acts) {
+    for (PlanAction* act : leaf->acts) {
       if (act->task == Task::stop) require(*act, fmt::format("no {} there", first.id));
       if (act->task == Task::start) require(*act, fmt::format("no {} there", first.id));
       const bool up = act->task == Task::start || act->task == Task::promote;
@@ -73,7 +73,7 @@ bool inhibit(Plan& plan, const Item& first, Item& instance) {
 }
 
 /// Records why a resource that could be migrated live is not: something that it depends on stops.
-void refuse_migration(Act& stop, const Act& below) {
+void refuse_migration(PlanAction& stop, const PlanAction& below) {
   const Item& item = *stop.item;
   const auto migrates = [](const Item& each) { return parse_bool(meta_of(each, "allow-migrate", "")).value_or(false); };
   const bool moves =
@@ -104,7 +104,7 @@ class Propagation {
   void run() {
     for (auto act = plan_.acts.rbegin(); act != plan_.acts.rend(); ++act) block_dependents(*act);
     for (std::size_t before = 0; pass(), changes_ != before;) before = changes_;
-    for (Act& act : plan_.acts) look_at(act, nowhere);
+    for (PlanAction& act : plan_.acts) look_at(act, nowhere);
     // Instances that were never paired are not partners.
     std::erase_if(plan_.edges, [&](const Edge& each) { return waits_for_partner(each) && !paired_[index_of(each)]; });
   }
@@ -121,7 +121,7 @@ class Propagation {
   void pass() {
     for (auto act = plan_.acts.rbegin(); act != plan_.acts.rend(); ++act) update(*act);
     while (!later_.empty()) {
-      Act& act = *later_.back();
+      PlanAction& act = *later_.back();
       later_.pop_back();
       update(act);
     }
@@ -148,14 +148,15 @@ class Propagation {
     after_[each.first->index].push_back(&each);
     if (first.leaf() || family || beginning(each.first->task) == each.first->task) return;
     // What waits for the end of a group's or clone's action depends on its beginning, too.
-    if (const Act* begin = find_act(first, beginning(each.first->task), nowhere)) after_[begin->index].push_back(&each);
+    if (const PlanAction* begin = find_action(first, beginning(each.first->task), nowhere))
+      after_[begin->index].push_back(&each);
   }
 
-  void update_after(const Act& first) {
+  void update_after(const PlanAction& first) {
     for (const Edge* each : after_[first.index]) update(*each->then);
   }
 
-  void update(Act& then) {
+  void update(PlanAction& then) {
     constexpr int depth_max = 500;  // a chain may contain all resources
     if (depth_ == depth_max) return later_.push_back(&then);
     ++depth_;
@@ -183,7 +184,7 @@ class Propagation {
   }
 
   /// Blocks a boundary if too few of its predecessors are possible.
-  bool count_again(Act& point) {
+  bool count_again(PlanAction& point) {
     const auto possible = std::ranges::count_if(before_[point.index], [](const Edge* each) {
       return (each->flags & edge::one_of) != 0 && look_at(*each->first, nowhere).runnable;
     });
@@ -193,7 +194,7 @@ class Propagation {
     return true;
   }
 
-  bool must(Act& act, const std::string& why, const Act& because) {
+  bool must(PlanAction& act, const std::string& why, const PlanAction& because) {
     if (act.required()) return false;
     blame(act, "required", because);
     require(act, act.item->leaf() ? why : "");
@@ -201,7 +202,7 @@ class Propagation {
     return act.required();
   }
 
-  bool cannot(Act& act, const std::string& why, const Act& because) {
+  bool cannot(PlanAction& act, const std::string& why, const PlanAction& because) {
     if (!act.runnable) return false;
     blame(act, "unrunnable", because);
     act.runnable = false;
@@ -212,12 +213,12 @@ class Propagation {
 
   /// Changes an action. For a group or clone, the members' actions change, too.
   template <typename ChangeOne>
-  bool change_all(Act& act, ChangeOne change_one) {
+  bool change_all(PlanAction& act, ChangeOne change_one) {
     bool changed = change_one(act);
     if (changed && act.item->parent != nullptr) update(act);
     const bool clone = act.item->kind == Kind::clone;
     for (Item* child : act.item->children) {
-      Act* below = find_act(*child, act.task, nowhere);
+      PlanAction* below = find_action(*child, act.task, nowhere);
       if (below == nullptr || (clone && !look_at(*below, nowhere).runnable)) continue;
       if (!change_all(*below, change_one)) continue;
       changed = true;
@@ -237,7 +238,7 @@ class Propagation {
         change.then = change.then || inhibited;
         continue;
       }
-      const Act* then = find_act(*instance, each.then->task, nowhere);
+      const PlanAction* then = find_action(*instance, each.then->task, nowhere);
       if (then == nullptr) continue;
       for (const Edge* pair : before_[then->index]) {
         if (!is_pair(*pair) || !within(*pair->first->item, *each.first->item)) continue;
@@ -264,11 +265,11 @@ class Propagation {
     if ((each.flags & edge::pairs) != 0) return apply_pairs(each);
     if ((each.flags & ~edge::loose) == 0) return change;
     if (each.flags == edge::shown) return show(each);
-    Act &first = *each.first, &then = *each.then;
+    PlanAction &first = *each.first, &then = *each.then;
     const ActState before = look_from(first, place_of(then));
     const ActState then_state = look_from(then, place_of(first));
     if ((each.flags & edge::implies_then) != 0 && !before.optional)
-      change.then = change_all(then, [&](Act& act) {
+      change.then = change_all(then, [&](PlanAction& act) {
         return act.optional && must(act, fmt::format("{} must happen first", name_of(plan_, first)), first);
       });
     if ((each.flags & edge::restart) != 0) restart(first, then, change);
@@ -277,17 +278,18 @@ class Propagation {
       change.first = must(first, then.reason, then) || change.first;
     if ((each.flags & edge::needs_first) != 0 && !before.runnable)
       change.then =
-          change_all(then, [&](Act& act) { return act.runnable && cannot(act, lack_of(plan_, first), first); }) ||
+          change_all(then,
+                     [&](PlanAction& act) { return act.runnable && cannot(act, lack_of(plan_, first), first); }) ||
           change.then;
     if ((each.flags & edge::asymmetric) != 0 && !before.runnable)
-      change.then = change_all(then, [&](Act& act) { return hold_up(first, act); }) || change.then;
+      change.then = change_all(then, [&](PlanAction& act) { return hold_up(first, act); }) || change.then;
     if ((each.flags & (edge::implies_then | edge::inverse | edge::restart)) != 0)
       change.then = wait_for_blocked(first, then) || change.then;
     return change;
   }
 
   /// symmetrical=false: a resource that runs is left alone, but one that would start now cannot.
-  bool hold_up(const Act& first, Act& act) {
+  bool hold_up(const PlanAction& first, PlanAction& act) {
     const Item& item = *act.item;
     const bool stopped = act.task == Task::stop && state_now(item) == Role::stopped;
     const bool runs =
@@ -299,17 +301,17 @@ class Propagation {
   }
 
   /// A blocked resource will not stop, so what must come after the stop is blocked, too.
-  bool wait_for_blocked(const Act& stop, Act& then) {
+  bool wait_for_blocked(const PlanAction& stop, PlanAction& then) {
     if (!stop.item->leaf() || stop.task != Task::stop || stop.runnable || stop.item->managed || !stop.item->blocked)
       return false;
-    return change_all(then, [&](Act& act) {
+    return change_all(then, [&](PlanAction& act) {
       changes_ += act.runnable ? 1 : 0;
       return std::exchange(act.runnable, false);
     });
   }
 
   /// A required action needs the stop before it. A resource that cannot start again is stopped.
-  void restart(Act& stop, Act& then, Change& change) {
+  void restart(PlanAction& stop, PlanAction& then, Change& change) {
     const bool stranded = stop.item == then.item && !then.runnable && then.item->managed;
     if (then.optional && !stranded) return;
     if (stop.runnable || then.required()) change.first = must(stop, then.reason, then) || change.first;
@@ -318,15 +320,15 @@ class Propagation {
   }
 
   /// If a resource cannot start or be promoted, neither can one that must be with it.
-  void block_dependents(const Act& act) {
+  void block_dependents(const PlanAction& act) {
     if (act.runnable || (act.task != Task::start && act.task != Task::promote) || act.item == &plan_.cluster) return;
     const Item& primary = top_of(*act.item);
     if (primary.with_this.empty() || primary.kind == Kind::group) return;  // a group is represented by its last member
     for (const Item* child : primary.children) {
-      const Act* other = find_act(*child, act.task, nowhere);
+      const PlanAction* other = find_action(*child, act.task, nowhere);
       if (other == nullptr || other->runnable) return;  // one is enough
     }
-    for (const Coloc* colocation : primary.with_this) {
+    for (const PlanColocation* colocation : primary.with_this) {
       if (colocation->score != Score::infinity()) continue;
       if (act.task == Task::promote && colocation->primary_role != Role::promoted) continue;
       block(*colocation->dependent, colocation->dependent_role == Role::promoted ? Task::promote : Task::start,
@@ -336,7 +338,7 @@ class Propagation {
 
   void block(Item& item, Task task, const Item& lost, const std::string& colocation) {
     for (auto at = item.acts.rbegin(); at != item.acts.rend(); ++at) {
-      Act& act = **at;
+      PlanAction& act = **at;
       if (act.task != task || !act.runnable) continue;
       act.runnable = false;
       ++changes_;
@@ -352,7 +354,7 @@ class Propagation {
   std::vector<std::vector<const Edge*>> before_, after_;  // by action, the newest first
   std::vector<char> met_;                                 // by action
   std::vector<char> paired_;                              // by edge
-  std::vector<Act*> later_;
+  std::vector<PlanAction*> later_;
   std::size_t changes_ = 0;
   int depth_ = 0;
 };

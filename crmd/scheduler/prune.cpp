@@ -26,15 +26,15 @@ void show_points(const Plan& plan) {
 
 /// A start or end point remains if members act. Going down begins even if not all members can; a group is down only
 /// when all are.
-bool stays_whole(const Act& act) {
+bool stays_whole(const PlanAction& act) {
   if (act.shown_alone) return (act.required() || act.always) && act.runnable && act.item->managed;
   const Task task = beginning(act.task);
   const bool down = task == Task::stop || task == Task::demote;
   const bool group = act.item->kind == Kind::group, all = act.task != task && group;
   bool required = false, any = false;
   for (Item* leaf : leaves(*act.item)) {
-    if (all && act.task == Task::started && find_acts(*leaf, task).empty()) return false;
-    for (const Act* below : find_acts(*leaf, task)) {
+    if (all && act.task == Task::started && find_actions(*leaf, task).empty()) return false;
+    for (const PlanAction* below : find_actions(*leaf, task)) {
       const bool possible = below->runnable && leaf->managed;
       if (all && act.task == Task::started && !below->runnable) return false;
       if (!below->optional && down && all && !possible) return false;
@@ -47,7 +47,7 @@ bool stays_whole(const Act& act) {
 
 }  // namespace
 
-bool stays(const Act& act) {
+bool stays(const PlanAction& act) {
   if (act.needed > 0) return act.required() && act.runnable;
   if (act.task == Task::boundary) return true;
   if (!act.item->leaf()) return stays_whole(act);
@@ -58,7 +58,7 @@ bool stays(const Act& act) {
 
 namespace {
 
-std::string operation_name(const Act& act) {
+std::string operation_name(const PlanAction& act) {
   if (act.task == Task::boundary) return act.shown_name.empty() ? act.name : act.shown_name;
   if (act.pseudo) return fmt::format("{}_{}_0", shown_id(*act.item), to_words(act.task));
   if (act.task == Task::monitor || act.task == Task::cancel) return act.name;
@@ -91,14 +91,14 @@ const cib::Operation* shortest_monitor(const Item& item) {
   return best;
 }
 
-const cib::Operation* operation_of(const Act& act) {
+const cib::Operation* operation_of(const PlanAction& act) {
   if (act.operation != nullptr) return act.operation;
   const cib::Operation* configured = find_operation(*act.item, operation_name(act), act.interval);
   if (configured == nullptr && act.task == Task::probe) return shortest_monitor(*act.item);
   return configured;
 }
 
-Pairs meta_of_act(const Plan& plan, const Act& act, const cib::Operation* operation, Duration timeout) {
+Pairs meta_of_action(const Plan& plan, const PlanAction& act, const cib::Operation* operation, Duration timeout) {
   Pairs meta = act.extra_meta;
   if (operation != nullptr && act.task != Task::probe) {
     for (const auto& [name, value] : operation->attributes) {
@@ -124,7 +124,7 @@ Pairs meta_of_act(const Plan& plan, const Act& act, const cib::Operation* operat
   return meta;
 }
 
-ActionKind kind_of(const Act& act) {
+ActionKind kind_of(const PlanAction& act) {
   if (act.pseudo) return ActionKind::pseudo;
   if (act.task == Task::cancel) return ActionKind::cancel;
   if (act.task == Task::clear_failure) return ActionKind::clear_failure;
@@ -132,7 +132,7 @@ ActionKind kind_of(const Act& act) {
   return ActionKind::operation;
 }
 
-Action to_node_action(const Plan& plan, const Act& act) {
+Action to_node_action(const Plan& plan, const PlanAction& act) {
   Action action;
   if (act.task == Task::boundary) {
     action.kind = ActionKind::pseudo;
@@ -147,7 +147,7 @@ Action to_node_action(const Plan& plan, const Act& act) {
   return action;
 }
 
-Action to_action(const Plan& plan, const Act& act) {
+Action to_action(const Plan& plan, const PlanAction& act) {
   if (act.item == &plan.cluster) return to_node_action(plan, act);
   Action action;
   action.kind = kind_of(act);
@@ -173,7 +173,7 @@ Action to_action(const Plan& plan, const Act& act) {
   action.parameters = parameters_of(plan, *act.item, act.node, nullptr);
   const cib::Operation* own = find_operation(*act.item, action.operation, act.interval);
   action.own = own_parameters_of(plan, own, act.node);
-  action.meta = meta_of_act(plan, act, operation, action.timeout);
+  action.meta = meta_of_action(plan, act, operation, action.timeout);
   action.on_fail = to_words(on_fail_of(plan, *act.item, action.operation, act.interval));
   return action;
 }
@@ -191,7 +191,7 @@ class Wiring {
       out_[each.first->index].push_back(&each);
     }
     state_.assign(plan_.acts.size(), 0);
-    for (const Act& act : plan_.acts) {
+    for (const PlanAction& act : plan_.acts) {
       if (ids_[act.index] >= 0 && state_[act.index] == 0) visit(act.index);
     }
     for (const Edge& each : plan_.edges) {
@@ -272,11 +272,11 @@ Transition prune(Plan& plan) {
   show_points(plan);
   const std::vector<int> ranks = ranks_of(plan);
   std::vector<int> ids(plan.acts.size(), -1);
-  std::vector<const Act*> kept;
-  for (const Act& act : plan.acts)
+  std::vector<const PlanAction*> kept;
+  for (const PlanAction& act : plan.acts)
     if (stays(act)) kept.push_back(&act);
   transition.actions.reserve(kept.size());
-  for (const Act* act : kept) {
+  for (const PlanAction* act : kept) {
     Action& action = transition.actions.emplace_back(to_action(plan, *act));
     action.id = ids[act->index] = static_cast<int>(transition.actions.size()) - 1;
     action.rank = ranks[act->index];

@@ -44,9 +44,9 @@ bool fits(const std::string& role, Role next) {
   return role.empty() ? next != Role::promoted : role == to_words(next);
 }
 
-Act& add_monitor(Plan& plan, Item& item, int node, const cib::Operation& operation, bool optional,
-                 const std::string& why) {
-  Act& act = recurring_act(plan, item, node, operation.name, operation.interval);
+PlanAction& add_monitor(Plan& plan, Item& item, int node, const cib::Operation& operation, bool optional,
+                        const std::string& why) {
+  PlanAction& act = recurring_action(plan, item, node, operation.name, operation.interval);
   act.reason = why;
   if (!optional) require(act, why);
   act.operation = &operation;
@@ -58,22 +58,22 @@ Act& add_monitor(Plan& plan, Item& item, int node, const cib::Operation& operati
 /// A monitor for a role ends before the action that ends the role.
 void cancel_for_role(Plan& plan, Item& item, const cib::Operation& operation) {
   const Role next = item.next();
-  Act& act = cancelling_act(plan, item, item.allocated, operation.name, operation.interval,
-                            fmt::format("its new role is {}", to_words(next)));
+  PlanAction& act = cancelling_action(plan, item, item.allocated, operation.name, operation.interval,
+                                      fmt::format("its new role is {}", to_words(next)));
   std::optional<Task> before;
   if (item.role == Role::promoted) before = Task::demote;
   if ((item.role == Role::unpromoted || item.role == Role::started) && next == Role::promoted) before = Task::promote;
   if ((item.role == Role::unpromoted || item.role == Role::started) && next == Role::stopped) before = Task::stop;
   if (!before) return;
-  for (Act* change : find_acts(item, *before)) add_edge(plan, act, *change, edge::needs_first);
+  for (PlanAction* change : find_actions(item, *before)) add_edge(plan, act, *change, edge::needs_first);
 }
 
-void for_active(Plan& plan, Item& item, const cib::Operation& operation, Act& start) {
+void for_active(Plan& plan, Item& item, const cib::Operation& operation, PlanAction& start) {
   const std::string role = role_of(operation);
   if (role == "Stopped") return;
   const int node = item.allocated;
   const Recurring found = recurs(plan, item, node, operation);
-  const Act* known = find_recurring(item, node, operation.name, operation.interval);
+  const PlanAction* known = find_recurring(item, node, operation.name, operation.interval);
   const bool redefined = known != nullptr && known->again;
   const bool runs = start.optional && found != Recurring::no && !redefined;
   if (!fits(role, item.next())) {
@@ -82,18 +82,18 @@ void for_active(Plan& plan, Item& item, const cib::Operation& operation, Act& st
   }
   // The failure because of which it did not run has expired.
   const bool again = found == Recurring::failed && !item.failed && !item.failure_ignored;
-  Act& act = add_monitor(plan, item, node, operation, runs && !again,
-                         again       ? "its failure has expired"
-                         : redefined ? "its definition has changed"
-                                     : "the recurring monitor starts");
+  PlanAction& act = add_monitor(plan, item, node, operation, runs && !again,
+                                again       ? "its failure has expired"
+                                : redefined ? "its definition has changed"
+                                            : "the recurring monitor starts");
   if (!start.runnable) act.runnable = false;
   act.expected_rc = item.next() == Role::promoted ? int(OcfCode::promoted) : int(OcfCode::ok);
   if (!item.managed) return;
   add_edge(plan, start, act, edge::implies_then | edge::needs_first);
-  for (Act* reload : find_acts(item, Task::reload))
+  for (PlanAction* reload : find_actions(item, Task::reload))
     add_edge(plan, *reload, act, edge::implies_then | edge::needs_first);
   const Task change = item.next() == Role::promoted ? Task::promote : Task::demote;
-  for (Act* before : find_acts(item, change)) add_edge(plan, *before, act, edge::needs_first);
+  for (PlanAction* before : find_actions(item, change)) add_edge(plan, *before, act, edge::needs_first);
 }
 
 void for_inactive(Plan& plan, Item& item, const cib::Operation& operation) {
@@ -104,20 +104,20 @@ void for_inactive(Plan& plan, Item& item, const cib::Operation& operation) {
     const bool runs = recurs(plan, item, node, operation) != Recurring::no;
     if (node == item.allocated) {
       if (!runs) continue;
-      Act& act = cancelling_act(plan, item, node, operation.name, operation.interval, "it will run there");
+      PlanAction& act = cancelling_action(plan, item, node, operation.name, operation.interval, "it will run there");
       if (item.next() == Role::started || item.next() == Role::unpromoted)
-        for (Act* start : find_acts(item, Task::start)) add_edge(plan, act, *start, edge::needs_first);
+        for (PlanAction* start : find_actions(item, Task::start)) add_edge(plan, act, *start, edge::needs_first);
       continue;
     }
-    Act& act = add_monitor(plan, item, node, operation, runs, "it must not be running there");
+    PlanAction& act = add_monitor(plan, item, node, operation, runs, "it must not be running there");
     act.expected_rc = int(OcfCode::not_running);
-    for (Act* stop : find_acts(item, Task::stop)) {
+    for (PlanAction* stop : find_actions(item, Task::stop)) {
       if (stop->node != node) continue;
       if (item.managed) add_edge(plan, *stop, act, edge::implies_then | edge::needs_first);
       if (!item.managed && stop->required()) act.optional = true;
     }
     if (!item.managed) continue;
-    for (Act* probe : find_acts(item, Task::probe))
+    for (PlanAction* probe : find_actions(item, Task::probe))
       if (probe->node == node) add_edge(plan, *probe, act, edge::needs_first);
   }
 }
@@ -126,11 +126,11 @@ void for_inactive(Plan& plan, Item& item, const cib::Operation& operation) {
 
 void create_recurring(Plan& plan, Item& item) {
   if (item.orphan || item.blocked || item.maintenance) return;
-  Act* start = nullptr;
+  PlanAction* start = nullptr;
   if (item.allocated != nowhere && !plan.nodes[std::size_t(item.allocated)].maintenance &&
       (item.next() != Role::stopped || !item.managed)) {
-    start = find_act(item, Task::start, item.allocated);
-    if (start == nullptr) start = &add_act(plan, item, Task::start, item.allocated, true, "");
+    start = find_action(item, Task::start, item.allocated);
+    if (start == nullptr) start = &add_action(plan, item, Task::start, item.allocated, true, "");
   }
   for (const cib::Operation& operation : item.primitive->operations) {
     const bool once = operation.interval == Duration{} || operation.name == "start" || operation.name == "stop";

@@ -4,8 +4,8 @@
 #include "crmd/scheduler/scheduler.hpp"
 
 #include "common/base/ensure.hpp"
-#include "crmd/scheduler/picture.hpp"
 #include "crmd/scheduler/plan.hpp"
+#include "crmd/scheduler/snapshot.hpp"
 
 namespace systole::scheduler {
 
@@ -24,8 +24,8 @@ Transition decide(Plan& plan) {
   check_histories(plan);
   place_all(plan);
   create_probes(plan);
-  create_acts(plan);
-  create_node_acts(plan);
+  create_actions(plan);
+  create_node_actions(plan);
   create_orders(plan);
   propagate(plan);
   drop_reloads(plan);
@@ -52,7 +52,7 @@ Planned schedule_in_full(const View& view) {
   return {std::move(transition), draw(made)};
 }
 
-Picture picture_of(const View& view) {
+PlanSnapshot snapshot_of(const View& view) {
   ensure(view.configuration != nullptr && view.status != nullptr);
   Plan plan(view);
   look(plan);

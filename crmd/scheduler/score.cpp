@@ -105,9 +105,9 @@ bool is_active(const Item& item) {
 }
 
 /// influence: whether the dependent influences an active primary; nullopt: if it is critical.
-void add_colocation(Plan& plan, Coloc colocation, std::optional<bool> influence = {}) {
+void add_colocation(Plan& plan, PlanColocation colocation, std::optional<bool> influence = {}) {
   if (colocation.score.points == 0) return;
-  const Coloc& kept = plan.colocations.emplace_back(std::move(colocation));
+  const PlanColocation& kept = plan.colocations.emplace_back(std::move(colocation));
   kept.dependent->this_with.push_back(&kept);
   kept.primary->with_this.push_back(&kept);
   const bool critical = parse_bool(meta_of(*kept.dependent, "critical", "true")).value_or(true);
@@ -147,10 +147,11 @@ bool before(const Item& a, const std::string& id_a, const Item& b, const std::st
 
 void sort_colocations(Plan& plan) {
   for (Item& item : plan.items) {
-    std::ranges::stable_sort(
-        item.this_with, [](const Coloc* a, const Coloc* b) { return before(*a->primary, a->id, *b->primary, b->id); });
+    std::ranges::stable_sort(item.this_with, [](const PlanColocation* a, const PlanColocation* b) {
+      return before(*a->primary, a->id, *b->primary, b->id);
+    });
     for (auto* const colocations : {&item.with_this, &item.heard})
-      std::ranges::stable_sort(*colocations, [](const Coloc* a, const Coloc* b) {
+      std::ranges::stable_sort(*colocations, [](const PlanColocation* a, const PlanColocation* b) {
         return before(*a->dependent, a->id, *b->dependent, b->id);
       });
   }

@@ -41,7 +41,7 @@ _/var/lib/systole_.
 *A resource failed too often and is no longer started*
 	Fix the cause, then run *systole cleanup* _RESOURCE_.
 
-*Nobody can write, or writes hang*
+*Clients cannot write, or writes hang*
 	*systole mysql status* says which node to start or repair. Only if that node is gone for good, run *systole mysql force* on the other one.
 
 *A database needs a new copy*
@@ -49,7 +49,7 @@ _/var/lib/systole_.
 	reseed* on that node.
 
 *A resource is on the wrong node*
-	*systole why --not* _NODE_ _RESOURCE_ shows the reason. If somebody moved the resource earlier, *systole move* _RESOURCE_ *--clear*
+	*systole why --not* _NODE_ _RESOURCE_ shows the reason. If the resource was moved earlier, *systole move* _RESOURCE_ *--clear*
 	cancels that move.
 
 The package _systole-doc_ contains a guide with more cases: *zless /usr/share/doc/systole/recovery.md\**

@@ -25,7 +25,7 @@ bool Conversation::meet(const State& state) {
   ready_ = true;
   told_at_meeting_ = number_;
   if (std::exchange(met_, true)) return false;
-  // A list that was made before these holdings were known would release them, so add them to it.
+  // A list that was made before these resources were known would release them, so add them to it.
   for (const ActiveResource& left : state.active)
     if (active_ && std::ranges::find(*active_, left.resource, &ActiveResource::resource) == active_->end())
       active_->push_back(left);

@@ -19,12 +19,12 @@ class Conversation {
   std::vector<FromCrmd> connected() const { return {Hello{}}; }
   void lost() { ready_ = false; }
 
-  /// Sets the list of everything that is held. Without a guardian, it is sent as soon as there is one.
+  /// Sets the list of all active resources. Without a guardian, it is sent as soon as there is one.
   std::vector<FromCrmd> guard(std::vector<ActiveResource> active);
-  /// Tells the guardian that crmd exits normally and that nothing is held.
+  /// Tells the guardian that crmd exits normally and that no resource is active.
   std::vector<FromCrmd> done();
 
-  /// Takes the answer to Hello. Returns true for this crmd's first guardian, whose holdings must be adopted.
+  /// Takes the answer to Hello. Returns true for this crmd's first guardian, whose resources must be adopted.
   bool meet(const State& state);
   std::vector<FromCrmd> follow_up(const State& state);
   void accepted(const Ack& ack) { accepted_ = ack.number; }

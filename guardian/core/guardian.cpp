@@ -163,7 +163,7 @@ void Guardian::act(Time now) {
   if (leaving_ && !teardown_ && active_.empty()) out_.push_back(Exit{});
 }
 
-/// Issues Remember if the holdings have changed, including those that a teardown still has to stop.
+/// Issues Remember if the resources have changed, including those that a teardown still has to stop.
 void Guardian::remember() {
   if (!std::exchange(active_changed_, false)) return;
   std::vector<ActiveResource> all = active_;
@@ -172,7 +172,7 @@ void Guardian::remember() {
 }
 
 Time Guardian::looks_at(Time now) const {
-  return std::min(own_deadline(), now + (active_.empty() && !teardown_ ? look_while_idle : look_while_held));
+  return std::min(own_deadline(), now + (active_.empty() && !teardown_ ? look_while_idle : look_while_active));
 }
 
 Time Guardian::next_deadline() const {

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Guardian decides what happens to a node's resources when its lease expires because crmd has not renewed it. It is a
 // pure state machine in its own process, so that crmd may hang or be killed. It knows when the lease ends and what this
-// node holds, and decides when to tear that down (drop the addresses, kill the processes, check that
+// node runs, and decides when to tear that down (drop the addresses, kill the processes, check that
 // nothing is left) and whether to feed the watchdog. It starts nothing.
 //
 //   no lease known ──LeaseUntil──▶ lease valid
-//   lease valid ──its end──▶ teardown; expired if nothing is held
+//   lease valid ──its end──▶ teardown; expired if nothing is active
 //   teardown ──all gone──▶ expired; repeated every 100 ms while something is left
 //   expired ──LeaseUntil──▶ lease valid
 //   expired ──Guard──▶ teardown
@@ -52,12 +52,12 @@ struct Tick {};  // the time returned by next_deadline() has come
 struct LeaseUntil {
   Time until;
 };
-/// Everything that is held; replaces the previous list. During a teardown it is stored, and takes effect afterwards.
+/// All active resources; replaces the previous list. During a teardown it is stored, and takes effect afterwards.
 struct Guard {
   std::vector<ActiveResource> active;
   std::uint64_t number = 0;  // returned in Accept
 };
-/// What the previous guardian held when it was killed, and what is therefore still held. Comes first, with the lease.
+/// What the previous guardian guarded when it was killed, and is therefore still active. Comes first, with the lease.
 struct Remembered {
   std::vector<ActiveResource> active;
 };
@@ -68,7 +68,7 @@ struct Armed {
 struct CrmdHere {};  // crmd has introduced itself
 struct CrmdGone {};  // its connection was closed
 struct Heard {};     // crmd has read the report of the last teardown
-struct Done {};      // crmd exits normally: nothing is held any more
+struct Done {};      // crmd exits normally: no resource is active any longer
 struct Asked {       // this process was asked to exit
   std::string by;    // for example "SIGTERM"
 };
@@ -112,8 +112,8 @@ struct Settings {
   Duration watchdog_timeout{};  // zero: there is no watchdog
   /// How long a teardown may leave something behind before the watchdog is no longer fed.
   Duration watchdog_patience = 1s;
-  /// Other nodes count this one as fenced when it is silent. A teardown cannot undo a mount, for example, so it is never
-  /// complete: only the reset ends it. Without a watchdog, no list is accepted, so that nothing starts.
+  /// Other nodes count this one as fenced when it is silent. A teardown cannot undo a mount, for example, so it is
+  /// never complete: only the reset ends it. Without a watchdog, no list is accepted, so that nothing starts.
   bool watchdog_fences = false;
 };
 
@@ -178,7 +178,7 @@ class Guardian {
   Time feed_at_{};
   bool was_over_ = false;  // the lease was over when it was last checked
   bool crmd_here_ = false, leaving_ = false, starving_ = false;
-  bool active_changed_ = false;  // the holdings have changed since the last Remember
+  bool active_changed_ = false;  // the resources have changed since the last Remember
   std::vector<Effect> out_;
 };
 

@@ -34,10 +34,10 @@ inline bool belongs_to(const LeasePage& page, std::string_view boot) {
          boot == std::string_view(page.boot);
 }
 
-/// How often the guardian looks at the page while something is held, and while nothing is held.
-inline constexpr Duration look_while_held = 400ms;
+/// How often the guardian looks at the page while resources are active, and while none is.
+inline constexpr Duration look_while_active = 400ms;
 inline constexpr Duration look_while_idle = 1s;
-/// While something is held, crmd considers the guardian stuck if its stamp is older than this.
+/// While resources are active, crmd considers the guardian stuck if its stamp is older than this.
 inline constexpr Duration guardian_silent_max = 1s;
 
 }  // namespace systole::guardian

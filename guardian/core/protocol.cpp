@@ -49,7 +49,7 @@ std::string in_words(const TeardownReport& news) {
   return fmt::format("{} {} {}", news.at.time_since_epoch().count(), news.all_gone ? "yes" : "no", news.text);
 }
 
-/// Writes the holdings; if they do not fit, without how they were started, because that is less important.
+/// Writes the resources; if they do not fit, without how they were started, because that is less important.
 void write(std::string& out, const std::vector<ActiveResource>& active) {
   const std::size_t head = out.size();
   write(out, active, true);
@@ -144,7 +144,7 @@ class Reader {
   bool spoilt_ = false, bare_ = false;
 };
 
-/// Adds a line to the holdings. Returns false if it is not valid at this position; the order of the lines is fixed.
+/// Adds a line to the resources. Returns false if it is not valid at this position; the order of the lines is fixed.
 bool take_line(std::vector<ActiveResource>& active, Line& line) {
   if (line.word == "resource") {
     active.emplace_back().resource = std::move(line.value);
@@ -177,7 +177,7 @@ bool take_line(std::vector<ActiveResource>& active, Line& line) {
   return true;
 }
 
-Result<std::vector<ActiveResource>> read_holdings(Reader& reader) {
+Result<std::vector<ActiveResource>> read_resources(Reader& reader) {
   std::vector<ActiveResource> active;
   while (auto line = reader.next())
     if (reader.bare() || !take_line(active, *line)) return reader.error();
@@ -264,7 +264,7 @@ Result<FromCrmd> decode_from_crmd(std::string_view bytes) {
   if (first->word == "hold") {
     const auto number = plain_number<std::uint64_t>(first->value);
     if (!number) return reader.error();
-    auto active = read_holdings(reader);
+    auto active = read_resources(reader);
     if (!active) return active.error();
     return FromCrmd(GuardList{*number, std::move(*active)});
   }

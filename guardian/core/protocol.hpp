@@ -4,15 +4,15 @@
 // characters and non-ASCII bytes are written as %XX.
 //
 //   crmd → guardian   hello VERSION              the first message; sent only once
-//                     hold NUMBER                everything that is held; followed by the lines of each holding
+//                     hold NUMBER                all active resources; followed by the lines of each
 //                     heard                      crmd has read the report of the last teardown
-//                     done                       nothing is held any more; the guardian may exit
+//                     done                       no resource is active; the guardian may exit
 //   guardian → crmd   state VERSION              the answer to hello; comes with the timer of the lease's end
 //                                                (SCM_RIGHTS) and is followed by these lines:
-//                       pid N | until NS (if a lease is known) | watchdog WORDS | laddered NS yes/no WORDS, holdings
+//                       pid N | until NS (if a lease is known) | watchdog WORDS | laddered NS yes/no WORDS, resources
 //                     ack NUMBER                 this list is in effect, and the lease is valid
 //                     laddered NS yes/no WORDS   the result of a teardown; yes: nothing is left
-//   a holding         resource NAME | agent CLASS:PROVIDER:TYPE | parameter NAME=VALUE | address IP | cgroup PATH |
+//   a resource        resource NAME | agent CLASS:PROVIDER:TYPE | parameter NAME=VALUE | address IP | cgroup PATH |
 //                     unit NAME | group PID | pidfile PATH
 // If a message would be too long, parameters are left out, and so are agents, except those of systemd units.
 #pragma once
@@ -59,7 +59,7 @@ struct State {
   std::optional<Time> until;  // the end of the lease, as the guardian knows it
   std::string watchdog;       // its state, such as "none", "/dev/watchdog, 10 s" or "…: cannot be opened: …"
   std::optional<TeardownReport> teardown;  // a teardown that no crmd has confirmed yet
-  std::vector<ActiveResource> active;      // what it holds now; for a new crmd, this is what its predecessor held
+  std::vector<ActiveResource> active;      // for a new crmd, this is what its predecessor left running
   bool operator==(const State&) const = default;
 };
 struct Ack {

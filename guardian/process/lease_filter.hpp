@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// LeaseFilter makes the kernel enforce the end of the lease: it drops all packets from and to held addresses when the
+// LeaseFilter makes the kernel enforce the end of the lease: it drops all packets from and to active addresses when the
 // lease is over, even if crmd and the guardian hang. The rules are in filter_rules.hpp.
 //
 // While a firewall is being loaded, the kernel blocks every process that changes rules. Therefore a separate thread
@@ -25,10 +25,10 @@ class LeaseFilter {
  public:
   /// `until` is called by the thread. It returns the end of the lease; nullopt: none, and nothing is dropped.
   explicit LeaseFilter(std::function<std::optional<Time>()> until) : until_(std::move(until)) {}
-  /// Removes the rules. If the guardian is killed they stay, and the held addresses are silent until it is replaced.
+  /// Removes the rules. If the guardian is killed they stay, and the active addresses are silent until it is replaced.
   ~LeaseFilter();
 
-  /// Sets the addresses that are held from now on. `left_behind` says that an earlier guardian may have left rules.
+  /// Sets the addresses that are active from now on. `left_behind` says that an earlier guardian may have left rules.
   void guard(std::vector<Ip> addresses, bool left_behind = false);
   /// Returns a message for each new reason why the kernel rejects the rules, but only once; "" if there is none.
   std::string take_complaint();

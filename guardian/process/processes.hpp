@@ -36,7 +36,7 @@ class Processes {
 /// Returns the process that a pid file names; 0 if there is none or if it is invalid (not a number, or process 1).
 pid_t read_pid_file(const std::string& path);
 
-/// Returns why a holding cannot be stopped as described; "" if it can.
+/// Returns why a resource cannot be stopped as described; "" if it can.
 std::string complaint_about(const ActiveResource& resource);
 
 }  // namespace systole::guardian

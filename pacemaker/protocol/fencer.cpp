@@ -68,7 +68,8 @@ class AboutFencing final : public Conversation {
     if (operation == "st_execute") return ask(ipc::Fence{action, target, value("st_device_id")}, pass_on);
     if (operation == "st_query")
       return ask(ipc::Fence{"devices", target}, [this](const Reply& reply) { answer(reply, devices_xml(reply.text)); });
-    if (operation == "st_fence_history" && (options_ & option_cleans_up) == 0)  // ACLs may hide it, which is no error
+    if (operation == "st_fence_history" &&
+        (options_ & option_cleans_up) == 0)  // ACLs may hide it, which is not an error
       return ask(ipc::QueryChronicle{},
                  [this, target](const Reply& reply) { answer({}, history_xml(reply.text, target)); });
     answer({exit_code::usage, "crmd does not support this request", {}, {}});

@@ -33,7 +33,7 @@ class Mail(socketserver.StreamRequestHandler):
             if word != b"DATA":
                 self.say("250 ok")
                 continue
-            self.say("354 go on")
+            self.say("354 continue")
             text = b"".join(iter(self.rfile.readline, b".\r\n"))
             keep("mail", text.decode())
             self.say("250 ok")

@@ -129,7 +129,7 @@ class OnItsOwn(Story):
     def test_c_lag_takes_the_readers_and_gives_them_back(self):
         self.lag_takes_the_readers_and_gives_them_back("n1")
 
-    def test_d_an_error_takes_the_readers_at_once_until_a_person_has_mended_it(self):
+    def test_d_an_error_takes_the_readers_at_once_until_a_person_has_repaired_it(self):
         cluster = self.cluster
         cluster.sql("n2", "SET sql_log_bin=0; " + ROW.format(424242, 1))
         cluster.sql("n1", ROW.format(424242, 2))

@@ -207,7 +207,7 @@ class FaultsAreFound(unittest.TestCase):
         self.assertEqual(["quorum: wait_for_all is read but not in the page"],
                          faults_of_keys(page.replace("*wait_for_all:*", "wait_for_all:")))
 
-    def test_a_page_with_a_fault_of_its_own(self):
+    def test_a_page_with_the_fault_of_its_own(self):
         self.assertNotEqual("", complaints("a(8)\n\n### NAME\n"))
         self.assertIn("XYZ", complaints_of_man(".TH a 8\n.SH NAME\na \\- b\n.XYZ c\n"))
 

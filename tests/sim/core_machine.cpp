@@ -251,7 +251,7 @@ class WholeCore final : public Machine {
               [&](const controller::KeepAside&) { out_.push_back(Rare{"document kept aside"}); },
               [&](const controller::Reply& reply) { replied(reply); },
               [&](const controller::ReplyCib&) {},
-              [&](const controller::StartAgain&) { out_.push_back(BeginsAgain{}); },
+              [&](const controller::ReplaceProcess&) { out_.push_back(ProcessReplaced{}); },
               [&](const controller::Reconfigured& done) {
                 out_.push_back(Reloaded{reloading_, done.refused});
               },

@@ -140,7 +140,7 @@ void World::guardian_does(Node& node, guardian::Effect& effect) {
                    if (tracing()) tell(fmt::format("node {}'s guardian: {}", node.id.value, note.text));
                  },
                  [&](const guardian::Exit&) {
-                   node.page = node.bites = {};
+                   node.page = node.resets_at = {};
                    end_guardian(node);
                  },
              },
@@ -179,13 +179,13 @@ bool World::end_by_force(Node& node, const std::string& resource) {
 
 void World::feed_watchdog(Node& node) {
   if (plan_.watchdog == WatchdogKind::none) return;
-  node.bites = local(node) + plan_.watchdog_timeout;
+  node.resets_at = local(node) + plan_.watchdog_timeout;
   watch(node);
 }
 
 void World::watch(Node& node) {
-  at(world(node, node.bites) + 1us, [this, &node, power = node.power] {
-    if (node.power != power || node.bites == Time{} || local(node) < node.bites) return;
+  at(world(node, node.resets_at) + 1us, [this, &node, power = node.power] {
+    if (node.power != power || node.resets_at == Time{} || local(node) < node.resets_at) return;
     if (plan_.watchdog == WatchdogKind::soft && node.frozen == Frozen::machine) return;
     tell(fmt::format("node {}'s watchdog resets it", node.id.value));
     count("watchdog fired");
@@ -211,15 +211,15 @@ void World::freeze(Node& node, Duration how_long, Frozen how) {
 
 void World::thaw(Node& node) {
   if (node.frozen == Frozen::no) return;
-  if (plan_.watchdog == WatchdogKind::soft && node.frozen == Frozen::machine && node.bites != Time{}) {
-    node.bites += now_ - node.frozen_at;
+  if (plan_.watchdog == WatchdogKind::soft && node.frozen == Frozen::machine && node.resets_at != Time{}) {
+    node.resets_at += now_ - node.frozen_at;
     watch(node);
   }
   if (plan_.watchdog == WatchdogKind::none || node.frozen == Frozen::machine)
     node.excused = now_ + guard + 2 * teardown;
   // What hangs in the kernel ends when the watchdog resets the machine. A soft one was frozen, too.
   if (plan_.watchdog == WatchdogKind::soft && node.frozen == Frozen::machine && now_ < node.stuck_until)
-    node.excused = std::max(node.excused, world(node, node.bites));
+    node.excused = std::max(node.excused, world(node, node.resets_at));
   node.frozen = Frozen::no;
   last_trouble_ = std::max(last_trouble_, now_);  // without votes, two nodes may both lead until they meet
   const std::uint64_t power = node.power;

@@ -78,8 +78,8 @@ struct Acknowledged {  // the client was told that its change is stored
 struct Left {  // the orderly shutdown is complete
   std::string reason;
 };
-struct BeginsAgain {};  // the daemon re-execs; this machine returns no further outputs
-struct Guard {          // for the guardian
+struct ProcessReplaced {};  // the daemon re-execs; this machine returns no further outputs
+struct Guard {              // for the guardian
   std::vector<executor::ActiveResource> active;
 };
 struct RenewLease {  // for the guardian
@@ -104,9 +104,10 @@ struct Broken {  // the machine itself detected the violation of an invariant
 struct Rare {  // a rare branch was taken; the simulation counts them
   std::string what;
 };
-using Output = std::variant<membership::Transmit, membership::StoreVote, membership::Note, StoreDocument, Acknowledged,
-                            Left, BeginsAgain, Guard, RenewLease, KeepAttributes, Reloaded, Obeyed, executor::RunAgent,
-                            executor::KillAgent, executor::BeginWatch, executor::EndWatch, Asked, Broken, Rare>;
+using Output =
+    std::variant<membership::Transmit, membership::StoreVote, membership::Note, StoreDocument, Acknowledged, Left,
+                 ProcessReplaced, Guard, RenewLease, KeepAttributes, Reloaded, Obeyed, executor::RunAgent,
+                 executor::KillAgent, executor::BeginWatch, executor::EndWatch, Asked, Broken, Rare>;
 
 class Machine {
  public:

@@ -78,7 +78,7 @@ constexpr const char* rare_branches_of_fencing[] = {
     "fencing: the node returned before the result",
     "fencing: the leader steps aside",
     "fencing: no delay for a node that is off",
-    "daemon began again as its successor",
+    "re-exec",
     "two owners: a device lied",
 };
 constexpr const char* rare_branches_of_core[] = {
@@ -117,7 +117,7 @@ constexpr const char* rare_branches_of_core[] = {
     "disk does not work",
     "disk works again",
     "witness resigns in favour of a node",
-    "daemon began again as its successor",
+    "re-exec",
     "guardian killed",
     "the teardown left something",
     "the guardian stops feeding the watchdog",

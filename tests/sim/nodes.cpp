@@ -84,15 +84,15 @@ void World::lose_power(Node& node) {
   node.clock = {};
   ++node.power;
   node.guardian.machine.reset();
-  node.page = node.spawn_at = node.bites = node.stuck_until = {};
+  node.page = node.spawn_at = node.resets_at = node.stuck_until = {};
   node.remembered.clear();
   node.disk.attributes.clear();
 }
 
 /// Re-execs the daemon: nothing else on the node changes.
-void World::begins_again(Node& node) {
-  count("daemon began again as its successor");
-  if (!node.under_way.empty()) judge_.broken(fmt::format("node {} begins again while an agent runs", node.id.value));
+void World::replace_process(Node& node) {
+  count("re-exec");
+  if (!node.under_way.empty()) judge_.broken(fmt::format("node {} re-execs while an agent runs", node.id.value));
   at(now_, [this, &node, life = node.life] {
     if (node.life != life) return;
     crash(node, false);

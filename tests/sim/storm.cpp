@@ -75,7 +75,7 @@ void World::misfortune() {
         return feed(node, Leave{});
       }
       if (dice_.chance(1, 2)) {
-        tell(fmt::format("node {} is asked to begin again", node.id.value));
+        tell(fmt::format("node {} is asked to re-exec", node.id.value));
         return feed(node, Reexec{});
       }
       tell(fmt::format("node {} is asked to resign", node.id.value));

@@ -368,7 +368,7 @@ void World::carry_out(Node& node, Output& output, std::uint64_t known_term) {
                  [&](StoreDocument& document) { store(node, {std::move(document.document)}); },
                  [&](const Acknowledged& write) { acknowledged(node, write.write); },
                  [&](const Left& left) { this->left(node, left); },
-                 [&](const BeginsAgain&) { begins_again(node); },
+                 [&](const ProcessReplaced&) { replace_process(node); },
                  [&](const Guard& list) { tell_guardian(node, list.active); },
                  [&](const RenewLease& feed) { feed_guardian(node, feed.until); },
                  [&](KeepAttributes& keep) { node.disk.attributes = std::move(keep.values); },

@@ -122,7 +122,7 @@ class World {
     Time page{};              // when the lease ends, by the node's clock; 0: no lease
     std::vector<guardian::ActiveResource> remembered;
     Time spawn_at{};     // no guardian is started before
-    Time bites{};        // when the watchdog resets the node, by the node's clock; 0: not armed
+    Time resets_at{};    // when the watchdog resets the node, by the node's clock; 0: not armed
     Time stuck_until{};  // until then, active resources hang in the kernel and cannot be killed
     Frozen frozen = Frozen::no;
     Time frozen_at{};
@@ -166,7 +166,7 @@ class World {
   void lose_power(Node& node);
   void pause(Node& node, Duration how_long);
   void left(Node& node, const Left& left);
-  void begins_again(Node& node);
+  void replace_process(Node& node);
   /// Reports whether nodes run the whole core. Only the whole core expels members that do not store, so only its disks
   /// may fail for long.
   bool whole_core() const { return !plan_.resources.empty(); }

@@ -37,7 +37,7 @@ class Ledger(unittest.TestCase):
         self.assertFalse(found.sound())
         self.assertEqual(found.doubled, [2])
 
-    def test_a_pause_of_the_writer_is_no_gap(self):
+    def test_a_pause_of_the_writer_is_not_a_gap(self):
         begun, seconds = account(self.WRITTEN).gaps()[0]
         self.assertAlmostEqual(begun, START + 0.5, places=3)
         self.assertAlmostEqual(seconds, 5, places=3)

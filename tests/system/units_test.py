@@ -117,7 +117,7 @@ class Units(unittest.TestCase):
         self.assertEqual(self.call("monitor", "nobody")[0], 7)
         self.assertEqual(self.call("stop", "nobody"), (0, ""))
 
-    def test_a_masked_unit_is_no_matter_for_other_nodes(self):
+    def test_a_masked_unit_is_irrelevant_to_other_nodes(self):
         system.run("systemctl", "mask", "sound")
         self.addCleanup(system.run, "systemctl", "unmask", "sound")
         self.assertEqual(self.call("start", "sound"),

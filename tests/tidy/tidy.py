@@ -28,7 +28,21 @@ IMPURE = [
     (re.compile(r"\b(?:random_device|rand|random|getrandom)\b\s*[({]|std::random_device"),
      "generates random numbers"),
 ]
-
+# Phrases that readers stumble over, and what to write instead.
+PHRASES = [
+    (r"anew|begins? again|began again", "write restart, retry, re-exec or again"),
+    (r"go(?:es)? on", "write continue"),
+    (r"mend(?:s|ed)?", "write fix or repair"),
+    (r"left with \d+", "write exited with code N"),
+    (r"gave up on|belongs? into", "write timed out, or is allowed in"),
+    (r"(?<!there )(?<!there ')(?:is|are) no (?!longer|more|other)\w+", "write is not a"),
+    (r"no more(?! than| rights than)", "write no longer"),
+    (r"may not (?:use|be used|write|read|send|open|contain|do|run)", "write must not or cannot"),
+    (r"ladder|climb(?:s|ed)?|pet(?:s|ted)?|bites?|giver(?!\.pid)|surroundings", "use the term of docs/glossary.md"),
+]
+VAGUE_ACTORS = [(r"(?<!user )(?<![\"`])nobody|somebody|whoever", "name the actor, such as the leader or an operator")]
+PROSE = (".cpp", ".hpp", ".ts", ".tsx", ".md", ".scd")
+QUOTING = ("tests/tidy/tidy.py", "tests/tidy/tidy_test.py", "docs/lossless-results.md")  # the last has recorded output
 
 
 def architecture(root):
@@ -147,12 +161,12 @@ def check_includes(name, raw, table):
             elif target == "tests" and folder != "tests":
                 yield f"{name}:{number}: only tests may include tests"
             elif target not in (folder, "common/base") and not allowed(target, uses):
-                yield f"{name}:{number}: {folder} may not use {target} (docs/ARCHITECTURE.md)"
+                yield f"{name}:{number}: {folder} must not use {target} (docs/ARCHITECTURE.md)"
             continue
         library = next((LIBRARIES[start] for start in LIBRARIES
                         if re.match(re.escape(start) + r"(?:[/._]|$)", match.group(2))), None)
         if library and library not in libraries and libraries != ["any"]:
-            yield f"{name}:{number}: {folder} may not use {library} (docs/ARCHITECTURE.md)"
+            yield f"{name}:{number}: {folder} must not use {library} (docs/ARCHITECTURE.md)"
 
 
 def check_purity(name, text):
@@ -236,6 +250,15 @@ def check_source(name, raw, table):
     yield from check_owners(name, text)
 
 
+def check_language(name, raw):
+    """Test names count as prose, with underscores for spaces."""
+    for number, line in enumerate(raw.split("\n"), 1):
+        prose = line.replace("_", " ") if re.search(r"\bTEST\w*\(|\bdef test_", line) else line
+        for pattern, instead in PHRASES + ([] if name.startswith("tests/") else VAGUE_ACTORS):
+            if found := re.search(rf"\b(?:{pattern})\b", prose, re.IGNORECASE):
+                yield f"{name}:{number}: '{found[0]}': {instead}"
+
+
 def sources(root):
     for folder, folders, files in os.walk(root):
         folders[:] = sorted(f for f in folders if f not in ("build", ".git", "dist", "__pycache__"))
@@ -256,6 +279,8 @@ def check_tree(root):
         yield "docs/ARCHITECTURE.md:1: the table of folders is missing"
     for path in sources(root):
         name = str(path.relative_to(root))
+        if (path.suffix in PROSE or is_python(path)) and name not in QUOTING:
+            yield from check_language(name, path.read_text())
         if path.suffix in (".cpp", ".hpp"):
             yield from check_source(name, path.read_text(), table)
         elif is_python(path):

@@ -50,19 +50,19 @@ class Rules(unittest.TestCase):
 
     def test_an_include_against_the_table(self):
         self.holds('#include "cib/model/status.hpp"\n#include "common/base/ids.hpp"\n#include "crmd/scheduler/b.hpp"\n')
-        self.breaks("crmd/scheduler may not use common/wire", '#include "common/wire/packet.hpp"\n')
-        self.breaks("crmd/scheduler may not use crmd/io", '#include "crmd/io/socket.hpp"\n')
+        self.breaks("crmd/scheduler must not use common/wire", '#include "common/wire/packet.hpp"\n')
+        self.breaks("crmd/scheduler must not use crmd/io", '#include "crmd/io/socket.hpp"\n')
         self.breaks("from the source root", '#include "status.hpp"\n')
         self.holds('#include "crmd/io/socket.hpp"\n', name="crmd/main/main.cpp")
         self.breaks("only tests may include tests", '#include "tests/fakes/net.hpp"\n', name="crmd/main/main.cpp")
         self.holds('#include "agents/mysql/binlog/gtid.hpp"\n', name="agents/ocf/a.cpp")
-        self.breaks("may not use crmd/io", '#include "crmd/io/socket.hpp"\n', name="agents/ocf/a.cpp")
+        self.breaks("must not use crmd/io", '#include "crmd/io/socket.hpp"\n', name="agents/ocf/a.cpp")
         self.breaks("has no row", "int a;\n", name="extra/a.cpp")
 
     def test_a_library_against_the_table(self):
-        self.breaks("may not use asio", "#include <boost/asio.hpp>\n")
-        self.breaks("may not use libxml2", "#include <libxml/tree.h>\n")
-        self.breaks("may not use libmariadb", "#include <mysql.h>\n")
+        self.breaks("must not use asio", "#include <boost/asio.hpp>\n")
+        self.breaks("must not use libxml2", "#include <libxml/tree.h>\n")
+        self.breaks("must not use libmariadb", "#include <mysql.h>\n")
         self.holds("#include <boost/asio.hpp>\n", name="crmd/io/a.cpp")
         self.holds("#include <fmt/core.h>\n#include <boost/system/result.hpp>\n#include <vector>\n")
 
@@ -111,6 +111,18 @@ class Rules(unittest.TestCase):
 
     def test_unfinished_work(self):
         self.breaks("unfinished", "// TO" + "DO later\n")
+
+
+class Language(unittest.TestCase):
+    def test_banned_phrases_are_found_in_prose_and_test_names(self):
+        for line in ("// It goes on.", "'x' is no address", "TEST(A, climbs_the_ladder) {", "Nobody leads.",
+                     "it leads no more", "Clients may not write."):
+            self.assertTrue(list(tidy.check_language("docs/a.md", line)), line)
+
+    def test_ordinary_english_passes(self):
+        for line in ("There is no leader.", "It is no longer fed.", "runs as user nobody", "no more than 5 s",
+                     "It may not exist yet.", "append(recommended)"):
+            self.assertEqual(list(tidy.check_language("docs/a.md", line)), [])
 
 
 class Tree(unittest.TestCase):

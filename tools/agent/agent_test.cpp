@@ -27,7 +27,7 @@ namespace {
 constexpr std::string_view tool = "systole agent test";
 constexpr Duration recurring = 10s;   // the interval passed to recurring monitors
 constexpr Duration last_breath = 1s;  // time for processes that are about to exit
-constexpr uid_t nobody = 65534;
+constexpr uid_t nobody_id = 65534;
 
 constexpr int ok = 0, unimplemented = 3, not_running = 7, promoted = 8;
 
@@ -121,7 +121,7 @@ class Tester {
     if (::geteuid() != 0) return report_.note("meta-data as another user was not tested: this needs root");
     const pid_t child = ::fork();
     if (child == 0) {
-      const bool became = ::setgroups(0, nullptr) == 0 && ::setgid(nobody) == 0 && ::setuid(nobody) == 0;
+      const bool became = ::setgroups(0, nullptr) == 0 && ::setgid(nobody_id) == 0 && ::setuid(nobody_id) == 0;
       const AgentAnswer answer = became ? call_agent(request) : AgentAnswer{};
       const auto data = read_meta_data(request.agent, answer);
       if (!data) fmt::print(stderr, "as user nobody: {}\n", data.error().what);
@@ -279,7 +279,7 @@ class Tester {
 
 }  // namespace
 
-int agent_test(Surroundings& here, const AgentOptions& options) {
+int agent_test(ToolContext& here, const AgentOptions& options) {
   auto found = find_named(options.name);
   if (!found) return fail(here, tool, found.error());
   auto parameters = lsb::parse_parameters(options.parameters);

@@ -37,7 +37,7 @@ void describe_agent(CLI::App& app, AgentOptions& options) {
   test->add_flag("--quiet", options.quiet, "print only broken rules and the summary");
 }
 
-int agent(Surroundings& here, const CLI::App& chosen, const AgentOptions& options) {
+int agent(ToolContext& here, const CLI::App& chosen, const AgentOptions& options) {
   const std::string verb = chosen.get_subcommands().front()->get_name();
   if (verb == "list") return agent_list(here, options);
   if (verb == "info") return agent_info(here, options);

@@ -137,7 +137,7 @@ void run_script(const std::string& path, Duration timeout, RuleReport& report) {
 
 }  // namespace
 
-int lsb_check(Surroundings& here, const LsbCheckOptions& options) {
+int lsb_check(ToolContext& here, const LsbCheckOptions& options) {
   const std::string path = path_of(options.script);
   const auto text = agents::read_file(path, lsb::script_bytes_max);
   if (!text) return fail(here, tool, text.error());

@@ -48,10 +48,10 @@ Result<void> add_to_cib(const std::string& section, const std::string& xml) {
   return done ? Result<void>() : done.error();
 }
 
-Result<void> run_command(const std::function<int(Surroundings& here)>& command, int code_max) {
+Result<void> run_command(const std::function<int(ToolContext& here)>& command, int code_max) {
   SocketLink daemon;
   daemon.set_patience(patience);
-  Surroundings here;
+  ToolContext here;
   here.environment = own_environment;
   here.daemon = &daemon;
   const int code = command(here);
@@ -63,8 +63,7 @@ Result<void> run_command(const std::function<int(Surroundings& here)>& command, 
 Result<void> wait_until_idle(bool crmd, Duration limit) {
   constexpr int out_of_service = 2;  // the exit code if the cluster is idle, but a resource does not run
   const auto pause = [](Duration duration) { agents::pause_for(duration, boot_time() + duration); };
-  if (crmd)
-    return run_command([&](Surroundings& here) { return wait_until_ready(here, limit, pause); }, out_of_service);
+  if (crmd) return run_command([&](ToolContext& here) { return wait_until_ready(here, limit, pause); }, out_of_service);
   const std::string seconds = std::to_string(to_ms(limit) / 1000);
   const auto waited = run_tool({"crm_resource", "--wait", "--timeout", seconds + "s"}, limit + patience);
   return waited ? Result<void>() : waited.error();

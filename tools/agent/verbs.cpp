@@ -69,7 +69,7 @@ Result<Duration> duration_of(const std::string& text, std::string_view option) {
 }
 
 /// If the agent has meta-data, it provides the timeout and the valid parameter names.
-Result<AgentRequest> request_of(Surroundings& here, const AgentOptions& options) {
+Result<AgentRequest> request_of(ToolContext& here, const AgentOptions& options) {
   auto found = find_named(options.name);
   if (!found) return found.error();
   auto parameters = lsb::parse_parameters(options.parameters);
@@ -155,7 +155,7 @@ std::string default_tools_folder() {
   return std::filesystem::exists("/usr/sbin/crm_attribute", ignored) ? "" : own_tools_folder();
 }
 
-int agent_list(Surroundings& here, const AgentOptions& options) {
+int agent_list(ToolContext& here, const AgentOptions& options) {
   auto all = lsb::agents_of(lsb::ocf_roots(agents::process_environment()));
   if (!options.provider.empty())
     std::erase_if(all, [&](const lsb::FoundAgent& one) { return one.provider != options.provider; });
@@ -175,7 +175,7 @@ int agent_list(Surroundings& here, const AgentOptions& options) {
   return 0;
 }
 
-int agent_info(Surroundings& here, const AgentOptions& options) {
+int agent_info(ToolContext& here, const AgentOptions& options) {
   const auto found = find_named(options.name);
   if (!found) return fail(here, tool, found.error());
   const auto data = ask_meta_data(*found);
@@ -193,7 +193,7 @@ int agent_info(Surroundings& here, const AgentOptions& options) {
   return 0;
 }
 
-int agent_run(Surroundings& here, const AgentOptions& options) {
+int agent_run(ToolContext& here, const AgentOptions& options) {
   const auto request = request_of(here, options);
   if (!request) {
     const int code = fail(here, tool, request.error());

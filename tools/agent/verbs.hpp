@@ -39,13 +39,13 @@ void describe_agent(CLI::App& app, AgentOptions& options);
 void describe_lsb_check(CLI::App& app, LsbCheckOptions& options);
 
 /// `run` returns the agent's exit code, or 124 on a timeout; `test` returns 0 if all rules hold, and else 1.
-int agent(Surroundings& here, const CLI::App& chosen, const AgentOptions& options);
-int lsb_check(Surroundings& here, const LsbCheckOptions& options);
+int agent(ToolContext& here, const CLI::App& chosen, const AgentOptions& options);
+int lsb_check(ToolContext& here, const LsbCheckOptions& options);
 
-int agent_list(Surroundings& here, const AgentOptions& options);
-int agent_info(Surroundings& here, const AgentOptions& options);
-int agent_run(Surroundings& here, const AgentOptions& options);
-int agent_test(Surroundings& here, const AgentOptions& options);
+int agent_list(ToolContext& here, const AgentOptions& options);
+int agent_info(ToolContext& here, const AgentOptions& options);
+int agent_run(ToolContext& here, const AgentOptions& options);
+int agent_test(ToolContext& here, const AgentOptions& options);
 
 /// Returns the directory of our own crm_attribute etc.; "" if there is none next to this program.
 std::string own_tools_folder();

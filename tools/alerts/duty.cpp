@@ -14,7 +14,7 @@ namespace {
 using wire::ChronicleEntry;
 using wire::Happened;
 
-/// An incident is over when nothing happens for a while. If it goes on, people are told after a minute, or after five
+/// An incident is over when nothing happens for a while. If it continues, people are told after a minute, or after five
 /// if the cluster is still repairing itself.
 constexpr std::int64_t quiet_ms = 10'000, patience_ms = 60'000, patience_while_healing_ms = 300'000;
 
@@ -106,7 +106,7 @@ bool Duty::is_due(const Entries& entries, const std::string& recipient, const Co
   else
     first = std::min(first.value_or(now_ms), changed_ms_.try_emplace(recipient, now_ms).first->second);
   if (!first) return false;
-  // Somebody who restarts a machine knows that it is missing.
+  // An operator who restarts a machine knows that it is missing.
   const bool planned = !incident && std::ranges::any_of(news, [](const ChronicleEntry& entry) {
     return entry.what == Happened::shuts_down;
   });

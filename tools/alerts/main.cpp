@@ -53,7 +53,7 @@ int test(DaemonLink& daemon) {
       if (!sent) ++failures;
     }
   }
-  if (count == 0) log("nobody is told yet; add somebody with: systole alert add ADDRESS");
+  if (count == 0) log("no recipient is configured; add one with: systole alert add ADDRESS");
   return failures == 0 && count > 0 ? exit_code::ok : exit_code::error;
 }
 

@@ -52,7 +52,7 @@ Result<void> Reporter::read_alerts(const ipc::ClusterInfo& cluster) {
   return {};
 }
 
-/// Entries that are there at the first call are no news.
+/// Entries that are there at the first call are not news.
 Result<void> Reporter::read_chronicle() {
   const auto changed = update_chronicle(daemon_, chronicle_);
   if (!changed) return changed.error();

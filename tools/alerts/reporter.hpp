@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Reporter asks crmd once a second what has happened, and tells the recipients of the alerts. On each node there is
-// one, but only that of the leader reports. Without a leader, each does after a minute, because then nobody else would.
+// one, but only that of the leader reports. Without a leader, each does after a minute, because then no other would.
 #pragma once
 
 #include <functional>

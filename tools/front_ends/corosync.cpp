@@ -14,13 +14,13 @@ namespace {
 
 namespace ipc = wire::ipc;
 
-bool has_option(const Surroundings& here, char letter) {
+bool has_option(const ToolContext& here, char letter) {
   return std::ranges::any_of(here.words, [&](const std::string& word) {
     return word.size() > 1 && word[0] == '-' && word[1] != '-' && word.find(letter) != std::string::npos;
   });
 }
 
-Result<ipc::ClusterInfo> cluster(Surroundings& here) {
+Result<ipc::ClusterInfo> cluster(ToolContext& here) {
   const auto reply = here.daemon->ask(ipc::QueryCluster{});
   if (!reply) return reply.error();
   if (!reply->cluster) return refusal(*reply);
@@ -96,7 +96,7 @@ std::vector<std::string> map_of(const ipc::ClusterInfo& cluster) {
 
 }  // namespace
 
-int corosync_cmapctl(Surroundings& here) {
+int corosync_cmapctl(ToolContext& here) {
   constexpr std::string_view tool = "corosync-cmapctl";
   if (has_option(here, 's') || has_option(here, 'd') || has_option(here, 't'))
     return usage(here, tool, "this is Systole: values can only be read. Edit cluster.conf, and run 'systole reload'");
@@ -109,7 +109,7 @@ int corosync_cmapctl(Surroundings& here) {
   return here.out == before ? exit_code::error : 0;
 }
 
-int corosync_quorumtool(Surroundings& here) {
+int corosync_quorumtool(ToolContext& here) {
   constexpr std::string_view tool = "corosync-quorumtool";
   if (has_option(here, 'e') || has_option(here, 'n') || has_option(here, 'v')) {
     here.err += fmt::format("{}: Systole counts votes by its mode: see 'man systole-cluster.conf'\n", tool);
@@ -121,7 +121,7 @@ int corosync_quorumtool(Surroundings& here) {
   return 0;
 }
 
-int corosync_cfgtool(Surroundings& here) {
+int corosync_cfgtool(ToolContext& here) {
   constexpr std::string_view tool = "corosync-cfgtool";
   if (has_option(here, 'R')) {
     const auto reply = here.daemon->ask(ipc::Reload{});

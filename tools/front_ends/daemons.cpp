@@ -65,7 +65,7 @@ std::string of_fencing_devices() {
   return all;
 }
 
-int answer(Surroundings& here, std::string_view daemon, const std::string& parameters) {
+int answer(ToolContext& here, std::string_view daemon, const std::string& parameters) {
   const std::string word = here.words.size() == 1 ? here.words.front() : std::string{};
   if (word == "version" || word == "--version") {
     here.out += "CRM Version: 2.1.5 (Systole " SYSTOLE_VERSION ")\n";
@@ -89,19 +89,19 @@ int answer(Surroundings& here, std::string_view daemon, const std::string& param
 }  // namespace
 
 // Front ends merge the options of all daemons, so one prints those of the cluster.
-int pacemaker_based(Surroundings& here) {
+int pacemaker_based(ToolContext& here) {
   return answer(here, "pacemaker-based", "");
 }
 
-int pacemaker_controld(Surroundings& here) {
+int pacemaker_controld(ToolContext& here) {
   return answer(here, "pacemaker-controld", "");
 }
 
-int pacemaker_schedulerd(Surroundings& here) {
+int pacemaker_schedulerd(ToolContext& here) {
   return answer(here, "pacemaker-schedulerd", of_cluster());
 }
 
-int pacemaker_fenced(Surroundings& here) {
+int pacemaker_fenced(ToolContext& here) {
   return answer(here, "pacemaker-fenced", of_fencing_devices());
 }
 

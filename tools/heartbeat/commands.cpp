@@ -53,7 +53,7 @@ std::map<std::string, std::string> homes_of(const cib::Configuration& configurat
 
 /// The cluster as one subcommand of cl_status needs it.
 struct Scene {
-  Surroundings& here;
+  ToolContext& here;
   Strings words;  // without the subcommand and without options
   bool verbose = false;
   Situation situation;
@@ -161,7 +161,7 @@ const std::map<std::string, std::function<int(const Scene&)>, std::less<>> subco
     {"hbparameter", parameter},
 };
 
-int heartbeat_status(Surroundings& here, bool runs) {
+int heartbeat_status(ToolContext& here, bool runs) {
   here.out += fmt::format("Heartbeat is {} on this machine.\n", runs ? "running" : "stopped");
   return runs ? exit_code::ok : exit_code::error;
 }
@@ -193,8 +193,8 @@ std::string other_node(const StatusView& view) {
 
 /// Moves one resource, instead of earlier moves. It can still fail over, and at its home it stays by itself after a
 /// while.
-int move_to(Surroundings& here, const std::string& id, const std::string& node, bool is_home) {
-  Surroundings step{.words = {}, .environment = here.environment, .daemon = here.daemon, .out = {}, .err = {}};
+int move_to(ToolContext& here, const std::string& id, const std::string& node, bool is_home) {
+  ToolContext step{.words = {}, .environment = here.environment, .daemon = here.daemon, .out = {}, .err = {}};
   MoveOptions options;
   options.resource = id;
   options.node = node;
@@ -204,7 +204,7 @@ int move_to(Surroundings& here, const std::string& id, const std::string& node, 
   return code;
 }
 
-int move_all(Surroundings& here, std::string_view tool, bool away) {
+int move_all(ToolContext& here, std::string_view tool, bool away) {
   const std::string word = here.words.empty() ? "all" : here.words.front();
   if (here.words.size() > 1 || (word != "all" && word != "local" && word != "foreign" && word != "failback")) {
     here.err += fmt::format("usage: {} [all|foreign|local|failback]\n", tool);
@@ -255,7 +255,7 @@ Strings names_of_links(const wire::ipc::ClusterInfo& cluster) {
   return names;
 }
 
-int cl_status(Surroundings& here) {
+int cl_status(ToolContext& here) {
   if (here.words.empty()) {
     here.out += "usage: cl_status SUBCOMMAND [ARGUMENTS]; the subcommands are: hbstatus";
     for (const auto& [name, run] : subcommands) here.out += ", " + name;
@@ -286,11 +286,11 @@ int cl_status(Surroundings& here) {
   return known->second(scene);
 }
 
-int hb_standby(Surroundings& here) {
+int hb_standby(ToolContext& here) {
   return move_all(here, "hb_standby", true);
 }
 
-int hb_takeover(Surroundings& here) {
+int hb_takeover(ToolContext& here) {
   return move_all(here, "hb_takeover", false);
 }
 

@@ -12,11 +12,11 @@
 namespace systole::tools {
 
 /// Shows nodes, links and resources. Each subcommand prints one word, or one line for each node.
-int cl_status(Surroundings& here);
+int cl_status(ToolContext& here);
 /// Moves resources to the other node: all, only local or only foreign ones.
-int hb_standby(Surroundings& here);
+int hb_standby(ToolContext& here);
 /// Moves resources to this node.
-int hb_takeover(Surroundings& here);
+int hb_takeover(ToolContext& here);
 
 /// Heartbeat names links by their network interface.
 std::vector<std::string> names_of_links(const wire::ipc::ClusterInfo& cluster);

@@ -64,7 +64,7 @@ std::vector<std::string> ha_log_lines(const HaScene& before, const HaScene& afte
   return lines;
 }
 
-int ha_log(Surroundings& here) {
+int ha_log(ToolContext& here) {
   HaScene before;
   while (true) {
     if (const auto view = gather_status(*here.daemon)) {

@@ -26,6 +26,6 @@ HaScene scene_of(const StatusView& view, const std::vector<std::string>& links);
 std::vector<std::string> ha_log_lines(const HaScene& before, const HaScene& after, const std::tm& now, int process);
 
 /// Prints these lines until it is killed. Looks once a second.
-int ha_log(Surroundings& here);
+int ha_log(ToolContext& here);
 
 }  // namespace systole::tools

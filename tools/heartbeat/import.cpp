@@ -87,13 +87,13 @@ std::string table_of(const Files& files, const HaTranslation& translation, bool 
                      : "      the cluster's key is derived from it, so that it is the same on each node\n");
 }
 
-int refuse(Surroundings& here, const Strings& faults) {
+int refuse(ToolContext& here, const Strings& faults) {
   here.err += fmt::format("{}: nothing was changed, because of:\n", tool);
   for (const std::string& fault : faults) here.err += fmt::format("  - {}\n", fault);
   return exit_code::configuration;
 }
 
-int dry_run(Surroundings& here) {
+int dry_run(ToolContext& here) {
   here.err += fmt::format("{}: dry run: nothing was changed; add --yes to apply\n", tool);
   return exit_code::needs_force;
 }
@@ -179,7 +179,7 @@ std::string next_steps(const ImportOptions& options, const Files& files, const H
   return text + numbered(steps);
 }
 
-int found_cluster(Surroundings& here, const ImportOptions& options, const Files& files,
+int found_cluster(ToolContext& here, const ImportOptions& options, const Files& files,
                   const HaTranslation& translation) {
   if (const std::string why = files.key.secret.empty() ? why_not_create(files) : ""; !why.empty())
     return refuse(here, {why});
@@ -202,7 +202,7 @@ Strings missing_lines(const std::string& one, const std::string& other) {
   return missing;
 }
 
-void compare_conf(Surroundings& here, const ImportOptions& options, const HaTranslation& translation) {
+void compare_conf(ToolContext& here, const ImportOptions& options, const HaTranslation& translation) {
   const auto current = agents::read_file(options.paths.config);
   if (!current) return;
   Strings missing = missing_lines(translation.cluster_conf, *current);
@@ -218,7 +218,7 @@ void compare_conf(Surroundings& here, const ImportOptions& options, const HaTran
 }
 
 /// Returns the whole CIB.
-Result<std::string> running_cib(Surroundings& here, const ImportOptions& options) {
+Result<std::string> running_cib(ToolContext& here, const ImportOptions& options) {
   const auto reply = here.daemon->ask(wire::ipc::QueryCib{});
   if (!reply)
     return Error{Errc::not_connected, fmt::format("this machine has a cluster already, but crmd does not run. Start it "
@@ -243,7 +243,7 @@ Result<void> look_at_cluster(std::string_view cib, HaMachine& machine) {
 
 /// The databases write into the CIB, too, for example after a failover. What they changed in the meantime is read and
 /// merged again.
-Result<void> replace_cib(Surroundings& here, const ImportOptions& options, std::string cib,
+Result<void> replace_cib(ToolContext& here, const ImportOptions& options, std::string cib,
                          const HaTranslation& translation) {
   constexpr int attempts_max = 20;
   for (int attempt = 1;; ++attempt) {
@@ -261,7 +261,7 @@ Result<void> replace_cib(Surroundings& here, const ImportOptions& options, std::
   }
 }
 
-int update_cluster(Surroundings& here, const ImportOptions& options, const std::string& cib,
+int update_cluster(ToolContext& here, const ImportOptions& options, const std::string& cib,
                    const HaTranslation& translation) {
   const auto merged = merge(cib, translation.elements, host_name());
   if (!merged) return fail(here, tool, merged.error());
@@ -285,7 +285,7 @@ int update_cluster(Surroundings& here, const ImportOptions& options, const std::
 
 }  // namespace
 
-int import_heartbeat(Surroundings& here, const ImportOptions& options) {
+int import_heartbeat(ToolContext& here, const ImportOptions& options) {
   const auto files = read_files(options.folder);
   if (!files) return fail(here, tool, files.error());
   const auto wishes = wishes_of(options, files->conf.nodes);

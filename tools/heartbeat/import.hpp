@@ -17,6 +17,6 @@ struct ImportOptions {
   bool keep_times = false, yes = false;
   FoundingPaths paths;
 };
-int import_heartbeat(Surroundings& here, const ImportOptions& options);
+int import_heartbeat(ToolContext& here, const ImportOptions& options);
 
 }  // namespace systole::tools

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Translates a Heartbeat cluster to cluster.conf and to elements of the CIB. Pure functions: what the machine knows
-// beyond the files is an argument. The result is the same on each node, so that people can go on copying their files.
+// beyond the files is an argument. The result is the same on each node, so that people can keep copying their files.
 #pragma once
 
 #include <map>

@@ -159,7 +159,7 @@ std::string sentence(const MysqlView& view) {
                                 record.in_sync, behind));
 }
 
-int force(Surroundings& here, const MysqlView& view, const MysqlOptions& options, const agents::Environment& env,
+int force(ToolContext& here, const MysqlView& view, const MysqlOptions& options, const agents::Environment& env,
           Log& log) {
   const std::string& resource = view.resource;
   const auto meaning = meaning_of_force(view, options.restored);
@@ -231,18 +231,18 @@ bool is_stalled(const MysqlView& view) {
 
 namespace {
 
-std::string_view words_for(mysql::LineageState state) {
+std::string_view words_for(mysql::SyncState state) {
   switch (state) {
-    case mysql::LineageState::solo:
+    case mysql::SyncState::solo:
       return "without a replica in sync";
-    case mysql::LineageState::joining:
+    case mysql::SyncState::joining:
       return "bringing a replica in sync";
-    case mysql::LineageState::sync:
+    case mysql::SyncState::sync:
       return "has a replica in sync";
-    case mysql::LineageState::replica:
-    case mysql::LineageState::in_sync:
-    case mysql::LineageState::stalled:
-    case mysql::LineageState::outdated:
+    case mysql::SyncState::replica:
+    case mysql::SyncState::in_sync:
+    case mysql::SyncState::stalled:
+    case mysql::SyncState::outdated:
       return to_string(state);
   }
   return "";
@@ -426,7 +426,7 @@ void describe_mysql(CLI::App& app, MysqlOptions& options) {
       options.endpoint);
 }
 
-int mysql_command(Surroundings& here, const CLI::App& verb, const MysqlOptions& options) {
+int mysql_command(ToolContext& here, const CLI::App& verb, const MysqlOptions& options) {
   const std::string name = verb.get_subcommands().front()->get_name();
   const bool only_shows = name == "status" || name == "receipts" || name == "endpoint";
   if (const std::string refusal = only_shows ? "" : refusal_of_witness(here); !refusal.empty())
@@ -457,7 +457,7 @@ int mysql_command(Surroundings& here, const CLI::App& verb, const MysqlOptions& 
   if (name == "switch") return switch_over(here, options, look(), look);
   if (name == "restart") return mysql_restart(here, options, look(), look);
   MysqlView view = look();
-  // Writers also wait for a moment when the replica reconnects. Nobody should be told to act then.
+  // Writers also wait for a moment when the replica reconnects. That needs no action.
   if (is_stalled(view))
     await(look, boot_time() + stall_patience, [&](const MysqlView& now) {
       view = now;

@@ -50,7 +50,7 @@ struct MysqlOptions {
 void describe_mysql(CLI::App& app, MysqlOptions& options);
 /// The exit code of `status` is 0 for two copies of every acknowledged write, 1 for one, and 2 if writers are blocked
 /// or there is no primary.
-int mysql_command(Surroundings& here, const CLI::App& verb, const MysqlOptions& options);
+int mysql_command(ToolContext& here, const CLI::App& verb, const MysqlOptions& options);
 
 /// What `status` shows.
 struct MysqlView {

@@ -6,7 +6,7 @@
 
 namespace systole::tools {
 
-int become_endpoint(Surroundings& here, const endpoint::Options& options) {
+int become_endpoint(ToolContext& here, const endpoint::Options& options) {
   return become_program(here, "systole mysql endpoint", "systole-mysql-endpoint", endpoint::words_of(options));
 }
 

@@ -9,6 +9,6 @@
 namespace systole::tools {
 
 /// Returns the exit code, and only if it fails.
-int become_endpoint(Surroundings& here, const endpoint::Options& options);
+int become_endpoint(ToolContext& here, const endpoint::Options& options);
 
 }  // namespace systole::tools

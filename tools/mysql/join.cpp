@@ -381,7 +381,7 @@ Result<void> seed_here(const Joining& it, Undo& undo, std::string& aside) {
 
 /// Otherwise the cluster would not start the database here before its failures expire.
 Result<void> forget_failures(const SetupNames& names, bool crmd) {
-  if (crmd) return run_command([&](Surroundings& here) { return cleanup(here, names.resource, ""); });
+  if (crmd) return run_command([&](ToolContext& here) { return cleanup(here, names.resource, ""); });
   const auto forgotten = run_tool({"crm_resource", "--cleanup", "--resource", names.resource});
   return forgotten ? Result<void>() : forgotten.error();
 }

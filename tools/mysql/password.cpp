@@ -119,7 +119,7 @@ Result<void> let_both_in(const Renewal& it) {
   auto hosts = client.ask(
       fmt::format("SELECT Host FROM mysql.global_priv WHERE User = {}", sql_literal(replication_user)), patience);
   if (!hosts) return hosts.error();
-  if (hosts->empty()) hosts->push_back({"%"});  // somebody has deleted the account
+  if (hosts->empty()) hosts->push_back({"%"});  // the account was deleted
   std::string statements = "SET SESSION sql_mode='';\n";
   for (const auto& row : *hosts) {
     const std::string account = fmt::format("{}@{}", sql_literal(replication_user), sql_literal(row.front()));

@@ -63,7 +63,7 @@ Result<std::string> meaning_of_reseed(const MysqlView& view) {
       view.self, primary);
 }
 
-int reseed(Surroundings& here, const MysqlView& view, const MysqlOptions& options, const agents::Environment& env) {
+int reseed(ToolContext& here, const MysqlView& view, const MysqlOptions& options, const agents::Environment& env) {
   const auto told = view.notices.find(view.self);
   const bool runs = told != view.notices.end() && told->second.kind != mysql::Notice::Kind::down;
   if (!runs && is_primary(view) && view.record.primary != view.self) {  // a server that does not start has no monitor

@@ -100,7 +100,7 @@ std::vector<std::string> replicas_of(const MysqlView& view) {
   return nodes;
 }
 
-Result<void> restart_all(Surroundings& here, const MysqlOptions& options, const std::string& clone, const Look& look) {
+Result<void> restart_all(ToolContext& here, const MysqlOptions& options, const std::string& clone, const Look& look) {
   const MysqlView before = look();
   for (const std::string& node : replicas_of(before))
     if (const auto done = restart_replica(clone, node, look); !done) return done;
@@ -114,7 +114,7 @@ Result<void> restart_all(Surroundings& here, const MysqlOptions& options, const 
 
 }  // namespace
 
-int mysql_restart(Surroundings& here, const MysqlOptions& options, const MysqlView& view, const Look& look) {
+int mysql_restart(ToolContext& here, const MysqlOptions& options, const MysqlView& view, const Look& look) {
   const auto refuse_all = [&](const std::string& why) { return refuse("restart", {why}); };
   if (const auto target = switch_target(view, ""); !target) return refuse_all(target.error().what);
   if (view.self != view.record.primary)

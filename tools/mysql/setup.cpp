@@ -95,7 +95,7 @@ ClusterSeen look_at_cluster(const SetupOptions& options, const SetupNames& names
   seen.answers = true;
   seen.crmd = crmd_answers();
   bool cut_off = false;
-  const auto asked = run_command([&](Surroundings& here) {
+  const auto asked = run_command([&](ToolContext& here) {
     cut_off = is_cut_off(here);
     return 0;
   });

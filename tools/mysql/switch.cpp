@@ -64,7 +64,7 @@ class Move {
 
  private:
   static Result<void> move(const MoveOptions& options) {
-    return run_command([&](Surroundings& here) { return move_resource(here, options, {}); });
+    return run_command([&](ToolContext& here) { return move_resource(here, options, {}); });
   }
 
   std::string clone_;
@@ -97,7 +97,7 @@ bool await(const std::function<MysqlView()>& look, Time deadline,
   return false;
 }
 
-bool is_cut_off(const Surroundings& here) {
+bool is_cut_off(const ToolContext& here) {
   const auto reply = here.daemon == nullptr ? Error{} : here.daemon->ask(wire::ipc::QueryCluster{});
   if (!reply || !reply->cluster) {
     const auto quorum = agents::run_program({"crm_node", "--quorum"}, agents::process_environment(),
@@ -111,7 +111,7 @@ bool is_cut_off(const Surroundings& here) {
          (self != nodes.end() && !self->joined && !self->witness);
 }
 
-std::string refusal_of_witness(const Surroundings& here) {
+std::string refusal_of_witness(const ToolContext& here) {
   const auto reply = here.daemon == nullptr ? Error{} : here.daemon->ask(wire::ipc::QueryCluster{});
   if (!reply || !reply->cluster) return {};
   std::vector<std::string> others;
@@ -209,7 +209,7 @@ Result<void> check_moment(const MysqlView& view, const std::string& target, bool
   return Error{Errc::refused, fit.error().what + " (--yes skips this check)"};
 }
 
-int switch_over(Surroundings& here, const MysqlOptions& options, MysqlView view,
+int switch_over(ToolContext& here, const MysqlOptions& options, MysqlView view,
                 const std::function<MysqlView()>& look) {
   const auto refuse = [&](const Error& error) {
     here.err += fmt::format("{}: not switched, nothing was changed: {}\n", tool, error.what);

@@ -21,10 +21,10 @@ bool is_switched(const MysqlView& view, const std::string& target);
 
 /// Returns whether this node has lost the cluster (expelled, no leader, no quorum), so that it may know only old facts
 /// about others.
-bool is_cut_off(const Surroundings& here);
+bool is_cut_off(const ToolContext& here);
 
 /// Returns why this node is the wrong one for a command about its database: it is a witness; "" if it is not.
-std::string refusal_of_witness(const Surroundings& here);
+std::string refusal_of_witness(const ToolContext& here);
 
 /// Returns the id of the clone that contains the resource.
 Result<std::string> clone_of(const std::string& resource);
@@ -33,7 +33,6 @@ Result<std::string> clone_of(const std::string& resource);
 bool await(const std::function<MysqlView()>& look, Time deadline, const std::function<bool(const MysqlView&)>& reached);
 
 /// Returns exit code 1 if the switchover failed or is not complete; the last line then says where the primary is.
-int switch_over(Surroundings& here, const MysqlOptions& options, MysqlView view,
-                const std::function<MysqlView()>& look);
+int switch_over(ToolContext& here, const MysqlOptions& options, MysqlView view, const std::function<MysqlView()>& look);
 
 }  // namespace systole::tools

@@ -85,8 +85,8 @@ class Collection {
     if (!view) return add("status and events", view.error());
     add_text("status.txt", status_text(*view, false));
     add_text("links.txt", links_text(view->cluster));
-    add_command("why.txt", [](Surroundings& here) { why(here, ""); });
-    add_command("events.txt", [&](Surroundings& here) { events(here, {since, false}, epoch_ms()); });
+    add_command("why.txt", [](ToolContext& here) { why(here, ""); });
+    add_command("events.txt", [&](ToolContext& here) { events(here, {since, false}, epoch_ms()); });
   }
 
   void add_logs() {
@@ -133,8 +133,8 @@ class Collection {
   void add_text(const std::string& name, const Result<std::string>& text) {
     add(name, text ? secrets_.clean_text(*text) : text);
   }
-  void add_command(const std::string& name, const std::function<void(Surroundings&)>& command) {
-    Surroundings here;
+  void add_command(const std::string& name, const std::function<void(ToolContext&)>& command) {
+    ToolContext here;
     here.daemon = &daemon_;
     command(here);
     add_text(name, here.out + here.err);
@@ -195,7 +195,7 @@ Result<void> pack(Collection& collection, const std::string& name, const std::st
 
 }  // namespace
 
-int report(Surroundings& here, const ReportOptions& options) {
+int report(ToolContext& here, const ReportOptions& options) {
   const auto since_ms = parse_since(options.since, epoch_ms());
   if (!since_ms) return usage(here, tool, invalid_since(options.since));
   Collection collection(*here.daemon, *since_ms / 1000);

@@ -12,7 +12,7 @@
 #include <optional>
 
 #include "common/base/text.hpp"
-#include "crmd/scheduler/picture.hpp"
+#include "crmd/scheduler/snapshot.hpp"
 #include "tools/arguments.hpp"
 #include "tools/cib_file.hpp"
 #include "tools/simulate/date_time.hpp"
@@ -85,7 +85,7 @@ Result<void> write_cib(const std::optional<std::string>& path, const World& worl
 
 class Run {
  public:
-  Run(Surroundings& here, const Arguments& arguments) : here_(here), arguments_(arguments) {}
+  Run(ToolContext& here, const Arguments& arguments) : here_(here), arguments_(arguments) {}
 
   Result<void> all();
 
@@ -100,11 +100,11 @@ class Run {
   Result<Events> events() const;
   Result<void> imagine(World& world);
   Result<void> save(const scheduler::Planned& planned) const;
-  void show_state(scheduler::Picture picture, std::string_view title);
+  void show_state(scheduler::PlanSnapshot snapshot, std::string_view title);
   void show_plan(const World& world, const scheduler::Planned& planned);
   Result<void> play(World& world, const scheduler::Transition& transition);
 
-  Surroundings& here_;
+  ToolContext& here_;
   const Arguments& arguments_;
   std::string time_line_;  // states which time is used; "" if it is the present time
 };
@@ -182,21 +182,21 @@ void forget_what_is_under_way(std::vector<scheduler::ShownResource>& resources) 
   }
 }
 
-void Run::show_state(scheduler::Picture picture, std::string_view title) {
-  if (title == revised) forget_what_is_under_way(picture.resources);
-  std::string text = fmt::format("{}:\n{}", title, show_status(picture));
-  if (arguments_.has('A')) text += "\n" + show_attributes(picture);
-  if (arguments_.has('c')) text += "\n" + show_fail_counts(picture);
+void Run::show_state(scheduler::PlanSnapshot snapshot, std::string_view title) {
+  if (title == revised) forget_what_is_under_way(snapshot.resources);
+  std::string text = fmt::format("{}:\n{}", title, show_status(snapshot));
+  if (arguments_.has('A')) text += "\n" + show_attributes(snapshot);
+  if (arguments_.has('c')) text += "\n" + show_fail_counts(snapshot);
   say(text);
 }
 
 void Run::show_plan(const World& world, const scheduler::Planned& planned) {
   if (arguments_.has('U')) {
     say(arguments_.has('s') ? "\nAllocation Scores and Utilization Information:\n" : "\nUtilization Information:\n");
-    here_.out += show_utilization(planned.picture, *world.view().configuration, arguments_.has('s'));
+    here_.out += show_utilization(planned.snapshot, *world.view().configuration, arguments_.has('s'));
   } else if (arguments_.has('s')) {
     say("\nAllocation Scores:\n");
-    here_.out += show_scores(planned.picture);
+    here_.out += show_scores(planned.snapshot);
   }
   if (arguments_.has('W')) {
     say("\nReasons:\n");
@@ -204,14 +204,14 @@ void Run::show_plan(const World& world, const scheduler::Planned& planned) {
       here_.out += fmt::format("  * {}: {}\n", decision.resource.value, decision.sentence);
     for (const std::string& problem : planned.transition.problems) here_.out += fmt::format("  ! {}\n", problem);
   }
-  say("\nTransition Summary:\n" + show_changes(planned.picture));
+  say("\nTransition Summary:\n" + show_changes(planned.snapshot));
 }
 
 Result<void> Run::save(const scheduler::Planned& planned) const {
   if (const auto path = arguments_.value('G'))
     if (const auto done = write_text(*path, show_transition(planned.transition)); !done) return done.error();
   if (const auto path = arguments_.value('D'))
-    return write_text(*path, show_graph(planned.picture, arguments_.has('a')));
+    return write_text(*path, show_graph(planned.snapshot, arguments_.has('a')));
   return {};
 }
 
@@ -222,7 +222,7 @@ Result<void> Run::play(World& world, const scheduler::Transition& transition) {
   std::string text = "\nExecuting Cluster Transition:\n";
   for (const std::string& line : lines) text += line + "\n";
   say(text + time_line_ + "\n");
-  show_state(scheduler::picture_of(world.view()), revised);
+  show_state(scheduler::snapshot_of(world.view()), revised);
   if (const auto saved = write_cib(arguments_.value('O'), world); !saved) return saved.error();
   return write_cib(arguments_.has('X') ? arguments_.value('x') : std::nullopt, world);
 }
@@ -239,9 +239,9 @@ Result<void> Run::all() {
   if (world->unchecked())
     say("Schema validation of configuration is disabled "
         "(enabling is encouraged and prevents common misconfigurations)\n");
-  scheduler::Picture picture = scheduler::picture_of(world->view());
-  say(time_line_ + show_counts(picture));
-  show_state(std::move(picture), "Current cluster status");
+  scheduler::PlanSnapshot snapshot = scheduler::snapshot_of(world->view());
+  say(time_line_ + show_counts(snapshot));
+  show_state(std::move(snapshot), "Current cluster status");
   if (const auto done = imagine(*world); !done) return done.error();
   if (const auto saved = write_cib(arguments_.value('I'), *world); !saved) return saved.error();
   const bool plays = arguments_.last_of("SXFO") != 0;
@@ -253,7 +253,7 @@ Result<void> Run::all() {
 }
 
 /// Measures the CPU time of the scheduler alone.
-Result<void> profile(Surroundings& here, const Arguments& arguments) {
+Result<void> profile(ToolContext& here, const Arguments& arguments) {
   const std::string directory = *arguments.value('P');
   const int repeat = std::max(1, parse_int<int>(arguments.value('N').value_or("1")).value_or(1));
   std::error_code problem;
@@ -278,7 +278,7 @@ Result<void> profile(Surroundings& here, const Arguments& arguments) {
 
 }  // namespace
 
-int crm_simulate(Surroundings& here) {
+int crm_simulate(ToolContext& here) {
   const auto arguments = Arguments::parse(options(), here.words);
   if (!arguments) return usage(here, tool, arguments.error().what);
   if (arguments->has('?')) {

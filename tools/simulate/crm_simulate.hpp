@@ -6,6 +6,6 @@
 
 namespace systole::tools {
 
-int crm_simulate(Surroundings& here);
+int crm_simulate(ToolContext& here);
 
 }  // namespace systole::tools

@@ -17,7 +17,7 @@ namespace {
 constexpr Duration switch_over_lasts = 120s;
 
 /// The scheduler alone cannot know whether a database agent would accept the promotion.
-int predict_loss(Surroundings& here, const std::string& node) {
+int predict_loss(ToolContext& here, const std::string& node) {
   const auto now = gather_situation(*here.daemon);
   if (!now) return fail(here, "systole", now.error());
   if (std::ranges::count(now->cluster.nodes, node, &wire::ipc::NodeInfo::name) == 0)
@@ -35,7 +35,7 @@ int predict_loss(Surroundings& here, const std::string& node) {
   return exit_code::ok;
 }
 
-int run_interaction(Surroundings& here, const Interaction& wanted, bool confirmed) {
+int run_interaction(ToolContext& here, const Interaction& wanted, bool confirmed) {
   using Kind = Interaction::Kind;
   const DryRun dry_run = confirmed ? DryRun() : [&](const Situation& after) { return show_reaction(here, after); };
   switch (wanted.kind) {
@@ -66,7 +66,7 @@ int run_interaction(Surroundings& here, const Interaction& wanted, bool confirme
 }  // namespace
 
 InteractionResult interact(DaemonLink& daemon, const Interaction& interaction, bool confirmed) {
-  Surroundings here;
+  ToolContext here;
   here.environment = own_environment;
   here.daemon = &daemon;
   const int code = run_interaction(here, interaction, confirmed);

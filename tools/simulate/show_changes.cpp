@@ -11,7 +11,7 @@ namespace systole::tools {
 
 namespace {
 
-using scheduler::Picture;
+using scheduler::PlanSnapshot;
 using scheduler::Role;
 using scheduler::ShownAct;
 using scheduler::ShownResource;
@@ -128,14 +128,14 @@ std::string changes_of(const ShownResource& resource, Columns& columns) {
 
 }  // namespace
 
-std::string show_changes(const Picture& picture) {
+std::string show_changes(const PlanSnapshot& snapshot) {
   std::string all;
-  for (auto node = picture.nodes.rbegin(); node != picture.nodes.rend(); ++node)
+  for (auto node = snapshot.nodes.rbegin(); node != snapshot.nodes.rend(); ++node)
     if (!node->fenced.empty())
       all += fmt::format("  * Fence ({}) {} '{}'\n", node->fenced, node->name.value, node->fence_why);
   Columns columns;
-  for (const ShownResource& resource : picture.resources) changes_of(resource, columns);  // only measures
-  for (const ShownResource& resource : picture.resources) all += changes_of(resource, columns);
+  for (const ShownResource& resource : snapshot.resources) changes_of(resource, columns);  // only measures
+  for (const ShownResource& resource : snapshot.resources) all += changes_of(resource, columns);
   return all;
 }
 

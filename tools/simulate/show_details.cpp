@@ -21,9 +21,9 @@ bool is_internal(std::string_view name) {
 
 }  // namespace
 
-std::string show_attributes(const scheduler::Picture& picture) {
+std::string show_attributes(const scheduler::PlanSnapshot& snapshot) {
   std::string text = "  * Node Attributes:\n";
-  for (const scheduler::ShownNode& node : picture.nodes) {
+  for (const scheduler::ShownNode& node : snapshot.nodes) {
     if (!node.online) continue;
     std::string lines;
     for (const auto& [name, value] : node.attributes)
@@ -33,9 +33,9 @@ std::string show_attributes(const scheduler::Picture& picture) {
   return text;
 }
 
-std::string show_fail_counts(const scheduler::Picture& picture) {
+std::string show_fail_counts(const scheduler::PlanSnapshot& snapshot) {
   std::string text = "  * Migration Summary:\n";
-  for (const scheduler::ShownNode& node : picture.nodes) {
+  for (const scheduler::ShownNode& node : snapshot.nodes) {
     if (node.failures.empty()) continue;
     text += fmt::format("    * Node: {}:\n", node.name.value);
     for (const scheduler::ShownFailures& failed : node.failures) {

@@ -24,12 +24,12 @@ std::string line_of(const ShownPoint& point) {
 
 }  // namespace
 
-std::string show_graph(const scheduler::Picture& picture, bool all) {
+std::string show_graph(const scheduler::PlanSnapshot& snapshot, bool all) {
   std::string text = " digraph \"g\" {\n";
-  for (const ShownPoint& point : picture.points)
+  for (const ShownPoint& point : snapshot.points)
     if (belongs(point, all)) text += line_of(point);
-  for (const auto& [first, then] : picture.arrows) {
-    const auto &before = picture.points[first], &after = picture.points[then];
+  for (const auto& [first, then] : snapshot.arrows) {
+    const auto &before = snapshot.points[first], &after = snapshot.points[then];
     if (!belongs(before, all) || !belongs(after, all)) continue;
     text += fmt::format("\"{}\" -> \"{}\" [ style = {}]\n", before.name, after.name,
                         before.done && after.done ? "bold" : "dashed");

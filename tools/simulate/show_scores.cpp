@@ -20,9 +20,9 @@ std::string show_score(const Score& score) {
   return fmt::format("{}: {} allocation score on {}: {}", function, score.resource, node, to_string(score.score));
 }
 
-std::string show_scores(const scheduler::Picture& picture) {
+std::string show_scores(const scheduler::PlanSnapshot& snapshot) {
   std::string text;
-  for (const Score& score : picture.scores) text += show_score(score) + "\n";
+  for (const Score& score : snapshot.scores) text += show_score(score) + "\n";
   return text;
 }
 

@@ -14,7 +14,7 @@ namespace systole::tools {
 
 namespace {
 
-using scheduler::Picture;
+using scheduler::PlanSnapshot;
 using scheduler::Role;
 using scheduler::ShownNode;
 using scheduler::ShownResource;
@@ -49,14 +49,14 @@ std::vector<const ShownResource*> leaves(const ShownResource& resource) {
 
 class Status {
  public:
-  explicit Status(const Picture& picture) : picture_(picture) {}
+  explicit Status(const PlanSnapshot& snapshot) : snapshot_(snapshot) {}
 
   std::string text() {
     line(1, "Node List:");
     nodes();
     text_ += "\n";
     line(1, "Full List of Resources:");
-    for (const ShownResource& resource : picture_.resources) {
+    for (const ShownResource& resource : snapshot_.resources) {
       const auto below = leaves(resource);
       const bool active = std::ranges::any_of(below, [](const auto* leaf) { return !leaf->running_on.empty(); });
       if (active ? resource.kind == Kind::primitive || is_somewhere(below) : !resource.orphan) show(2, resource);
@@ -69,7 +69,7 @@ class Status {
 
   void nodes() {
     std::vector<NodeName> online, offline;
-    for (const ShownNode& node : picture_.nodes) {
+    for (const ShownNode& node : snapshot_.nodes) {
       const std::string state = state_of(node);
       if (state == "online") {
         online.push_back(node.name);
@@ -87,8 +87,8 @@ class Status {
   /// as by Pacemaker; `systole status` shows it.
   bool is_there(const ShownResource& leaf, const NodeName& node) const {
     if (std::ranges::find(leaf.running_on, node) == leaf.running_on.end()) return false;
-    const auto found = std::ranges::find(picture_.nodes, node, &ShownNode::name);
-    return leaf.managed || found == picture_.nodes.end() || found->online;
+    const auto found = std::ranges::find(snapshot_.nodes, node, &ShownNode::name);
+    return leaf.managed || found == snapshot_.nodes.end() || found->online;
   }
   bool is_somewhere(const std::vector<const ShownResource*>& below) const {
     return std::ranges::any_of(below, [&](const ShownResource* leaf) {
@@ -169,7 +169,7 @@ class Status {
 
   bool is_lost(const NodeName& name) const {
     return std::ranges::any_of(
-        picture_.nodes, [&](const ShownNode& node) { return node.name == name && !node.online && node.unclean; });
+        snapshot_.nodes, [&](const ShownNode& node) { return node.name == name && !node.online && node.unclean; });
   }
 
   /// Returns the clone's target role; if it has none, that of its first instance.
@@ -244,31 +244,31 @@ class Status {
   }
 
   void sort(std::vector<NodeName>& nodes) const {
-    const auto place = [&](const NodeName& name) { return std::ranges::find(picture_.nodes, name, &ShownNode::name); };
+    const auto place = [&](const NodeName& name) { return std::ranges::find(snapshot_.nodes, name, &ShownNode::name); };
     std::ranges::sort(nodes, [&](const NodeName& a, const NodeName& b) { return place(a) < place(b); });
   }
 
-  const Picture& picture_;
+  const PlanSnapshot& snapshot_;
   std::string text_;
 };
 
 }  // namespace
 
-std::string show_status(const Picture& picture) {
-  return Status(picture).text();
+std::string show_status(const PlanSnapshot& snapshot) {
+  return Status(snapshot).text();
 }
 
-std::string show_counts(const Picture& picture) {
+std::string show_counts(const PlanSnapshot& snapshot) {
   std::string head;
-  if (picture.maintenance) {
+  if (snapshot.maintenance) {
     head =
         "\n              *** Resource management is DISABLED ***\n"
         "  The cluster will not attempt to start, stop or recover services\n\n";
-  } else if (picture.stops_all) {
+  } else if (snapshot.stops_all) {
     head = "\n    *** Resource management is DISABLED ***\n  The cluster will keep all resources stopped\n\n";
   }
   std::size_t all = 0, disabled = 0, blocked = 0;
-  for (const ShownResource& resource : picture.resources) {
+  for (const ShownResource& resource : snapshot.resources) {
     for (const ShownResource* leaf : leaves(resource)) {
       if (leaf->orphan && leaf->running_on.empty()) continue;
       ++all;

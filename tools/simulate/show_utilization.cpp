@@ -27,12 +27,12 @@ std::string amounts_text(const Amounts& amounts) {
 
 class Utilization {
  public:
-  Utilization(const scheduler::Picture& picture, const cib::Configuration& configuration)
+  Utilization(const scheduler::PlanSnapshot& snapshot, const cib::Configuration& configuration)
       : configuration_(configuration) {
-    for (const scheduler::ShownNode& node : picture.nodes) left_[node.name];
+    for (const scheduler::ShownNode& node : snapshot.nodes) left_[node.name];
     for (const cib::Node& node : configuration.nodes)
       if (const auto known = left_.find(node.uname); known != left_.end()) known->second = amounts_of(node.utilization);
-    find_places(picture.resources);
+    find_places(snapshot.resources);
   }
 
   std::string nodes(std::string_view when) const {
@@ -77,12 +77,12 @@ class Utilization {
 
 }  // namespace
 
-std::string show_utilization(const scheduler::Picture& picture, const cib::Configuration& configuration,
+std::string show_utilization(const scheduler::PlanSnapshot& snapshot, const cib::Configuration& configuration,
                              bool with_scores) {
   using Score = scheduler::ShownScore;
-  Utilization utilization(picture, configuration);
+  Utilization utilization(snapshot, configuration);
   std::string text = utilization.nodes("Original");
-  const std::vector<Score>& scores = picture.scores;
+  const std::vector<Score>& scores = snapshot.scores;
   for (std::size_t i = 0; i < scores.size(); ++i) {
     if (with_scores) text += show_score(scores[i]) + "\n";
     const bool more = i + 1 < scores.size() && scores[i + 1].what == Score::For::primitive &&

@@ -10,7 +10,7 @@
 #include <map>
 
 #include "common/base/text.hpp"
-#include "crmd/scheduler/picture.hpp"
+#include "crmd/scheduler/snapshot.hpp"
 #include "tools/cib_file.hpp"
 #include "tools/simulate/world.hpp"
 
@@ -24,7 +24,7 @@ using scheduler::ActionKind;
 /// After so many transitions, the cluster will never be idle.
 constexpr int rounds_max = 20;
 
-Result<World> read_world(Surroundings& here, const std::string& cib_file) {
+Result<World> read_world(ToolContext& here, const std::string& cib_file) {
   std::string cib;
   if (!cib_file.empty()) {
     auto text = read_whole(cib_file);
@@ -176,7 +176,7 @@ Result<void> happen(World& world, const Step& step, std::string& out) {
 
 }  // namespace
 
-int what_if(Surroundings& here, const WhatIfOptions& options) {
+int what_if(ToolContext& here, const WhatIfOptions& options) {
   auto world = read_world(here, options.cib_file);
   if (!world) return fail(here, "systole", world.error());
   if (options.quorum) {
@@ -205,7 +205,7 @@ int what_if(Surroundings& here, const WhatIfOptions& options) {
   return rests ? exit_code::ok : exit_code::error;
 }
 
-int show_reaction(Surroundings& here, const Situation& situation) {
+int show_reaction(ToolContext& here, const Situation& situation) {
   World world = World::of(situation);
   here.out += "The cluster would:\n";
   const bool rests = react(world, here.out, false);
@@ -214,7 +214,7 @@ int show_reaction(Surroundings& here, const Situation& situation) {
   return rests ? exit_code::ok : exit_code::error;
 }
 
-int why_not_on(Surroundings& here, const std::string& cib_file, const std::string& resource, const std::string& node) {
+int why_not_on(ToolContext& here, const std::string& cib_file, const std::string& resource, const std::string& node) {
   auto world = read_world(here, cib_file);
   if (!world) return fail(here, "systole", world.error());
   const scheduler::Planned planned = scheduler::schedule_in_full(world->view());

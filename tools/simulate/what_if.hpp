@@ -23,13 +23,13 @@ struct WhatIfOptions {
   std::vector<Step> steps = {};
   std::optional<bool> quorum = {};  // overrides the CIB for all steps
 };
-int what_if(Surroundings& here, const WhatIfOptions& options);
+int what_if(ToolContext& here, const WhatIfOptions& options);
 
 struct Situation;
 /// Prints what the cluster would do in this situation, and where its resources would run in the end.
-int show_reaction(Surroundings& here, const Situation& situation);
+int show_reaction(ToolContext& here, const Situation& situation);
 
 /// An empty `cib_file` is the running cluster.
-int why_not_on(Surroundings& here, const std::string& cib_file, const std::string& resource, const std::string& node);
+int why_not_on(ToolContext& here, const std::string& cib_file, const std::string& resource, const std::string& node);
 
 }  // namespace systole::tools

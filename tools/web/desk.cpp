@@ -49,7 +49,7 @@ class Collector {
     if (!situation) return;
     if (situation->web[situation->cluster.self] != state_) publish_state(daemon_, state_);
     if (!history_.add(*situation, epoch_ms())) return;
-    // After a crash in the middle of this, the plots begin again.
+    // After a crash in the middle of this, the plots start empty.
     const std::string bytes = history_.saved();
     if (::pwrite(file_.get(), bytes.data(), bytes.size(), 0) != std::ssize(bytes) ||
         ::ftruncate(file_.get(), std::ssize(bytes)) != 0)

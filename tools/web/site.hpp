@@ -3,7 +3,7 @@
 // has logged in.
 //
 // A stranger's page cannot use a user's session: the cookie is sent to no request from elsewhere (SameSite=Strict), and
-// every request to /api/ needs a header that other pages may not send.
+// every request to /api/ needs a header that other pages cannot send.
 #pragma once
 
 #include <boost/asio/io_context.hpp>

@@ -45,7 +45,7 @@ std::optional<Takeover> parse_takeover(std::string_view text);
 std::string to_text(const Takeover& takeover);
 
 /// What the cluster says about this node and the last primary.
-struct Surroundings {
+struct ClusterFacts {
   std::string self = {};       // this node's replication address
   std::string published = {};  // the text of RESOURCE_REPL_INFO
 };

@@ -58,7 +58,7 @@ class Scanner {
   }
 
   /// Received transactions are written without gaps, so only the first one of each domain can be apart from what is
-  /// applied. A primary may skip numbers; that counts as a gap too, because nobody can tell the difference.
+  /// applied. A primary may skip numbers; that counts as a gap too, because the two cases look the same.
   bool follows() const {
     if (scan_.gap || of_its_domain(scan_.received)) return true;
     const auto applied = of_its_domain(applied_);

@@ -110,7 +110,7 @@ Result<void> send_all(CopyChannel& channel, const Fd& from) {
   for (;;) {
     pollfd one{.fd = from.get(), .events = POLLIN, .revents = 0};
     if (::poll(&one, 1, Deadline::in(silence_max).left_ms()) == 0)
-      return Error{Errc::timeout, "the tool that makes the copy sends no more data"};
+      return Error{Errc::timeout, "the tool that makes the copy has stopped sending data"};
     const ssize_t got = ::read(from.get(), buffer.data() + length_bytes, chunk_bytes);
     if (got < 0 && errno == EINTR) continue;
     if (got < 0) return errno_error("reading the copy from its tool");
@@ -290,7 +290,7 @@ std::string text_of(const Fd& folder, const char* name) {
 }
 
 /// mariadb-backup --prepare takes its options from a file in the copy, and would load any library that is named there.
-/// Whoever controls the donor can also have an account on the server that runs here, which can write files as its user.
+/// An attacker on the donor can also have an account on the server that runs here, which can write files as its user.
 /// So while the program runs, root owns this file and the folder, whose sticky bit keeps the user from replacing it.
 class GuardedOptions {
  public:

@@ -43,7 +43,7 @@ Result<void> check_room(std::uint64_t bytes, const std::string& folder) {
 /// Checks the version and the disk space, when the donor has announced the size.
 Result<void> CopyTaker::admits(const CopyHead& head, const std::string& folder) const {
   if (head.series != series_)
-    return Error{Errc::refused, fmt::format("{} runs MariaDB {}, this node {}: install the same series", from_.giver,
+    return Error{Errc::refused, fmt::format("{} runs MariaDB {}, this node {}: install the same series", from_.donor,
                                             head.series, series_)};
   return check_room(head.bytes, folder);
 }
@@ -53,7 +53,7 @@ void CopyTaker::tell_progress(std::uint64_t bytes, std::uint64_t all, Time begin
   const double rate = seconds > 0 ? static_cast<double>(bytes) / seconds : 0;
   const double left = rate > 0 && all > bytes ? static_cast<double>(all - bytes) / rate : 0;
   constexpr double slow_start = 5;  // s in which the rate says nothing about the rest
-  from_.tell(fmt::format("copying from {}{}: {} of about {}, {:.0f} MB/s{}", from_.giver, dump_ ? " as a dump" : "",
+  from_.tell(fmt::format("copying from {}{}: {} of about {}, {:.0f} MB/s{}", from_.donor, dump_ ? " as a dump" : "",
                          size_in_words(bytes), size_in_words(std::max(all, bytes)), rate / (1 << 20),
                          seconds < slow_start ? "" : fmt::format(", about {:.0f} s left", left)));
 }
@@ -64,7 +64,7 @@ Result<agents::Command> CopyTaker::prepare_for(const CopyHead& head, const std::
   from_.begins();
   if (head.kind == CopyKind::files) return unpack_command(settings_, folder);
   log_.notice("{} or this node has no mariadb-backup, so the copy is transferred as a dump, which takes longer",
-              from_.giver);
+              from_.donor);
   auto target = DumpTarget::make(settings_, folder, from_.scratch);
   if (!target) return target.error();
   dump_.emplace(std::move(*target));
@@ -73,7 +73,7 @@ Result<agents::Command> CopyTaker::prepare_for(const CopyHead& head, const std::
 
 /// Waits until the donor has published its half of the key. The donor sends one copy at a time, so a busy one gets more
 /// time.
-Result<CopyKey> CopyTaker::agree_with_giver(const KeyHalf& half, Deadline deadline) const {
+Result<CopyKey> CopyTaker::agree_with_donor(const KeyHalf& half, Deadline deadline) const {
   Deadline limit = deadline.within(from_.patience);
   do {
     bool busy = false;
@@ -83,7 +83,7 @@ Result<CopyKey> CopyTaker::agree_with_giver(const KeyHalf& half, Deadline deadli
       busy = busy || !trim(answer).empty();
     }
     if (!busy) continue;
-    from_.tell(fmt::format("waiting until {} has sent a copy to another node", from_.giver));
+    from_.tell(fmt::format("waiting until {} has sent a copy to another node", from_.donor));
     limit = deadline.within(from_.patience);
   } while (agents::pause_for(look_for_answer_every, limit.at()));
   return Error{Errc::timeout, fmt::format("it did not answer the request within {} s: see its log, and install the "
@@ -96,21 +96,21 @@ Result<Taken> CopyTaker::take(const std::string& folder, Deadline deadline) {
   if (!listener) return listener.error();
   const auto half = KeyHalf::draw();
   if (!half) return half.error();
-  from_.tell(fmt::format("asking {} for a copy", from_.giver));
-  const CopyRequest request{.giver = from_.giver,
+  from_.tell(fmt::format("asking {} for a copy", from_.donor));
+  const CopyRequest request{.donor = from_.donor,
                             .host = from_.address,
                             .port = listener->port,
                             .half = half->shown(),
                             .dump_only = !has_backup_tools()};
   if (const auto asked = from_.publish(to_text(request)); !asked) return asked.error();
-  const auto key = agree_with_giver(*half, deadline);
-  if (!key) return Error{key.error().code, fmt::format("{} refuses to send a copy: {}", from_.giver, key.error().what)};
+  const auto key = agree_with_donor(*half, deadline);
+  if (!key) return Error{key.error().code, fmt::format("{} refuses to send a copy: {}", from_.donor, key.error().what)};
   auto channel = CopyChannel::accept(*listener, *key, deadline.within(from_.patience), from_.primary.host);
   if (!channel)
     return Error{channel.error().code,
                  fmt::format("{} answered, but no copy arrived at {}, TCP port {}: {}. Does a "
                              "firewall let {} connect to it?",
-                             from_.giver, from_.address, listener->port, channel.error().what, from_.giver)};
+                             from_.donor, from_.address, listener->port, channel.error().what, from_.donor)};
   std::uint64_t all = 0;
   const Time begin = boot_time();
   return take_copy(*channel, {.begin =

@@ -19,7 +19,7 @@ namespace systole::mysql {
 
 /// Where a copy comes from, and how the two nodes communicate.
 struct CopySource {
-  std::string giver;                             // the donor: the node's name, or its server's address
+  std::string donor;                             // the donor: the node's name, or its server's address
   Duration patience;                             // how long the donor may take to answer
   PrimaryAddress primary;                        // the donor's server
   std::string address;                           // of this node, where it listens for the copy
@@ -54,7 +54,7 @@ class CopyTaker {
  private:
   Result<void> admits(const CopyHead& head, const std::string& folder) const;
   Result<agents::Command> prepare_for(const CopyHead& head, const std::string& folder);
-  Result<CopyKey> agree_with_giver(const KeyHalf& half, Deadline deadline) const;
+  Result<CopyKey> agree_with_donor(const KeyHalf& half, Deadline deadline) const;
   Result<Taken> take(const std::string& folder, Deadline deadline);
   Result<GtidList> finish(const Taken& taken, const std::string& folder, Deadline deadline);
   void tell_progress(std::uint64_t bytes, std::uint64_t all, Time begin) const;

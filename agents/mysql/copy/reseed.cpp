@@ -24,7 +24,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr Duration giver_patience = 30s;
+constexpr Duration donor_patience = 30s;
 
 /// Relative names are below the datadir, as for the server.
 bool is_within(const std::string& folder, const std::string& datadir) {
@@ -136,7 +136,7 @@ Result<void> answer_copy_request(const Settings& settings, const CopyRequest& re
   const auto key = half->with(request.half, settings.replication.password);
   if (!key) return key.error();
   if (auto published = publish(answer_text(request.half, half->shown())); !published) return published;
-  auto channel = CopyChannel::connect(request.host, request.port, *key, Deadline::in(giver_patience));
+  auto channel = CopyChannel::connect(request.host, request.port, *key, Deadline::in(donor_patience));
   if (!channel) return channel.error();
   const bool files = !request.dump_only && agents::find_in_path("mariadb-backup", agents::process_environment());
   const CopyHead head{.bytes = size_of_database(settings),

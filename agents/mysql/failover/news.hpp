@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "agents/mysql/failover/lineage.hpp"
+#include "agents/mysql/failover/sync_coordinator.hpp"
 #include "agents/mysql/failover/takeover.hpp"
 
 namespace systole::mysql {

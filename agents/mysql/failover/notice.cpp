@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <tuple>
 
-#include "agents/mysql/failover/lineage.hpp"
+#include "agents/mysql/failover/sync_coordinator.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::mysql {

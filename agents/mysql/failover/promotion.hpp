@@ -25,7 +25,7 @@ std::string_view to_string(Durability durability);
 enum class Evidence {
   none,
   founding,       // there is no record, and all instances are present
-  nobody_else,    // the record names no other node
+  no_other_node,  // the record names no other node
   member,         // the other node is a member of the cluster, the manager does not run its instance as promoted, and
                   // its copy of the record is not newer
   majority,       // a change of the record is valid only if a majority of three or more voters has stored it
@@ -47,7 +47,7 @@ struct OtherNode {
   bool operator==(const OtherNode&) const = default;
 };
 
-struct Standing {
+struct PromotionFacts {
   std::string self;
   std::string identity = {};  // of this node's database
   Durability durability = Durability::lossless;
@@ -63,13 +63,13 @@ struct Standing {
 };
 
 /// Returns the newer copy of the record, which is the valid one.
-const Record& record_of(const Standing& standing);
+const Record& record_of(const PromotionFacts& promotion_facts);
 /// Returns the node that must be out before `self` may act alone: for the primary its in-sync replica, for that replica
 /// the primary; "" if there is none.
 std::string other_node(const Record& record, const std::string& self);
 /// The same by both copies of the record. If only the cluster's copy names this node as the primary, a promotion ended
 /// before the record was on the disk, and the node named by the copy on disk still counts.
-std::string other_node(const Standing& standing);
+std::string other_node(const PromotionFacts& promotion_facts);
 
 struct Permission {
   Evidence by = Evidence::none;  // none: refused
@@ -80,20 +80,20 @@ struct Permission {
 /// Returns whether this node may be promoted. Must be checked again with may_go_on() between storing the record and
 /// writing it to the disk: the other node's state may have changed, and both nodes may have stored a record of their
 /// own.
-Permission may_promote(const Standing& standing);
+Permission may_promote(const PromotionFacts& promotion_facts);
 
 /// The second check. `before` is the standing at the first one. An operator's confirmation refers to the record of that
 /// time, and stays valid for the promotion that it allowed.
-Permission may_go_on(const Standing& before, Standing now);
+Permission may_go_on(const PromotionFacts& before, PromotionFacts now);
 
 /// Returns the evidence by which this node, the primary, may continue without its in-sync replica; none: writers wait.
-Evidence may_release(const Standing& standing);
+Evidence may_release(const PromotionFacts& promotion_facts);
 
 /// Returns whether this node gets a promotion score. That follows from the record; the evidence is checked when the
 /// node is promoted. But a node that was started alone gets no score until it has heard from the other one: its
 /// promotion would fail, and the manager would restart its server again and again.
-bool is_eligible(const Standing& standing);
+bool is_eligible(const PromotionFacts& promotion_facts);
 /// Returns nullopt if this node gets no score.
-std::optional<int> promotion_score(const Standing& standing);
+std::optional<int> promotion_score(const PromotionFacts& promotion_facts);
 
 }  // namespace systole::mysql

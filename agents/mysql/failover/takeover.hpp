@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "agents/mysql/failover/figures.hpp"
-#include "agents/mysql/failover/lineage.hpp"
+#include "agents/mysql/failover/sync_coordinator.hpp"
 #include "common/base/result.hpp"
 
 namespace systole::mysql {

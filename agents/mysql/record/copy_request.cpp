@@ -6,7 +6,7 @@
 
 #include <algorithm>
 
-#include "agents/mysql/failover/lineage.hpp"
+#include "agents/mysql/failover/sync_coordinator.hpp"
 #include "agents/mysql/failover/takeover.hpp"
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
@@ -26,7 +26,7 @@ bool is_name(std::string_view text) {
 }  // namespace
 
 std::string to_text(const CopyRequest& request) {
-  return fmt::format("{} {} {} {}{}", request.giver, request.host, request.port, request.half,
+  return fmt::format("{} {} {} {}{}", request.donor, request.host, request.port, request.half,
                      request.dump_only ? " dump" : "");
 }
 
@@ -36,7 +36,7 @@ std::optional<CopyRequest> parse_copy_request(std::string_view text) {
   if ((parts.size() != 4 && !dump_only) || !std::ranges::all_of(parts, is_name)) return std::nullopt;
   const auto port = parse_int<std::uint16_t>(parts[2]);
   if (!port || *port == 0) return std::nullopt;
-  return CopyRequest{.giver = parts[0], .host = parts[1], .port = *port, .half = parts[3], .dump_only = dump_only};
+  return CopyRequest{.donor = parts[0], .host = parts[1], .port = *port, .half = parts[3], .dump_only = dump_only};
 }
 
 std::string copy_request_name(std::string_view resource) {

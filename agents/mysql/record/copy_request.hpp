@@ -13,7 +13,7 @@
 namespace systole::mysql {
 
 struct CopyRequest {
-  std::string giver;  // the donor's name
+  std::string donor;  // the donor's name
   std::string host;   // where the joiner listens
   unsigned port = 0;
   std::string half;        // the joiner's half of the key

@@ -14,9 +14,8 @@ namespace systole::mysql {
 
 namespace {
 
-constexpr std::array all_states{LineageState::replica, LineageState::in_sync, LineageState::solo,
-                                LineageState::joining, LineageState::sync,    LineageState::stalled,
-                                LineageState::outdated};
+constexpr std::array all_states{SyncState::replica, SyncState::in_sync, SyncState::solo,    SyncState::joining,
+                                SyncState::sync,    SyncState::stalled, SyncState::outdated};
 
 }  // namespace
 
@@ -40,7 +39,7 @@ HelperState parse_helper_state(std::string_view text) {
     if (key == "undone") state.undone = value;
     if (key == "replaced") state.replaced = value;
     if (key != "state") continue;
-    for (const LineageState each : all_states)
+    for (const SyncState each : all_states)
       if (value == to_string(each)) state.state = each;
   }
   return state;

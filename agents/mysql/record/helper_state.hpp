@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "agents/kit/paths.hpp"
-#include "agents/mysql/failover/lineage.hpp"
+#include "agents/mysql/failover/sync_coordinator.hpp"
 
 namespace systole::mysql {
 
@@ -16,7 +16,7 @@ namespace systole::mysql {
 inline constexpr std::string_view helper_version = "2";
 
 struct HelperState {
-  LineageState state = LineageState::replica;
+  SyncState state = SyncState::replica;
   Record record = {};
   Durability durability = Durability::lossless;
   std::string since = {};      // local date and time

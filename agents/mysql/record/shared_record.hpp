@@ -9,7 +9,7 @@
 
 #include "agents/kit/attributes.hpp"
 #include "agents/mysql/failover/fencing.hpp"
-#include "agents/mysql/failover/lineage.hpp"
+#include "agents/mysql/failover/sync_coordinator.hpp"
 #include "agents/mysql/failover/takeover.hpp"
 #include "agents/mysql/record/own_copy.hpp"
 #include "common/log/log.hpp"

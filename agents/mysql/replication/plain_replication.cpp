@@ -125,7 +125,7 @@ Result<void> compare_sets(OtherServer& primary, const std::string& host, const V
 }
 
 /// Returns the position options for CHANGE MASTER; "" if the present position is right.
-Result<std::string> position_option(Server& server, Track track, const Surroundings& cluster,
+Result<std::string> position_option(Server& server, Track track, const ClusterFacts& cluster,
                                     const PrimaryAddress& primary, const std::optional<Replication>& status,
                                     Deadline deadline) {
   const Dialect& dialect = server.dialect();
@@ -201,7 +201,7 @@ Result<void> drain_plain(Server& server, const Settings& settings, Track track, 
   }
 }
 
-Result<void> follow_plain(Server& server, const Settings& settings, Track track, const Surroundings& cluster,
+Result<void> follow_plain(Server& server, const Settings& settings, Track track, const ClusterFacts& cluster,
                           const PrimaryAddress& primary, Deadline deadline, Log& log) {
   auto other = ask_primary(server, settings, primary, deadline.within(3s));
   if (!other) return other.error();
@@ -239,7 +239,7 @@ bool caught_up_plain(Server& server, Track track, Deadline deadline) {
   return false;
 }
 
-Result<std::string> progress_here(Server& server, Track track, const Surroundings& cluster, Deadline deadline) {
+Result<std::string> progress_here(Server& server, Track track, const ClusterFacts& cluster, Deadline deadline) {
   const auto status = server.replication(deadline);
   if (!status) return status.error();
   if (track == Track::mysql_gtid) {
@@ -288,7 +288,7 @@ Result<GtidSet> executed_by(const Settings& settings, const PrimaryAddress& peer
   return set_of(other->connection, "gtid_executed", deadline);
 }
 
-Result<std::string> lacks(Server& server, const Settings& settings, Track track, const Surroundings& cluster,
+Result<std::string> lacks(Server& server, const Settings& settings, Track track, const ClusterFacts& cluster,
                           const PrimaryAddress& peer, Deadline deadline) {
   if (track == Track::mysql_gtid) {
     const auto mine = server.variables(deadline);
@@ -312,7 +312,7 @@ Result<std::string> lacks(Server& server, const Settings& settings, Track track,
   return fmt::format("it is at {}, not at {}", to_string(status->applied_to), to_string(*end));
 }
 
-Result<Takeover> takeover_here(Server& server, const Surroundings& cluster, Deadline deadline) {
+Result<Takeover> takeover_here(Server& server, const ClusterFacts& cluster, Deadline deadline) {
   const auto status = server.replication(deadline);
   if (!status) return status.error();
   const auto published = parse_takeover(cluster.published);

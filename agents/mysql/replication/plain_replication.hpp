@@ -28,7 +28,7 @@ Result<void> drain_plain(Server& server, const Settings& settings, Track track, 
 
 /// Like follow() in replication.hpp. Error refused: this server can never follow, and the text says what helps. After
 /// any other error, try again later.
-Result<void> follow_plain(Server& server, const Settings& settings, Track track, const Surroundings& cluster,
+Result<void> follow_plain(Server& server, const Settings& settings, Track track, const ClusterFacts& cluster,
                           const PrimaryAddress& primary, Deadline deadline, Log& log);
 
 /// Waits until the receiver runs and everything received is applied. Returns false if the deadline passes or the
@@ -37,7 +37,7 @@ bool caught_up_plain(Server& server, Track track, Deadline deadline);
 
 /// Returns what this server has received, in the form that is published before a promotion: a GTID set, or
 /// host|file|position.
-Result<std::string> progress_here(Server& server, Track track, const Surroundings& cluster, Deadline deadline);
+Result<std::string> progress_here(Server& server, Track track, const ClusterFacts& cluster, Deadline deadline);
 /// Returns the node that has more than `own`; "" if there is none. Error refused: two nodes each have transactions that
 /// the other one lacks.
 Result<std::string> who_has_more(Track track, const std::string& own,
@@ -45,7 +45,7 @@ Result<std::string> who_has_more(Track track, const std::string& own,
 /// Returns what another server has not applied yet of this server's log; "" if it has everything. Without GTIDs,
 /// replication_user needs the privilege to see the other server's replication status. Error refused: the other server
 /// has no free connection.
-Result<std::string> lacks(Server& server, const Settings& settings, Track track, const Surroundings& cluster,
+Result<std::string> lacks(Server& server, const Settings& settings, Track track, const ClusterFacts& cluster,
                           const PrimaryAddress& peer, Deadline deadline);
 
 /// Returns MySQL's gtid_executed of another server, asked as replication_user.
@@ -53,8 +53,8 @@ Result<GtidSet> executed_by(const Settings& settings, const PrimaryAddress& peer
 
 /// Returns the position at which this server takes over. It must be published after everything is applied and before
 /// the server becomes writable. If this server was the last one to publish a position, that one stays valid. Error
-/// refused: this server does not follow the last primary, and by file and position nobody can tell whether it has all
+/// refused: this server does not follow the last primary, and file and position do not show whether it has all
 /// of its data.
-Result<Takeover> takeover_here(Server& server, const Surroundings& cluster, Deadline deadline);
+Result<Takeover> takeover_here(Server& server, const ClusterFacts& cluster, Deadline deadline);
 
 }  // namespace systole::mysql

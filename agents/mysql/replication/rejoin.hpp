@@ -36,12 +36,12 @@ Result<Relation> relation_to(Server& server, const Settings& settings, const Pri
 
 class Rejoin {
  public:
-  struct Surroundings {
+  struct Outputs {
     ReceiptPlace place;
     std::function<void(const std::string&)> tell;  // reports the progress
   };
-  Rejoin(const Settings& settings, Surroundings surroundings, Log& log)
-      : settings_(settings), at_(std::move(surroundings)), log_(log) {}
+  Rejoin(const Settings& settings, Outputs outputs, Log& log)
+      : settings_(settings), at_(std::move(outputs)), log_(log) {}
 
   /// Prepares the server to follow the primary. Error refused: its tail cannot be undone, and the node needs a new
   /// copy; the text says why, and the data is unchanged. After any other error, try again.
@@ -59,7 +59,7 @@ class Rejoin {
   Result<void> set_positions(Server& server, Deadline deadline);
 
   const Settings& settings_;
-  Surroundings at_;
+  Outputs at_;
   Log& log_;
 };
 

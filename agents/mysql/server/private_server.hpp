@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // A server that only this process can reach, to prepare the contents of a database. It listens on a private socket and
-// replicates from nobody. It is killed with this object or this process, unless stop() was called.
+// does not replicate. It is killed with this object or this process, unless stop() was called.
 #pragma once
 
 #include <functional>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Finds, starts and ends the server's process. A pid file alone is not reliable: after a crash its number may belong to
-// another process, and somebody may have deleted the file while the server runs. So a process counts as our server only
+// another process, and the file may have been deleted while the server runs. So a process counts as our server only
 // if it runs a server binary as root, as the server's user or as the datadir's owner, and if its working directory is
 // our datadir or its command line names it. Without a valid pid file, all of /proc is searched. Signals go through a
 // pidfd that is opened before these checks, so that they cannot reach another process that got the same number.

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The settings with which a replica can have less or other data than its primary without any error. One table says
-// which of them prevent a start, which are overruled, and which are set back when somebody changes them at run time. A
+// which of them prevent a start, which are overruled, and which are set back when they are changed at run time. A
 // replication filter cannot be set back without a gap; it is found in the replication status. Pure.
 #pragma once
 

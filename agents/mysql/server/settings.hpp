@@ -48,7 +48,7 @@ struct Settings {
   std::optional<Error> credentials_fault = {};  // why the file of the parameter credentials is ignored
   bool binary_was_wrapper = false;              // the parameter `binary` named mysqld_safe
 
-  /// Returns whether the protocol of lineage.hpp applies.
+  /// Returns whether the protocol of sync_coordinator.hpp applies.
   bool keeps_record() const { return promotable && semi_sync && durability != Durability::available; }
   /// Returns the value for rpl_semi_sync_master_timeout.
   long commit_wait_ms() const;
@@ -70,7 +70,7 @@ Settings settings_from(const agents::Values& values);
 Settings settings_of(const agents::Call& call);
 
 /// Reads the accounts again from the parameters and the credentials file, for processes that outlive a change of
-/// passwords. They stay as they are if that file is missing or faulty, for example while somebody edits it.
+/// passwords. They stay as they are if that file is missing or faulty, for example while it is being edited.
 void refresh_accounts(Settings& settings, const agents::Values& values);
 
 /// Returns one sentence for each value that is wrong on any machine, beyond the table's own checks.

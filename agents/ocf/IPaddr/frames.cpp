@@ -13,7 +13,7 @@ namespace systole::agents::ipaddr {
 
 namespace {
 
-constexpr Mac nobody{};
+constexpr Mac no_mac{};
 constexpr std::size_t frame_bytes_min = 60;  // the minimum length of an Ethernet frame, without its checksum
 constexpr std::uint16_t arp_request = 1, arp_reply = 2;
 
@@ -119,7 +119,7 @@ std::optional<Claim> discovery_claim(std::span<const std::uint8_t> frame, const 
 
 Frame gratuitous_arp(ArpForm form, const Mac& mac, const Ip& ip) {
   const bool request = form == ArpForm::request;
-  return build(Arp{everyone, request ? arp_request : arp_reply, mac, ip, request ? nobody : mac, ip});
+  return build(Arp{everyone, request ? arp_request : arp_reply, mac, ip, request ? no_mac : mac, ip});
 }
 
 Frame gratuitous_arp_to(const Mac& to, const Mac& mac, const Ip& ip) {
@@ -127,7 +127,7 @@ Frame gratuitous_arp_to(const Mac& to, const Mac& mac, const Ip& ip) {
 }
 
 Frame arp_probe(const Mac& mac, const Ip& ip) {
-  return build(Arp{everyone, arp_request, mac, Ip{}, nobody, ip});
+  return build(Arp{everyone, arp_request, mac, Ip{}, no_mac, ip});
 }
 
 Frame arp_answer(const Mac& to, const Mac& mac, const Ip& ip) {

@@ -154,7 +154,7 @@ OcfCode add(const Place& place, Netlink& route, const Facts& facts, const StartP
       return call.explain(code_of(off.error()), off.error().what);
   }
   if (place.options.conflict_check == ConflictCheck::before) {
-    if (const auto free = nobody_else_has(plan.placement, facts); !free)
+    if (const auto free = check_address_is_free(plan.placement, facts); !free)
       return call.explain(code_of(free.error()), free.error().what);
   }
   run_script(call, place.options.start_script);

@@ -77,7 +77,7 @@ void refresh_neighbours(const Place& place, const Facts& facts) {
     static_cast<void>(announce_once(*link, *route, nic, entry.ip.family));
 }
 
-Result<void> nobody_else_has(const Placement& at, const Facts& facts) {
+Result<void> check_address_is_free(const Placement& at, const Facts& facts) {
   if (!at.nic.speaks_arp()) return {};
   const Ip& ip = at.address.ip;
   const Fd member = join_group_of_probes(at);

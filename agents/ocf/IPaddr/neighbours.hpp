@@ -16,6 +16,6 @@ void refresh_neighbours(const Place& place, const Facts& facts);
 
 /// Checks before the address is added whether another machine has it or is about to take it, and fails if so. This
 /// takes a quarter of a second, and up to three times as long if another machine is heard but does not answer.
-Result<void> nobody_else_has(const Placement& at, const Facts& facts);
+Result<void> check_address_is_free(const Placement& at, const Facts& facts);
 
 }  // namespace systole::agents::ipaddr

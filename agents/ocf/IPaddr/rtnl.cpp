@@ -255,10 +255,10 @@ Result<Changes> Changes::open_rules() {
 }
 
 bool Changes::drain() {
-  std::array<std::byte, 4096> nobody_reads{};
+  std::array<std::byte, 4096> discarded{};
   for (bool any = false;; any = true) {
     // A message that is too long for the buffer, or was lost (ENOBUFS), also means a change.
-    if (::recv(socket_.get(), nobody_reads.data(), nobody_reads.size(), 0) < 0 && errno != ENOBUFS && errno != EINTR)
+    if (::recv(socket_.get(), discarded.data(), discarded.size(), 0) < 0 && errno != ENOBUFS && errno != EINTR)
       return any;
   }
 }

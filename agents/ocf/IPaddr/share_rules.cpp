@@ -68,7 +68,7 @@ std::vector<Rule> rules_for(const Shares& shares) {
       // They are sent by a router, whose address says nothing about the connection that they concern.
       {"netdev", "cloned",
        "icmp type { destination-unreachable, source-quench, redirect, time-exceeded, parameter-problem } accept",
-       "errors concern whoever has the connection"},
+       "errors concern the node that has the connection"},
   };
   if (cloned.hash != CloneHash::source) {
     rules.push_back({"netdev", "cloned", "ip frag-off & 0x1fff != 0 accept",

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See acts.hpp. Each repair first reads the status again, because somebody may have changed it meanwhile.
+// See acts.hpp. Each repair first reads the status again, because an operator may have changed it meanwhile.
 #include "agents/ocf/mysql-replication/acts.hpp"
 
 #include <fmt/format.h>

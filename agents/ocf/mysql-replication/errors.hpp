@@ -23,7 +23,7 @@ enum class ErrorClass {
   same_server_id,  // two servers have the same server_id
   duplicate_row,   // the row to be inserted exists already
   missing_row,     // the row to be updated or deleted does not exist
-  out_of_order,    // a GTID is not higher than the last one: somebody wrote here
+  out_of_order,    // a GTID is not higher than the last one: a client wrote here
   schema,          // a table or column differs from the primary's
   interrupted,     // lock wait, deadlock or time limit: the transaction may succeed next time
   disk_full,

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The heartbeat's writer: a resident process on every node, from start to stop. It writes only if the server is
-// writable and replicates from nobody.
+// writable and has no source.
 //
 // The writer must be harmless. A commit may wait for a replica forever. It must not be killed, because KILL QUERY would
 // acknowledge it, and connections must not pile up and use up those of the clients. So the writer only closes its own

@@ -265,7 +265,7 @@ void note_flow(const Channel& channel, Memory& memory, std::int64_t now_ms) {
   if (flows && now_ms - memory.flows_since_ms >= calm_ms) memory.tries = 0;
 }
 
-/// Returns whether a stopped thread may be started. Without an error, somebody may have stopped it for a backup or a
+/// Returns whether a stopped thread may be started. Without an error, an operator may have stopped it for a backup or a
 /// promotion, so `dwell` must pass first.
 bool is_left_standing(const Channel& channel, ErrorClass receiver, ErrorClass applier, Memory& memory,
                       const Settings& settings, std::int64_t now_ms) {
@@ -413,7 +413,7 @@ Judgement judge(const Facts& facts, Memory memory, const Settings& settings, boo
     memory.errant = facts.peer->errant;
     memory.other_writes = facts.peer->writable;
   }
-  // The server replicates from nobody now, so what an earlier primary reported no longer applies.
+  // The server has no source now, so what an earlier primary reported no longer applies.
   if (facts.contact == Contact::answers && facts.status_known && !facts.channel) memory.errant.clear();
   Verdict verdict = facts.contact == Contact::answers ? judge_answer(facts, memory, settings, partner_elsewhere, now_ms)
                                                       : judge_silence(facts, memory, settings, now_ms);

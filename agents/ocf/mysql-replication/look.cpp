@@ -91,7 +91,7 @@ void ask_heartbeat(mysql::Server& server, const Settings& settings, Facts& facts
 /// Returns whether to ask the primary now: at long intervals, or each time while its answer matters.
 bool wants_peer(const Facts& facts, const Memory& memory, const Settings& settings, std::int64_t now_ms) {
   if (!settings.has_account || !facts.channel || !facts.channel->name.empty()) return false;
-  // A writable server with stopped replication was either promoted, or is a replica that somebody has made writable. It
+  // A writable server with stopped replication was either promoted, or is a replica that was made writable. It
   // is the latter if the other server is writable, too.
   const bool doubtful_role = !facts.read_only && facts.channel->io == IoThread::stopped && !facts.channel->sql_running;
   if (facts.channel->io != IoThread::running && !doubtful_role) return false;

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "agents/kit/agent.hpp"
-#include "agents/mysql/failover/lineage.hpp"
+#include "agents/mysql/failover/sync_coordinator.hpp"
 #include "agents/mysql/server/settings.hpp"
 
 namespace systole::mysql {

@@ -279,7 +279,7 @@ std::string Cluster::published_text() {
   return value ? *value : std::string{};
 }
 
-Surroundings Cluster::surroundings() {
+ClusterFacts Cluster::cluster_facts() {
   return {.self = address_of(self()), .published = published_text()};
 }
 

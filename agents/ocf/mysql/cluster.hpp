@@ -105,7 +105,7 @@ class Cluster {
 
   /// The complete text of <resource>_REPL_INFO.
   std::string published_text();
-  Surroundings surroundings();
+  ClusterFacts cluster_facts();
 
   /// Whether events run on the primary although no server's configuration enables them (<resource>_events). An error
   /// means that this is unknown.

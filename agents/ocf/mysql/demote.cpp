@@ -52,7 +52,7 @@ std::string wait_for_replicas(const std::set<std::string>& hosts, const Settings
 std::string wait_for_replicas_plain(Server& server, const std::set<std::string>& hosts, const Settings& settings,
                                     Track track, Cluster& cluster, Deadline deadline) {
   std::string unsure;
-  const Surroundings around = cluster.surroundings();
+  const ClusterFacts around = cluster.cluster_facts();
   for (const std::string& host : hosts) {
     for (;;) {
       const PrimaryAddress peer{.host = host, .port = settings.peer_port()};

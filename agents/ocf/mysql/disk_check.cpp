@@ -20,7 +20,7 @@ namespace {
 
 constexpr Duration check_every = 500ms, write_every = 2s, answer_within = 10s;
 constexpr std::size_t test_bytes = 64 << 10, full_below = 16 << 20;
-// The child's exit code: errno with a flag, or `scarce`, which is no errno of a disk.
+// The child's exit code: errno with a flag, or `scarce`, which is not an errno of a disk.
 constexpr int second_folder = 0x80, scarce = 0x7f;
 constexpr std::uint64_t enough_bytes = std::uint64_t{10} << 30;
 constexpr std::uint64_t enough_percent = 5;

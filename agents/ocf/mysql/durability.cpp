@@ -33,33 +33,34 @@ bool flushes_relay_log(const Settings& settings, Durability durability) {
   return settings.sync_relay_log.value_or(durability == Durability::lossless);
 }
 
-Result<Standing> standing_now(agents::Call& call, const Settings& settings, const std::string& self, Time deadline) {
+Result<PromotionFacts> promotion_facts_now(agents::Call& call, const Settings& settings, const std::string& self,
+                                           Time deadline) {
   const SharedRecord shared(call.environment(), call.log(), call.meta().resource());
   const OwnCopy own(call.paths(), call.meta().resource());
   const auto copy = own.read();
   if (!copy) return copy.error();
   const SeenCluster seen = look_at_cluster(shared, own, deadline);
-  Standing standing{.self = self,
-                    .identity = give_identity(settings),
-                    .durability = durability_of(settings, shared, deadline),
-                    .shared = seen.shared,
-                    .own = *copy,
-                    .must_follow = MustFollow(settings).is_set(),
-                    .lacks = IncompleteMark(settings).note(""),
-                    .majority = seen.majority,
-                    .wanted = static_cast<unsigned>(call.meta().clone_max())};
-  const std::string other = other_node(standing);
-  standing.other = {.member = has(seen.members, other),
-                    .promoted = is_promoted(call.meta(), other),
-                    .fenced = has(seen.fenced, other),
-                    .seen = has(seen.seen, other)};
+  PromotionFacts promotion_facts{.self = self,
+                                 .identity = give_identity(settings),
+                                 .durability = durability_of(settings, shared, deadline),
+                                 .shared = seen.shared,
+                                 .own = *copy,
+                                 .must_follow = MustFollow(settings).is_set(),
+                                 .lacks = IncompleteMark(settings).note(""),
+                                 .majority = seen.majority,
+                                 .wanted = static_cast<unsigned>(call.meta().clone_max())};
+  const std::string other = other_node(promotion_facts);
+  promotion_facts.other = {.member = has(seen.members, other),
+                           .promoted = is_promoted(call.meta(), other),
+                           .fenced = has(seen.fenced, other),
+                           .seen = has(seen.seen, other)};
   if (const auto told = seen.notices.find(other); told != seen.notices.end())
-    standing.other.agrees = agrees_with(told->second, record_of(standing));
+    promotion_facts.other.agrees = agrees_with(told->second, record_of(promotion_facts));
   for (const auto& [node, notice] : seen.notices)
-    if (notice.kind != Notice::Kind::down && node != self && has(seen.members, node)) standing.present += 1;
-  standing.present += 1;  // this node, whose notice may not be published yet
-  standing.operator_word = own.operator_word(standing.identity) == record_of(standing);
-  return standing;
+    if (notice.kind != Notice::Kind::down && node != self && has(seen.members, node)) promotion_facts.present += 1;
+  promotion_facts.present += 1;  // this node, whose notice may not be published yet
+  promotion_facts.operator_word = own.operator_word(promotion_facts.identity) == record_of(promotion_facts);
+  return promotion_facts;
 }
 
 Result<void> share_record(const SharedRecord& shared, const Record& from, const Record& wanted, Time deadline) {

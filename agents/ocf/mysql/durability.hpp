@@ -19,7 +19,8 @@ bool flushes_relay_log(const Settings& settings, Durability durability);
 
 /// Reads the present state from the cluster and this node. Returns an error if this node's copy of the record is
 /// damaged.
-Result<Standing> standing_now(agents::Call& call, const Settings& settings, const std::string& self, Time deadline);
+Result<PromotionFacts> promotion_facts_now(agents::Call& call, const Settings& settings, const std::string& self,
+                                           Time deadline);
 
 /// Replaces `from` by `wanted` in the cluster. Errc::refused: another node has changed the record. Errc::timeout: the
 /// result is unknown. To resolve it, write `wanted` again; reading is not enough.

@@ -24,7 +24,7 @@ using agents::Call;
 
 namespace {
 
-constexpr Duration giver_patience = 30s, start_patience = 10min, stop_patience = 30min, peer_patience = 1min;
+constexpr Duration donor_patience = 30s, start_patience = 10min, stop_patience = 30min, peer_patience = 1min;
 
 /// Returns the primary's node according to the record, and the address of its server.
 Result<std::pair<std::string, PrimaryAddress>> find_primary(Call& call, const Settings& settings, Cluster& cluster) {
@@ -73,8 +73,8 @@ Result<void> take_first_copy(Call& call, const Settings& settings, const std::st
   if (!found) return found.error();
   const auto& [node, primary] = *found;
   const agents::Attributes attributes(call.environment());
-  const CopySource source{.giver = node,
-                          .patience = giver_patience,
+  const CopySource source{.donor = node,
+                          .patience = donor_patience,
                           .primary = primary,
                           .address = cluster.address_of(cluster.self()),
                           // This node's server is stopped, and firewalls let the other nodes connect to its port.

@@ -28,7 +28,7 @@ Result<void> follow_and_wait(Server& server, const Settings& settings, Cluster& 
   const auto track = track_now(server, settings, deadline);
   if (!track) return track.error();
   if (*track != Track::mariadb_gtid) {
-    const auto followed = follow_plain(server, settings, *track, cluster.surroundings(), primary, deadline, log);
+    const auto followed = follow_plain(server, settings, *track, cluster.cluster_facts(), primary, deadline, log);
     if (!followed) return followed;
     // On this track crash recovery never removes transactions. The mark belongs to a database that was created here and
     // is empty.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See helper.hpp. The loop looks at the server, calls Lineage::step(), performs the effects, and returns their results
-// as events. Each of these has a time limit, so that the next look follows within seconds even if something hangs.
+// See helper.hpp. The loop looks at the server, calls SyncCoordinator::step(), performs the effects, and returns their
+// results as events. Each of these has a time limit, so that the next look follows within seconds even if something
+// hangs.
 #include "agents/ocf/mysql/helper.hpp"
 
 #include <fmt/format.h>
@@ -24,9 +25,9 @@
 #include "agents/ocf/mysql/client_ports.hpp"
 #include "agents/ocf/mysql/cluster.hpp"
 #include "agents/ocf/mysql/compare_process.hpp"
+#include "agents/ocf/mysql/donor.hpp"
 #include "agents/ocf/mysql/durability.hpp"
 #include "agents/ocf/mysql/full_disk.hpp"
-#include "agents/ocf/mysql/giver.hpp"
 #include "agents/ocf/mysql/look.hpp"
 #include "agents/ocf/mysql/opened_replica.hpp"
 #include "agents/ocf/mysql/rejoin_process.hpp"
@@ -68,8 +69,8 @@ class Helper {
         identity_(give_identity(settings)),
         durability_(durability_of(settings, shared_, patience(tool_patience))),
         look_(settings),
-        lineage_(rules(), cluster_.own_copy(), boot_time()),
-        giver_(call, settings, {cluster_.self()}),
+        sync_(rules(), cluster_.own_copy(), boot_time()),
+        donor_(call, settings, {cluster_.self()}),
         troubles_(shared_, settings, cluster_.self(), call.meta().resource()),
         ports_(call, settings, cluster_.self()) {}
 
@@ -98,7 +99,7 @@ class Helper {
       ask_silent_primary(seen);
       give_up_takeover(seen);
       if (alive) see_to_troubles();
-      bulletin_.step(seen, lineage_.record(), troubles_.published());
+      bulletin_.step(seen, sync_.record(), troubles_.published());
       if (alive) continue;
       if (!died) {
         died = boot_time();
@@ -110,7 +111,7 @@ class Helper {
   }
 
  private:
-  LineageRules rules() {
+  SyncRules rules() {
     return {.self = cluster_.self(),
             .identity = identity_,
             .durability = durability_,
@@ -121,28 +122,28 @@ class Helper {
   }
 
   /// Processes one event, and all events that result from it.
-  void feed(LineageEvent first) {
-    std::deque<LineageEvent> events{std::move(first)};
+  void feed(SyncEvent first) {
+    std::deque<SyncEvent> events{std::move(first)};
     while (!events.empty()) {
-      const LineageEvent event = std::move(events.front());
+      const SyncEvent event = std::move(events.front());
       events.pop_front();
-      for (const LineageEffect& effect : lineage_.step(boot_time(), event)) {
+      for (const SyncEffect& effect : sync_.step(boot_time(), event)) {
         auto answer = std::visit([&](const auto& each) { return act(each); }, effect);
         if (answer) events.push_back(std::move(*answer));
       }
     }
   }
 
-  using Answer = std::optional<LineageEvent>;
+  using Answer = std::optional<SyncEvent>;
 
   Answer act(const ReadCluster&) {
     const SeenCluster seen = look_at_cluster(shared_, own_, patience(tool_patience));
     members_ = seen.members;
     ports_.hear(seen.notices);
     for (const auto& [node, notice] : seen.notices)
-      if (notice.wants_copy && node != cluster_.self()) giver_.see(node);
+      if (notice.wants_copy && node != cluster_.self()) donor_.see(node);
     const auto word = own_.operator_word(identity_);
-    if (word && *word == lineage_.record() && word != given_word_) {
+    if (word && *word == sync_.record() && word != given_word_) {
       given_word_ = word;
       feed_word_ = true;
     }
@@ -157,7 +158,7 @@ class Helper {
   }
 
   Answer act(const CommitBarrier&) {
-    const auto gtid = look_.commit_barrier(lineage_.record(), Deadline::in(settings_.ack_timeout));
+    const auto gtid = look_.commit_barrier(sync_.record(), Deadline::in(settings_.ack_timeout));
     if (!gtid) call_.log().warning("the barrier: {}", gtid.error().what);
     barrier_ = gtid ? *gtid : GtidList{};
     return BarrierEnded{gtid.has_value()};
@@ -284,7 +285,7 @@ class Helper {
 
   void see_to_apart(const SeenServer& seen) {
     const Time now = boot_time();
-    const bool replica = seen.alive && seen.answers && !seen.writable && lineage_.record().primary != cluster_.self();
+    const bool replica = seen.alive && seen.answers && !seen.writable && sync_.record().primary != cluster_.self();
     const bool flows = seen.streams && !seen.applier_failed && seen.lacks.empty();
     if (!replica || flows) return stuck_since_.reset();
     if (!stuck_since_) stuck_since_ = now;
@@ -311,10 +312,10 @@ class Helper {
     seen.omitted = omitted_;
   }
 
-  /// Closes a replica that somebody has opened for writers. If that fails, lineage_ takes it for a replaced primary and
+  /// Closes a replica that was opened for writers. If that fails, sync_ takes it for a replaced primary and
   /// has it killed, because two servers must not accept writes.
   bool close_if_opened(const SeenServer& seen) {
-    const Record& record = lineage_.record();
+    const Record& record = sync_.record();
     const bool suspicious = seen.answers && seen.writable && !seen.source_on;
     if (!suspicious || !record.exists() || record.primary == cluster_.self()) return false;
     const auto closed = look_.close_opened(settings_.ack_timeout);
@@ -420,7 +421,7 @@ class Helper {
   /// Finds out why this replica receives nothing. Its server reports that only after a timeout of up to a minute, and
   /// never if replication could not be set up.
   void ask_silent_primary(const SeenServer& seen) {
-    const std::string& primary = lineage_.record().primary;
+    const std::string& primary = sync_.record().primary;
     if (leads()) return;
     const bool silent =
         seen.answers && !seen.writable && !seen.streams && !primary.empty() && primary != cluster_.self();
@@ -430,7 +431,7 @@ class Helper {
     }
     const Time now = boot_time();
     if (!unheard_since_) unheard_since_ = now;
-    const bool in_sync = lineage_.state() == LineageState::in_sync;
+    const bool in_sync = sync_.state() == SyncState::in_sync;
     const Duration patience = in_sync ? unheard_in_sync : unheard_before_question;
     if (now - *unheard_since_ < patience || now < next_question_) return;
     [[maybe_unused]] const auto answer = ask(primary);
@@ -440,20 +441,20 @@ class Helper {
   /// The primary's node may wait for this in-sync replica to take over. If this one is not promoted, that one must
   /// serve again.
   void give_up_takeover(const SeenServer& seen) {
-    const bool waits = seen.answers && !seen.streams && lineage_.state() == LineageState::in_sync;
+    const bool waits = seen.answers && !seen.streams && sync_.state() == SyncState::in_sync;
     if (!waits) return alone_since_.reset();
     const Time now = boot_time();
     if (!alone_since_) alone_since_ = now;
     if (now - *alone_since_ < takeover_patience) return;
     alone_since_ = now;
-    let_return(call_, lineage_.record().primary);
+    let_return(call_, sync_.record().primary);
   }
 
-  bool leads() const { return lineage_.state() != LineageState::replica && lineage_.state() != LineageState::in_sync; }
+  bool leads() const { return sync_.state() != SyncState::replica && sync_.state() != SyncState::in_sync; }
 
   void see_to_troubles() {
     const bool leads = this->leads();
-    if (lineage_.state() == LineageState::sync) not_asked_.reset();
+    if (sync_.state() == SyncState::sync) not_asked_.reset();
     std::optional<Trouble> trouble = leads || !look_.trouble() ? not_asked_ : look_.trouble();
     if (!leads && !trouble && settings_.credentials_fault)
       trouble = Trouble{.kind = Trouble::Kind::login,
@@ -464,7 +465,7 @@ class Helper {
       trouble = Trouble{.kind = Trouble::Kind::rejoin, .text = rejoin_obstacle_};
     troubles_.step({.replication = std::move(trouble),
                     .log_folder = look_.log_folder(),
-                    .record = lineage_.record(),
+                    .record = sync_.record(),
                     .leads = leads});
   }
 
@@ -484,17 +485,17 @@ class Helper {
       feed_word_ = false;
       feed(OperatorWord{*given_word_});
     }
-    Standing standing = lineage_.standing();
-    if (!standing.shared) return;  // the cluster's record is not known yet
-    standing.must_follow = MustFollow(settings_).is_set();
-    standing.lacks = lacks_;
+    PromotionFacts promotion_facts = sync_.promotion_facts();
+    if (!promotion_facts.shared) return;  // the cluster's record is not known yet
+    promotion_facts.must_follow = MustFollow(settings_).is_set();
+    promotion_facts.lacks = lacks_;
     if (const auto gives_way = troubles_.gives_way())
-      publish_score(*gives_way ? std::nullopt : promotion_score(standing));
-    if (written_ && state_.state == lineage_.state() && state_.record == lineage_.record()) return;
-    if (state_.state != lineage_.state()) state_.complaint.clear();
-    state_.state = lineage_.state();
-    state_.record = lineage_.record();
-    state_.durability = standing.durability;
+      publish_score(*gives_way ? std::nullopt : promotion_score(promotion_facts));
+    if (written_ && state_.state == sync_.state() && state_.record == sync_.record()) return;
+    if (state_.state != sync_.state()) state_.complaint.clear();
+    state_.state = sync_.state();
+    state_.record = sync_.record();
+    state_.durability = promotion_facts.durability;
     state_.since = local_time_of_day();
     written_ = agents::write_file(file_of(call_, "state"), to_text(state_)).has_value();
   }
@@ -527,7 +528,7 @@ class Helper {
   std::string identity_;
   Durability durability_;
   Look look_;
-  Lineage lineage_;
+  SyncCoordinator sync_;
   GtidList barrier_;
   std::optional<Record> given_word_;
   bool feed_word_ = false;
@@ -535,7 +536,7 @@ class Helper {
   Time told_at_{};
   std::string score_complaint_;
   std::string lacks_;  // from the last look
-  Giver giver_;
+  Donor donor_;
   TroubleNotice troubles_;
   ClientPorts ports_;
   Bulletin bulletin_{call_, look_};

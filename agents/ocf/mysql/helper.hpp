@@ -2,7 +2,7 @@
 // The resident helper is a process beside the server. The operation start launches it, stop ends it, and monitor
 // launches it again if it is missing. An operation that changes the server's role ends the helper first and launches a
 // new one afterwards, so that they never work at the same time. The helper can be killed at any moment, see
-// lineage.hpp.
+// sync_coordinator.hpp.
 #pragma once
 
 #include <optional>

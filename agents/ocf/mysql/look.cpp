@@ -160,7 +160,7 @@ Result<void> Look::acknowledge(bool on, Duration patience) {
   Server* const own = server(deadline);
   if (own == nullptr) return Error{Errc::not_connected, "the server does not answer"};
   if (const auto set = own->set_may_acknowledge(on, deadline); !set) return set;
-  if (const auto anew = receiver_anew(*own, on, deadline); !anew) return anew;
+  if (const auto again = restart_receiver(*own, on, deadline); !again) return again;
   return on ? own->set_may_acknowledge(false, deadline) : Result<void>{};
 }
 
@@ -174,7 +174,7 @@ Result<void> Look::flush(bool on, Duration patience) {
 /// Restarts the receiver while the applier continues, so that received transactions are kept. If the applier is
 /// stopped, starting the receiver again would delete them. Then it is at most stopped, and the monitor sets up
 /// replication again.
-Result<void> Look::receiver_anew(Server& server, bool acknowledges, Deadline deadline) {
+Result<void> Look::restart_receiver(Server& server, bool acknowledges, Deadline deadline) {
   const auto status = server.replication(deadline);
   if (!status) return status.error();
   if (!*status || (*status)->io == IoThread::stopped || (acknowledges && !(*status)->sql_running)) return {};

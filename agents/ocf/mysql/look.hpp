@@ -7,7 +7,7 @@
 #include <optional>
 #include <string>
 
-#include "agents/mysql/failover/lineage.hpp"
+#include "agents/mysql/failover/sync_coordinator.hpp"
 #include "agents/mysql/failover/takeover.hpp"
 #include "agents/mysql/replication/server.hpp"
 #include "agents/mysql/server/same_data.hpp"
@@ -56,7 +56,7 @@ class Look {
 
  private:
   Server* server(Deadline deadline);
-  static Result<void> receiver_anew(Server& server, bool acknowledges, Deadline deadline);
+  static Result<void> restart_receiver(Server& server, bool acknowledges, Deadline deadline);
   Result<void> source_facts(Server& server, SeenServer& seen, Deadline deadline);
   Result<void> replica_facts(Server& server, SeenServer& seen, Deadline deadline);
 

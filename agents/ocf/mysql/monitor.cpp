@@ -10,8 +10,8 @@
 #include "agents/mysql/replication/rejoin_mark.hpp"
 #include "agents/mysql/server/credentials.hpp"
 #include "agents/mysql/server/database_identity.hpp"
+#include "agents/ocf/mysql/donor.hpp"
 #include "agents/ocf/mysql/durability.hpp"
-#include "agents/ocf/mysql/giver.hpp"
 #include "agents/ocf/mysql/mysql_agent.hpp"
 #include "agents/ocf/mysql/opened_replica.hpp"
 #include "agents/ocf/mysql/rejoin_process.hpp"
@@ -94,8 +94,8 @@ void take_from_other_manager(Call& call, const ServerProcess& process) {
     call.log().warning("the guardian cannot end this server if the node loses its lease: {}", moved.error().what);
 }
 
-/// Restarts the resident helper if it was killed or is outdated, and repeats its last error, because nobody reads old
-/// log lines.
+/// Restarts the resident helper if it was killed or is outdated, and repeats its last error, because operators rarely
+/// read old log lines.
 void see_to_helper(Call& call, const Settings& settings) {
   const bool moved = has_helper_of_other_manager(call);
   if (call.is_probe() && !moved) return;
@@ -160,8 +160,8 @@ void mend_plain(Server& server, const Settings& settings, Cluster& cluster, cons
 }
 
 /// Makes at most one repair and updates the verdict to its result.
-void mend(Call& call, const Settings& settings, Cluster& cluster, Server& server, Track track, const Facts& facts,
-          Verdict& verdict, Deadline deadline) {
+void repair(Call& call, const Settings& settings, Cluster& cluster, Server& server, Track track, const Facts& facts,
+            Verdict& verdict, Deadline deadline) {
   if (facts.variables && !facts.variables->read_only && verdict.repair == Repair::none) return;
   if (agents::find_background(follow_pid_file(call))) return;  // it becomes a replica of a new primary right now
   if (auto busy = while_rejoining(call, verdict)) {
@@ -232,7 +232,7 @@ OcfCode full(Call& call, const Cluster& cluster, const ServerProcess& process, c
                    why);
 }
 
-/// Closes a replica that somebody has opened for writers, and reads the facts again. If it cannot be closed, it is
+/// Closes a replica that was opened for writers, and reads the facts again. If it cannot be closed, it is
 /// reported as promoted, and the cluster manager demotes it.
 void see_to_opened(Call& call, const Settings& settings, const Cluster& cluster, const ServerProcess& process,
                    std::optional<Server>& server, Facts& facts, Deadline deadline) {
@@ -328,7 +328,7 @@ OcfCode MysqlAgent::monitor(Call& call) {
                                   .semi_sync = settings.semi_sync && !settings.keeps_record(),
                                   .by_file = *by == Track::file,
                                   .evict_outdated = settings.evict_outdated});
-  if (server) mend(call, settings, cluster, *server, *by, facts, verdict, deadline);
+  if (server) repair(call, settings, cluster, *server, *by, facts, verdict, deadline);
   if (verdict.readable && !facts.must_follow && !call.is_probe()) see_to_replaced(call, settings);
   const OcfCode code = static_cast<OcfCode>(verdict.code);
   if (facts.variables) cluster.note_role(*process, code == OcfCode::promoted);
@@ -345,7 +345,7 @@ OcfCode MysqlAgent::monitor(Call& call) {
     // A node that needs a copy does not follow, so a replica is missing. Replicas outside the cluster can hide that for
     // a while.
     if (gives && (due || misses_a_replica(call, *facts.variables)))
-      Giver(call, settings, {cluster.self(), cluster.memo().published}).look();
+      Donor(call, settings, {cluster.self(), cluster.memo().published}).look();
   }
   if (settings.keeps_record()) see_to_helper(call, settings);
   if (code == OcfCode::error || code == OcfCode::not_installed || code == OcfCode::degraded)

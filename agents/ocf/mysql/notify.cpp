@@ -20,7 +20,7 @@ constexpr Duration follow_patience = 60s;
 void before_promotion(Server& server, const Settings& settings, Call& call, Cluster& cluster, Deadline deadline) {
   if (cluster.live_others().empty()) return;
   if (const auto track = track_now(server, settings, deadline); track && *track != Track::mariadb_gtid) {
-    const auto progress = progress_here(server, *track, cluster.surroundings(), deadline);
+    const auto progress = progress_here(server, *track, cluster.cluster_facts(), deadline);
     if (progress) return cluster.publish_progress(*progress);
     return call.log().warning("the position of the received transactions cannot be published: {}",
                               progress.error().what);

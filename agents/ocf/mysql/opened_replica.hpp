@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// An opened replica accepts writes although it was not promoted, usually because somebody ran SET GLOBAL read_only=0.
+// An opened replica accepts writes although it was not promoted, usually because of SET GLOBAL read_only=0.
 // What clients write there never reaches the primary. Unlike a replaced primary, such a server need not be killed: no
 // commit waits for an acknowledgement there, so it can be closed without releasing one.
 #pragma once

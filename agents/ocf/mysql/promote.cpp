@@ -100,14 +100,14 @@ class WithoutHelper {
 /// more, and that write must be answered; reading it back proves nothing, because this node's daemon may be the only
 /// one that has it. The evidence is then checked again: if all links failed meanwhile, another part of the cluster may
 /// have stored a record of its own.
-Result<void> record_promotion(Call& call, const Settings& settings, const Standing& before, const Record& next,
+Result<void> record_promotion(Call& call, const Settings& settings, const PromotionFacts& before, const Record& next,
                               Deadline deadline) {
   const SharedRecord shared(call.environment(), call.log(), call.meta().resource());
   auto stored = share_record(shared, *before.shared, next, deadline.within(10s).at());
   if (!stored && stored.error().code == Errc::timeout)
     stored = share_record(shared, next, next, deadline.within(10s).at());
   if (!stored) return stored;
-  const auto now = standing_now(call, settings, before.self, deadline.within(10s).at());
+  const auto now = promotion_facts_now(call, settings, before.self, deadline.within(10s).at());
   if (!now) return now.error();
   if (!now->shared || *now->shared != next)
     return Error{Errc::refused, "another node changed the record at the same time"};
@@ -158,16 +158,16 @@ OcfCode MysqlAgent::promote_by_record(Call& call, const Settings& settings, Serv
   const WithoutHelper pause(call, settings);
   if (const auto ended = agents::end_background(follow_pid_file(call)); !ended)
     return call.explain(OcfCode::error, ended.error().what);
-  const auto standing = standing_now(call, settings, cluster.self(), deadline.within(10s).at());
-  if (!standing) return call.explain(OcfCode::error, standing.error().what);
-  Permission permission = may_promote(*standing);
+  const auto promotion_facts = promotion_facts_now(call, settings, cluster.self(), deadline.within(10s).at());
+  if (!promotion_facts) return call.explain(OcfCode::error, promotion_facts.error().what);
+  Permission permission = may_promote(*promotion_facts);
   if (!permission.granted()) return call.fail(OcfCode::error, "not promoted: {}", permission.why);
   if (permission.by == Evidence::founding || permission.by == Evidence::operator_word)
     if (const OcfCode compared = compare_histories(server, settings, call, cluster, deadline); compared != OcfCode::ok)
       return compared;
   const auto drained = drain(server, settings, deadline);
   if (!drained) return call.fail(OcfCode::error, "not promoted, as data would be lost: {}", drained.error().what);
-  if (const auto written = record_promotion(call, settings, *standing, permission.next, deadline); !written)
+  if (const auto written = record_promotion(call, settings, *promotion_facts, permission.next, deadline); !written)
     return call.fail(OcfCode::error, "not promoted: {}", written.error().what);
   OwnCopy(call.paths(), call.meta().resource()).forget_operator_word();
   if (const auto settled = settle_with_replica(call, settings, cluster, *drained, permission.next, deadline); !settled)
@@ -179,7 +179,7 @@ OcfCode MysqlAgent::promote_by_record(Call& call, const Settings& settings, Serv
                     to_string(permission.next), to_string(permission.by));
   // Set the scores before the manager decides again: it would choose the former primary by its old score.
   cluster.publish_score(score_promoted, true);
-  const std::string former = record_of(*standing).primary;
+  const std::string former = record_of(*promotion_facts).primary;
   if (!former.empty() && former != cluster.self()) {
     cluster.set_score_of(former, score_never);
     let_return(call, former);
@@ -205,7 +205,7 @@ OcfCode MysqlAgent::promote_by_histories(Call& call, const Settings& settings, S
 /// server becomes writable, because its position cannot be found afterwards.
 OcfCode MysqlAgent::promote_plain(Call& call, const Settings& settings, Server& server, Cluster& cluster, Track track) {
   const Deadline deadline(call.deadline());
-  const Surroundings around = cluster.surroundings();
+  const ClusterFacts around = cluster.cluster_facts();
   std::vector<std::pair<std::string, std::string>> others;
   for (const std::string& node : cluster.live_others())
     if (auto progress = cluster.progress_of(node)) others.emplace_back(node, std::move(*progress));

@@ -105,14 +105,14 @@ class Worker {
   }
 
   Result<void> fetch() {
-    const std::string giver = settings_.keeps_record() ? cluster_.own_copy().primary : primary_.host;
-    if (giver.empty() || giver == cluster_.self()) return Error{Errc::not_connected, "no primary is known"};
+    const std::string donor = settings_.keeps_record() ? cluster_.own_copy().primary : primary_.host;
+    if (donor.empty() || donor == cluster_.self()) return Error{Errc::not_connected, "no primary is known"};
     if (!settings_.keeps_record())
       if (const auto stopped = stop_following(); !stopped) return stopped;
     const agents::Attributes attributes(call_.environment());
     const std::string name = copy_request_name(call_.meta().resource());
     const CopySource source{
-        .giver = giver,
+        .donor = donor,
         .patience = settings_.keeps_record() ? helper_patience : monitor_patience,
         .primary = primary_now(),
         .address = cluster_.address_of(cluster_.self()),
@@ -212,7 +212,7 @@ Result<std::string> rejoin_instead(agents::Call& call, const Settings& settings,
     if (*relation == Relation::part) {
       const auto status = server.replication(deadline);
       if (!status || !*status || !says_other_data((*status)->sql_errno)) return Error{Errc::not_found, cause.what};
-      // Remember the difference: if somebody skips the transaction, replication runs again and no longer shows it.
+      // Remember the difference: if the transaction is skipped, replication runs again and no longer shows it.
       IncompleteMark(settings).note(cause.what);
     }
   }
@@ -224,7 +224,7 @@ Result<std::string> rejoin_instead(agents::Call& call, const Settings& settings,
   if (const auto launched = launch_rejoin(call, settings, primary); !launched) return launched.error();
   if (UndecidedMark(settings).is_set() && !asked)
     return fmt::format("you must decide which database is right before this one is replaced: {}", cause.what);
-  // The rest is advice for the case that the agent may not do this itself.
+  // The rest is advice for the case that the agent is not allowed to do this itself.
   return fmt::format("rejoining, which repairs this automatically: {}", cause.what.substr(0, cause.what.find(". ")));
 }
 

@@ -219,7 +219,7 @@ Result<void> adopt_copy(Server& server, const Settings& settings, Deadline deadl
   return forget_copied(settings);
 }
 
-/// Returns the filter of the binary log, if any: somebody else may have started the server with unchecked options.
+/// Returns the filter of the binary log, if any: the server may have been started by hand, with unchecked options.
 std::string log_filter(Server& server, Deadline deadline) {
   const auto status = server.ask(std::string(server.dialect()[Phrase::show_log_position]), deadline);
   if (!status || status->rows.empty()) return {};
@@ -244,7 +244,7 @@ OcfCode ready(Server& server, const Settings& settings, Call& call, Cluster& clu
                      "the server's binary log is filtered ({}), so replicas would lack writes: remove "
                      "the option and restart the server",
                      filter);
-  if (!variables->read_only)  // somebody else had started it
+  if (!variables->read_only)  // it was not started by this agent
     if (const auto closed = server.make_read_only(settings, deadline, Duration::zero()); !closed)
       return call.fail(OcfCode::error, "the server is running, but cannot be made read-only: {}", closed.error().what);
   if (const auto adopted = adopt_copy(server, settings, deadline); !adopted)

@@ -15,7 +15,7 @@ namespace systole::mysql {
 namespace {
 
 /// The manager adds up the fail counts of all operations. This one belongs to none, so no other result changes it. It
-/// expires with the others if nobody removes it.
+/// expires with the others unless it is removed.
 std::string fail_count(const agents::Call& call) {
   return fmt::format("fail-count-{}#takeover_0", call.meta().resource());
 }

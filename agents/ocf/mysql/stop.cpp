@@ -89,7 +89,7 @@ OcfCode MysqlAgent::stop(Call& call) {
   Cluster cluster(call, settings);
   if (const auto ended = end_rejoin(call); !ended) call.log().warning("the rejoin: {}", ended.error().what);
   const int first = part_from_protocol(call, settings, cluster);
-  // There can be more than one only if somebody has started a second server by hand.
+  // There can be more than one only if a second server was started by hand.
   while (const auto process = ServerProcess::find(settings.place())) {
     const auto ended = end(call, settings, *process, first);
     if (!ended) return call.explain(OcfCode::error, ended.error().what);

@@ -30,7 +30,7 @@ OcfCode code_of(Errc code) {
   return code == Errc::permission ? OcfCode::permission : OcfCode::bad_arguments;
 }
 
-/// Checks the credentials file. A user who may not read it can still check everything else.
+/// Checks the credentials file. A user who cannot read it can still check everything else.
 Fault fault_of_credentials(const Settings& settings) {
   if (!settings.credentials_fault) return {};
   const bool not_for_us = ::geteuid() != 0 && settings.credentials_fault->code == Errc::permission;

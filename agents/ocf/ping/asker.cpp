@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See asker.hpp. Each request has a number that only this process knows, so that nobody can answer in advance. The
+// See asker.hpp. Each request has a number that only this process knows, so that no host can answer in advance. The
 // sequence number tells for which host and which attempt it was.
 #include "agents/ocf/ping/asker.hpp"
 

@@ -26,7 +26,7 @@ struct Manner {
 };
 
 /// Returns an answer for each host, in order. A host whose address is an Error is not pinged, and counts as silent.
-/// Takes attempts × wait at most. Errc::permission: this process may not open sockets for ICMP.
+/// Takes attempts × wait at most. Errc::permission: this process is not allowed to open sockets for ICMP.
 Result<std::vector<Answer>> ask(const std::vector<Result<Address>>& hosts, const Manner& manner);
 
 }  // namespace systole::agents::ping

@@ -96,7 +96,7 @@ class Conformance(unittest.TestCase):
                  f"for a in \"$1\"/*; do a=${{a##*/}}; {script} || exit 1; done"
         shown = run("unshare", "-m", "sh", "-c", around, "sh", FOLDER, self.folder)
         if "mount" in shown.stderr:
-            self.skipTest(f"may not mount here: {shown.stderr}")
+            self.skipTest(f"cannot mount here: {shown.stderr}")
         self.assertEqual(shown.returncode, 0, shown.stderr + shown.stdout)
         return shown.stdout
 
@@ -182,7 +182,7 @@ class Conformance(unittest.TestCase):
                "ASAN_OPTIONS": "detect_leaks=0"}
         done = run("unshare", "--net", "sh", "-c", script, "sh", f"{FOLDER}/IPaddr", self.folder, env=env)
         if "unshare" in done.stderr:
-            self.skipTest(f"may not make a network namespace: {done.stderr}")
+            self.skipTest(f"cannot make a network namespace: {done.stderr}")
         self.assertEqual(done.returncode, 0, done.stderr)
         for action in ("monitor", "status", "validate-all", "meta-data"):
             with open(f"{self.folder}/{action}") as file:

@@ -201,7 +201,7 @@ class Cloned(Case):
             self.stop("client", number, **inside)
         self.assert_nothing_left("a")
 
-    def test_a_part_that_is_missing_fails_the_monitor_and_a_start_mends_it(self):
+    def test_a_part_that_is_missing_fails_the_monitor_and_a_start_repairs_it(self):
         self.start("a", 0)
         for what, harm in {
                 "all rules": lambda: self.nft("a", "flush", "ruleset"),

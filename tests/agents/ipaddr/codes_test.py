@@ -180,7 +180,7 @@ class Codes(Case):
             with self.subTest(situation=situation.name):
                 self.assertEqual(found, {"ours": situation.codes, "theirs": theirs})
 
-    def test_what_is_no_action_has_the_codes_of_the_standard(self):
+    def test_what_is_not_an_action_has_the_codes_of_the_standard(self):
         situation = SITUATIONS[0]
         for action, theirs in (("promote", 3), ("notify", 3), ("", 3)):
             with self.subTest(action=action):

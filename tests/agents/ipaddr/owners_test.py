@@ -201,7 +201,7 @@ class SecondOwner(Case):
         time.sleep(0.4)
         self.assertEqual(self.monitor("a", conflict_check="off"), 0)
 
-    def test_a_machine_is_no_second_owner_of_its_own(self):
+    def test_a_machine_is_not_a_second_owner_of_its_own(self):
         net = self.net.name("a")
         self.net.ip(net, "link", "add", "eth1", "link", "eth0", "type", "macvlan", "mode", "bridge")
         self.net.ip(net, "link", "set", "eth1", "up")

@@ -198,7 +198,7 @@ class Haresources(Rooms):
         self.call(f"IPaddr::{IP}", "start")
         self.assertEqual(self.last.stdout, "")
 
-    def test_words_that_make_no_sense_are_no_running_resource(self):
+    def test_words_that_make_no_sense_are_not_a_running_resource(self):
         for resource in ("IPaddr::", "IPaddr::not-an-address", "IPaddr::1.2.3.4::5.6.7.8", "NoSuchAgent"):
             with self.subTest(resource=resource):
                 self.assertNotEqual(self.call(resource, "start"), 0)

@@ -41,7 +41,7 @@ class Watching(Case):
         self.assertEqual(self.rig.call("n2", "stop").code, 0)
         self.assertEqual(sorted(p.name for p in pathlib.Path(self.replica.home).glob("state*")), [])
 
-    def test_a_damaged_state_file_is_no_harm(self):
+    def test_a_damaged_state_file_is_harmless(self):
         self.healthy()
         for text in (b"", b"\0\xff=\n==", b"readable=99999999999999999999\nchanged=-5\ntries=1e9\n" * 1000,
                      b"late=1\nfresh=x"):
@@ -92,7 +92,7 @@ class Receiver(Case):
         self.wait_slave("Slave_IO_Running", "Yes")
         self.expect("replicating", 0, "1", "100")
 
-    def test_a_dead_primary_is_no_fault_of_its_replica(self):
+    def test_a_dead_primary_is_not_the_fault_of_its_replica(self):
         self.healthy()
         self.primary.kill()
         self.wait_slave("Slave_IO_Running", "Connecting")
@@ -242,7 +242,7 @@ class Applier(Case):
         self.applier_fault("SET sql_log_bin=0; DELETE FROM d.t WHERE k=1", "UPDATE d.t SET v=2 WHERE k=1", "1032",
                            "missing row")
 
-    def mended(self, here, there, rows):
+    def repaired(self, here, there, rows):
         """Checks that an error without a real difference is repaired, and that readers then return."""
         self.healthy()
         self.replica.sql(here)
@@ -267,18 +267,18 @@ class Applier(Case):
 
     full = "(5, 18446744073709551615, -128, -8388608, 'ä', 'x ', X'41FF', '{}')"
 
-    def test_a_duplicate_row_that_is_the_same_in_every_column_is_no_difference(self):
+    def test_a_duplicate_row_that_is_the_same_in_every_column_is_not_a_difference(self):
         self.make_s()
-        self.mended(f"SET sql_log_bin=0; INSERT INTO d.s VALUES {self.full}",
+        self.repaired(f"SET sql_log_bin=0; INSERT INTO d.s VALUES {self.full}",
                     f"DELETE FROM d.s WHERE k<0; INSERT INTO d.s VALUES {self.full}, (6, 1, 1, 1, '', '', '', NULL)",
                     self.rows_after())
 
     def rows_after(self):
         return ["5\t18446744073709551615\t-128\t-8388608\tä\tx\t41FF\t{}", "6\t1\t1\t1\t\t\t\tNULL"]
 
-    def test_a_missing_row_that_was_to_be_deleted_is_no_difference(self):
+    def test_a_missing_row_that_was_to_be_deleted_is_not_a_difference(self):
         self.make_s()
-        self.mended("SET sql_log_bin=0; DELETE FROM d.s WHERE k=-1", "DELETE FROM d.s WHERE k<0", [""])
+        self.repaired("SET sql_log_bin=0; DELETE FROM d.s WHERE k=-1", "DELETE FROM d.s WHERE k<0", [""])
 
     def test_a_row_that_differs_in_one_column_stays_and_so_does_the_quarantine(self):
         self.make_s()
@@ -326,7 +326,7 @@ class Applier(Case):
         self.applier_fault("INSERT INTO d.t VALUES (50, 1), (51, 1)", "INSERT INTO d.t VALUES (9, 2)", "1950",
                            "out of order")
 
-    def test_readers_return_when_a_person_has_mended_it(self):
+    def test_readers_return_when_a_person_has_repaired_it(self):
         self.applier_fault("SET sql_log_bin=0; DROP TABLE d.t", "INSERT INTO d.t VALUES (9, 2)", "1146", "schema")
         self.replica.sql("SET sql_log_bin=0; CREATE TABLE d.t(k INT PRIMARY KEY, v INT); START SLAVE SQL_THREAD")
         self.wait_slave("Slave_SQL_Running", "Yes")
@@ -398,7 +398,7 @@ class OwnServer(Case):
         self.assertEqual(self.rig.attribute("n2", "writable"), "0")
         self.assertIn("read_only", answer.err)
 
-    def test_a_replica_that_stands_still_and_takes_writes_is_no_second_primary(self):
+    def test_a_replica_that_stands_still_and_takes_writes_is_not_a_second_primary(self):
         self.replica.sql("STOP SLAVE; SET GLOBAL read_only=0")
         self.watch()
         self.expect("writable replica", DEGRADED, "0", NEVER)
@@ -436,7 +436,7 @@ class OwnServer(Case):
         time.sleep(1)
         self.expect("replicating", 0, "1", "100")
 
-    def test_a_refused_account_is_no_fault_of_the_server(self):
+    def test_a_refused_account_is_not_the_fault_of_the_server(self):
         self.rig.set_attribute("n1", "readable", "0")
         self.healthy(user="watcher", password="watch")
         answer = self.expect("blind", DEGRADED, "1", "100", user="watcher", password="wrong", replication_user="")
@@ -487,7 +487,7 @@ class FullDisk(Case):
         mounted = subprocess.run(["mount", "-t", "tmpfs", "-o", "size=3m", "none", f"{server.home}/small"],
                                  capture_output=True)
         if mounted.returncode != 0:
-            self.skipTest(f"may not mount here: {mounted.stderr}")
+            self.skipTest(f"cannot mount here: {mounted.stderr}")
         real_start = server.start
         server.start = lambda *more: real_start(*more, f"--relay-log={server.home}/small/relay")
 

@@ -63,7 +63,7 @@ class Heartbeat(Case):
             self.primary.sql("SET GLOBAL read_only=0")
             wait_until(lambda: self.primary.sql("SELECT @@gtid_binlog_pos") != before, PATIENCE, "a heartbeat")
 
-    def test_a_heartbeat_that_is_not_written_any_more_is_no_lag(self):
+    def test_a_heartbeat_that_is_not_written_any_more_is_not_lag(self):
         self.start_beats()
         self.assertEqual(self.rig.call("n1", "stop", **BEAT).code, 0)
         self.rig.catch_up()

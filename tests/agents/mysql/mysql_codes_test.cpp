@@ -99,7 +99,7 @@ TEST(MysqlCodes, of_values_that_are_wrong_everywhere_and_of_settings_that_cannot
         {{"a relative datadir", {{"datadir", "mysql"}}, 6, "datadir"},
          {"a socket that no socket can have", {{"socket", "/" + std::string(150, 's')}}, 6, "107"},
          {"a table that is none", {{"test_table", "a; DROP TABLE b"}}, 6, "test_table"},
-         {"a lag that is no number", {{"max_slave_lag", "soon"}}, 6, "max_slave_lag"},
+         {"a lag that is not a number", {{"max_slave_lag", "soon"}}, 6, "max_slave_lag"},
          {"a port out of range", {{"replication_port", "99999"}}, 6, "replication_port"},
          {"a bool that is none", {{"enable_creation", "perhaps"}}, 6, "enable_creation"},
          {"no binary log", {{"additional_parameters", "--skip-log-bin"}}, 2, "log-bin"},
@@ -118,7 +118,7 @@ TEST(MysqlCodes, of_values_that_are_wrong_everywhere_and_of_settings_that_cannot
   check(rig, "start", {{"a configuration that the server cannot read", plain, 5, "my.cnf"}});
 }
 
-TEST(MysqlCodes, of_folders_that_the_servers_user_may_not_write_to) {
+TEST(MysqlCodes, of_folders_that_the_servers_user_cannot_write_to) {
   if (::geteuid() != 0) GTEST_SKIP() << "needs root, to run a server as somebody else";
   Rig rig({"n1"});
   const Extra other{{"user", "daemon"}, {"group", "daemon"}};
@@ -210,7 +210,7 @@ TEST(MysqlLogin, is_not_needed_to_run_a_single_server) {
   EXPECT_TRUE(app->query("INSERT INTO d.t VALUES (1)", Deadline::in(5s))) << "its clients can write";
 }
 
-TEST(MysqlCodes, of_what_a_dead_server_left_are_no_hindrance) {
+TEST(MysqlCodes, of_what_a_dead_server_left_do_not_prevent_a_start) {
   Rig rig({"n1"});
   fs::create_directories(rig.folder("n1") + "/run");
   give_to_server(rig.folder("n1") + "/run");

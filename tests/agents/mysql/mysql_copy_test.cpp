@@ -118,10 +118,10 @@ TEST(MysqlCopy, is_the_givers_database_under_writes_and_knows_its_position) {
   ASSERT_TRUE(listener);
   const CopyKey key = new_key();
   const std::string folder = fresh_folder(rig, "copy");
-  const pid_t giver = give(rig, listener->port, key, {.bytes = 1000, .series = "10.11"}, &writer);
+  const pid_t donor = give(rig, listener->port, key, {.bytes = 1000, .series = "10.11"}, &writer);
   const auto taken = take(settings_on(rig, "n2"), *listener, key, folder);
   int status = -1;
-  ::waitpid(giver, &status, 0);
+  ::waitpid(donor, &status, 0);
   ASSERT_TRUE(taken) << taken.error().what;
   EXPECT_EQ(status, 0);
   EXPECT_GT(*taken, 10U << 20);
@@ -156,16 +156,16 @@ TEST(MysqlCopy, turns_away_whoever_does_not_know_the_key) {
   EXPECT_FALSE(channel);
 }
 
-TEST(MysqlCopy, that_broke_off_is_no_copy) {
+TEST(MysqlCopy, that_broke_off_is_not_a_copy) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));
   auto listener = listen_for_copy(rig.address("n2"), 0);
   ASSERT_TRUE(listener);
   const CopyKey key = new_key();
-  const pid_t giver = give(rig, listener->port, key, {.bytes = 1000, .series = "10.11"});
+  const pid_t donor = give(rig, listener->port, key, {.bytes = 1000, .series = "10.11"});
   const auto taken = take(settings_on(rig, "n2"), *listener, key, fresh_folder(rig, "copy"),
-                          [&](std::uint64_t) { ::kill(giver, SIGKILL); });
-  ::waitpid(giver, nullptr, 0);
+                          [&](std::uint64_t) { ::kill(donor, SIGKILL); });
+  ::waitpid(donor, nullptr, 0);
   ASSERT_FALSE(taken);
   EXPECT_EQ(taken.error().code, Errc::io) << taken.error().what;
 }
@@ -175,10 +175,10 @@ TEST(MysqlCopy, whose_tool_fails_says_why) {
   auto listener = listen_for_copy(rig.address("n2"), 0);
   ASSERT_TRUE(listener);
   const CopyKey key = new_key();
-  const pid_t giver = give(rig, listener->port, key, {.bytes = 1000, .series = "10.11"});
+  const pid_t donor = give(rig, listener->port, key, {.bytes = 1000, .series = "10.11"});
   const auto taken = take(settings_on(rig, "n2"), *listener, key, fresh_folder(rig, "copy"));
   int status = 0;
-  ::waitpid(giver, &status, 0);
+  ::waitpid(donor, &status, 0);
   ASSERT_FALSE(taken);
   EXPECT_NE(taken.error().what.find("'mariadb-backup'"), std::string::npos) << taken.error().what;
   EXPECT_NE(status, 0);
@@ -205,7 +205,7 @@ pid_t intrude(const CopyRequest& request, const std::string& password) {
 Result<void> reseed(
     Rig& rig, Log& log, std::vector<std::string>& told, const std::string& series = {}, bool dump_only = false,
     const std::function<void()>& at_step = [] {}, Writer* writer = nullptr) {
-  pid_t giver = 0, intruder = 0;
+  pid_t donor = 0, intruder = 0;
   const Settings here = settings_on(rig, "n2"), there = settings_on(rig, "n1");
   const std::string scratch = fresh_folder(rig, "scratch"), answer = scratch + "-answer";
   const auto publish = [&](const std::string& text) -> Result<void> {
@@ -215,8 +215,8 @@ Result<void> reseed(
     request->dump_only = request->dump_only || dump_only;
     const auto held = writer != nullptr ? writer->hold() : std::unique_lock<std::mutex>{};
     intruder = intrude(*request, there.replication.password);
-    giver = ::fork();
-    if (giver != 0) return {};
+    donor = ::fork();
+    if (donor != 0) return {};
     const auto publish_answer = [&](const std::string& half) { return agents::write_file(answer, half); };
     if (!series.empty()) {  // a donor with another version
       const auto half = KeyHalf::draw();
@@ -235,7 +235,7 @@ Result<void> reseed(
   ReceiptPlace receipts = receipts_on(rig);
   receipts.between_steps = at_step;
   const auto done = Reseed(here,
-                           {.giver = "n1",
+                           {.donor = "n1",
                             .patience = 10s,
                             .primary = {.host = rig.address("n1"), .port = rig.port()},
                             .address = rig.address("n2"),
@@ -249,7 +249,7 @@ Result<void> reseed(
                             .answers = answers},
                            receipts, log)
                         .run(Deadline::in(60s));
-  if (giver > 0) ::waitpid(giver, nullptr, 0);
+  if (donor > 0) ::waitpid(donor, nullptr, 0);
   int intruded = 0;
   if (intruder > 0) ::waitpid(intruder, &intruded, 0);
   EXPECT_EQ(intruded, 0) << "the intruder was let in";
@@ -294,7 +294,7 @@ TEST(MysqlReseed, makes_a_copy_beside_the_running_server_which_the_next_start_ta
 
 /// Each promotion sets a new server_id, and the position that MariaDB itself records in a backup omits transactions
 /// with another server_id.
-TEST(MysqlReseed, of_a_primary_that_wrote_nothing_since_its_promotion_goes_on_from_the_right_place) {
+TEST(MysqlReseed, of_a_primary_that_wrote_nothing_since_its_promotion_continues_from_the_right_place) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));
   ASSERT_NO_FATAL_FAILURE(run_each(rig, "n1", {"SET GLOBAL server_id=4711"}));
@@ -384,7 +384,7 @@ void mount_on_datadir(Rig& rig) {
   ASSERT_EQ(::mount(kept.c_str(), datadir.c_str(), nullptr, MS_BIND, nullptr), 0);
 }
 
-TEST(MysqlReseed, of_a_mounted_datadir_moves_its_contents_and_goes_on_where_it_was_interrupted) {
+TEST(MysqlReseed, of_a_mounted_datadir_moves_its_contents_and_continues_where_it_was_interrupted) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));
   ASSERT_EQ(rig.call("n2", "stop").code, 0);
@@ -396,7 +396,7 @@ TEST(MysqlReseed, of_a_mounted_datadir_moves_its_contents_and_goes_on_where_it_w
   const auto done = reseed(rig, log, told);
   ASSERT_TRUE(done) << done.error().what;
   EXPECT_EQ(hidden_in_datadir(rig), std::vector<std::string>{".systole-copy"});
-  EXPECT_EQ(rig.sql("n2", "SHOW DATABASES LIKE '%systole-%'"), "") << "it is no database";
+  EXPECT_EQ(rig.sql("n2", "SHOW DATABASES LIKE '%systole-%'"), "") << "it is not a database";
   rig.kill_server("n2");
 
   // Simulates a crash while the old database is moved out, and another one while the copy is moved in.
@@ -472,7 +472,7 @@ TEST(MysqlReseed, leaves_nothing_behind_when_nobody_gives) {
   const Settings here = settings_on(rig, "n2");
   std::string published = "never", told;
   Log log;
-  CopySource source{.giver = "n1",
+  CopySource source{.donor = "n1",
                     .patience = 1s,
                     .primary = {.host = rig.address("n1"), .port = rig.port()},
                     .address = rig.address("n2"),
@@ -528,10 +528,10 @@ TEST(MysqlCopy, is_made_unpacked_and_prepared_with_the_rights_of_the_servers_use
   auto listener = listen_for_copy(rig.address("n2"), 0);
   ASSERT_TRUE(listener);
   const CopyKey key = new_key();
-  const pid_t giver = give(rig, listener->port, key, {.bytes = 1000, .series = "10.11"});
+  const pid_t donor = give(rig, listener->port, key, {.bytes = 1000, .series = "10.11"});
   EXPECT_TRUE(take(settings, *listener, key, folder));
   EXPECT_TRUE(prepare_copy(settings, folder, boot_time() + 10s));
-  ::waitpid(giver, nullptr, 0);
+  ::waitpid(donor, nullptr, 0);
   ::setenv("PATH", path.c_str(), 1);
   ::unsetenv("OCF_RESKEY_test_passwd");
   for (const char* const call : {"mariadb-backup4", "mbstream3", "mariadb-backup2"}) {  // with the number of arguments

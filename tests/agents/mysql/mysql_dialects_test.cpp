@@ -205,8 +205,8 @@ TEST_P(OnMysql, the_watcher_tells_the_state_and_starts_what_stands) {
   EXPECT_EQ(rig.attribute("n2", "readable"), "1");
   set("n2", "io", "No");
   set("n2", "sql", "No");
-  const Answer mended = watch("n2", "monitor", {{"semi_sync", "expected"}});
-  EXPECT_EQ(mended.code, 0) << mended.err;
+  const Answer recovery = watch("n2", "monitor", {{"semi_sync", "expected"}});
+  EXPECT_EQ(recovery.code, 0) << recovery.err;
   set("n2", "sql", "No");
   set("n2", "sql_errno", "1062");
   set("n2", "sql_error", "Duplicate entry '7' for key 't.PRIMARY'");

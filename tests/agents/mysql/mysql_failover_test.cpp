@@ -248,7 +248,7 @@ TEST(MysqlFailover, lets_a_crashed_primary_wait_for_the_one_that_is_being_promot
                          {"CRM_meta_notify_start_uname", "n1"},     {"CRM_meta_notify_promote_uname", "n2"}};
   const Answer restarted = rig.call("n1", "start", transition);
   ASSERT_EQ(restarted.code, 0) << restarted.err;
-  EXPECT_EQ(rig.slave("n1", "Slave_IO_Running"), "") << "n2 is no primary yet";
+  EXPECT_EQ(rig.slave("n1", "Slave_IO_Running"), "") << "n2 is not a primary yet";
   EXPECT_EQ(rig.attribute("n1", "master-db"), "");
   ASSERT_EQ(rig.call("n2", "promote", transition).code, 0);
   EXPECT_EQ(rig.sql("n2", "SELECT @@rpl_semi_sync_master_enabled"), "0") << "the first commit would wait for nobody";

@@ -158,7 +158,7 @@ TEST_F(ByFile, of_two_replicas_the_one_that_received_more_is_promoted_and_the_ot
   EXPECT_NE(stale.err.find("crm_attribute -t crm_config -s mysql_replication"), std::string::npos) << stale.err;
 }
 
-TEST_F(ByFile, a_replica_that_was_restarted_goes_on_where_it_was) {
+TEST_F(ByFile, a_replica_that_was_restarted_continues_where_it_was) {
   ASSERT_NO_FATAL_FAILURE(make_pair());
   insert("n1", 1, 5);
   ASSERT_TRUE(has("n2", "5"));

@@ -97,7 +97,7 @@ TEST(MysqlRejoinCrash, does_not_follow_over_what_was_written_while_it_undid) {
     if (text == "setting positions") rig.sql("n2", "DELETE FROM d.t WHERE k = 2");
   };
   EXPECT_NE(bench.run([](int) {}, meddle), 0);
-  EXPECT_NE(rig.sql("n2", "SELECT COUNT(*) FROM systole.rejoin"), "0") << "it knows no more that it is not through";
+  EXPECT_NE(rig.sql("n2", "SELECT COUNT(*) FROM systole.rejoin"), "0") << "it no longer knows that it is incomplete";
   EXPECT_NE(bench.run([](int) {}), 0) << "the second time it follows";
 }
 

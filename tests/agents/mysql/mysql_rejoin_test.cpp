@@ -63,7 +63,7 @@ Extra without_copy(Extra extra = {}) {
   return extra;
 }
 
-TEST(MysqlRejoin, leaves_a_server_alone_whose_transactions_are_no_changes_of_rows) {
+TEST(MysqlRejoin, leaves_a_server_alone_whose_transactions_are_not_row_changes) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));
   ASSERT_NO_FATAL_FAILURE(part(

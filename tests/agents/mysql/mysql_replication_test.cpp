@@ -122,7 +122,7 @@ TEST(MysqlReplication, of_a_restarted_replica_keeps_what_it_had_received) {
   EXPECT_EQ(rig.slave("n2", "Using_Gtid"), "Slave_Pos");
 }
 
-TEST(MysqlReplication, of_a_broken_applier_is_not_promotable_and_the_server_goes_on) {
+TEST(MysqlReplication, of_a_broken_applier_is_not_promotable_and_the_server_continues) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
   ASSERT_EQ(rig.sql("n2", "SET STATEMENT sql_log_bin=0 FOR INSERT INTO d.t VALUES (7)"), "");

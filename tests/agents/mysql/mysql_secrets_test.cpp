@@ -214,7 +214,7 @@ TEST(MysqlDangers, are_told_at_start_and_validation) {
   EXPECT_NE(log.find("d.old (MyISAM)"), std::string::npos) << log;
   EXPECT_NE(log.find("'boss'@'%'"), std::string::npos) << log;
   EXPECT_NE(log.find("MIXED"), std::string::npos) << log;
-  EXPECT_EQ(log.find("'app'@"), std::string::npos) << "rights on one database are no danger";
+  EXPECT_EQ(log.find("'app'@"), std::string::npos) << "rights on one database are harmless";
 }
 
 }  // namespace

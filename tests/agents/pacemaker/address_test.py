@@ -124,7 +124,7 @@ class Story(story.Story):
         self.cluster.start_watch()
         self.at("cibadmin", "--replace", "--scope", "configuration", "--xml-pipe", data=CONFIGURATION)
         owner = self.wait(lambda: self.served_by(THEIRS), 30, "IPaddr2 to run")
-        self.say(f"IPaddr2 runs on {owner}, and goes on announcing: {self.cluster.senders(owner)}")
+        self.say(f"IPaddr2 runs on {owner}, and keeps announcing: {self.cluster.senders(owner)}")
 
     def switch(self, agent):
         """Changes only the provider and the type, while the old agent runs the resource."""

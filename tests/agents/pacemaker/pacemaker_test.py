@@ -40,8 +40,8 @@ class Scenario(story.Story):
         return found if readable == ["1", "1"] and self.cluster.idle() else None
 
     def nothing_lost(self, *nodes):
-        """Checks that no acknowledged row is missing. Rows without an acknowledgement are no error, because the writers
-        are still running."""
+        """Checks that no acknowledged row is missing. Rows without an acknowledgement are not an error, because the
+        writers are still running."""
         audit = self.cluster.verify(nodes=nodes)
         for node in nodes:
             self.expect(node in audit, f"{node}'s database could not be asked for its rows")

@@ -65,7 +65,7 @@ class UnderPacemaker(unittest.TestCase):
         self.assertIn(f"{replica} is the primary", done.stdout + done.stderr)
         self.assertEqual(self.heals(), replica)
 
-    def test_c_a_reader_address_leaves_the_node_that_may_not_be_read_and_comes_back(self):
+    def test_c_a_reader_address_leaves_the_node_that_is_not_readable_and_comes_back(self):
         primary = self.heals()
         replica = self.cluster.other(primary)
         wait_until(self.cluster.parted, 60, "one reader address on each node")
@@ -76,7 +76,7 @@ class UnderPacemaker(unittest.TestCase):
         wait_until(lambda: self.cluster.readers()[primary] == set(READERS) and not self.cluster.readers()[replica],
                    60, "both reader addresses to be on the primary")
         self.cluster.sql(replica, "SET sql_log_bin=0; DELETE FROM demo.ledger WHERE id=424242; START SLAVE")
-        wait_until(lambda: self.status(replica, "/replica") == 200, 30, "the endpoint to see it mended")
+        wait_until(lambda: self.status(replica, "/replica") == 200, 30, "the endpoint to see it repaired")
         wait_until(self.cluster.parted, 60, "the reader address to come back")
 
 

@@ -109,7 +109,7 @@ class Sabotage(unittest.TestCase):
                 self.assertEqual(ended[broken].returncode, 1, ended[broken].stdout)
                 self.assertTrue(any(rule in line for line in rules), (rule, rules))
 
-    def test_a_program_that_others_may_not_run_is_noticed(self):
+    def test_a_program_that_others_cannot_run_is_noticed(self):
         path = self.sabotaged("mode")
         os.chmod(path, 0o700)
         self.assertIn("every user can run the program", self.broken_rules(agent("test", path, "level=3"))[0])

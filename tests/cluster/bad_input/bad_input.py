@@ -132,7 +132,7 @@ class TheConfigurationIsCostly(Case):
     def create(self, section, xml):
         return self.daemon.tool("cibadmin", "-C", "-o", section, "-p", data=xml)
 
-    def test_and_the_daemon_goes_on(self):
+    def test_and_the_daemon_continues(self):
         self.daemon.start()
         self.daemon.tool("crm_attribute", "-n", "stonith-enabled", "-v", "false")
         self.assertEqual(self.create("resources", self.thing).returncode, 0)

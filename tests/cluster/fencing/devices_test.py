@@ -127,7 +127,8 @@ class DevicesTest(unittest.TestCase):
         self.assertIn("was fenced by fence-n", self.fail_over(self.kill_daemon))
 
     def start_with_watchdog(self, boot):
-        conf = "mode: witness\n}\nguardian {\nwatchdog_device: /run/watchdog\nwatchdog_timeout: 3\nwatchdog_fencing: yes\n"
+        conf = ("mode: witness\n}\nguardian {\n"
+                "watchdog_device: /run/watchdog\nwatchdog_timeout: 3\nwatchdog_fencing: yes\n")
         self.start(conf, boot, pairs("options", **{"have-watchdog": "true", "stonith-watchdog-timeout": "1s"}))
 
     def test_a_watchdog_alone_fences_a_node_that_is_cut_off(self):

@@ -33,7 +33,7 @@ class Account(unittest.TestCase):
     def test_a_stretch_that_has_not_ended_counts_up_to_the_end(self):
         self.assertEqual(account.measure(account.changes(lines((0,))), 0.5, 3)["gap_ms"], 2500)
 
-    def test_the_last_line_of_the_watch_and_half_a_line_are_no_events(self):
+    def test_the_last_line_of_the_watch_and_half_a_line_are_not_events(self):
         self.assertEqual(account.changes(["asked=3 two_owners=0", "12345", ""]), [])
 
     def test_a_node_owns_when_it_answers_alone_and_long_enough(self):

@@ -361,7 +361,7 @@ class WhoMayDisturbIt(Guarded):
         self.assertEqual(second.returncode, 108, second.stderr)
         self.assertIn("already running", second.stderr)
 
-    def test_without_its_folder_it_goes_on_to_guard_what_is_held(self):
+    def test_without_its_folder_it_continues_to_guard_what_is_held(self):
         crmd, child = self.begin_crmd(), self.victim()
         self.hold_all(crmd, 60_000)
         shutil.rmtree(RUN)
@@ -431,7 +431,7 @@ class WhoMayDisturbIt(Guarded):
 
 
 class TheWatchdog(Guarded):
-    """A FIFO stands in for the device, so that the test can read what is written to it. This guardian may not kill
+    """A FIFO stands in for the device, so that the test can read what is written to it. This guardian must not kill
     processes of other users, so that there is a process that it cannot end."""
     wrapper = ("setpriv", "--bounding-set=-kill", "--inh-caps=-kill")
     options = ("--watchdog", "/run/fake-watchdog", "--watchdog-timeout", "3")
@@ -449,7 +449,7 @@ class TheWatchdog(Guarded):
         except BlockingIOError:
             return b""
 
-    def test_it_is_petted_and_disarmed_at_an_orderly_end(self):
+    def test_it_is_fed_and_disarmed_at_an_orderly_end(self):
         crmd = self.begin_crmd()
         self.assertIn("watchdog /run/fake-watchdog, 3 s, not confirmed by the device", crmd.state)
         self.assertIn("cannot set its timeout", self.logged())
@@ -459,7 +459,7 @@ class TheWatchdog(Guarded):
         self.assertEqual(self.guardian.wait(5), 0)
         self.assertTrue(self.written().endswith(b"V"))
 
-    def test_it_is_still_petted_where_the_folder_is_gone(self):
+    def test_it_is_still_fed_where_the_folder_is_gone(self):
         self.begin_crmd().end()
         shutil.rmtree(RUN)
         self.written()
@@ -473,7 +473,7 @@ class TheWatchdog(Guarded):
         self.guardian.wait()
         self.assertNotIn(b"V", self.written())
 
-    def test_it_is_not_petted_while_something_cannot_be_ended(self):
+    def test_it_is_not_fed_while_something_cannot_be_ended(self):
         crmd = self.begin_crmd()
         crmd.say("feed 200")
         stubborn = subprocess.Popen(["sleep", "60"], user=65534, start_new_session=True)

@@ -187,7 +187,7 @@ class GoesWrong(Founding):
         self.assertIn("10.77.0.2", said)
         self.assert_untouched("n2")
 
-    def test_wrong_tokens_are_refused_and_the_invitation_goes_on(self):
+    def test_wrong_tokens_are_refused_and_the_invitation_continues(self):
         invitation = Invitation(self, "n1")
         *command, token = invitation.line
         flipped = token[:-1] + ("0" if token[-1] != "0" else "2")

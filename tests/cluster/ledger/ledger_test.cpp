@@ -44,7 +44,7 @@ TEST_F(LedgerFile, what_was_entered_is_read_back) {
   EXPECT_EQ(account->unknown, (std::set<Key>{{1, 2}}));
 }
 
-TEST_F(LedgerFile, a_line_that_is_no_entry_is_named_with_its_number) {
+TEST_F(LedgerFile, a_line_that_is_not_an_entry_is_named_with_its_number) {
   std::ofstream{path_} << "A 1 1 5\nB 1 2 6\n";
   const auto account = read_account(path_);
   ASSERT_FALSE(account);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The non-blocking protocol of libmariadb: a call returns what it waits for (bits), we poll for that, and go on.
+// The non-blocking protocol of libmariadb: a call returns what it waits for (bits), we poll for that, and continue.
 #include "tests/cluster/ledger/session.hpp"
 
 #include <fmt/core.h>

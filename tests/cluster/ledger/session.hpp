@@ -32,7 +32,7 @@ class Session {
   /// Error timeout or not_connected; after either nothing was written.
   static Result<Session> open(const Target& target, Milliseconds limit);
 
-  /// Success: the server said OK. Any error: it may or may not have done it, and the session is of no more use.
+  /// Success: the server said OK. Any error: it may or may not have done it, and the session can no longer be used.
   Result<void> execute(const std::string& sql, Milliseconds limit);
 
   using Row = std::function<void(char** fields)>;

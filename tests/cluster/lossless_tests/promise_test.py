@@ -34,7 +34,7 @@ class Judge(unittest.TestCase):
         for kind in promise.WRONGS:
             self.breaks(f"3 {kind} on n2", nodes={"n1": SOUND, "n2": SOUND | {kind: 3}})
 
-    def test_a_database_that_cannot_be_asked_is_no_sound_one(self):
+    def test_a_database_that_cannot_be_asked_is_not_sound(self):
         self.breaks("n1's database", nodes={"n1": None, "n2": SOUND})
         self.assertFalse(promise.clean(result(nodes={"n1": None, "n2": SOUND})))
 
@@ -77,7 +77,7 @@ class Judge(unittest.TestCase):
         self.assertEqual(promise.verdict(lossy), "lost 1,200")
         self.assertEqual(promise.verdict(result(promised=promise.COUNTED)), "nothing lost")
 
-    def test_what_a_replica_does_not_follow_any_more_is_no_loss_but_no_redundancy_either(self):
+    def test_what_a_replica_does_not_follow_any_more_is_not_a_loss_but_no_redundancy_either(self):
         nodes = {"n1": SOUND | {"lost": 500}, "n2": SOUND | {"lost": 3}}
         cost = dict(promised=promise.COUNTED, nodes=nodes, redundant_s=None)
         self.assertEqual(promise.verdict(result(**cost)), "lost 3, no redundancy")
@@ -104,7 +104,7 @@ class Catalogue(unittest.TestCase):
                 self.assertEqual(scenario.promise.available, promise.COUNTED, scenario.name)
             self.assertGreaterEqual(rank[scenario.promise.crash_safe], rank[scenario.promise.available], scenario.name)
 
-    def test_names_that_do_not_exist_are_no_empty_choice(self):
+    def test_names_that_do_not_exist_are_not_an_empty_choice(self):
         with self.assertRaises(KeyError):
             catalogue.chosen(["kill-server", "kil-server"])
         self.assertEqual([s.name for s in catalogue.chosen(["power-primary", "kill-server"])],

@@ -100,7 +100,7 @@ class Story(PairTest):
         self.assert_untouched("n1")
         self.assertEqual(self.pair.sql("n1", "SELECT COUNT(*) FROM mysql.user WHERE User LIKE 'systole%'"), [["0"]])
 
-    def test_d_killed_in_the_middle_it_goes_on_where_it_was(self):
+    def test_d_killed_in_the_middle_it_continues_where_it_was(self):
         self.begin("killed", "n1", *CREATE)
         wait_until(lambda: self.pair.file("n1", DROP_IN), 30, "the drop-in", 0.002)
         self.end("killed", signal.SIGKILL)
@@ -147,7 +147,7 @@ class Story(PairTest):
         self.assertIn('name="clone-max" value="1"', self.pair.cib())
         return said
 
-    def test_fa_a_copy_that_breaks_off_is_no_copy(self):
+    def test_fa_a_copy_that_breaks_off_is_not_a_copy(self):
         said = self.join_with("n1", "mariadb-backup", '$REAL "$@" | head -c 3000000; exit 0')
         self.assertIn("'mbstream' exited with 1", said)
 

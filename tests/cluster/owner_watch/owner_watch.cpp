@@ -55,7 +55,7 @@ struct Watch {
 Result<Watch> open_watch(const std::string& interface, const std::string& address) {
   Watch watch;
   if (inet_pton(AF_INET, address.c_str(), &watch.asked) != 1) {
-    return Error{Errc::invalid, fmt::format("'{}' is no IPv4 address", address)};
+    return Error{Errc::invalid, fmt::format("'{}' is not a valid IPv4 address", address)};
   }
   watch.socket = Fd{::socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC, htons(ETH_P_ARP))};
   if (!watch.socket) return errno_error("open a raw socket (needs root)");

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // A cluster on half a page: the language in which scheduler cases are written. One statement per line; a line that
-// begins with blanks goes on with the one before; one that begins with # is a comment.
+// begins with blanks continues the one before; one that begins with # is a comment.
 //
 //   property stonith-enabled=true            cluster options (stonith-enabled is false unless said here)
 //   rsc-default resource-stickiness=100      op-default timeout=30s

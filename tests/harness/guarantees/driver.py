@@ -53,7 +53,7 @@ class Driver:
         self.signal(field, node, self.daemon, signal.SIGTERM)
         wait_until(lambda: not self.runs(field, node), 30, f"{self.daemon} to end on {node}")
 
-    def begin_again(self, field, node):
+    def reexec(self, field, node):
         """Restarts the daemon while its resources keep running. Returns False if the software cannot do that."""
         return False
 

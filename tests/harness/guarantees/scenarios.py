@@ -196,7 +196,7 @@ def rolling_restart(field):
 def upgrade_in_place(field):
     owner, _ = field.pair()
     for node in field.names:
-        if not field.driver.begin_again(field, node):
+        if not field.driver.reexec(field, node):
             raise NothingToDo("the software has no re-exec")
         field.settle()
     if field.owners_now() != (owner,):

@@ -132,7 +132,7 @@ class Systole(Driver):
         wait_until(lambda: field.owners_now() == (node,), 20, f"the address to be on {node}")
         field.at("n1", "timeout", "20", "systole", "move", "vip", "--clear")
 
-    def begin_again(self, field, node):
+    def reexec(self, field, node):
         field.at(node, "timeout", "30", "systole", "daemon", "reexec")
         return True
 

@@ -39,9 +39,9 @@ def donor_dies(trial):
     trial.harm()
     for statement in TABLE:
         trial.ask(trial.replica, statement)
-    os.kill(giver(trial), signal.SIGKILL)
+    os.kill(donor_pid(trial), signal.SIGKILL)
     trial.note(f"killed the sender of the copy on {trial.primary}")
-    os.kill(giver(trial), signal.SIGSTOP)
+    os.kill(donor_pid(trial), signal.SIGSTOP)
     trial.hold(0.3)
     trial.power_off(trial.primary)
     never_promoted(trial, trial.replica, 8)
@@ -51,7 +51,7 @@ def donor_dies(trial):
     copied(trial, before)
 
 
-def giver(trial):
+def donor_pid(trial):
     """Waits for the program that reads the primary's database for a copy, and returns its PID."""
     def found():
         for pid in trial.cluster.rig.node_pids(trial.primary):

@@ -1,6 +1,6 @@
 # Like tests/sim: most seeds run without sanitizers.
-file(GLOB lineage_sources CONFIGURE_DEPENDS *.cpp)
-add_executable(sim_database ${lineage_sources})
+file(GLOB database_sources CONFIGURE_DEPENDS *.cpp)
+add_executable(sim_database ${database_sources})
 target_link_libraries(sim_database PRIVATE house mysql_failover base Threads::Threads)
 systole_compile_as(sim_database core)
 

@@ -65,39 +65,40 @@ Go World::without_helper(int n) {
   return Go::next;
 }
 
-Standing World::fresh_standing(int n) {
+PromotionFacts World::fresh_promotion_facts(int n) {
   const Node& here = node(n);
-  Standing standing{.self = here.name,
-                    .identity = here.server.identity,
-                    .durability = plan_.mode == Mode::pair ? Durability::crash_safe : Durability::lossless,
-                    .shared = read_cib(n),
-                    .own = here.own,
-                    .must_follow = here.must_follow,
-                    .majority = plan_.mode == Mode::majority,
-                    .wanted = static_cast<unsigned>(databases_)};
-  const int other = index_of(other_node(standing));
+  PromotionFacts promotion_facts{.self = here.name,
+                                 .identity = here.server.identity,
+                                 .durability = plan_.mode == Mode::pair ? Durability::crash_safe : Durability::lossless,
+                                 .shared = read_cib(n),
+                                 .own = here.own,
+                                 .must_follow = here.must_follow,
+                                 .majority = plan_.mode == Mode::majority,
+                                 .wanted = static_cast<unsigned>(databases_)};
+  const int other = index_of(other_node(promotion_facts));
   if (other >= 0) {
     const Node& there = node(other);
     const auto told = here.notices.find(other);
-    standing.other = {.member = shows_member(n, other),
-                      .promoted = member(n, other) && (there.rsc == Rsc::promoted || there.was_promoted),
-                      .agrees = told != here.notices.end() && agrees_with(told->second, record_of(standing)),
-                      .fenced = here.fenced.contains(other) && was_agreed_with(n, other),
-                      .seen = was_agreed_with(n, other)};
+    promotion_facts.other = {
+        .member = shows_member(n, other),
+        .promoted = member(n, other) && (there.rsc == Rsc::promoted || there.was_promoted),
+        .agrees = told != here.notices.end() && agrees_with(told->second, record_of(promotion_facts)),
+        .fenced = here.fenced.contains(other) && was_agreed_with(n, other),
+        .seen = was_agreed_with(n, other)};
   }
   for (int each = 0; each < databases_; ++each)
-    standing.present += member(n, each) && (node(each).rsc == Rsc::started || node(each).rsc == Rsc::promoted);
-  standing.operator_word = here.operator_word && *here.operator_word == record_of(standing);
-  return standing;
+    promotion_facts.present += member(n, each) && (node(each).rsc == Rsc::started || node(each).rsc == Rsc::promoted);
+  promotion_facts.operator_word = here.operator_word && *here.operator_word == record_of(promotion_facts);
+  return promotion_facts;
 }
 
 void World::start_action(int n) {
   const auto choose_role = [this, n] {
     Node& here = node(n);
-    Standing& standing = here.action->standing;
-    standing = fresh_standing(n);
-    if (standing.shared && here.own != *standing.shared) count("start: both copies of the record differ");
-    const Record& record = record_of(standing);
+    PromotionFacts& promotion_facts = here.action->promotion_facts;
+    promotion_facts = fresh_promotion_facts(n);
+    if (promotion_facts.shared && here.own != *promotion_facts.shared) count("start: both copies of the record differ");
+    const Record& record = record_of(promotion_facts);
     const bool follower = record.exists() && record.primary != here.name && here.own.primary == here.name;
     if (!follower) return Go::next;
     here.must_follow = true;
@@ -105,18 +106,18 @@ void World::start_action(int n) {
     return Go::next;
   };
   const auto run = [this, n] {
-    const Record& record = record_of(node(n).action->standing);
+    const Record& record = record_of(node(n).action->promotion_facts);
     launch(n, record.exists() && record.primary != node(n).name && node(n).own.primary == node(n).name);
     return Go::next;
   };
   const auto drain = [this, n] {
     Node& here = node(n);
     Server& server = here.server;
-    const Standing& standing = here.action->standing;
-    const Record record = record_of(standing);
+    const PromotionFacts& promotion_facts = here.action->promotion_facts;
+    const Record record = record_of(promotion_facts);
     if (!server.alive) return Go::failed;
     if (server.relay.empty() && !server.relay_damaged) return Go::next;
-    if (standing.shared && record.in_sync != here.name) return Go::next;
+    if (promotion_facts.shared && record.in_sync != here.name) return Go::next;
     if (!server.relay_damaged) {
       count("drain from files at start");
       apply_all(n);
@@ -127,7 +128,7 @@ void World::start_action(int n) {
     server.relay.clear();
     if (record.in_sync != here.name) return Go::next;
     keep_own(n, with_in_sync(record, ""));
-    if (standing.shared) request(n, *standing.shared, with_in_sync(record, ""), [](Outcome) {});
+    if (promotion_facts.shared) request(n, *promotion_facts.shared, with_in_sync(record, ""), [](Outcome) {});
     return Go::next;
   };
   const auto follow = [this, n] {
@@ -156,8 +157,8 @@ void World::promote_action(int n) {
   };
   const auto decide = [this, n] {
     Action& action = *node(n).action;
-    action.standing = fresh_standing(n);
-    action.permission = may_promote(action.standing);
+    action.promotion_facts = fresh_promotion_facts(n);
+    action.permission = may_promote(action.promotion_facts);
     if (action.permission.granted()) return Go::next;
     say(fmt::format("{}: refused: {}", node(n).name, action.permission.why));
     count("promotion refused");
@@ -165,15 +166,15 @@ void World::promote_action(int n) {
   };
   const auto write = [this, n] {
     Action& action = *node(n).action;
-    request(n, *action.standing.shared, action.permission.next, [this, n, id = action.id](Outcome outcome) {
+    request(n, *action.promotion_facts.shared, action.permission.next, [this, n, id = action.id](Outcome outcome) {
       if (node(n).action && node(n).action->id == id) node(n).action->outcome = outcome;
     });
     return Go::next;
   };
   const auto ask_again = [this, n] {
     const Action& action = *node(n).action;
-    const Standing standing = fresh_standing(n);
-    if (standing.shared == action.permission.next && may_promote(standing).granted()) return Go::next;
+    const PromotionFacts promotion_facts = fresh_promotion_facts(n);
+    if (promotion_facts.shared == action.permission.next && may_promote(promotion_facts).granted()) return Go::next;
     count("promotion given up after the record was written");
     return Go::failed;
   };

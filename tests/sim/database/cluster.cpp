@@ -101,7 +101,7 @@ void World::majority_tick() {
     if (in_[at] && now_ - contact_[at] >= plan_.deadtime) {
       in_[at] = false;
       for (int other = 0; other < databases_; ++other) part(other, n);
-      say(fmt::format("{} is no member any more", node(n).name));
+      say(fmt::format("{} is no longer a member", node(n).name));
     } else if (!in_[at] && linked(n, leader_) && now_ - node(n).booted > 500ms) {
       in_[at] = true;
       say(fmt::format("{} is a member", node(n).name));
@@ -202,7 +202,7 @@ void World::fence(int by) {
     if (node(other).up) power_off(other, true);
     if (together_ || linked_since_ != never) return;
     shooter.fenced.insert(-1);  // the cluster manager may act now
-    // Fencing at startup is no evidence of what the other node did before.
+    // Fencing at startup is not evidence of what the other node did before.
     if (shooter.seen.contains(other)) shooter.fenced.insert(other);
   });
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The helper's process around the state machine Lineage: it looks at the server, carries out one effect after the
-// other, and learns the results later, when the situation may have changed. It may die between any two effects.
+// The helper's process around the state machine SyncCoordinator: it looks at the server, carries out one effect after
+// the other, and learns the results later, when the situation may have changed. It may die between any two effects.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -16,13 +16,13 @@ void World::start_helper(int n) {
   Node& here = node(n);
   Helper& helper = here.helper;
   helper = {.machine = {}, .life = helper.life + 1};
-  const LineageRules rules{.self = here.name,
-                           .identity = here.server.identity,
-                           .durability = plan_.mode == Mode::pair ? Durability::crash_safe : Durability::lossless,
-                           .ack_timeout = plan_.ack_timeout,
-                           .back_off_last = 8s,
-                           .instances = static_cast<unsigned>(databases_)};
-  helper.machine = std::make_unique<Lineage>(rules, here.own, now_);
+  const SyncRules rules{.self = here.name,
+                        .identity = here.server.identity,
+                        .durability = plan_.mode == Mode::pair ? Durability::crash_safe : Durability::lossless,
+                        .ack_timeout = plan_.ack_timeout,
+                        .back_off_last = 8s,
+                        .instances = static_cast<unsigned>(databases_)};
+  helper.machine = std::make_unique<SyncCoordinator>(rules, here.own, now_);
   helper.alive = true;
 }
 
@@ -52,7 +52,7 @@ void World::look(int n) {
   serve(n);
 }
 
-void World::feed(int n, LineageEvent event) {
+void World::feed(int n, SyncEvent event) {
   node(n).helper.inbox.push_back(std::move(event));
   serve(n);
 }
@@ -64,24 +64,24 @@ void World::serve(int n) {
   while (helper.alive && !helper.frozen && !helper.busy) {
     if (!helper.queue.empty()) return perform_next(n);
     if (helper.inbox.empty()) return;
-    const LineageEvent event = std::move(helper.inbox.front());
+    const SyncEvent event = std::move(helper.inbox.front());
     helper.inbox.pop_front();
     take(n, event);
   }
 }
 
-void World::take(int n, const LineageEvent& event) {
-  Lineage& machine = *node(n).helper.machine;
+void World::take(int n, const SyncEvent& event) {
+  SyncCoordinator& machine = *node(n).helper.machine;
   const auto effects = machine.step(now_, event);
   count_state(n, machine, effects);
-  for (const LineageEffect& effect : effects) node(n).helper.queue.push_back(effect);
+  for (const SyncEffect& effect : effects) node(n).helper.queue.push_back(effect);
 }
 
 void World::perform_next(int n) {
   Helper& helper = node(n).helper;
   helper.busy = true;
   Duration takes = dice_.chance(1, 20) ? ms(1, 60) : us(50, 3000);
-  const LineageEffect& effect = helper.queue.front();
+  const SyncEffect& effect = helper.queue.front();
   const bool disk = std::holds_alternative<KeepOwn>(effect) || std::holds_alternative<WriteRecord>(effect);
   if (disk && node(n).disk > 0ns) takes += ms(0, to_ms(node(n).disk));
   if (node(n).server.frozen && !disk && !std::holds_alternative<Say>(effect)) takes += ms(200, 1000);
@@ -89,14 +89,14 @@ void World::perform_next(int n) {
     Helper& later = node(n).helper;
     if (later.life != life || later.turn != turn || later.frozen) return;
     later.busy = false;
-    const LineageEffect what = std::move(later.queue.front());
+    const SyncEffect what = std::move(later.queue.front());
     later.queue.pop_front();
     perform(n, what);
     serve(n);
   });
 }
 
-void World::perform(int n, const LineageEffect& effect) {
+void World::perform(int n, const SyncEffect& effect) {
   Server& server = node(n).server;
   const std::uint64_t life = node(n).helper.life;
   const auto say_so = [&](const std::string& what) { say(fmt::format("{}: helper: {}", node(n).name, what)); };
@@ -126,8 +126,8 @@ void World::perform(int n, const LineageEffect& effect) {
           [&](const KeepOwn& keep) { keep_own(n, keep.record); },
           [&](const Acknowledge& acknowledge) {
             if (!server.alive || server.frozen || now_ > acknowledge.until) return;
-            say_so(acknowledge.on ? "acknowledges" : "acknowledges no more");
-            acknowledge_anew(n, acknowledge.on);
+            say_so(acknowledge.on ? "acknowledges" : "no longer acknowledges");
+            acknowledge_again(n, acknowledge.on);
           },
           [&](const EndStreams&) {
             if (!server.alive || server.frozen) return;
@@ -242,11 +242,11 @@ SeenCluster World::seen_cluster(int n) {
 
 void World::publish_score(int n) {
   const Node& here = node(n);
-  Standing standing = here.helper.machine->standing();
-  standing.must_follow = here.must_follow;
+  PromotionFacts promotion_facts = here.helper.machine->promotion_facts();
+  promotion_facts.must_follow = here.must_follow;
   int score = 0;
-  if (is_eligible(standing)) {
-    const Record& record = record_of(standing);
+  if (is_eligible(promotion_facts)) {
+    const Record& record = record_of(promotion_facts);
     score = !record.exists() ? 10 : record.primary == here.name ? 1000 : 100;
   }
   after(ms(5, 200), [this, n, score, life = here.helper.life] {
@@ -254,9 +254,9 @@ void World::publish_score(int n) {
   });
 }
 
-void World::count_state(int n, const Lineage& machine, const std::vector<LineageEffect>& effects) {
-  if (machine.state() == LineageState::stalled) count("looks: stalled");
-  for (const LineageEffect& effect : effects) {
+void World::count_state(int n, const SyncCoordinator& machine, const std::vector<SyncEffect>& effects) {
+  if (machine.state() == SyncState::stalled) count("looks: stalled");
+  for (const SyncEffect& effect : effects) {
     if (const auto* write = std::get_if<WriteRecord>(&effect)) {
       if (!write->wanted.in_sync.empty() && write->wanted.sequence > 0) count("write: brought in sync");
       const bool gives_up = write->wanted.in_sync.empty() && write->own_first;

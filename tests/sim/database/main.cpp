@@ -73,7 +73,7 @@ constexpr const char* rare_branches[] = {
     "acknowledged alone by KILL QUERY",
     "lone commits noticed",
     "helper died between two effects",
-    "receiver begun anew",
+    "receiver restarted",
     "connections of replicas ended",
     "lease over",
     "agent killed: promote",

@@ -139,7 +139,7 @@ void World::monitor(int n) {
   if (here.helper.busy) return;
   if (!here.helper.alive) {
     if (now_ - here.helper.died > 500ms && here.server.alive) {
-      count("helper begun anew");
+      count("helper restarted");
       start_helper(n);
     }
     return;

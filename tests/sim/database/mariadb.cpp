@@ -164,13 +164,13 @@ void World::stop_receiver(int n) {
 }
 
 /// The replica's setting applies only to the connection that is made here, if any.
-void World::acknowledge_anew(int n, bool on) {
+void World::acknowledge_again(int n, bool on) {
   Server& server = node(n).server;
   server.slave_enabled = on;
   if (server.receiver.running && server.receiver.source >= 0 && !server.receiver.diverged && (!on || server.applier)) {
     stop_receiver(n);
     if (server.applier) {
-      count("receiver begun anew");
+      count("receiver restarted");
       start_replication(n, server.receiver.source);
       connect(n);
     }

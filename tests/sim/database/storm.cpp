@@ -173,7 +173,7 @@ void World::administer() {
       return;
     case 4:
     case 5:
-      return copy_anew(n);
+      return copy_again(n);
     default:
       break;
   }
@@ -188,7 +188,7 @@ void World::administer() {
 }
 
 /// Gives the node a new copy of the primary's database if it needs one.
-void World::copy_anew(int n) {
+void World::copy_again(int n) {
   Node& here = node(n);
   const int source = index_of(here.cib.primary);
   if (source < 0 || source == n || !here.server.needs_copy || here.action || here.server.alive == false) return;

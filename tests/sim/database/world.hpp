@@ -15,20 +15,20 @@
 #include <string>
 #include <vector>
 
-#include "agents/mysql/failover/lineage.hpp"
+#include "agents/mysql/failover/sync_coordinator.hpp"
 #include "common/base/dice.hpp"
 #include "common/base/probe.hpp"
 
 namespace systole::sim_database {
 
 using mysql::Evidence;
-using mysql::Lineage;
-using mysql::LineageEffect;
-using mysql::LineageEvent;
 using mysql::Notice;
 using mysql::Outcome;
+using mysql::PromotionFacts;
 using mysql::Record;
-using mysql::Standing;
+using mysql::SyncCoordinator;
+using mysql::SyncEffect;
+using mysql::SyncEvent;
 
 enum class Mode {
   majority,  // three voters and leases; lossless
@@ -110,11 +110,11 @@ struct Conn {
 };
 
 struct Helper {
-  std::unique_ptr<Lineage> machine = {};
+  std::unique_ptr<SyncCoordinator> machine = {};
   bool alive = false, frozen = false, busy = false;
   std::uint64_t life = 0, turn = 0;
-  std::deque<LineageEffect> queue = {};
-  std::deque<LineageEvent> inbox = {};
+  std::deque<SyncEffect> queue = {};
+  std::deque<SyncEvent> inbox = {};
   std::uint64_t barrier = 0;  // the id of its transaction
   Time died{};
 };
@@ -127,7 +127,7 @@ struct Action {
   std::uint64_t id = 0;
   Time begun{};
   // Passed from step to step:
-  Standing standing{};
+  PromotionFacts promotion_facts{};
   mysql::Permission permission{};
   std::optional<Outcome> outcome = {};
   Time wait_until{};
@@ -218,7 +218,7 @@ class World {
   void kill_query(int n);
   void start_replication(int n, int source);
   void stop_receiver(int n);
-  void acknowledge_anew(int n, bool on);
+  void acknowledge_again(int n, bool on);
   void connect(int n);
   void close_by_replica(int n);
   void pump(std::uint64_t id);
@@ -273,11 +273,11 @@ class World {
   void kill_helper(int n);
   void thaw_helper(int n);
   void look(int n);
-  void feed(int n, LineageEvent event);
+  void feed(int n, SyncEvent event);
   void serve(int n);
-  void take(int n, const LineageEvent& event);
+  void take(int n, const SyncEvent& event);
   void perform_next(int n);
-  void perform(int n, const LineageEffect& effect);
+  void perform(int n, const SyncEffect& effect);
   void write_record(int n, const mysql::WriteRecord& write);
   void commit_barrier(int n);
   void watch_barrier(int n, std::uint64_t id, Time until);
@@ -285,7 +285,7 @@ class World {
   mysql::SeenServer seen_server(int n) const;
   mysql::SeenCluster seen_cluster(int n);
   void publish_score(int n);
-  void count_state(int n, const Lineage& machine, const std::vector<LineageEffect>& effects);
+  void count_state(int n, const SyncCoordinator& machine, const std::vector<SyncEffect>& effects);
 
   // manager.cpp, actions.cpp
   void manage();
@@ -300,7 +300,7 @@ class World {
   void step_action(int n, std::uint64_t id);
   void end_action(int n, bool done);
   Go without_helper(int n);
-  Standing fresh_standing(int n);
+  PromotionFacts fresh_promotion_facts(int n);
   void start_action(int n);
   void promote_action(int n);
   void demote_action(int n);
@@ -325,7 +325,7 @@ class World {
   void damage_relay(int n);
   void administer();
   void heal_everything();
-  void copy_anew(int n);
+  void copy_again(int n);
   bool calm() const;
 
   Plan plan_;

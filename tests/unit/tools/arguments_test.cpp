@@ -63,7 +63,7 @@ TEST(Arguments, the_last_of_several_actions_counts) {
   EXPECT_EQ(parsed({"-q"}).last_of("Gv"), 0);
 }
 
-TEST(Arguments, what_follows_two_dashes_is_no_option) {
+TEST(Arguments, what_follows_two_dashes_is_not_an_option) {
   EXPECT_EQ(parsed({"a", "--", "-G"}).rest(), (std::vector<std::string>{"a", "-G"}));
 }
 

@@ -80,7 +80,7 @@ TEST_F(EndingTest, a_ban_of_the_only_place_is_refused_and_a_move_to_a_sound_one_
   EXPECT_EQ(move_resource(here, away, [](Duration) {}), 0) << here.err;
 }
 
-TEST_F(EndingTest, waiting_goes_on_while_a_replica_is_on_its_way) {
+TEST_F(EndingTest, waiting_continues_while_a_replica_is_on_its_way) {
   record("-");
   int looks = 0;
   const Pause then_in_sync = [&](Duration) {
@@ -123,7 +123,7 @@ TEST_F(EndingTest, why_tells_what_the_agent_said_when_it_failed) {
   EXPECT_EQ(here.out.find("access denied"), std::string::npos);
 }
 
-TEST_F(EndingTest, the_last_quorum_is_no_redundancy) {
+TEST_F(EndingTest, the_last_quorum_is_not_redundancy) {
   record("n2");
   daemon.cluster.mode = "witness";
   daemon.cluster.nodes.push_back({3, "mon", false, false, true, {}});

@@ -153,7 +153,7 @@ TEST_F(EventsSince, accepts_days_times_and_durations) {
 TEST_F(EventsSince, selects_what_is_printed) {
   FakeDaemon daemon;
   daemon.chronicle = a_night();
-  Surroundings here;
+  ToolContext here;
   here.daemon = &daemon;
   const auto print = [&](const EventsOptions& options) {
     here.out.clear();

@@ -116,7 +116,7 @@ struct Ran {
 
 inline Ran run(Program program, FakeDaemon& daemon, std::vector<std::string> words,
                std::map<std::string, std::string> env = {}) {
-  Surroundings here;
+  ToolContext here;
   here.words = std::move(words);
   here.daemon = &daemon;
   here.environment = [env = std::move(env)](std::string_view name) -> std::optional<std::string> {

@@ -194,7 +194,7 @@ TEST(Invite, a_guest_that_goes_before_it_is_prepared_leaves_cluster_conf_as_it_w
     EXPECT_EQ(event->what, invite::Guest::What::offered);
     EXPECT_NE(event->offer.cluster_conf.find("name: n2"), std::string::npos);
   }
-  EXPECT_EQ(host.code.get(), 124) << "it goes on waiting";
+  EXPECT_EQ(host.code.get(), 124) << "it keeps waiting";
   EXPECT_EQ(content(host.folder / "cluster.conf"), host.before);
   EXPECT_EQ(host.folder.files(), 3u);
 }
@@ -372,7 +372,7 @@ TEST(Join, a_file_that_appears_at_the_last_moment_is_not_replaced_and_nothing_st
 
 TEST(Keygen, adds_a_key_below_the_old_one_and_leaves_the_mode_as_it_is) {
   const Folder folder;
-  Surroundings here;
+  ToolContext here;
   const std::string path = folder / "authkey";
   EXPECT_NE(keygen(here, path, KeyStep::add), 0) << "there is nothing to add to";
   EXPECT_EQ(keygen(here, path, KeyStep::first), 0) << here.err;

@@ -139,7 +139,7 @@ struct Shop {
 
   static constexpr std::int64_t noon_s = 1'767'268'800;  // 2026-01-01 12:00:00 UTC
   FakeDaemon daemon;
-  Surroundings here;
+  ToolContext here;
   int calls = 0;
 };
 

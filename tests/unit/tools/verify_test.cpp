@@ -30,7 +30,7 @@ std::string warnings(const std::string& operations, bool promotable = true) {
           R"("/></meta_attributes><primitive id="db" class="ocf" provider="systole" type="mysql"><operations>)" +
           operations + "</operations></primitive></clone></resources>",
       "resources");
-  Surroundings here;
+  ToolContext here;
   here.daemon = &daemon;
   verify(here, {"/nonexistent/cluster.conf", "", ""});
   std::string found;
@@ -69,7 +69,7 @@ TEST(Verify, warns_of_a_unit_that_the_boot_starts_as_well) {
   daemon.change(R"(<resources><primitive id="web" class="systemd" type="nginx"/>
                    <primitive id="other" class="systemd" type="haproxy"/></resources>)",
                 "resources");
-  Surroundings here;
+  ToolContext here;
   here.daemon = &daemon;
   verify(here, {"/nonexistent/cluster.conf", "", "", units});
   std::filesystem::remove_all(units);
@@ -89,7 +89,7 @@ TEST(Verify, names_properties_without_effect) {
                    <nvpair id="p" name="placement-strategy" value="balanced"/>
                    <nvpair id="q" name="no-quorum-polcy" value="ignore"/></cluster_property_set></crm_config>)",
                 "crm_config");
-  Surroundings here;
+  ToolContext here;
   here.daemon = &daemon;
   verify(here, {"/nonexistent/cluster.conf", "", ""});
   EXPECT_TRUE(has_facts(here.out, {"placement-strategy=balanced", "no-quorum-polcy=ignore", "no-quorum-policy?"}));
@@ -98,7 +98,7 @@ TEST(Verify, names_properties_without_effect) {
 TEST(Verify, finds_nothing_wrong_with_the_examples_that_users_copy) {
   for (const auto& [name, resources] :
        {std::pair("database-and-address.xml", 2), std::pair("readers.xml", 4), std::pair("watched.xml", 4)}) {
-    Surroundings here;
+    ToolContext here;
     verify(here, {"/nonexistent/cluster.conf", "", tests::source_folder() + "/docs/examples/" + name});
     EXPECT_NE(here.out.find(name + (": " + std::to_string(resources)) + " resource(s), 2 node(s)"), std::string::npos)
         << here.out;

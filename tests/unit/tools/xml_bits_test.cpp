@@ -30,7 +30,7 @@ TEST(XmlBits, an_xpath_literal_takes_the_quotes_that_the_text_has_not) {
   EXPECT_EQ(xpath_literal("'\""), std::nullopt);
 }
 
-TEST(XmlBits, a_missing_tag_or_attribute_is_no_value) {
+TEST(XmlBits, a_missing_tag_or_attribute_is_not_a_value) {
   EXPECT_EQ(find_attribute("<a b=\"1\"/>", "x", "b"), std::nullopt);
   EXPECT_EQ(find_attribute("<a b=\"1\"/>", "a", "c"), std::nullopt);
   EXPECT_TRUE(find_nvpairs("").empty());

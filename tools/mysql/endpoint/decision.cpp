@@ -33,9 +33,9 @@ Verdict judge_primary(const Seen& seen) {
   if (seen.record.exists() && seen.record.primary != seen.node)
     return no(fmt::format("writable, but according to the record '{}' the primary is {}, not {}",
                           mysql::to_string(seen.record), seen.record.primary, seen.node));
-  if (seen.helper && seen.helper->state == mysql::LineageState::outdated)
+  if (seen.helper && seen.helper->state == mysql::SyncState::outdated)
     return no("writable, but another node has become the primary since");
-  if (seen.helper && seen.helper->state == mysql::LineageState::stalled)
+  if (seen.helper && seen.helper->state == mysql::SyncState::stalled)
     return {.yes = true, .reason = "the primary; its writers wait for the replica's acknowledgement"};
   return {.yes = true, .reason = "the primary"};
 }

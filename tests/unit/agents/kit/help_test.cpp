@@ -18,7 +18,7 @@ About table() {
                       .required = true,
                       .unique = true,
                       .brief = "Whom",
-                      .about = ".dots begin requests of roff; -1 is no hyphenation point",
+                      .about = ".dots begin requests of roff; -1 is not a break point",
                       .example = "a b"},
                      {.name = "count",
                       .type = ParamType::integer,
@@ -43,7 +43,7 @@ Keeps something, \ and 'more', .so what
 
 Parameters
   who (required, unique)
-      .dots begin requests of roff; -1 is no hyphenation point
+      .dots begin requests of roff; -1 is not a break point
   count (integer, 1 to 9, default 3, changes do not require a restart)
       How often
       Older names: COUNT.

@@ -57,7 +57,7 @@ class AgentLog : public ::testing::Test {
   std::string tag() const { return "ping(net X=1)[" + std::to_string(::getpid()) + "]: "; }
 
   std::string folder_;
-  LogSurroundings around_;
+  LogContext around_;
 };
 
 TEST_F(AgentLog, goes_to_the_journal_where_nothing_is_named) {

@@ -71,7 +71,7 @@ TEST(Comparison, rests_in_proportion_to_the_work_of_a_round) {
   EXPECT_EQ(rest_after(1h), 86'400);
 }
 
-TEST(Comparison, goes_on_where_it_was_interrupted) {
+TEST(Comparison, continues_where_it_was_interrupted) {
   Comparison first({});
   range_of(first, 1000);
   first.ended(1000, {.match = Match::equal, .took = 10ms});

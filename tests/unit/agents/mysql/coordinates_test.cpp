@@ -66,7 +66,7 @@ std::vector<EntryCase> entries() {
       {"is ahead of it", took_over, following("n1|log.000002|4"), refuse, "has applied more"},
       {"followed a third one", took_over, following("n9|log.000001|9000"), refuse, "was promoted after n1"},
       {"a shell agent says nothing of the former", first, following("n1|log.000001|9000"), refuse, "is unknown"},
-      {"the former primary, which has no more", took_over, {.self = "n1"}, at, "n2 log.000007:500"},
+      {"the former primary, which has nothing newer", took_over, {.self = "n1"}, at, "n2 log.000007:500"},
       {"the former primary, which has more",
        took_over,
        {.self = "n1", .applied = {}, .surplus = "its log has a transaction"},

@@ -10,7 +10,7 @@ namespace systole::mysql {
 namespace {
 
 TEST(MysqlCopy, request_is_read_as_it_was_written_or_not_at_all) {
-  const CopyRequest request{.giver = "n1", .host = "192.0.2.1", .port = 4444, .half = "ab"};
+  const CopyRequest request{.donor = "n1", .host = "192.0.2.1", .port = 4444, .half = "ab"};
   EXPECT_EQ(parse_copy_request(to_text(request)), request);
   CopyRequest dump = request;
   dump.dump_only = true;

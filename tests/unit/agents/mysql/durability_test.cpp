@@ -39,9 +39,9 @@ class Action : public InTheCluster {
   void keep(const char* record) { ASSERT_TRUE(own().keep(parse_record(record).value())); }
   OwnCopy own() const { return {agents::paths_from(env_), "db"}; }
   agents::Call call() const { return {about_mysql(), env_, "start", boot_time()}; }
-  Result<Standing> standing() {
+  Result<PromotionFacts> promotion_facts() {
     agents::Call now = call();
-    return standing_now(now, settings_of(now), "n1", soon());
+    return promotion_facts_now(now, settings_of(now), "n1", soon());
   }
   Result<StartPlan> plan() {
     agents::Call now = call();
@@ -51,36 +51,36 @@ class Action : public InTheCluster {
 
 TEST_F(Action, knows_of_the_other_node_what_the_manager_and_its_helper_say) {
   keep("e=3 q=7 p=n2 s=n1");
-  EXPECT_EQ(standing().value().other, (OtherNode{.member = true, .agrees = true, .seen = true}));
-  EXPECT_EQ(standing().value().present, 2U);
-  EXPECT_EQ(standing().value().wanted, 2U);
+  EXPECT_EQ(promotion_facts().value().other, (OtherNode{.member = true, .agrees = true, .seen = true}));
+  EXPECT_EQ(promotion_facts().value().present, 2U);
+  EXPECT_EQ(promotion_facts().value().wanted, 2U);
   notices_are("replica 3.7 streams", "primary 4.0");
-  EXPECT_FALSE(standing().value().other.agrees) << "it knows a newer record";
+  EXPECT_FALSE(promotion_facts().value().other.agrees) << "it knows a newer record";
   fake("crm_node", "echo n1");
-  EXPECT_FALSE(standing().value().other.member);
-  EXPECT_EQ(standing().value().present, 1U) << "its notice may be of before it was lost";
+  EXPECT_FALSE(promotion_facts().value().other.member);
+  EXPECT_EQ(promotion_facts().value().present, 1U) << "its notice may be of before it was lost";
 }
 
 TEST_F(Action, takes_an_instance_for_promoted_unless_it_is_being_demoted_or_stopped) {
   keep("e=3 q=7 p=n2 s=n1");
   env_["OCF_RESKEY_CRM_meta_notify_promoted_uname"] = "n2";
-  EXPECT_TRUE(standing().value().other.promoted);
+  EXPECT_TRUE(promotion_facts().value().other.promoted);
   env_["OCF_RESKEY_CRM_meta_notify_demote_uname"] = "n2";
-  EXPECT_FALSE(standing().value().other.promoted);
+  EXPECT_FALSE(promotion_facts().value().other.promoted);
 }
 
 TEST_F(Action, goes_by_the_operators_word_for_the_record_that_it_was_given_for_only) {
   keep("e=3 q=7 p=n2 s=n1");
   ASSERT_TRUE(own().give_operator_word(parse_record("e=3 q=7 p=n2 s=n1").value(), ""));
-  EXPECT_TRUE(standing().value().operator_word);
+  EXPECT_TRUE(promotion_facts().value().operator_word);
   cluster_says("e=3 q=8 p=n2 s=-");
-  EXPECT_FALSE(standing().value().operator_word);
+  EXPECT_FALSE(promotion_facts().value().operator_word);
 }
 
 TEST_F(Action, stops_at_a_damaged_copy_of_the_record) {
   ASSERT_TRUE(agents::make_folder(folder_ + "/kept/lineage"));
   ASSERT_TRUE(agents::write_file(folder_ + "/kept/lineage/db", "e=3 q", true));
-  EXPECT_EQ(standing().error().code, Errc::corrupt);
+  EXPECT_EQ(promotion_facts().error().code, Errc::corrupt);
   EXPECT_EQ(plan().error().code, Errc::corrupt);
 }
 

@@ -3,7 +3,7 @@
 // old database does not apply to the new one.
 #include <gtest/gtest.h>
 
-#include "agents/mysql/failover/lineage.hpp"
+#include "agents/mysql/failover/sync_coordinator.hpp"
 
 namespace systole::mysql {
 namespace {
@@ -11,7 +11,7 @@ namespace {
 constexpr const char* both = "e=3 q=1 p=n2 s=n1 i=aa j=bb";
 
 /// Returns the situation of n1 in a cluster in which all evidence is available.
-Standing standing(const char* record, const char* identity) {
+PromotionFacts promotion_facts(const char* record, const char* identity) {
   return {.self = "n1",
           .identity = identity,
           .shared = parse_record(record),
@@ -33,25 +33,26 @@ TEST(Identity, a_record_with_identities_is_read_and_written) {
 
 TEST(Identity, a_replaced_database_is_not_promoted_whatever_the_record_says_of_its_node) {
   for (const char* const record : {both, "e=3 q=1 p=n1 s=n2 i=bb j=aa", "e=3 q=1 p=n1 s=- i=bb"}) {
-    EXPECT_TRUE(may_promote(standing(record, "bb")).granted()) << record;
-    EXPECT_TRUE(is_eligible(standing(record, "bb"))) << record;
-    const Permission refused = may_promote(standing(record, "cc"));
+    EXPECT_TRUE(may_promote(promotion_facts(record, "bb")).granted()) << record;
+    EXPECT_TRUE(is_eligible(promotion_facts(record, "bb"))) << record;
+    const Permission refused = may_promote(promotion_facts(record, "cc"));
     EXPECT_FALSE(refused.granted()) << record;
     EXPECT_NE(refused.why.find("another database"), std::string::npos) << refused.why;
-    EXPECT_FALSE(is_eligible(standing(record, "cc"))) << record;
-    EXPECT_FALSE(may_promote(standing(record, "-")).granted()) << "it has no database";
+    EXPECT_FALSE(is_eligible(promotion_facts(record, "cc"))) << record;
+    EXPECT_FALSE(may_promote(promotion_facts(record, "-")).granted()) << "it has no database";
   }
 }
 
 TEST(Identity, a_record_of_before_identities_names_nodes_as_it_always_did) {
-  const Permission permission = may_promote(standing("e=3 q=1 p=n2 s=n1", "bb"));
+  const Permission permission = may_promote(promotion_facts("e=3 q=1 p=n2 s=n1", "bb"));
   EXPECT_TRUE(permission.granted());
   EXPECT_EQ(to_string(permission.next), "e=4 q=0 p=n1 s=-") << "a helper of an earlier version must be able to read it";
 }
 
 TEST(Identity, a_promotion_records_the_database_that_was_promoted) {
-  EXPECT_EQ(to_string(may_promote(standing(both, "bb")).next), "e=4 q=0 p=n1 s=- i=bb");
-  EXPECT_EQ(to_string(may_promote(standing("e=3 q=1 p=n1 s=n2 i=bb j=aa", "bb")).next), "e=4 q=0 p=n1 s=n2 i=bb j=aa");
+  EXPECT_EQ(to_string(may_promote(promotion_facts(both, "bb")).next), "e=4 q=0 p=n1 s=- i=bb");
+  EXPECT_EQ(to_string(may_promote(promotion_facts("e=3 q=1 p=n1 s=n2 i=bb j=aa", "bb")).next),
+            "e=4 q=0 p=n1 s=n2 i=bb j=aa");
 }
 
 /// A helper, its server, and a cluster that answers at once.
@@ -61,16 +62,16 @@ class Helper : public ::testing::Test {
   void begin(const char* record, const char* identity) {
     cluster_.own = parse_record(record).value();
     cluster_.shared = cluster_.own;
-    lineage_.emplace(LineageRules{.self = "n1", .identity = identity, .instances = 2}, cluster_.own, now_);
+    coordinator_.emplace(SyncRules{.self = "n1", .identity = identity, .instances = 2}, cluster_.own, now_);
   }
   /// Returns the first record that the helper writes; nullopt: it writes none.
   std::optional<Record> written() {
     for (int i = 0; i < 50; ++i, now_ += 100ms) {
-      std::vector<LineageEffect> effects = lineage_->step(now_, server_);
+      std::vector<SyncEffect> effects = coordinator_->step(now_, server_);
       for (std::size_t at = 0; at < effects.size(); ++at) {
         if (const auto* const write = std::get_if<WriteRecord>(&effects[at])) return write->wanted;
         if (!std::holds_alternative<ReadCluster>(effects[at])) continue;
-        for (LineageEffect& more : lineage_->step(now_, cluster_)) effects.push_back(std::move(more));
+        for (SyncEffect& more : coordinator_->step(now_, cluster_)) effects.push_back(std::move(more));
       }
     }
     return std::nullopt;
@@ -79,7 +80,7 @@ class Helper : public ::testing::Test {
   Time now_{1h};
   SeenServer server_{.alive = true, .answers = true, .streams = true};
   SeenCluster cluster_;
-  std::optional<Lineage> lineage_;
+  std::optional<SyncCoordinator> coordinator_;
 };
 
 TEST_F(Helper, a_replaced_replica_gives_up_its_place_while_its_primary_is_at_work) {

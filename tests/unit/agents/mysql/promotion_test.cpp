@@ -13,8 +13,8 @@ namespace {
 using tests::has_facts;
 
 /// Returns the situation of n1, where the cluster and this node have the same record.
-Standing standing(const char* record) {
-  Standing made{.self = "n1", .shared = parse_record(record), .own = parse_record(record).value_or(Record{})};
+PromotionFacts promotion_facts(const char* record) {
+  PromotionFacts made{.self = "n1", .shared = parse_record(record), .own = parse_record(record).value_or(Record{})};
   made.wanted = 2;
   made.present = 1;
   return made;
@@ -23,13 +23,13 @@ Standing standing(const char* record) {
 constexpr OtherNode member{.member = true, .agrees = true, .seen = true}, silent{.seen = true}, never_seen{};
 
 TEST(Promotion, a_primary_without_a_replica_resumes_by_itself) {
-  const Permission permission = may_promote(standing("e=3 q=1 p=n1 s=-"));
-  EXPECT_EQ(permission.by, Evidence::nobody_else);
+  const Permission permission = may_promote(promotion_facts("e=3 q=1 p=n1 s=-"));
+  EXPECT_EQ(permission.by, Evidence::no_other_node);
   EXPECT_EQ(to_string(permission.next), "e=4 q=0 p=n1 s=-");
 }
 
 TEST(Promotion, a_primary_keeps_its_in_sync_replica_when_it_resumes) {
-  Standing now = standing("e=3 q=1 p=n1 s=n2");
+  PromotionFacts now = promotion_facts("e=3 q=1 p=n1 s=n2");
   now.other = member;
   const Permission permission = may_promote(now);
   EXPECT_EQ(permission.by, Evidence::member);
@@ -37,7 +37,7 @@ TEST(Promotion, a_primary_keeps_its_in_sync_replica_when_it_resumes) {
 }
 
 TEST(Promotion, a_replica_that_is_not_here_loses_its_place_when_its_primary_resumes) {
-  Standing now = standing("e=3 q=1 p=n1 s=n2");
+  PromotionFacts now = promotion_facts("e=3 q=1 p=n1 s=n2");
   now.other = silent;
   now.majority = true;
   EXPECT_EQ(may_promote(now).by, Evidence::majority);
@@ -45,7 +45,7 @@ TEST(Promotion, a_replica_that_is_not_here_loses_its_place_when_its_primary_resu
 }
 
 TEST(Promotion, a_primary_that_returns_alone_waits_for_its_in_sync_replica) {
-  Standing now = standing("e=3 q=1 p=n1 s=n2");
+  PromotionFacts now = promotion_facts("e=3 q=1 p=n1 s=n2");
   now.other = never_seen;
   for (const Durability each : {Durability::lossless, Durability::crash_safe}) {
     now.durability = each;
@@ -57,7 +57,7 @@ TEST(Promotion, a_primary_that_returns_alone_waits_for_its_in_sync_replica) {
 
 TEST(Promotion, a_node_that_was_started_alone_has_no_score_until_something_speaks_for_it) {
   for (const char* const record : {"e=3 q=1 p=n1 s=n2", "e=3 q=1 p=n2 s=n1"}) {
-    Standing now = standing(record);
+    PromotionFacts now = promotion_facts(record);
     now.other = never_seen;
     EXPECT_EQ(promotion_score(now), std::nullopt) << record;
     now.majority = true;
@@ -74,13 +74,13 @@ TEST(Promotion, a_node_that_was_started_alone_has_no_score_until_something_speak
 }
 
 TEST(Promotion, an_operator_who_says_that_the_replica_is_gone_says_it_once) {
-  Standing now = standing("e=3 q=1 p=n1 s=n2");
+  PromotionFacts now = promotion_facts("e=3 q=1 p=n1 s=n2");
   now.operator_word = true;
   EXPECT_EQ(to_string(may_promote(now).next), "e=4 q=1 p=n1 s=-");
 }
 
 TEST(Promotion, silence_is_evidence_in_crash_safe_only_and_only_of_a_node_that_was_a_member) {
-  Standing now = standing("e=3 q=1 p=n2 s=n1");
+  PromotionFacts now = promotion_facts("e=3 q=1 p=n2 s=n1");
   now.other = silent;
   EXPECT_FALSE(may_promote(now).granted());
   now.durability = Durability::crash_safe;
@@ -90,7 +90,7 @@ TEST(Promotion, silence_is_evidence_in_crash_safe_only_and_only_of_a_node_that_w
 }
 
 TEST(Promotion, the_in_sync_replica_takes_over_by_each_kind_of_evidence) {
-  Standing now = standing("e=3 q=1 p=n2 s=n1");
+  PromotionFacts now = promotion_facts("e=3 q=1 p=n2 s=n1");
   now.other = member;
   EXPECT_EQ(may_promote(now).by, Evidence::member);
   EXPECT_EQ(to_string(may_promote(now).next), "e=4 q=0 p=n1 s=-");
@@ -106,7 +106,7 @@ TEST(Promotion, the_in_sync_replica_takes_over_by_each_kind_of_evidence) {
 }
 
 TEST(Promotion, a_member_counts_only_after_it_has_said_that_it_knows_no_newer_record) {
-  Standing now = standing("e=3 q=1 p=n2 s=n1");
+  PromotionFacts now = promotion_facts("e=3 q=1 p=n2 s=n1");
   now.durability = Durability::crash_safe;
   now.other = member;
   now.other.agrees = false;
@@ -115,7 +115,7 @@ TEST(Promotion, a_member_counts_only_after_it_has_said_that_it_knows_no_newer_re
 }
 
 TEST(Promotion, never_beside_an_instance_that_is_still_promoted) {
-  Standing now = standing("e=3 q=1 p=n2 s=n1");
+  PromotionFacts now = promotion_facts("e=3 q=1 p=n2 s=n1");
   now.other = {.member = true, .promoted = true, .agrees = true, .fenced = false, .seen = true};
   now.majority = true;
   EXPECT_FALSE(may_promote(now).granted());
@@ -123,7 +123,7 @@ TEST(Promotion, never_beside_an_instance_that_is_still_promoted) {
 
 TEST(Promotion, a_replica_that_is_not_in_sync_is_never_promoted_without_a_person) {
   for (const char* const record : {"e=3 q=1 p=n2 s=-", "e=3 q=1 p=n2 s=n3"}) {
-    Standing now = standing(record);
+    PromotionFacts now = promotion_facts(record);
     now.majority = true;
     now.other = member;
     EXPECT_FALSE(may_promote(now).granted()) << record;
@@ -135,13 +135,13 @@ TEST(Promotion, a_replica_that_is_not_in_sync_is_never_promoted_without_a_person
 
 TEST(Promotion, an_operators_word_holds_until_the_promotion_that_it_allowed_is_done) {
   for (const char* const record : {"e=3 q=1 p=n2 s=n1", "e=3 q=1 p=n1 s=n2"}) {
-    Standing before = standing(record);
+    PromotionFacts before = promotion_facts(record);
     before.other = never_seen;
     EXPECT_FALSE(may_promote(before).granted()) << record;
     before.operator_word = true;
     const Permission permission = may_promote(before);
     ASSERT_EQ(permission.by, Evidence::operator_word) << record;
-    Standing now = before;
+    PromotionFacts now = before;
     now.shared = permission.next;  // the record is stored, and the operator's word was not for this one
     now.operator_word = false;
     EXPECT_TRUE(may_go_on(before, now).granted()) << record;
@@ -151,7 +151,7 @@ TEST(Promotion, an_operators_word_holds_until_the_promotion_that_it_allowed_is_d
 }
 
 TEST(Promotion, the_higher_copy_decides_wherever_it_is) {
-  Standing now = standing("e=3 q=1 p=n2 s=n1");
+  PromotionFacts now = promotion_facts("e=3 q=1 p=n2 s=n1");
   now.majority = true;
   now.own = *parse_record("e=3 q=2 p=n2 s=-");  // this node gave up its place, which the cluster does not know yet
   EXPECT_FALSE(may_promote(now).granted());
@@ -160,21 +160,21 @@ TEST(Promotion, the_higher_copy_decides_wherever_it_is) {
 }
 
 TEST(Promotion, nobody_is_promoted_while_the_record_cannot_be_read) {
-  Standing now = standing("e=3 q=1 p=n1 s=-");
+  PromotionFacts now = promotion_facts("e=3 q=1 p=n1 s=-");
   now.shared.reset();
   EXPECT_FALSE(may_promote(now).granted());
   EXPECT_EQ(promotion_score(now), std::nullopt);
 }
 
 TEST(Promotion, a_server_that_must_follow_first_is_not_promoted) {
-  Standing now = standing("e=3 q=1 p=n1 s=-");
+  PromotionFacts now = promotion_facts("e=3 q=1 p=n1 s=-");
   now.must_follow = true;
   EXPECT_FALSE(may_promote(now).granted());
   EXPECT_EQ(promotion_score(now), std::nullopt);
 }
 
 TEST(Promotion, an_incomplete_copy_is_promoted_only_by_an_operators_word) {
-  Standing now = standing("e=3 q=1 p=n2 s=n1");
+  PromotionFacts now = promotion_facts("e=3 q=1 p=n2 s=n1");
   now.majority = true;
   now.lacks = "the replication filter replicate-do-db=demo leaves out writes of the primary";
   EXPECT_NE(may_promote(now).why.find("replicate-do-db=demo"), std::string::npos) << may_promote(now).why;
@@ -185,7 +185,7 @@ TEST(Promotion, an_incomplete_copy_is_promoted_only_by_an_operators_word) {
 }
 
 TEST(Promotion, the_first_record_wants_all_instances) {
-  Standing now = standing("");
+  PromotionFacts now = promotion_facts("");
   EXPECT_FALSE(may_promote(now).granted());
   EXPECT_NE(may_promote(now).why.find("1 of 2"), std::string::npos) << may_promote(now).why;
   now.present = 2;
@@ -195,7 +195,7 @@ TEST(Promotion, the_first_record_wants_all_instances) {
 }
 
 TEST(Promotion, a_first_promotion_that_never_reached_the_disk_wants_all_instances_again) {
-  Standing now = standing("e=1 q=0 p=n1 s=-");
+  PromotionFacts now = promotion_facts("e=1 q=0 p=n1 s=-");
   now.own = {};
   EXPECT_FALSE(may_promote(now).granted()) << "n2 may have stored the same of itself, on its side of a cut";
   now.present = 2;
@@ -208,14 +208,14 @@ TEST(Promotion, scores_are_for_those_whom_the_record_names) {
   for (const auto& [record, score] : {std::pair{"e=3 q=1 p=n1 s=n2", std::optional(score_promoted)},
                                       std::pair{"e=3 q=1 p=n2 s=n1", std::optional(score_replica)},
                                       std::pair{"e=3 q=1 p=n2 s=n3", std::optional<int>()}}) {
-    Standing now = standing(record);
+    PromotionFacts now = promotion_facts(record);
     now.other = member;
     EXPECT_EQ(promotion_score(now), score) << record;
   }
 }
 
 TEST(Release, a_primary_gives_up_its_replica_by_evidence_only) {
-  Standing now = standing("e=3 q=1 p=n1 s=n2");
+  PromotionFacts now = promotion_facts("e=3 q=1 p=n1 s=n2");
   now.other = silent;
   EXPECT_EQ(may_release(now), Evidence::none);
   now.durability = Durability::crash_safe;
@@ -231,7 +231,7 @@ TEST(Release, a_primary_gives_up_its_replica_by_evidence_only) {
 }
 
 TEST(Release, that_the_replica_is_a_member_proves_nothing) {
-  Standing now = standing("e=3 q=1 p=n1 s=n2");
+  PromotionFacts now = promotion_facts("e=3 q=1 p=n1 s=n2");
   now.durability = Durability::crash_safe;
   now.other = member;
   EXPECT_EQ(may_release(now), Evidence::none);
@@ -240,7 +240,7 @@ TEST(Release, that_the_replica_is_a_member_proves_nothing) {
 }
 
 TEST(Release, nobody_but_the_primary_releases) {
-  Standing now = standing("e=3 q=1 p=n2 s=n1");
+  PromotionFacts now = promotion_facts("e=3 q=1 p=n2 s=n1");
   now.majority = true;
   EXPECT_EQ(may_release(now), Evidence::none);
 }

@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-#include "agents/mysql/failover/lineage.hpp"
+#include "agents/mysql/failover/sync_coordinator.hpp"
 
 namespace systole::mysql {
 namespace {
@@ -25,7 +25,7 @@ TEST(Record, nothing_is_the_record_that_does_not_exist) {
   EXPECT_FALSE(Record{}.exists());
 }
 
-TEST(Record, what_is_no_record_is_never_taken_for_one) {
+TEST(Record, what_is_not_a_record_is_never_taken_for_one) {
   for (const char* const text :
        {"e=1", "e=1 q=0 p=n1", "e=0 q=0 p=n1 s=-", "e=-1 q=0 p=n1 s=-", "e=1 q=0 p= s=-", "e=1 q=0 p=- s=n1",
         "e=1 q=0 p=n1 s=n1", "e=1 e=2 q=0 p=n1 s=-", "e=1 q=0 p=n1 s=- x=1", "e=1 q=0 p=n1 s=- rest",

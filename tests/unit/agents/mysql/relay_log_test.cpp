@@ -81,7 +81,7 @@ TEST(RelayLog, of_several_domains_gives_the_last_of_each) {
   EXPECT_EQ(found.unapplied, 1U);
 }
 
-TEST(RelayLog, that_goes_on_behind_what_is_applied_has_no_gap) {
+TEST(RelayLog, that_continues_behind_what_is_applied_has_no_gap) {
   LogMaker log;
   log.transaction(7, 4).transaction(7, 5);
   EXPECT_FALSE(scan({log.file("r")}, "0-7-3").gap);

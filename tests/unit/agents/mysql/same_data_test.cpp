@@ -9,7 +9,7 @@
 #include <array>
 #include <map>
 
-#include "agents/mysql/failover/lineage.hpp"
+#include "agents/mysql/failover/sync_coordinator.hpp"
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/settings.hpp"
 
@@ -174,14 +174,14 @@ TEST(SameData, tells_other_data_from_other_errors) {
 /// The helper of n2, which is in sync with n1.
 class InSync : public ::testing::Test {
  protected:
-  std::vector<LineageEffect> look() {
+  std::vector<SyncEffect> look() {
     now_ += 100ms;
-    auto out = lineage_.step(now_, server_);
-    for (LineageEffect& more : lineage_.step(now_, cluster_)) out.push_back(std::move(more));
+    auto out = coordinator_.step(now_, server_);
+    for (SyncEffect& more : coordinator_.step(now_, cluster_)) out.push_back(std::move(more));
     return out;
   }
-  static const WriteRecord* written(const std::vector<LineageEffect>& effects) {
-    for (const LineageEffect& effect : effects)
+  static const WriteRecord* written(const std::vector<SyncEffect>& effects) {
+    for (const SyncEffect& effect : effects)
       if (const auto* const write = std::get_if<WriteRecord>(&effect)) return write;
     return nullptr;
   }
@@ -193,7 +193,7 @@ class InSync : public ::testing::Test {
                        .notices = {{"n1", {.kind = Notice::Kind::primary, .epoch = 1, .sequence = 1}}},
                        .members = {"n1", "n2"},
                        .seen = {"n1", "n2"}};
-  Lineage lineage_{{.self = "n2", .instances = 2}, record_, now_};
+  SyncCoordinator coordinator_{{.self = "n2", .instances = 2}, record_, now_};
 };
 
 TEST_F(InSync, a_replica_with_a_gap_gives_up_its_place_at_once) {
@@ -205,22 +205,22 @@ TEST_F(InSync, a_replica_with_a_gap_gives_up_its_place_at_once) {
   EXPECT_TRUE(written(effects)->own_first);
 }
 
-TEST_F(InSync, a_replica_with_a_gap_is_no_successor_of_a_lost_primary) {
+TEST_F(InSync, a_replica_with_a_gap_is_not_a_successor_of_a_lost_primary) {
   look();
   cluster_.members = {"n2"};
   cluster_.notices.clear();
   EXPECT_EQ(written(look()), nullptr);
   server_.lacks = "table shop.orders differs";
   EXPECT_NE(written(look()), nullptr);
-  Standing standing = lineage_.standing();
-  standing.lacks = server_.lacks;
-  EXPECT_EQ(promotion_score(standing), std::nullopt);
+  PromotionFacts promotion_facts = coordinator_.promotion_facts();
+  promotion_facts.lacks = server_.lacks;
+  EXPECT_EQ(promotion_score(promotion_facts), std::nullopt);
 }
 
 TEST_F(InSync, a_gap_is_told_to_the_other_nodes) {
   server_.lacks = "streams & 'copy'\nof \xc3\xa4";
   std::optional<Notice> told;
-  for (const LineageEffect& effect : look())
+  for (const SyncEffect& effect : look())
     if (const auto* const publish = std::get_if<Publish>(&effect)) told = publish->notice;
   ASSERT_TRUE(told);
   EXPECT_FALSE(told->streams);

@@ -21,7 +21,7 @@ TEST_F(InTheCluster, none_is_a_record_that_does_not_exist_and_an_unreadable_one_
   fake("crm_attribute", "echo 'e=3 q=7 p=n1 s=n2'");
   EXPECT_EQ(shared().read(soon()).value(), old_one);
   fake("crm_attribute", "echo 'e=3 q=7'");
-  EXPECT_EQ(shared().read(soon()).error().code, Errc::invalid) << "taken for none it would be founded anew";
+  EXPECT_EQ(shared().read(soon()).error().code, Errc::invalid) << "taken for none it would be created again";
   fake("crm_attribute", "exit 102");
   EXPECT_FALSE(shared().read(soon())) << "a cluster that does not answer has not said that there is none";
 }
@@ -141,7 +141,7 @@ TEST_F(AfterALoss, a_node_that_was_fenced_is_known_to_be_out) {
   EXPECT_EQ(look().fenced, std::vector<std::string>{"n2"});
 }
 
-TEST_F(AfterALoss, fencing_that_failed_or_is_older_than_the_loss_or_is_awaited_is_no_evidence) {
+TEST_F(AfterALoss, fencing_that_failed_or_is_older_than_the_loss_or_is_awaited_is_not_evidence) {
   tools_say("down", "failed");
   EXPECT_TRUE(look().fenced.empty());
   tools_say("down", "success", 3600);

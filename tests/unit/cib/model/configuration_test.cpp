@@ -47,7 +47,7 @@ TEST(Expressions, compare_by_their_type) {
   EXPECT_TRUE(holds(test_of("x", Compare::gte, "10"), ten) && holds(test_of("x", Compare::lte, "10"), ten));
 }
 
-TEST(Expressions, with_values_that_are_no_numbers_compare_text) {
+TEST(Expressions, with_values_that_are_not_numbers_compare_text) {
   const Pairs word{{"x", "many"}};
   EXPECT_FALSE(holds(test_of("x", Compare::lt, "5", ValueType::integer), word));
   EXPECT_TRUE(holds(test_of("x", Compare::gt, "5", ValueType::number), word));

@@ -24,7 +24,7 @@ std::vector<std::string> keys(const ResourceHistory& history) {
   return found;
 }
 
-TEST(ActionResult, of_a_probe_is_no_failure_when_it_is_a_clear_answer) {
+TEST(ActionResult, of_a_probe_is_not_a_failure_when_it_is_a_clear_answer) {
   for (const int rc : {0, 7, 8, 190, 191}) EXPECT_FALSE(result("monitor", rc, 7).failed()) << rc;
   for (const int rc : {1, 2, 3, 4, 5, 6, 9, 193}) EXPECT_TRUE(result("monitor", rc, 7).failed()) << rc;
 }

@@ -23,7 +23,7 @@ std::size_t count(FakeDisk& disk) {
   return disk.list()->size() - (disk.has("pe-input.last") ? 1 : 0);
 }
 
-TEST(Decisions, are_numbered_from_0_on_and_go_on_where_an_earlier_life_ended) {
+TEST(Decisions, are_numbered_from_0_on_and_continue_where_an_earlier_life_ended) {
   FakeDisk disk;
   EXPECT_EQ(*Decisions(disk).save("<cib a=''/>", 10), "pe-input-0.bz2");
   Decisions later(disk);
@@ -54,7 +54,7 @@ TEST(Decisions, of_a_longer_series_go_when_a_shorter_one_is_wanted) {
   EXPECT_EQ(count(disk), 0U);
 }
 
-TEST(Decisions, with_an_unreadable_number_begin_anew) {
+TEST(Decisions, with_an_unreadable_number_restart) {
   for (const char* number : {"", "x", "-4", "99999999999999999999"}) {
     FakeDisk disk;
     ASSERT_TRUE(disk.write_atomically("pe-input.last", number));

@@ -112,7 +112,7 @@ TEST_F(CibChange, create_without_a_place_asks_for_one) {
   EXPECT_EQ(failure({.change = Change::create, .scope = "resources", .xml = "<primitive id="}), Errc::invalid);
 }
 
-TEST_F(CibChange, create_whose_result_is_no_valid_cib_is_refused) {
+TEST_F(CibChange, create_whose_result_is_not_a_valid_cib_is_refused) {
   const auto result = change({.change = Change::create,
                               .scope = "constraints",
                               .xml = R"(<rsc_location id="l" rsc="nope" node="n1" score="1"/>)"});
@@ -325,7 +325,7 @@ TEST_F(CibChange, that_drops_a_section_or_the_status_element_leaves_a_sound_docu
 }
 
 /// Otherwise, users could find out a hidden value by asking for its first letter, then its second…
-TEST(CibAccess, an_xpath_does_not_tell_what_its_user_may_not_read) {
+TEST(CibAccess, an_xpath_does_not_tell_what_its_user_must_not_read) {
   const std::string cib = good(to_document(cib_of(
       {.properties = R"(<cluster_property_set id="o"><nvpair id="o-a" name="enable-acl" value="true"/>)"
                      "</cluster_property_set>",
@@ -358,7 +358,7 @@ std::string with_acl(std::string_view permissions, const std::string& more = {})
                   more, permissions)})));
 }
 
-TEST(CibAccess, an_error_does_not_name_what_its_user_may_not_read) {
+TEST(CibAccess, an_error_does_not_name_what_its_user_must_not_read) {
   const std::string cib = with_acl(R"(<acl_permission id="p" kind="write" xpath="//constraints"/>)");
   for (const Request& request :
        {Request{.change = Change::erase, .scope = "resources", .xml = R"(<primitive type="Dummy"/>)"},

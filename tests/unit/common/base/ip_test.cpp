@@ -17,7 +17,7 @@ TEST(Ip, makes_a_round_trip_through_text) {
   EXPECT_EQ(to_text(ip("2001:DB8:0:0:0:0:0:1")), "2001:db8::1");
 }
 
-TEST(Ip, refuses_what_is_no_address) {
+TEST(Ip, refuses_what_is_not_an_address) {
   for (const std::string text : {"", "1.2.3", "1.2.3.4.5", "1.2.3.256", " 1.2.3.4", "1.2.3.4/24", "1.2.3.4 ",
                                  "::1%eth0", ":::", "2001:db8::1/64", "12345::", "localhost"})
     EXPECT_EQ(parse_ip(text), std::nullopt) << text;

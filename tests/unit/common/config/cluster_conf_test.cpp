@@ -138,7 +138,7 @@ TEST(ClusterConf, mode_witness_without_a_witness_and_witnesses_without_a_worker_
                         {"cluster.conf:19:", "'beta'", "'mode: witness'"}));
 }
 
-TEST(ClusterConf, mode_ping_has_targets_that_are_no_nodes) {
+TEST(ClusterConf, mode_ping_has_targets_that_are_not_nodes) {
   const auto conf = parse_cluster_conf(
       replaced(two_nodes, "two_node: 1", "mode: ping\nping_target: 192.0.2.254, 2001:db8::fe"), "cluster.conf");
   ASSERT_TRUE(conf) << conf.error().what;

@@ -54,7 +54,7 @@ TEST_F(KeyFile, a_key_that_others_may_read_is_refused_with_the_command_that_help
   }
 }
 
-TEST_F(KeyFile, what_is_no_regular_file_is_refused_and_does_not_hang) {
+TEST_F(KeyFile, what_is_not_a_regular_file_is_refused_and_does_not_hang) {
   ASSERT_EQ(::mkfifo(path.c_str(), 0400), 0);
   EXPECT_EQ(read_key_file(path).error().code, Errc::permission);
   EXPECT_EQ(read_key_file(folder).error().code, Errc::permission);

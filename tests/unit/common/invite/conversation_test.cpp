@@ -158,7 +158,7 @@ TEST(Invitation, who_speaks_another_version_is_told_both_versions) {
   EXPECT_NE(pair.guest.hear(hello).event->why.find("version 9"), std::string::npos);
 }
 
-TEST(Invitation, somebody_else_on_the_port_is_no_try) {
+TEST(Invitation, somebody_else_on_the_port_is_not_a_try) {
   for (const std::string noise : {"GET / HTTP/1.1\r\n\r\n", "SYSJOIM", "\x16\x03\x01"}) {
     Pair pair;
     const auto heard = pair.host.hear(noise);

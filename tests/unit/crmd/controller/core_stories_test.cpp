@@ -149,7 +149,7 @@ TEST(Core, notices_a_disk_that_cannot_write_though_nobody_changes_anything) {
   }
 }
 
-TEST(Core, goes_on_leading_when_its_disk_is_full_and_nobody_changes_anything) {
+TEST(Core, continues_leading_when_its_disk_is_full_and_nobody_changes_anything) {
   Cores cluster(3);
   cluster.run(5s);
   const std::uint32_t leader = cluster.leader();
@@ -199,7 +199,7 @@ TEST(Core, a_witness_that_stores_too_late_for_a_new_leader_is_told_the_status_al
   EXPECT_EQ(cluster.core(witness).status(), cluster.core(leader).status());
 }
 
-/// Its return is no reason for a decision, after which all nodes would learn that there is nothing to do.
+/// Its return does not cause a decision, after which all nodes would learn that there is nothing to do.
 TEST(Core, of_a_witness_that_returns_learns_that_the_cluster_is_settled) {
   constexpr std::uint32_t witness = 3;
   Cores cluster(3, membership::Mode::majority, {witness});
@@ -346,19 +346,19 @@ TEST(Core, that_is_back_before_the_old_lease_ends_keeps_its_attributes) {
   EXPECT_EQ(node->second.transient, expected);
 }
 
-TEST(Core, that_is_to_begin_again_hands_its_leadership_over_first) {
+TEST(Core, that_is_to_reexec_hands_its_leadership_over_first) {
   Cores cluster(3);
   cluster.run(3s);
   const std::uint32_t leader = cluster.leader();
   cluster.step(leader, ClientRequest{1, wire::ipc::Reexec{}, "root"});
-  EXPECT_FALSE(cluster.began_again.contains(leader));
+  EXPECT_FALSE(cluster.reexecuted.contains(leader));
   cluster.run(2900ms);
   EXPECT_NE(cluster.leader(), leader);
-  EXPECT_TRUE(cluster.began_again.contains(leader));
-  EXPECT_EQ(cluster.began_again.size(), 1U);
+  EXPECT_TRUE(cluster.reexecuted.contains(leader));
+  EXPECT_EQ(cluster.reexecuted.size(), 1U);
 }
 
-TEST(Core, that_is_to_begin_again_and_runs_something_waits_until_all_members_hold_it) {
+TEST(Core, that_is_to_reexec_and_runs_something_waits_until_all_members_hold_it) {
   Cores cluster(3);
   cluster.run(3s);
   const std::uint32_t leader = cluster.leader(), other = leader % 3 + 1, third = 6 - leader - other;
@@ -367,13 +367,13 @@ TEST(Core, that_is_to_begin_again_and_runs_something_waits_until_all_members_hol
   cluster.kill(third);
   cluster.step(other, ClientRequest{1, wire::ipc::Reexec{}, "root"});
   cluster.run(400ms);
-  EXPECT_FALSE(cluster.began_again.contains(other)) << "one member has not answered";
-  for (int i = 0; i < 150 && !cluster.began_again.contains(other); ++i) cluster.run(10ms);
-  ASSERT_TRUE(cluster.began_again.contains(other)) << "that one is no member any more";
+  EXPECT_FALSE(cluster.reexecuted.contains(other)) << "one member has not answered";
+  for (int i = 0; i < 150 && !cluster.reexecuted.contains(other); ++i) cluster.run(10ms);
+  ASSERT_TRUE(cluster.reexecuted.contains(other)) << "that one is no longer a member";
   EXPECT_GT(cluster.core(other).membership().lease_until(), cluster.now + 500ms);
 }
 
-TEST(Core, a_leader_whose_own_disk_hangs_leads_no_more) {
+TEST(Core, a_leader_whose_own_disk_hangs_no_longer_leads) {
   Cores cluster(3);
   cluster.run(3s);
   const std::uint32_t leader = cluster.leader();

@@ -116,7 +116,7 @@ class Cores {
                      },
                      [&](const Guard& guard) { guarded[id] = guard.active.size(); },
                      [&](const KeepAttributes& keep) { kept_attributes[id] = keep.values; },
-                     [&](const StartAgain&) { began_again.insert(id); },
+                     [&](const ReplaceProcess&) { reexecuted.insert(id); },
                      [&](const Ended&) {
                        ended[id] = now;
                        later(id, Gone{}, last_words);
@@ -175,7 +175,7 @@ class Cores {
   cib::Configuration configuration;                   // the result of parsing any document
   std::map<std::uint64_t, wire::ipc::Reply> replies;  // by client
   std::map<std::uint32_t, std::string> told;          // log messages, by node
-  std::set<std::uint32_t> began_again;
+  std::set<std::uint32_t> reexecuted;
   Duration decision_time = 1ms;
   bool is_split = false;                          // all packets are lost
   bool no_decisions = false, no_changes = false;  // the process that makes them always crashes

@@ -52,7 +52,7 @@ TEST(Updates, forgetting_failures_keeps_the_rest_of_the_history) {
 }
 
 /// Otherwise, the leader would believe that the monitor still runs, and never order it again.
-TEST(Updates, a_cancelled_monitor_is_known_to_run_no_more) {
+TEST(Updates, a_cancelled_monitor_is_known_to_have_ended) {
   Known known;
   executor::Report monitor = report("monitor", 0, 2), cancelled = report("cancel", 0, 0);
   monitor.result.interval = cancelled.result.interval = 10s;

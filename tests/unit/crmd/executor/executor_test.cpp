@@ -84,7 +84,7 @@ TEST(Executor, a_recurring_monitor_runs_again_one_interval_after_its_end_and_rep
   EXPECT_TRUE(executor.tick(at(11s)).empty());
   auto again = only<RunAgent>(executor.tick(at(12s)));
   ASSERT_EQ(again.size(), 1U);
-  EXPECT_TRUE(only<Report>(executor.done(at(13s), again[0].call, ok())).empty()) << "the same result is no news";
+  EXPECT_TRUE(only<Report>(executor.done(at(13s), again[0].call, ok())).empty()) << "the same result is not news";
   again = only<RunAgent>(executor.tick(at(23s)));
   const auto reports = only<Report>(executor.done(at(24s), again[0].call, with_rc(7)));
   ASSERT_EQ(reports.size(), 1U);
@@ -109,7 +109,7 @@ TEST(Executor, a_change_of_state_ends_the_recurring_monitors_first) {
   ASSERT_EQ(only<KillAgent>(effects).size(), 1U);
   EXPECT_EQ(only<KillAgent>(effects)[0].call, monitor[0].call);
   const auto after = executor.done(at(1s), monitor[0].call, with_rc(1));
-  EXPECT_TRUE(only<Report>(after).empty()) << "a cancelled call is no failure";
+  EXPECT_TRUE(only<Report>(after).empty()) << "a cancelled call is not a failure";
   ASSERT_EQ(only<RunAgent>(after).size(), 1U);
   EXPECT_EQ(only<RunAgent>(after)[0].action, "stop");
   EXPECT_EQ(executor.next_deadline(), never);
@@ -137,7 +137,7 @@ TEST(Executor, a_stop_uses_the_parameters_with_which_a_monitor_found_what_nobody
   EXPECT_EQ(run[0].environment.at("OCF_RESKEY_datadir"), "/srv/db");
 }
 
-TEST(Executor, after_a_stop_the_parameters_of_the_start_hold_no_more) {
+TEST(Executor, after_a_stop_the_parameters_of_the_start_no_longer_apply) {
   Executor executor(AgentEnvironment{});
   const auto start = only<RunAgent>(executor.request(at(0s), make("start")));
   static_cast<void>(executor.done(at(1s), start[0].call, ok()));

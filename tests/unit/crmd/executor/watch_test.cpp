@@ -69,7 +69,7 @@ TEST_F(Watched, an_ended_watch_makes_the_monitors_look_at_once) {
   EXPECT_TRUE(executor.watch_ended(at(6s), watch, true).empty());  // only the first end counts
 }
 
-TEST_F(Watched, a_watch_that_ends_for_nothing_begins_again_and_is_no_failure) {
+TEST_F(Watched, a_watch_that_ends_for_nothing_restarts_and_is_not_a_failure) {
   const auto monitor = only<RunAgent>(executor.watch_ended(at(5s), watching(), true));
   const auto after = executor.done(at(5s), monitor.at(0).call, {0, cib::OpStatus::done, {}, 10ms});
   EXPECT_TRUE(only<Report>(after).empty());

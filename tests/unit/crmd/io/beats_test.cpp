@@ -114,7 +114,7 @@ TEST_F(BeatsTest, after_a_standstill_of_the_whole_machine_nothing_is_due_any_mor
   core_says(said(), now + 200ms);
   now += 310ms;
   EXPECT_EQ(due(), 0u);
-  EXPECT_EQ(beats.next_deadline(now), never) << "it may lead no more";
+  EXPECT_EQ(beats.next_deadline(now), never) << "it must no longer lead";
 }
 
 TEST_F(BeatsTest, a_leader_that_computes_is_repeated_only_as_long_as_it_may_lead) {
@@ -181,7 +181,7 @@ struct PatientBeats : BeatsTest {
   std::uint64_t seq = 0;
 };
 
-TEST_F(PatientBeats, a_heartbeat_that_says_nothing_new_is_no_news) {
+TEST_F(PatientBeats, a_heartbeat_that_says_nothing_new_is_not_news) {
   EXPECT_TRUE(news(heartbeat())) << "the first one of its session";
   EXPECT_FALSE(news(heartbeat()));
   EXPECT_FALSE(news(heartbeat()));

@@ -99,7 +99,7 @@ TEST_F(RealCgroups, a_program_that_is_started_there_is_in_it) {
 TEST_F(RealCgroups, empty_ones_are_swept_and_made_again_when_needed) {
   const auto path = cgroups_->make("vip");
   ASSERT_TRUE(path);
-  EXPECT_EQ(cgroups_->make("vip"), path) << "making it twice is no error";
+  EXPECT_EQ(cgroups_->make("vip"), path) << "making it twice is not an error";
   cgroups_->remove_empty();
   EXPECT_NE(::access(path->c_str(), F_OK), 0);
   EXPECT_EQ(cgroups_->make("vip"), path);

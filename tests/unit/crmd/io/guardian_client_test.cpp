@@ -206,7 +206,7 @@ TEST_F(GuardianClientTest, renewals_wake_no_guardian_and_yet_it_knows_the_end_to
   RecordProperty("late_us", static_cast<int>((crmd.teardowns[0].at - end) / 1us));
 }
 
-TEST_F(GuardianClientTest, a_crmd_that_was_away_hears_of_the_ladder_when_it_is_back) {
+TEST_F(GuardianClientTest, a_crmd_that_was_away_hears_of_the_teardown_when_it_is_back) {
   make_victim();
   {
     Crmd crmd(*this);
@@ -239,7 +239,7 @@ TEST_F(GuardianClientTest, an_orderly_end_ends_the_guardian_too) {
   EXPECT_TRUE(run_until([&] { return ::kill(pid, 0) != 0 && errno == ESRCH; })) << "it lives, or was not reaped";
 }
 
-TEST_F(GuardianClientTest, without_the_program_it_says_so_and_goes_on) {
+TEST_F(GuardianClientTest, without_the_program_it_says_so_and_continues) {
   GuardianClient client(context, {.run_directory = folder, .program = "/nowhere/systole-guardian"}, log, {});
   EXPECT_TRUE(was_logged("/nowhere/systole-guardian")) << ::testing::PrintToString(lines);
   client.feed(boot_time() + 1s);

@@ -126,7 +126,7 @@ TEST_F(IpcServerTest, a_frame_beyond_the_limit_is_refused_before_it_is_read) {
   EXPECT_EQ(reply->exit_code, 76);
 }
 
-TEST_F(IpcServerTest, bytes_that_are_no_request_are_refused) {
+TEST_F(IpcServerTest, bytes_that_are_not_a_request_are_refused) {
   const auto reply = answer_to(ipc::make_frame("\x2a nonsense").value());
   ASSERT_TRUE(reply);
   EXPECT_EQ(reply->exit_code, 76);

@@ -68,7 +68,7 @@ TEST_P(Launches, make_a_leader_of_its_own_group_with_that_environment_and_nothin
   EXPECT_EQ(::waitpid(launched.pid, &status, 0), launched.pid);
 }
 
-TEST_P(Launches, of_what_is_no_program_tell_why_and_leave_no_child) {
+TEST_P(Launches, of_what_is_not_a_program_tell_why_and_leave_no_child) {
   EXPECT_EQ(start("/nowhere/agent", "").error, ENOENT);
   write_ = Fd(::dup(null_.get()));
   EXPECT_EQ(start("/etc/passwd", "").error, EACCES);

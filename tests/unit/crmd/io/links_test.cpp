@@ -205,7 +205,7 @@ TEST_F(LinksTest, keys_and_peers_are_changed_while_packets_pass) {
   ASSERT_TRUE((*one)->reconfigure({}, Sealer({key_of(2)})));
   (*one)->transmit(NodeId{2}, 0, packet, never);
   std::this_thread::sleep_for(50ms);
-  EXPECT_TRUE((*two)->take().empty()) << "the node is no peer any more";
+  EXPECT_TRUE((*two)->take().empty()) << "the node is no longer a peer";
   EXPECT_EQ((*one)->reconfigure({{NodeId{2}, {"nowhere"}}}, Sealer({key_of(2)})).error().code, Errc::invalid);
 }
 

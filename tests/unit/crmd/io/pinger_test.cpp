@@ -36,7 +36,7 @@ TEST(Pinger, reports_an_answer_of_either_family_with_the_time_of_its_request) {
   EXPECT_TRUE(heard.in_time);
 }
 
-TEST(Pinger, refuses_a_target_that_is_no_address) {
+TEST(Pinger, refuses_a_target_that_is_not_an_address) {
   boost::asio::io_context context;
   Log log;
   const auto pinger = Pinger::open(context, {"router"}, 1, log, [](Time, bool) {});

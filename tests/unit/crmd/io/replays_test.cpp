@@ -50,7 +50,7 @@ TEST_F(ReplaysTest, copies_over_several_links_and_packets_of_several_nodes_are_n
   EXPECT_FALSE(admits(7, 10, true, 3));
 }
 
-TEST_F(ReplaysTest, a_restarted_daemon_begins_anew_and_its_earlier_life_stays_known) {
+TEST_F(ReplaysTest, a_restarted_daemon_restarts_and_its_earlier_life_stays_known) {
   EXPECT_TRUE(admits(7, 5'000));
   EXPECT_TRUE(admits(8, 1, false));
   EXPECT_TRUE(admits(8, 2));

@@ -55,7 +55,7 @@ class Cluster {
       cut(other.id.value, id);
     }
   }
-  void mend() { cut_.clear(); }
+  void repair() { cut_.clear(); }
 
   Config& config() { return config_; }  // call it before start()
   Membership& node(std::uint32_t id) { return *nodes_.at(id); }

@@ -37,7 +37,7 @@ TEST(DamagedStore, does_not_keep_the_sound_majority_from_electing_a_leader) {
   EXPECT_NE(cluster.leader(), 2U);
 }
 
-TEST(DamagedStore, is_mended_by_a_document_from_a_leader) {
+TEST(DamagedStore, is_repaired_by_a_document_from_a_leader) {
   Cluster cluster = cluster_of(3, Mode::majority, {2});
   cluster.start_all();
   cluster.run(3s);
@@ -50,7 +50,7 @@ TEST(DamagedStore, is_mended_by_a_document_from_a_leader) {
   EXPECT_NE(cluster.leader(), 0U) << "its vote is needed now";
 }
 
-TEST(DamagedStore, that_holds_just_what_the_leader_sends_is_mended_by_that) {
+TEST(DamagedStore, that_holds_just_what_the_leader_sends_is_repaired_by_that) {
   Cluster cluster = cluster_of(3, Mode::majority, {2});
   cluster.start_all();
   cluster.run(3s);
@@ -115,7 +115,7 @@ TEST(DamagedStore, without_a_tie_break_still_wins_over_an_older_document_once_bo
   EXPECT_EQ(cluster.leader(), 1U);
 }
 
-TEST(DamagedStore, without_a_tie_break_takes_over_after_it_was_mended) {
+TEST(DamagedStore, without_a_tie_break_takes_over_after_it_was_repaired) {
   Cluster cluster = cluster_of(2, Mode::none, {1});
   cluster.start_all();
   cluster.run(3s);
@@ -126,7 +126,7 @@ TEST(DamagedStore, without_a_tie_break_takes_over_after_it_was_mended) {
   EXPECT_EQ(cluster.leader(), 1U);
 }
 
-TEST(DamagedStore, without_a_tie_break_lost_its_whole_peer_before_it_was_mended_and_waits) {
+TEST(DamagedStore, without_a_tie_break_lost_its_whole_peer_before_it_was_repaired_and_waits) {
   Cluster cluster = cluster_of(2, Mode::none, {1});
   cluster.start_all();
   cluster.run(3s);

@@ -112,7 +112,7 @@ TEST(Election, a_minority_never_leads_and_a_leader_cut_off_gives_up_within_deadt
   cluster.run(1s);
   const std::uint32_t other = old % 3 + 1;
   EXPECT_NE(cluster.node(other).leader().value, 0U);
-  cluster.mend();
+  cluster.repair();
   cluster.run(1s);
   EXPECT_NE(cluster.leader(), 0U);
   EXPECT_NE(cluster.leader(), old);
@@ -126,7 +126,7 @@ TEST(Election, a_node_that_comes_back_from_a_cut_does_not_disturb_the_leader) {
   const std::uint32_t restless = cluster.leader() % 3 + 1;
   cluster.isolate(restless);
   cluster.run(10s);
-  cluster.mend();
+  cluster.repair();
   cluster.run(2s);
   for (std::uint32_t id = 1; id <= 3; ++id) EXPECT_EQ(cluster.node(id).term(), before) << id;
 }
@@ -221,7 +221,7 @@ TEST(Election, without_a_tie_break_a_leader_left_alone_leads_on_in_its_term) {
   EXPECT_TRUE(cluster.node(leader).leads());
 }
 
-TEST(Election, when_two_that_led_alone_meet_the_later_term_goes_on) {
+TEST(Election, when_two_that_led_alone_meet_the_later_term_continues) {
   Cluster cluster(2, Mode::none);
   cluster.start_all();
   cluster.run(3s);
@@ -230,7 +230,7 @@ TEST(Election, when_two_that_led_alone_meet_the_later_term_goes_on) {
   cluster.run(2s);
   EXPECT_TRUE(cluster.node(old).leads());
   EXPECT_TRUE(cluster.node(other).leads());
-  cluster.mend();
+  cluster.repair();
   cluster.run(1s);
   EXPECT_EQ(cluster.leader(), other);  // its solo term is later than the term that the other node kept
   EXPECT_NE(cluster.notes(old).find("later term"), std::string::npos);
@@ -243,7 +243,7 @@ TEST(Election, two_solo_terms_of_one_number_are_settled_by_the_node_id) {
   cluster.run(5s);
   ASSERT_TRUE(cluster.node(1).leads() && cluster.node(2).leads());
   ASSERT_EQ(cluster.node(1).term().number, cluster.node(2).term().number);
-  cluster.mend();
+  cluster.repair();
   cluster.run(1s);
   EXPECT_EQ(cluster.leader(), 2U);
 }

@@ -239,7 +239,7 @@ TEST(Lease, of_a_leader_is_not_renewed_by_followers_that_have_turned_away_from_i
   const Term before = cluster.node(leader).term();
   cluster.isolate(leader);
   cluster.run(660ms);
-  cluster.mend();
+  cluster.repair();
   const Time back = cluster.now;
   int packets = 0;
   cluster.lose = [&](const Transmit& transmit) {
@@ -253,7 +253,7 @@ TEST(Lease, of_a_leader_is_not_renewed_by_followers_that_have_turned_away_from_i
   EXPECT_GT(packets, 0) << "they did answer";
 }
 
-TEST(Lease, of_a_node_whose_daemon_begins_again_is_longer_once_and_nobody_takes_over_or_votes_meanwhile) {
+TEST(Lease, of_a_node_whose_daemon_restarts_is_longer_once_and_nobody_takes_over_or_votes_meanwhile) {
   Cluster cluster(3);
   cluster.start_all();
   cluster.run(3s);
@@ -338,7 +338,7 @@ TEST(Lease, of_a_leader_is_not_renewed_by_a_daemon_that_may_have_turned_away_bef
     cluster.run(away);
     cluster.power_off(one);
     cluster.power_off(third);
-    cluster.mend();
+    cluster.repair();
     cluster.start(one);
     const Time alone = cluster.now;
     cluster.run(600ms);
@@ -354,7 +354,7 @@ TEST(Lease, of_a_leader_whose_followers_all_turned_away_is_taken_up_again_in_the
   const Term before = cluster.node(leader).term();
   cluster.isolate(leader);
   cluster.run(660ms);
-  cluster.mend();
+  cluster.repair();
   cluster.run(1s);
   EXPECT_EQ(cluster.leader(), leader) << "it was not lost yet, so nobody else was elected";
   EXPECT_GT(cluster.node(leader).term(), before);

@@ -37,7 +37,7 @@ TEST_F(OneLink, silence_makes_it_late_and_then_dead_and_says_since_when) {
   EXPECT_TRUE(has_facts(view().trouble, {"1.1 s"}));
 }
 
-TEST_F(OneLink, the_first_packet_ever_is_no_return) {
+TEST_F(OneLink, the_first_packet_ever_is_not_a_return) {
   EXPECT_FALSE(view().ever_heard);
   link.heard(now);
   EXPECT_TRUE(link.carries(now));
@@ -60,7 +60,7 @@ TEST_F(OneLink, each_return_must_prove_itself_for_twice_as_long_up_to_a_bound) {
   EXPECT_EQ(link.flaps(), 9U);
 }
 
-TEST_F(OneLink, being_late_on_probation_begins_it_anew_and_being_late_afterwards_does_not) {
+TEST_F(OneLink, being_late_on_probation_restarts_it_and_being_late_afterwards_does_not) {
   hear_for(2s);
   now += 2s;
   hear_for(200ms);
@@ -86,7 +86,7 @@ TEST_F(OneLink, a_minute_of_steadiness_makes_good_for_earlier_returns) {
   EXPECT_EQ(link.probation(now), 2 * keepalive);
 }
 
-TEST_F(OneLink, a_peer_that_was_rebooted_is_no_fault_of_the_cable) {
+TEST_F(OneLink, a_peer_that_was_rebooted_is_not_the_fault_of_the_cable) {
   hear_for(2s);
   now += 30s;
   link.session_begins(now, false);
@@ -107,7 +107,7 @@ TEST_F(OneLink, round_trips_are_kept_for_a_window_and_a_slow_link_is_named) {
   EXPECT_EQ(view().trouble, "");
 }
 
-TEST_F(OneLink, packets_of_an_outage_are_no_loss_afterwards) {
+TEST_F(OneLink, packets_of_an_outage_do_not_count_as_lost_afterwards) {
   const auto trouble = [&] { return link.view(now, Time{}, {.lost = 10, .expected = 100}).trouble; };
   hear_for(2s);
   EXPECT_TRUE(has_facts(trouble(), {"10 %"}));

@@ -32,7 +32,7 @@ TEST(Membership, a_peer_that_falls_silent_is_lost_exactly_deadtime_after_its_las
   EXPECT_EQ(*cluster.when<PeerLost>(2), last + 1s);
 }
 
-TEST(Membership, a_peer_that_does_not_hear_us_is_no_peer_however_well_we_hear_it) {
+TEST(Membership, a_peer_that_does_not_hear_us_is_not_a_peer_however_well_we_hear_it) {
   Cluster cluster(2);
   cluster.cut(1, 2);
   cluster.start_all();
@@ -233,7 +233,7 @@ TEST_F(StoppedDaemon, gives_the_other_time_to_be_heard_before_it_takes_over) {
   EXPECT_NE(cluster.notes(follower).find("suspended"), std::string::npos);
 }
 
-TEST_F(StoppedDaemon, leads_no_more_when_it_wakes_after_the_end_of_its_lease) {
+TEST_F(StoppedDaemon, no_longer_leads_when_it_wakes_after_the_end_of_its_lease) {
   ASSERT_NO_FATAL_FAILURE(stop(true));
   ASSERT_TRUE(cluster.node(follower).leads());
   cluster.step(leader, Tick{});

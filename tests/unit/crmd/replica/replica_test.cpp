@@ -39,7 +39,7 @@ Replica ready_leader() {
   return replica;
 }
 
-TEST(Replica, a_new_leader_stamps_its_document_anew_and_serves_only_when_that_is_at_a_majority) {
+TEST(Replica, a_new_leader_stamps_its_document_again_and_serves_only_when_that_is_at_a_majority) {
   Replica replica(a, 3, Mode::majority, document({2, b}, 7, "old"));
   const auto effects = replica.lead({3, a}, {a, b, c});
   ASSERT_NE(first<Store>(effects), nullptr);
@@ -162,7 +162,7 @@ TEST(Replica, proposals_that_are_not_committed_are_dropped_with_the_leadership) 
   EXPECT_FALSE(replica.ready());
 }
 
-TEST(Replica, a_leader_whose_disk_fails_serves_no_more) {
+TEST(Replica, a_leader_whose_disk_fails_no_longer_serves) {
   Replica replica = ready_leader();
   const auto proposed = replica.propose("one");
   EXPECT_NE(first<Dropped>(replica.store_failed({{3, a}, proposed.index})), nullptr);

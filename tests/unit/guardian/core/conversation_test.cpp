@@ -64,7 +64,7 @@ TEST(Conversation, a_guardian_in_the_place_of_one_that_was_lost_is_told_everythi
   EXPECT_EQ(only<GuardList>(said)->number, 2u);
 }
 
-TEST(Conversation, news_of_a_ladder_are_confirmed_before_anything_is_held_anew) {
+TEST(Conversation, news_of_a_teardown_are_confirmed_before_anything_is_held_again) {
   Conversation talk;
   talk.guard({vip});
   State state;

@@ -59,7 +59,7 @@ Machine with_lease_and(std::vector<ActiveResource> active, Settings settings = {
 
 // ---- the lease
 
-TEST(Guardian, a_renewal_that_is_seen_late_is_not_called_valid_again_but_one_after_a_ladder_is) {
+TEST(Guardian, a_renewal_that_is_seen_late_is_not_called_valid_again_but_one_after_a_teardown_is) {
   Machine machine = with_lease_and({vip});
   machine.at(1200ms, LeaseUntil{start + 2s});
   machine.tick(1200ms);
@@ -70,7 +70,7 @@ TEST(Guardian, a_renewal_that_is_seen_late_is_not_called_valid_again_but_one_aft
   EXPECT_TRUE(has_facts(machine.notes.back(), {"valid again"}));
 }
 
-TEST(Guardian, at_the_end_of_the_lease_the_ladder_is_climbed_with_all_that_is_held) {
+TEST(Guardian, at_the_end_of_the_lease_the_teardown_runs_with_all_that_is_held) {
   Machine machine = with_lease_and({vip, db});
   EXPECT_EQ(machine.guardian.next_deadline(), start + 1s);
   EXPECT_TRUE(machine.tick(999ms).empty());
@@ -79,7 +79,7 @@ TEST(Guardian, at_the_end_of_the_lease_the_ladder_is_climbed_with_all_that_is_he
   EXPECT_EQ(find<RunTeardown>(effects)->active, (std::vector{vip, db}));
 }
 
-TEST(Guardian, nothing_stands_before_the_climb_not_even_a_line_of_the_log) {
+TEST(Guardian, nothing_stands_before_the_teardown_not_even_a_line_of_the_log) {
   Machine machine = with_lease_and({vip});
   const auto effects = machine.guardian.step(start + 1s, Tick{});
   ASSERT_FALSE(effects.empty());
@@ -155,7 +155,7 @@ TEST(Guardian, a_list_that_comes_after_the_end_of_the_lease_is_never_accepted) {
   EXPECT_TRUE(machine.accepted.empty());
 }
 
-TEST(Guardian, a_list_that_comes_during_a_ladder_is_accepted_after_it_if_there_is_a_lease_again) {
+TEST(Guardian, a_list_that_comes_during_a_teardown_is_accepted_after_it_if_there_is_a_lease_again) {
   Machine machine = with_lease_and({vip});
   machine.accepted.clear();
   machine.tick(1s);
@@ -217,13 +217,13 @@ TEST(Guardian, whom_no_crmd_can_reach_ends_once_it_holds_nothing_and_says_why) {
   machine.at(200ms, CrmdGone{});
   EXPECT_TRUE(machine.at(300ms, Unreachable{"s is gone"}).empty()) << "something is held";
   ASSERT_NE(find<RunTeardown>(machine.tick(1s)), nullptr);
-  EXPECT_TRUE(machine.at(1s, Unreachable{"s is gone"}).empty()) << "a ladder is climbed";
+  EXPECT_TRUE(machine.at(1s, Unreachable{"s is gone"}).empty()) << "a teardown is running";
   machine.at(1001ms, TeardownRan{true, ""});
   EXPECT_NE(find<Exit>(machine.at(2s, Unreachable{"s is gone"})), nullptr);
   EXPECT_TRUE(has_facts(machine.notes.back(), {"s is gone"}));
 }
 
-TEST(Guardian, whom_no_crmd_can_reach_goes_on_to_pet_a_watchdog) {
+TEST(Guardian, whom_no_crmd_can_reach_keeps_feeding_a_watchdog) {
   Machine machine({.watchdog_timeout = 3s});
   EXPECT_EQ(find<Exit>(machine.at(1s, Unreachable{"s is gone"})), nullptr);
   EXPECT_NE(find<FeedWatchdog>(machine.tick(5s)), nullptr);
@@ -231,7 +231,7 @@ TEST(Guardian, whom_no_crmd_can_reach_goes_on_to_pet_a_watchdog) {
 
 // ---- the teardown
 
-TEST(Guardian, after_a_ladder_that_left_nothing_nothing_is_held) {
+TEST(Guardian, after_a_teardown_that_left_nothing_nothing_is_held) {
   Machine machine = with_lease_and({vip, db});
   machine.tick(1s);
   EXPECT_TRUE(machine.guardian.is_tearing_down());
@@ -241,19 +241,19 @@ TEST(Guardian, after_a_ladder_that_left_nothing_nothing_is_held) {
   EXPECT_TRUE(machine.tick(10s).empty());
 }
 
-TEST(Guardian, while_something_is_left_it_climbs_again_every_100_ms) {
+TEST(Guardian, while_something_is_left_it_retries_every_100_ms) {
   Machine machine = with_lease_and({vip});
   machine.tick(1s);
   machine.at(1020ms, TeardownRan{false, "process 7"});
   EXPECT_EQ(machine.guardian.next_deadline(), start + 1120ms);
   EXPECT_EQ(find<RunTeardown>(machine.tick(1119ms)), nullptr);
   EXPECT_NE(find<RunTeardown>(machine.tick(1120ms)), nullptr);
-  EXPECT_EQ(find<RunTeardown>(machine.tick(1500ms)), nullptr) << "the last climb has not been answered";
+  EXPECT_EQ(find<RunTeardown>(machine.tick(1500ms)), nullptr) << "the last teardown has not been answered";
   machine.at(1600ms, TeardownRan{false, "process 7"});
   EXPECT_NE(find<RunTeardown>(machine.tick(1700ms)), nullptr);
 }
 
-TEST(Guardian, a_lease_that_comes_back_in_the_middle_of_a_ladder_does_not_stop_it) {
+TEST(Guardian, a_lease_that_comes_back_in_the_middle_of_a_teardown_does_not_stop_it) {
   Machine machine = with_lease_and({vip});
   machine.tick(1s);
   machine.at(1010ms, TeardownRan{false, "process 7"});
@@ -261,7 +261,7 @@ TEST(Guardian, a_lease_that_comes_back_in_the_middle_of_a_ladder_does_not_stop_i
   EXPECT_NE(find<RunTeardown>(machine.tick(1110ms)), nullptr);
 }
 
-TEST(Guardian, what_is_held_during_a_ladder_counts_after_it) {
+TEST(Guardian, what_is_held_during_a_teardown_counts_after_it) {
   Machine machine = with_lease_and({vip});
   machine.tick(1s);
   machine.at(1010ms, TeardownRan{false, "process 7"});
@@ -274,7 +274,7 @@ TEST(Guardian, what_is_held_during_a_ladder_counts_after_it) {
   EXPECT_EQ(machine.guardian.active(), std::vector{db});
 }
 
-TEST(Guardian, what_is_held_during_a_ladder_is_ended_after_it_if_the_lease_is_still_over) {
+TEST(Guardian, what_is_held_during_a_teardown_is_ended_after_it_if_the_lease_is_still_over) {
   Machine machine = with_lease_and({vip});
   machine.tick(1s);
   machine.at(1001ms, Guard{{db}});
@@ -283,7 +283,7 @@ TEST(Guardian, what_is_held_during_a_ladder_is_ended_after_it_if_the_lease_is_st
   EXPECT_EQ(find<RunTeardown>(effects)->active, std::vector{db});
 }
 
-TEST(Guardian, a_lease_that_comes_back_after_the_ladder_starts_anew) {
+TEST(Guardian, a_lease_that_comes_back_after_the_teardown_starts_again) {
   Machine machine = with_lease_and({vip});
   machine.tick(1s);
   machine.at(1s, TeardownRan{true, ""});
@@ -292,7 +292,7 @@ TEST(Guardian, a_lease_that_comes_back_after_the_ladder_starts_anew) {
   EXPECT_NE(find<RunTeardown>(machine.tick(3s)), nullptr);
 }
 
-TEST(Guardian, an_orderly_end_during_a_ladder_waits_for_it) {
+TEST(Guardian, an_orderly_end_during_a_teardown_waits_for_it) {
   Machine machine = with_lease_and({vip});
   machine.tick(1s);
   EXPECT_TRUE(machine.at(1001ms, Done{}).empty());
@@ -307,7 +307,7 @@ TEST(Guardian, an_answer_that_nobody_asked_for_is_ignored) {
 
 // ---- what crmd is told
 
-TEST(Guardian, crmd_is_told_of_a_ladder_and_not_again_once_it_heard) {
+TEST(Guardian, crmd_is_told_of_a_teardown_and_not_again_once_it_heard) {
   Machine machine = with_lease_and({vip});
   machine.tick(1s);
   const auto effects = machine.at(1003ms, TeardownRan{true, ""});
@@ -320,7 +320,7 @@ TEST(Guardian, crmd_is_told_of_a_ladder_and_not_again_once_it_heard) {
   EXPECT_EQ(find<Tell>(machine.at(3s, CrmdHere{})), nullptr);
 }
 
-TEST(Guardian, a_crmd_that_comes_later_is_told_of_the_ladder_that_it_missed) {
+TEST(Guardian, a_crmd_that_comes_later_is_told_of_the_teardown_that_it_missed) {
   Machine machine = with_lease_and({vip});
   machine.at(500ms, CrmdGone{});
   machine.tick(1s);
@@ -355,7 +355,7 @@ TEST(Guardian, crmd_is_told_once_that_something_is_left_and_once_that_it_is_gone
 
 constexpr Settings with_watchdog{.watchdog_timeout = 3s, .watchdog_patience = 1s};
 
-TEST(Guardian, the_watchdog_is_petted_three_times_within_its_timeout) {
+TEST(Guardian, the_watchdog_is_fed_three_times_within_its_timeout) {
   Machine machine(with_watchdog);
   EXPECT_NE(find<FeedWatchdog>(machine.tick(0s)), nullptr);
   EXPECT_EQ(machine.guardian.next_deadline(), start + 1s);
@@ -363,7 +363,7 @@ TEST(Guardian, the_watchdog_is_petted_three_times_within_its_timeout) {
   EXPECT_NE(find<FeedWatchdog>(machine.tick(1s)), nullptr);
 }
 
-TEST(Guardian, the_watchdog_is_petted_while_the_lease_is_valid_and_after_a_ladder_that_left_nothing) {
+TEST(Guardian, the_watchdog_is_fed_while_the_lease_is_valid_and_after_a_teardown_that_left_nothing) {
   Machine machine = with_lease_and({vip}, with_watchdog);
   machine.at(900ms, LeaseUntil{start + 2s});
   EXPECT_NE(find<FeedWatchdog>(machine.tick(1s)), nullptr);
@@ -372,13 +372,13 @@ TEST(Guardian, the_watchdog_is_petted_while_the_lease_is_valid_and_after_a_ladde
   EXPECT_NE(find<FeedWatchdog>(machine.tick(10s)), nullptr);
 }
 
-TEST(Guardian, nobody_pets_the_watchdog_during_a_ladder) {
+TEST(Guardian, the_watchdog_is_not_fed_during_a_teardown) {
   Machine machine = with_lease_and({vip}, with_watchdog);
   EXPECT_EQ(find<FeedWatchdog>(machine.tick(1s)), nullptr);
   EXPECT_EQ(find<FeedWatchdog>(machine.at(1500ms, TeardownRan{false, "process 7"})), nullptr);
 }
 
-TEST(Guardian, the_watchdog_bites_when_a_ladder_leaves_something_for_too_long) {
+TEST(Guardian, the_watchdog_fires_when_a_teardown_leaves_something_for_too_long) {
   Machine machine = with_lease_and({vip}, with_watchdog);
   machine.tick(1s);
   for (Duration now = 1020ms; now < 1850ms; now += 100ms) {
@@ -389,10 +389,10 @@ TEST(Guardian, the_watchdog_bites_when_a_ladder_leaves_something_for_too_long) {
   machine.at(2020ms, TeardownRan{false, "process 7"});
   EXPECT_NE(find<StopFeeding>(effects), nullptr);
   EXPECT_TRUE(machine.guardian.stopped_feeding());
-  EXPECT_NE(find<RunTeardown>(machine.tick(2200ms)), nullptr) << "it goes on climbing until the machine is reset";
+  EXPECT_NE(find<RunTeardown>(machine.tick(2200ms)), nullptr) << "it keeps retrying until the machine is reset";
 }
 
-TEST(Guardian, a_watchdog_that_has_not_bitten_when_all_is_gone_is_petted_again) {
+TEST(Guardian, a_watchdog_that_has_not_fired_when_all_is_gone_is_fed_again) {
   Machine machine = with_lease_and({vip}, with_watchdog);
   machine.tick(1s);
   machine.at(1020ms, TeardownRan{false, "process 7"});
@@ -405,7 +405,7 @@ TEST(Guardian, a_watchdog_that_has_not_bitten_when_all_is_gone_is_petted_again) 
   EXPECT_FALSE(machine.guardian.stopped_feeding());
 }
 
-TEST(Guardian, without_a_watchdog_nothing_bites_and_the_ladder_goes_on) {
+TEST(Guardian, without_a_watchdog_nothing_fires_and_the_teardown_continues) {
   Machine machine = with_lease_and({vip});
   machine.tick(1s);
   for (Duration now = 1020ms; now < 9s; now += 200ms) {
@@ -449,7 +449,7 @@ TEST(Guardian, what_it_holds_is_written_down_for_the_next_one_before_it_is_accep
   EXPECT_TRUE(std::holds_alternative<Accept>(effects[1]));
 }
 
-TEST(Guardian, what_a_ladder_has_still_to_end_stays_written_down_beside_a_newer_list) {
+TEST(Guardian, what_a_teardown_has_still_to_end_stays_written_down_beside_a_newer_list) {
   Machine machine = with_lease_and({vip});
   machine.tick(1s);
   machine.at(1010ms, TeardownRan{false, "process 7"});
@@ -463,7 +463,7 @@ TEST(Guardian, what_a_ladder_has_still_to_end_stays_written_down_beside_a_newer_
   EXPECT_TRUE(machine.remembered.empty());
 }
 
-TEST(Guardian, goes_on_with_what_the_one_before_it_held_when_it_was_killed) {
+TEST(Guardian, continues_with_what_the_one_before_it_held_when_it_was_killed) {
   Machine machine;
   machine.at(0s, LeaseUntil{start + 1s});
   EXPECT_TRUE(machine.at(0s, Remembered{{vip}}).empty());
@@ -475,7 +475,7 @@ TEST(Guardian, that_begins_after_the_end_of_the_lease_ends_what_the_one_before_i
   Machine machine;
   machine.at(1s, LeaseUntil{start + 1s});
   EXPECT_NE(find<RunTeardown>(machine.at(1s, Remembered{{vip}})), nullptr);
-  EXPECT_EQ(find<FeedWatchdog>(machine.tick(1s)), nullptr) << "an armed watchdog goes on to count";
+  EXPECT_EQ(find<FeedWatchdog>(machine.tick(1s)), nullptr) << "an armed watchdog keeps counting";
   machine.at(1010ms, TeardownRan{true, ""});
   EXPECT_NE(find<FeedWatchdog>(machine.at(1011ms, Armed{3s})), nullptr);
   EXPECT_EQ(machine.guardian.next_deadline(), start + 2011ms);

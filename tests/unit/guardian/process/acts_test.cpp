@@ -23,7 +23,7 @@ TEST(Addresses, both_families_are_read_with_and_without_a_prefix) {
   EXPECT_NE(parse_active_ip("10.0.0.5"), parse_active_ip("10.0.0.6"));
 }
 
-TEST(Addresses, what_nobody_can_hold_is_no_address) {
+TEST(Addresses, what_nobody_can_hold_is_not_an_address) {
   for (const char* const text : {"", "vip", "10.0.0", "10.0.0.5x", "127.0.0.1", "127.1.2.3/8", "::1", "0.0.0.0", "::"})
     EXPECT_FALSE(parse_active_ip(text)) << text;
 }

@@ -71,7 +71,7 @@ TEST_F(LeaseFileTest, after_an_orderly_end_there_is_no_lease) {
   EXPECT_FALSE(LeaseFile::open(path)->until());
 }
 
-TEST_F(LeaseFileTest, a_file_that_is_no_page_becomes_one) {
+TEST_F(LeaseFileTest, a_file_that_is_not_a_page_becomes_one) {
   std::ofstream(path) << "something else";
   const auto page = LeaseFile::open(path);
   ASSERT_TRUE(page);

@@ -102,7 +102,7 @@ TEST_F(LeaseFilterTest, a_held_address_is_silent_when_its_lease_is_over_and_answ
   });
 }
 
-TEST_F(LeaseFilterTest, a_firewall_that_is_loaded_anew_does_not_end_it) {
+TEST_F(LeaseFilterTest, a_firewall_that_is_loaded_again_does_not_end_it) {
   in_own_network([this] {
     LeaseFilter filter(lease);
     filter.guard({vip});

@@ -57,7 +57,7 @@ TEST(AgentMetaData, are_read_whatever_doctype_they_carry) {
   EXPECT_EQ(data->actions.at(2), (cib::AgentAction{"monitor", "10s", "10s", "Promoted", "0"}));
 }
 
-TEST(AgentMetaData, that_are_no_meta_data_are_refused_by_name) {
+TEST(AgentMetaData, that_are_invalid_are_refused_by_name) {
   for (const char* const text : {"", "no xml", "<resource-agent>", "<other/>"}) {
     const auto data = cib::parse_agent_meta_data(text, "the meta-data of x");
     ASSERT_FALSE(data) << text;

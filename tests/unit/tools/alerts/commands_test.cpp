@@ -17,7 +17,7 @@ std::string listed(Shop& shop) {
 
 TEST(AlertCommands, add_and_remove_recipients) {
   Shop shop;
-  EXPECT_TRUE(listed(shop).starts_with("Nobody"));
+  EXPECT_TRUE(listed(shop).starts_with("No recipient"));
   EXPECT_EQ(remove_recipient(shop.here, "ann@example.org"), exit_code::no_such);
   EXPECT_EQ(add_recipient(shop.here, {"ann@example.org", "smtp://mail:25", "db@example.org"}), 0);
   EXPECT_EQ(add_recipient(shop.here, {"https://chat.example.org/hook?a=1&b=2", "", ""}), 0);
@@ -25,14 +25,14 @@ TEST(AlertCommands, add_and_remove_recipients) {
   EXPECT_EQ(listed(shop), "ann@example.org\nhttps://chat.example.org/hook?a=1&b=2\n");
   EXPECT_EQ(remove_recipient(shop.here, "ann@example.org"), 0);
   EXPECT_EQ(remove_recipient(shop.here, "https://chat.example.org/hook?a=1&b=2"), 0);
-  EXPECT_TRUE(listed(shop).starts_with("Nobody"));
+  EXPECT_TRUE(listed(shop).starts_with("No recipient"));
   EXPECT_EQ(shop.daemon.document.find("<alert "), std::string::npos) << "crmd would run systole-alerts for nothing";
 }
 
-TEST(AlertCommands, refuse_what_is_no_recipient) {
+TEST(AlertCommands, refuse_what_is_not_a_recipient) {
   Shop shop;
   EXPECT_EQ(add_recipient(shop.here, {"ann", "", ""}), exit_code::usage);
-  EXPECT_TRUE(listed(shop).starts_with("Nobody"));
+  EXPECT_TRUE(listed(shop).starts_with("No recipient"));
 }
 
 TEST(Alerts, inherit_the_settings_of_the_alert) {

@@ -55,7 +55,7 @@ TEST_F(DutyTest, a_retry_that_fails_in_a_new_way_is_not_a_new_incident) {
   EXPECT_EQ(due(400, 500, lacking), 410);
 }
 
-TEST_F(DutyTest, one_that_goes_on_is_told_after_a_minute) {
+TEST_F(DutyTest, one_that_continues_is_told_after_a_minute) {
   for (std::int64_t second = 100; second < 300; second += 5) happens(second, Happened::failed);
   EXPECT_EQ(due(100, 300, lacking), 160);
 }

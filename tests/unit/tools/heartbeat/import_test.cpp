@@ -51,7 +51,7 @@ class ImportTest : public testing::Test {
   const fs::path folder_ = fs::temp_directory_path() / ("systole-import-" + std::to_string(::getpid()));
   BusyDaemon daemon_;
   ImportOptions options_;
-  Surroundings here_;
+  ToolContext here_;
 };
 
 TEST_F(ImportTest, merges_again_what_changed_in_the_meantime) {

@@ -196,7 +196,8 @@ std::string damage(std::string text, std::mt19937& dice) {
 
 /// The seed is fixed, so that a failure is caused by the commit. For others, use --gtest_shuffle --gtest_repeat=N.
 TEST(HeartbeatSamples, damaged_files_give_an_error_or_a_valid_cluster) {
-  const auto seed = static_cast<unsigned>(GTEST_FLAG_GET(shuffle) ? testing::UnitTest::GetInstance()->random_seed() : 1);
+  const auto seed =
+      static_cast<unsigned>(GTEST_FLAG_GET(shuffle) ? testing::UnitTest::GetInstance()->random_seed() : 1);
   fmt::print("seed {}\n", seed);
   std::mt19937 dice(seed);
   const std::vector<Sample> all = samples();

@@ -20,7 +20,7 @@ struct Said {
 };
 
 /// Runs a command in the scene.
-Said say(const Scene& scene, const std::function<int(Surroundings& here)>& command) {
+Said say(const Scene& scene, const std::function<int(ToolContext& here)>& command) {
   Shop shop;
   scene.happens(shop);
   const int code = command(shop.here);
@@ -30,7 +30,7 @@ Said say(const Scene& scene, const std::function<int(Surroundings& here)>& comma
 void at_once(Duration) {}
 
 Said standby_of_primary(const Scene& scene) {
-  return say(scene, [](Surroundings& here) {
+  return say(scene, [](ToolContext& here) {
     StandbyOptions options;
     options.node = "n1";
     return standby(here, options, at_once);
@@ -39,7 +39,7 @@ Said standby_of_primary(const Scene& scene) {
 
 /// `systole mysql switch` does the same after its own checks.
 Said move_to_replica(const Scene& scene) {
-  return say(scene, [](Surroundings& here) {
+  return say(scene, [](ToolContext& here) {
     MoveOptions options;
     options.resource = "db-clone";
     options.node = "n2";
@@ -48,7 +48,7 @@ Said move_to_replica(const Scene& scene) {
 }
 
 Said wait_for_redundancy(const Scene& scene) {
-  return say(scene, [](Surroundings& here) { return wait_until_ready(here, 2s, at_once); });
+  return say(scene, [](ToolContext& here) { return wait_until_ready(here, 2s, at_once); });
 }
 
 /// What `systole mysql` sees on n1.

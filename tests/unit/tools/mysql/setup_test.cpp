@@ -129,7 +129,7 @@ TEST(MysqlSetupCib, what_was_made_goes_with_the_constraints_of_others_that_name_
   EXPECT_TRUE(left->colocations.empty() && left->orders.empty());
 }
 
-TEST(MysqlSetupCib, a_failure_is_what_has_a_reason_and_a_code_that_is_no_state) {
+TEST(MysqlSetupCib, a_failure_is_what_has_a_reason_and_a_code_that_is_not_a_state) {
   const std::string status =
       R"(<lrm_resource id="db" class="ocf"><lrm_rsc_op id="a" operation="monitor" rc-code="7" exit-reason="no"/>)"
       R"(<lrm_rsc_op id="b" operation="start" rc-code="5" exit-reason="no &quot;user&quot;"/></lrm_resource>)"

@@ -64,7 +64,7 @@ TEST(MysqlSwitch, waits_a_moment_for_what_speaks_against_it_to_be_over) {
   starting.notices.erase("n1");
   MysqlOptions options;
   options.to = "n1";
-  Surroundings here;
+  ToolContext here;
   int looks = 0;
   EXPECT_EQ(switch_over(here, options, starting, [&] { return ++looks < 3 ? starting : healthy(); }), 0) << here.err;
   EXPECT_TRUE(has_facts(here.out, {"n1", "already"}));
@@ -91,7 +91,7 @@ TEST(MysqlSwitch, is_refused_without_the_clusters_record) {
 
 TEST(MysqlStatus, of_a_node_that_is_cut_off_claims_nothing_of_the_others) {
   test::FakeDaemon daemon;
-  Surroundings here;
+  ToolContext here;
   here.daemon = &daemon;
   EXPECT_FALSE(is_cut_off(here));
   daemon.cluster.nodes.front().joined = false;
@@ -113,7 +113,7 @@ TEST(MysqlStatus, of_a_node_that_is_cut_off_claims_nothing_of_the_others) {
 
 TEST(MysqlCommands, on_a_witness_name_the_nodes_with_databases) {
   test::FakeDaemon daemon;
-  Surroundings here;
+  ToolContext here;
   EXPECT_EQ(refusal_of_witness(here), "") << "the cluster manager is Pacemaker, or does not run";
   here.daemon = &daemon;
   EXPECT_EQ(refusal_of_witness(here), "");

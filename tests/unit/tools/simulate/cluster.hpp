@@ -55,7 +55,7 @@ inline World world_of(const std::string& text) {
 }
 
 inline std::string status_of(const World& world) {
-  return show_status(scheduler::picture_of(world.view()));
+  return show_status(scheduler::snapshot_of(world.view()));
 }
 
 }  // namespace systole::tools::test

@@ -45,7 +45,7 @@ class CrmSimulate : public testing::Test {
   bool says(std::string_view text) const { return here_.out.find(text) != std::string::npos; }
 
   test::FakeDaemon daemon_;
-  Surroundings here_;
+  ToolContext here_;
   const std::string folder_ = testing::TempDir() + "crm_simulate." + std::to_string(::getpid());
 };
 
@@ -208,7 +208,7 @@ TEST_F(WhatIf, a_node_that_dies_leaves_its_resources_to_the_other_one) {
 }
 
 /// The status may contain a witness, which the configuration does not list.
-TEST_F(WhatIf, a_witness_is_no_place_for_a_resource) {
+TEST_F(WhatIf, a_witness_is_not_a_place_for_a_resource) {
   std::string text = cib(monitored("a"), started("a"));
   text.insert(text.rfind("</status>"),
               R"(<node_state id="3" uname="mon" in_ccm="false" crmd="offline" join="down" expected="down"/>)");

@@ -45,7 +45,7 @@ TEST(Events, a_failed_monitor_counts_and_its_resource_is_recovered) {
             "  * Injecting attribute fail-count-a#monitor_10000=value++ into /node_state '1'\n"
             "  * Injecting attribute last-failure-a#monitor_10000=1000000 into /node_state '1'");
   EXPECT_NE(status_of(world).find("FAILED n1"), std::string::npos) << status_of(world);
-  EXPECT_EQ(show_changes(scheduler::schedule_in_full(world.view()).picture), "  * Recover    a       (    n1 )\n");
+  EXPECT_EQ(show_changes(scheduler::schedule_in_full(world.view()).snapshot), "  * Recover    a       (    n1 )\n");
 }
 
 TEST(Events, a_node_that_left_runs_nothing_and_one_that_failed_is_gone) {
@@ -63,7 +63,7 @@ TEST(Events, a_node_that_left_runs_nothing_and_one_that_failed_is_gone) {
   Events fails;
   fails.fails = {NodeName{"n1"}};
   ASSERT_TRUE(failed.happen(fails));
-  EXPECT_EQ(show_changes(scheduler::schedule_in_full(failed.view()).picture), "  * Start      a       (    n2 )\n");
+  EXPECT_EQ(show_changes(scheduler::schedule_in_full(failed.view()).snapshot), "  * Start      a       (    n2 )\n");
 }
 
 TEST(Events, a_name_that_nothing_bears_is_refused) {
@@ -86,7 +86,7 @@ TEST(Events, an_action_that_fails_ends_the_transition) {
   EXPECT_EQ(lines.back(), "  * Injecting attribute last-failure-a#start_0=1000000 into /node_state '1'");
   // As in Debian's crm_simulate, one failed start does not ban the resource. Only the controller sets the fail count to
   // INFINITY.
-  EXPECT_EQ(show_changes(scheduler::schedule_in_full(world.view()).picture), "  * Recover    a       (    n1 )\n");
+  EXPECT_EQ(show_changes(scheduler::schedule_in_full(world.view()).snapshot), "  * Recover    a       (    n1 )\n");
 }
 
 TEST(Events, what_comes_of_it_can_be_written_and_read_again) {

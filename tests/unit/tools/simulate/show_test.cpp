@@ -14,7 +14,7 @@ namespace {
 using test::cib, test::primitive, test::started, test::status_of, test::world_of;
 
 std::string changes_of(const World& world) {
-  return show_changes(scheduler::schedule_in_full(world.view()).picture);
+  return show_changes(scheduler::schedule_in_full(world.view()).snapshot);
 }
 
 TEST(Simulate, shows_where_everything_is) {
@@ -72,11 +72,11 @@ TEST(Simulate, says_what_is_wrong_with_its_input) {
 }
 
 TEST(Simulate, draws_what_is_to_be_done_and_in_red_what_cannot_be) {
-  scheduler::Picture picture;
-  picture.points = {
+  scheduler::PlanSnapshot snapshot;
+  snapshot.points = {
       {.name = "a_start_0 n1"}, {.name = "g_running_0", .pseudo = true}, {.name = "b_start_0 n1", .done = false}};
-  picture.arrows = {{0, 1}, {0, 2}};
-  EXPECT_EQ(show_graph(picture),
+  snapshot.arrows = {{0, 1}, {0, 2}};
+  EXPECT_EQ(show_graph(snapshot),
             " digraph \"g\" {\n"
             "\"a_start_0 n1\" [ style=bold color=\"green\" fontcolor=\"black\"]\n"
             "\"g_running_0\" [ style=bold color=\"green\" fontcolor=\"orange\"]\n"
@@ -88,10 +88,10 @@ TEST(Simulate, draws_what_is_to_be_done_and_in_red_what_cannot_be) {
 
 TEST(Simulate, names_the_points_of_a_graph_as_pacemaker_does) {
   const World world = world_of(cib(primitive("a"), started("a")));
-  const scheduler::Picture picture = scheduler::schedule_in_full(world.view()).picture;
-  EXPECT_EQ(show_graph(picture),
+  const scheduler::PlanSnapshot snapshot = scheduler::schedule_in_full(world.view()).snapshot;
+  EXPECT_EQ(show_graph(snapshot),
             " digraph \"g\" {\n\"a_monitor_0 n2\" [ style=bold color=\"green\" fontcolor=\"black\"]\n}\n");
-  EXPECT_NE(show_graph(picture, true).find("\"a_stop_0 n1\" [ style=dashed color=\"blue\" fontcolor=\"black\"]"),
+  EXPECT_NE(show_graph(snapshot, true).find("\"a_stop_0 n1\" [ style=dashed color=\"blue\" fontcolor=\"black\"]"),
             std::string::npos)
       << "all that was thought of";
 }

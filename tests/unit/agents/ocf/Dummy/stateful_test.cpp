@@ -74,7 +74,7 @@ TEST_F(StatefulAgent, restores_the_score_in_a_probe_only) {
   EXPECT_EQ(file("calls"), "-p --update=5\n");
 }
 
-TEST_F(StatefulAgent, goes_on_without_a_manager) {
+TEST_F(StatefulAgent, continues_without_a_manager) {
   put("crm_attribute", "#!/bin/sh\necho no >&2; exit 102\n", 0755);
   ASSERT_EQ(::chmod((folder_ + "/crm_attribute").c_str(), 0755), 0);
   for (const char* const action : {"start", "promote", "demote", "stop"}) EXPECT_EQ(run(action), OcfCode::ok);

@@ -124,7 +124,7 @@ TEST(Resident, takes_a_question_of_another_for_no_claim) {
   EXPECT_EQ(life.state().conflict, std::nullopt);
 }
 
-TEST(Resident, reports_a_fault_once_and_announces_anew_when_it_is_over) {
+TEST(Resident, reports_a_fault_once_and_announces_again_when_it_is_over) {
   Life life;
   life.pass(10s);
   life.announced.clear();

@@ -113,7 +113,7 @@ TEST(RowEvents, that_cannot_be_compared_beyond_doubt_are_refused) {
   for (const auto& [name, events] : all) EXPECT_FALSE(read(file(events))) << name;
 }
 
-TEST(RowEvents, of_a_file_that_is_cut_or_damaged_anywhere_are_no_crash_and_never_others) {
+TEST(RowEvents, of_a_damaged_file_are_never_misread) {
   const Text whole = file(gtid(5) + table() + rows(23, row(9, "word")) + xid());
   ASSERT_TRUE(read(whole));
   for (std::size_t length = 0; length < whole.size(); ++length) EXPECT_FALSE(read(whole.substr(0, length))) << length;

@@ -42,7 +42,7 @@ TEST(EndpointDecision, a_replica_is_a_replica_and_a_reader_and_no_primary) {
   EXPECT_TRUE(has(said, "192.0.2.2")) << said.body;
 }
 
-TEST(EndpointDecision, a_writable_server_is_no_primary_when_the_record_names_another_node) {
+TEST(EndpointDecision, a_writable_server_is_not_a_primary_when_the_record_names_another_node) {
   Seen seen = sound_primary();
   seen.record.primary = "n2";
   for (const Question& question : {primary, read_only, health}) {
@@ -68,13 +68,13 @@ TEST(EndpointDecision, the_record_alone_makes_no_primary) {
 
 TEST(EndpointDecision, a_helper_that_knows_of_a_successor_is_believed) {
   Seen seen = sound_primary();
-  seen.helper->state = mysql::LineageState::outdated;
+  seen.helper->state = mysql::SyncState::outdated;
   EXPECT_EQ(answer(primary, seen).status, 503U);
 }
 
 TEST(EndpointDecision, a_primary_whose_writers_wait_is_still_the_primary_and_says_so) {
   Seen seen = sound_primary();
-  seen.helper->state = mysql::LineageState::stalled;
+  seen.helper->state = mysql::SyncState::stalled;
   const Answer said = answer(primary, seen);
   EXPECT_EQ(said.status, 200U);
   EXPECT_TRUE(has(said, "writers")) << said.body;
@@ -100,7 +100,7 @@ TEST(EndpointDecision, what_was_last_known_of_a_silent_server_is_not_told_as_tru
   EXPECT_EQ(answer(primary, seen).status, 503U);
 }
 
-TEST(EndpointDecision, a_read_only_server_that_follows_nobody_is_no_replica) {
+TEST(EndpointDecision, a_read_only_server_that_follows_nobody_is_not_a_replica) {
   Seen seen = sound_replica();
   seen.stream.reset();
   for (const Question& question : {primary, replica, read_only, health}) EXPECT_EQ(answer(question, seen).status, 503U);

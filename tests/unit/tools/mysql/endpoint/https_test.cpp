@@ -6,7 +6,6 @@
 #include <filesystem>
 
 #include "agents/kit/paths.hpp"
-#include "common/clock/clock.hpp"
 #include "agents/ocf/mysql-endpoint/probe.hpp"
 #include "common/clock/clock.hpp"
 #include "common/tls/certificate.hpp"

@@ -46,7 +46,7 @@ TEST(EndpointParameters, of_several_one_must_be_named_by_its_id_or_its_clones) {
   EXPECT_EQ(choose(two, "db-clone")->resource, "db");
 }
 
-TEST(EndpointParameters, what_is_no_database_is_not_taken) {
+TEST(EndpointParameters, what_is_not_a_database_is_not_taken) {
   EXPECT_EQ(choose(clone("db"), "vip").error().code, Errc::not_found);
   EXPECT_EQ(choose("").error().code, Errc::not_found);
 }
@@ -66,7 +66,7 @@ TEST(EndpointParameters, a_set_with_a_rule_counts_on_its_node_alone) {
   EXPECT_EQ(choose(clone("db", special), {}, "n2")->values.at("socket"), "/run/other");
 }
 
-TEST(EndpointParameters, what_is_no_configuration_is_an_error) {
+TEST(EndpointParameters, what_is_not_a_configuration_is_an_error) {
   EXPECT_FALSE(read_printed("<configuration>"));
   EXPECT_FALSE(read_printed(""));
 }

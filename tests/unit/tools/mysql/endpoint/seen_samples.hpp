@@ -24,7 +24,7 @@ inline Seen sound_replica() {
           .stream = sound_stream(),
           .applied = *mysql::parse_gtids("0-2-100"),
           .record = {.epoch = 7, .sequence = 12, .primary = "n2", .in_sync = "n1"},
-          .helper = mysql::HelperState{.state = mysql::LineageState::in_sync, .since = "2026-11-29 14:00:00"},
+          .helper = mysql::HelperState{.state = mysql::SyncState::in_sync, .since = "2026-11-29 14:00:00"},
           .since = "2026-11-29T14:00:01Z"};
 }
 
@@ -34,7 +34,7 @@ inline Seen sound_primary() {
   seen.writable = true;
   seen.record.primary = "n1";
   seen.record.in_sync = "n2";
-  seen.helper->state = mysql::LineageState::sync;
+  seen.helper->state = mysql::SyncState::sync;
   return seen;
 }
 

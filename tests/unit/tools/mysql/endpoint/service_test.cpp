@@ -35,7 +35,7 @@ TEST_F(EndpointService, what_is_not_understood_has_its_own_status) {
   }
 }
 
-TEST_F(EndpointService, what_is_no_http_is_refused) {
+TEST_F(EndpointService, what_is_not_http_is_refused) {
   for (const char* const bytes :
        {"\r\n\r\n\r\n", "GET\r\n\r\n", "GET /primary\r\n\r\n", "GET /primary HTTP/9.9\r\n\r\n",
         "GET / x HTTP/1.1\r\n\r\n", "\x16\x03\x01\x02\x01\x01\xfc\x03\x03", "GET /primary HTTP/1.1\r\nno colon\r\n\r\n",
@@ -114,7 +114,7 @@ TEST_F(EndpointService, a_database_that_hangs_is_a_503_in_bounded_time) {
   EXPECT_TRUE(is(answer, 200)) << answer;
 }
 
-TEST(EndpointListen, what_is_no_address_is_refused) {
+TEST(EndpointListen, what_is_not_an_address_is_refused) {
   boost::asio::io_context context;
   SharedLook look(
       context, {}, [] { return Seen{}; }, [](const Seen&) {});

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Copies the plan into plain values. Makes no decisions.
-#include "crmd/scheduler/picture.hpp"
+#include "crmd/scheduler/snapshot.hpp"
 
 #include <fmt/format.h>
 
@@ -33,8 +33,8 @@ std::string name_of(const Item& item) {
   return item.primitive->id.value;
 }
 
-void copy_acts(const Plan& plan, const Item& item, ShownResource& shown) {
-  for (const Act* act : item.acts) {
+void copy_actions(const Plan& plan, const Item& item, ShownResource& shown) {
+  for (const PlanAction* act : item.acts) {
     const NodeName node = act->node == nowhere ? NodeName{} : plan.nodes[std::size_t(act->node)].name;
     shown.acts.push_back({.task = std::string(to_words(act->task)),
                           .node = node,
@@ -81,7 +81,7 @@ ShownResource shown(const Plan& plan, const Item& item) {
     for (const int node : known_on(item)) seen.possible_on.push_back(plan.nodes[std::size_t(node)].name);
   seen.next_role = item.next();
   if (item.allocated != nowhere) seen.next_node = plan.nodes[std::size_t(item.allocated)].name;
-  copy_acts(plan, item, seen);
+  copy_actions(plan, item, seen);
   return seen;
 }
 
@@ -96,7 +96,7 @@ bool has_another_name(const Item& item) {
   return !item.named.value.empty() && item.named.value != item.id;
 }
 
-std::string task_name(const Act& act) {
+std::string task_name(const PlanAction& act) {
   switch (act.task) {
     case Task::monitor:
     case Task::cancel:
@@ -126,7 +126,7 @@ std::string task_name(const Act& act) {
   return "";
 }
 
-std::string point_name(const Plan& plan, const Act& act) {
+std::string point_name(const Plan& plan, const PlanAction& act) {
   if (act.task == Task::boundary) return act.name;
   const std::string node = act.node == nowhere ? act.item->leaf() ? "<none>" : "" : plan.node_name(act.node);
   if (act.task == Task::fence) return fmt::format("stonith '{}' {}", plan.options.stonith_action, node);
@@ -136,66 +136,66 @@ std::string point_name(const Plan& plan, const Act& act) {
 }
 
 /// Boundaries and notifications that are not needed are left out.
-void copy_graph(const Plan& plan, Picture& picture) {
-  std::map<const Act*, std::size_t> places;
-  for (const Act& act : plan.acts) {
+void copy_graph(const Plan& plan, PlanSnapshot& snapshot) {
+  std::map<const PlanAction*, std::size_t> places;
+  for (const PlanAction& act : plan.acts) {
     const bool done = stays(act);
     const bool managed = !act.item->leaf() || act.item->managed || act.item == &plan.cluster;
     const bool point = act.task == Task::boundary || act.task == Task::notify;
     if (!done && point) continue;
-    places[&act] = picture.points.size();
-    picture.points.push_back({.name = point_name(plan, act),
-                              .done = done,
-                              .optional = act.optional,
-                              .managed = managed,
-                              .pseudo = act.pseudo});
+    places[&act] = snapshot.points.size();
+    snapshot.points.push_back({.name = point_name(plan, act),
+                               .done = done,
+                               .optional = act.optional,
+                               .managed = managed,
+                               .pseudo = act.pseudo});
   }
   std::set<std::pair<std::size_t, std::size_t>> arrows;
   for (const Edge& each : plan.edges) {
     const auto first = places.find(each.first), then = places.find(each.then);
     if (first != places.end() && then != places.end()) arrows.emplace(first->second, then->second);
   }
-  picture.arrows.assign(arrows.begin(), arrows.end());
+  snapshot.arrows.assign(arrows.begin(), arrows.end());
 }
 
 }  // namespace
 
-Picture draw(const Plan& plan) {
-  Picture picture;
-  picture.maintenance = plan.options.maintenance;
-  picture.stops_all = plan.options.stop_all;
+PlanSnapshot draw(const Plan& plan) {
+  PlanSnapshot snapshot;
+  snapshot.maintenance = plan.options.maintenance;
+  snapshot.stops_all = plan.options.stop_all;
   for (std::size_t index = 0; index < plan.nodes.size(); ++index) {
     const PlanNode& node = plan.nodes[index];
-    picture.nodes.push_back({.name = node.name,
-                             .online = node.online,
-                             .standby = node.standby,
-                             .standby_on_fail = node.standby_on_fail,
-                             .maintenance = node.maintenance,
-                             .unclean = node.unclean,
-                             .pending = node.pending,
-                             .busy = is_busy(plan, int(index)),
-                             .attributes = node.attributes});
+    snapshot.nodes.push_back({.name = node.name,
+                              .online = node.online,
+                              .standby = node.standby,
+                              .standby_on_fail = node.standby_on_fail,
+                              .maintenance = node.maintenance,
+                              .unclean = node.unclean,
+                              .pending = node.pending,
+                              .busy = is_busy(plan, int(index)),
+                              .attributes = node.attributes});
   }
   for (const Seen& seen : plan.histories) {
     const cib::NodeState* state = plan.nodes[std::size_t(seen.node)].state;
     const ResourceId& id = history_on(*seen.item, seen.node);
     const Score count = state == nullptr ? Score{} : cib::fail_count(*state, id);
     if (count.points > 0)
-      picture.nodes[std::size_t(seen.node)].failures.push_back(
+      snapshot.nodes[std::size_t(seen.node)].failures.push_back(
           {id, seen.item->migration_threshold, count, cib::last_failure(*state, id)});
   }
-  for (const Act* act : plan.cluster.acts) {
+  for (const PlanAction* act : plan.cluster.acts) {
     if (act->task != Task::fence) continue;
-    ShownNode& node = picture.nodes[std::size_t(act->node)];
+    ShownNode& node = snapshot.nodes[std::size_t(act->node)];
     node.fenced = plan.options.stonith_action;
     node.fence_why = act->reason;
   }
-  copy_graph(plan, picture);
-  picture.scores = plan.scores;
+  copy_graph(plan, snapshot);
+  snapshot.scores = plan.scores;
   std::vector<const Item*> roots(plan.roots.begin(), plan.roots.end());
   std::ranges::stable_sort(roots, [](const Item* a, const Item* b) { return a->priority > b->priority; });
-  for (const Item* root : roots) picture.resources.push_back(shown(plan, *root));
-  return picture;
+  for (const Item* root : roots) snapshot.resources.push_back(shown(plan, *root));
+  return snapshot;
 }
 
 }  // namespace systole::scheduler

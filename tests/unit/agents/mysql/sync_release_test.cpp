@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Tests when the primary continues without its replica: only after no node can rely on that replica, and then at once.
-#include "tests/unit/agents/mysql/lineage_story.hpp"
+#include "tests/unit/agents/mysql/sync_story.hpp"
 
 namespace systole::mysql {
 namespace {
@@ -19,11 +19,11 @@ TEST_F(ReleaseStory, writers_are_released_only_after_the_record_says_that_the_re
   ASSERT_NE(find<WriteRecord>(out), nullptr);
   EXPECT_EQ(find<SetSource>(out), nullptr);
   EXPECT_FALSE(find<WriteRecord>(out)->own_first);
-  EXPECT_EQ(lineage_->state(), LineageState::stalled);
+  EXPECT_EQ(coordinator_->state(), SyncState::stalled);
   const Effects done = written(*find<WriteRecord>(out));
   ASSERT_NE(find<SetSource>(done), nullptr);
   EXPECT_FALSE(find<SetSource>(done)->on);
-  EXPECT_EQ(lineage_->state(), LineageState::solo);
+  EXPECT_EQ(coordinator_->state(), SyncState::solo);
 }
 
 TEST_F(ReleaseStory, a_stopped_member_is_asked_to_give_up_its_place_while_writers_wait) {
@@ -48,7 +48,7 @@ TEST_F(ReleaseStory, an_unknown_or_refused_release_releases_nobody) {
     ASSERT_NE(find<WriteRecord>(out), nullptr);
     const Effects after = tell(WriteEnded{.wanted = find<WriteRecord>(out)->wanted, .outcome = outcome});
     EXPECT_EQ(find<SetSource>(after), nullptr);
-    EXPECT_EQ(lineage_->state(), LineageState::stalled);
+    EXPECT_EQ(coordinator_->state(), SyncState::stalled);
   }
 }
 
@@ -106,7 +106,7 @@ TEST_F(ReleaseStory, whoever_was_out_when_it_was_given_up_must_be_out_still_when
   for (int i = 0; i < 50; ++i) {
     const Effects waiting = look();
     EXPECT_EQ(find<SetSource>(waiting), nullptr);
-    EXPECT_EQ(find<KeepOwn>(waiting), nullptr) << "a helper that begins anew would not ask";
+    EXPECT_EQ(find<KeepOwn>(waiting), nullptr) << "a helper that restarts would not ask";
   }
   cluster_.fenced = {"n2"};
   Effects done;
@@ -126,7 +126,7 @@ TEST_F(ReleaseStory, a_replica_that_is_stopped_in_order_keeps_no_writer_waiting)
   for (int i = 0; i < 20 && find<SetSource>(out) == nullptr; ++i) {
     out = look();
     if (const WriteRecord* const write = find<WriteRecord>(out)) out = written(*write);
-    if (lineage_->record().sequence >= 2) cluster_.members = {"n1"};
+    if (coordinator_->record().sequence >= 2) cluster_.members = {"n1"};
   }
   ASSERT_NE(find<SetSource>(out), nullptr);
   EXPECT_FALSE(find<SetSource>(out)->on);

@@ -6,22 +6,22 @@
 
 #include <algorithm>
 
-#include "agents/mysql/failover/lineage.hpp"
+#include "agents/mysql/failover/sync_coordinator.hpp"
 
 namespace systole::mysql::test {
 
-using Effects = std::vector<LineageEffect>;
+using Effects = std::vector<SyncEffect>;
 
 template <class T>
 const T* find(const Effects& effects) {
-  for (const LineageEffect& effect : effects)
+  for (const SyncEffect& effect : effects)
     if (const T* const found = std::get_if<T>(&effect)) return found;
   return nullptr;
 }
 
 template <class T>
 std::ptrdiff_t index_of(const Effects& effects) {
-  const auto found = std::ranges::find_if(effects, [](const LineageEffect& e) { return std::holds_alternative<T>(e); });
+  const auto found = std::ranges::find_if(effects, [](const SyncEffect& e) { return std::holds_alternative<T>(e); });
   return found == effects.end() ? -1 : found - effects.begin();
 }
 
@@ -35,16 +35,16 @@ class Story : public ::testing::Test {
     cluster_.own = own_;
     cluster_.members = cluster_.seen = {"n1", "n2"};
     cluster_.majority = majority;
-    lineage_.emplace(LineageRules{.self = "n1", .durability = durability, .instances = instances}, own_, now_);
+    coordinator_.emplace(SyncRules{.self = "n1", .durability = durability, .instances = instances}, own_, now_);
   }
 
-  Effects tell(const LineageEvent& event) { return lineage_->step(now_, event); }
+  Effects tell(const SyncEvent& event) { return coordinator_->step(now_, event); }
   /// Advances the clock, reports the state of the server, and reports that of the cluster if the helper asks for it.
   Effects look(Duration later = 100ms) {
     now_ += later;
     Effects out = tell(server_);
     if (find<ReadCluster>(out) != nullptr)
-      for (LineageEffect& more : tell(cluster_)) out.push_back(std::move(more));
+      for (SyncEffect& more : tell(cluster_)) out.push_back(std::move(more));
     return out;
   }
 
@@ -69,7 +69,7 @@ class Story : public ::testing::Test {
   Record own_;
   SeenServer server_;
   SeenCluster cluster_;
-  std::optional<Lineage> lineage_;
+  std::optional<SyncCoordinator> coordinator_;
 };
 
 }  // namespace systole::mysql::test

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Tests the decisions of the resident helper.
-#include "tests/unit/agents/mysql/lineage_story.hpp"
+#include "tests/unit/agents/mysql/sync_story.hpp"
 
 namespace systole::mysql {
 namespace {
@@ -28,7 +28,7 @@ TEST_F(Story, a_replica_is_written_down_only_after_the_barrier_came_back_and_the
   ASSERT_NE(find<WriteRecord>(confirmed), nullptr);
   EXPECT_EQ(to_string(find<WriteRecord>(confirmed)->wanted), "e=1 q=1 p=n1 s=n2");
   EXPECT_TRUE(find<WriteRecord>(confirmed)->own_first);
-  EXPECT_EQ(lineage_->state(), LineageState::sync);
+  EXPECT_EQ(coordinator_->state(), SyncState::sync);
 }
 
 TEST_F(Story, an_unknown_write_of_a_new_replica_counts_as_written) {
@@ -42,8 +42,8 @@ TEST_F(Story, an_unknown_write_of_a_new_replica_counts_as_written) {
   tell(BarrierEnded{true});
   look();
   tell(Confirmed{true});
-  tell(WriteEnded{.wanted = lineage_->record(), .outcome = Outcome::unknown});
-  EXPECT_EQ(lineage_->state(), LineageState::sync);
+  tell(WriteEnded{.wanted = coordinator_->record(), .outcome = Outcome::unknown});
+  EXPECT_EQ(coordinator_->state(), SyncState::sync);
   server_.source_on = true;
   EXPECT_EQ(find<SetSource>(look()), nullptr);
 }
@@ -98,7 +98,7 @@ TEST_F(Story, a_commit_that_is_acknowledged_in_time_changes_nothing) {
   make_primary();
   server_ = {.alive = true, .answers = true, .writable = true, .source_on = true, .clients = 1, .longest_wait = 900ms};
   for (int i = 0; i < 100; ++i) EXPECT_EQ(find<WriteRecord>(look()), nullptr);
-  EXPECT_EQ(lineage_->state(), LineageState::sync);
+  EXPECT_EQ(coordinator_->state(), SyncState::sync);
 }
 
 TEST_F(Story, who_learns_that_another_was_promoted_is_killed_at_once) {
@@ -111,7 +111,7 @@ TEST_F(Story, who_learns_that_another_was_promoted_is_killed_at_once) {
   for (int i = 0; i < 20 && find<KillServer>(out) == nullptr; ++i) out = look();
   EXPECT_NE(find<KillServer>(out), nullptr);
   EXPECT_EQ(find<SetSource>(out), nullptr);
-  EXPECT_EQ(lineage_->state(), LineageState::outdated);
+  EXPECT_EQ(coordinator_->state(), SyncState::outdated);
 }
 
 TEST_F(Story, a_server_that_was_just_promoted_is_not_judged_by_an_old_record) {
@@ -122,7 +122,7 @@ TEST_F(Story, a_server_that_was_just_promoted_is_not_judged_by_an_old_record) {
   cluster_.own = *cluster_.shared;
   server_ = {.alive = true, .answers = true, .writable = true};
   for (int i = 0; i < 20; ++i) EXPECT_EQ(find<KillServer>(look()), nullptr);
-  EXPECT_EQ(lineage_->state(), LineageState::solo);
+  EXPECT_EQ(coordinator_->state(), SyncState::solo);
 }
 
 TEST_F(Story, a_replica_whose_server_ends_gives_up_its_place_while_its_primary_lives) {
@@ -165,7 +165,7 @@ TEST_F(Story, a_replica_that_receives_nothing_gives_up_its_place_when_it_is_aske
   EXPECT_EQ(to_string(find<WriteRecord>(out)->wanted), "e=1 q=2 p=n2 s=-");
 }
 
-TEST_F(Story, a_replica_that_receives_all_gives_up_its_place_when_its_primary_goes_on_waiting_for_it) {
+TEST_F(Story, a_replica_that_receives_all_gives_up_its_place_when_its_primary_continues_waiting_for_it) {
   for (const bool stalled : {true, false}) {
     begin("e=1 q=1 p=n2 s=n1", Durability::lossless, false);
     make_replica();
@@ -176,7 +176,7 @@ TEST_F(Story, a_replica_that_receives_all_gives_up_its_place_when_its_primary_go
     ASSERT_EQ(find<WriteRecord>(out) != nullptr, stalled);
     if (!stalled) continue;
     EXPECT_EQ(to_string(find<WriteRecord>(out)->wanted), "e=1 q=2 p=n2 s=-");
-    EXPECT_GE(now_ - begun, 2 * LineageRules{}.ack_timeout) << "an answer may be on its way";
+    EXPECT_GE(now_ - begun, 2 * SyncRules{}.ack_timeout) << "an answer may be on its way";
   }
 }
 
@@ -306,7 +306,7 @@ TEST_F(Story, of_two_databases_no_connection_is_ended) {
 
 TEST_F(Story, a_replica_flushes_what_it_receives_as_long_as_it_is_the_one_in_sync) {
   begin("e=1 q=0 p=n2 s=-");
-  lineage_.emplace(LineageRules{.self = "n1", .instances = 2, .flushes = true}, own_, now_);
+  coordinator_.emplace(SyncRules{.self = "n1", .instances = 2, .flushes = true}, own_, now_);
   make_replica();
   cluster_.notices["n2"] = {.kind = Notice::Kind::primary, .invites = "n1", .epoch = 1, .sequence = 0};
   for (int i = 0; i < 20; ++i) EXPECT_EQ(find<Flush>(look()), nullptr) << "it still catches up";
@@ -323,7 +323,7 @@ TEST_F(Story, a_replica_flushes_what_it_receives_as_long_as_it_is_the_one_in_syn
   EXPECT_FALSE(find<Flush>(out)->on);
 }
 
-TEST_F(Story, a_replica_that_lost_its_place_behind_a_cut_acknowledges_no_more) {
+TEST_F(Story, a_replica_that_lost_its_place_behind_a_cut_no_longer_acknowledges) {
   begin("e=1 q=1 p=n2 s=n1");
   make_replica();
   look();
@@ -336,7 +336,7 @@ TEST_F(Story, a_replica_that_lost_its_place_behind_a_cut_acknowledges_no_more) {
 
 TEST_F(Story, a_first_record_that_names_this_node_is_kept_by_its_promotion_alone) {
   begin("e=1 q=0 p=n1 s=-");
-  lineage_.emplace(LineageRules{.self = "n1", .instances = 2}, Record{}, now_);
+  coordinator_.emplace(SyncRules{.self = "n1", .instances = 2}, Record{}, now_);
   cluster_.own = Record{};
   cluster_.shared = parse_record("e=1 q=0 p=n1 s=-");
   make_replica();
@@ -377,7 +377,7 @@ TEST_F(Story, a_replica_that_applies_late_says_so_in_few_steps_and_is_not_invite
   EXPECT_TRUE(invited);
 }
 
-TEST_F(Story, an_older_record_of_the_cluster_is_mended_by_our_copy) {
+TEST_F(Story, an_older_record_of_the_cluster_is_repaired_by_our_copy) {
   begin("e=3 q=0 p=n2 s=-");
   cluster_.shared = parse_record("e=2 q=5 p=n1 s=n2");
   make_replica();
@@ -416,7 +416,7 @@ TEST_F(Story, the_operators_word_counts_for_the_record_that_it_was_given_for) {
   look(1s);
   tell(OperatorWord{parse_record("e=1 q=0 p=n1 s=n2").value()});
   for (int i = 0; i < 30; ++i) EXPECT_EQ(find<WriteRecord>(look()), nullptr);
-  Effects out = tell(OperatorWord{lineage_->record()});
+  Effects out = tell(OperatorWord{coordinator_->record()});
   for (int i = 0; i < 30 && find<WriteRecord>(out) == nullptr; ++i) out = look();
   EXPECT_NE(find<WriteRecord>(out), nullptr);
 }

@@ -33,7 +33,7 @@ struct Notice {
   std::string lacks = {};     // replica: why it is not a complete copy of its primary; "": it is
   std::int64_t compared = 0;  // replica: when it was last equal to its primary, in seconds since 1970; 0: unknown
   std::string omitted = {};   // replica: the tables that were not compared, with reasons
-  bool receipts = false;      // writes that the primary never had were removed here, and nobody has listed them yet
+  bool receipts = false;      // writes that the primary never had were removed here, and have not been reviewed yet
   bool scarce = false;        // the disk with the database is nearly full
   bool refuses = false;       // primary: it refuses clients, because max_connections are open
   bool locked = false;        // primary: writers wait for a lock of all tables, such as that of a backup
@@ -107,7 +107,7 @@ struct Confirmed {
 struct OperatorWord {
   Record record;
 };
-using LineageEvent = std::variant<SeenServer, SeenCluster, WriteEnded, BarrierEnded, Confirmed, OperatorWord>;
+using SyncEvent = std::variant<SeenServer, SeenCluster, WriteEnded, BarrierEnded, Confirmed, OperatorWord>;
 
 struct ReadCluster {};  // answered by SeenCluster
 /// Sets rpl_semi_sync_master_enabled; if on, also AFTER_SYNC, the longest timeout, and wait_no_slave. `first` must be
@@ -161,10 +161,10 @@ struct Say {
   enum class Level { notice, warning, error } level = Level::notice;
   std::string text;
 };
-using LineageEffect = std::variant<ReadCluster, SetSource, CommitBarrier, Confirm, WriteRecord, KeepOwn, Acknowledge,
-                                   EndStreams, Flush, AskStopped, BindRight, KillServer, Publish, Say>;
+using SyncEffect = std::variant<ReadCluster, SetSource, CommitBarrier, Confirm, WriteRecord, KeepOwn, Acknowledge,
+                                EndStreams, Flush, AskStopped, BindRight, KillServer, Publish, Say>;
 
-struct LineageRules {
+struct SyncRules {
   std::string self;
   std::string identity = {};  // of this node's database
   Durability durability = Durability::lossless;
@@ -182,25 +182,25 @@ struct LineageRules {
 };
 
 /// The state of this node in the protocol. From solo on, these are states of a primary.
-enum class LineageState { replica, in_sync, solo, joining, sync, stalled, outdated };
-std::string_view to_string(LineageState state);
+enum class SyncState { replica, in_sync, solo, joining, sync, stalled, outdated };
+std::string_view to_string(SyncState state);
 
-class Lineage {
+class SyncCoordinator {
  public:
   /// `own` is this node's copy of the record, as read from its disk.
-  Lineage(LineageRules rules, Record own, Time begin);
+  SyncCoordinator(SyncRules rules, Record own, Time begin);
 
-  std::vector<LineageEffect> step(Time now, const LineageEvent& event);
+  std::vector<SyncEffect> step(Time now, const SyncEvent& event);
 
-  LineageState state() const;
+  SyncState state() const;
   const Record& record() const;
   /// When the present state began, for display.
   Time since() const { return since_; }
   /// Input for may_promote() and is_eligible(). The caller must add must_follow and lacks, which depend on the datadir.
-  Standing standing() const;
+  PromotionFacts promotion_facts() const;
 
  private:
-  using Effects = std::vector<LineageEffect>;
+  using Effects = std::vector<SyncEffect>;
   void on(Time now, const SeenServer& seen, Effects& out);
   void on(Time now, const SeenCluster& seen, Effects& out);
   void on(Time now, const WriteEnded& ended, Effects& out);
@@ -244,7 +244,7 @@ class Lineage {
   bool leads() const { return led_since_.has_value(); }
   std::string candidate() const;
 
-  LineageRules rules_;
+  SyncRules rules_;
   Record own_;
   SeenServer server_{};
   SeenCluster cluster_{};
@@ -257,7 +257,7 @@ class Lineage {
   Time asked_at_{};          // when the cluster was last asked for its state
   Time right_left_at_{};     // primary: when another replica than before was invited
   Time without_right_at_{};  // when the server was last seen to have stopped acknowledging
-  LineageState last_state_ = LineageState::replica;
+  SyncState last_state_ = SyncState::replica;
 
   // State of a primary.
   enum class Joining { no, barrier, confirm } joining_ = Joining::no;

@@ -13,10 +13,10 @@
 
 namespace systole::mysql {
 
-class Giver {
+class Donor {
  public:
   /// `self` contains the names by which requests can address this node. `call` and `settings` must outlive this object.
-  Giver(agents::Call& call, const Settings& settings, std::vector<std::string> self)
+  Donor(agents::Call& call, const Settings& settings, std::vector<std::string> self)
       : call_(call), settings_(settings), self_(std::move(self)) {}
 
   /// Call this when a node says that it wants a copy. Its request tells from which donor, and where to send it.

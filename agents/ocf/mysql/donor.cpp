@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See giver.hpp.
-#include "agents/ocf/mysql/giver.hpp"
+// See donor.hpp.
+#include "agents/ocf/mysql/donor.hpp"
 
 #include <fmt/format.h>
 #include <unistd.h>
@@ -46,18 +46,18 @@ int give(agents::Call& own, const Settings& settings, const std::string& node, c
 
 }  // namespace
 
-bool Giver::is_giving() const {
+bool Donor::is_giving() const {
   return agents::find_background(pid_file(call_)).has_value();
 }
 
-void Giver::see(const std::string& node) {
+void Donor::see(const std::string& node) {
   if (is_giving()) return;
   const agents::Attributes attributes(call_.environment());
   const auto text = attributes.transient(copy_request_name(call_.meta().resource()), node, boot_time() + tool_patience);
   if (text) consider(node, *text);
 }
 
-void Giver::look() {
+void Donor::look() {
   if (is_giving()) return;
   const agents::Attributes attributes(call_.environment());
   const auto all = attributes.everywhere(copy_request_name(call_.meta().resource()), boot_time() + tool_patience);
@@ -66,15 +66,15 @@ void Giver::look() {
     if (consider(node, text)) return;
 }
 
-bool Giver::consider(const std::string& node, std::string_view text) {
+bool Donor::consider(const std::string& node, std::string_view text) {
   const auto request = parse_copy_request(text);
-  if (!request || std::ranges::find(self_, request->giver) == self_.end() || request->half == answered_) return false;
+  if (!request || std::ranges::find(self_, request->donor) == self_.end() || request->half == answered_) return false;
   answered_ = request->half;
   begin(node, *request);
   return true;
 }
 
-void Giver::begin(const std::string& node, const CopyRequest& request) {
+void Donor::begin(const std::string& node, const CopyRequest& request) {
   const auto child = agents::launch_resident(call_, "copy", pid_file(call_),
                                              [&](agents::Call& own) { return give(own, settings_, node, request); });
   if (!child) call_.log().warning("{} requests a copy, but: {}", node, child.error().what);

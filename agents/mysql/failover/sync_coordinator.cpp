@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See lineage.hpp. Each function checks the most dangerous case first, which is to acknowledge too much.
-#include "agents/mysql/failover/lineage.hpp"
+// See sync_coordinator.hpp. Each function checks the most dangerous case first, which is to acknowledge too much.
+#include "agents/mysql/failover/sync_coordinator.hpp"
 
 #include <fmt/format.h>
 
@@ -18,27 +18,27 @@ constexpr Duration complaint_every = 60s, question_every = 5s;
 
 }  // namespace
 
-std::string_view to_string(LineageState state) {
+std::string_view to_string(SyncState state) {
   switch (state) {
-    case LineageState::replica:
+    case SyncState::replica:
       return "replica";
-    case LineageState::in_sync:
+    case SyncState::in_sync:
       return "in sync";
-    case LineageState::solo:
+    case SyncState::solo:
       return "solo";
-    case LineageState::joining:
+    case SyncState::joining:
       return "joining";
-    case LineageState::sync:
+    case SyncState::sync:
       return "sync";
-    case LineageState::stalled:
+    case SyncState::stalled:
       return "stalled";
-    case LineageState::outdated:
+    case SyncState::outdated:
       return "outdated";
   }
   return "";
 }
 
-Lineage::Lineage(LineageRules rules, Record own, Time begin)
+SyncCoordinator::SyncCoordinator(SyncRules rules, Record own, Time begin)
     : rules_(std::move(rules)),
       own_(std::move(own)),
       next_read_(begin),
@@ -50,7 +50,7 @@ Lineage::Lineage(LineageRules rules, Record own, Time begin)
   right_left_at_ = begin;  // an earlier helper may have invited a replica
 }
 
-std::vector<LineageEffect> Lineage::step(Time now, const LineageEvent& event) {
+std::vector<SyncEffect> SyncCoordinator::step(Time now, const SyncEvent& event) {
   Effects out;
   std::visit([&](const auto& each) { on(now, each, out); }, event);
   decide(now, out);
@@ -60,34 +60,34 @@ std::vector<LineageEffect> Lineage::step(Time now, const LineageEvent& event) {
   return out;
 }
 
-const Record& Lineage::record() const {
+const Record& SyncCoordinator::record() const {
   return cluster_.shared ? newer(*cluster_.shared, own_) : own_;
 }
 
-LineageState Lineage::state() const {
+SyncState SyncCoordinator::state() const {
   const Record& now = record();
-  if (!leads()) return is_in_sync(now, rules_.self, rules_.identity) ? LineageState::in_sync : LineageState::replica;
-  if (now.exists() && now.primary != rules_.self) return LineageState::outdated;
-  if (now.in_sync.empty()) return joining_ == Joining::no ? LineageState::solo : LineageState::joining;
-  return stalled_since_ ? LineageState::stalled : LineageState::sync;
+  if (!leads()) return is_in_sync(now, rules_.self, rules_.identity) ? SyncState::in_sync : SyncState::replica;
+  if (now.exists() && now.primary != rules_.self) return SyncState::outdated;
+  if (now.in_sync.empty()) return joining_ == Joining::no ? SyncState::solo : SyncState::joining;
+  return stalled_since_ ? SyncState::stalled : SyncState::sync;
 }
 
-Standing Lineage::standing() const {
-  Standing standing{.self = rules_.self,
-                    .identity = rules_.identity,
-                    .durability = rules_.durability,
-                    .shared = cluster_.shared,
-                    .own = own_,
-                    .majority = cluster_.majority,
-                    .wanted = rules_.instances};
-  standing.other = what_is_known_of(other_node(standing));
-  standing.operator_word = operator_word_ && *operator_word_ == record();
+PromotionFacts SyncCoordinator::promotion_facts() const {
+  PromotionFacts promotion_facts{.self = rules_.self,
+                                 .identity = rules_.identity,
+                                 .durability = rules_.durability,
+                                 .shared = cluster_.shared,
+                                 .own = own_,
+                                 .majority = cluster_.majority,
+                                 .wanted = rules_.instances};
+  promotion_facts.other = what_is_known_of(other_node(promotion_facts));
+  promotion_facts.operator_word = operator_word_ && *operator_word_ == record();
   for (const auto& [node, notice] : cluster_.notices)
-    if (notice.kind != Notice::Kind::down && is_member(node)) standing.present += 1;
-  return standing;
+    if (notice.kind != Notice::Kind::down && is_member(node)) promotion_facts.present += 1;
+  return promotion_facts;
 }
 
-OtherNode Lineage::what_is_known_of(const std::string& node) const {
+OtherNode SyncCoordinator::what_is_known_of(const std::string& node) const {
   const Notice* const told = notice_of(node);
   return {.member = is_member(node),
           .agrees = told != nullptr && agrees_with(*told, record()),
@@ -97,7 +97,7 @@ OtherNode Lineage::what_is_known_of(const std::string& node) const {
 
 // ---- Events ---------------------------------------------------------------------------------------------------------
 
-void Lineage::on(Time now, const SeenServer& seen, Effects& out) {
+void SyncCoordinator::on(Time now, const SeenServer& seen, Effects& out) {
   if (seen.answers && seen.source_on != server_.source_on) alone_before_.reset();
   if (seen.answers && !seen.acknowledges && server_.acknowledges) without_right_at_ = now;
   server_ = seen;
@@ -109,7 +109,7 @@ void Lineage::on(Time now, const SeenServer& seen, Effects& out) {
   if (!flows && !broken_since_) broken_since_ = now;
 }
 
-void Lineage::on(Time now, const SeenCluster& seen, Effects& out) {
+void SyncCoordinator::on(Time now, const SeenCluster& seen, Effects& out) {
   cluster_ = seen;
   own_ = newer(own_, seen.own);
   read_at_ = now;
@@ -121,7 +121,7 @@ void Lineage::on(Time now, const SeenCluster& seen, Effects& out) {
   if (published_ && (ours == nullptr || *ours != *published_)) published_.reset();  // the cluster has lost it
 }
 
-void Lineage::on(Time now, const WriteEnded& ended, Effects& out) {
+void SyncCoordinator::on(Time now, const WriteEnded& ended, Effects& out) {
   if (!writing_ || writing_->wanted != ended.wanted) return;
   writing_.reset();
   next_read_ = now;                                             // in any case, read what is stored now
@@ -141,7 +141,7 @@ void Lineage::on(Time now, const WriteEnded& ended, Effects& out) {
   out.push_back(Say{.text = fmt::format("the primary record is now: {}", to_string(ended.wanted))});
 }
 
-void Lineage::on(Time now, const BarrierEnded& ended, Effects& out) {
+void SyncCoordinator::on(Time now, const BarrierEnded& ended, Effects& out) {
   if (joining_ != Joining::barrier) return;
   if (!ended.acknowledged) return give_up_joining(now, "it does not acknowledge", out);
   joining_ = Joining::confirm;
@@ -149,7 +149,7 @@ void Lineage::on(Time now, const BarrierEnded& ended, Effects& out) {
   barrier_at_ = now;
 }
 
-void Lineage::on(Time now, const Confirmed& confirmed, Effects& out) {
+void SyncCoordinator::on(Time now, const Confirmed& confirmed, Effects& out) {
   if (joining_ != Joining::confirm) return;
   confirming_ = false;
   if (!confirmed.so) {
@@ -168,14 +168,14 @@ void Lineage::on(Time now, const Confirmed& confirmed, Effects& out) {
   write(with_in_sync(before, invited_, identity_of(invited_)), true, out);
 }
 
-void Lineage::on(Time now, const OperatorWord& word, Effects&) {
+void SyncCoordinator::on(Time now, const OperatorWord& word, Effects&) {
   operator_word_ = word.record;
   next_read_ = now;
 }
 
 // ---- Decisions ------------------------------------------------------------------------------------------------------
 
-void Lineage::decide(Time now, Effects& out) {
+void SyncCoordinator::decide(Time now, Effects& out) {
   if (leads()) {
     broken_since_.reset();
     if (server_.answers) lead(now, out);
@@ -187,7 +187,7 @@ void Lineage::decide(Time now, Effects& out) {
   }
 }
 
-void Lineage::lead(Time now, Effects& out) {
+void SyncCoordinator::lead(Time now, Effects& out) {
   if (!read_at_ || *read_at_ < *led_since_) {
     next_read_ = now;  // read the record that the promotion has just written
     return;
@@ -209,7 +209,7 @@ void Lineage::lead(Time now, Effects& out) {
 }
 
 /// Adds the identities of the databases to a record without them, as soon as all helpers can read them.
-bool Lineage::name_databases(Effects& out) {
+bool SyncCoordinator::name_databases(Effects& out) {
   const bool all_know = !rules_.identity.empty() && std::ranges::none_of(cluster_.notices, [&](const auto& each) {
     return each.second.kind != Notice::Kind::down && each.second.identity.empty();
   });
@@ -222,7 +222,7 @@ bool Lineage::name_databases(Effects& out) {
   return true;
 }
 
-void Lineage::lead_alone(Time now, Effects& out) {
+void SyncCoordinator::lead_alone(Time now, Effects& out) {
   stalled_since_.reset();
   if (joining_ == Joining::confirm && !writing_) return confirm(now, out);
   if (joining_ != Joining::no || writing_) return;
@@ -243,7 +243,7 @@ void Lineage::lead_alone(Time now, Effects& out) {
 /// stored it, and a restarted daemon finds it on its disk. Only a confirmed write proves that the cluster has stored
 /// it. If no majority has, the evidence is checked again: storing may have taken long, and meanwhile the replica may
 /// have returned, acknowledged writes, and failed again with the older record.
-bool Lineage::go_alone(Time now, Effects& out) {
+bool SyncCoordinator::go_alone(Time now, Effects& out) {
   if (server_.source_on && stored_ != record() && !renounced_) {
     write(with_in_sync(record(), ""), false, out);
     return false;
@@ -262,7 +262,7 @@ bool Lineage::go_alone(Time now, Effects& out) {
   return true;
 }
 
-bool Lineage::is_out(const std::string& node) const {
+bool SyncCoordinator::is_out(const std::string& node) const {
   if (cluster_.majority || renounced_) return true;
   if (reading_ || asked_at_ < left_at_) return false;
   Record before = record();
@@ -278,7 +278,7 @@ bool Lineage::is_out(const std::string& node) const {
 
 /// Notes when the cluster's record no longer names the replica that this node's copy still names. As soon as that
 /// replica has such a record on its own disk, it can never count as in sync again, and no other evidence is needed.
-void Lineage::note_release() {
+void SyncCoordinator::note_release() {
   const auto& shared = cluster_.shared;
   if (shared && !shared->in_sync.empty()) leaving_.clear();
   const bool left = shared && own_.primary == rules_.self && !own_.in_sync.empty() && shared->epoch == own_.epoch &&
@@ -294,7 +294,7 @@ void Lineage::note_release() {
 /// Selects the replica to bring in sync, and returns whether it is ready. With three instances, the server could count
 /// the former in-sync replica beside the invited one, so all connections are closed first. No writer waits for any of
 /// them.
-bool Lineage::invite(Time now, Effects& out) {
+bool SyncCoordinator::invite(Time now, Effects& out) {
   const std::string chosen = candidate();
   const bool another = chosen != invited_;
   if (another) right_left_at_ = now;
@@ -308,7 +308,7 @@ bool Lineage::invite(Time now, Effects& out) {
 }
 
 /// The invited replica acknowledges already, so no writer waits while it applies what it has received.
-void Lineage::confirm(Time now, Effects& out) {
+void SyncCoordinator::confirm(Time now, Effects& out) {
   if (server_.clients != 1 || server_.longest_wait >= rules_.ack_timeout)
     return give_up_joining(now, "it no longer acknowledges writes", out);
   if (confirming_ || !confirm_due_) return;
@@ -317,7 +317,7 @@ void Lineage::confirm(Time now, Effects& out) {
   out.push_back(Confirm{invited_});
 }
 
-void Lineage::lead_in_sync(Time now, Effects& out) {
+void SyncCoordinator::lead_in_sync(Time now, Effects& out) {
   invited_ = record().in_sync;
   joining_ = Joining::no;
   if (!server_.source_on) set_source(true, out);
@@ -336,10 +336,10 @@ void Lineage::lead_in_sync(Time now, Effects& out) {
   release(now, out);
 }
 
-void Lineage::release(Time now, Effects& out) {
+void SyncCoordinator::release(Time now, Effects& out) {
   const bool fresh = read_at_ && *read_at_ >= *stalled_since_;
   if (!fresh || writing_) return;
-  const Evidence by = may_release(standing());
+  const Evidence by = may_release(promotion_facts());
   if (by == Evidence::none) {
     ask_stopped(now, out);
     return complain(now, out);
@@ -352,7 +352,7 @@ void Lineage::release(Time now, Effects& out) {
 
 /// A replica that was stopped while there was no primary has kept its place in sync, because it might have been the one
 /// to take over. Only its own node can give that place up, and nothing of the agent runs there any more.
-void Lineage::ask_stopped(Time now, Effects& out) {
+void SyncCoordinator::ask_stopped(Time now, Effects& out) {
   const std::string& replica = record().in_sync;
   const Notice* const told = notice_of(replica);
   if (now < next_question_ || told == nullptr || told->kind != Notice::Kind::down || !is_member(replica)) return;
@@ -360,7 +360,7 @@ void Lineage::ask_stopped(Time now, Effects& out) {
   out.push_back(AskStopped{replica});
 }
 
-void Lineage::complain(Time now, Effects& out) {
+void SyncCoordinator::complain(Time now, Effects& out) {
   if (now < next_complaint_) return;
   next_complaint_ = now + complaint_every;
   out.push_back(
@@ -373,7 +373,7 @@ void Lineage::complain(Time now, Effects& out) {
 
 /// Reports commits that were acknowledged although no replica has them, for example after KILL QUERY of a waiting
 /// session.
-void Lineage::watch_for_lone_commits(Effects& out) {
+void SyncCoordinator::watch_for_lone_commits(Effects& out) {
   const bool counts = server_.answers && leads() && server_.source_on && !record().in_sync.empty();
   if (!counts) return alone_before_.reset();
   if (alone_before_ && server_.alone > *alone_before_) {
@@ -386,7 +386,7 @@ void Lineage::watch_for_lone_commits(Effects& out) {
   alone_before_ = server_.alone;
 }
 
-void Lineage::follow(Time now, Effects& out) {
+void SyncCoordinator::follow(Time now, Effects& out) {
   const Record& now_true = record();
   // Permission to acknowledge is valid only for the present connection: after a reconnect, another replica may be in
   // sync. This node's copy of the record alone may be old. If two replicas acknowledge, writes can be lost.
@@ -406,7 +406,7 @@ void Lineage::follow(Time now, Effects& out) {
 }
 
 /// A replica starts to acknowledge only if the cluster was asked after the replica last stopped doing so.
-void Lineage::acknowledge(Time now, bool wanted, Effects& out) {
+void SyncCoordinator::acknowledge(Time now, bool wanted, Effects& out) {
   if (!server_.alive || !server_.answers || server_.acknowledges == wanted) return;
   if (!wanted) return out.push_back(Acknowledge{.on = false});
   // With two instances, no other replica can have been invited meanwhile, so a slow machine gets more time.
@@ -416,7 +416,7 @@ void Lineage::acknowledge(Time now, bool wanted, Effects& out) {
   next_read_ = std::min(next_read_, now);
 }
 
-void Lineage::hold_place(Time now, const Notice* primary, Effects& out) {
+void SyncCoordinator::hold_place(Time now, const Notice* primary, Effects& out) {
   if (!server_.lacks.empty()) return give_up_place(server_.lacks, out);
   if (server_.streams) acknowledge(now, true, out);
   const bool primary_lives =
@@ -440,20 +440,20 @@ void Lineage::hold_place(Time now, const Notice* primary, Effects& out) {
 
 /// Detects acknowledgements that were lost with their connection. They are not sent again, and two commits that wait
 /// for them block all others. Only a change of the record can release these.
-void Lineage::look_whether_heard(bool waits_in_vain, Effects& out) {
+void SyncCoordinator::look_whether_heard(bool waits_in_vain, Effects& out) {
   if (!waits_in_vain || !read_at_) return unheard_since_.reset();
   if (!unheard_since_) unheard_since_ = *read_at_;
   if (*read_at_ - *unheard_since_ >= 2 * rules_.ack_timeout)
     give_up_place("the primary is waiting for acknowledgements that were lost with their connection", out);
 }
 
-void Lineage::give_up_place(std::string_view why, Effects& out) {
+void SyncCoordinator::give_up_place(std::string_view why, Effects& out) {
   if (writing_ || !cluster_.shared || !read_at_) return;
   out.push_back(Say{.level = Say::Level::warning, .text = fmt::format("this replica is no longer in sync: {}", why)});
   write(with_in_sync(record(), ""), true, out);
 }
 
-void Lineage::give_up_joining(Time now, std::string_view why, Effects& out) {
+void SyncCoordinator::give_up_joining(Time now, std::string_view why, Effects& out) {
   probe("joining given up");
   joining_ = Joining::no;
   next_attempt_ = now + back_off_;
@@ -465,7 +465,7 @@ void Lineage::give_up_joining(Time now, std::string_view why, Effects& out) {
 
 // ---- Utilities ------------------------------------------------------------------------------------------------------
 
-void Lineage::set_source(bool on, Effects& out) {
+void SyncCoordinator::set_source(bool on, Effects& out) {
   server_.source_on = on;
   alone_before_.reset();
   if (on) return out.push_back(SetSource{.on = true});
@@ -473,14 +473,14 @@ void Lineage::set_source(bool on, Effects& out) {
   out.push_back(SetSource{.on = false, .first = published_});
 }
 
-void Lineage::write(const Record& wanted, bool own_first, Effects& out) {
+void SyncCoordinator::write(const Record& wanted, bool own_first, Effects& out) {
   if (writing_ || !cluster_.shared || !read_at_) return;
   writing_ = WriteRecord{.from = *cluster_.shared, .wanted = wanted, .own_first = own_first};
   if (own_first) own_ = newer(own_, wanted);  // from now on it counts as written, even if the rest fails
   out.push_back(*writing_);
 }
 
-void Lineage::agree_on_record(Effects& out) {
+void SyncCoordinator::agree_on_record(Effects& out) {
   if (!cluster_.shared || *cluster_.shared == own_) return;
   // Only a completed promotion writes such a record to this node's disk, see other_node().
   const bool promotes_us = cluster_.shared->primary == rules_.self && cluster_.shared->epoch > own_.epoch;
@@ -499,7 +499,7 @@ void Lineage::agree_on_record(Effects& out) {
 
 /// The cluster is asked only after a look at the server. The interval begins with the answer, because reading may take
 /// longer than the interval.
-void Lineage::read(Time now, Effects& out) {
+void SyncCoordinator::read(Time now, Effects& out) {
   const bool urgent = stalled_since_ || unheard_since_ || (broken_since_ && record().in_sync == rules_.self);
   if (urgent && read_at_) next_read_ = std::min(next_read_, *read_at_ + rules_.read_stalled);
   if (reading_ || writing_ || now < next_read_) return;
@@ -510,7 +510,7 @@ void Lineage::read(Time now, Effects& out) {
 
 /// Returns the lag in steps that double, and 0 again only below half of the limit, because each change is sent to all
 /// nodes.
-unsigned Lineage::behind_in_steps() const {
+unsigned SyncCoordinator::behind_in_steps() const {
   const Duration bound = rules_.apply_lag_max;
   const bool was = published_ && published_->behind_s > 0;
   if (bound <= 0ns || server_.behind <= (was ? bound / 2 : bound)) return 0;
@@ -519,7 +519,7 @@ unsigned Lineage::behind_in_steps() const {
   return static_cast<unsigned>(std::max<std::int64_t>(1, to_ms(step) / 1000));
 }
 
-Notice Lineage::notice() const {
+Notice SyncCoordinator::notice() const {
   const Record& now_true = record();
   Notice notice{.epoch = now_true.epoch, .sequence = now_true.sequence, .identity = rules_.identity};
   if (!server_.alive) return notice;
@@ -541,41 +541,41 @@ Notice Lineage::notice() const {
   return notice;
 }
 
-void Lineage::publish(Effects& out) {
+void SyncCoordinator::publish(Effects& out) {
   const Notice wanted = notice();
   if (published_ && *published_ == wanted) return;
   published_ = wanted;
   out.push_back(Publish{wanted});
 }
 
-void Lineage::note_role(Time now, bool writable) {
+void SyncCoordinator::note_role(Time now, bool writable) {
   tail_undecided_ = writable || (tail_undecided_ && !server_.answers);
   if (writable == leads()) return;
   led_since_ = writable ? std::optional(now) : std::nullopt;
 }
 
-void Lineage::note_state(Time now) {
+void SyncCoordinator::note_state(Time now) {
   if (state() == last_state_) return;
   last_state_ = state();
   since_ = now;
 }
 
-const Notice* Lineage::notice_of(const std::string& node) const {
+const Notice* SyncCoordinator::notice_of(const std::string& node) const {
   const auto found = cluster_.notices.find(node);
   return found == cluster_.notices.end() ? nullptr : &found->second;
 }
 
-std::string Lineage::identity_of(const std::string& node) const {
+std::string SyncCoordinator::identity_of(const std::string& node) const {
   const Notice* const told = notice_of(node);
   return told == nullptr ? std::string{} : told->identity;
 }
 
-bool Lineage::is_member(const std::string& node) const {
+bool SyncCoordinator::is_member(const std::string& node) const {
   return has(cluster_.members, node);
 }
 
 /// Returns the replica to invite: the last one if it still streams, or else the first by name.
-std::string Lineage::candidate() const {
+std::string SyncCoordinator::candidate() const {
   std::string first;
   for (const auto& [node, notice] : cluster_.notices) {
     const bool fit = notice.kind == Notice::Kind::replica && notice.streams && notice.behind_s == 0 &&

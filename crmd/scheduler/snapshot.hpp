@@ -77,7 +77,7 @@ struct ShownScore {
   Score score;
 };
 
-struct Picture {
+struct PlanSnapshot {
   bool maintenance = false;      // of the whole cluster
   bool stops_all = false;        // stop-all-resources
   std::vector<ShownNode> nodes;  // by name; numbers in names are compared by value
@@ -89,11 +89,11 @@ struct Picture {
 };
 
 /// Returns the current state, without decisions.
-Picture picture_of(const View& view);
+PlanSnapshot snapshot_of(const View& view);
 
 struct Planned {
   Transition transition;
-  Picture picture;
+  PlanSnapshot snapshot;
 };
 /// Like schedule(), with everything that was considered.
 Planned schedule_in_full(const View& view);
