@@ -28,14 +28,13 @@ bool means_the_same(std::string_view a, std::string_view b) {
 /// Returns the option that was probably meant; "" if the name is an option or resembles none.
 std::string_view meant_by(std::string_view name) {
   std::string_view meant;
-  const auto matches = [&](std::string_view option) {
-    const bool similar_length =
-        name.size() <= option.size() + misspelled_at_most && option.size() <= name.size() + misspelled_at_most;
-    if (similar_length && distance(name, option) <= misspelled_at_most) meant = option;
-    return name == option;
-  };
-  const bool known = std::ranges::any_of(cluster_options(), matches, &ClusterOption::name);
-  return known ? std::string_view() : meant;
+  if (std::ranges::count(cluster_options(), name, &ClusterOption::name) > 0) return meant;
+  for (const ClusterOption& option : cluster_options()) {
+    const auto [shorter, longer] = std::minmax({name.size(), option.name.size()});
+    if (longer - shorter <= misspelled_at_most && distance(name, option.name) <= misspelled_at_most)
+      meant = option.name;
+  }
+  return meant;
 }
 
 void add_misspelled(const Configuration& configuration, std::vector<std::string>& found) {

@@ -76,14 +76,17 @@ class Daemon {
   Started<void> open_links(io::KeptSockets kept);
   Started<void> open_pinger();
   void open_agents();
-  void run_accepted();
-  void find_guardian();
   void ping();
   void say_alive();
   /// A witness does not know what happens on the nodes.
   void follow_companions(const std::string& document);
   void learn_addresses(const std::string& document);
   void look_for_lost_configurations();
+
+  // ---- guarding.cpp
+  void find_guardian();
+  void require_watchdog(const std::string& watchdog);
+  void run_accepted();
 
   // ---- reload.cpp
   struct Proposal {
@@ -115,7 +118,7 @@ class Daemon {
   std::map<std::uint64_t, cib::Caller> restricted_;  // by client: callers that may read only a part of the CIB
   std::set<std::uint64_t> without_resources_;        // clients whose view of the cluster must not name resources
   std::deque<Proposal> proposals_;                   // one for each Reconfigure in the inbox
-  std::deque<executor::RunAgent> not_yet_guarded_;   // calls that wait until the guardian holds their resources
+  std::deque<executor::RunAgent> not_yet_guarded_;   // calls that wait until the guardian has accepted their resources
   std::vector<executor::ActiveResource> active_;
   std::vector<std::string> lost_configurations_;  // overruled configurations, kept in files for the administrator
   std::vector<std::string> service_addresses_;    // from the configuration: a node that answers there is alive

@@ -35,7 +35,7 @@ bool Conversation::meet(const State& state) {
 std::vector<FromCrmd> Conversation::follow_up(const State& state) {
   std::vector<FromCrmd> said;
   if (state.teardown) said.emplace_back(std::in_place_type<HeardNews>);
-  // If hold() was called since meet(), the newer list has already been sent.
+  // If guard() was called since meet(), the newer list has already been sent.
   if (active_ && number_ == told_at_meeting_) said.emplace_back(GuardList{number_, *active_});
   return said;
 }

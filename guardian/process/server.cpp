@@ -256,7 +256,9 @@ void Server::take(Connection& connection, const FromCrmd& message) {
 void Server::take_hello(Connection& connection, const Hello& hello) {
   if (Connection* const before = crmd(); before != nullptr && before != &connection) leave(*before);
   put(CrmdHere{});  // before `greeted` is set, because the answer already has the report of a teardown
-  send(connection, state_of(guardian_, ::getpid(), watchdog_.in_words()), lease_end_.get());
+  std::string watchdog = watchdog_.in_words();
+  if (watchdog_.armed() && wanted_.fences) watchdog += fencing_mark;
+  send(connection, state_of(guardian_, ::getpid(), std::move(watchdog)), lease_end_.get());
   if (hello.version != protocol_version) {
     log_.error(
         "crmd (process {}) uses protocol version {}, but this guardian uses {}: they belong to different releases. "

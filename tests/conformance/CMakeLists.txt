@@ -17,7 +17,9 @@ add_test(NAME conformance_differential
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/differential --binary ${product}/lib/systole/bin/crm_simulate --seeds 1..40 --floor 97)
 add_test(NAME conformance_events
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/differential --binary ${product}/lib/systole/bin/crm_simulate --seeds 1..40 --events --floor 95)
-set_tests_properties(conformance_differential conformance_events PROPERTIES LABELS conformance TIMEOUT 900 SKIP_RETURN_CODE 77)
+add_test(NAME conformance_random_production
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/differential --binary ${product}/lib/systole/bin/crm_simulate --seeds 1..40 --production)
+set_tests_properties(conformance_differential conformance_events conformance_random_production PROPERTIES LABELS conformance TIMEOUT 900 SKIP_RETURN_CODE 77)
 # Configurations that people reported or posted, made smaller.
 add_test(NAME conformance_decisions COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/decisions --binary ${product}/lib/systole/bin/crm_simulate)
 set_tests_properties(conformance_decisions PROPERTIES LABELS conformance TIMEOUT 900)

@@ -29,7 +29,7 @@ WATCHDOG = f"""mkfifo /run/watchdog; exec 3<>/run/watchdog
 {{ read -n1 -u3; while read -t3 -n1 -u3; do :; done; {RESET}; }} &"""
 # sbd must not be able to reset the host. So it exits when it reads a poison pill, and the rig resets the node.
 SBD = f"""[ ! -e /proc/sysrq-trigger ] || mount --bind /dev/null /proc/sysrq-trigger || exit 1
-SBD_PACEMAKER=no SBD_MOVE_TO_ROOT_CGROUP=no setpriv --bounding-set -sys_boot \\
+SBD_PACEMAKER=no SBD_SYNC_RESOURCE_STARTUP=no SBD_MOVE_TO_ROOT_CGROUP=no setpriv --bounding-set -sys_boot \\
   sbd -d $DISK -w /dev/null -r noflush,reboot -p /run/sbd.pid watch || exit 1
 {{ while [ -e /proc/$(($(cat /run/sbd.pid))) ]; do sleep 0.1; done; {RESET}; }} &"""
 
@@ -63,7 +63,7 @@ class DevicesTest(unittest.TestCase):
         cluster.quorum, cluster.witness = quorum, "n3"
         cluster.text = CIB.format(options=options, devices=devices, topology=topology)
         cluster.lay_out("/opt/systole/boot", "ab" * 32)
-        (cluster.stage / "boot").write_text(f"#!/bin/bash\n{boot}\nexec crmd\n")
+        (cluster.stage / "boot").write_text(f"#!/bin/bash\n{boot}\ncrmd\necho Exit code $?\n")
         (cluster.stage / "boot").chmod(0o755)
         for node in cluster.names:
             cluster.rig.poweron(node)
@@ -102,9 +102,10 @@ class DevicesTest(unittest.TestCase):
         self.start("mode: fencing\n", topology=f"<fencing-topology>{levels}</fencing-topology>",
                    devices=device("ipmi", "fence_dummy", type="fail", power_timeout=1, pcmk_reboot_retries=1,
                                   pcmk_off_retries=1) +
-                   device("pdu-a", "fence_dummy", status_file="/run/pdu-a") + device("pdu-b", "fence_systole_test"))
+                   device("pdu-a", "fence_dummy", status_file="/run/pdu-a") +
+                   device("pdu-b", "fence_systole_test", pcmk_on_action="monitor"))  # the node stays off
         self.assertIn("fenced by pdu-a, pdu-b", self.fail_over(self.kill_daemon))
-        self.owner()  # the devices have switched the node on again
+        self.assertEqual(self.command(self.cluster.owners()[0], "cat /run/pdu-a"), "on")
 
     def test_each_node_is_unfenced_before_it_runs_resources(self):
         self.start("mode: fencing\n", devices=device("disk", "fence_dummy", pairs("disk-meta", provides="unfencing"),
@@ -135,12 +136,11 @@ class DevicesTest(unittest.TestCase):
         self.start_with_watchdog(WATCHDOG)
         self.assertIn("fenced by watchdog", self.fail_over(self.cluster.rig.cut))
 
-    def test_a_node_without_its_watchdog_starts_nothing(self):
-        self.start_with_watchdog("")
-        wait_until(lambda: "mount failed on" in self.cluster.at("n1", "systole", "events").stdout, PATIENCE,
-                   "the start to fail", 1)
-        self.command("n1", "systole events")
-        self.assertEqual(self.cluster.owners(), [])
+    def test_a_node_without_its_watchdog_leaves_the_cluster(self):
+        self.start_with_watchdog(f"[ $HOSTNAME = n2 ] || {{ {WATCHDOG}\n}}")
+        wait_until(lambda: "Exit code 78" in self.cluster.file("n2", "var/log/console.log"), PATIENCE, "crmd to exit")
+        self.assertIn("no working watchdog", self.cluster.file("n2", "var/log/systole.log"))
+        self.assertEqual(wait_until(self.cluster.owners, PATIENCE, "the resource to start"), ["n1"])
 
 
 if __name__ == "__main__":
