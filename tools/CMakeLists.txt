@@ -14,7 +14,7 @@ systole_library(people_tools KIND outer APART
   SOURCES add.cpp alert_commands.cpp certificates.cpp cib_file.cpp cibadmin.cpp commands.cpp continuity.cpp events.cpp failures.cpp fence_commands.cpp helper_program.cpp init.cpp invite.cpp join.cpp link_status.cpp lobby.cpp local_time.cpp resource_xml.cpp
           staged_files.cpp status.cpp status_show.cpp story.cpp
           tcp.cpp verify.cpp web_commands.cpp
-  USES agent_tools bzip2 cib_xml scheduler config invite mysql_failover)
+  USES agent_tools bzip2 cib_xml fencer scheduler config invite mysql_failover)
 add_subdirectory(agent)
 add_subdirectory(alerts)
 add_subdirectory(front_ends)

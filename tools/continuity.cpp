@@ -8,6 +8,7 @@
 #include <set>
 
 #include "common/base/text.hpp"
+#include "crmd/fencer/devices.hpp"
 #include "crmd/scheduler/scheduler.hpp"
 #include "crmd/scheduler/snapshot.hpp"
 
@@ -427,8 +428,18 @@ Recovery recovery_of(const Situation& now, const Failure& failure) {
 }
 
 bool lacks_fencing(const Situation& now) {
-  return now.cluster.mode == "fencing" &&
-         !parse_bool(cib::property(now.configuration, "stonith-enabled").value_or("")).value_or(true);
+  return now.cluster.mode == "fencing" && !fencer::is_enabled(now.configuration);
+}
+
+bool cannot_be_fenced(const Situation& now, const std::string& node) {
+  if (!fencer::is_enabled(now.configuration)) return lacks_fencing(now);
+  if (fencer::watchdog_wait(now.configuration) > Duration{}) return false;
+  std::set<std::string> working;
+  for (const scheduler::Active& active : scheduler::observe_active(case_of(now).view()))
+    if (active.role != Role::stopped && !active.failed) working.insert(plain(active.resource));
+  return std::ranges::none_of(fencer::levels_for(now.configuration, node), [&](const fencer::Level& level) {
+    return std::ranges::all_of(level, [&](const fencer::Device& device) { return working.contains(device.id); });
+  });
 }
 
 std::string how_to_end_standby(const std::string& node) {

@@ -47,6 +47,8 @@ Recovery recovery_of(const Situation& now, const Failure& failure);
 
 /// Returns true in mode fencing as long as stonith-enabled is false: then a failover needs an administrator.
 bool lacks_fencing(const Situation& now);
+/// Returns true if a takeover from the node would wait for an administrator, because no working device can fence it.
+bool cannot_be_fenced(const Situation& now, const std::string& node);
 
 /// Returns advice for the administrator.
 std::string how_to_end_standby(const std::string& node);

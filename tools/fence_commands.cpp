@@ -73,8 +73,8 @@ int add_device(ToolContext& here, const FenceOptions& options, const Situation& 
   if (const auto done = ask(here, ipc::ChangeCib{request}); !done) return fail(here, tool, done.error());
   here.out += fmt::format("The device {} is configured.\n", id);
   const bool works = test_node(here, node);
-  here.out +=
-      works ? "When each node has a device, run: systole fence enable\n" : "To correct it, repeat the command.\n";
+  here.out += works ? "When each node has a device, run: systole fence enable\n"
+                    : "The agent must be installed on the other nodes. To correct a parameter, repeat the command.\n";
   return works ? exit_code::ok : exit_code::error;
 }
 

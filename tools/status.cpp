@@ -184,7 +184,7 @@ void count_copies(const Situation& situation, const std::vector<Ending>& endings
       database.since_s = figures->second.since_s;
     database.summary = fmt::format("{} ({}){}", has_second ? "2 usable copies" : "only 1 usable copy",
                                    join(database.copies, ", "), since_words(database.since_s, situation.now_s));
-    const bool stops = !resource->managed || lacks_fencing(situation) ||
+    const bool stops = !resource->managed || cannot_be_fenced(situation, primary) ||
                        std::ranges::find(endings, id, &Ending::resource) != endings.end();
     database.risk = fmt::format("if {} fails now, {}", primary,
                                 !has_second ? "the service stops, and newer writes exist only on its disk"
@@ -254,7 +254,7 @@ void judge_cut_off(StatusView& view) {
   if (!stores) judge_disk(*own, view);
   if (silent.empty()) return;
   if (view.cluster.mode == "fencing")
-    view.advice.emplace_back("if the other node is switched off, let this one start with 'systole confirm-lost NODE'");
+    view.advice.emplace_back("only if the other node's power is off: 'systole confirm-lost NODE' lets this one start");
   view.advice.emplace_back("run 'systole status' on the other nodes: they may serve the clients");
   view.advice.push_back(
       fmt::format("if they do, repair the network of {0}, and it rejoins by itself. If not, clients have no service "
@@ -338,7 +338,8 @@ void judge(const Situation& situation, StatusView& view) {
     if (view.cluster.mode == "fencing" && !others.empty()) {
       view.outages.push_back(fmt::format("{} waits until it hears {}", view.cluster.self, others.front()));
       view.advice.push_back(
-          fmt::format("start {0} or repair the network. If {0} is off and stays off, run 'systole confirm-lost {0}'",
+          fmt::format("start {0} or repair the network. {0} may be serving clients, so make sure that its power is "
+                      "off before you run 'systole confirm-lost {0}'",
                       others.front()));
       return;
     }

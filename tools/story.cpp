@@ -148,13 +148,15 @@ bool is_cause(const ChronicleEntry& entry) {
 }
 
 /// What a headline says.
-enum class Fact { lost, began, restarted, expelled, left, failed, problem, changed, joined };
+enum class Fact { lost, fenced, began, restarted, expelled, left, failed, problem, changed, joined };
 
 std::string headline_of(Fact fact, const std::vector<std::string>& about) {
   const std::string names = in_words(about);
   switch (fact) {
     case Fact::lost:
       return fmt::format("{} {} lost", names, about.size() == 1 ? "was" : "were");
+    case Fact::fenced:
+      return fmt::format("{} {} fenced", names, about.size() == 1 ? "was" : "were");
     case Fact::began:
       return fmt::format("{} started", names);
     case Fact::restarted:
@@ -167,8 +169,11 @@ std::string headline_of(Fact fact, const std::vector<std::string>& about) {
       return fmt::format("{} failed", names);
     case Fact::problem:
       return fmt::format("problem with {}", names);
-    case Fact::changed:
-      return about.size() == 1 && !names.empty() ? names : "the configuration was changed";
+    case Fact::changed: {
+      const auto command = std::find_if(about.rbegin(), about.rend(), [](const auto& each) { return !each.empty(); });
+      if (command == about.rend()) return "the configuration was changed";
+      return about.size() == 1 ? *command : *command + ", among other changes";
+    }
     case Fact::joined:
       return fmt::format("{} joined", names);
   }
@@ -179,6 +184,9 @@ std::optional<std::pair<Fact, std::string>> fact_in(const ChronicleEntry& entry)
   switch (entry.what) {
     case Happened::lost:
       return std::pair(Fact::lost, entry.node);
+    case Happened::fenced:
+      if (entry.rc != 0 || entry.operation == "on" || entry.resource.empty()) return std::nullopt;
+      return std::pair(Fact::fenced, entry.node);
     case Happened::expelled:
       return std::pair(Fact::expelled, entry.node);
     case Happened::shuts_down:
@@ -206,7 +214,6 @@ std::optional<std::pair<Fact, std::string>> fact_in(const ChronicleEntry& entry)
     case Happened::told:
     case Happened::noted:
     case Happened::warned:
-    case Happened::fenced:
       return std::nullopt;
   }
   return std::nullopt;

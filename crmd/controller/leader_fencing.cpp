@@ -24,11 +24,6 @@ bool is_node_fencing(const scheduler::Action& action) {
   return action.kind == scheduler::ActionKind::fence;
 }
 
-Duration watchdog_wait(const cib::Configuration& configuration) {
-  const auto wait = parse_duration(cib::property(configuration, "stonith-watchdog-timeout").value_or(""));
-  return std::clamp<Duration>(wait.value_or(Duration{}), {}, 1h);
-}
-
 /// Turns the chosen actions and all that come after them into pseudo actions, which do nothing.
 void leave_out(scheduler::Transition& transition, const std::function<bool(const scheduler::Action&)>& is_chosen) {
   std::set<int> out;
@@ -50,7 +45,7 @@ void leave_out(scheduler::Transition& transition, const std::function<bool(const
 }  // namespace
 
 bool Leader::fencing_is_enabled() const {
-  return configuration_ && parse_bool(cib::property(*configuration_, "stonith-enabled").value_or("")).value_or(true);
+  return configuration_ && fencer::is_enabled(*configuration_);
 }
 
 /// Decisions wait for the first attempt, so that no transition delays the takeover, and for a node that has returned
@@ -120,7 +115,7 @@ bool Leader::steps_aside_for(const std::string& target) {
 
 fencer::Request Leader::fencing_request(const std::string& action, const std::string& target) const {
   fencer::Request request{.action = action, .target = target, .levels = fencer::levels_for(*configuration_, target)};
-  if (fencer::is_fencing(action) && config_.watchdog_fences) request.watchdog = watchdog_wait(*configuration_);
+  if (fencer::is_fencing(action) && config_.watchdog_fences) request.watchdog = fencer::watchdog_wait(*configuration_);
   return request;
 }
 
@@ -176,6 +171,10 @@ void Leader::fence_for_tool(Now now, const Origin& origin, const wire::ipc::Fenc
   } else if (fencer::is_fencing(wanted.action) || wanted.action == "on" || wanted.action == "status") {
     if (fencer::is_fencing(wanted.action) && steps_aside_for(wanted.node)) return;  // its node asks the next leader
     request = fencing_request(wanted.action, wanted.node);
+    if (fencer::is_fencing(wanted.action))
+      tell({.what = wire::Happened::warned,
+            .node = wanted.node,
+            .why = fmt::format("{} asked to fence it ({})", origin.user, wanted.action)});
   } else {
     return reply(origin, exit_code::usage, fmt::format("'{}' is not a fencing action", wanted.action));
   }
@@ -249,7 +248,7 @@ void Leader::check_devices() {
         "fencing is not enabled, so there is no automatic failover: run 'systole fence add' for each node, then "
         "'systole fence enable'");
   if (!fencing_is_enabled()) return;
-  if (watchdog_wait(*configuration_) > Duration{} && !config_.watchdog_fences)
+  if (fencer::watchdog_wait(*configuration_) > Duration{} && !config_.watchdog_fences)
     fencing_problems_.emplace_back(
         "stonith-watchdog-timeout has no effect: set watchdog_fencing in cluster.conf on all nodes, and restart them");
   if (fencer::devices_in(*configuration_).empty()) return;  // the scheduler reports that

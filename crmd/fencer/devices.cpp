@@ -130,6 +130,15 @@ int Device::attempts_of(const std::string& action) const {
   return std::clamp(parse_int<int>(parameter(*this, "pcmk_" + action + "_retries")).value_or(2), 1, 100);
 }
 
+bool is_enabled(const cib::Configuration& configuration) {
+  return parse_bool(cib::property(configuration, "stonith-enabled").value_or("")).value_or(true);
+}
+
+Duration watchdog_wait(const cib::Configuration& configuration) {
+  const auto wait = parse_duration(cib::property(configuration, "stonith-watchdog-timeout").value_or(""));
+  return std::clamp<Duration>(wait.value_or(Duration{}), {}, 1h);
+}
+
 std::vector<Device> devices_in(const cib::Configuration& configuration) {
   const Duration timeout = duration_of(cib::property(configuration, "stonith-timeout").value_or(""));
   std::vector<Device> all;

@@ -37,6 +37,11 @@ struct Device {
   int attempts_of(const std::string& action) const;
 };
 
+/// Returns the cluster option stonith-enabled.
+bool is_enabled(const cib::Configuration& configuration);
+/// Returns the cluster option stonith-watchdog-timeout; 0: a watchdog does not count as a device.
+Duration watchdog_wait(const cib::Configuration& configuration);
+
 /// Returns the resources of class stonith, except those with target-role=Stopped. A device need not be started to be
 /// used.
 std::vector<Device> devices_in(const cib::Configuration& configuration);

@@ -39,6 +39,9 @@ The guardian exits when *crmd* has exited and no resource is active on the node.
 *--watchdog-timeout* _SECONDS_
 	The watchdog resets the machine if it has not been fed for this long. 1 to 3600. Default: 5.
 
+*--watchdog-fencing*
+	Let the watchdog reset the machine even if all resources could be stopped. See *watchdog_fencing* in *systole-cluster.conf*(5).
+
 *--help*
 	Print help and exit.
 

@@ -96,7 +96,7 @@ std::string who_has_all(const MysqlView& view) {
     return fmt::format(
         "NO PRIMARY yet: {} {} every acknowledged write, and the cluster promotes {} by itself as soon as {} server "
         "runs. That takes a few seconds, after a power failure up to minutes. If it lasts longer, 'systole status' "
-        "says why{}.",
+        "says why, and whether a lost node must be fenced first{}.",
         join(online, " and "), online.size() == 1 ? "has" : "have", online.size() == 1 ? "it" : "one of them",
         online.size() == 1 ? "its" : "a",
         online.front() == all.front()

@@ -22,6 +22,13 @@ int predict_loss(ToolContext& here, const std::string& node) {
   if (!now) return fail(here, "systole", now.error());
   if (std::ranges::count(now->cluster.nodes, node, &wire::ipc::NodeInfo::name) == 0)
     return fail(here, "systole", {Errc::not_found, fmt::format("there is no node '{}'", node)});
+  if (cannot_be_fenced(*now, node)) {
+    here.out += fmt::format(
+        "If {0} fails now, nothing is taken over until you run 'systole confirm-lost {0}', because it cannot be "
+        "fenced. 'systole fence test' says why.\n",
+        node);
+    return exit_code::ok;
+  }
   const std::vector<Ending> endings = endings_without(*now, node);
   if (endings.empty()) {
     here.out += fmt::format("If {} fails now, the running services continue.\n\n", node);

@@ -107,9 +107,8 @@ bool react(World& world, std::string& out, bool with_differences = true) {
 std::string outcome(const World& world) {
   std::string text = "In the end:\n";
   for (const scheduler::Decision& decision : scheduler::schedule(world.view()).decisions)
-    text += fmt::format("  {}: {}{}{}\n", decision.resource.value, decision.role,
-                        decision.node.empty() ? "" : " on " + decision.node.value,
-                        decision.node.empty() ? ": " + decision.sentence : "");
+    text += fmt::format("  {}: {}\n", decision.resource.value,
+                        decision.node.empty() ? decision.sentence : decision.role + " on " + decision.node.value);
   return text;
 }
 
@@ -200,7 +199,7 @@ int what_if(ToolContext& here, const WhatIfOptions& options) {
   if (!options.quorum && std::ranges::any_of(options.steps, loses))
     here.out += fmt::format(
         "Assumed: quorum is {}, whichever nodes fail (--quorum=yes or no changes this); promotion scores do not "
-        "change.\n",
+        "change; every action succeeds.\n",
         world->view().quorate ? "kept" : "still missing");
   return rests ? exit_code::ok : exit_code::error;
 }

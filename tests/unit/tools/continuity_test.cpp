@@ -157,5 +157,20 @@ TEST_F(EndingTest, a_witness_that_cannot_write_has_no_vote) {
     EXPECT_NE(verdict_text(seen).find(part), std::string::npos) << verdict_text(seen);
 }
 
+TEST(Risk, promises_a_takeover_only_with_a_working_fencing_device) {
+  test::Shop shop;
+  shop.record("n2");
+  shop.daemon.change(R"(<nvpair id="s" name="stonith-enabled" value="true"/>)", "");
+  shop.daemon.change(R"(<resources>
+    <clone id="db-clone"><meta_attributes id="m"><nvpair id="m-p" name="promotable" value="true"/></meta_attributes>
+      <primitive id="db" class="ocf" provider="systole" type="mysql"/></clone>
+    <primitive id="vip" class="ocf" provider="systole" type="IPaddr"/>
+    <primitive id="power" class="stonith" type="fence_test"/></resources>)",
+                     "resources");
+  EXPECT_NE(shop.view().databases.at(0).risk.find("the service stops"), std::string::npos);
+  shop.done("n2", "power", "start");
+  EXPECT_NE(shop.view().databases.at(0).risk.find("n2 takes over"), std::string::npos);
+}
+
 }  // namespace
 }  // namespace systole::tools

@@ -95,6 +95,22 @@ TEST(Events, do_not_call_a_node_lost_that_was_shut_down) {
             (std::vector<std::string>{"n1 left the cluster", "n1 started"}));
 }
 
+TEST(Events, name_fencing_in_the_headline_only_if_it_has_succeeded) {
+  ChronicleEntry fenced{.at_ms = night_ms, .by = "n2", .what = Happened::fenced, .node = "n1", .resource = "ipmi"};
+  EXPECT_EQ(headlines({fenced}), (std::vector<std::string>{"n1 was fenced"}));
+  fenced.rc = 1;
+  EXPECT_TRUE(headlines({fenced}).at(0).starts_with("n1 could not be fenced"));
+}
+
+TEST(Events, name_the_last_of_several_commands_in_the_headline) {
+  const auto ran = [](const std::string& command) {
+    return ChronicleEntry{
+        .at_ms = night_ms, .what = Happened::configured, .node = "n1", .operation = command, .why = "ann changed x"};
+  };
+  const std::string headline = headlines({ran("systole move db"), ran("systole standby n1"), ran("cibadmin")}).at(0);
+  EXPECT_TRUE(headline.starts_with("ann ran 'systole standby n1'")) << headline;
+}
+
 TEST(Events, distinguish_a_reset_machine_from_a_killed_crmd) {
   const auto started = [](std::int64_t minute, std::int64_t up_ms, std::int64_t off_ms) {
     return ChronicleEntry{.at_ms = night_ms + minute * 60'000,

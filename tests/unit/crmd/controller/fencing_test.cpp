@@ -137,7 +137,7 @@ TEST_F(ModeFencing, fences_an_expelled_node_although_its_guardian_has_dropped_al
   begin();
   cores.hold_disk(1);
   cores.change(2, 1, "a change that n1 cannot store");
-  while (!cores.core(1).executor().active().empty() && cores.now < Time{} + 60s) cores.run(1ms);
+  while (cores.told[1].find("expelled by") == std::string::npos && cores.now < Time{} + 60s) cores.run(1ms);
   ASSERT_EQ(calls, Calls{});
   cores.step(1, Dropped{"nothing is left"});
   cores.run(3s);

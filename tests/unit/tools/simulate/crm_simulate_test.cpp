@@ -214,7 +214,7 @@ TEST_F(WhatIf, a_witness_is_not_a_place_for_a_resource) {
               R"(<node_state id="3" uname="mon" in_ccm="false" crmd="offline" join="down" expected="down"/>)");
   const std::string source = file("a.xml", text);
   ASSERT_EQ(simulate(source, {{Step::What::node_dies, "n1"}, {Step::What::node_dies, "n2"}}), 0) << here_.err;
-  EXPECT_TRUE(says("a: Stopped: stopped: not n1: node n1 is offline; not n2: node n2 is offline\n")) << here_.out;
+  EXPECT_TRUE(says("a: stopped: not n1: node n1 is offline; not n2: node n2 is offline\n")) << here_.out;
   here_.out.clear();
   EXPECT_EQ(why_not_on(here_, source, "a", "mon"), 0);
   EXPECT_EQ(here_.out, "a: not on mon: mon runs no resources\n");
