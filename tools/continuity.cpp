@@ -433,7 +433,8 @@ bool lacks_fencing(const Situation& now) {
 
 bool cannot_be_fenced(const Situation& now, const std::string& node) {
   if (!fencer::is_enabled(now.configuration)) return lacks_fencing(now);
-  if (fencer::watchdog_wait(now.configuration) > Duration{}) return false;
+  const bool has_leases = now.cluster.mode == "witness" || now.cluster.mode == "majority";
+  if (has_leases && fencer::watchdog_wait(now.configuration) > Duration{}) return false;
   std::set<std::string> working;
   for (const scheduler::Active& active : scheduler::observe_active(case_of(now).view()))
     if (active.role != Role::stopped && !active.failed) working.insert(plain(active.resource));

@@ -53,6 +53,7 @@ void Core::Impl::take(Now now, std::vector<membership::Effect> effects) {
                      if (reexec) reexec->asked.reset();
                      greet(up.peer);
                      expect(up.peer, true);
+                     announce_watchdog(up.peer);
                      take(now, documents.members(members.up()));
                      lead(now, up);
                    },
@@ -200,6 +201,7 @@ void Core::Impl::handle(Now now, NodeId from, const Message& message) {
                  [&](const ChronicleEntries& news) { add_to_chronicle(from, news); },
                  [&](const CallDevice& call) { call_device(from, call); },
                  [&](const Farewell&) { expect(from, false); },
+                 [&](const ResetsItself&) { known.reset_themselves.insert(from); },
                  [&](const MayLeave& leave) { may_leave(now, from, leave); },
                  [&](const replica::Message& inner) { take_document(now, from, inner); },
                  [&](const auto& for_the_leader) {

@@ -37,7 +37,7 @@ struct Config {
   Duration was_off{};  // how long crmd had not been running; zero if that is unknown
   // true: the shell answers each Decide and each Try; false: the core does.
   bool decides_apart = false;
-  bool watchdog_fences = false;  // a watchdog resets each machine whose lease ends while it has active resources
+  bool watchdog_fences = false;  // a watchdog resets this machine if its lease ends while it has active resources
 };
 
 // ---- events, besides those of membership, Decided and Tried

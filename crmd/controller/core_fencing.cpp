@@ -42,6 +42,12 @@ void Core::Impl::expect(NodeId id, bool may_be_active) {
   if (known.attributes.find(name, fenced_attribute) != nullptr) known.attributes.forget(name);
 }
 
+/// The peer may have restarted with another cluster.conf, so what it said before no longer counts.
+void Core::Impl::announce_watchdog(NodeId peer) {
+  known.reset_themselves.erase(peer);
+  if (config.watchdog_fences && !is_witness(config.membership.self)) send(peer, ResetsItself{});
+}
+
 /// Without a history, nothing was probed since the start or since a teardown, which leaves mounts behind.
 void Core::Impl::say_farewell() {
   if (runner.history().empty() || !runner.active().empty() || released_at) return;

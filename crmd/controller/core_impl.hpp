@@ -113,6 +113,7 @@ struct Core::Impl {
   // ---- fencing
   void call_device(NodeId from, const CallDevice& asked_for);
   bool device_answered(const AgentDone& done);
+  void announce_watchdog(NodeId peer);
   void say_farewell();
   void expect(NodeId id, bool may_be_active);
 

@@ -192,7 +192,8 @@ class Leader {
   void plan_fencing(Now now, scheduler::Transition& transition);
   void fence(Now now, const scheduler::Action& action);
   bool steps_aside_for(const std::string& target);
-  fencer::Request fencing_request(const std::string& action, const std::string& target) const;
+  bool resets_itself(NodeId node) const;
+  fencer::Request fencing_request(Now now, const std::string& action, const std::string& target) const;
   Duration race_delay(const scheduler::Action& action) const;
   void unfence(Now now);
   void fence_for_tool(Now now, const Origin& origin, const wire::ipc::Fence& request);
@@ -264,6 +265,7 @@ class Leader {
   std::map<std::string, Attempts> shut_out_;  // by member that must be unfenced
   std::map<std::uint64_t, Origin> fence_askers_;
   std::vector<std::string> fencing_problems_;  // of the configuration
+  Duration watchdog_wait_{};                   // stonith-watchdog-timeout, while fencing is enabled
   chronicle::Services services_;
   cib::Status before_term_;       // the status when this term began
   std::map<NodeId, Time> heard_;  // TermBegins::heard

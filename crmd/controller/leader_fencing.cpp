@@ -95,7 +95,7 @@ void Leader::fence(Now now, const scheduler::Action& action) {
   const NodeId self = config_.membership.self;
   if (peers_.at(self).leaving && cib::shows_inactive(known_.status.nodes[name_of(self)])) return;
   note(membership::Note::Level::warning, fmt::format("fencing {} ({}): {}", target, action.operation, action.reason));
-  fencer::Request request = fencing_request(action.operation, target);
+  fencer::Request request = fencing_request(now, action.operation, target);
   if (!peers_.contains(id_of(action.node))) request.delay = race_delay(action);
   tell_fencer(now, std::move(request));
 }
@@ -113,9 +113,17 @@ bool Leader::steps_aside_for(const std::string& target) {
   return true;
 }
 
-fencer::Request Leader::fencing_request(const std::string& action, const std::string& target) const {
+bool Leader::resets_itself(NodeId node) const {
+  return node == config_.membership.self ? config_.watchdog_fences : known_.reset_themselves.contains(node);
+}
+
+fencer::Request Leader::fencing_request(Now now, const std::string& action, const std::string& target) const {
   fencer::Request request{.action = action, .target = target, .levels = fencer::levels_for(*configuration_, target)};
-  if (fencer::is_fencing(action) && config_.watchdog_fences) request.watchdog = fencer::watchdog_wait(*configuration_);
+  const NodeId node = id_of(NodeName{target});
+  if (!fencer::is_fencing(action) || watchdog_wait_ == Duration{} || !resets_itself(node)) return request;
+  request.watchdog = watchdog_wait_;
+  if (const auto lease = unreleased_.find(node); lease != unreleased_.end())
+    request.watchdog += std::clamp<Duration>(lease->second - now.at, {}, 1h);
   return request;
 }
 
@@ -170,7 +178,7 @@ void Leader::fence_for_tool(Now now, const Origin& origin, const wire::ipc::Fenc
     return reply(origin, exit_code::ok, fmt::format("{} now counts as fenced", wanted.node));
   } else if (fencer::is_fencing(wanted.action) || wanted.action == "on" || wanted.action == "status") {
     if (fencer::is_fencing(wanted.action) && steps_aside_for(wanted.node)) return;  // its node asks the next leader
-    request = fencing_request(wanted.action, wanted.node);
+    request = fencing_request(now, wanted.action, wanted.node);
     if (fencer::is_fencing(wanted.action))
       tell({.what = wire::Happened::warned,
             .node = wanted.node,
@@ -247,14 +255,11 @@ void Leader::check_devices() {
     fencing_problems_.emplace_back(
         "fencing is not enabled, so there is no automatic failover: run 'systole fence add' for each node, then "
         "'systole fence enable'");
-  if (!fencing_is_enabled()) return;
-  if (fencer::watchdog_wait(*configuration_) > Duration{} && !config_.watchdog_fences)
-    fencing_problems_.emplace_back(
-        "stonith-watchdog-timeout has no effect: set watchdog_fencing in cluster.conf on all nodes, and restart them");
-  if (fencer::devices_in(*configuration_).empty()) return;  // the scheduler reports that
+  watchdog_wait_ = fencing_is_enabled() ? fencer::watchdog_wait(*configuration_) : Duration{};
+  if (watchdog_wait_ > Duration{}) return;                                           // add_fencing() checks the nodes
+  if (!fencing_is_enabled() || fencer::devices_in(*configuration_).empty()) return;  // the scheduler reports that
   for (const membership::Member& node : config_.membership.nodes)
-    if (const auto request = fencing_request("off", node.name);
-        !node.witness && request.levels.empty() && request.watchdog == Duration{})
+    if (!node.witness && fencer::levels_for(*configuration_, node.name).empty())
       fencing_problems_.push_back(fmt::format(
           "no device can fence {0}, so nothing is taken over if it fails: run 'systole fence add {0}'", node.name));
 }
@@ -271,6 +276,12 @@ void Leader::look_at_fencing(Now now) {
 
 void Leader::add_fencing(Progress& progress) const {
   std::ranges::copy(fencing_problems_, std::back_inserter(progress.problems));
+  for (const auto& [id, peer] : peers_)
+    if (watchdog_wait_ > Duration{} && peer.joined && !runs_nothing(id) && !resets_itself(id))
+      progress.problems.push_back(
+          fmt::format("stonith-watchdog-timeout does not apply to {}: set watchdog_fencing in its cluster.conf, and "
+                      "restart systole there",
+                      name_of(id).value));
   for (const fencer::Request* const each : fencer_.pending())
     if (!each->target.empty()) progress.under_way.push_back(fmt::format("fence {} ({})", each->target, each->action));
   for (const auto& [node, attempts] : unfenced_) {

@@ -300,11 +300,16 @@ struct Farewell {
   template <class Archive>
   void fields(Archive&) {}
 };
+/// To each node that comes up: this node has watchdog_fencing, so its watchdog resets it when its lease ends.
+struct ResetsItself {
+  template <class Archive>
+  void fields(Archive&) {}
+};
 
 using Message =
     std::variant<JoinOffer, JoinRequest, Welcome, RunOperation, ResultOf, Updates, AttributesWanted, Forget, Forward,
                  Forwarded, Leaving, MayLeave, Expelled, replica::Message, Restarting, RestartAgreed, Forgotten,
-                 ChronicleExtent, ChronicleEntries, CallDevice, DeviceAnswered, Emptied, Farewell>;
+                 ChronicleExtent, ChronicleEntries, CallDevice, DeviceAnswered, Emptied, Farewell, ResetsItself>;
 
 /// A private attribute that the leader sets for a node or witness that cannot write to its disk.
 inline constexpr const char* disk_attribute = "systole-disk";
@@ -317,6 +322,7 @@ struct Known {
   attributes::Attributes attributes;
   std::int64_t num_updates = 0;
   Progress progress;
+  std::set<NodeId> reset_themselves;  // these nodes have sent ResetsItself since they last came up
 };
 void learn(Known& known, const Update& update);
 

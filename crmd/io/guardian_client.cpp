@@ -254,6 +254,8 @@ void GuardianClient::take(const guardian::State& state) {
   if (state.version != guardian::protocol_version)
     kill_it(fmt::format("it belongs to another release (protocol version {}, expected {})", state.version,
                         guardian::protocol_version));
+  else if (settings_.watchdog_fences && !state.watchdog.ends_with(guardian::fencing_mark) && state.pid != child_)
+    kill_it("it was started without watchdog_fencing; a new one takes over");
   else
     map_page();
   if (!socket_.is_open()) return;

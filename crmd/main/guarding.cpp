@@ -9,11 +9,13 @@ namespace systole {
 void Daemon::find_guardian() {
   io::GuardianSettings settings;
   settings.run_directory = options_.run_directory;
-  settings.watchdog = setting_.conf.guardian.watchdog_device;
-  settings.watchdog_fences = setting_.conf.guardian.watchdog_fencing;
+  if (!setting_.conf.nodes[setting_.self].witness) {  // a witness runs nothing that a reset would have to end
+    settings.watchdog = setting_.conf.guardian.watchdog_device;
+    settings.watchdog_fences = setting_.conf.guardian.watchdog_fencing;
+  }
   settings.watchdog_timeout = std::chrono::ceil<std::chrono::seconds>(config::watchdog_timeout(setting_.conf));
   io::GuardianClient::Callbacks callbacks;
-  callbacks.on_state = [this](const guardian::State& state, bool first) {
+  callbacks.on_state = [this, fences = settings.watchdog_fences](const guardian::State& state, bool first) {
     // The first guardian knows what an earlier crmd has started. Later ones know only what this daemon has told them.
     if (first) {
       controller::Inherited inherited;
@@ -23,7 +25,7 @@ void Daemon::find_guardian() {
       put(std::move(inherited));
     }
     if (state.teardown && state.teardown->all_gone) put(controller::Dropped{state.teardown->text});
-    if (state.active.empty()) require_watchdog(state.watchdog);
+    if (fences) require_watchdog(state.watchdog);
     run_accepted();
   };
   callbacks.on_teardown = [this](const guardian::TeardownReport& news) {
@@ -34,12 +36,12 @@ void Daemon::find_guardian() {
   guardian_ = std::make_unique<io::GuardianClient>(context_, settings, log_, std::move(callbacks));
 }
 
-/// The other nodes would count this one as fenced although nothing resets it, so it leaves before it runs anything.
+/// The other nodes would count this one as fenced although nothing resets it, so it leaves the cluster.
 void Daemon::require_watchdog(const std::string& watchdog) {
-  if (!setting_.conf.guardian.watchdog_fencing || watchdog.ends_with(guardian::fencing_mark) || leaving_) return;
+  if (watchdog.ends_with(guardian::fencing_mark) || leaving_) return;
   log_.error(
       "watchdog_fencing is set, but the guardian has no working watchdog ({}): load its driver, stop other watchdog "
-      "daemons, and start systole again",
+      "daemons, set a watchdog_timeout that the device supports, and start systole again",
       watchdog);
   leaving_ = true;
   exit_code_ = exit_code::configuration;

@@ -145,8 +145,7 @@ void Guardian::act(Time now) {
     out_.push_back(RunTeardown{active_});
   }
   remember();
-  const bool may_accept = !teardown_ && (has_watchdog() || !settings_.watchdog_fences || active_.empty());
-  if (to_accept_ && may_accept) out_.push_back(Accept{*std::exchange(to_accept_, {})});
+  if (to_accept_ && !teardown_) out_.push_back(Accept{*std::exchange(to_accept_, {})});
   if (teardown_ && has_watchdog() && now - teardown_->began >= settings_.watchdog_patience) {
     starving_ = true;
     out_.push_back(StopFeeding{});

@@ -113,7 +113,7 @@ struct Settings {
   /// How long a teardown may leave something behind before the watchdog is no longer fed.
   Duration watchdog_patience = 1s;
   /// Other nodes count this one as fenced when it is silent. A teardown cannot undo a mount, for example, so it is
-  /// never complete: only the reset ends it. Without a watchdog, no list is accepted, so that nothing starts.
+  /// never complete: only the reset ends it.
   bool watchdog_fences = false;
 };
 

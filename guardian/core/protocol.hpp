@@ -35,7 +35,7 @@ inline constexpr std::uint32_t protocol_version = 3;
 inline constexpr std::size_t message_bytes_max = 160 << 10;
 inline constexpr std::string_view socket_name = "guardian.sock", lease_name = "lease", active_name = "held",
                                   lock_name = "guardian.pid";
-/// The end of State::watchdog if the watchdog is armed and Settings::watchdog_fences is set.
+/// The end of State::watchdog if Settings::watchdog_fences is set, and the watchdog has the configured timeout.
 inline constexpr std::string_view fencing_mark = ", fences";
 
 struct Hello {

@@ -201,8 +201,9 @@ class Program:
             object_file = compiler[compiler.index("-o") + 1]
             changed = {object_file: folder / "unit.o", unit: folder / "unit.cpp",
                        compiler[compiler.index("-MF") + 1]: folder / "unit.d"}
-            # A broken guard may leave a variable unused.
-            self.run([changed.get(word, word) for word in compiler] + ["-w"])
+            if not (folder / "unit.o").exists():  # otherwise it was compiled for another program
+                # A broken guard may leave a variable unused.
+                self.run([changed.get(word, word) for word in compiler] + ["-w"])
             linker = [changed.get(word, word) for word in self.linker]
             program = folder / self.path.name
             linker[linker.index("-o") + 1] = program

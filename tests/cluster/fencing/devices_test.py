@@ -127,17 +127,37 @@ class DevicesTest(unittest.TestCase):
         self.command("n1", "systole fence enable")
         self.assertIn("was fenced by fence-n", self.fail_over(self.kill_daemon))
 
-    def start_with_watchdog(self, boot):
+    def start_with_watchdog(self, on="n[12]", boot=""):
+        """on: a pattern for the nodes that have the device. A witness needs none."""
         conf = ("mode: witness\n}\nguardian {\n"
                 "watchdog_device: /run/watchdog\nwatchdog_timeout: 3\nwatchdog_fencing: yes\n")
-        self.start(conf, boot, pairs("options", **{"have-watchdog": "true", "stonith-watchdog-timeout": "1s"}))
+        self.start(conf, f"case $HOSTNAME in {on}) {WATCHDOG}\nesac\n{boot}",
+                   pairs("options", **{"have-watchdog": "true", "stonith-watchdog-timeout": "1s"}))
 
     def test_a_watchdog_alone_fences_a_node_that_is_cut_off(self):
-        self.start_with_watchdog(WATCHDOG)
+        self.start_with_watchdog()
+        self.assertIn("fenced by watchdog", self.fail_over(self.cluster.rig.cut))
+
+    def start_with_old_setting_on_n1(self):
+        self.start_with_watchdog(boot="[ $HOSTNAME != n1 ] || sed -i 's/fencing: yes/fencing: no/' /etc/systole/*.conf")
+        self.assertEqual(self.owner(), "n1")
+        self.assertIn("does not apply to n1", self.command("n2", "systole status"))
+
+    def test_a_watchdog_does_not_count_for_a_node_without_the_setting(self):
+        self.start_with_old_setting_on_n1()
+        self.cluster.rig.cut("n1")
+        wait_until(lambda: "n1 cannot be fenced" in self.cluster.at("n2", "systole", "status", check=False).stdout,
+                   PATIENCE, "fencing to fail", 0.5)
+        self.assertEqual(self.cluster.owners(), ["n1"])
+
+    def test_a_reexec_with_the_setting_replaces_the_guardian(self):
+        self.start_with_old_setting_on_n1()
+        self.cluster.at("n1", "sed", "-i", "s/fencing: no/fencing: yes/", "/etc/systole/cluster.conf")
+        self.command("n1", "systole daemon reexec")
         self.assertIn("fenced by watchdog", self.fail_over(self.cluster.rig.cut))
 
     def test_a_node_without_its_watchdog_leaves_the_cluster(self):
-        self.start_with_watchdog(f"[ $HOSTNAME = n2 ] || {{ {WATCHDOG}\n}}")
+        self.start_with_watchdog(on="n1")
         wait_until(lambda: "Exit code 78" in self.cluster.file("n2", "var/log/console.log"), PATIENCE, "crmd to exit")
         self.assertIn("no working watchdog", self.cluster.file("n2", "var/log/systole.log"))
         self.assertEqual(wait_until(self.cluster.owners, PATIENCE, "the resource to start"), ["n1"])

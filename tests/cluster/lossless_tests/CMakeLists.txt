@@ -41,6 +41,9 @@ set_tests_properties(lossless_three PROPERTIES LABELS full TIMEOUT 900)
 set_tests_properties(lossless_witness lossless_majority lossless_none lossless_pacemaker lossless_fencing lossless_crmd_fencing PROPERTIES
   LABELS full
   TIMEOUT 5400 SKIP_REGULAR_EXPRESSION "\n  skipped: not installed")
+set_tests_properties(lossless_witness PROPERTIES COST 1500)
+set_tests_properties(lossless_notices_no_drain lossless_notices_shell_agent lossless_majority lossless_none lossless_pacemaker
+  lossless_fencing lossless_crmd_fencing lossless_three PROPERTIES COST 500)
 # One at a time, because their databases wait for the same disk.
 set_tests_properties(lossless_notices_no_drain lossless_notices_shell_agent lossless_witness lossless_majority lossless_none
   lossless_pacemaker lossless_fencing lossless_crmd_fencing lossless_three PROPERTIES RESOURCE_LOCK lossless)

@@ -100,7 +100,8 @@ TEST(Messages, every_kind_survives_the_wire) {
       CallDevice{{}, {7, "n1", "fence_test", "off", {{"port", "n2"}}, 5s}},
       DeviceAnswered{{}, {7, 1, true, "no route"}},
       Emptied{},
-      Farewell{}};
+      Farewell{},
+      ResetsItself{}};
   EXPECT_EQ(all.size(), std::variant_size_v<Message>);
   for (const Message& message : all) {
     const std::string bytes = wire::encode(message);

@@ -430,13 +430,6 @@ TEST(Guardian, a_watchdog_that_fences_spares_a_node_without_resources) {
   EXPECT_NE(find<FeedWatchdog>(machine.tick(10s)), nullptr);
 }
 
-TEST(Guardian, nothing_starts_without_the_watchdog_that_fences) {
-  Machine machine = with_lease_and({vip}, {.watchdog_fences = true});
-  EXPECT_TRUE(machine.accepted.empty());
-  machine.at(10ms, Armed{3s});
-  EXPECT_EQ(machine.accepted.size(), 1U);
-}
-
 // ---- a guardian that was killed
 
 TEST(Guardian, what_it_holds_is_written_down_for_the_next_one_before_it_is_accepted) {
