@@ -92,7 +92,7 @@ decisions, and examples of configurations.
 %build
 %if 0%{!?systole_build:1}
 mkdir -p node_modules/preact
-tar --extract --file %{SOURCE1} --directory node_modules/preact --strip-components=1
+tar --extract --warning=no-unknown-keyword --file %{SOURCE1} --directory node_modules/preact --strip-components=1
 # The archives that static programs are linked with are not subject to interprocedural optimization.
 %global _lto_cflags %{nil}
 cmake -S . -B %{build_folder} -G Ninja -DCMAKE_BUILD_TYPE=RelWithDebInfo -DCMAKE_INSTALL_PREFIX=%{_prefix} \
