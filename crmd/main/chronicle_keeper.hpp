@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "common/base/time.hpp"
 #include "common/log/log.hpp"
 #include "common/wire/chronicle_entry.hpp"
 #include "crmd/io/worker.hpp"

@@ -44,7 +44,7 @@
 <content type="time" default="1s"/>
 </parameter>
 <parameter name="certificate" unique="0" required="0" reloadable="0">
-<longdesc lang="en">The file must be on each node. Without this parameter, the endpoint serves plain HTTP. A renewed certificate is used without a restart.</longdesc>
+<longdesc lang="en">The file must be on each node. Without this parameter, the endpoint serves plain HTTP. A renewed certificate is used without a restart. From two weeks before it expires, monitor returns 190 (degraded).</longdesc>
 <shortdesc lang="en">PEM file with a certificate, to serve HTTPS</shortdesc>
 <content type="string"/>
 </parameter>
