@@ -204,13 +204,14 @@ class Program:
             if not (folder / "unit.o").exists():  # otherwise it was compiled for another program
                 # A broken guard may leave a variable unused.
                 self.run([changed.get(word, word) for word in compiler] + ["-w"])
-            linker = [changed.get(word, word) for word in self.linker]
+            is_replaced = object_file in self.linker and not includes_it
+            linker = [changed.get(word, word) if is_replaced else word for word in self.linker]
             program = folder / self.path.name
             linker[linker.index("-o") + 1] = program
-            if object_file not in self.linker:
-                # It is in a library, perhaps together with other files that were compiled as one. The linker takes the
-                # first definition that it finds.
-                linker[linker.index("-o"):linker.index("-o")] = [folder / "unit.o", "-Wl,-z,muldefs"]
+            if not is_replaced:
+                # It is in a library, or was compiled as one with other files. The linker takes the first definition.
+                first = next(at for at, word in enumerate(linker) if str(word).endswith(".o"))
+                linker[first:first] = [folder / "unit.o", "-Wl,-z,muldefs"]
             self.run(linker)
             return program
         sys.exit(f"mutants: no translation unit of {self.path.name} includes {file}")

@@ -47,17 +47,18 @@ def make_packages(kind, build):
     return to
 
 
-def has_debian(folder, more=()):
-    """Returns whether bare_debian has already made this folder."""
-    ready = folder.with_name(folder.name + ".made-of")
-    return folder.exists() and ready.exists() and ready.read_text() == " ".join((*INSIDE, *more))
-
-
-def bare_debian(folder, more=()):
-    """Installs Debian 12 into the folder and returns it. more: additional packages."""
+def bare_debian(folder, more=(), before_replacing=lambda: None):
+    """Installs Debian 12 into the folder and returns it. more: additional packages. before_replacing is called if the
+    folder has a complete Debian with other packages."""
+    ready, inside = folder.with_name(folder.name + ".made-of"), (*INSIDE, *more)
     with alone(folder):
-        if not has_debian(folder, more):
-            install_debian(folder, (*INSIDE, *more))
+        if folder.exists() and ready.exists():
+            if ready.read_text() == " ".join(inside):
+                return folder
+            before_replacing()
+        ready.unlink(missing_ok=True)
+        install_debian(folder, inside)
+        ready.write_text(" ".join(inside))
     return folder
 
 
@@ -68,7 +69,6 @@ def install_debian(folder, inside):
     if done.returncode != 0:
         print(f"no Debian for the test could be installed: {(done.stdout + done.stderr).strip()[-500:]}")
         sys.exit(77)
-    folder.with_name(folder.name + ".made-of").write_text(" ".join(inside))
 
 
 def newer(package, folder):

@@ -35,7 +35,7 @@ import urllib.parse
 
 from harness.programs import SOURCES
 from harness.system import boot, shop_ledger
-from harness.system.packages import bare_debian, has_debian
+from harness.system.packages import bare_debian
 from harness.waiting import Failure, wait_until
 
 TREE = pathlib.Path("/var/tmp/shop-tree")
@@ -254,10 +254,13 @@ class Shop:
         if self.plan.exists() or self.cgroup.exists():
             raise ShopError(f"there is a shop in {self.folder} already: shop down")
         tree = pathlib.Path(tree).resolve()
-        is_used = any(self.cgroup.parent.glob("systole-shop-*/*/"))  # each machine has a cgroup
-        if tree.exists() and not has_debian(tree, (*TOOLS, *more)) and is_used:
-            raise ShopError(f"{tree} is outdated, but another shop is up and may use it: stop that one, or use --tree")
-        bare_debian(tree, (*TOOLS, *more))
+
+        def refuse_if_used():
+            if any(self.cgroup.parent.glob("systole-shop-*/*/")):  # each machine has a cgroup
+                raise ShopError(f"{tree} is outdated, but another shop is up and may use it: stop that one, or use "
+                                "--tree")
+
+        bare_debian(tree, (*TOOLS, *more), refuse_if_used)
         self.client.mkdir(parents=True)
         (self.client / "ledger").touch()
         self.plan.write_text(json.dumps({"tree": str(tree), "machines": names,
