@@ -110,7 +110,7 @@ void exchange(Item& a, Item& b) {
     std::swap(of_a[i]->notes, of_b[i]->notes);
     std::swap(of_a[i]->bound, of_b[i]->bound);
   }
-  std::swap(a.allocated, b.allocated);
+  if (!a.leaf()) std::swap(a.allocated, b.allocated);
 }
 
 /// Anonymous instances are alike, so a running instance takes the place on its node if another one got it. Otherwise,

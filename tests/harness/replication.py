@@ -252,6 +252,7 @@ class Case(unittest.TestCase):
         return answer
 
     def healthy(self, **params):
+        wait_until(lambda: self.replica.slave("Slave_IO_Running") == "Yes", PATIENCE, "the replica to connect")
         self.watch("n2", **params)
         self.expect("replicating", 0, "1", "100", **params)
 

@@ -78,5 +78,15 @@ TEST(Core, nodes_that_shut_down_together_leave_their_resources_running) {
   }
 }
 
+TEST(Core, lets_a_witness_go_that_is_leaving_when_it_joins) {
+  Cores cluster(3, membership::Mode::majority, {3});
+  cluster.kill(3);
+  cluster.run(20s);
+  cluster.start(3);
+  cluster.step(3, Shutdown{});
+  cluster.run(5s);
+  EXPECT_TRUE(cluster.ended.contains(3));
+}
+
 }  // namespace
 }  // namespace systole::controller
