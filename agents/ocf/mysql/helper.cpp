@@ -438,15 +438,16 @@ class Helper {
     next_question_ = boot_time() + question_again;
   }
 
-  /// The primary's node may wait for this in-sync replica to take over. If this one is not promoted, that one must
-  /// serve again.
+  /// The primary's node may wait for this replica to take over. It must serve again if this one is not promoted, and
+  /// sooner if this one has lost its place in sync, for example because both servers have ended together.
   void give_up_takeover(const SeenServer& seen) {
-    const bool waits = seen.answers && !seen.streams && sync_.state() == SyncState::in_sync;
-    if (!waits) return alone_since_.reset();
+    const bool has_no_successor = !leads() && sync_.record().exists() && sync_.record().in_sync.empty();
+    const bool waits = seen.answers && !seen.streams && (has_no_successor || sync_.state() == SyncState::in_sync);
+    if (!waits) return let_return_at_.reset();
     const Time now = boot_time();
-    if (!alone_since_) alone_since_ = now;
-    if (now - *alone_since_ < takeover_patience) return;
-    alone_since_ = now;
+    if (!let_return_at_) let_return_at_ = now + (has_no_successor ? Duration(1s) : takeover_patience);
+    if (now < *let_return_at_) return;
+    let_return_at_ = now + takeover_patience;
     let_return(call_, sync_.record().primary);
   }
 
@@ -541,7 +542,7 @@ class Helper {
   ClientPorts ports_;
   Bulletin bulletin_{call_, look_};
   std::optional<Trouble> not_asked_;  // why the invited replica, or the silent primary, could not be asked
-  std::optional<Time> silent_since_, unheard_since_, alone_since_;
+  std::optional<Time> silent_since_, unheard_since_, let_return_at_;
   Time next_question_{};
   std::optional<Time> stuck_since_;
   Time next_look_{};
