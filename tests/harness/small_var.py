@@ -4,12 +4,12 @@
 from harness.rig import run
 
 # The file system reserves some space for each growing file, so smaller and smaller files fill the rest.
-FILL = """sync
+FILL = """sync -f /var
 for size in 1048576 65536 4096 1024; do
   number=0
   while head -c $size /dev/zero >/var/filler.$size.$number 2>/dev/null; do number=$((number + 1)); done
 done
-sync"""
+sync -f /var"""
 
 
 def give(rig, node, megabytes):
