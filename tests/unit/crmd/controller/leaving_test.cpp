@@ -88,5 +88,23 @@ TEST(Core, lets_a_witness_go_that_is_leaving_when_it_joins) {
   EXPECT_TRUE(cluster.ended.contains(3));
 }
 
+TEST(Core, waits_for_the_probe_of_an_inherited_resource_before_it_leaves) {
+  Cores cluster(3);
+  cluster.run(3s);
+  const std::uint32_t node = cluster.leader() % 3 + 1;
+  cluster.step(node, Inherited{{{ResourceId{"deleted"}, {}, {"ocf:test:plain", {}}}}, cluster.now + 300ms});
+  cluster.step(node, Shutdown{});
+  cluster.run(1s);
+  ASSERT_TRUE(cluster.core(node).executor().looks());
+  cluster.agent = [](std::uint32_t, const executor::RunAgent& run) {
+    ADD_FAILURE() << run.action << " of a resource that does not run";
+    return executor::Outcome{};
+  };
+  constexpr std::uint64_t first_call = 1;
+  cluster.step(node, AgentDone{first_call, {.rc = 7, .exit_reason = {}}});
+  cluster.run(3s);
+  EXPECT_TRUE(cluster.ended.contains(node));
+}
+
 }  // namespace
 }  // namespace systole::controller
