@@ -254,13 +254,13 @@ void GuardianClient::take(const guardian::State& state) {
   if (state.version != guardian::protocol_version)
     kill_it(fmt::format("it belongs to another release (protocol version {}, expected {})", state.version,
                         guardian::protocol_version));
-  else if (settings_.watchdog_fences && !state.watchdog.ends_with(guardian::fencing_mark) && state.pid != child_)
+  else if (settings_.watchdog_fences && !state.fences && state.pid != child_)
     kill_it("it was started without watchdog_fencing; a new one takes over");
   else
     map_page();
   if (!socket_.is_open()) return;
-  log_.info("connected to the guardian (process {}); guarding: {}; watchdog: {}", state.pid,
-            guardian::names_of(state.active), state.watchdog);
+  log_.info("connected to the guardian (process {}); guarding: {}; watchdog: {}{}", state.pid,
+            guardian::names_of(state.active), state.watchdog, state.fences ? ", fences" : "");
   complained_ = false;
   const bool first = talk_.meet(state);
   if (callbacks_.on_state) callbacks_.on_state(state, first);  // may call guard()

@@ -85,7 +85,7 @@ class Daemon {
 
   // ---- guarding.cpp
   void find_guardian();
-  void require_watchdog(const std::string& watchdog);
+  void leave_without_watchdog(const std::string& watchdog);
   void run_accepted();
 
   // ---- reload.cpp

@@ -25,7 +25,7 @@ void Daemon::find_guardian() {
       put(std::move(inherited));
     }
     if (state.teardown && state.teardown->all_gone) put(controller::Dropped{state.teardown->text});
-    if (fences) require_watchdog(state.watchdog);
+    if (fences && !state.fences) leave_without_watchdog(state.watchdog);
     run_accepted();
   };
   callbacks.on_teardown = [this](const guardian::TeardownReport& news) {
@@ -37,8 +37,8 @@ void Daemon::find_guardian() {
 }
 
 /// The other nodes would count this one as fenced although nothing resets it, so it leaves the cluster.
-void Daemon::require_watchdog(const std::string& watchdog) {
-  if (watchdog.ends_with(guardian::fencing_mark) || leaving_) return;
+void Daemon::leave_without_watchdog(const std::string& watchdog) {
+  if (leaving_) return;
   log_.error(
       "watchdog_fencing is set, but the guardian has no working watchdog ({}): load its driver, stop other watchdog "
       "daemons, set a watchdog_timeout that the device supports, and start systole again",

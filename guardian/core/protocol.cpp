@@ -185,7 +185,7 @@ Result<std::vector<ActiveResource>> read_resources(Reader& reader) {
   return active;
 }
 
-/// Reads "pid", "until" (optional), "watchdog" and "laddered" (optional). `after` becomes the next line.
+/// Reads "pid", "until" (optional), "watchdog", "fences" and "laddered" (both optional). `after` becomes the next line.
 bool read_head_of_state(Reader& reader, State& state, std::optional<Line>& after) {
   auto line = reader.next();
   const auto pid = line && line->word == "pid" ? plain_number<pid_t>(line->value) : std::nullopt;
@@ -201,6 +201,8 @@ bool read_head_of_state(Reader& reader, State& state, std::optional<Line>& after
   if (!line || line->word != "watchdog" || reader.bare()) return false;
   state.watchdog = std::move(line->value);
   line = reader.next();
+  state.fences = line && line->word == "fences" && reader.bare();
+  if (state.fences) line = reader.next();
   if (line && line->word == "laddered") {
     state.teardown = read_teardown(line->value);
     if (!state.teardown) return false;
@@ -247,6 +249,7 @@ Result<std::string> encode(const FromGuardian& message) {
                           out = fmt::format("state {}\npid {}\n", state.version, state.pid);
                           if (state.until) out += fmt::format("until {}\n", state.until->time_since_epoch().count());
                           line(out, "watchdog", state.watchdog);
+                          if (state.fences) out += "fences\n";
                           if (state.teardown) line(out, "laddered", in_words(*state.teardown));
                           write(out, state.active);
                         },

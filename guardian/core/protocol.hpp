@@ -9,7 +9,8 @@
 //                     done                       no resource is active; the guardian may exit
 //   guardian → crmd   state VERSION              the answer to hello; comes with the timer of the lease's end
 //                                                (SCM_RIGHTS) and is followed by these lines:
-//                       pid N | until NS (if a lease is known) | watchdog WORDS | laddered NS yes/no WORDS, resources
+//                       pid N | until NS (if a lease is known) | watchdog WORDS | fences (see State) |
+//                       laddered NS yes/no WORDS | resources
 //                     ack NUMBER                 this list is in effect, and the lease is valid
 //                     laddered NS yes/no WORDS   the result of a teardown; yes: nothing is left
 //   a resource        resource NAME | agent CLASS:PROVIDER:TYPE | parameter NAME=VALUE | address IP | cgroup PATH |
@@ -35,8 +36,6 @@ inline constexpr std::uint32_t protocol_version = 3;
 inline constexpr std::size_t message_bytes_max = 160 << 10;
 inline constexpr std::string_view socket_name = "guardian.sock", lease_name = "lease", active_name = "held",
                                   lock_name = "guardian.pid";
-/// The end of State::watchdog if Settings::watchdog_fences is set, and the watchdog has the configured timeout.
-inline constexpr std::string_view fencing_mark = ", fences";
 
 struct Hello {
   std::uint32_t version = protocol_version;
@@ -60,6 +59,7 @@ struct State {
   pid_t pid = 0;              // the guardian's
   std::optional<Time> until;  // the end of the lease, as the guardian knows it
   std::string watchdog;       // its state, such as "none", "/dev/watchdog, 10 s" or "…: cannot be opened: …"
+  bool fences = false;        // Settings::watchdog_fences is set, and the watchdog has the configured timeout
   std::optional<TeardownReport> teardown;  // a teardown that no crmd has confirmed yet
   std::vector<ActiveResource> active;      // for a new crmd, this is what its predecessor left running
   bool operator==(const State&) const = default;

@@ -256,11 +256,11 @@ void Server::take(Connection& connection, const FromCrmd& message) {
 void Server::take_hello(Connection& connection, const Hello& hello) {
   if (Connection* const before = crmd(); before != nullptr && before != &connection) leave(*before);
   put(CrmdHere{});  // before `greeted` is set, because the answer already has the report of a teardown
-  std::string watchdog = watchdog_.in_words();
+  State state = state_of(guardian_, ::getpid(), watchdog_.in_words());
   // The other nodes wait only for the configured timeout. During a teardown, the previous guardian's is running.
   const bool resets_in_time = watchdog_.armed() ? watchdog_.timeout() <= wanted_.timeout : guardian_.is_tearing_down();
-  if (wanted_.fences && resets_in_time) watchdog += fencing_mark;
-  send(connection, state_of(guardian_, ::getpid(), std::move(watchdog)), lease_end_.get());
+  state.fences = wanted_.fences && resets_in_time;
+  send(connection, state, lease_end_.get());
   if (hello.version != protocol_version) {
     log_.error(
         "crmd (process {}) uses protocol version {}, but this guardian uses {}: they belong to different releases. "

@@ -17,6 +17,7 @@ std::vector<std::string> samples() {
   state.pid = 99;
   state.until = Time{1234567890123ns};
   state.watchdog = "/dev/watchdog, 10 s";
+  state.fences = true;
   state.teardown = TeardownReport{Time{5s}, false, "there is still: process 7"};
   state.active = {vip, db};
   return {encode(FromCrmd{Hello{}}).value(),

@@ -36,8 +36,13 @@ TEST(Protocol, what_crmd_says_is_understood) {
 
 TEST(Protocol, what_the_guardian_says_is_understood) {
   comes_back(State{});
-  comes_back(State{
-      1, 99, Time{17s}, "/dev/watchdog, 10 s", TeardownReport{Time{16s}, true, "all is gone"}, {address, database}});
+  comes_back(State{1,
+                   99,
+                   Time{17s},
+                   "/dev/watchdog, 10 s",
+                   true,
+                   TeardownReport{Time{16s}, true, "all is gone"},
+                   {address, database}});
   comes_back(Ack{3});
   comes_back(TeardownNews{{Time{1ns}, false, ""}});
 }
