@@ -434,7 +434,9 @@ bool lacks_fencing(const Situation& now) {
 bool cannot_be_fenced(const Situation& now, const std::string& node) {
   if (!fencer::is_enabled(now.configuration)) return lacks_fencing(now);
   const bool has_leases = now.cluster.mode == "witness" || now.cluster.mode == "majority";
-  if (has_leases && fencer::watchdog_wait(now.configuration) > Duration{}) return false;
+  const auto info = std::ranges::find(now.cluster.nodes, node, &wire::ipc::NodeInfo::name);
+  const bool resets_itself = has_leases && info != now.cluster.nodes.end() && info->resets_itself;
+  if (resets_itself && fencer::watchdog_wait(now.configuration) > Duration{}) return false;
   std::set<std::string> working;
   for (const scheduler::Active& active : scheduler::observe_active(case_of(now).view()))
     if (active.role != Role::stopped && !active.failed) working.insert(plain(active.resource));

@@ -18,7 +18,7 @@
 
 namespace systole::wire::ipc {
 
-inline constexpr std::uint16_t protocol_version = 3;
+inline constexpr std::uint16_t protocol_version = 4;
 
 /// Returns the CIB, or a part, as XML in Reply::text. Every node answers from its own copy.
 struct QueryCib {
@@ -207,10 +207,11 @@ struct NodeInfo {
   bool joined = false;  // the leader assigns work to it
   bool witness = false;
   std::vector<LinkInfo> links;
-  bool stores = true;  // it can write to its disk; otherwise it has no vote
+  bool stores = true;          // it can write to its disk; otherwise it has no vote
+  bool resets_itself = false;  // it has announced watchdog_fencing
   template <class Archive>
   void fields(Archive& a) {
-    a(id)(name)(up)(joined)(witness)(links)(stores);
+    a(id)(name)(up)(joined)(witness)(links)(stores)(resets_itself);
   }
 };
 

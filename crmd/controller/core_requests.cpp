@@ -265,8 +265,10 @@ wire::ipc::ClusterInfo Core::Impl::cluster_info(Now now) const {
   const auto witness = [&](NodeId id) { return std::ranges::find(nodes, id, &membership::Member::id)->witness; };
   const NodeId self = config.membership.self;
   info.nodes.push_back({self.value, info.self, true, joined(info.self), witness(self), {}});
+  info.nodes.back().resets_itself = config.watchdog_fences;
   for (const membership::PeerView& peer : members.peers(now.at)) {
     wire::ipc::NodeInfo node{peer.id.value, peer.name, peer.up, peer.up && joined(peer.name), witness(peer.id), {}};
+    node.resets_itself = known.reset_themselves.contains(peer.id);
     for (const membership::LinkView& link : peer.links) node.links.push_back(link_info(link));
     info.nodes.push_back(std::move(node));
   }

@@ -187,6 +187,7 @@ class Leader {
 
   // leader_fencing.cpp
   bool fencing_is_enabled() const;
+  Duration watchdog_wait() const;
   bool waits_for_fencing() const;
   std::vector<std::string> unaccounted() const;
   void plan_fencing(Now now, scheduler::Transition& transition);
@@ -265,7 +266,6 @@ class Leader {
   std::map<std::string, Attempts> shut_out_;  // by member that must be unfenced
   std::map<std::uint64_t, Origin> fence_askers_;
   std::vector<std::string> fencing_problems_;  // of the configuration
-  Duration watchdog_wait_{};                   // stonith-watchdog-timeout, while fencing is enabled
   chronicle::Services services_;
   cib::Status before_term_;       // the status when this term began
   std::map<NodeId, Time> heard_;  // TermBegins::heard

@@ -113,6 +113,11 @@ bool Leader::steps_aside_for(const std::string& target) {
   return true;
 }
 
+/// Returns stonith-watchdog-timeout, or zero while fencing is disabled.
+Duration Leader::watchdog_wait() const {
+  return fencing_is_enabled() ? fencer::watchdog_wait(*configuration_) : Duration{};
+}
+
 bool Leader::resets_itself(NodeId node) const {
   return node == config_.membership.self ? config_.watchdog_fences : known_.reset_themselves.contains(node);
 }
@@ -120,8 +125,8 @@ bool Leader::resets_itself(NodeId node) const {
 fencer::Request Leader::fencing_request(Now now, const std::string& action, const std::string& target) const {
   fencer::Request request{.action = action, .target = target, .levels = fencer::levels_for(*configuration_, target)};
   const NodeId node = id_of(NodeName{target});
-  if (!fencer::is_fencing(action) || watchdog_wait_ == Duration{} || !resets_itself(node)) return request;
-  request.watchdog = watchdog_wait_;
+  if (!fencer::is_fencing(action) || watchdog_wait() == Duration{} || !resets_itself(node)) return request;
+  request.watchdog = watchdog_wait();
   if (const auto lease = unreleased_.find(node); lease != unreleased_.end())
     request.watchdog += std::clamp<Duration>(lease->second - now.at, {}, 1h);
   return request;
@@ -251,13 +256,15 @@ void Leader::check_devices() {
   for (auto* const nodes : {&unfenced_, &shut_out_})
     for (auto& [node, attempts] : *nodes) attempts.retry_at = never;
   fencing_problems_.clear();
-  if (config_.membership.fences && !fencing_is_enabled())
-    fencing_problems_.emplace_back(
-        "fencing is not enabled, so there is no automatic failover: run 'systole fence add' for each node, then "
-        "'systole fence enable'");
-  watchdog_wait_ = fencing_is_enabled() ? fencer::watchdog_wait(*configuration_) : Duration{};
-  if (watchdog_wait_ > Duration{}) return;                                           // add_fencing() checks the nodes
-  if (!fencing_is_enabled() || fencer::devices_in(*configuration_).empty()) return;  // the scheduler reports that
+  if (!fencing_is_enabled()) {
+    if (config_.membership.fences)
+      fencing_problems_.emplace_back(
+          "fencing is not enabled, so there is no automatic failover: run 'systole fence add' for each node, then "
+          "'systole fence enable'");
+    return;
+  }
+  if (watchdog_wait() > Duration{}) return;                 // add_fencing() checks the nodes
+  if (fencer::devices_in(*configuration_).empty()) return;  // the scheduler reports that
   for (const membership::Member& node : config_.membership.nodes)
     if (!node.witness && fencer::levels_for(*configuration_, node.name).empty())
       fencing_problems_.push_back(fmt::format(
@@ -277,7 +284,7 @@ void Leader::look_at_fencing(Now now) {
 void Leader::add_fencing(Progress& progress) const {
   std::ranges::copy(fencing_problems_, std::back_inserter(progress.problems));
   for (const auto& [id, peer] : peers_)
-    if (watchdog_wait_ > Duration{} && peer.joined && !runs_nothing(id) && !resets_itself(id))
+    if (watchdog_wait() > Duration{} && peer.joined && !runs_nothing(id) && !resets_itself(id))
       progress.problems.push_back(
           fmt::format("stonith-watchdog-timeout does not apply to {}: set watchdog_fencing in its cluster.conf, and "
                       "restart systole there",

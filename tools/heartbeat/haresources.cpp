@@ -83,8 +83,9 @@ Result<lsb::ResourceCall> call_of(const HaResource& resource) {
 }
 
 std::string ip_of(const HaResource& resource) {
+  if (!is_address(resource)) return "";
   auto call = call_of(resource);
-  return call && is_address(resource) ? call->parameters["ip"] : "";
+  return call ? call->parameters["ip"] : "";
 }
 
 HaResources parse_haresources(std::string_view text, const std::vector<std::string>& nodes) {

@@ -6,10 +6,10 @@
 #include <openssl/ssl.h>
 
 #include <boost/asio/buffer.hpp>
-#include <ctime>
 #include <utility>
 
 #include "agents/kit/paths.hpp"
+#include "common/tls/certificate.hpp"
 
 namespace systole::http {
 
@@ -36,12 +36,13 @@ Result<void> use_key(ssl::context& context, const std::string& path) {
   return Error{Errc::invalid, fmt::format("'{}' contains no valid private key in PEM format", path)};
 }
 
-Result<void> use_certificate(ssl::context& context, const std::string& path) {
+/// Returns when the certificate expires, in seconds since 1970.
+Result<std::int64_t> use_certificate(ssl::context& context, const std::string& path) {
   const auto text = agents::read_file(path);
   if (!text) return text.error();
   boost::system::error_code error;
   context.use_certificate_chain(boost::asio::buffer(*text), error);
-  if (!error) return {};
+  if (!error) return certificate_end(*text).value_or(0);
   return Error{Errc::invalid,
                fmt::format("'{}' contains no valid certificate in PEM format: {}", path, error.message())};
 }
@@ -66,12 +67,14 @@ Result<void> ServerCertificate::load() {
   ssl::context context = new_context();
   // OpenSSL drops the key if the certificate does not match it.
   if (auto used = use_key(context, key_); !used) return used;
-  if (auto used = use_certificate(context, certificate_); !used) return used;
+  const auto end = use_certificate(context, certificate_);
+  if (!end) return end.error();
   if (SSL_CTX_check_private_key(context.native_handle()) != 1) {
     return Error{Errc::invalid,
                  fmt::format("the private key in '{}' does not belong to the certificate in '{}'", key_, certificate_)};
   }
   context_ = std::move(context);  // earlier connections keep the old one: OpenSSL counts its references
+  expires_s_ = *end;
   return {};
 }
 
@@ -84,9 +87,8 @@ ssl::context& ServerCertificate::current() {
 }
 
 std::int64_t ServerCertificate::expires_s() {
-  std::tm end{};
-  ASN1_TIME_to_tm(X509_get0_notAfter(SSL_CTX_get0_certificate(current().native_handle())), &end);
-  return ::timegm(&end);
+  current();
+  return expires_s_;
 }
 
 }  // namespace systole::http

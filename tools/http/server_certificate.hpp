@@ -39,6 +39,7 @@ class ServerCertificate {
   std::string certificate_, key_;
   Receiver told_;
   Version version_{};
+  std::int64_t expires_s_ = 0;
   boost::asio::ssl::context context_;
 };
 

@@ -10,6 +10,7 @@
 #include "cib/xml/cib_xml.hpp"
 #include "common/base/text.hpp"
 #include "common/base/time_zone.hpp"
+#include "crmd/fencer/devices.hpp"
 #include "crmd/scheduler/outcome.hpp"
 #include "tools/continuity.hpp"
 
@@ -83,7 +84,7 @@ void World::read_history() {
 
 /// Without fencing, the histories of offline nodes do not count.
 void World::learn_names() {
-  const bool fences = parse_bool(cib::property(configuration_, "stonith-enabled").value_or("true")).value_or(true);
+  const bool fences = fencer::is_enabled(configuration_);
   known_.clear();
   for (const auto& [name, node] : status_.nodes)
     for (const auto& [id, history] : node.history)
