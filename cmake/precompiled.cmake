@@ -16,7 +16,7 @@ function(systole_precompiled kind)
   systole_optimize_as(${kind}_pch ${kind})
   # Without a time in them, the same headers make the same file, and ccache recognizes it.
   target_compile_options(${kind}_pch PRIVATE $<$<CXX_COMPILER_ID:Clang>:SHELL:-Xclang -fno-pch-timestamp>)
-  target_precompile_headers(${kind}_pch PRIVATE <algorithm> <array> <chrono> <deque> <functional> <map> <memory> <optional> <set>
+  target_precompile_headers(${kind}_pch PRIVATE <algorithm> <array> <charconv> <chrono> <deque> <filesystem> <functional> <map> <memory> <optional> <set>
     <string> <variant> <vector> <fmt/format.h> <boost/system/result.hpp> ${arg_HEADERS})
 endfunction()
 

@@ -23,6 +23,8 @@ if(SYSTOLE_SANITIZE)
   # these checks at each access make compiling three times slower.
   target_compile_options(house INTERFACE -fsanitize=address,undefined -fno-sanitize=null,alignment,object-size,vptr
                          -fno-sanitize-recover=undefined -fno-omit-frame-pointer)
+  # A call for each check of an address compiles a fifth faster than the check itself.
+  target_compile_options(house INTERFACE $<$<CXX_COMPILER_ID:Clang>:-fsanitize-address-outline-instrumentation>)
   target_link_options(house INTERFACE -fsanitize=address,undefined)
 else()
   # The linker drops unused functions, also those of the standard library in static programs.
@@ -45,19 +47,34 @@ target_link_libraries(house INTERFACE hardening)
 #           not optimized, because that would take longer than they ever run.
 #   shell   code that uses Asio: like outer
 #   test    code that uses GoogleTest
+#   simulator   like core, but with sanitizers like outer, because only a few seeds run with them
 function(systole_compile_as target kind)
+  if(kind STREQUAL simulator AND SYSTOLE_SANITIZE)
+    set(kind outer)
+  elseif(kind STREQUAL simulator)
+    set(kind core)
+  endif()
   systole_optimize_as(${target} ${kind})
   if(SYSTOLE_PCH)
     target_precompile_headers(${target} REUSE_FROM ${kind}_pch)
   endif()
 endfunction()
 
+set(SYSTOLE_OUTER_OPTIMIZATION -Os CACHE STRING "Optimization of tools and agents, without sanitizers")
 function(systole_optimize_as target kind)
   if(SYSTOLE_SANITIZE AND NOT kind STREQUAL core)
     target_compile_options(${target} PRIVATE -O0)
   elseif(kind MATCHES outer|shell)
-    target_compile_options(${target} PRIVATE -Os)
+    target_compile_options(${target} PRIVATE ${SYSTOLE_OUTER_OPTIMIZATION})
   endif()
+endfunction()
+
+# systole_program(NAME KIND SOURCES… USES…): an executable.
+function(systole_program name kind)
+  cmake_parse_arguments(arg "" "" "SOURCES;USES" ${ARGN})
+  add_executable(${name} ${arg_SOURCES})
+  target_link_libraries(${name} PRIVATE house ${arg_USES})
+  systole_compile_as(${name} ${kind})
 endfunction()
 
 # systole_short_lived(TARGET): for programs that are started very often; see short_lived.cpp.
@@ -74,7 +91,8 @@ function(systole_link target how)
     target_link_options(${target} PRIVATE -pie -Wl,--as-needed)
     return()
   endif()
-  set_target_properties(${target} PROPERTIES SYSTOLE_STATIC_FMT ON)
+  # The precompiled headers declare the shared fmt.
+  set_target_properties(${target} PROPERTIES SYSTOLE_STATIC_FMT ON DISABLE_PRECOMPILE_HEADERS ON)
   if(SYSTOLE_SANITIZE)
     return()
   elseif(how STREQUAL static)
@@ -91,8 +109,7 @@ function(systole_multicall target how source)
   cmake_parse_arguments(arg "" "FILE;FOLDER;PREFIX" "NAMES;USES" ${ARGN})
   get_filename_component(place ${arg_FILE} DIRECTORY)
   get_filename_component(file ${arg_FILE} NAME)
-  add_executable(${target} ${source})
-  target_link_libraries(${target} PRIVATE multicall ${arg_USES})
+  systole_program(${target} outer SOURCES ${source} USES multicall ${arg_USES})
   systole_short_lived(${target})
   systole_link(${target} ${how})
   set_target_properties(${target} PROPERTIES OUTPUT_NAME ${file} RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/${place})
@@ -119,17 +136,9 @@ function(systole_installed_links file folder)
   endforeach()
 endfunction()
 
-# The preset of `./run test` compiles eight files of a folder as one, which takes half the time. With APART each file is compiled
-# separately, because several files use the same name for different things of their own.
-function(systole_apart target apart)
-  if(apart)
-    set_target_properties(${target} PROPERTIES UNITY_BUILD OFF)
-  endif()
-endfunction()
-
-# systole_library(NAME SOURCES… USES… [KIND …] [APART]): a folder's static library. The default KIND is core.
+# systole_library(NAME SOURCES… USES… [KIND …]): a folder's static library. The default KIND is core.
 function(systole_library name)
-  cmake_parse_arguments(arg "APART" "KIND" "SOURCES;USES" ${ARGN})
+  cmake_parse_arguments(arg "" "KIND" "SOURCES;USES" ${ARGN})
   if(NOT arg_KIND)
     set(arg_KIND core)
   endif()
@@ -137,7 +146,6 @@ function(systole_library name)
     add_library(${name} STATIC ${arg_SOURCES})
     target_link_libraries(${name} PUBLIC house ${arg_USES})
     systole_compile_as(${name} ${arg_KIND})
-    systole_apart(${name} ${arg_APART})
   else()
     add_library(${name} INTERFACE)
     target_link_libraries(${name} INTERFACE house ${arg_USES})
@@ -149,20 +157,17 @@ set(contained ${CMAKE_SOURCE_DIR}/tests/contained)
 # Launcher for tests that run the built programs as another user.
 set(reachable ${CMAKE_SOURCE_DIR}/tests/reachable)
 
-# systole_test(NAME SOURCES… USES… [APART] [CONTAINED]): one GoogleTest program and one ctest entry with its name. The default label is
+# systole_test(NAME SOURCES… USES… [CONTAINED]): one GoogleTest program and one ctest entry with its name. The default label is
 # "unit".
 function(systole_test name)
-  cmake_parse_arguments(arg "APART;CONTAINED" "LABEL;TIMEOUT" "SOURCES;USES" ${ARGN})
+  cmake_parse_arguments(arg "CONTAINED" "LABEL;TIMEOUT" "SOURCES;USES" ${ARGN})
   if(NOT arg_LABEL)
     set(arg_LABEL unit)
   endif()
   if(NOT arg_TIMEOUT)
     set(arg_TIMEOUT 900)
   endif()
-  add_executable(${name} ${arg_SOURCES})
-  target_link_libraries(${name} PRIVATE house test_places ${arg_USES} GTest::gtest_main)
-  systole_compile_as(${name} test)
-  systole_apart(${name} ${arg_APART})
+  systole_program(${name} test SOURCES ${arg_SOURCES} USES test_places ${arg_USES} GTest::gtest_main)
   set(launcher)
   if(arg_CONTAINED)
     set(launcher ${contained})

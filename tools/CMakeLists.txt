@@ -1,5 +1,5 @@
 # The tools. Those that agents call thousands of times a day are one static file each, without libxml2; the others are for people.
-systole_library(agent_tools KIND outer APART
+systole_library(agent_tools KIND outer
   SOURCES arguments.cpp attrd_updater.cpp crm_attribute.cpp crm_node.cpp daemon_link.cpp program.cpp sandbox.cpp
           stored_attribute.cpp xml_bits.cpp
   USES wire base)
@@ -10,11 +10,11 @@ set(tools_folder lib/systole/bin)
 systole_multicall(systole_agent_tools static agent_tools.cpp FILE lib/systole/systole-agent-tools FOLDER ${tools_folder}
   NAMES attrd_updater crm_attribute crm_master crm_node USES agent_tools)
 
-systole_library(people_tools KIND outer APART
-  SOURCES add.cpp alert_commands.cpp certificates.cpp cib_file.cpp cibadmin.cpp commands.cpp continuity.cpp events.cpp failures.cpp fence_commands.cpp helper_program.cpp init.cpp invite.cpp join.cpp link_status.cpp lobby.cpp local_time.cpp resource_xml.cpp
+systole_library(people_tools KIND outer
+  SOURCES add.cpp alert_commands.cpp certificates.cpp cib_file.cpp cibadmin.cpp commands.cpp continuity.cpp events.cpp failures.cpp fence_commands.cpp helper_program.cpp init.cpp invite.cpp join.cpp link_status.cpp pending_callers.cpp local_time.cpp resource_xml.cpp
           staged_files.cpp status.cpp status_show.cpp story.cpp
           tcp.cpp verify.cpp web_commands.cpp
-  USES agent_tools bzip2 cib_xml fencer scheduler config invite mysql_failover)
+  USES agent_tools bzip2 cib_xml fencer scheduler config invite mysql_failover process)
 add_subdirectory(agent)
 add_subdirectory(alerts)
 add_subdirectory(front_ends)

@@ -19,7 +19,7 @@ namespace {
 
 namespace ipc = wire::ipc;
 
-constexpr std::string_view tool = "systole";
+constexpr std::string_view add_tool = "systole";
 
 /// The resource that the new one depends on.
 struct Leader {
@@ -60,16 +60,16 @@ const cib::Primitive* database_in(const cib::Resource& top) {
   return primitive != nullptr && primitive->provider == "systole" && primitive->type == "mysql" ? primitive : nullptr;
 }
 
-int change(ToolContext& here, cib::Request request) {
-  request.client = tool;
+int change_cib(ToolContext& here, cib::Request request) {
+  request.client = add_tool;
   const auto reply = here.daemon->ask(ipc::ChangeCib{std::move(request)});
-  if (!reply) return fail(here, tool, reply.error());
-  return reply->exit_code == exit_code::ok ? exit_code::ok : fail(here, tool, refusal(*reply));
+  if (!reply) return fail(here, add_tool, reply.error());
+  return reply->exit_code == exit_code::ok ? exit_code::ok : fail(here, add_tool, refusal(*reply));
 }
 
 int start(ToolContext& here, const std::string& id, const std::string& resource, const std::string& constraints,
           Duration patience, const Pause& pause) {
-  const int changed = change(
+  const int changed = change_cib(
       here, {.change = cib::Change::modify,
              .scope = "configuration",
              .xml = fmt::format("<configuration><resources>{}</resources><constraints>{}</constraints></configuration>",
@@ -79,7 +79,7 @@ int start(ToolContext& here, const std::string& id, const std::string& resource,
   if (const int code = wait_until(here, patience, pause, [](const StatusView&) { return std::string(); }); code != 0)
     return code;
   const auto situation = gather_situation(*here.daemon);
-  if (!situation) return fail(here, tool, situation.error());
+  if (!situation) return fail(here, add_tool, situation.error());
   std::vector<std::string> nodes;
   for (const ResourceView& view : make_status(*situation).resources)
     for (const InstanceView& instance : view.instances)
@@ -89,7 +89,7 @@ int start(ToolContext& here, const std::string& id, const std::string& resource,
     here.out += fmt::format("{} runs on {}.\n", id, join(nodes, ", "));
     return exit_code::ok;
   }
-  here.err += fmt::format("{}: {} was added, but does not run\n", tool, id);
+  here.err += fmt::format("{}: {} was added, but does not run\n", add_tool, id);
   for (const Failure& failure : failures_in(situation->status, situation->now_s))
     if (failure.resource == id || id == failure.resource + "-clone")
       here.err += fmt::format("  {}\n", recovery_of(*situation, failure).text);
@@ -145,23 +145,24 @@ std::string objection(const cib::Resource& top, const std::string& name) {
 
 int add_address(ToolContext& here, const AddOptions& options, const Pause& pause) {
   auto address = parse_wanted_address(options.what);
-  if (!address) return usage(here, tool, fmt::format("'{}' is not a valid ADDRESS[/PREFIX]", options.what));
+  if (!address) return usage(here, add_tool, fmt::format("'{}' is not a valid ADDRESS[/PREFIX]", options.what));
   address->nic = options.nic;
   const auto situation = gather_situation(*here.daemon);
-  if (!situation) return fail(here, tool, situation.error());
+  if (!situation) return fail(here, add_tool, situation.error());
   const cib::Configuration& configuration = situation->configuration;
   if (const cib::Primitive* const owner = owner_of(configuration, address->ip))
-    return fail(here, tool, {Errc::exists, fmt::format("{} has the address {} already", owner->id.value, address->ip)});
+    return fail(here, add_tool,
+                {Errc::exists, fmt::format("{} has the address {} already", owner->id.value, address->ip)});
   const auto id = free_id(configuration, options.name, "ip-" + safe_id(address->ip));
-  if (!id) return fail(here, tool, id.error());
+  if (!id) return fail(here, add_tool, id.error());
   std::string constraints;
   const std::string& other = options.readers.empty() ? options.with : options.readers;
   if (!other.empty()) {
     const auto leader = find_leader(configuration, other);
-    if (!leader) return fail(here, tool, leader.error());
+    if (!leader) return fail(here, add_tool, leader.error());
     const cib::Primitive* const database = database_in(*cib::find_top(configuration, ResourceId{leader->id}));
     if (!options.readers.empty() && database == nullptr)
-      return fail(here, tool, {Errc::invalid, fmt::format("{} is not a database of ocf:systole:mysql", other)});
+      return fail(here, add_tool, {Errc::invalid, fmt::format("{} is not a database of ocf:systole:mysql", other)});
     constraints =
         options.readers.empty()
             ? following_xml(*id, *leader)
@@ -175,14 +176,14 @@ int add_service(ToolContext& here, const AddOptions& options, const Pause& pause
   const std::string unit =
       options.what.ends_with(suffix) ? options.what.substr(0, options.what.size() - suffix.size()) : options.what;
   const auto situation = gather_situation(*here.daemon);
-  if (!situation) return fail(here, tool, situation.error());
+  if (!situation) return fail(here, add_tool, situation.error());
   const auto id = free_id(situation->configuration, options.name, safe_id(unit));
-  if (!id) return fail(here, tool, id.error());
+  if (!id) return fail(here, add_tool, id.error());
   std::string constraints;
   const std::string top = options.everywhere ? *id + "-clone" : *id;
   if (!options.with.empty()) {
     const auto leader = find_leader(situation->configuration, options.with);
-    if (!leader) return fail(here, tool, leader.error());
+    if (!leader) return fail(here, add_tool, leader.error());
     constraints = following_xml(top, *leader);
   }
   const bool systemd = ::access("/run/systemd/system", F_OK) == 0;
@@ -199,20 +200,20 @@ int add_service(ToolContext& here, const AddOptions& options, const Pause& pause
 
 int remove_resource(ToolContext& here, const std::string& name, Duration patience, const Pause& pause) {
   const auto situation = gather_situation(*here.daemon);
-  if (!situation) return fail(here, tool, situation.error());
+  if (!situation) return fail(here, add_tool, situation.error());
   const cib::Resource* const top = cib::find_top(situation->configuration, ResourceId{name});
-  if (top == nullptr) return fail(here, tool, {Errc::not_found, fmt::format("there is no resource '{}'", name)});
+  if (top == nullptr) return fail(here, add_tool, {Errc::not_found, fmt::format("there is no resource '{}'", name)});
   if (const std::string why_not = objection(*top, name); !why_not.empty())
-    return fail(here, tool, {Errc::invalid, why_not});
+    return fail(here, add_tool, {Errc::invalid, why_not});
   const ResourceId id = cib::id_of(*top);
   auto ids = constraints_of(situation->configuration, id);
-  if (!ids) return fail(here, tool, ids.error());
+  if (!ids) return fail(here, add_tool, ids.error());
   const std::string constraints = join(*ids, ", ");
   ids->push_back(id.value);
   for (std::string& each : *ids) each = fmt::format("@id='{}'", each);
-  const int changed = change(here, {.change = cib::Change::erase,
-                                    .xpath = fmt::format("//configuration//*[{}]", join(*ids, " or ")),
-                                    .all_matches = true});
+  const int changed = change_cib(here, {.change = cib::Change::erase,
+                                        .xpath = fmt::format("//configuration//*[{}]", join(*ids, " or ")),
+                                        .all_matches = true});
   if (changed != exit_code::ok) return changed;
   here.out += fmt::format("{} is no longer in the configuration{}{}.\n", id.value,
                           constraints.empty() ? "" : "; its constraints went with it: ", constraints);

@@ -15,7 +15,7 @@ namespace {
 
 namespace ipc = wire::ipc;
 
-constexpr std::string_view tool = "systole alert";
+constexpr std::string_view alert_tool = "systole alert";
 constexpr const char* alert_id = "systole-alerts";
 
 Result<std::vector<cib::Recipient>> recipients(DaemonLink& daemon) {
@@ -27,12 +27,12 @@ Result<std::vector<cib::Recipient>> recipients(DaemonLink& daemon) {
   return own->recipients;
 }
 
-int change(ToolContext& here, cib::Request request) {
+int change_alerts(ToolContext& here, cib::Request request) {
   request.scope = "alerts";
   request.client = request.change == cib::Change::erase ? "systole alert remove" : "systole alert add";
   const auto reply = here.daemon->ask(ipc::ChangeCib{std::move(request)});
-  if (!reply) return fail(here, tool, reply.error());
-  return reply->exit_code == exit_code::ok ? exit_code::ok : fail(here, tool, refusal(*reply));
+  if (!reply) return fail(here, alert_tool, reply.error());
+  return reply->exit_code == exit_code::ok ? exit_code::ok : fail(here, alert_tool, refusal(*reply));
 }
 
 /// Ids appear in logs and events, so they must not contain the path of a webhook, which is a secret.
@@ -73,18 +73,19 @@ std::optional<std::string> webhook_host(const std::string& recipient) {
 
 int add_recipient(ToolContext& here, const AlertOptions& options) {
   if (!webhook_host(options.recipient) && options.recipient.find('@') == std::string::npos)
-    return usage(here, tool, fmt::format("'{}' is neither a mail address nor a URL", options.recipient));
+    return usage(here, alert_tool, fmt::format("'{}' is neither a mail address nor a URL", options.recipient));
   const auto known = recipients(*here.daemon);
-  if (!known) return fail(here, tool, known.error());
+  if (!known) return fail(here, alert_tool, known.error());
   const std::string id = id_for(options.recipient, *known);
   const std::string pairs = pair_xml(id, "smtp", options.smtp) + pair_xml(id, "from", options.from);
   const std::string settings =
       pairs.empty() ? "" : fmt::format(R"(<instance_attributes id="{}-settings">{}</instance_attributes>)", id, pairs);
-  const int code = change(here, {.change = cib::Change::modify,
-                                 .xml = fmt::format(R"(<alerts><alert id="{}" path="/usr/lib/systole/systole-alerts">)"
-                                                    R"(<recipient id="{}" value="{}">{}</recipient></alert></alerts>)",
-                                                    alert_id, id, escape_xml(options.recipient), settings),
-                                 .allow_create = true});
+  const int code =
+      change_alerts(here, {.change = cib::Change::modify,
+                           .xml = fmt::format(R"(<alerts><alert id="{}" path="/usr/lib/systole/systole-alerts">)"
+                                              R"(<recipient id="{}" value="{}">{}</recipient></alert></alerts>)",
+                                              alert_id, id, escape_xml(options.recipient), settings),
+                           .allow_create = true});
   if (code == exit_code::ok)
     here.out += fmt::format("{} is told what happens in the cluster. Try it: systole alert test\n", options.recipient);
   return code;
@@ -92,28 +93,28 @@ int add_recipient(ToolContext& here, const AlertOptions& options) {
 
 int remove_recipient(ToolContext& here, const std::string& recipient) {
   const auto all = recipients(*here.daemon);
-  if (!all) return fail(here, tool, all.error());
+  if (!all) return fail(here, alert_tool, all.error());
   const auto found = std::ranges::find(*all, recipient, &cib::Recipient::value);
   if (found == all->end())
-    return fail(here, tool, {Errc::not_found, fmt::format("'{}' is not told anything", recipient)});
+    return fail(here, alert_tool, {Errc::not_found, fmt::format("'{}' is not told anything", recipient)});
   // Without recipients, the alert itself has no purpose.
   const std::string xpath = all->size() == 1 ? fmt::format("//alert[@id='{}']", alert_id)
                                              : fmt::format("//alert/recipient[@id='{}']", found->id);
-  const int code = change(here, {.change = cib::Change::erase, .xpath = xpath});
+  const int code = change_alerts(here, {.change = cib::Change::erase, .xpath = xpath});
   if (code == exit_code::ok) here.out += fmt::format("{} is no longer told.\n", recipient);
   return code;
 }
 
 int list_recipients(ToolContext& here) {
   const auto all = recipients(*here.daemon);
-  if (!all) return fail(here, tool, all.error());
+  if (!all) return fail(here, alert_tool, all.error());
   for (const cib::Recipient& recipient : *all) here.out += recipient.value + "\n";
   if (all->empty()) here.out += "No recipient is configured. Add one: systole alert add ADDRESS\n";
   return exit_code::ok;
 }
 
 int test_alerts(ToolContext& here) {
-  return become_program(here, tool, "systole-alerts", {"--test"});
+  return become_program(here, alert_tool, "systole-alerts", {"--test"});
 }
 
 }  // namespace systole::tools

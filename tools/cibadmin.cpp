@@ -14,10 +14,10 @@ namespace {
 
 namespace ipc = wire::ipc;
 
-constexpr std::string_view tool = "cibadmin";
+constexpr std::string_view cibadmin_tool = "cibadmin";
 constexpr std::string_view actions = "QRCMDdPBuEa";
 
-const std::vector<Option>& options() {
+const std::vector<Option>& cibadmin_options() {
   static const std::vector<Option> options{
       {'Q', {"query"}, Takes::nothing, "print the CIB, or a part of it"},
       {'R', {"replace"}, Takes::nothing, "replace the CIB, a section or an element"},
@@ -82,14 +82,14 @@ std::string_view words_for(int code) {
 
 int failed(ToolContext& here, const ipc::Reply& reply) {
   here.err += fmt::format("Call failed: {}\n", words_for(reply.exit_code));
-  if (!reply.text.empty()) here.err += fmt::format("{}: {}\n", tool, reply.text);
+  if (!reply.text.empty()) here.err += fmt::format("{}: {}\n", cibadmin_tool, reply.text);
   return reply.exit_code;
 }
 
 int run(ToolContext& here, const ipc::Request& request, std::string* answer = nullptr) {
   const auto reply = here.daemon->ask(request);
   if (!reply) {
-    here.err += fmt::format("{}: {}\n", tool, reply.error().what);
+    here.err += fmt::format("{}: {}\n", cibadmin_tool, reply.error().what);
     return exit_code_of(reply.error());
   }
   if (reply->exit_code != 0) return failed(here, *reply);
@@ -161,9 +161,9 @@ int change(ToolContext& here, const Arguments& arguments, char action) {
   request.allow_create = arguments.has('c');
   request.force = arguments.has('f');
   request.all_matches = action == 'd';
-  request.client = tool;
+  request.client = cibadmin_tool;
   if ((action == 'E' || action == 'u' || action == 'd') && !request.force) {
-    here.err += fmt::format("{}: --{} needs --force: the supplied command is considered dangerous\n", tool,
+    here.err += fmt::format("{}: --{} needs --force: the supplied command is considered dangerous\n", cibadmin_tool,
                             action == 'E'   ? "erase"
                             : action == 'u' ? "upgrade"
                                             : "delete-all");
@@ -171,7 +171,7 @@ int change(ToolContext& here, const Arguments& arguments, char action) {
   }
   auto xml = given_xml(arguments);
   if (!xml) {
-    here.err += fmt::format("{}: {}\n", tool, xml.error().what);
+    here.err += fmt::format("{}: {}\n", cibadmin_tool, xml.error().what);
     return exit_code::no_input;
   }
   request.xml = std::move(*xml);
@@ -182,15 +182,15 @@ int change(ToolContext& here, const Arguments& arguments, char action) {
   const bool by_xpath = (action == 'D' || action == 'd') && !request.xpath.empty();
   const bool alone = action == 'B' || action == 'u' || by_xpath;
   if (request.xml.empty() && !alone)
-    return usage(here, tool, "XML is missing: -p (standard input), -x FILE or -X TEXT");
+    return usage(here, cibadmin_tool, "XML is missing: -p (standard input), -x FILE or -X TEXT");
   return run(here, change);
 }
 
 int run_cibadmin(ToolContext& here) {
-  const auto arguments = Arguments::parse(options(), here.words);
-  if (!arguments) return usage(here, tool, arguments.error().what);
+  const auto arguments = Arguments::parse(cibadmin_options(), here.words);
+  if (!arguments) return usage(here, cibadmin_tool, arguments.error().what);
   if (arguments->has('?')) {
-    here.out += help_text("cibadmin: read and change the cluster's configuration (CIB)", options());
+    here.out += help_text("cibadmin: read and change the cluster's configuration (CIB)", cibadmin_options());
     return 0;
   }
   if (arguments->has('$') || arguments->has('!')) {
@@ -198,9 +198,9 @@ int run_cibadmin(ToolContext& here) {
     return 0;
   }
   if (!arguments->rest().empty())
-    return usage(here, tool, fmt::format("unexpected argument '{}'", arguments->rest().front()));
+    return usage(here, cibadmin_tool, fmt::format("unexpected argument '{}'", arguments->rest().front()));
   const char action = arguments->last_of(actions);
-  if (action == 0) return usage(here, tool, "a command is missing: -Q, -R, -C, -M, -D, -P …");
+  if (action == 0) return usage(here, cibadmin_tool, "a command is missing: -Q, -R, -C, -M, -D, -P …");
   if (action == 'a') {
     here.out += cib::empty_document("");
     return 0;

@@ -20,13 +20,13 @@ namespace {
 
 namespace ipc = wire::ipc;
 
-constexpr std::string_view tool = "systole";
+constexpr std::string_view systole_tool = "systole";
 constexpr Duration look_again = 200ms, tell_after = 5s, tell_again = 10s;
 constexpr int quiet_looks = 3;
 
 int answer(ToolContext& here, const Result<ipc::Reply>& reply) {
-  if (!reply) return fail(here, tool, reply.error());
-  if (reply->exit_code != 0) here.err += fmt::format("{}: {}\n", tool, reply->text);
+  if (!reply) return fail(here, systole_tool, reply.error());
+  if (reply->exit_code != 0) here.err += fmt::format("{}: {}\n", systole_tool, reply->text);
   return reply->exit_code;
 }
 
@@ -123,7 +123,7 @@ std::string xml_of(const cib::Location& location, std::int64_t until_s) {
 /// Returns exit code 107 and prints the reasons if services would stop.
 int refuse_to_end(ToolContext& here, const std::vector<Ending>& endings, std::string_view what) {
   if (endings.empty()) return exit_code::ok;
-  here.err += fmt::format("{}: {} would end a service:\n", tool, what);
+  here.err += fmt::format("{}: {} would end a service:\n", systole_tool, what);
   for (const Ending& ending : endings) {
     here.err += fmt::format("  {} stops: {}\n", ending.resource, ending.why);
     for (const std::string& each : ending.advice) here.err += fmt::format("    {}\n", each);
@@ -160,8 +160,8 @@ int wait_until(ToolContext& here, Duration patience, const Pause& pause,
   Duration tell_at = tell_after;
   for (Duration waited{}; waited <= patience; waited += look_again) {
     const auto reply = here.daemon->ask(ipc::QueryCluster{});
-    if (!reply) return fail(here, tool, reply.error());
-    if (!reply->cluster) return fail(here, tool, refusal(*reply));
+    if (!reply) return fail(here, systole_tool, reply.error());
+    if (!reply->cluster) return fail(here, systole_tool, refusal(*reply));
     const ipc::ClusterInfo& cluster = *reply->cluster;
     quiet = cluster.settled && !cluster.leader.empty() ? quiet + 1 : 0;
     last = cluster.leader.empty()      ? why_no_leader(cluster)
@@ -169,7 +169,7 @@ int wait_until(ToolContext& here, Duration patience, const Pause& pause,
                                        : cluster.under_way.front();
     if (quiet >= quiet_looks) {
       const auto status = gather_status(*here.daemon);
-      if (!status) return fail(here, tool, status.error());
+      if (!status) return fail(here, systole_tool, status.error());
       last = what_is_missing(*status);
       if (last.empty()) return exit_code::ok;
     }
@@ -180,21 +180,21 @@ int wait_until(ToolContext& here, Duration patience, const Pause& pause,
     }
     pause(look_again);
   }
-  here.err += fmt::format("{}: timed out after {}: {}\n", tool, to_text(patience), last);
+  here.err += fmt::format("{}: timed out after {}: {}\n", systole_tool, to_text(patience), last);
   return exit_code::timeout;
 }
 
 int move_resource(ToolContext& here, const MoveOptions& options, const Pause& pause) {
   if (options.clear && options.resource.empty()) return clear_moves(here, "");
-  if (options.resource.empty()) return usage(here, tool, "move: the resource is missing");
+  if (options.resource.empty()) return usage(here, systole_tool, "move: the resource is missing");
   auto situation = gather_situation(*here.daemon);
-  if (!situation) return fail(here, tool, situation.error());
+  if (!situation) return fail(here, systole_tool, situation.error());
   const auto target = find_target(*situation, options.resource, options.node);
-  if (!target) return fail(here, tool, target.error());
+  if (!target) return fail(here, systole_tool, target.error());
   if (options.clear) return clear_moves(here, target->id);
   if (options.node.empty() && target->now_on.empty()) {
-    here.err += fmt::format("{}: {} is not running, so it cannot be moved away; choose a node with --to NODE\n", tool,
-                            target->id);
+    here.err += fmt::format("{}: {} is not running, so it cannot be moved away; choose a node with --to NODE\n",
+                            systole_tool, target->id);
     return exit_code::no_such;
   }
   const StatusView before = make_status(*situation);
@@ -208,7 +208,7 @@ int move_resource(ToolContext& here, const MoveOptions& options, const Pause& pa
     here.err += fmt::format(
         "{}: {} cannot move to {} now: {}\nNothing was changed. Wait or fix this first, or add "
         "--force.\n",
-        tool, target->id, options.node, why);
+        systole_tool, target->id, options.node, why);
     return exit_code::needs_force;
   }
   if (options.dry_run) {
@@ -218,7 +218,7 @@ int move_resource(ToolContext& here, const MoveOptions& options, const Pause& pa
   // An earlier move of the resource would contradict this one.
   const std::string client(trim(fmt::format("systole move {} {}", target->id, options.node)));
   const auto forgotten = change(*here.daemon, client, cib::Change::erase, own_constraints(target->id), "");
-  if (!forgotten) return fail(here, tool, forgotten.error());
+  if (!forgotten) return fail(here, systole_tool, forgotten.error());
   const std::int64_t until_s = options.lasts > Duration{} ? situation->now_s + to_ms(options.lasts) / 1000 : 0;
   const auto reply = change(*here.daemon, client, cib::Change::modify, "", xml_of(wanted, until_s));
   if (const int code = answer(here, reply); code != 0) return code;
@@ -230,12 +230,12 @@ int move_resource(ToolContext& here, const MoveOptions& options, const Pause& pa
   if (!options.wait) return 0;
   if (const int code = wait_for_service(here, options.patience, pause, before); code != 0) return code;
   const auto status = gather_status(*here.daemon);
-  if (!status) return fail(here, tool, status.error());
+  if (!status) return fail(here, systole_tool, status.error());
   const std::string home = home_of(*status, target->id, target->promotable);
   const bool arrived = options.node.empty() ? !home.empty() && home != target->now_on : home == options.node;
   here.out += fmt::format("{} is {}{}.\n", target->id, home.empty() ? "nowhere" : "on ", home);
   if (arrived) return 0;
-  here.err += fmt::format("{}: this is not the requested result; see 'systole why {}'\n", tool, target->id);
+  here.err += fmt::format("{}: this is not the requested result; see 'systole why {}'\n", systole_tool, target->id);
   return exit_code::error;
 }
 
@@ -256,8 +256,8 @@ int keep(ToolContext& here, const StoredAttribute& attribute, const std::string&
   if (value.empty()) client += " --off";
   const auto done =
       value.empty() ? erase(*here.daemon, attribute, client) : store(*here.daemon, attribute, value, client);
-  if (!done) return fail(here, tool, done.error());
-  if (done->exit_code != 0) here.err += fmt::format("{}: {}\n", tool, done->text);
+  if (!done) return fail(here, systole_tool, done.error());
+  if (done->exit_code != 0) here.err += fmt::format("{}: {}\n", systole_tool, done->text);
   return done->exit_code;
 }
 
@@ -265,13 +265,14 @@ int keep(ToolContext& here, const StoredAttribute& attribute, const std::string&
 
 int standby(ToolContext& here, const StandbyOptions& options, const Pause& pause) {
   const auto situation = gather_situation(*here.daemon);
-  if (!situation) return fail(here, tool, situation.error());
+  if (!situation) return fail(here, systole_tool, situation.error());
   StoredAttribute attribute;
   attribute.name = "standby";
   attribute.node = options.node.empty() ? situation->cluster.self : options.node;
   if (std::ranges::any_of(situation->cluster.nodes,
                           [&](const ipc::NodeInfo& node) { return node.name == attribute.node && node.witness; }))
-    return fail(here, tool, {Errc::invalid, fmt::format("{} is a witness, which runs no resources", attribute.node)});
+    return fail(here, systole_tool,
+                {Errc::invalid, fmt::format("{} is a witness, which runs no resources", attribute.node)});
   if (!options.off && !options.force)
     if (const int code = refuse_to_end(here, endings_in_standby(*situation, attribute.node),
                                        fmt::format("standby of {}", attribute.node));
@@ -353,7 +354,7 @@ int why(ToolContext& here, const std::string& resource) {
   if (const int code = answer(here, reply); code != 0) return code;
   here.out += reply->text;
   const auto situation = gather_situation(*here.daemon);
-  if (!situation) return fail(here, tool, situation.error());
+  if (!situation) return fail(here, systole_tool, situation.error());
   const auto is_meant = [&](const std::string& id) {
     const cib::Resource* const top = cib::find_top(situation->configuration, ResourceId{id});
     return resource.empty() || id == resource || (top != nullptr && cib::id_of(*top).value == resource);
@@ -424,17 +425,17 @@ std::string_view words_of(KeyStep step) {
 int keygen(ToolContext& here, const std::string& path, KeyStep step) {
   if (step == KeyStep::for_witness) {
     const auto keys = config::read_key_file(path);
-    if (!keys) return fail(here, tool, keys.error());
+    if (!keys) return fail(here, systole_tool, keys.error());
     here.out += config::witness_key_text(*keys);
     return 0;
   }
   if (step != KeyStep::first) {
-    if (const auto done = change_keys(step, path); !done) return fail(here, tool, done.error());
+    if (const auto done = change_keys(step, path); !done) return fail(here, systole_tool, done.error());
     here.out += fmt::format(fmt::runtime(words_of(step)), path);
     return 0;
   }
   if (const auto done = config::generate_key_file(path); !done) {
-    here.err += fmt::format("{}: {}\n", tool, done.error().what);
+    here.err += fmt::format("{}: {}\n", systole_tool, done.error().what);
     return done.error().code == Errc::exists ? exit_code::exists : exit_code::cannot_create;
   }
   here.out += fmt::format(fmt::runtime(words_of(step)), path);

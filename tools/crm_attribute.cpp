@@ -12,7 +12,7 @@ namespace {
 
 namespace ipc = wire::ipc;
 
-const std::vector<Option>& options() {
+const std::vector<Option>& attribute_options() {
   static const std::vector<Option> options{
       {'n', {"name", "attr-name"}, Takes::value, "name of the attribute"},
       {'p', {"promotion"}, Takes::maybe, "the promotion score of this resource (default: $OCF_RESOURCE_INSTANCE)"},
@@ -39,7 +39,7 @@ const std::vector<Option>& options() {
 
 using Where = StoredAttribute::Where;
 
-struct Wish {
+struct AttributeCommand {
   Where where = Where::nodes;
   std::string tool;
   std::string name, node, set, id;
@@ -49,70 +49,71 @@ struct Wish {
   bool quiet = false, pattern = false;
 };
 
-int finish(ToolContext& here, const Wish& wish, int code, const std::string& text) {
+int finish(ToolContext& here, const AttributeCommand& command, int code, const std::string& text) {
   if (code == 0) return 0;
   const bool missing = code == exit_code::no_such;
   here.err +=
-      fmt::format("{}: Error performing operation: {}\n", wish.tool, missing ? "No such device or address" : text);
+      fmt::format("{}: Error performing operation: {}\n", command.tool, missing ? "No such device or address" : text);
   return code;
 }
 
-int print_value(ToolContext& here, const Wish& wish, const std::optional<std::string>& value) {
-  const std::optional<std::string>& shown = value ? value : wish.fallback;
-  if (!shown) return finish(here, wish, exit_code::no_such, "");
-  here.out +=
-      wish.quiet ? *shown + "\n" : fmt::format("scope={}  name={} value={}\n", scope_of(wish.where), wish.name, *shown);
+int print_value(ToolContext& here, const AttributeCommand& command, const std::optional<std::string>& value) {
+  const std::optional<std::string>& shown = value ? value : command.fallback;
+  if (!shown) return finish(here, command, exit_code::no_such, "");
+  here.out += command.quiet
+                  ? *shown + "\n"
+                  : fmt::format("scope={}  name={} value={}\n", scope_of(command.where), command.name, *shown);
   return 0;
 }
 
-int transient(ToolContext& here, const Wish& wish) {
-  if (wish.action == 'G') {
+int transient(ToolContext& here, const AttributeCommand& command) {
+  if (command.action == 'G') {
     ipc::QueryAttribute query;
-    query.name = wish.name;
-    query.node = wish.node;
+    query.name = command.name;
+    query.node = command.node;
     const auto reply = here.daemon->ask(query);
-    if (!reply) return fail(here, wish.tool, reply.error());
+    if (!reply) return fail(here, command.tool, reply.error());
     if (reply->exit_code != 0 && reply->exit_code != exit_code::no_such)
-      return finish(here, wish, reply->exit_code, reply->text);
+      return finish(here, command, reply->exit_code, reply->text);
     std::optional<std::string> value;
     if (reply->exit_code == 0 && !reply->attributes.empty()) value = reply->attributes.front().value;
-    return print_value(here, wish, value);
+    return print_value(here, command, value);
   }
   ipc::SetAttribute set;
-  set.name = wish.name;
-  set.node = wish.node;
-  set.pattern = wish.pattern;
-  if (wish.action == 'v') set.value = wish.value;
+  set.name = command.name;
+  set.node = command.node;
+  set.pattern = command.pattern;
+  if (command.action == 'v') set.value = command.value;
   const auto reply = here.daemon->ask(set);
-  if (!reply) return fail(here, wish.tool, reply.error());
-  return finish(here, wish, reply->exit_code, reply->text);
+  if (!reply) return fail(here, command.tool, reply.error());
+  return finish(here, command, reply->exit_code, reply->text);
 }
 
-int stored(ToolContext& here, Wish wish) {
-  if (is_of_node(wish.where) && wish.node.empty()) {
+int stored(ToolContext& here, AttributeCommand command) {
+  if (is_of_node(command.where) && command.node.empty()) {
     const auto reply = here.daemon->ask(ipc::QueryCluster{});
-    if (!reply) return fail(here, wish.tool, reply.error());
-    if (!reply->cluster) return finish(here, wish, reply->exit_code, reply->text);
-    wish.node = reply->cluster->self;
+    if (!reply) return fail(here, command.tool, reply.error());
+    if (!reply->cluster) return finish(here, command, reply->exit_code, reply->text);
+    command.node = reply->cluster->self;
   }
   StoredAttribute attribute;
-  attribute.where = wish.where;
-  attribute.name = wish.name;
-  attribute.node = wish.node;
-  attribute.set = wish.set;
-  attribute.id = wish.id;
-  if (wish.action == 'G') {
+  attribute.where = command.where;
+  attribute.name = command.name;
+  attribute.node = command.node;
+  attribute.set = command.set;
+  attribute.id = command.id;
+  if (command.action == 'G') {
     const auto found = find_stored(*here.daemon, attribute);
-    if (!found) return fail(here, wish.tool, found.error());
-    return print_value(here, wish, found->empty() ? std::nullopt : std::optional(found->front().value));
+    if (!found) return fail(here, command.tool, found.error());
+    return print_value(here, command, found->empty() ? std::nullopt : std::optional(found->front().value));
   }
-  const auto done = wish.action == 'D' ? erase(*here.daemon, attribute, wish.tool)
-                                       : store(*here.daemon, attribute, wish.value, wish.tool);
-  if (!done) return fail(here, wish.tool, done.error());
-  if (wish.action == 'D' && done->exit_code == 0 && !done->text.empty())
-    here.out += fmt::format("Deleted {} {}: id={} name={}\n", scope_of(wish.where),
-                            wish.where == Where::crm_config ? "option" : "attribute", done->text, wish.name);
-  return finish(here, wish, done->exit_code, done->text);
+  const auto done = command.action == 'D' ? erase(*here.daemon, attribute, command.tool)
+                                          : store(*here.daemon, attribute, command.value, command.tool);
+  if (!done) return fail(here, command.tool, done.error());
+  if (command.action == 'D' && done->exit_code == 0 && !done->text.empty())
+    here.out += fmt::format("Deleted {} {}: id={} name={}\n", scope_of(command.where),
+                            command.where == Where::crm_config ? "option" : "attribute", done->text, command.name);
+  return finish(here, command, done->exit_code, done->text);
 }
 
 /// Returns "" and sets *problem to a message for the user if the name is missing.
@@ -141,39 +142,40 @@ std::optional<Where> where_of(const Arguments& arguments, bool promotion, bool h
 }
 
 int run(ToolContext& here, const std::string& tool, const Arguments& arguments, bool promotion) {
-  Wish wish;
-  wish.tool = tool;
+  AttributeCommand command;
+  command.tool = tool;
   std::string problem;
-  wish.name = name_of(here, arguments, promotion, &problem);
+  command.name = name_of(here, arguments, promotion, &problem);
   if (!problem.empty()) return usage(here, tool, problem);
-  wish.node = arguments.value('N').value_or(arguments.value('U').value_or(""));
-  const auto where = where_of(arguments, promotion, !wish.node.empty());
+  command.node = arguments.value('N').value_or(arguments.value('U').value_or(""));
+  const auto where = where_of(arguments, promotion, !command.node.empty());
   if (!where)
     return usage(here, tool,
                  "-t takes crm_config, nodes, status, rsc_defaults or op_defaults, and -l reboot or forever");
-  wish.where = *where;
-  if (wish.node.empty() || wish.node == "localhost") wish.node = node_of_environment(here);
-  wish.action = arguments.last_of("vGD");
-  if (wish.action == 0) wish.action = 'G';
-  wish.value = arguments.value('v').value_or("");
-  wish.set = arguments.value('s').value_or("");
-  wish.id = arguments.value('i').value_or("");
-  wish.fallback = arguments.value('d');
-  wish.quiet = arguments.has('q') || arguments.has('Q');
-  wish.pattern = arguments.has('P');
-  if (wish.pattern && wish.where != Where::status) return usage(here, tool, "-P needs -l reboot");
+  command.where = *where;
+  if (command.node.empty() || command.node == "localhost") command.node = node_of_environment(here);
+  command.action = arguments.last_of("vGD");
+  if (command.action == 0) command.action = 'G';
+  command.value = arguments.value('v').value_or("");
+  command.set = arguments.value('s').value_or("");
+  command.id = arguments.value('i').value_or("");
+  command.fallback = arguments.value('d');
+  command.quiet = arguments.has('q') || arguments.has('Q');
+  command.pattern = arguments.has('P');
+  if (command.pattern && command.where != Where::status) return usage(here, tool, "-P needs -l reboot");
   const bool in_file = !here.environment("CIB_file").value_or("").empty();
-  if (wish.pattern && in_file) return usage(here, tool, "-P is not supported with CIB_file");
-  return wish.where == Where::status && !in_file ? transient(here, wish) : stored(here, wish);
+  if (command.pattern && in_file) return usage(here, tool, "-P is not supported with CIB_file");
+  return command.where == Where::status && !in_file ? transient(here, command) : stored(here, command);
 }
 
 }  // namespace
 
 int crm_attribute(ToolContext& here) {
-  const auto arguments = Arguments::parse(options(), here.words);
+  const auto arguments = Arguments::parse(attribute_options(), here.words);
   if (!arguments) return usage(here, "crm_attribute", arguments.error().what);
   if (arguments->has('?')) {
-    here.out += help_text("crm_attribute: show, set and delete node attributes and cluster properties", options());
+    here.out +=
+        help_text("crm_attribute: show, set and delete node attributes and cluster properties", attribute_options());
     return 0;
   }
   if (arguments->has('$')) {
@@ -184,7 +186,7 @@ int crm_attribute(ToolContext& here) {
 }
 
 int crm_master(ToolContext& here) {
-  std::vector<Option> mine = options();
+  std::vector<Option> mine = attribute_options();
   std::erase_if(mine, [](const Option& option) { return option.letter == 'z'; });
   mine.push_back({'r', {"resource"}, Takes::value, "the resource (default: $OCF_RESOURCE_INSTANCE)"});
   auto words = here.words;

@@ -15,9 +15,9 @@ namespace {
 
 namespace ipc = wire::ipc;
 
-constexpr std::string_view tool = "crm_node";
+constexpr std::string_view node_tool = "crm_node";
 
-const std::vector<Option>& options() {
+const std::vector<Option>& node_options() {
   static const std::vector<Option> options{
       {'n', {"name"}, Takes::nothing, "print the name of this node"},
       {'i', {"cluster-id"}, Takes::nothing, "print the number of this node"},
@@ -56,7 +56,7 @@ int print_name_for_id(ToolContext& here, const ipc::ClusterInfo& cluster, const 
       here.out += node.name + "\n";
       return 0;
     }
-  here.err += fmt::format("{}: there is no node with number '{}'\n", tool, id);
+  here.err += fmt::format("{}: there is no node with number '{}'\n", node_tool, id);
   return exit_code::no_host;
 }
 
@@ -66,28 +66,28 @@ int remove_node(ToolContext& here, const ipc::ClusterInfo& cluster, const std::s
     here.err += fmt::format(
         "{}: {} still belongs to the cluster: delete it in cluster.conf on every node and run 'systole reload' there "
         "first\n",
-        tool, name);
+        node_tool, name);
     return exit_code::error;
   }
   const auto literal = xpath_literal(name);
-  if (!literal) return usage(here, tool, fmt::format("'{}' is not a valid node name", name));
+  if (!literal) return usage(here, node_tool, fmt::format("'{}' is not a valid node name", name));
   ipc::ChangeCib change;
   change.request.change = cib::Change::erase;
   change.request.xpath = fmt::format("/cib/configuration/nodes/node[@uname={}]", *literal);
-  change.request.client = tool;
+  change.request.client = node_tool;
   const auto reply = here.daemon->ask(change);
-  if (!reply) return fail(here, tool, reply.error());
-  return reply->exit_code == 0 || reply->exit_code == exit_code::no_such ? 0 : fail(here, tool, refusal(*reply));
+  if (!reply) return fail(here, node_tool, reply.error());
+  return reply->exit_code == 0 || reply->exit_code == exit_code::no_such ? 0 : fail(here, node_tool, refusal(*reply));
 }
 
 }  // namespace
 
 int crm_node(ToolContext& here) {
-  const auto arguments = Arguments::parse(options(), here.words);
-  if (!arguments) return usage(here, tool, arguments.error().what);
+  const auto arguments = Arguments::parse(node_options(), here.words);
+  if (!arguments) return usage(here, node_tool, arguments.error().what);
   if (arguments->has('?')) {
-    here.out +=
-        help_text("crm_node: show the nodes, which of them are online, and whether the cluster has quorum", options());
+    here.out += help_text("crm_node: show the nodes, which of them are online, and whether the cluster has quorum",
+                          node_options());
     return 0;
   }
   if (arguments->has('$')) {
@@ -95,9 +95,9 @@ int crm_node(ToolContext& here) {
     return 0;
   }
   const char action = arguments->last_of("nilpqNR");
-  if (action == 0) return usage(here, tool, "a command is missing: -n, -i, -l, -p or -q");
+  if (action == 0) return usage(here, node_tool, "a command is missing: -n, -i, -l, -p or -q");
   if (action == 'R' && !arguments->has('f'))
-    return usage(here, tool, "--remove needs --force: the supplied command is considered dangerous");
+    return usage(here, node_tool, "--remove needs --force: the supplied command is considered dangerous");
   if (action == 'n') {
     // An agent that runs for a bundle or remote node needs the name of that node, not of this host.
     if (const std::string node = node_of_environment(here); !node.empty()) {
@@ -106,8 +106,8 @@ int crm_node(ToolContext& here) {
     }
   }
   const auto reply = here.daemon->ask(ipc::QueryCluster{});
-  if (!reply) return fail(here, tool, reply.error());
-  if (!reply->cluster) return fail(here, tool, refusal(*reply));
+  if (!reply) return fail(here, node_tool, reply.error());
+  if (!reply->cluster) return fail(here, node_tool, refusal(*reply));
   ipc::ClusterInfo cluster = *reply->cluster;
   std::ranges::sort(cluster.nodes, {}, &ipc::NodeInfo::name);
   switch (action) {

@@ -17,7 +17,7 @@ namespace {
 
 namespace ipc = wire::ipc;
 
-constexpr std::string_view tool = "systole fence";
+constexpr std::string_view fence_tool = "systole fence";
 
 Result<std::string> ask(ToolContext& here, const ipc::Request& request) {
   const auto reply = here.daemon->ask(request);
@@ -45,13 +45,13 @@ bool test_all(ToolContext& here, const Situation& now) {
 
 int add_device(ToolContext& here, const FenceOptions& options, const Situation& now, const ipc::NodeInfo& node) {
   if (!options.agent.starts_with("fence_"))
-    return usage(here, tool,
+    return usage(here, fence_tool,
                  fmt::format("'{}' is not a fence agent; 'ls /usr/sbin/fence_*' lists them", options.agent));
   std::vector<WantedPair> pairs{{"pcmk_host_list", "pcmk_host_list", node.name}};
   for (const std::string_view each : options.parameters) {
     const std::string_view name = each.substr(0, each.find('='));
     if (name.size() == each.size() || safe_id(std::string(name)) != name)
-      return usage(here, tool, "write each parameter as NAME=VALUE");
+      return usage(here, fence_tool, "write each parameter as NAME=VALUE");
     pairs.push_back({name, name, each.substr(name.size() + 1)});
   }
   const std::string id = safe_id("fence-" + node.name), client = "systole fence add " + node.name;
@@ -70,7 +70,7 @@ int add_device(ToolContext& here, const FenceOptions& options, const Situation& 
                               device, ban);
   }
   request.client = client;
-  if (const auto done = ask(here, ipc::ChangeCib{request}); !done) return fail(here, tool, done.error());
+  if (const auto done = ask(here, ipc::ChangeCib{request}); !done) return fail(here, fence_tool, done.error());
   here.out += fmt::format("The device {} is configured.\n", id);
   const bool works = test_node(here, node);
   here.out += works ? "When each node has a device, run: systole fence enable\n"
@@ -80,10 +80,11 @@ int add_device(ToolContext& here, const FenceOptions& options, const Situation& 
 
 int enable(ToolContext& here, const Situation& now) {
   if (!test_all(here, now))
-    return fail(here, tool, {Errc::refused, "nothing was changed, because not every node can be fenced"});
+    return fail(here, fence_tool, {Errc::refused, "nothing was changed, because not every node can be fenced"});
   const StoredAttribute property{StoredAttribute::Where::crm_config, "stonith-enabled", {}, {}, {}};
   const auto done = store(*here.daemon, property, "true", "systole fence enable");
-  if (!done || done->exit_code != 0) return fail(here, tool, done ? Error{Errc::refused, done->text} : done.error());
+  if (!done || done->exit_code != 0)
+    return fail(here, fence_tool, done ? Error{Errc::refused, done->text} : done.error());
   here.out += "Fencing is enabled. Try it on each node before you need it: systole fence reboot NODE\n";
   if (now.cluster.mode == "none" || now.cluster.mode == "ping")
     here.out += "Databases rely on fencing only with 'mode: fencing' in cluster.conf.\n";
@@ -98,7 +99,8 @@ int switch_power(ToolContext& here, const FenceOptions& options, const Situation
     here.out += "Dry run: nothing was changed; add --yes to do it.\n";
     return exit_code::ok;
   }
-  if (const auto done = ask(here, ipc::Fence{options.verb, options.node}); !done) return fail(here, tool, done.error());
+  if (const auto done = ask(here, ipc::Fence{options.verb, options.node}); !done)
+    return fail(here, fence_tool, done.error());
   here.out += fmt::format("{} was {}.\n", options.node, options.verb == "on" ? "switched on" : "fenced");
   return exit_code::ok;
 }
@@ -107,12 +109,13 @@ int switch_power(ToolContext& here, const FenceOptions& options, const Situation
 
 int fence_command(ToolContext& here, const FenceOptions& options) {
   const auto now = gather_situation(*here.daemon);
-  if (!now) return fail(here, tool, now.error());
+  if (!now) return fail(here, fence_tool, now.error());
   if (options.verb == "test") return test_all(here, *now) ? exit_code::ok : exit_code::error;
   if (options.verb == "enable") return enable(here, *now);
   const auto node = std::ranges::find(now->cluster.nodes, options.node, &ipc::NodeInfo::name);
   if (node == now->cluster.nodes.end() || node->witness)
-    return fail(here, tool, {Errc::not_found, fmt::format("there is no node '{}' that runs resources", options.node)});
+    return fail(here, fence_tool,
+                {Errc::not_found, fmt::format("there is no node '{}' that runs resources", options.node)});
   return options.verb == "add" ? add_device(here, options, *now, *node) : switch_power(here, options, *now);
 }
 

@@ -19,7 +19,7 @@
 namespace systole::tools {
 
 /// Prints immediately: `out` for output that a script may read, `err` for messages.
-struct Voice {
+struct Console {
   std::function<void(std::string_view)> out, err;
 };
 
@@ -37,7 +37,7 @@ struct InitOptions {
   FoundingPaths paths;
   config::Founding founding;
 };
-int init(const Voice& voice, InitOptions options);
+int init(const Console& console, InitOptions options);
 
 struct InviteOptions {
   FoundingPaths paths;
@@ -49,7 +49,7 @@ struct InviteOptions {
   Duration patience = 15min;
   Duration proof_patience = 3s;  // for a caller to show that it has the token
 };
-int invite(const Voice& voice, const InviteOptions& options);
+int invite(const Console& console, const InviteOptions& options);
 
 struct JoinOptions {
   FoundingPaths paths;
@@ -58,12 +58,12 @@ struct JoinOptions {
   std::string name;                    // "" is the host name
   std::vector<std::string> addresses;  // if empty, the local address of the connection to the host
 };
-int join(const Voice& voice, JoinOptions options);
+int join_cluster(const Console& console, JoinOptions options);
 
 // ---- shared by the three commands
 
 /// Prints "systole: …" to `err` and returns the exit code of the error.
-int fail(const Voice& voice, const Error& error);
+int fail(const Console& console, const Error& error);
 std::string host_name();
 /// Returns the command that starts crmd: its systemd unit, or the init script if systemd is not running. A witness has
 /// its own unit with fewer privileges.

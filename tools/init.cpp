@@ -68,23 +68,24 @@ Result<void> write_all_files(const InitOptions& options) {
 
 }  // namespace
 
-int init(const Voice& voice, InitOptions options) {
+int init(const Console& console, InitOptions options) {
   config::Founding& founding = options.founding;
   const FoundingPaths& paths = options.paths;
   if (founding.node_name.empty()) founding.node_name = host_name();
   if (founding.addresses.empty())
     return fail(
-        voice,
+        console,
         {Errc::invalid,
          fmt::format("choose the address of this machine that the cluster shall use with --address; available: {}",
                      fmt::join(config::local_addresses(), ", "))});
-  if (const auto here = all_local(founding.addresses); !here) return fail(voice, here.error());
-  if (const auto none = belongs_to_no_cluster(paths); !none) return fail(voice, none.error());
-  if (const auto done = write_all_files(options); !done) return fail(voice, done.error());
-  voice.out(fmt::format("Created cluster '{}' with this machine as node '{}':\n  {}\n  {}  (secret; mode 0400)\n  {}\n",
-                        founding.cluster_name, founding.node_name, paths.config, config::key_file_beside(paths.config),
-                        paths.first_cib()));
-  voice.out(next_steps(options));
+  if (const auto here = all_local(founding.addresses); !here) return fail(console, here.error());
+  if (const auto none = belongs_to_no_cluster(paths); !none) return fail(console, none.error());
+  if (const auto done = write_all_files(options); !done) return fail(console, done.error());
+  console.out(
+      fmt::format("Created cluster '{}' with this machine as node '{}':\n  {}\n  {}  (secret; mode 0400)\n  {}\n",
+                  founding.cluster_name, founding.node_name, paths.config, config::key_file_beside(paths.config),
+                  paths.first_cib()));
+  console.out(next_steps(options));
   return exit_code::ok;
 }
 
@@ -98,8 +99,8 @@ std::string FoundingPaths::first_cib() const {
   return folder() + "/first-cib.xml";
 }
 
-int fail(const Voice& voice, const Error& error) {
-  voice.err(fmt::format("systole: {}\n", error.what));
+int fail(const Console& console, const Error& error) {
+  console.err(fmt::format("systole: {}\n", error.what));
   return exit_code_of(error);
 }
 

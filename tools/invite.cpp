@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // `systole invite` waits for one machine that has the token, and adds it to cluster.conf. Callers that have not shown
-// the token stay in the lobby (lobby.hpp), so that they cannot delay or end the invitation.
+// the token stay in the lobby (pending_callers.hpp), so that they cannot delay or end the invitation.
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/file.h>
@@ -19,7 +19,7 @@
 #include "tools/cib_file.hpp"
 #include "tools/daemon_link.hpp"
 #include "tools/founding.hpp"
-#include "tools/lobby.hpp"
+#include "tools/pending_callers.hpp"
 #include "tools/staged_files.hpp"
 #include "tools/tcp.hpp"
 
@@ -105,14 +105,14 @@ Result<void> tell_daemon(const std::string& run_directory) {
 /// Serves guests that have the token, one after the other, until one has joined.
 class Invitation {
  public:
-  Invitation(const Voice& voice, const InviteOptions& options, Cluster cluster)
-      : voice_(voice), options_(options), cluster_(std::move(cluster)) {}
+  Invitation(const Console& console, const InviteOptions& options, Cluster cluster)
+      : console_(console), options_(options), cluster_(std::move(cluster)) {}
 
   enum class End { no_guest, joined };
-  End talk_to(Lobby::Guest guest);
+  End talk_to(PendingCallers::Guest guest);
   const config::Newcomer& newcomer() const { return newcomer_; }
   void say_what_is_left() const;
-  void note(std::string_view who, std::string_view what) const { voice_.err(fmt::format("{}: {}\n", who, what)); }
+  void note(std::string_view who, std::string_view what) const { console_.err(fmt::format("{}: {}\n", who, what)); }
 
  private:
   using What = invite::Host::What;
@@ -120,7 +120,7 @@ class Invitation {
   Result<void> write();
   std::optional<End> step(invite::Host& host, const invite::Host::Event& event, std::string& reply);
 
-  const Voice& voice_;
+  const Console& console_;
   const InviteOptions& options_;
   Cluster cluster_;
   config::Newcomer newcomer_;
@@ -188,7 +188,7 @@ std::optional<Invitation::End> Invitation::step(invite::Host& host, const invite
   return End::no_guest;
 }
 
-Invitation::End Invitation::talk_to(Lobby::Guest guest) {
+Invitation::End Invitation::talk_to(PendingCallers::Guest guest) {
   peer_ = guest.connection.peer();
   committed_ = false;
   invite::Host::Heard heard{"", invite::Host::Event{What::asked, std::move(guest.request), ""}};
@@ -219,16 +219,16 @@ Invitation::End Invitation::talk_to(Lobby::Guest guest) {
 
 /// Prints to `err`, because `out` must contain only the line for the shell of the other machine.
 void Invitation::say_what_is_left() const {
-  voice_.err(fmt::format("'{}' ({}) is node {} of cluster '{}'{}.\n", newcomer_.name,
-                         fmt::join(newcomer_.addresses, ", "), grown_.id.value, cluster_.conf.cluster_name,
-                         newcomer_.witness ? ", as a witness" : ""));
+  console_.err(fmt::format("'{}' ({}) is node {} of cluster '{}'{}.\n", newcomer_.name,
+                           fmt::join(newcomer_.addresses, ", "), grown_.id.value, cluster_.conf.cluster_name,
+                           newcomer_.witness ? ", as a witness" : ""));
   if (!grown_.mode_changed.empty())
-    voice_.err(
+    console_.err(
         fmt::format("{}: the mode was changed from {} to witness: only a majority of the nodes, including the witness, "
                     "continues.\n",
                     options_.paths.config, grown_.mode_changed));
   if (grown_.was_listed) {
-    voice_.err(
+    console_.err(
         "It has no copy of the cluster's configuration yet: start systole there only while another node runs.\n");
     return;
   }
@@ -238,24 +238,25 @@ void Invitation::say_what_is_left() const {
   const bool runs = running_daemon(options_.paths.run_directory).has_value();
   const auto told = runs ? tell_daemon(options_.paths.run_directory) : Result<void>();
   if (!told)
-    voice_.err(fmt::format("crmd on this node must be restarted first: {}.\n", told.error().what));
+    console_.err(fmt::format("crmd on this node must be restarted first: {}.\n", told.error().what));
   else if (runs)
-    voice_.err("crmd on this node knows it already.\n");
+    console_.err("crmd on this node knows it already.\n");
   if (!others.empty())
-    voice_.err(fmt::format("These nodes do not know it yet; copy {} to each of them: {}\n", options_.paths.config,
-                           systole::join(others, ", ")));
+    console_.err(fmt::format("These nodes do not know it yet; copy {} to each of them: {}\n", options_.paths.config,
+                             systole::join(others, ", ")));
   if (!told)
-    voice_.err(others.empty() ? "Then run 'systemctl restart systole' here.\n"
-                              : "Then run 'systemctl restart systole' and 'systole wait' on one node after the other, "
-                                "including this one.\n");
+    console_.err(others.empty()
+                     ? "Then run 'systemctl restart systole' here.\n"
+                     : "Then run 'systemctl restart systole' and 'systole wait' on one node after the other, "
+                       "including this one.\n");
   else if (!others.empty())
-    voice_.err("Then run 'systole reload' on each of them where systole is running.\n");
+    console_.err("Then run 'systole reload' on each of them where systole is running.\n");
 }
 
-Result<int> wait_for_guest(const InviteOptions& options, Invitation& invitation, Lobby& lobby) {
+Result<int> wait_for_guest(const InviteOptions& options, Invitation& invitation, PendingCallers& callers) {
   const Time end = boot_time() + options.patience;
   for (;;) {
-    auto guest = lobby.next(end);
+    auto guest = callers.next(end);
     if (!guest) return guest.error();
     if (!*guest)
       return Error{
@@ -280,31 +281,31 @@ std::optional<pid_t> running_daemon(const std::string& run_directory) {
   return parse_int<pid_t>(trim(std::string_view(text, got > 0 ? static_cast<std::size_t>(got) : 0)));
 }
 
-int invite(const Voice& voice, const InviteOptions& options) {
+int invite(const Console& console, const InviteOptions& options) {
   auto cluster = read_cluster(options);
-  if (!cluster) return fail(voice, cluster.error());
-  if (const auto room = check_room(*cluster, options); !room) return fail(voice, room.error());
+  if (!cluster) return fail(console, cluster.error());
+  if (const auto room = check_room(*cluster, options); !room) return fail(console, room.error());
   Endpoint at;
   at.address = options.address.empty() ? cluster->here().addresses.front() : options.address;
   at.port = options.port != 0 ? options.port : port_above(cluster->conf.links.front().port);
   invite::Token token{};
   if (::getrandom(token.data(), token.size(), 0) != static_cast<ssize_t>(token.size()))
-    return fail(voice, errno_error("cannot get random bytes from the kernel"));
+    return fail(console, errno_error("cannot get random bytes from the kernel"));
   auto listener = Listener::open(at);
   if (!listener) {
-    voice.err(fmt::format("systole: {}\n", listener.error().what));
+    console.err(fmt::format("systole: {}\n", listener.error().what));
     return exit_code::unavailable;
   }
-  voice.err(fmt::format("Waiting for the new {}. Run this there within {} (it connects to TCP port {} here):\n\n",
-                        options.witness ? "witness" : "node", to_text(options.patience), at.port));
+  console.err(fmt::format("Waiting for the new {}. Run this there within {} (it connects to TCP port {} here):\n\n",
+                          options.witness ? "witness" : "node", to_text(options.patience), at.port));
   // Other users can read a program's arguments, but not those of the shell's built-in 'echo'.
-  voice.out(fmt::format("echo {} | systole join {}\n", invite::to_text(token), text_of(at)));
-  voice.err("\n");
-  Invitation invitation(voice, options, std::move(*cluster));
-  Lobby lobby(std::move(*listener), token, options.proof_patience,
-              [&](std::string_view peer, std::string_view what) { invitation.note(peer, what); });
-  const auto code = wait_for_guest(options, invitation, lobby);
-  return code ? *code : fail(voice, code.error());
+  console.out(fmt::format("echo {} | systole join {}\n", invite::to_text(token), text_of(at)));
+  console.err("\n");
+  Invitation invitation(console, options, std::move(*cluster));
+  PendingCallers callers(std::move(*listener), token, options.proof_patience,
+                         [&](std::string_view peer, std::string_view what) { invitation.note(peer, what); });
+  const auto code = wait_for_guest(options, invitation, callers);
+  return code ? *code : fail(console, code.error());
 }
 
 }  // namespace systole::tools

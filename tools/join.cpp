@@ -22,7 +22,7 @@ constexpr Duration patience = 30s;
 
 class Joining {
  public:
-  Joining(const Voice& voice, const JoinOptions& options) : voice_(voice), options_(options) {}
+  Joining(const Console& console, const JoinOptions& options) : console_(console), options_(options) {}
   int talk(Connection connection, const invite::Token& token);
 
  private:
@@ -32,7 +32,7 @@ class Joining {
   int broken(const Error& error) const;
   void say_what_is_left() const;
 
-  const Voice& voice_;
+  const Console& console_;
   const JoinOptions& options_;
   StagedFiles files_;
   config::ClusterConf conf_;
@@ -65,7 +65,7 @@ std::optional<int> Joining::step(invite::Guest& guest, const invite::Guest::Even
       reply =
           done ? guest.prepared() : guest.refuse(fmt::format("'{}' cannot join: {}", options_.name, done.error().what));
       if (done) return {};
-      return fail(voice_, done.error());
+      return fail(console_, done.error());
     }
     case What::committed: {
       const auto done = files_.put();
@@ -75,14 +75,14 @@ std::optional<int> Joining::step(invite::Guest& guest, const invite::Guest::Even
         say_what_is_left();
         return exit_code::ok;
       }
-      voice_.err(
+      console_.err(
           fmt::format("systole: '{}' has added this machine to the cluster, but {}\n"
                       "Fix this, then run there: systole invite --again {}\n",
                       host_name_, done.error().what, options_.name));
       return exit_code_of(done.error());
     }
     case What::failed:
-      return fail(voice_, {Errc::refused, fmt::format("not joined: {}. Nothing was changed here", event.why)});
+      return fail(console_, {Errc::refused, fmt::format("not joined: {}. Nothing was changed here", event.why)});
   }
   return exit_code::error;
 }
@@ -92,13 +92,13 @@ int Joining::broken(const Error& error) const {
       prepared_ ? fmt::format(". If '{}' has added this machine to the cluster, run there: systole invite --again {}",
                               host_name_, options_.name)
                 : ". Either that node ended the invitation, or the network failed; run 'systole invite' there again";
-  return fail(voice_, {error.code, fmt::format("not joined: {}. Nothing was changed here{}", error.what, where)});
+  return fail(console_, {error.code, fmt::format("not joined: {}. Nothing was changed here{}", error.what, where)});
 }
 
 int Joining::talk(Connection connection, const invite::Token& token) {
   invite::Random own{};
   if (::getrandom(own.data(), own.size(), 0) != static_cast<ssize_t>(own.size()))
-    return fail(voice_, errno_error("cannot get random bytes from the kernel"));
+    return fail(console_, errno_error("cannot get random bytes from the kernel"));
   invite::Guest guest(token, own, {SYSTOLE_VERSION, options_.name, options_.addresses});
   if (const auto sent = connection.send(guest.hello(), boot_time() + patience); !sent) return broken(sent.error());
   for (;;) {
@@ -118,7 +118,7 @@ void Joining::say_what_is_left() const {
   std::vector<std::string> others;
   for (const config::NodeConf& node : conf_.nodes)
     if (node.id != self->id) others.push_back(title_of(node));
-  voice_.out(
+  console_.out(
       fmt::format("This machine is now node '{}'{} of cluster '{}'; it has received {} and {}.\n\n"
                   "Next:\n"
                   "  1. open UDP port {} to and from {}\n"
@@ -129,10 +129,10 @@ void Joining::say_what_is_left() const {
                   start_command(self->witness, options_.paths.config)));
 }
 
-Result<invite::Token> read_token(const Voice& voice, const JoinOptions& options) {
+Result<invite::Token> read_token(const Console& console, const JoinOptions& options) {
   std::string text = options.token;
   if (text.empty()) {
-    voice.err("Token: ");
+    console.err("Token: ");
     std::getline(std::cin, text);
   }
   return invite::parse_token(text);
@@ -140,19 +140,19 @@ Result<invite::Token> read_token(const Voice& voice, const JoinOptions& options)
 
 }  // namespace
 
-int join(const Voice& voice, JoinOptions options) {
+int join_cluster(const Console& console, JoinOptions options) {
   const auto host = parse_endpoint(options.host, port_above(config::default_port));
-  if (!host) return fail(voice, host.error());
+  if (!host) return fail(console, host.error());
   // Check this before the other side is waiting.
-  if (const auto none = belongs_to_no_cluster(options.paths); !none) return fail(voice, none.error());
-  if (const auto here = all_local(options.addresses); !here) return fail(voice, here.error());
-  const auto token = read_token(voice, options);
-  if (!token) return fail(voice, token.error());
+  if (const auto none = belongs_to_no_cluster(options.paths); !none) return fail(console, none.error());
+  if (const auto here = all_local(options.addresses); !here) return fail(console, here.error());
+  const auto token = read_token(console, options);
+  if (!token) return fail(console, token.error());
   auto connection = Connection::open(*host, boot_time() + 10s);
-  if (!connection) return fail(voice, connection.error());
+  if (!connection) return fail(console, connection.error());
   if (options.name.empty()) options.name = host_name();
   if (options.addresses.empty()) options.addresses.push_back(connection->own_address());
-  return Joining(voice, options).talk(std::move(*connection), *token);
+  return Joining(console, options).talk(std::move(*connection), *token);
 }
 
 }  // namespace systole::tools

@@ -398,21 +398,21 @@ void describe(CLI::App& app, Command& command) {
     verb->add_option("--timeout", command.timeout_s, "seconds to wait")->capture_default_str();
 }
 
-Voice own_voice() {
+Console own_voice() {
   return {[](std::string_view text) { print(stdout, std::string(text)); },
           [](std::string_view text) { print(stderr, std::string(text)); }};
 }
 
 int found(const std::string& verb, Command& command) {
-  const Voice voice = own_voice();
+  const Console console = own_voice();
   command.init.founding.deadtime = std::chrono::milliseconds(command.deadtime_ms);
   command.invite.patience = std::chrono::seconds(command.patience_s);
   for (FoundingPaths* const paths : {&command.init.paths, &command.invite.paths, &command.join.paths})
     if (verb == "invite" || paths->config == config::default_cluster_conf)  // a witness may run other daemons
       paths->run_directory = SocketLink::default_run_directory();
-  if (verb == "init") return init(voice, command.init);
-  if (verb == "invite") return invite(voice, command.invite);
-  return join(voice, command.join);
+  if (verb == "init") return init(console, command.init);
+  if (verb == "invite") return invite(console, command.invite);
+  return join_cluster(console, command.join);
 }
 
 KeyStep key_step(const Command& command) {

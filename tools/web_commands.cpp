@@ -12,14 +12,14 @@ namespace {
 
 namespace ipc = wire::ipc;
 
-constexpr std::string_view tool = "systole web";
+constexpr std::string_view web_tool = "systole web";
 
 int change(ToolContext& here, cib::Request request) {
   request.scope = "crm_config";
   request.client = request.change == cib::Change::erase ? "systole web disable" : "systole web enable";
   const auto reply = here.daemon->ask(ipc::ChangeCib{std::move(request)});
-  if (!reply) return fail(here, tool, reply.error());
-  return reply->exit_code == exit_code::ok ? exit_code::ok : fail(here, tool, refusal(*reply));
+  if (!reply) return fail(here, web_tool, reply.error());
+  return reply->exit_code == exit_code::ok ? exit_code::ok : fail(here, web_tool, refusal(*reply));
 }
 
 }  // namespace
@@ -27,7 +27,7 @@ int change(ToolContext& here, cib::Request request) {
 int enable_web(ToolContext& here, const std::string& listen) {
   const bool everywhere = listen.starts_with('*');
   const auto at = parse_endpoint(everywhere ? "0.0.0.0" + listen.substr(1) : listen, web_default_port);
-  if (!at) return usage(here, tool, at.error().what);
+  if (!at) return usage(here, web_tool, at.error().what);
   const std::string address = everywhere ? fmt::format("*:{}", at->port) : text_of(*at);
   const int code =
       change(here, {.change = cib::Change::modify,

@@ -14,7 +14,7 @@ namespace systole::agents {
 namespace {
 
 constexpr std::size_t columns = 80;
-constexpr std::string_view folder = "/usr/lib/ocf/resource.d/systole";
+constexpr std::string_view installed_agents = "/usr/lib/ocf/resource.d/systole";
 
 std::string_view long_text(const Param& p) {
   return p.about.empty() ? p.brief : p.about;
@@ -79,7 +79,7 @@ std::string required_words(const About& about, std::string_view before) {
 }
 
 std::string call_by_hand(const About& about, std::string_view action) {
-  return fmt::format("{}{}/{} {}", required_words(about, "OCF_RESKEY_"), folder, about.name, action);
+  return fmt::format("{}{}/{} {}", required_words(about, "OCF_RESKEY_"), installed_agents, about.name, action);
 }
 
 /// Wraps the text into lines that are indented by `indent` blanks.

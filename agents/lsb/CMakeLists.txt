@@ -1,12 +1,11 @@
-systole_library(lsb KIND outer APART
+systole_library(lsb KIND outer
   SOURCES agent_name.cpp assignments.cpp call.cpp codes.cpp header.cpp install.cpp link_name.cpp positional.cpp service.cpp
           settings.cpp
   USES kit base)
 
 # Started by people and by init, seldom enough to load the C++ libraries.
 function(systole_front_end target name main folder)
-  add_executable(${target} ${main})
-  target_link_libraries(${target} PRIVATE lsb)
+  systole_program(${target} outer SOURCES ${main} USES lsb)
   systole_short_lived(${target})
   set_target_properties(${target} PROPERTIES OUTPUT_NAME ${name})
   install(TARGETS ${target} RUNTIME DESTINATION ${folder})

@@ -7,21 +7,21 @@
 namespace systole::lsb {
 namespace {
 
-bool is_letter(char c) {
+bool may_begin_name(char c) {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_';
 }
 
 bool is_name(char c) {
-  return is_letter(c) || (c >= '0' && c <= '9');
+  return may_begin_name(c) || (c >= '0' && c <= '9');
 }
 
 bool is_blank(char c) {
   return c == ' ' || c == '\t' || c == '\r';
 }
 
-class Reader {
+class AssignmentReader {
  public:
-  Reader(std::string_view text, std::string_view file) : text_(text), file_(file) {}
+  AssignmentReader(std::string_view text, std::string_view file) : text_(text), file_(file) {}
 
   Result<std::vector<Assignment>> read() {
     std::vector<Assignment> all;
@@ -64,7 +64,7 @@ class Reader {
       at_ += 7;
       while (is_blank(here())) take();
     }
-    if (!at_end() && is_letter(here()))
+    if (!at_end() && may_begin_name(here()))
       while (!at_end() && is_name(here())) name += take();
     if (name.empty() || at_end() || here() != '=') return fault("expected NAME=value (or # and a comment)");
     take();
@@ -172,7 +172,7 @@ class Reader {
 Result<std::vector<Assignment>> parse_assignments(std::string_view text, std::string_view file) {
   if (text.size() > assignments_bytes_max)
     return Error{Errc::too_big, fmt::format("{}:1: larger than {} bytes", file, assignments_bytes_max)};
-  return Reader(text, file).read();
+  return AssignmentReader(text, file).read();
 }
 
 std::string shell_quoted(std::string_view value) {

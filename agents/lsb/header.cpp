@@ -19,7 +19,7 @@ constexpr std::array<std::string_view, 9> keywords{"Provides",     "Required-Sta
 constexpr std::array<std::string_view, 6> needed{"Provides",      "Required-Start", "Required-Stop",
                                                  "Default-Start", "Default-Stop",   "Short-Description"};
 
-class Reader {
+class HeaderReader {
  public:
   ReadHeader read(std::string_view script) {
     std::size_t number = 0;
@@ -110,7 +110,7 @@ class Reader {
 }  // namespace
 
 ReadHeader read_header(std::string_view script) {
-  return Reader().read(script);
+  return HeaderReader().read(script);
 }
 
 std::vector<std::string> facilities(const Header& header, std::string_view keyword) {

@@ -1,8 +1,7 @@
 systole_library(systemd_units KIND outer SOURCES bus.cpp drop_in.cpp facts.cpp unit.cpp USES kit base PkgConfig::systemd)
 
 # The one program that links libsystemd: crmd, which calls it like an agent, must not depend on a bus that hangs.
-add_executable(systole_unit main.cpp)
-target_link_libraries(systole_unit PRIVATE systemd_units)
+systole_program(systole_unit outer SOURCES main.cpp USES systemd_units)
 systole_short_lived(systole_unit)
 set_target_properties(systole_unit PROPERTIES OUTPUT_NAME systole-unit)
 systole_link(systole_unit shared)

@@ -26,18 +26,18 @@ bool is_key(std::string_view line) {
   return !bare.empty() && bare.front() != '#';
 }
 
-struct Lines {
+struct KeyLines {
   std::vector<std::string> all;   // without line feeds
   std::vector<std::size_t> keys;  // the indexes of lines that contain a key; at least two
 };
 
-Result<Lines> lines_of_several(std::string_view content, std::string_view file) {
+Result<KeyLines> lines_of_several(std::string_view content, std::string_view file) {
   const auto keys = parse_keys(content, file);
   if (!keys) return keys.error();
   if (keys->size() < 2)
     return Error{Errc::refused,
                  fmt::format("{} contains only one key; run 'systole keygen --add' to begin a change of keys", file)};
-  Lines lines;
+  KeyLines lines;
   std::string text = as_text(content, keys->front());
   text.pop_back();
   lines.all = split(text, '\n');

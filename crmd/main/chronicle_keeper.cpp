@@ -13,7 +13,7 @@
 namespace systole {
 namespace {
 
-constexpr const char* file = "chronicle";
+constexpr const char* chronicle_file = "chronicle";
 /// A failover writes many entries within a second.
 constexpr auto save_after = std::chrono::seconds(1);
 /// The file's time tells the next daemon when this one was still running.
@@ -32,17 +32,18 @@ ChronicleKeeper::ChronicleKeeper(boost::asio::io_context& home, std::string dire
 
 ChronicleKeeper::Entries ChronicleKeeper::saved() {
   auto disk = cib::PosixDisk::open(directory_);
-  const auto bytes = disk ? disk->read(file) : Result<std::string>(disk.error());
+  const auto bytes = disk ? disk->read(chronicle_file) : Result<std::string>(disk.error());
   if (!bytes) return {};
   auto entries = wire::decode<Entries>(*bytes);
   if (!entries)
-    log_.warning("{}/{} is damaged: what happened earlier is known only to the other nodes", directory_, file);
+    log_.warning("{}/{} is damaged: what happened earlier is known only to the other nodes", directory_,
+                 chronicle_file);
   return std::move(entries).value_or(Entries{});
 }
 
 Duration ChronicleKeeper::was_off() const {
   std::error_code code;
-  const auto alive = std::filesystem::last_write_time(directory_ + "/" + file, code);
+  const auto alive = std::filesystem::last_write_time(directory_ + "/" + chronicle_file, code);
   return code ? Duration{} : std::max<Duration>(std::filesystem::file_time_type::clock::now() - alive, Duration{});
 }
 
@@ -50,7 +51,7 @@ void ChronicleKeeper::begin() {
   alive_.expires_after(alive_every);
   alive_.async_wait([this](const boost::system::error_code& stopped) {
     if (stopped) return;
-    worker_.run([path = directory_ + "/" + file]() -> io::Worker::AtHome {
+    worker_.run([path = directory_ + "/" + chronicle_file]() -> io::Worker::AtHome {
       ::utimensat(AT_FDCWD, path.c_str(), nullptr, 0);
       return [] {};
     });
@@ -76,7 +77,7 @@ void ChronicleKeeper::finish() {
 void ChronicleKeeper::save() {
   worker_.run([this, bytes = wire::encode(current_())]() -> io::Worker::AtHome {
     auto disk = cib::PosixDisk::open(directory_);
-    const Result<void> written = disk ? disk->write_atomically(file, bytes) : Result<void>(disk.error());
+    const Result<void> written = disk ? disk->write_atomically(chronicle_file, bytes) : Result<void>(disk.error());
     return [this, why = written ? "" : written.error().what] { complain(why); };
   });
   waiting_ = false;

@@ -4,8 +4,7 @@ systole_library(guardian_acts KIND outer
   USES guardian process log base)
 
 # Static, like the agents: locked in memory it is small, and nothing has to be loaded when the disk is in trouble.
-add_executable(systole_guardian main.cpp)
-target_link_libraries(systole_guardian PRIVATE guardian_acts)
+systole_program(systole_guardian outer SOURCES main.cpp USES guardian_acts)
 target_compile_definitions(systole_guardian PRIVATE SYSTOLE_VERSION="${PROJECT_VERSION}")
 set_target_properties(systole_guardian PROPERTIES OUTPUT_NAME systole-guardian)
 systole_link(systole_guardian static)

@@ -1,6 +1,5 @@
-add_executable(systole_pacemaker_ipc main.cpp crmd_connection.cpp qb_server.cpp shown_conf.cpp)
-target_link_libraries(systole_pacemaker_ipc PRIVATE pacemaker_protocol io log PkgConfig::libqb)
-systole_compile_as(systole_pacemaker_ipc shell)
+systole_program(systole_pacemaker_ipc shell SOURCES main.cpp crmd_connection.cpp qb_server.cpp shown_conf.cpp
+  USES pacemaker_protocol io log PkgConfig::libqb)
 target_compile_definitions(systole_pacemaker_ipc PRIVATE SYSTOLE_VERSION="${PROJECT_VERSION}")
 set_target_properties(systole_pacemaker_ipc PROPERTIES OUTPUT_NAME systole-pacemaker-ipc)
 systole_link(systole_pacemaker_ipc shared)

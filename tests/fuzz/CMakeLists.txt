@@ -3,8 +3,7 @@
 # address sanitizer (presets dev and ci) find more errors.
 function(systole_fuzz name)
   cmake_parse_arguments(arg "" "" "SOURCES;USES" ${ARGN})
-  add_executable(${name} ${arg_SOURCES})
-  target_link_libraries(${name} PRIVATE house base ${arg_USES})
+  systole_program(${name} outer SOURCES ${arg_SOURCES} USES base ${arg_USES})
   add_test(NAME ${name} COMMAND ${name})
   set_tests_properties(${name} PROPERTIES LABELS fuzz TIMEOUT 900)
 endfunction()

@@ -1,9 +1,8 @@
 # The simulator runs thousands of clusters, and the sanitizers make it thirty times slower. So most seeds run in the build without them
 # (see SYSTOLE_PRODUCT), and a build with sanitizers runs some of them as well.
 file(GLOB sim_sources CONFIGURE_DEPENDS *.cpp)
-add_executable(sim ${sim_sources})
-target_link_libraries(sim PRIVATE house controller cib_xml replica membership guardian wire base Threads::Threads)
-systole_compile_as(sim core)
+systole_program(sim simulator SOURCES ${sim_sources}
+  USES controller cib_xml replica membership guardian wire base Threads::Threads)
 
 set(sim_tests)
 if(NOT SYSTOLE_SANITIZE OR NOT product STREQUAL CMAKE_BINARY_DIR)

@@ -18,17 +18,23 @@ is changed. Expressions are conditions, operands of `&&`, `||` and `?:`, argumen
 The changes of a mutant are made in order. A change that matches nothing, or more than one place, is an error.
 """
 import argparse
+import functools
+import os
 import pathlib
 import re
 import shlex
 import subprocess
 import sys
+import tempfile
+import typing
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 TOKEN = re.compile(r"""
     \s+ | //[^\n]* | /\*.*?\*/ | \#(?:\\\n|[^\n])*    # skipped: blanks, comments and directives
     | (?P<word> R"([^(\s]*)\(.*?\)\2" | "(?:\\.|[^"\\])*" | [A-Za-z_]\w* | \d[\w.']* | '(?:\\.|[^'\\])+'
               | :: | -> | && | \|\| | \+\+ | -- | [-+*/%&|^=!<>]= | . )""", re.DOTALL | re.VERBOSE)
+SECONDS_MAX = 2  # for each seed, on average; a mutant that takes longer is hanging and counts as caught
+HUGE_PAGES = {"GLIBC_TUNABLES": "glibc.malloc.hugetlb=1"}  # as in CMakePresets.json
 CLOSING = {"(": ")", "[": "]", "{": "}"}
 CONTROL = ("if", "for", "while", "switch")
 SEPARATORS = ([";", ","], ["="], ["?", ":"], ["||"], ["&&"])  # the weakest first
@@ -156,11 +162,10 @@ def mutated(file, changes):
     return text
 
 
-def options(mutants, seeds):
+def options(mutants):
     """Returns the options of the command line, after checking that all changes match the sources."""
     parser = argparse.ArgumentParser()
     parser.add_argument("--build", required=True, type=lambda name: pathlib.Path(name).resolve())
-    parser.add_argument("--seeds", type=int, default=seeds)
     parser.add_argument("--only", default="", metavar="WORD", help="only the mutants with this word in their names")
     parser.add_argument("--texts", action="store_true", help="only check that all changes match the sources")
     arguments, errors = parser.parse_args(), []
@@ -182,7 +187,8 @@ class Program:
 
     def __init__(self, build, target):
         self.build = build
-        subprocess.run(["cmake", "--build", build, "--target", target], check=True, stdout=subprocess.DEVNULL)
+        subprocess.run(["cmake", "--build", build, "--target", target], check=True, stdout=subprocess.DEVNULL,
+                       env=os.environ | HUGE_PAGES)
         listed = subprocess.run(["ninja", "-C", build, "-t", "commands", target], check=True, capture_output=True,
                                 text=True)
         commands = [shlex.split(line) for line in listed.stdout.splitlines()]
@@ -217,19 +223,92 @@ class Program:
         sys.exit(f"mutants: no translation unit of {self.path.name} includes {file}")
 
     def run(self, command):
-        done = subprocess.run(command, cwd=self.build, capture_output=True, text=True)
+        done = subprocess.run(command, cwd=self.build, capture_output=True, text=True, env=os.environ | HUGE_PAGES)
         if done.returncode != 0:
             sys.exit("mutants: the build failed\n" + done.stderr[-3000:])
 
 
-def first_failure(command, seeds, timeout):
-    """Returns None, or (the first seed that failed, the reason)."""
-    command = [*command, "--seeds", f"1..{seeds}", "--no-rare", "--until-failure"]
+def first_failure(command, first, last):
+    """Returns None, or (the first seed that failed, the reason). The seed is None after a crash or a hang."""
+    command = [*command, "--seeds", f"{first}..{last}", "--no-rare", "--until-failure"]
+    timeout = 100 + (last - first) * SECONDS_MAX
     try:
         done = subprocess.run(command, capture_output=True, text=True, timeout=timeout)
     except subprocess.TimeoutExpired:
-        return "?", f"it did not end within {timeout} s"
+        return None, f"it did not end within {timeout} s"
     if done.returncode not in (0, 1):
-        return "?", f"exit code {done.returncode}: " + (done.stderr.strip().splitlines() or ["no message"])[0]
+        return None, f"exit code {done.returncode}: " + (done.stderr.strip().splitlines() or ["no message"])[0]
     found = re.findall(r"^FAILED at [^:]*: (.*)\n  seed (\d+):", done.stdout, re.M)
     return min(((int(seed), reason) for reason, seed in found), default=None)
+
+
+def failed_unit_test(program):
+    """Returns None, or the first test that failed."""
+    done = subprocess.run([program, "--gtest_brief=1"], capture_output=True, text=True, timeout=900)
+    failed = re.search(r"^\[  FAILED  \] (\S+?),? ", done.stdout, re.M)
+    return failed.group(1) if failed else f"exit code {done.returncode}" if done.returncode != 0 else None
+
+
+class Seeds(typing.NamedTuple):
+    """A way to catch a mutant: the simulator runs these seeds."""
+    options: list
+    first: int
+    last: int
+
+    def __str__(self):
+        return " ".join([*self.options, "--seeds", f"{self.first}..{self.last}"])
+
+
+def way_of(text):
+    """Returns the Seeds that a line of caught_by.txt describes, or the name of a program with unit tests."""
+    *words, last = text.split()
+    return Seeds(words[:-1], *map(int, last.split(".."))) if words else last
+
+
+class Hunt:
+    """Catches mutants with a simulator or with unit tests."""
+
+    def __init__(self, build, simulator):
+        self.program = functools.cache(lambda target: Program(build, target))
+        self.simulator = simulator
+
+    def attempt(self, way, build):
+        """Returns None, or (the way, narrowed to one seed; the reason). build(target) returns the broken program."""
+        if isinstance(way, str):
+            reason = failed_unit_test(build(way))
+            unchanged = reason and failed_unit_test(self.program(way).path)
+        else:
+            seed, reason = first_failure([build(self.simulator), *way.options], way.first, way.last) or (None, None)
+            way = way if seed is None else Seeds(way.options, seed, seed)
+            unchanged = reason and first_failure([self.program(self.simulator).path, *way.options], *way[1:])
+        if unchanged:
+            sys.exit(f"mutants: the unchanged sources do not pass '{way}': {unchanged}")
+        return reason and (way, reason)
+
+    def catch(self, file, changes, ways):
+        """Returns the result of the first attempt that catches the mutant, or None."""
+        text = mutated(file, changes)
+        with tempfile.TemporaryDirectory(prefix="systole-mutant-") as folder:
+            build = functools.cache(lambda target: self.program(target).build_with(text, file, pathlib.Path(folder)))
+            return next(filter(None, (self.attempt(way, build) for way in ways)), None)
+
+
+def main(mutants, simulator, ways_for, memory):
+    """Tries all mutants and returns the exit code. ways_for(file) lists the ways to catch one, the fastest first.
+    The file `memory` says what caught each mutant last time, which is tried first. SYSTOLE_RENEW_GOLDEN=1 renews it."""
+    arguments = options(mutants)
+    remembered = dict(line.rsplit(": ", 1) for line in memory.read_text().splitlines())
+    hunt, results = Hunt(arguments.build, simulator), []
+    for name, file, *changes in mutants:
+        if arguments.only not in name:
+            continue
+        first = [way_of(remembered[name])] if name in remembered else []
+        results.append(caught := hunt.catch(file, changes, [*first, *ways_for(file)]))
+        print(f"caught by {caught[0]}: {name}\n    {caught[1]}" if caught else f"SURVIVED: {name}", flush=True)
+        if caught and os.environ.get("SYSTOLE_RENEW_GOLDEN"):
+            remembered[name] = caught[0]
+            memory.write_text("".join(f"{each}: {remembered[each]}\n" for each, *_ in mutants if each in remembered))
+    ways = [caught[0] for caught in results if caught]
+    by_seeds = sum(isinstance(way, Seeds) for way in ways)
+    print(f"{len(ways)} of {len(results)} mutants caught, {by_seeds} of them by the simulator")
+    return 0 if len(ways) == len(results) else 1

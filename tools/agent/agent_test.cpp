@@ -24,9 +24,8 @@
 namespace systole::tools {
 namespace {
 
-constexpr std::string_view tool = "systole agent test";
-constexpr Duration recurring = 10s;   // the interval passed to recurring monitors
-constexpr Duration last_breath = 1s;  // time for processes that are about to exit
+constexpr std::string_view test_tool = "systole agent test";
+constexpr Duration recurring = 10s;  // the interval passed to recurring monitors
 constexpr uid_t nobody_id = 65534;
 
 constexpr int ok = 0, unimplemented = 3, not_running = 7, promoted = 8;
@@ -246,7 +245,7 @@ class Tester {
 
   // ---- leftovers
   void nothing_left(std::string_view when) {
-    const auto processes = descendants_after(last_breath);
+    const auto processes = descendants_after(exit_grace);
     report_.rule(processes.empty(), fmt::format("no process is left {}", when), in_words(processes));
     end_descendants();
     std::vector<std::string> more;
@@ -281,11 +280,11 @@ class Tester {
 
 int agent_test(ToolContext& here, const AgentOptions& options) {
   auto found = find_named(options.name);
-  if (!found) return fail(here, tool, found.error());
+  if (!found) return fail(here, test_tool, found.error());
   auto parameters = lsb::parse_parameters(options.parameters);
-  if (!parameters) return usage(here, tool, parameters.error().what);
+  if (!parameters) return usage(here, test_tool, parameters.error().what);
   auto meta = lsb::parse_parameters(options.meta);
-  if (!meta) return usage(here, tool, meta.error().what);
+  if (!meta) return usage(here, test_tool, meta.error().what);
   AgentRequest request;
   request.agent = std::move(*found);
   request.instance = options.instance;
@@ -295,7 +294,7 @@ int agent_test(ToolContext& here, const AgentOptions& options) {
   std::optional<StandIns> stand_ins;
   if (options.stand_ins) {
     stand_ins.emplace();
-    if (!stand_ins->made()) return fail(here, tool, stand_ins->made().error());
+    if (!stand_ins->made()) return fail(here, test_tool, stand_ins->made().error());
     request.tools_folder = stand_ins->folder();
   }
   const InterruptMark interrupt;
@@ -306,13 +305,13 @@ int agent_test(ToolContext& here, const AgentOptions& options) {
   bool started = false;
   {
     Tester tester(report, std::move(request));
-    if (!tester.folder().made()) return fail(here, tool, tester.folder().made().error());
+    if (!tester.folder().made()) return fail(here, test_tool, tester.folder().made().error());
     tester.run();
     end_descendants();
     started = tester.started();
   }
   if (InterruptMark::is_set()) {
-    here.err += fmt::format("{}: interrupted; {}\n", tool,
+    here.err += fmt::format("{}: interrupted; {}\n", test_tool,
                             started ? "the resource was told to stop" : "nothing had been started");
     return interrupted_exit_code;
   }

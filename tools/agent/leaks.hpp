@@ -13,6 +13,9 @@
 
 namespace systole::tools {
 
+/// Time for processes that are about to exit, before they count as left behind.
+inline constexpr Duration exit_grace = std::chrono::seconds(1);
+
 /// Makes orphans of this process's children its own children from now on, so that they can be found.
 void adopt_orphans();
 

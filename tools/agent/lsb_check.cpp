@@ -25,8 +25,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr std::string_view tool = "systole lsb-check";
-constexpr Duration last_breath = 1s;
+constexpr std::string_view check_tool = "systole lsb-check";
 
 /// A bare name is in /etc/init.d.
 std::string path_of(const std::string& script) {
@@ -77,7 +76,7 @@ class Runner {
     running("status after the unknown action");
     done("stop", "stop");
     stopped(call("status"), "status right after stop");
-    const auto left = descendants_after(last_breath);
+    const auto left = descendants_after(exit_grace);
     report_.rule(left.empty(), "no process is left after stop", in_words(left));
     end_descendants();
     done("stop", "a second stop");
@@ -127,7 +126,7 @@ void run_script(const std::string& path, Duration timeout, RuleReport& report) {
   fmt::print(stderr,
              "{}: running {} as this user with status, stop, start, start, no-such-action, stop, stop: this starts and "
              "stops the service\n",
-             tool, path);
+             check_tool, path);
   adopt_orphans();
   const WorkFolder folder;
   if (!folder.made()) return void(report.rule(false, "there is a working directory", folder.made().error().what));
@@ -140,10 +139,10 @@ void run_script(const std::string& path, Duration timeout, RuleReport& report) {
 int lsb_check(ToolContext& here, const LsbCheckOptions& options) {
   const std::string path = path_of(options.script);
   const auto text = agents::read_file(path, lsb::script_bytes_max);
-  if (!text) return fail(here, tool, text.error());
+  if (!text) return fail(here, check_tool, text.error());
   const auto timeout = parse_duration(options.timeout);
   if (!timeout || *timeout <= Duration{})
-    return usage(here, tool, fmt::format("--timeout '{}' is not a duration such as 20s", options.timeout));
+    return usage(here, check_tool, fmt::format("--timeout '{}' is not a duration such as 20s", options.timeout));
   here.out += fmt::format("{}\n", path);
   RuleReport report(here.out, false);
   check_file(path, report);
@@ -157,7 +156,7 @@ int lsb_check(ToolContext& here, const LsbCheckOptions& options) {
   else
     report.note("the script was only read; add --run to test it by starting and stopping the service");
   if (InterruptMark::is_set()) {
-    here.err += fmt::format("{}: interrupted; a service that the test had started was told to stop\n", tool);
+    here.err += fmt::format("{}: interrupted; a service that the test had started was told to stop\n", check_tool);
     return interrupted_exit_code;
   }
   here.out += report.summary();

@@ -10,16 +10,13 @@
 
 #include "common/base/text.hpp"
 #include "common/base/time.hpp"
+#include "tools/agent/about_agent.hpp"
 
 namespace systole::tools {
 namespace {
 
 // OCF 1.0 has the first four types, and 1.1 adds "select". Some shell agents say "numeric", which every tool accepts.
 constexpr std::array<std::string_view, 6> types{"string", "integer", "boolean", "time", "select", "numeric"};
-
-bool offers(const cib::AgentMetaData& data, std::string_view action) {
-  return std::ranges::find(data.actions, action, &cib::AgentAction::name) != data.actions.end();
-}
 
 std::string missing_actions(const cib::AgentMetaData& data) {
   std::vector<std::string> missing;

@@ -18,7 +18,7 @@
 namespace systole::tools {
 namespace {
 
-constexpr std::string_view tool = "systole agent";
+constexpr std::string_view agent_tool = "systole agent";
 constexpr std::size_t columns = 100;
 constexpr Duration tool_patience = 10s;
 
@@ -95,7 +95,8 @@ Result<AgentRequest> request_of(ToolContext& here, const AgentOptions& options) 
       if (!faults.empty() && !options.unchecked)
         return Error{Errc::invalid, join(faults, "; ") + " (see: systole agent info " + options.name + ")"};
       if (!offers(*data, options.action))
-        here.err += fmt::format("{}: {} does not list an action '{}'\n", tool, request.agent.id(), options.action);
+        here.err +=
+            fmt::format("{}: {} does not list an action '{}'\n", agent_tool, request.agent.id(), options.action);
     }
   }
   for (const auto& [text, option, into] : {std::tuple(options.timeout, "--timeout", &request.timeout),
@@ -159,7 +160,7 @@ int agent_list(ToolContext& here, const AgentOptions& options) {
   auto all = lsb::agents_of(lsb::ocf_roots(agents::process_environment()));
   if (!options.provider.empty())
     std::erase_if(all, [&](const lsb::FoundAgent& one) { return one.provider != options.provider; });
-  if (all.empty()) return fail(here, tool, {Errc::not_found, "there are no OCF agents on this machine"});
+  if (all.empty()) return fail(here, agent_tool, {Errc::not_found, "there are no OCF agents on this machine"});
   std::vector<AgentRequest> requests;
   std::size_t width = 0;
   for (const lsb::FoundAgent& one : all) {
@@ -177,9 +178,9 @@ int agent_list(ToolContext& here, const AgentOptions& options) {
 
 int agent_info(ToolContext& here, const AgentOptions& options) {
   const auto found = find_named(options.name);
-  if (!found) return fail(here, tool, found.error());
+  if (!found) return fail(here, agent_tool, found.error());
   const auto data = ask_meta_data(*found);
-  if (!data) return fail(here, tool, data.error());
+  if (!data) return fail(here, agent_tool, data.error());
   here.out +=
       fmt::format("{}: {}\n{}\n{}\nParameters\n", found->id(), data->brief, found->program, folded(data->about, 0));
   for (const cib::AgentParameter& parameter : data->parameters) {
@@ -196,7 +197,7 @@ int agent_info(ToolContext& here, const AgentOptions& options) {
 int agent_run(ToolContext& here, const AgentOptions& options) {
   const auto request = request_of(here, options);
   if (!request) {
-    const int code = fail(here, tool, request.error());
+    const int code = fail(here, agent_tool, request.error());
     return request.error().code == Errc::invalid ? exit_code::usage : code;
   }
   const AgentAnswer answer = call_agent(*request);

@@ -118,10 +118,10 @@ Result<void> Reporter::inform(std::int64_t now_ms) {
 }
 
 Result<void> Reporter::inform(const cib::Recipient& recipient, const StatusView& view, std::int64_t now_ms) {
-  const Informed known = Duty::informed(chronicle_.entries, recipient.id);
+  const Informed known = AlertSchedule::informed(chronicle_.entries, recipient.id);
   if (known.until_ms == 0) return note(recipient, view, now_ms);  // it is new: the past does not concern it
   const Condition condition{view.health(), !view.healing.empty()};
-  if (!duty_.is_due(chronicle_.entries, recipient.id, condition, now_ms)) return {};
+  if (!schedule_.is_due(chronicle_.entries, recipient.id, condition, now_ms)) return {};
   Pause& pause = pauses_[recipient.id];
   const bool worse = condition.health > known.health;
   if (now_ms < pause.until_ms && !(worse && pause.length_ms > pause_min_ms)) return {};

@@ -10,9 +10,9 @@
 #include <vector>
 
 #include "cib/xml/alerts.hpp"
-#include "tools/alerts/duty.hpp"
 #include "tools/alerts/message.hpp"
 #include "tools/alerts/programs.hpp"
+#include "tools/alerts/schedule.hpp"
 #include "tools/daemon_link.hpp"
 
 namespace systole::tools {
@@ -46,11 +46,11 @@ class Reporter {
   std::optional<Stamp> configuration_;  // from which the alerts were read
   std::vector<cib::Alert> programs_;
   std::vector<cib::Recipient> people_;
-  Duty duty_;
+  AlertSchedule schedule_;
   wire::ipc::ChronicleReply chronicle_;
   std::optional<std::map<NodeName, cib::Pairs>> attributes_;    // of the nodes, while an alert selects them
   std::optional<std::map<std::uint64_t, std::uint32_t>> seen_;  // the newest entry of each daemon
-  Duty::Entries news_;                                          // not yet passed to the programs
+  AlertSchedule::Entries news_;                                 // not yet passed to the programs
   std::uint64_t sequence_ = 0;
   std::int64_t leaderless_ms_ = 0;  // since when; 0: there is a leader
   std::int64_t looked_ms_ = 0;      // when the status was last judged

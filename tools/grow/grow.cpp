@@ -88,8 +88,8 @@ void pause() {
 
 class Growing {
  public:
-  Growing(const Voice& voice, const GrowOptions& options)
-      : voice_(voice),
+  Growing(const Console& console, const GrowOptions& options)
+      : console_(console),
         options_(options),
         to_(options.to == "pacemaker" ? pacemaker_manager() : systole_manager()),
         from_(options.to == "pacemaker" ? systole_manager() : pacemaker_manager()),
@@ -102,30 +102,30 @@ class Growing {
     if (!faults_.empty()) {
       std::string text = fmt::format("systole grow: nothing was changed, because:\n");
       for (const std::string& fault : faults_) text += fmt::format("  - {}\n", fault);
-      voice_.err(text);
+      console_.err(text);
       return exit_code::error;
     }
     say_plan();
     if (!options_.yes) {
-      voice_.err("systole grow: dry run: nothing was changed; add --yes to apply\n");
+      console_.err("systole grow: dry run: nothing was changed; add --yes to apply\n");
       return exit_code::needs_force;
     }
     const auto lock = LockFile::take("/run/systole-grow.lock");
-    if (!lock) return fail(voice_, {Errc::refused, "another 'systole grow' is running on this machine"});
+    if (!lock) return fail(console_, {Errc::refused, "another 'systole grow' is running on this machine"});
     const InterruptMark mark;
     const TerminalMayGo terminal;
     if (continues_) return finish(boot_time());
     const Time begun = boot_time();
     if (const auto done = prepare(); !done) {
       cancel();
-      return fail(voice_, {done.error().code, done.error().what + "; nothing was changed"});
+      return fail(console_, {done.error().code, done.error().what + "; nothing was changed"});
     }
     return finish(begun);
   }
 
  private:
   bool grows() const { return &to_ == &pacemaker_manager(); }
-  void say(const std::string& step) const { voice_.out(fmt::format("  - {}\n", step)); }
+  void say(const std::string& step) const { console_.out(fmt::format("  - {}\n", step)); }
   std::string others() const {
     std::vector<std::string> names = nodes_;
     std::erase(names, self_);
@@ -223,7 +223,7 @@ class Growing {
     std::string text =
         fmt::format("Move this cluster from {} to {}, while its resources keep running:\n", from_.name, to_.name);
     for (std::size_t i = 0; i < plan.size(); ++i) text += fmt::format("  {}. {}\n", i + 1, plan[i]);
-    voice_.out(text);
+    console_.out(text);
   }
 
   // ---- the old manager
@@ -316,7 +316,7 @@ class Growing {
 
   int finish(Time begun) {
     if (const auto done = take_over(); !done) {
-      voice_.err(
+      console_.err(
           fmt::format("systole grow: {}\n"
                       "The resources keep running as they are, but no cluster manager monitors them. Run the same "
                       "command again, or go back:\n  systole grow --to {} --yes\n",
@@ -325,8 +325,8 @@ class Growing {
     }
     std::error_code ignored;
     std::filesystem::remove_all(kept_folder, ignored);
-    voice_.out(fmt::format("\n{} manages the resources now, {} s after the command began.\n", to_.name,
-                           to_ms(boot_time() - begun) / 1000));
+    console_.out(fmt::format("\n{} manages the resources now, {} s after the command began.\n", to_.name,
+                             to_ms(boot_time() - begun) / 1000));
     say_next();
     return exit_code::ok;
   }
@@ -405,10 +405,10 @@ class Growing {
       text +=
           fmt::format("  2. on {}: systemctl disable --now systole-witness. corosync-qnetd can give it a vote again\n",
                       fmt::join(witnesses_, " and "));
-    voice_.out(text);
+    console_.out(text);
   }
 
-  const Voice& voice_;
+  const Console& console_;
   const GrowOptions& options_;
   const Manager &to_, &from_;
   std::vector<std::string> wanted_;
@@ -420,9 +420,9 @@ class Growing {
 
 }  // namespace
 
-int grow(const Voice& voice, const GrowOptions& options) {
+int grow(const Console& console, const GrowOptions& options) {
   put_own_tools_into_path();
-  return Growing(voice, options).run();
+  return Growing(console, options).run();
 }
 
 }  // namespace systole::tools

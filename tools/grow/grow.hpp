@@ -20,6 +20,6 @@ struct GrowOptions {
   std::string package;  // file of the package systole; "": apt-get finds it
   bool yes = false;
 };
-int grow(const Voice& voice, const GrowOptions& options);
+int grow(const Console& console, const GrowOptions& options);
 
 }  // namespace systole::tools

@@ -52,7 +52,7 @@ std::map<std::string, std::string> homes_of(const cib::Configuration& configurat
 }
 
 /// The cluster as one subcommand of cl_status needs it.
-struct Scene {
+struct StatusQuery {
   ToolContext& here;
   Strings words;  // without the subcommand and without options
   bool verbose = false;
@@ -76,84 +76,84 @@ std::string_view state_of_link(const NodeInfo& node, std::size_t number) {
   return number < node.links.size() && node.links[number].state == "dead" ? "dead" : "up";
 }
 
-int print(const Scene& scene, std::string_view line) {
-  scene.here.out += fmt::format("{}\n", line);
+int print(const StatusQuery& query, std::string_view line) {
+  query.here.out += fmt::format("{}\n", line);
   return exit_code::ok;
 }
 
-int no_such_node(const Scene& scene) {
-  scene.here.err += "Error. May be due to incorrect node name\n";
+int no_such_node(const StatusQuery& query) {
+  query.here.err += "Error. May be due to incorrect node name\n";
   return unknown_node;
 }
 
-int list_nodes(const Scene& scene) {
-  const Strings links = names_of_links(scene.situation.cluster);
-  for (const std::string& target : scene.ping_targets)
-    print(scene, scene.verbose ? fmt::format("\n{0}\tping\t(nodetype: ping)\n\t{0}\tup", target) : target);
-  for (const NodeInfo& node : scene.situation.cluster.nodes) {
-    print(scene, scene.verbose ? fmt::format("\n{}\t{}\t(nodetype: normal)", node.name, state_of(node)) : node.name);
-    for (std::size_t i = 0; scene.verbose && i < links.size(); ++i)
-      print(scene, fmt::format("\t{}\t{}", links[i], state_of_link(node, i)));
+int list_nodes(const StatusQuery& query) {
+  const Strings links = names_of_links(query.situation.cluster);
+  for (const std::string& target : query.ping_targets)
+    print(query, query.verbose ? fmt::format("\n{0}\tping\t(nodetype: ping)\n\t{0}\tup", target) : target);
+  for (const NodeInfo& node : query.situation.cluster.nodes) {
+    print(query, query.verbose ? fmt::format("\n{}\t{}\t(nodetype: normal)", node.name, state_of(node)) : node.name);
+    for (std::size_t i = 0; query.verbose && i < links.size(); ++i)
+      print(query, fmt::format("\t{}\t{}", links[i], state_of_link(node, i)));
   }
   return exit_code::ok;
 }
 
-int node_status(const Scene& scene) {
-  if (scene.is_ping_target()) return print(scene, "ping");
-  return scene.node() == nullptr ? no_such_node(scene) : print(scene, state_of(*scene.node()));
+int node_status(const StatusQuery& query) {
+  if (query.is_ping_target()) return print(query, "ping");
+  return query.node() == nullptr ? no_such_node(query) : print(query, state_of(*query.node()));
 }
 
-int node_type(const Scene& scene) {
-  if (scene.is_ping_target()) return print(scene, "ping");
-  return scene.node() == nullptr ? no_such_node(scene) : print(scene, "normal");
+int node_type(const StatusQuery& query) {
+  if (query.is_ping_target()) return print(query, "ping");
+  return query.node() == nullptr ? no_such_node(query) : print(query, "normal");
 }
 
-int list_links(const Scene& scene) {
-  if (scene.node() == nullptr) return no_such_node(scene);
-  const Strings names = names_of_links(scene.situation.cluster);
+int list_links(const StatusQuery& query) {
+  if (query.node() == nullptr) return no_such_node(query);
+  const Strings names = names_of_links(query.situation.cluster);
   for (std::size_t i = 0; i < names.size(); ++i)
-    print(scene, scene.verbose ? fmt::format("\t{}\t{}", names[i], state_of_link(*scene.node(), i)) : "\t" + names[i]);
+    print(query, query.verbose ? fmt::format("\t{}\t{}", names[i], state_of_link(*query.node(), i)) : "\t" + names[i]);
   return exit_code::ok;
 }
 
-int link_state(const Scene& scene) {
-  if (scene.node() == nullptr) return no_such_node(scene);
-  const Strings names = names_of_links(scene.situation.cluster);
+int link_state(const StatusQuery& query) {
+  if (query.node() == nullptr) return no_such_node(query);
+  const Strings names = names_of_links(query.situation.cluster);
   for (std::size_t i = 0; i < names.size(); ++i)
-    if (scene.words.size() > 1 && names[i] == scene.words[1]) return print(scene, state_of_link(*scene.node(), i));
-  scene.here.err += "Error. May be due to incorrect node name or link name\n";
+    if (query.words.size() > 1 && names[i] == query.words[1]) return print(query, state_of_link(*query.node(), i));
+  query.here.err += "Error. May be due to incorrect node name or link name\n";
   return unknown_link;
 }
 
-int resource_status(const Scene& scene) {
+int resource_status(const StatusQuery& query) {
   const std::string_view holding =
-      holding_of(make_status(scene.situation), scene.situation.configuration, scene.situation.cluster.self);
-  const bool readable = has(scene.here.words, "-m");
-  return print(scene, readable ? fmt::format("This node is holding {} resources.", holding) : std::string(holding));
+      holding_of(make_status(query.situation), query.situation.configuration, query.situation.cluster.self);
+  const bool readable = has(query.here.words, "-m");
+  return print(query, readable ? fmt::format("This node is holding {} resources.", holding) : std::string(holding));
 }
 
-int client_status(const Scene& scene) {
-  print(scene, "offline");  // Heartbeat's clients do not exist here
+int client_status(const StatusQuery& query) {
+  print(query, "offline");  // Heartbeat's clients do not exist here
   return exit_code::error;
 }
 
 /// Prints a value of ha.cf, as it is written there.
-int parameter(const Scene& scene) {
-  const std::string name = scene.words.empty() ? "" : lower(scene.words.back());
+int parameter(const StatusQuery& query) {
+  const std::string name = query.words.empty() ? "" : lower(query.words.back());
   const auto text = agents::read_file("/etc/ha.d/ha.cf");
   if (text)
     for (const HaDirective& directive : parse_ha_cf(*text).directives)
-      if (directive.word == name) return print(scene, join(directive.values, " "));
-  scene.here.err += fmt::format("ERROR: Cannot get parameter {}'s value\n", name);
+      if (directive.word == name) return print(query, join(directive.values, " "));
+  query.here.err += fmt::format("ERROR: Cannot get parameter {}'s value\n", name);
   return exit_code::error;
 }
 
-const std::map<std::string, std::function<int(const Scene&)>, std::less<>> subcommands{
+const std::map<std::string, std::function<int(const StatusQuery&)>, std::less<>> subcommands{
     {"listnodes", list_nodes},
     {"nodestatus", node_status},
     {"nodetype", node_type},
-    {"nodeweight", [](const Scene& scene) { return scene.node() ? print(scene, "100") : no_such_node(scene); }},
-    {"nodesite", [](const Scene& scene) { return scene.node() ? print(scene, "") : no_such_node(scene); }},
+    {"nodeweight", [](const StatusQuery& query) { return query.node() ? print(query, "100") : no_such_node(query); }},
+    {"nodesite", [](const StatusQuery& query) { return query.node() ? print(query, "") : no_such_node(query); }},
     {"listhblinks", list_links},
     {"hblinkstatus", link_state},
     {"clientstatus", client_status},
@@ -274,16 +274,16 @@ int cl_status(ToolContext& here) {
     here.err += "ERROR: Heartbeat is not running on this machine.\n";
     return exit_code::error;
   }
-  Scene scene{
+  StatusQuery query{
       .here = here, .words = {}, .situation = situation ? std::move(*situation) : Situation{}, .ping_targets = {}};
   for (std::size_t i = 1; i < here.words.size(); ++i)
     if (here.words[i] == "-v")
-      scene.verbose = true;
+      query.verbose = true;
     else if (!here.words[i].starts_with('-'))
-      scene.words.push_back(here.words[i]);
+      query.words.push_back(here.words[i]);
   if (const auto conf = config::read_cluster_conf(std::string(config::default_cluster_conf)))
-    scene.ping_targets = conf->ping_targets;
-  return known->second(scene);
+    query.ping_targets = conf->ping_targets;
+  return known->second(query);
 }
 
 int hb_standby(ToolContext& here) {

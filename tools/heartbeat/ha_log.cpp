@@ -22,23 +22,24 @@ typename Map::mapped_type value_in(const Map& map, const std::string& key) {
 
 }  // namespace
 
-HaScene scene_of(const StatusView& view, const std::vector<std::string>& links) {
-  HaScene scene{.self = view.cluster.self, .nodes = {}, .links = {}, .resources = {}};
+HaClusterState cluster_state_of(const StatusView& view, const std::vector<std::string>& links) {
+  HaClusterState cluster_state{.self = view.cluster.self, .nodes = {}, .links = {}, .resources = {}};
   for (const NodeView& node : view.nodes) {
-    scene.nodes[node.info.name] = node.info.joined;
+    cluster_state.nodes[node.info.name] = node.info.joined;
     for (std::size_t i = 0; i < links.size() && i < node.info.links.size(); ++i)
-      scene.links[fmt::format("{}:{}", node.info.name, links[i])] = node.info.links[i].state != "dead";
+      cluster_state.links[fmt::format("{}:{}", node.info.name, links[i])] = node.info.links[i].state != "dead";
   }
   for (const ResourceView& resource : view.resources) {
     if (resource.kind == "clone") continue;
-    std::string& place = scene.resources[resource.parent.empty() ? resource.id : resource.parent];
+    std::string& place = cluster_state.resources[resource.parent.empty() ? resource.id : resource.parent];
     for (const InstanceView& instance : resource.instances)
       if (instance.role == "Started" || instance.role == "Promoted") place = instance.node;
   }
-  return scene;
+  return cluster_state;
 }
 
-std::vector<std::string> ha_log_lines(const HaScene& before, const HaScene& after, const std::tm& now, int process) {
+std::vector<std::string> ha_log_lines(const HaClusterState& before, const HaClusterState& after, const std::tm& now,
+                                      int process) {
   std::vector<std::string> lines;
   const auto daemon = [&](const std::string& text) {
     lines.push_back(fmt::format("{:%b %d %H:%M:%S} {} heartbeat: [{}]: {}", now, after.self, process, text));
@@ -65,16 +66,16 @@ std::vector<std::string> ha_log_lines(const HaScene& before, const HaScene& afte
 }
 
 int ha_log(ToolContext& here) {
-  HaScene before;
+  HaClusterState before;
   while (true) {
     if (const auto view = gather_status(*here.daemon)) {
-      HaScene scene = scene_of(*view, names_of_links(view->cluster));
+      HaClusterState cluster_state = cluster_state_of(*view, names_of_links(view->cluster));
       const std::time_t seconds = std::time(nullptr);
       std::tm now{};
       ::localtime_r(&seconds, &now);
-      for (const std::string& line : ha_log_lines(before, scene, now, ::getpid())) fmt::print("{}\n", line);
+      for (const std::string& line : ha_log_lines(before, cluster_state, now, ::getpid())) fmt::print("{}\n", line);
       std::fflush(stdout);
-      before = std::move(scene);
+      before = std::move(cluster_state);
     }
     std::this_thread::sleep_for(1s);
   }

@@ -13,17 +13,18 @@
 namespace systole::tools {
 
 /// What the log is about, as this node sees it.
-struct HaScene {
+struct HaClusterState {
   std::string self;
   std::map<std::string, bool> nodes, links;      // whether they are up; links: "db2:eth0"
   std::map<std::string, std::string> resources;  // {top resource: the node on which it runs; "": none}
-  bool operator==(const HaScene&) const = default;
+  bool operator==(const HaClusterState&) const = default;
 };
 /// `links` are the names of the links, by number.
-HaScene scene_of(const StatusView& view, const std::vector<std::string>& links);
+HaClusterState cluster_state_of(const StatusView& view, const std::vector<std::string>& links);
 
 /// Returns the lines for the difference, without a line feed. `now` is the local time.
-std::vector<std::string> ha_log_lines(const HaScene& before, const HaScene& after, const std::tm& now, int process);
+std::vector<std::string> ha_log_lines(const HaClusterState& before, const HaClusterState& after, const std::tm& now,
+                                      int process);
 
 /// Prints these lines until it is killed. Looks once a second.
 int ha_log(ToolContext& here);

@@ -50,8 +50,8 @@ Result<Files> read_files(const std::string& folder) {
   return files;
 }
 
-Result<HaWishes> wishes_of(const ImportOptions& options, const Strings& nodes) {
-  HaWishes wishes{.keep_times = options.keep_times, .addresses = {}};
+Result<HaOptions> ha_options_of(const ImportOptions& options, const Strings& nodes) {
+  HaOptions ha_options{.keep_times = options.keep_times, .addresses = {}};
   for (const std::string& each : options.addresses) {
     const std::size_t equals = each.find('=');
     if (equals == std::string::npos || equals == 0)
@@ -59,10 +59,10 @@ Result<HaWishes> wishes_of(const ImportOptions& options, const Strings& nodes) {
     const std::string node = lower(each.substr(0, equals));
     if (std::ranges::none_of(nodes, [&](const std::string& name) { return lower(name) == node; }))
       return Error{Errc::invalid,
-                   fmt::format("'--address {}': ha.cf has no such node, but {}", each, systole::join(nodes, " and "))};
-    wishes.addresses[node] = split(each.substr(equals + 1), ',');
+                   fmt::format("'--address {}': ha.cf has no such node, but {}", each, join(nodes, " and "))};
+    ha_options.addresses[node] = split(each.substr(equals + 1), ',');
   }
-  return wishes;
+  return ha_options;
 }
 
 std::string list(std::string_view title, const Strings& lines) {
@@ -175,7 +175,7 @@ std::string next_steps(const ImportOptions& options, const Files& files, const H
                                              : fmt::format(
                                                    "\nAnother machine has {} now. If Systole started here first, both "
                                                    "machines could have it. Next:\n",
-                                                   systole::join(elsewhere, " and "));
+                                                   join(elsewhere, " and "));
   return text + numbered(steps);
 }
 
@@ -288,8 +288,8 @@ int update_cluster(ToolContext& here, const ImportOptions& options, const std::s
 int import_heartbeat(ToolContext& here, const ImportOptions& options) {
   const auto files = read_files(options.folder);
   if (!files) return fail(here, tool, files.error());
-  const auto wishes = wishes_of(options, files->conf.nodes);
-  if (!wishes) return usage(here, tool, wishes.error().what);
+  const auto ha_options = ha_options_of(options, files->conf.nodes);
+  if (!ha_options) return usage(here, tool, ha_options.error().what);
   Strings faults = files->conf.faults;
   for (const Strings* const more : {&files->resources.faults, &files->key.faults})
     faults.insert(faults.end(), more->begin(), more->end());
@@ -301,7 +301,7 @@ int import_heartbeat(ToolContext& here, const ImportOptions& options) {
   if (!cib) return fail(here, tool, cib.error());
   if (exists)
     if (const auto done = look_at_cluster(*cib, machine); !done) return fail(here, tool, done.error());
-  const HaTranslation translation = translate(files->conf, files->resources.groups, machine, *wishes);
+  const HaTranslation translation = translate(files->conf, files->resources.groups, machine, *ha_options);
   if (!translation.faults.empty()) return refuse(here, translation.faults);
   if (!exists) here.out += table_of(*files, translation, options.keep_times);
   here.out += list("Please note", translation.notes);

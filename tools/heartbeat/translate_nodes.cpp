@@ -43,9 +43,9 @@ std::vector<Link> links_of(const HaCf& conf) {
 
 class Addresses {
  public:
-  Addresses(const HaCf& conf, const std::vector<HaGroup>& groups, const HaMachine& machine, const HaWishes& wishes,
+  Addresses(const HaCf& conf, const std::vector<HaGroup>& groups, const HaMachine& machine, const HaOptions& ha_options,
             Strings& faults)
-      : conf_(conf), groups_(groups), machine_(machine), wishes_(wishes), faults_(faults) {}
+      : conf_(conf), groups_(groups), machine_(machine), ha_options_(ha_options), faults_(faults) {}
 
   /// Returns the address of each node on this link; "" with a fault if it is unknown.
   Strings on(const Link& link, std::size_t number) {
@@ -67,8 +67,8 @@ class Addresses {
 
  private:
   std::string wished(const std::string& node, std::size_t number) const {
-    const auto found = wishes_.addresses.find(lower(node));
-    return found != wishes_.addresses.end() && number < found->second.size() ? found->second[number] : "";
+    const auto found = ha_options_.addresses.find(lower(node));
+    return found != ha_options_.addresses.end() && number < found->second.size() ? found->second[number] : "";
   }
 
   /// Prefers an address that ha.cf names, and then one in the network of another node.
@@ -111,14 +111,14 @@ class Addresses {
   const HaCf& conf_;
   const std::vector<HaGroup>& groups_;
   const HaMachine& machine_;
-  const HaWishes& wishes_;
+  const HaOptions& ha_options_;
   Strings& faults_;
 };
 
-std::string totem_text(const HaCf& conf, const std::vector<Link>& links, const HaWishes& wishes) {
+std::string totem_text(const HaCf& conf, const std::vector<Link>& links, const HaOptions& ha_options) {
   std::string text = fmt::format("totem {{\n    version: 2\n    cluster_name: {}\n    port: {}\n", conf.cluster_name,
                                  links.front().port);
-  if (wishes.keep_times) {
+  if (ha_options.keep_times) {
     text += fmt::format("    keepalive: {}\n    deadtime: {}\n", to_ms(conf.keepalive), to_ms(conf.deadtime));
     if (conf.initdead) text += fmt::format("    initdead: {}\n", to_ms(*conf.initdead));
   } else {
@@ -187,7 +187,7 @@ Strings useful_targets(const HaCf& conf, const std::vector<Strings>& node_addres
 }  // namespace
 
 void translate_nodes(const HaCf& conf, const std::vector<HaGroup>& groups, const HaMachine& machine,
-                     const HaWishes& wishes, HaTranslation& result) {
+                     const HaOptions& ha_options, HaTranslation& result) {
   if (std::ranges::none_of(conf.nodes, [&](const std::string& node) { return lower(node) == lower(machine.host); })) {
     result.faults.push_back(fmt::format("this machine is named '{}', but the nodes in ha.cf are: {}", machine.host,
                                         join(conf.nodes, ", ")));
@@ -199,7 +199,7 @@ void translate_nodes(const HaCf& conf, const std::vector<HaGroup>& groups, const
         "the nodes have only a serial line, which is not supported: add a link with bcast to ha.cf");
     return;
   }
-  Addresses finder(conf, groups, machine, wishes, result.faults);
+  Addresses finder(conf, groups, machine, ha_options, result.faults);
   std::vector<Strings> addresses;
   for (const Link& link : links) addresses.push_back(finder.on(link, addresses.size()));
   if (!result.faults.empty()) return;
@@ -210,7 +210,7 @@ void translate_nodes(const HaCf& conf, const std::vector<HaGroup>& groups, const
   result.cluster_conf =
       "# Created by 'systole import' from Heartbeat's ha.cf. The same file on every node.\n"
       "# 'systole verify' checks it; 'systole reload' applies changes.\n" +
-      totem_text(conf, links, wishes) + nodes_text(conf, addresses) + quorum_text(conf, targets) + rest_text(conf);
+      totem_text(conf, links, ha_options) + nodes_text(conf, addresses) + quorum_text(conf, targets) + rest_text(conf);
   if (const auto valid = config::parse_cluster_conf(result.cluster_conf, "cluster.conf"); !valid)
     result.faults.push_back(fmt::format("the values of ha.cf do not fit Systole: {}", valid.error().what));
 }

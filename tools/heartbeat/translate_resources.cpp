@@ -317,9 +317,9 @@ void translate_resources(const HaCf& conf, const std::vector<HaGroup>& groups, c
 }
 
 HaTranslation translate(const HaCf& conf, const std::vector<HaGroup>& groups, const HaMachine& machine,
-                        const HaWishes& wishes) {
+                        const HaOptions& ha_options) {
   HaTranslation result;
-  translate_nodes(conf, groups, machine, wishes, result);
+  translate_nodes(conf, groups, machine, ha_options, result);
   translate_resources(conf, groups, machine, result);
   return result;
 }

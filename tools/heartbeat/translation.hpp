@@ -33,7 +33,7 @@ struct HaMachine {
   std::vector<std::string> databases;
 };
 
-struct HaWishes {
+struct HaOptions {
   bool keep_times = false;
   std::map<std::string, std::vector<std::string>> addresses;  // by node, one for each link
 };
@@ -60,13 +60,13 @@ struct HaTranslation {
   std::vector<std::string> faults;  // if there are any, the rest is incomplete
 };
 HaTranslation translate(const HaCf& conf, const std::vector<HaGroup>& groups, const HaMachine& machine,
-                        const HaWishes& wishes);
+                        const HaOptions& ha_options);
 
 // ---- its two halves
 
 /// Sets cluster_conf and ping_targets.
 void translate_nodes(const HaCf& conf, const std::vector<HaGroup>& groups, const HaMachine& machine,
-                     const HaWishes& wishes, HaTranslation& result);
+                     const HaOptions& ha_options, HaTranslation& result);
 /// Sets elements, resources and next.
 void translate_resources(const HaCf& conf, const std::vector<HaGroup>& groups, const HaMachine& machine,
                          HaTranslation& result);

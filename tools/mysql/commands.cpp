@@ -23,15 +23,14 @@
 namespace systole::tools {
 namespace {
 
-constexpr std::string_view tool = "systole mysql";
-constexpr Duration patience = 10s;
+constexpr std::string_view mysql_tool = "systole mysql";
 constexpr Duration stall_patience = 3s;
 
 /// Returns the databases with a primary record.
 Result<std::vector<std::string>> recorded(const agents::Environment& env) {
   const auto ran =
       agents::run_program({"cibadmin", "--query", "--xpath", "//cluster_property_set[@id='systole-lineage']/nvpair"},
-                          env, boot_time() + patience);
+                          env, boot_time() + tool_patience);
   if (!ran) return ran.error();
   std::vector<std::string> names;
   if (ran->code == 105) return names;
@@ -163,16 +162,16 @@ int force(ToolContext& here, const MysqlView& view, const MysqlOptions& options,
           Log& log) {
   const std::string& resource = view.resource;
   const auto meaning = meaning_of_force(view, options.restored);
-  if (!meaning) return fail(here, tool, meaning.error());
+  if (!meaning) return fail(here, mysql_tool, meaning.error());
   here.out += fmt::format("{}: {}\n{}\n", resource,
                           view.record.exists() ? mysql::record_words(view.record) : "no record yet", *meaning);
   if (!options.yes) {
-    here.err += fmt::format("{}: dry run: nothing was changed; add --yes to apply\n", tool);
+    here.err += fmt::format("{}: dry run: nothing was changed; add --yes to apply\n", mysql_tool);
     return exit_code::needs_force;
   }
   const auto given = mysql::OwnCopy(agents::paths_from(env), resource)
                          .give_operator_word(view.record, identity_of(facts_of(view), view.self));
-  if (!given) return fail(here, tool, given.error());
+  if (!given) return fail(here, mysql_tool, given.error());
   log.warning("{}: an administrator confirmed that the other node is gone for good ({})", resource,
               mysql::to_string(view.record));
   here.out += fmt::format(
@@ -194,7 +193,7 @@ MysqlView look_at_database(const std::string& resource, const agents::Environmen
   const agents::Paths paths = agents::paths_from(env);
   const mysql::SharedRecord shared(env, log, resource);
   const mysql::OwnCopy own(paths, resource);
-  const Time deadline = boot_time() + patience;
+  const Time deadline = boot_time() + tool_patience;
   MysqlView view{.resource = resource, .self = agents::Attributes(env).local_node(deadline)};
   if (const auto record = shared.read(deadline)) view.shared = *record;
   if (const auto copy = own.read()) view.own = *copy;
@@ -430,7 +429,7 @@ int mysql_command(ToolContext& here, const CLI::App& verb, const MysqlOptions& o
   const std::string name = verb.get_subcommands().front()->get_name();
   const bool only_shows = name == "status" || name == "receipts" || name == "endpoint";
   if (const std::string refusal = only_shows ? "" : refusal_of_witness(here); !refusal.empty())
-    return fail(here, tool, {Errc::refused, refusal});
+    return fail(here, mysql_tool, {Errc::refused, refusal});
   if (name == "create") return mysql_create(options.setup);
   if (name == "join") return mysql_join(options.setup);
   if (name == "leave") return mysql_leave(options.setup);
@@ -441,11 +440,12 @@ int mysql_command(ToolContext& here, const CLI::App& verb, const MysqlOptions& o
     const std::string folder = mysql::receipts_folder(agents::paths_from(env));
     here.out += receipts_text(folder, options.resource);
     if (options.resource.empty())
-      if (const auto marked = mysql::mark_receipts_as_read(folder); !marked) return fail(here, tool, marked.error());
+      if (const auto marked = mysql::mark_receipts_as_read(folder); !marked)
+        return fail(here, mysql_tool, marked.error());
     return 0;
   }
   const auto resource = resource_of(options, env);
-  if (!resource) return fail(here, tool, resource.error());
+  if (!resource) return fail(here, mysql_tool, resource.error());
   Log log;
   agents::open_log(log, env, "mysql", {.stderr_is_terminal = false});
   const auto look = [&] {

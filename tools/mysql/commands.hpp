@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // `systole mysql status` shows which database is the true one, what is safe now, and why. `force` promotes a database
 // if only the administrator can tell that the other node is down. They work with Systole's cluster manager and with
-// Pacemaker. The options of `create` and `join` (mysql_setup.hpp), `switch` (mysql_switch.hpp) and `endpoint`
-// (mysql_endpoint.hpp) are here, too.
+// Pacemaker. The options of `create` and `join` (setup.hpp), `switch` (switch.hpp) and `endpoint`
+// (endpoint.hpp) are here, too.
 #pragma once
 
 #include <map>
@@ -25,7 +25,10 @@ class App;
 
 namespace systole::tools {
 
-/// For `create` and `join`; see mysql_setup.hpp.
+/// How long a tool of the cluster manager, or a short statement, may take.
+inline constexpr Duration tool_patience = std::chrono::seconds(10);
+
+/// For `create` and `join`; see setup.hpp.
 struct SetupOptions {
   std::string resource = "db";
   std::string ip, nic;              // create: the address that follows the primary; "" is none

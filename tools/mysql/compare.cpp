@@ -10,11 +10,10 @@
 #include "agents/kit/process.hpp"
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
+#include "tools/mysql/commands.hpp"
 
 namespace systole::tools {
 namespace {
-
-constexpr Duration patience = 10s;
 
 /// Only texts and numbers, which both sides print alike.
 constexpr std::array<std::string_view, 13> compared{"max_connections",
@@ -60,10 +59,10 @@ std::vector<std::string> compare_settings(const OwnServer& server, const MysqlCl
       fmt::format("SELECT LOWER(VARIABLE_NAME), VARIABLE_VALUE FROM information_schema.GLOBAL_VARIABLES WHERE "
                   "VARIABLE_NAME IN ({})",
                   join(names, ", ")),
-      patience);
+      tool_patience);
   const auto printed =
       agents::run_program({server.settings.binary, "--defaults-file=" + server.settings.config, "--verbose", "--help"},
-                          agents::process_environment(), boot_time() + patience);
+                          agents::process_environment(), boot_time() + tool_patience);
   if (!rows || !printed) return {};
   ServerSettings there;
   for (const auto& row : *rows)

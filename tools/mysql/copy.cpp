@@ -16,7 +16,7 @@
 namespace systole::tools {
 namespace {
 
-constexpr Duration limit = 24h, tell_every = 10s, tool_patience = 10s;
+constexpr Duration copy_patience = 24h, tell_every = 10s;
 
 /// Prints the agent's latest line from time to time.
 class Progress {
@@ -40,7 +40,7 @@ class Progress {
 Result<void> fetch_copy(const std::string& resource) {
   auto request = request_for_resource("ocf:systole:mysql", resource, "copy");
   if (!request) return request.error();
-  request->timeout = limit;
+  request->timeout = copy_patience;
   const Command command{.argv = {request->agent.program, request->action}, .environment = environment_of(*request)};
   Progress progress;
   const auto ran = run_watched(command, [&](const std::string& line) { return progress.look(line); });

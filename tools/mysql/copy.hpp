@@ -10,7 +10,7 @@
 namespace systole::tools {
 
 /// The empty datadir must have the mark of an incomplete copy, and has that of a complete one afterwards
-/// (mysql_datadir.hpp). Prints the progress. After an error or Ctrl-C, no process is left, and no node is asked for a
+/// (datadir.hpp). Prints the progress. After an error or Ctrl-C, no process is left, and no node is asked for a
 /// copy.
 Result<void> fetch_copy(const std::string& resource);
 

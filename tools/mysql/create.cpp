@@ -21,7 +21,7 @@
 namespace systole::tools {
 namespace {
 
-constexpr Duration patience = 10s, primary_patience = 180s;
+constexpr Duration primary_patience = 180s;
 constexpr std::string_view no_home = "none";  // --home
 
 /// The account of the replicas.
@@ -148,7 +148,7 @@ void look_at_names(Creation& it, const MysqlClient& client) {
   const auto needed = client.value(
       fmt::format("SELECT ({}) + (SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE HOST LIKE 'localhost:%')",
                   mysql::host_names_question()),
-      patience);
+      tool_patience);
   it.server.names_needed = !needed || *needed != "0";
 }
 
@@ -157,7 +157,7 @@ void look_at_events(Creation& it, const MysqlClient& client) {
   if (mysql::is_switched_on(it.server.options, "event-scheduler")) return;
   const auto events = client.value(
       "SELECT COUNT(*) FROM information_schema.EVENTS WHERE STATUS = 'ENABLED' AND @@global.event_scheduler = 'ON'",
-      patience);
+      tool_patience);
   if (events && *events != "0")
     it.warnings.push_back(
         fmt::format("{} scheduled events will no longer run in the cluster: event_scheduler is ON in the running "
@@ -168,7 +168,7 @@ void look_at_events(Creation& it, const MysqlClient& client) {
 /// The statements are the agent's own.
 void look_into_server(Creation& it) {
   const MysqlClient client(control_login(it.server));
-  const auto version = client.value("SELECT VERSION()", patience);
+  const auto version = client.value("SELECT VERSION()", tool_patience);
   if (!version) {
     it.faults.push_back(fmt::format(
         "{}. The agent logs in as '{}' through the socket, which needs no password with the plugin unix_socket. To use "
@@ -177,7 +177,7 @@ void look_into_server(Creation& it) {
     return;
   }
   const auto listed = [&](const std::string& question) {
-    const auto rows = client.ask("SET STATEMENT max_statement_time=5 FOR " + question, patience);
+    const auto rows = client.ask("SET STATEMENT max_statement_time=5 FOR " + question, tool_patience);
     std::vector<std::string> cells;
     if (rows)
       for (const auto& row : *rows) cells.push_back(row.front());
@@ -200,7 +200,7 @@ void look_into_server(Creation& it) {
         fmt::format("these accounts have no password, and will be reachable from the network: {}", open));
   look_at_names(it, client);
   look_at_events(it, client);
-  if (const auto follows = client.ask("SHOW ALL SLAVES STATUS", patience); follows && !follows->empty())
+  if (const auto follows = client.ask("SHOW ALL SLAVES STATUS", tool_patience); follows && !follows->empty())
     it.faults.emplace_back(
         "this server is a replica of another one (see SHOW ALL SLAVES STATUS). To make it the primary with its current "
         "data, run: STOP ALL SLAVES; RESET SLAVE ALL");
@@ -232,7 +232,7 @@ void look_at_data(Creation& it) {
     it.warnings.emplace_back("the server is stopped, so its accounts and tables were not checked");
 }
 
-Creation look(const SetupOptions& options, Log& log) {
+Creation prepare_creation(const SetupOptions& options, Log& log) {
   Creation it{.options = options, .names = {options.resource}};
   if (::geteuid() != 0) it.faults.emplace_back("this command needs root");
   it.cluster = look_at_cluster(options, it.names, log);
@@ -304,13 +304,13 @@ Result<void> make_account(const Creation& it, Undo& undo) {
                                  sql_literal(replication_user), sql_literal(it.pattern));
   if (it.server.pid) {
     const MysqlClient client(control_login(it.server));
-    const auto before = client.value(known, patience);
-    if (const auto done = client.run(statements, patience); !done) return done;
+    const auto before = client.value(known, tool_patience);
+    if (const auto done = client.run(statements, tool_patience); !done) return done;
     if (before && *before == "0")
       undo.add(fmt::format("drop the account {}", account),
-               [client, account] { return client.run("DROP USER " + account, patience); });
+               [client, account] { return client.run("DROP USER " + account, tool_patience); });
   } else {
-    const auto make = [&](const MysqlClient& client) { return client.run(statements, patience); };
+    const auto make = [&](const MysqlClient& client) { return client.run(statements, tool_patience); };
     if (const auto done = ask_privately(it.server, make); !done)
       return Error{done.error().code,
                    fmt::format("cannot create the account '{}': {}", replication_user, done.error().what)};
@@ -409,7 +409,7 @@ int mysql_create(const SetupOptions& options) {
   if (!lock) return refuse("create", {lock.error().what});
   Log log;
   agents::open_log(log, agents::process_environment(), "mysql", {.stderr_is_terminal = false});
-  const Creation it = look(options, log);
+  const Creation it = prepare_creation(options, log);
   for (const std::string& warning : it.warnings) say(fmt::format("Note: {}\n", warning));
   if (!it.faults.empty()) return refuse("create", it.faults);
   say(fmt::format("Database '{}' on {}, {} in {}:\n{}", it.names.resource, it.cluster.self, it.server.version,

@@ -34,7 +34,7 @@ namespace {
 
 using State = DataDir::State;
 
-constexpr Duration patience = 10s, sync_patience = 180s;
+constexpr Duration sync_patience = 180s;
 constexpr std::uint64_t room_beside = 512ULL << 20;  // for the redo log, system tables and the relay log
 
 struct Joining {
@@ -98,7 +98,8 @@ void log_in(Joining& it) {
   it.primary = *primary;
   std::vector<std::string> passwords;
   if (const std::string& kept = it.server.settings.replication.password; !kept.empty()) passwords.push_back(kept);
-  const auto round = agents::Attributes(env).permanent(it.names.password_attribute(), node, boot_time() + patience);
+  const auto round =
+      agents::Attributes(env).permanent(it.names.password_attribute(), node, boot_time() + tool_patience);
   it.password_round = round ? *round : std::string{};
   const auto possible = possible_passwords(it.options, it.cluster.crmd, it.password_round);
   if (possible) passwords.insert(passwords.end(), possible->begin(), possible->end());
@@ -109,7 +110,7 @@ void log_in(Joining& it) {
   Error last{};
   for (const std::string& password : passwords) {
     it.primary.password = password;
-    const auto version = MysqlClient(it.primary).value("SELECT VERSION()", patience);
+    const auto version = MysqlClient(it.primary).value("SELECT VERSION()", tool_patience);
     if (version) {
       it.primary_version = *version;
       return;
@@ -138,7 +139,7 @@ void look_at_control_account(Joining& it, const std::string& node) {
                                               "'%\"authentication_string\":\"\"%' FROM mysql.global_priv WHERE "
                                               "Host='localhost' AND User={}",
                                               sql_literal(control.user)),
-                                  patience);
+                                  tool_patience);
   if (!lets_in || *lets_in == "1") return;
   it.faults.push_back(
       fmt::format("the account {0} has a password on {1}, and will have the same one in the copy: copy {2} from {1} to "
@@ -158,7 +159,7 @@ void look_at_primary(Joining& it) {
         fmt::format("{} runs MariaDB {}, but this node has {}: each must be able to replicate from the other. Install "
                     "the same series",
                     node, it.primary_version, it.server.version));
-  const auto names = MysqlClient(it.primary).value("SELECT @@global.skip_name_resolve", patience);
+  const auto names = MysqlClient(it.primary).value("SELECT @@global.skip_name_resolve", tool_patience);
   it.server.names_needed = !names || *names != "1";
   it.differences = compare_settings(it.server, MysqlClient(it.primary), node);
   const auto size =
@@ -209,7 +210,7 @@ void look_at_data(Joining& it) {
     it.faults.push_back(what + ". It is a separate file system, which cannot be moved aside: move its content away");
 }
 
-Joining look(const SetupOptions& options, Log& log) {
+Joining prepare_joining(const SetupOptions& options, Log& log) {
   Joining it{.options = options, .names = {options.resource}};
   if (::geteuid() != 0) it.faults.emplace_back("this command needs root");
   it.cluster = look_at_cluster(options, it.names, log);
@@ -389,7 +390,7 @@ Result<void> forget_failures(const SetupNames& names, bool crmd) {
 /// The cluster must start nothing here before there is a copy, and must forget its earlier attempts.
 Result<void> take_out(const Joining& it) {
   if (!it.replaced) return {};
-  const auto out = unlist(it.names, it.cluster.self, [&] { return wait_until_idle(it.cluster.crmd, patience); });
+  const auto out = unlist(it.names, it.cluster.self, [&] { return wait_until_idle(it.cluster.crmd, tool_patience); });
   if (!out) return out;
   if (const auto forgotten = forget_failures(it.names, it.cluster.crmd); !forgotten) return forgotten;
   say(fmt::format("  - removed the cluster's entry for a copy on another machine named {}\n", it.cluster.self));
@@ -453,7 +454,7 @@ int wait_for_sync(const Joining& it, Log& log) {
   }
   // The cluster manager learns a moment later that the replica can be promoted; 'systole status' would report a
   // problem.
-  if (it.cluster.crmd) (void)wait_until_idle(true, patience);
+  if (it.cluster.crmd) (void)wait_until_idle(true, tool_patience);
   const std::string mark = seeded_mark(it.server.settings.datadir);
   if (::unlink(mark.c_str()) != 0 && errno != ENOENT)
     complain(fmt::format("systole mysql join: cannot remove '{}', which is no longer needed\n", mark));
@@ -494,7 +495,7 @@ int mysql_join(const SetupOptions& options) {
   if (!lock) return refuse("join", {lock.error().what});
   Log log;
   agents::open_log(log, agents::process_environment(), "mysql", {.stderr_is_terminal = false});
-  const Joining it = look(options, log);
+  const Joining it = prepare_joining(options, log);
   if (!it.faults.empty()) return refuse("join", it.faults);
   if (!it.differences.empty())
     say(

@@ -22,8 +22,6 @@
 namespace systole::tools {
 namespace {
 
-constexpr Duration patience = 10s;
-
 struct Leaving {
   SetupOptions options;
   SetupNames names;
@@ -48,7 +46,7 @@ void look_at_others(Leaving& it) {
                     it.names.resource));
 }
 
-Leaving look(const SetupOptions& options, Log& log) {
+Leaving prepare_leaving(const SetupOptions& options, Log& log) {
   Leaving it{.options = options, .names = {options.resource}};
   if (::geteuid() != 0) it.faults.emplace_back("this command needs root");
   it.cluster = look_at_cluster(options, it.names, log);
@@ -62,8 +60,9 @@ Leaving look(const SetupOptions& options, Log& log) {
               return node != it.cluster.self && it.cluster.view.notices.contains(node);  // the node is online
             });
   const agents::Environment env = agents::process_environment();  // the attributes refer to it
-  const auto events = agents::Attributes(env).property(
-      mysql::events_property(it.names.resource), std::string(mysql::replication_properties), boot_time() + patience);
+  const auto events =
+      agents::Attributes(env).property(mysql::events_property(it.names.resource),
+                                       std::string(mysql::replication_properties), boot_time() + tool_patience);
   it.events = (events && *events == "on") || mysql::is_switched_on(it.server.options, "event-scheduler");
   if (!it.faults.empty()) return it;
   if (!it.listed && !it.drop_in.ours)
@@ -106,8 +105,9 @@ std::vector<std::string> plan_of(const Leaving& it) {
 /// Removes the replication setup. Otherwise the server would follow its former primary when its service starts it.
 Result<void> forget_replication(const Leaving& it) {
   const auto forget = [](const MysqlClient& client) -> Result<void> {
-    const auto accounts = client.ask(
-        fmt::format("SELECT Host FROM mysql.global_priv WHERE User = {}", sql_literal(replication_user)), patience);
+    const auto accounts =
+        client.ask(fmt::format("SELECT Host FROM mysql.global_priv WHERE User = {}", sql_literal(replication_user)),
+                   tool_patience);
     if (!accounts) return accounts.error();
     std::string statements = "STOP ALL SLAVES;\nRESET SLAVE ALL;\n";
     for (const auto& row : *accounts)
@@ -116,10 +116,10 @@ Result<void> forget_replication(const Leaving& it) {
     const auto others = client.value(
         "SELECT COUNT(*) FROM information_schema.TABLES WHERE TABLE_SCHEMA = 'systole' AND TABLE_NAME NOT IN "
         "('heartbeat', 'lineage', 'rejoin')",
-        patience);
+        tool_patience);
     if (!others) return others.error();
     if (*others == "0") statements += "DROP DATABASE IF EXISTS systole;\n";
-    return client.run(statements, patience);
+    return client.run(statements, tool_patience);
   };
   if (const auto done = ask_privately(it.server, forget); !done) return done;
   say("  - the server is no longer a replica\n");
@@ -187,7 +187,7 @@ int mysql_leave(const SetupOptions& options) {
   if (!lock) return refuse("leave", {lock.error().what});
   Log log;
   agents::open_log(log, agents::process_environment(), "mysql", {.stderr_is_terminal = false});
-  const Leaving it = look(options, log);
+  const Leaving it = prepare_leaving(options, log);
   if (!it.faults.empty()) return refuse("leave", it.faults);
   say(fmt::format("Database '{}' on {}, {} in {}:\n{}", it.names.resource, it.cluster.self, it.server.version,
                   it.server.settings.datadir, numbered(plan_of(it))));

@@ -15,12 +15,13 @@
 #include "agents/mysql/server/server_config.hpp"
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
+#include "tools/mysql/commands.hpp"
 #include "tools/mysql/dropin.hpp"
 
 namespace systole::tools {
 namespace {
 
-constexpr Duration tool_patience = 10s, kill_patience = 30s;
+constexpr Duration kill_patience = 30s;
 
 constexpr mysql::Version oldest{.major = 10, .minor = 11};
 

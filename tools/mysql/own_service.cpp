@@ -19,7 +19,7 @@ namespace {
 namespace fs = std::filesystem;
 
 // A large server takes minutes to write its pages to the disk.
-constexpr Duration patience = 15min;
+constexpr Duration service_patience = 15min;
 constexpr std::array<std::string_view, 3> script_names{"mariadb", "mysql", "mysqld"};
 
 std::string script_of(std::string_view name) {
@@ -31,7 +31,7 @@ bool systemd_runs() {
 }
 
 Result<agents::Ran> run(const std::vector<std::string>& argv) {
-  return agents::run_program(argv, agents::process_environment(), boot_time() + patience);
+  return agents::run_program(argv, agents::process_environment(), boot_time() + service_patience);
 }
 
 Result<void> must_run(const std::vector<std::string>& argv) {

@@ -21,7 +21,7 @@
 namespace systole::tools {
 namespace {
 
-constexpr Duration patience = 10s, apply_patience = 5s, sync_patience = 60s;
+constexpr Duration apply_patience = 5s, resync_patience = 60s;
 
 struct Renewal {
   SetupOptions options;
@@ -40,7 +40,7 @@ struct Renewal {
 
 std::string round_of(const SetupNames& names, const std::string& node) {
   static const agents::Environment env = agents::process_environment();
-  const auto round = agents::Attributes(env).permanent(names.password_attribute(), node, boot_time() + patience);
+  const auto round = agents::Attributes(env).permanent(names.password_attribute(), node, boot_time() + tool_patience);
   return round ? *round : std::string{};
 }
 
@@ -71,7 +71,7 @@ void look_at_tls(Renewal& it) {
   auto login = login_at(it.primary(), it.names, it.server);
   const agents::Environment env = agents::process_environment();
   const auto offers = mysql::PeerTls(agents::paths_from(env), it.names.resource)
-                          .offers(agents::Attributes(env), boot_time() + patience);
+                          .offers(agents::Attributes(env), boot_time() + tool_patience);
   if (!login || !offers) return it.faults.push_back(login ? offers.error().what : login.error().what);
   it.at_primary = std::move(*login);
   it.at_primary.password = it.password;
@@ -81,7 +81,7 @@ void look_at_tls(Renewal& it) {
   });
 }
 
-Renewal look(const SetupOptions& options, Log& log) {
+Renewal prepare_renewal(const SetupOptions& options, Log& log) {
   Renewal it{.options = options, .names = {options.resource}};
   if (::geteuid() != 0) it.faults.emplace_back("this command needs root");
   it.cluster = look_at_cluster(options, it.names, log);
@@ -106,7 +106,7 @@ Renewal look(const SetupOptions& options, Log& log) {
 
 /// The binary log and other logs show the statement that sets the password; therefore it contains only the hash.
 Result<std::string> hash_of(const MysqlClient& client, const std::string& password) {
-  const auto hash = client.value(fmt::format("SELECT PASSWORD({})", sql_literal(password)), patience);
+  const auto hash = client.value(fmt::format("SELECT PASSWORD({})", sql_literal(password)), tool_patience);
   if (hash && hash->empty()) return Error{Errc::invalid, "the server returned no hash for the password"};
   return hash;
 }
@@ -117,7 +117,7 @@ Result<void> let_both_in(const Renewal& it) {
   if (!before) return before.error();
   if (!after) return after.error();
   auto hosts = client.ask(
-      fmt::format("SELECT Host FROM mysql.global_priv WHERE User = {}", sql_literal(replication_user)), patience);
+      fmt::format("SELECT Host FROM mysql.global_priv WHERE User = {}", sql_literal(replication_user)), tool_patience);
   if (!hosts) return hosts.error();
   if (hosts->empty()) hosts->push_back({"%"});  // the account was deleted
   std::string statements = "SET SESSION sql_mode='';\n";
@@ -131,7 +131,7 @@ Result<void> let_both_in(const Renewal& it) {
         // then sets it up with TLS.
         it.tls ? " REQUIRE SSL" : "", replication_rights(account));
   }
-  return client.run(statements, patience);
+  return client.run(statements, tool_patience);
 }
 
 /// Waits until everything received is applied. Starting both threads deletes the rest, and possibly no other node has
@@ -143,7 +143,7 @@ Result<void> wait_until_applied(const MysqlClient& client) {
         "SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE (COMMAND = 'Slave_SQL' AND STATE NOT LIKE 'Slave "
         "has "
         "read all relay log%') OR (COMMAND = 'Slave_worker' AND STATE NOT LIKE 'Waiting for work%')",
-        patience);
+        tool_patience);
     if (!busy) return busy.error();
     if (*busy == "0") return {};
     if (!agents::pause_for(10ms, deadline)) return Error{Errc::timeout, "the replica has not applied what it received"};
@@ -153,10 +153,10 @@ Result<void> wait_until_applied(const MysqlClient& client) {
 /// A replica in sync keeps acknowledging, so that the primary's commits wait only for a moment.
 Result<void> renew_receiver(const Renewal& it) {
   const MysqlClient client(control_login(it.server));
-  if (const auto stopped = client.run("STOP SLAVE IO_THREAD", patience); !stopped) return stopped;
+  if (const auto stopped = client.run("STOP SLAVE IO_THREAD", tool_patience); !stopped) return stopped;
   const auto applied = wait_until_applied(client);
   if (!applied) {
-    static_cast<void>(client.run("START SLAVE IO_THREAD", patience));
+    static_cast<void>(client.run("START SLAVE IO_THREAD", tool_patience));
     return applied;
   }
   const bool in_sync = it.cluster.view.record.in_sync == it.cluster.self;
@@ -165,13 +165,13 @@ Result<void> renew_receiver(const Renewal& it) {
   return client.run(
       fmt::format("STOP SLAVE;\nCHANGE MASTER TO MASTER_PASSWORD={}{};\n{}START SLAVE;\n", sql_literal(it.password),
                   tls, in_sync ? "SET GLOBAL rpl_semi_sync_slave_enabled=ON;\n" : ""),
-      patience);
+      tool_patience);
 }
 
 Result<void> note_round(const Renewal& it) {
   static const agents::Environment env = agents::process_environment();
   return agents::Attributes(env).set_permanent(it.names.password_attribute(), it.round, it.cluster.self,
-                                               boot_time() + patience);
+                                               boot_time() + tool_patience);
 }
 
 int fail_with(const Error& error) {
@@ -184,8 +184,8 @@ int fail_with(const Error& error) {
 int finish(const Renewal& it) {
   const MysqlClient primary(it.at_primary);
   const auto hash = hash_of(primary, it.password);
-  const auto only =
-      hash ? primary.run(fmt::format("SET PASSWORD = {}", sql_literal(*hash)), patience) : Result<void>(hash.error());
+  const auto only = hash ? primary.run(fmt::format("SET PASSWORD = {}", sql_literal(*hash)), tool_patience)
+                         : Result<void>(hash.error());
   if (!only) return fail_with(only.error());
   say("All nodes use the new replication password; the old one is no longer valid.\n");
   return exit_code::ok;
@@ -210,11 +210,11 @@ int begin_on_primary(const Renewal& it) {
 
 int go_over_to_it(const Renewal& it, Log& log) {
   const MysqlClient primary(it.at_primary);
-  if (const auto in = primary.run("SELECT 1", patience); !in) return fail_with(in.error());
+  if (const auto in = primary.run("SELECT 1", tool_patience); !in) return fail_with(in.error());
   for (const auto& step : {write_file, renew_receiver})
     if (const auto done = step(it); !done) return fail_with(done.error());
   const auto look_again = [&] { return look_at_database(it.names.resource, agents::process_environment(), log); };
-  const auto follows = await_cluster(it.names, sync_patience, look_again, [&](const MysqlView& view) {
+  const auto follows = await_cluster(it.names, resync_patience, look_again, [&](const MysqlView& view) {
     const auto own = view.notices.find(view.self);
     return own != view.notices.end() && own->second.streams && !view.record.in_sync.empty() && !is_stalled(view);
   });
@@ -245,7 +245,7 @@ int mysql_password(const SetupOptions& options) {
   if (!lock) return refuse("password", {lock.error().what});
   Log log;
   agents::open_log(log, agents::process_environment(), "mysql", {.stderr_is_terminal = false});
-  const Renewal it = look(options, log);
+  const Renewal it = prepare_renewal(options, log);
   if (!it.faults.empty()) return refuse("password", it.faults);
   if (!options.yes) {
     say(plan_of(it));

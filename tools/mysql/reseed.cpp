@@ -14,7 +14,7 @@
 namespace systole::tools {
 namespace {
 
-constexpr std::string_view tool = "systole mysql reseed";
+constexpr std::string_view reseed_tool = "systole mysql reseed";
 constexpr Duration answer_patience = 3s;
 
 /// Whether the agent has found that this database cannot follow the primary.
@@ -74,17 +74,17 @@ int reseed(ToolContext& here, const MysqlView& view, const MysqlOptions& options
   std::string reason;
   if (!needs_copy(view)) {
     const auto meaning = meaning_of_reseed(view);
-    if (!meaning) return fail(here, tool, meaning.error());
+    if (!meaning) return fail(here, reseed_tool, meaning.error());
     here.out += *meaning + "\n";
     if (!options.yes) {
-      here.err += fmt::format("{}: dry run: nothing was changed; add --yes to apply\n", tool);
+      here.err += fmt::format("{}: dry run: nothing was changed; add --yes to apply\n", reseed_tool);
       return exit_code::needs_force;
     }
     reason = fmt::format("a new copy was requested on {}", view.self);
   }
   const auto asked = agents::write_file(mysql::rejoin_file(agents::paths_from(env), view.resource, "asked"), reason);
-  if (!asked) return fail(here, tool, asked.error());
-  if (const auto refused = why_refused(view, env)) return fail(here, tool, *refused);
+  if (!asked) return fail(here, reseed_tool, asked.error());
+  if (const auto refused = why_refused(view, env)) return fail(here, reseed_tool, *refused);
   here.out += fmt::format("{} gets a new copy now; 'systole mysql status' shows the progress.\n", view.self);
   return exit_code::ok;
 }

@@ -19,7 +19,7 @@
 namespace systole::tools {
 namespace {
 
-constexpr Duration stop_patience = 180s, sync_patience = 600s;
+constexpr Duration stop_patience = 180s, catch_up_patience = 600s;
 
 using Look = std::function<MysqlView()>;
 
@@ -83,7 +83,7 @@ Result<void> restart_replica(const std::string& clone, const std::string& node, 
     if (!stopped) return stopped;
   }
   const auto back = await_cluster(
-      names, sync_patience, look, [&](const MysqlView& view) { return is_back(view, node); }, "start");
+      names, catch_up_patience, look, [&](const MysqlView& view) { return is_back(view, node); }, "start");
   if (!back && back.error().code == Errc::refused)
     return Error{Errc::refused, fmt::format("the server on {0} does not start ({1}). Correct the cause there, for "
                                             "example in my.cnf, and run 'systole cleanup {2}'",

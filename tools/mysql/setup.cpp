@@ -28,7 +28,6 @@
 namespace systole::tools {
 namespace {
 
-constexpr Duration patience = 10s;
 constexpr const char* corosync_conf = "/etc/corosync/corosync.conf";
 constexpr const char* corosync_key = "/etc/corosync/authkey";
 
@@ -48,7 +47,7 @@ Error no_manager(const Error& why) {
 /// Returns the given address, or else the node's attribute, or else the address of its first link.
 std::string address_of_self(const SetupOptions& options, const SetupNames& names, const ClusterSeen& seen,
                             const agents::Environment& env) {
-  const auto set = agents::Attributes(env).permanent(names.address_attribute(), seen.self, boot_time() + patience);
+  const auto set = agents::Attributes(env).permanent(names.address_attribute(), seen.self, boot_time() + tool_patience);
   if (!options.address.empty()) return options.address;
   if (set && !set->empty()) return *set;
   const std::string path = seen.crmd ? std::string(config::default_cluster_conf) : corosync_conf;
@@ -149,14 +148,14 @@ Result<std::vector<std::string>> possible_passwords(const SetupOptions& options,
 Result<Login> login_at(const std::string& node, const SetupNames& names, const OwnServer& server) {
   const agents::Environment env = agents::process_environment();
   const agents::Attributes attributes(env);
-  const auto address = attributes.permanent(names.address_attribute(), node, boot_time() + patience);
+  const auto address = attributes.permanent(names.address_attribute(), node, boot_time() + tool_patience);
   Login login{.host = address && !address->empty() ? *address : node,
               .port = server.settings.replication_port,
               .user = std::string(replication_user)};
   if (const auto user = mysql::Owner(server.settings).user()) login.as = *user;
   const mysql::PeerTls peers(agents::paths_from(env), names.resource);
   // A node that was lost for a moment announces its certificate again when it has rejoined.
-  const Time until = boot_time() + patience;
+  const Time until = boot_time() + tool_patience;
   auto learned = peers.learn(attributes, until);
   while (!learned && agents::pause_for(500ms, until)) learned = peers.learn(attributes, until);
   if (!learned)

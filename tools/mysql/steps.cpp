@@ -30,8 +30,7 @@
 namespace systole::tools {
 namespace {
 
-constexpr Duration patience = 10s, start_patience = 10min, end_patience = 10min, idle_patience = 180s,
-                   look_again = 250ms;
+constexpr Duration start_patience = 10min, end_patience = 10min, idle_patience = 180s, look_again = 250ms;
 constexpr int secret_mode = 0600, public_mode = 0644;
 constexpr std::string_view log_folder = "/var/log/mysql", log_rotation = "/etc/logrotate.d/mariadb";
 
@@ -184,10 +183,10 @@ Result<void> SetupSteps::publish(const std::string& name, const std::string& nod
   static const agents::Environment env = agents::process_environment();
   const auto set = [name, node](const std::string& to) {
     const agents::Attributes attributes(env);
-    return to.empty() ? attributes.delete_permanent(name, node, boot_time() + patience)
-                      : attributes.set_permanent(name, to, node, boot_time() + patience);
+    return to.empty() ? attributes.delete_permanent(name, node, boot_time() + tool_patience)
+                      : attributes.set_permanent(name, to, node, boot_time() + tool_patience);
   };
-  const auto known = agents::Attributes(env).permanent(name, node, boot_time() + patience);
+  const auto known = agents::Attributes(env).permanent(name, node, boot_time() + tool_patience);
   const std::string before = known ? *known : std::string{};
   if (before == value) return {};
   if (const auto done = set(value); !done) return done;
@@ -227,7 +226,7 @@ Result<void> SetupSteps::write_drop_in(const DropInSeen& seen, unsigned server_i
   if (seen.ours) undo_.add(fmt::format("remove {}", seen.path), [path = seen.path] { return remove_file(path); });
   if (const auto done = put_file(seen.path, text, public_mode, undo_); !done) return done;
   const auto obeyed =
-      mysql::configured_options(server_.settings, agents::process_environment(), Deadline::in(patience));
+      mysql::configured_options(server_.settings, agents::process_environment(), Deadline::in(tool_patience));
   if (!obeyed) return obeyed.error();
   for (const auto& [option, value] :
        {std::pair{"bind-address", std::string("*")}, std::pair{"server-id", std::to_string(server_id)}})
@@ -331,7 +330,7 @@ Result<void> forget_in_cluster(const std::string& resource, const std::string& n
   const agents::Attributes attributes(env);
   Log log;
   const mysql::SharedRecord shared(env, log, resource);
-  const Time deadline = boot_time() + patience;
+  const Time deadline = boot_time() + tool_patience;
   for (const auto& [each, notice] : shared.notices(deadline))
     for (const std::string& name :
          {mysql::notice_attribute(resource), mysql::trouble_attribute(resource), "master-" + resource})
@@ -359,7 +358,7 @@ Result<void> give_back(const SetupNames& names, const DropInSeen& drop_in, const
   const agents::Environment env = agents::process_environment();  // `attributes` refers to it
   const agents::Attributes attributes(env);
   for (const std::string& name : {names.address_attribute(), names.password_attribute()})
-    if (const auto gone = attributes.delete_permanent(name, node, boot_time() + patience); !gone) return gone;
+    if (const auto gone = attributes.delete_permanent(name, node, boot_time() + tool_patience); !gone) return gone;
   const mysql::PeerTls tls(agents::paths_from(env), names.resource);
   for (const std::string& file : {names.credentials_file(), tls.own_file(), tls.kept_file()})
     if (const auto gone = remove_file(file); !gone) return gone;

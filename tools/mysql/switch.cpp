@@ -14,16 +14,17 @@
 #include "tools/agent/one_call.hpp"
 #include "tools/agent/verbs.hpp"
 #include "tools/commands.hpp"
+#include "tools/mysql/commands.hpp"
 #include "tools/mysql/setup_cib.hpp"
 #include "tools/xml_bits.hpp"
 
 namespace systole::tools {
 namespace {
 
-constexpr std::string_view tool = "systole mysql";
-constexpr Duration patience = 60s, look_again = 100ms, patience_with_manager = 10s;
-/// The move expires after this time if this program is killed. It is longer than `patience`, because the nodes' clocks
-/// may differ.
+constexpr std::string_view switch_tool = "systole mysql";
+constexpr Duration switch_patience = 60s, switch_poll = 100ms;
+/// The move expires after this time if this program is killed. It is longer than `switch_patience`, because the nodes'
+/// clocks may differ.
 constexpr Duration order_lasts = 300s;
 /// Right after another switchover, or while a replica reconnects, obstacles soon disappear.
 constexpr Duration patience_with_refusals = 5s;
@@ -92,7 +93,7 @@ bool await(const std::function<MysqlView()>& look, Time deadline,
            const std::function<bool(const MysqlView&)>& reached) {
   while (!InterruptMark::is_set()) {
     if (reached(look())) return true;
-    if (!agents::pause_for(look_again, deadline)) return false;
+    if (!agents::pause_for(switch_poll, deadline)) return false;
   }
   return false;
 }
@@ -100,8 +101,8 @@ bool await(const std::function<MysqlView()>& look, Time deadline,
 bool is_cut_off(const ToolContext& here) {
   const auto reply = here.daemon == nullptr ? Error{} : here.daemon->ask(wire::ipc::QueryCluster{});
   if (!reply || !reply->cluster) {
-    const auto quorum = agents::run_program({"crm_node", "--quorum"}, agents::process_environment(),
-                                            boot_time() + patience_with_manager);
+    const auto quorum =
+        agents::run_program({"crm_node", "--quorum"}, agents::process_environment(), boot_time() + tool_patience);
     return quorum && trim(quorum->out) == "0";
   }
   const auto& nodes = reply->cluster->nodes;
@@ -212,7 +213,7 @@ Result<void> check_moment(const MysqlView& view, const std::string& target, bool
 int switch_over(ToolContext& here, const MysqlOptions& options, MysqlView view,
                 const std::function<MysqlView()>& look) {
   const auto refuse = [&](const Error& error) {
-    here.err += fmt::format("{}: not switched, nothing was changed: {}\n", tool, error.what);
+    here.err += fmt::format("{}: not switched, nothing was changed: {}\n", switch_tool, error.what);
     return exit_code::error;
   };
   auto target = switch_target(view, options.to);
@@ -236,10 +237,10 @@ int switch_over(ToolContext& here, const MysqlOptions& options, MysqlView view,
   const auto move = Move::of(view.resource);
   if (!move) return refuse(move.error());
   const InterruptMark mark;
-  const Time begin = boot_time(), deadline = begin + patience;
+  const Time begin = boot_time(), deadline = begin + switch_patience;
   // The manager may learn only a moment later that the replica can be promoted.
   auto told = move->to(*target);
-  while (!told && !InterruptMark::is_set() && agents::pause_for(look_again, begin + patience_with_refusals))
+  while (!told && !InterruptMark::is_set() && agents::pause_for(switch_poll, begin + patience_with_refusals))
     told = move->to(*target);
   const bool moved = told && await(look, deadline, [&](const MysqlView& now) { return leads(now, *target); });
   const Time arrived = boot_time();
@@ -251,21 +252,21 @@ int switch_over(ToolContext& here, const MysqlOptions& options, MysqlView view,
   // Even a command that failed may have had an effect.
   const auto back = move->take_back();
   if (!back)
-    here.err += fmt::format("{}: cannot remove the constraint that moves the primary. Remove it with '{}': {}\n", tool,
-                            move->command_to_take_back(), back.error().what);
+    here.err += fmt::format("{}: cannot remove the constraint that moves the primary. Remove it with '{}': {}\n",
+                            switch_tool, move->command_to_take_back(), back.error().what);
   if (!moved) {
     const MysqlView now = look();
     if (is_cut_off(here)) {
       here.err += fmt::format(
           "{}: {} is not part of the cluster at the moment ('systole status' says why), so the outcome is not known "
           "here. Run 'systole mysql status' on {}\n",
-          tool, now.self, *target);
+          switch_tool, now.self, *target);
       return exit_code::error;
     }
     const std::string when = !told                     ? ": " + told.error().what
                              : InterruptMark::is_set() ? " before you interrupted this command"
-                                                       : fmt::format(" within {} s", to_ms(patience) / 1000);
-    here.err += fmt::format("{}: {} was not promoted{}{}.\n{}", tool, *target, when,
+                                                       : fmt::format(" within {} s", to_ms(switch_patience) / 1000);
+    here.err += fmt::format("{}: {} was not promoted{}{}.\n{}", switch_tool, *target, when,
                             back ? "; the move was cancelled" : "", mysql_status_text(now));
     return InterruptMark::is_set() ? interrupted_exit_code : exit_code::error;
   }
@@ -274,7 +275,7 @@ int switch_over(ToolContext& here, const MysqlOptions& options, MysqlView view,
     here.out += fmt::format("{} follows it and is in sync.\n", in_sync);
     return exit_code::ok;
   }
-  here.err += fmt::format("{}: no replica is in sync with it yet: see 'systole mysql status'\n", tool);
+  here.err += fmt::format("{}: no replica is in sync with it yet: see 'systole mysql status'\n", switch_tool);
   return exit_code::error;
 }
 

@@ -8,21 +8,21 @@
 
 namespace systole::tools {
 
-using Score = scheduler::ShownScore;
+using scheduler::ShownScore;
 
-std::string show_score(const Score& score) {
+std::string show_score(const ShownScore& score) {
   const std::string node = score.node.empty() ? "none" : score.node.value;
-  if (score.what == Score::For::promotion)
+  if (score.what == ShownScore::For::promotion)
     return fmt::format("{} promotion score on {}: {}", score.resource, node, to_string(score.score));
-  const std::string_view function = score.what == Score::For::clone   ? "pcmk__clone_allocate"
-                                    : score.what == Score::For::group ? "pcmk__group_assign"
-                                                                      : "pcmk__primitive_assign";
+  const std::string_view function = score.what == ShownScore::For::clone   ? "pcmk__clone_allocate"
+                                    : score.what == ShownScore::For::group ? "pcmk__group_assign"
+                                                                           : "pcmk__primitive_assign";
   return fmt::format("{}: {} allocation score on {}: {}", function, score.resource, node, to_string(score.score));
 }
 
 std::string show_scores(const scheduler::PlanSnapshot& snapshot) {
   std::string text;
-  for (const Score& score : snapshot.scores) text += show_score(score) + "\n";
+  for (const ShownScore& score : snapshot.scores) text += show_score(score) + "\n";
   return text;
 }
 

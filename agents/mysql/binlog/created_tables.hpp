@@ -8,7 +8,7 @@
 #include <set>
 #include <span>
 
-#include "agents/mysql/binlog/tail.hpp"
+#include "agents/mysql/binlog/errant.hpp"
 
 namespace systole::mysql {
 

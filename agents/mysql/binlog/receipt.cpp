@@ -16,7 +16,7 @@ namespace {
 
 constexpr std::string_view headline_mark = "In short: ";
 
-std::string tables_of(const TailTransaction& transaction) {
+std::string tables_of(const ErrantTransaction& transaction) {
   std::vector<std::string> names;
   for (const auto& [schema, table] : transaction.tables) names.push_back(fmt::format("{}.{}", schema, table));
   return names.empty() ? "no table" : join(names, ", ");
@@ -81,7 +81,7 @@ std::string to_text(const Receipt& receipt) {
   text += "Tables\n";
   for (const auto& [table, count] : receipt.rows) text += fmt::format("  {}  {}\n", table, changes(count));
   text += "\nTransactions, in their order (a client's thread is known where the log tells it)\n";
-  for (const TailTransaction& each : receipt.transactions) {
+  for (const ErrantTransaction& each : receipt.transactions) {
     text += fmt::format("  {}  {}  thread {}  {}\n", to_string(each.gtid), utc(each.time_s),
                         each.thread == 0 ? "unknown" : std::to_string(each.thread), tables_of(each));
     for (const std::string& sql : each.sql) text += fmt::format("      {}\n", sql);

@@ -13,7 +13,7 @@
 #include <string_view>
 #include <vector>
 
-#include "agents/mysql/binlog/tail.hpp"
+#include "agents/mysql/binlog/errant.hpp"
 
 namespace systole::mysql {
 
@@ -39,7 +39,7 @@ struct Receipt {
   Fate fate = Fate::undone;
   std::string why = {};  // why they could not be undone; for `replaced`
   GtidList base;         // the last position that the database shares with the primary
-  std::vector<TailTransaction> transactions;
+  std::vector<ErrantTransaction> transactions;
   RowCounts rows;
 };
 std::string to_text(const Receipt& receipt);

@@ -43,17 +43,17 @@ Result<void> Reseed::keep_surplus(const PeerHistory& peer, Deadline deadline) co
   if (!index) return index.error();
   const auto logs = map_logs(index->value(), settings_);
   if (!logs) return logs.error();
-  const auto tail = scan_tail(logs->files, peer.state);
-  if (!tail) return tail.error();
+  const auto errant = find_errant(logs->files, peer.state);
+  if (!errant) return errant.error();
   std::string kept;
-  if (tail->begin) {
-    const auto folder = keep_tail_once(receipts_,
-                                       {.settings = settings_,
-                                        .tail = *tail,
-                                        .files = logs->files,
-                                        .primary = from_.primary.host,
-                                        .fate = Fate::replaced},
-                                       deadline);
+  if (errant->begin) {
+    const auto folder = archive_errant_once(receipts_,
+                                            {.settings = settings_,
+                                             .errant = *errant,
+                                             .files = logs->files,
+                                             .primary = from_.primary.host,
+                                             .fate = Fate::replaced},
+                                            deadline);
     if (!folder) return folder.error();
     kept += *folder + "\n";
   }

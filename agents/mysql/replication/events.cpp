@@ -12,7 +12,7 @@ namespace systole::mysql {
 
 namespace {
 
-std::string identifier(std::string_view name) {
+std::string quoted_name(std::string_view name) {
   std::string quoted = "`";
   for (const char c : name) quoted += c == '`' ? std::string("``") : std::string(1, c);
   return quoted + "`";
@@ -21,8 +21,8 @@ std::string identifier(std::string_view name) {
 /// Converts "app@web-1" to `app`@`web-1`. A user's name can contain an @, a host's cannot.
 std::string account(std::string_view definer) {
   const std::size_t at = definer.rfind('@');
-  if (at == std::string_view::npos) return identifier(definer);
-  return identifier(definer.substr(0, at)) + "@" + identifier(definer.substr(at + 1));
+  if (at == std::string_view::npos) return quoted_name(definer);
+  return quoted_name(definer.substr(0, at)) + "@" + quoted_name(definer.substr(at + 1));
 }
 
 }  // namespace
@@ -47,7 +47,7 @@ void start_events(Server& server, Deadline deadline, Log& log) {
     // Without DEFINER, the agent's account would become the definer.
     const auto enabled =
         server.run(fmt::format("ALTER DEFINER={} EVENT {}.{} ENABLE", account(received->text(row, "definer")),
-                               identifier(db), identifier(name)),
+                               quoted_name(db), quoted_name(name)),
                    deadline);
     if (!enabled) log.warning("the event {}.{} does not run here: {}", db, name, enabled.error().what);
   }

@@ -58,20 +58,20 @@ class Writer {
 
 /// Joins the tail of several logs into one: the magic number and the format description of the first log, then all
 /// events from `begin` on, except those that only link files.
-Result<void> write_tail(const std::string& path, const Tail& tail, std::span<const LogFile> files) {
+Result<void> write_tail(const std::string& path, const ErrantTransactions& errant, std::span<const LogFile> files) {
   auto out = Writer::make(path);
   if (!out) return out.error();
   Result<void> written;
   bool begun = false;
   for (const LogFile& file : files) {
-    const bool first = file.path == tail.begin->path;
+    const bool first = file.path == errant.begin->path;
     begun = begun || first;
     if (!begun) continue;
     if (first) written = out->add(file.bytes.subspan(0, log_magic_bytes));
     const auto read = read_events(file, [&](const LogEvent& event) {
       const bool format = event.type == event_format;
       const bool wanted =
-          first ? format || (event.offset >= tail.begin->offset && !ties_files(event)) : !ties_files(event);
+          first ? format || (event.offset >= errant.begin->offset && !ties_files(event)) : !ties_files(event);
       if (wanted && written) written = out->add(whole_event(file, event));
       return written.has_value();
     });
@@ -111,7 +111,7 @@ Result<void> run_binlog_tool(const ReceiptPlace& at, const Settings& settings, c
   return {};
 }
 
-Result<void> write_readable(const ReceiptPlace& at, const std::string& folder, const TailToKeep& what,
+Result<void> write_readable(const ReceiptPlace& at, const std::string& folder, const ErrantToArchive& what,
                             Deadline deadline) {
   auto readable = run_binlog_tool(at, what.settings, folder, {"--verbose", "--verbose", "--base64-output=decode-rows"},
                                   "tail.sql", deadline);
@@ -121,23 +121,23 @@ Result<void> write_readable(const ReceiptPlace& at, const std::string& folder, c
                          deadline);
 }
 
-Result<void> write_receipt(const ReceiptPlace& at, const std::string& folder, const TailToKeep& what) {
+Result<void> write_receipt(const ReceiptPlace& at, const std::string& folder, const ErrantToArchive& what) {
   std::ifstream readable(folder + "/tail.sql");
   const Receipt receipt{.resource = at.resource,
                         .node = at.node(),
                         .primary = what.primary,
                         .when = utc(std::time(nullptr)),
                         .fate = what.fate,
-                        .why = what.tail.obstacle,
-                        .base = what.tail.base,
-                        .transactions = what.tail.transactions,
+                        .why = what.errant.obstacle,
+                        .base = what.errant.base,
+                        .transactions = what.errant.transactions,
                         .rows = count_rows(readable)};
   return agents::write_file(folder + "/receipt", to_text(receipt), true, 0600);
 }
 
-Result<void> fill(const ReceiptPlace& at, const std::string& folder, const TailToKeep& what, Deadline deadline) {
+Result<void> fill(const ReceiptPlace& at, const std::string& folder, const ErrantToArchive& what, Deadline deadline) {
   if (const auto made = agents::make_folder(folder); !made) return made;
-  if (const auto done = write_tail(folder + "/tail.binlog", what.tail, what.files); !done) return done;
+  if (const auto done = write_tail(folder + "/tail.binlog", what.errant, what.files); !done) return done;
   at.between_steps();
   if (const auto done = write_readable(at, folder, what, deadline); !done) return done;
   at.between_steps();
@@ -154,8 +154,8 @@ ReceiptPlace receipt_place(const agents::Call& call) {
           .env = call.environment()};
 }
 
-Result<std::string> keep_tail(const ReceiptPlace& at, const std::string& name, const TailToKeep& what,
-                              Deadline deadline) {
+Result<std::string> archive_errant(const ReceiptPlace& at, const std::string& name, const ErrantToArchive& what,
+                                   Deadline deadline) {
   const std::string folder = fmt::format("{}/{}", at.folder, name);
   const std::string unfinished = fmt::format("{}/unfinished-{}", at.folder, at.resource);
   std::error_code failed;
@@ -174,17 +174,17 @@ Result<std::string> keep_tail(const ReceiptPlace& at, const std::string& name, c
   return folder;
 }
 
-std::string name_of_kept(const ReceiptPlace& at, const TailToKeep& what) {
-  const TailTransaction& last = what.tail.transactions.back();
+std::string name_of_kept(const ReceiptPlace& at, const ErrantToArchive& what) {
+  const ErrantTransaction& last = what.errant.transactions.back();
   return fmt::format("{}-{}{}-{}", utc(last.time_s), to_string(last.gtid),
                      what.fate == Fate::dropped ? "-received" : "", at.resource);
 }
 
-Result<std::string> keep_tail_once(const ReceiptPlace& at, const TailToKeep& what, Deadline deadline) {
+Result<std::string> archive_errant_once(const ReceiptPlace& at, const ErrantToArchive& what, Deadline deadline) {
   const std::string name = name_of_kept(at, what);
   if (::access(fmt::format("{}/{}/receipt", at.folder, name).c_str(), F_OK) == 0)
     return fmt::format("{}/{}", at.folder, name);
-  return keep_tail(at, name, what, deadline);
+  return archive_errant(at, name, what, deadline);
 }
 
 }  // namespace systole::mysql

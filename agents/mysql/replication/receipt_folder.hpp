@@ -26,9 +26,9 @@ struct ReceiptPlace {
 /// Returns the place for receipts of the call's resource. `call` must outlive the result.
 ReceiptPlace receipt_place(const agents::Call& call);
 
-struct TailToKeep {
-  const Settings& settings;  // of the server that wrote the logs
-  const Tail& tail;          // its `begin` is set
+struct ErrantToArchive {
+  const Settings& settings;          // of the server that wrote the logs
+  const ErrantTransactions& errant;  // its `begin` is set
   std::span<const LogFile> files;
   std::string primary;
   Fate fate = Fate::undone;
@@ -36,12 +36,12 @@ struct TailToKeep {
 
 /// Saves the tail and returns the path of its folder. undo.sql is created only for Fate::undone, and only then is it an
 /// error if mariadb-binlog cannot be run.
-Result<std::string> keep_tail(const ReceiptPlace& at, const std::string& name, const TailToKeep& what,
-                              Deadline deadline);
+Result<std::string> archive_errant(const ReceiptPlace& at, const std::string& name, const ErrantToArchive& what,
+                                   Deadline deadline);
 
 /// Always the same for the same tail, so that it is saved only once: 2026-11-29T14:05:59Z-0-1041-7[-received]-db.
-std::string name_of_kept(const ReceiptPlace& at, const TailToKeep& what);
-/// Calls keep_tail() with that name, unless the receipt exists already.
-Result<std::string> keep_tail_once(const ReceiptPlace& at, const TailToKeep& what, Deadline deadline);
+std::string name_of_kept(const ReceiptPlace& at, const ErrantToArchive& what);
+/// Calls archive_errant() with that name, unless the receipt exists already.
+Result<std::string> archive_errant_once(const ReceiptPlace& at, const ErrantToArchive& what, Deadline deadline);
 
 }  // namespace systole::mysql

@@ -23,11 +23,11 @@ constexpr std::uint64_t tail_bytes_max = 512ULL << 20;
 /// statement has stopped replication.
 constexpr Duration quiet_for = 1s, quiet_within = 10s;
 
-std::uint64_t size_of(const Tail& tail, const std::vector<LogFile>& files) {
+std::uint64_t size_of(const ErrantTransactions& errant, const std::vector<LogFile>& files) {
   std::uint64_t size = 0;
   for (const LogFile& file : files) {
     if (size > 0) size += file.bytes.size();
-    if (file.path == tail.begin->path) size += file.bytes.size() - tail.begin->offset;
+    if (file.path == errant.begin->path) size += file.bytes.size() - errant.begin->offset;
   }
   return size;
 }
@@ -68,8 +68,8 @@ Result<GtidList> written_when_quiet(Server& server, Deadline deadline) {
 }
 
 /// Returns the state of the log with its tail, which was read later than `before`.
-GtidList with_tail(GtidList before, const Tail& tail) {
-  for (const TailTransaction& each : tail.transactions) {
+GtidList with_tail(GtidList before, const ErrantTransactions& errant) {
+  for (const ErrantTransaction& each : errant.transactions) {
     const auto same = [&](const Gtid& gtid) {
       return gtid.domain == each.gtid.domain && gtid.server == each.gtid.server;
     };
@@ -133,7 +133,7 @@ Result<void> Rejoin::run(const PrimaryAddress& primary, Deadline deadline) {
     if (!peer) return Error{Errc::not_connected, peer.error().what};
     if (!peer->writable)
       return Error{Errc::not_connected, fmt::format("{} is read-only, so it is not a primary (yet)", primary.host)};
-    if (const auto done = undo_tail(*server, primary, *peer, deadline); !done) {
+    if (const auto done = roll_back_errant(*server, primary, *peer, deadline); !done) {
       if (done.error().code == Errc::refused)
         if (const auto gone = RejoinMark(settings_).remove(); !gone) return gone;  // nothing was changed
       return done;
@@ -143,18 +143,18 @@ Result<void> Rejoin::run(const PrimaryAddress& primary, Deadline deadline) {
   return RejoinMark(settings_).remove();
 }
 
-Result<void> Rejoin::undo_tail(Server& server, const PrimaryAddress& primary, const PeerHistory& peer,
-                               Deadline deadline) {
+Result<void> Rejoin::roll_back_errant(Server& server, const PrimaryAddress& primary, const PeerHistory& peer,
+                                      Deadline deadline) {
   const auto index = server.ask("SELECT @@global.log_bin_index", deadline);
   if (!index) return index.error();
   const auto before = written_when_quiet(server, deadline);
   if (!before) return before.error();
   const auto logs = map_logs(index->value(), settings_);
   if (!logs) return logs.error();
-  const auto tail = scan_tail(logs->files, peer.state);
-  if (!tail && tail.error().code != Errc::io) return Error{Errc::refused, tail.error().what};
-  if (!tail) return tail.error();
-  if (!tail->begin) {
+  const auto errant = find_errant(logs->files, peer.state);
+  if (!errant && errant.error().code != Errc::io) return Error{Errc::refused, errant.error().what};
+  if (!errant) return errant.error();
+  if (!errant->begin) {
     const auto lost = std::ranges::find_if(*before, [&](const Gtid& own) { return !has_transaction(peer.state, own); });
     if (lost == before->end()) return {};
     // A full disk or a crash can cut off the log's last transaction although the server has carried it out.
@@ -162,36 +162,36 @@ Result<void> Rejoin::undo_tail(Server& server, const PrimaryAddress& primary, co
                                             "because the binary log lacks it",
                                             primary.host, to_string(*lost))};
   }
-  if (!tail->obstacle.empty()) return Error{Errc::refused, tail->obstacle};
-  if (size_of(*tail, logs->files) > tail_bytes_max)
+  if (!errant->obstacle.empty()) return Error{Errc::refused, errant->obstacle};
+  if (size_of(*errant, logs->files) > tail_bytes_max)
     return Error{Errc::refused, fmt::format("it has {} MiB of errant transactions, which is too much to roll back",
-                                            size_of(*tail, logs->files) >> 20)};
-  const auto obstacle = obstacle_in_schema(server, *tail, deadline);
+                                            size_of(*errant, logs->files) >> 20)};
+  const auto obstacle = obstacle_in_schema(server, *errant, deadline);
   if (!obstacle) return obstacle.error();
   if (!obstacle->empty()) return Error{Errc::refused, *obstacle};
   const auto name = RejoinMark(settings_).set_once(fmt::format("{}-{}", utc(std::time(nullptr)), at_.place.resource));
   if (!name) return name.error();
-  at_.tell(
-      fmt::format("saving {} transactions that the primary {} does not have", tail->transactions.size(), primary.host));
-  const auto folder =
-      keep_tail(at_.place, *name, {.settings = settings_, .tail = *tail, .files = logs->files, .primary = primary.host},
-                deadline);
+  at_.tell(fmt::format("saving {} transactions that the primary {} does not have", errant->transactions.size(),
+                       primary.host));
+  const auto folder = archive_errant(
+      at_.place, *name, {.settings = settings_, .errant = *errant, .files = logs->files, .primary = primary.host},
+      deadline);
   if (!folder) return folder.error();
-  at_.tell(fmt::format("rolling back {} transactions; they are archived in {}", tail->transactions.size(), *folder));
+  at_.tell(fmt::format("rolling back {} transactions; they are archived in {}", errant->transactions.size(), *folder));
   if (const auto undone =
           apply_undo(server, *folder + "/undo.sql",
-                     {.state = state_up_to(tail->base, peer.state), .seen = with_tail(*before, *tail)}, deadline);
+                     {.state = state_up_to(errant->base, peer.state), .seen = with_tail(*before, *errant)}, deadline);
       !undone)
     return undone;
   log_.notice("rolled back {} transactions that the primary {} does not have; they are archived in {}",
-              tail->transactions.size(), primary.host, *folder);
+              errant->transactions.size(), primary.host, *folder);
   return {};
 }
 
 /// Finds obstacles that the log does not show: rows that the server changed because of foreign keys, and engines that
 /// cannot roll back.
-Result<std::string> Rejoin::obstacle_in_schema(Server& server, const Tail& tail, Deadline deadline) {
-  for (const auto& [schema, table] : tail.tables()) {
+Result<std::string> Rejoin::obstacle_in_schema(Server& server, const ErrantTransactions& errant, Deadline deadline) {
+  for (const auto& [schema, table] : errant.tables()) {
     const std::string where =
         fmt::format("TABLE_SCHEMA = {} AND TABLE_NAME = {}", server.quoted(schema), server.quoted(table));
     const auto kind = server.ask(

@@ -17,7 +17,7 @@
 #include <optional>
 #include <string>
 
-#include "agents/mysql/binlog/tail.hpp"
+#include "agents/mysql/binlog/errant.hpp"
 #include "agents/mysql/replication/receipt_folder.hpp"
 #include "agents/mysql/replication/rejoin_mark.hpp"
 #include "agents/mysql/replication/replication.hpp"
@@ -48,8 +48,9 @@ class Rejoin {
   Result<void> run(const PrimaryAddress& primary, Deadline deadline);
 
  private:
-  Result<void> undo_tail(Server& server, const PrimaryAddress& primary, const PeerHistory& peer, Deadline deadline);
-  Result<std::string> obstacle_in_schema(Server& server, const Tail& tail, Deadline deadline);
+  Result<void> roll_back_errant(Server& server, const PrimaryAddress& primary, const PeerHistory& peer,
+                                Deadline deadline);
+  Result<std::string> obstacle_in_schema(Server& server, const ErrantTransactions& errant, Deadline deadline);
   struct Undone {
     GtidList state = {};  // where the histories part: the new gtid_binlog_state
     GtidList seen = {};   // gtid_binlog_state when the tail was read

@@ -205,11 +205,12 @@ Result<std::optional<std::string>> keep_received(Server& server, const Settings&
   const auto logs = map_relay_logs(*variables, settings);
   if (!logs && logs.error().code == Errc::not_found) return std::optional<std::string>{};
   if (!logs) return logs.error();
-  const auto tail = scan_received(logs->files, peer.state);
-  if (!tail) return tail.error();
-  if (!tail->begin) return std::optional<std::string>{};
-  const auto folder = keep_tail_once(
-      receipts, {.settings = settings, .tail = *tail, .files = logs->files, .primary = primary, .fate = Fate::dropped},
+  const auto errant = scan_received(logs->files, peer.state);
+  if (!errant) return errant.error();
+  if (!errant->begin) return std::optional<std::string>{};
+  const auto folder = archive_errant_once(
+      receipts,
+      {.settings = settings, .errant = *errant, .files = logs->files, .primary = primary, .fate = Fate::dropped},
       deadline);
   if (!folder) return folder.error();
   return std::optional<std::string>{*folder};

@@ -15,7 +15,7 @@ namespace systole::mysql {
 
 namespace {
 
-std::vector<std::string> places(const ServerOptions& options) {
+std::vector<std::string> places_to_read(const ServerOptions& options) {
   return {options.binary,
           fmt::format("--defaults-file={}", options.config),  // must be the first option
           fmt::format("--user={}", options.user),
@@ -29,7 +29,7 @@ std::vector<std::string> places(const ServerOptions& options) {
 /// ignore an option whose plugin is not loaded.
 std::vector<std::string> command_line_of_mysql(const ServerOptions& options) {
   const Dialect& dialect = options.dialect;
-  std::vector<std::string> argv = places(options);
+  std::vector<std::string> argv = places_to_read(options);
   argv.push_back(fmt::format("--{}=10", dialect[Phrase::net_timeout]));
   // The agent sets a unique server_id before it starts replication.
   if (!options.server_id_configured) argv.emplace_back("--server-id=1");
@@ -60,7 +60,7 @@ std::vector<std::string> command_line_of_mysql(const ServerOptions& options) {
 
 std::vector<std::string> command_line(const ServerOptions& options) {
   if (options.dialect.is_mysql()) return command_line_of_mysql(options);
-  std::vector<std::string> argv = places(options);
+  std::vector<std::string> argv = places_to_read(options);
   // Optimistic parallel apply shortens a failover under load, which must first apply the relay log. Commits that wait
   // for each other share their flushes, so many threads help even with few processors if the disk is slow. By file and
   // position there must be one thread, or there would be no position to resume from after a crash.

@@ -41,36 +41,36 @@ std::string PrivateServer::last_words() const {
   return reason_in_log(*text);
 }
 
-Result<PrivateServer> PrivateServer::start(const Settings& settings, const Wish& wish) {
+Result<PrivateServer> PrivateServer::start(const Settings& settings, const Options& wanted) {
   const Owner owner(settings);
   auto user = owner.user();
   if (!user) return user.error();
-  auto log = make_private_folder(wish.folder, owner);
+  auto log = make_private_folder(wanted.folder, owner);
   if (!log) return log.error();
   std::vector<std::string> argv{settings.binary,
                                 "--defaults-file=" + settings.config,
-                                "--datadir=" + (wish.datadir.empty() ? settings.datadir : wish.datadir),
-                                "--socket=" + wish.folder + "/socket",
-                                "--pid-file=" + wish.folder + "/pid",
-                                "--log-error=" + wish.folder + std::string(log_name),
+                                "--datadir=" + (wanted.datadir.empty() ? settings.datadir : wanted.datadir),
+                                "--socket=" + wanted.folder + "/socket",
+                                "--pid-file=" + wanted.folder + "/pid",
+                                "--log-error=" + wanted.folder + std::string(log_name),
                                 "--skip-networking=1",
                                 "--skip-slave-start",
                                 "--event-scheduler=OFF",
                                 "--read-only=OFF"};
-  argv.insert(argv.end(), wish.options.begin(), wish.options.end());
+  argv.insert(argv.end(), wanted.options.begin(), wanted.options.end());
   if (user->user == 0) argv.emplace_back("--user=root");  // required if the server runs as root
   const Fd null(::open("/dev/null", O_RDWR | O_CLOEXEC));
   if (!null) return errno_error("cannot open '/dev/null'");
-  PrivateServer made(wish.folder, std::move(*log));
+  PrivateServer made(wanted.folder, std::move(*log));
   const agents::Command command{.argv = std::move(argv), .as = std::move(*user)};
   if (const auto begun = made.process_.begin(command, {null.get(), made.log_.get(), made.log_.get()}); !begun)
     return begun.error();
-  const Deadline deadline = Deadline::in(wish.patience);
+  const Deadline deadline = Deadline::in(wanted.patience);
   for (;;) {
-    const auto answer = wish.answers(made.socket_);
+    const auto answer = wanted.answers(made.socket_);
     if (answer) return made;
     if (answer.error().code == Errc::permission) return answer.error();
-    if (wish.interrupted()) return Error{Errc::refused, "interrupted"};
+    if (wanted.interrupted()) return Error{Errc::refused, "interrupted"};
     if (made.process_.ended_by(deadline.within(try_again).at()))
       return Error{Errc::io, fmt::format("the server exited while starting: {}", made.last_words())};
     if (deadline.over())

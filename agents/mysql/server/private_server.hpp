@@ -16,7 +16,7 @@ namespace systole::mysql {
 
 class PrivateServer {
  public:
-  struct Wish {
+  struct Options {
     std::string folder;        // for socket, pid file and log; only root and the server's user may enter
                                // it
     std::string datadir = {};  // "": as in the settings
@@ -25,7 +25,7 @@ class PrivateServer {
     std::function<bool()> interrupted = [] { return false; };
     Duration patience = 120s;
   };
-  static Result<PrivateServer> start(const Settings& settings, const Wish& wish);
+  static Result<PrivateServer> start(const Settings& settings, const Options& wanted);
   const std::string& socket() const { return socket_; }
   /// Shuts the server down cleanly: all data is on the disk afterwards.
   Result<void> stop(Duration patience);

@@ -34,7 +34,7 @@ constexpr Duration halt_in_passing = 2s;  // snapshots and debuggers stop a proc
 constexpr Duration halt_look = 100ms;
 constexpr rlim_t descriptors_wanted = 65536;
 
-std::string file_text(const std::string& path) {
+std::string contents_of(const std::string& path) {
   auto text = agents::read_file(path);
   return text ? std::move(*text) : std::string{};
 }
@@ -64,7 +64,7 @@ bool is_server_binary(const std::string& executable, const ServerPlace& place) {
 }
 
 std::optional<uid_t> user_of(pid_t pid) {
-  for (const std::string& line : split(file_text(fmt::format("/proc/{}/status", pid)), '\n'))
+  for (const std::string& line : split(contents_of(fmt::format("/proc/{}/status", pid)), '\n'))
     if (const auto fields = words(line); fields.size() > 1 && fields[0] == "Uid:") return parse_int<uid_t>(fields[1]);
   return std::nullopt;
 }
@@ -84,13 +84,13 @@ bool is_our_server(pid_t pid, const ServerPlace& place) {
   if (!is_server_binary(link_text(folder + "/exe"), place)) return false;
   if (!runs_as_server(pid, place)) return false;
   if (link_text(folder + "/cwd") == real_path(place.datadir)) return true;
-  for (const std::string& word : split(file_text(folder + "/cmdline"), '\0'))
+  for (const std::string& word : split(contents_of(folder + "/cmdline"), '\0'))
     if (word == "--datadir=" + place.datadir) return true;
   return false;
 }
 
 std::optional<pid_t> pid_in_file(const std::string& path) {
-  const std::string text = file_text(path);
+  const std::string text = contents_of(path);
   const auto pid = parse_int<pid_t>(trim(text));
   return pid && *pid > 1 ? pid : std::nullopt;
 }

@@ -138,7 +138,7 @@ class Helper {
 
 }  // namespace
 
-Result<Look> look(const Options& options, bool probe, Time deadline) {
+Result<Observation> look(const Options& options, bool probe, Time deadline) {
   auto route = Netlink::open(NETLINK_ROUTE, deadline);
   if (!route) return route.error();
   auto facts = gather_facts(*route, options.ip.family, Depth::addresses);
@@ -148,7 +148,7 @@ Result<Look> look(const Options& options, bool probe, Time deadline) {
   }
   if (!facts) return facts.error();
   Verdict verdict = judge_monitor(options, *facts, probe);
-  return Look{std::move(*facts), std::move(verdict)};
+  return Observation{std::move(*facts), std::move(verdict)};
 }
 
 std::string place_name(const Options& options) {

@@ -21,11 +21,11 @@ struct Place {
 };
 
 /// The facts that monitor uses, and its verdict.
-struct Look {
+struct Observation {
   Facts facts;
   Verdict verdict;
 };
-Result<Look> look(const Options& options, bool probe, Time deadline);
+Result<Observation> look(const Options& options, bool probe, Time deadline);
 
 /// Returns the address, and the network namespace if there is one. Together they identify the resource.
 std::string place_name(const Options& options);

@@ -198,7 +198,7 @@ OcfCode give_up_share(const Place& at, const std::function<OcfCode()>& stop_addr
   return removed ? OcfCode::ok : explain(call, removed.error());
 }
 
-Result<Verdict> judge_with_share(const Place& at, const Look& seen, Time deadline) {
+Result<Verdict> judge_with_share(const Place& at, const Observation& seen, Time deadline) {
   if (!at.options.cloned) return seen.verdict;
   const auto share = look_at_share(at, deadline);
   // If nft does not work, no instance can have been started.

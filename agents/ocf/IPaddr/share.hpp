@@ -35,6 +35,6 @@ void undo_share(const Place& at, const Interface& nic);
 OcfCode give_up_share(const Place& at, const std::function<OcfCode()>& stop_address);
 
 /// Returns the verdict of monitor, from that of look() and that of the share.
-Result<Verdict> judge_with_share(const Place& at, const Look& seen, Time deadline);
+Result<Verdict> judge_with_share(const Place& at, const Observation& seen, Time deadline);
 
 }  // namespace systole::agents::ipaddr

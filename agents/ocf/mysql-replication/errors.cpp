@@ -33,7 +33,7 @@ constexpr std::array either{
     Row{13122, ErrorClass::relay_log},
 };
 
-constexpr std::array receiver{
+constexpr std::array receiver_errors{
     Row{1040, ErrorClass::connection},     Row{1042, ErrorClass::connection},  Row{1043, ErrorClass::connection},
     Row{1053, ErrorClass::connection},     Row{1129, ErrorClass::connection},  Row{1158, ErrorClass::connection},
     Row{1159, ErrorClass::connection},     Row{1160, ErrorClass::connection},  Row{1161, ErrorClass::connection},
@@ -48,7 +48,7 @@ constexpr std::array receiver{
     Row{4052, ErrorClass::same_server_id},
 };
 
-constexpr std::array applier{
+constexpr std::array applier_errors{
     Row{1022, ErrorClass::duplicate_row}, Row{1062, ErrorClass::duplicate_row}, Row{1586, ErrorClass::duplicate_row},
     Row{1032, ErrorClass::missing_row},   Row{1216, ErrorClass::missing_row},   Row{1217, ErrorClass::missing_row},
     Row{1451, ErrorClass::missing_row},   Row{1452, ErrorClass::missing_row},   Row{1950, ErrorClass::out_of_order},
@@ -95,7 +95,7 @@ ErrorClass classify(Thread thread, unsigned number, std::string_view text) {
   // Error numbers of storage engines appear only in the texts of other errors.
   if (says(text, "Errcode: 28") || says(text, "No space left")) return ErrorClass::disk_full;
   if (const ErrorClass known = found_in(either, number); known != ErrorClass::unknown) return known;
-  return thread == Thread::receiver ? found_in(receiver, number) : found_in(applier, number);
+  return thread == Thread::receiver ? found_in(receiver_errors, number) : found_in(applier_errors, number);
 }
 
 Reaction reaction_to(Thread thread, ErrorClass found) {

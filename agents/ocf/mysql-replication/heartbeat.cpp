@@ -6,7 +6,7 @@
 
 #include "agents/kit/resident.hpp"
 #include "agents/mysql/replication/server.hpp"
-#include "agents/ocf/mysql-replication/look.hpp"
+#include "agents/ocf/mysql-replication/observe.hpp"
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
 

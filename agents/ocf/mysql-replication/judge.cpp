@@ -41,7 +41,7 @@ Verdict judge_silence(const Facts& facts, Memory& memory, const Settings& settin
   if (memory.blind_since_ms < 0) memory.blind_since_ms = now_ms;
   const bool for_long = now_ms - memory.blind_since_ms >= to_ms(settings.dwell);
   verdict.condition = Condition::blind;
-  verdict.readers = for_long ? ReaderWish::late : ReaderWish::as_it_was;
+  verdict.readers = for_long ? ReaderVerdict::late : ReaderVerdict::as_it_was;
   verdict.writable.reset();
   verdict.score = {.kind = Score::Kind::as_it_was};
   if (facts.contact == Contact::overloaded) {
@@ -59,7 +59,7 @@ bool replicates(const Facts& facts) {
 
 Verdict judge_primary(const Facts& facts, const Settings& settings) {
   Verdict verdict{
-      .condition = Condition::primary, .readers = ReaderWish::read, .writable = true, .score = score(score_primary)};
+      .condition = Condition::primary, .readers = ReaderVerdict::read, .writable = true, .score = score(score_primary)};
   if (facts.waits_for_space) {
     verdict.condition = Condition::no_space;
     verdict.code = settings.fault_code;
@@ -76,7 +76,7 @@ Verdict judge_second_writer(const Channel& channel, const Settings& settings) {
               "read_only=ON and START SLAVE, or end its replication (RESET SLAVE ALL) if it should be the primary",
               channel.host, channel.host),
           .code = settings.fault_code,
-          .readers = ReaderWish::leave,
+          .readers = ReaderVerdict::leave,
           .writable = false,
           .score = score(score_never)};
 }
@@ -162,7 +162,7 @@ std::optional<Verdict> judge_doubt(const Channel& channel, ErrorClass receiver, 
                                    const Memory& memory, const Settings& settings) {
   Verdict verdict{.condition = Condition::quarantined,
                   .code = settings.fault_code,
-                  .readers = ReaderWish::leave,
+                  .readers = ReaderVerdict::leave,
                   .writable = false,
                   .score = score(score_never)};
   const std::string position = facts.on_mysql ? to_string(facts.applied_set) : mysql::to_string(facts.applied);
@@ -187,7 +187,7 @@ std::optional<Verdict> judge_doubt(const Channel& channel, ErrorClass receiver, 
 /// Judges correct data by its age, and by whether it is still updated.
 Verdict judge_age(const Channel& channel, ErrorClass receiver, ErrorClass applier, const Facts& facts, Memory& memory,
                   const Settings& settings) {
-  Verdict verdict{.condition = Condition::replicating, .readers = ReaderWish::read, .writable = false};
+  Verdict verdict{.condition = Condition::replicating, .readers = ReaderVerdict::read, .writable = false};
   verdict.score = score(memory.late ? score_late : score_replica);
   const std::string age = memory.lag_ms < 0 ? "an unknown time" : seconds(memory.lag_ms);
   if (!channel.sql_running) {
@@ -213,15 +213,15 @@ Verdict judge_age(const Channel& channel, ErrorClass receiver, ErrorClass applie
         "primary";
   }
   if (memory.lag_ms < 0) {
-    verdict.readers = ReaderWish::leave;  // the lag may be a day or a year
+    verdict.readers = ReaderVerdict::leave;  // the lag may be a day or a year
     verdict.score = score(score_late);
     if (verdict.reason.empty()) verdict.reason = "its lag is unknown";
   } else if (memory.late) {
-    verdict.readers = ReaderWish::late;
+    verdict.readers = ReaderVerdict::late;
   }
   if (channel.delay_s > 0) {
     if (verdict.condition == Condition::replicating) verdict.condition = Condition::delayed;
-    if (!settings.read_delayed) verdict.readers = ReaderWish::leave;
+    if (!settings.read_delayed) verdict.readers = ReaderVerdict::leave;
     if (!settings.promote_delayed) verdict.score = score(score_never);
   }
   if (facts.waits_for_space) {
@@ -326,9 +326,9 @@ Verdict judge_read_only(const Facts& facts, Memory& memory, const Settings& sett
             .reason = full ? "the disk of the server is full, and the server does not report its replication status"
                            : fmt::format("cannot read the replication status: {}", facts.silence),
             .code = settings.fault_code,
-            .readers = memory.lag_ms < 0 ? ReaderWish::leave
-                       : memory.late     ? ReaderWish::late
-                                         : ReaderWish::as_it_was,
+            .readers = memory.lag_ms < 0 ? ReaderVerdict::leave
+                       : memory.late     ? ReaderVerdict::late
+                                         : ReaderVerdict::as_it_was,
             .writable = false,
             .score = score(score_late)};
   }
@@ -336,7 +336,7 @@ Verdict judge_read_only(const Facts& facts, Memory& memory, const Settings& sett
   Verdict verdict{.condition = Condition::unconfigured,
                   .reason = "the server is read-only and does not replicate",
                   .code = settings.fault_code,
-                  .readers = ReaderWish::leave,
+                  .readers = ReaderVerdict::leave,
                   .writable = false,
                   .score = score(score_unrelated)};
   if (settings.repair == RepairMode::setup && partner_elsewhere && may_repair(memory, settings, now_ms, verdict.reason))
@@ -348,7 +348,7 @@ Verdict judge_answer(const Facts& facts, Memory& memory, const Settings& setting
                      std::int64_t now_ms) {
   if (settings.type == ClusterType::galera) {
     Verdict verdict{.condition = facts.synced ? Condition::primary : Condition::quarantined,
-                    .readers = facts.synced ? ReaderWish::read : ReaderWish::leave,
+                    .readers = facts.synced ? ReaderVerdict::read : ReaderVerdict::leave,
                     .writable = facts.synced && !facts.read_only,
                     .score = facts.synced ? score(score_primary) : Score{}};
     if (facts.synced) return verdict;
@@ -366,7 +366,7 @@ Verdict judge_answer(const Facts& facts, Memory& memory, const Settings& setting
   }
   if (settings.type == ClusterType::read_only)
     return {.condition = facts.read_only ? Condition::replicating : Condition::primary,
-            .readers = ReaderWish::read,
+            .readers = ReaderVerdict::read,
             .writable = !facts.read_only,
             .score = {.kind = Score::Kind::as_it_was}};
   if (facts.read_only) return judge_read_only(facts, memory, settings, partner_elsewhere, now_ms);

@@ -59,7 +59,7 @@ struct Verdict {
   Condition condition = Condition::down;
   std::string reason = {};  // for people; "" when all is well
   OcfCode code = OcfCode::ok;
-  ReaderWish readers = ReaderWish::leave;
+  ReaderVerdict readers = ReaderVerdict::leave;
   std::optional<bool> writable = {};  // nullopt: unchanged
   Score score = {};
   Repair repair = Repair::none;

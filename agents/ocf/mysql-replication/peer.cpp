@@ -7,7 +7,7 @@
 #include "agents/kit/attributes.hpp"
 #include "agents/mysql/record/shared_record.hpp"
 #include "agents/mysql/replication/replication.hpp"
-#include "agents/ocf/mysql-replication/look.hpp"
+#include "agents/ocf/mysql-replication/observe.hpp"
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
 

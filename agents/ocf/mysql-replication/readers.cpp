@@ -41,15 +41,16 @@ ReaderStep step_of_late(const ReaderState& state, const ReaderLimits& limits, st
 
 }  // namespace
 
-ReaderStep next_step(const ReaderState& state, ReaderWish wish, const ReaderLimits& limits, std::int64_t now_ms) {
-  switch (wish) {
-    case ReaderWish::read:
+ReaderStep next_step(const ReaderState& state, ReaderVerdict reader_verdict, const ReaderLimits& limits,
+                     std::int64_t now_ms) {
+  switch (reader_verdict) {
+    case ReaderVerdict::read:
       return step_to_read(state, limits, now_ms);
-    case ReaderWish::as_it_was:
+    case ReaderVerdict::as_it_was:
       return state.value < 0 ? ReaderStep::go : ReaderStep::keep;
-    case ReaderWish::leave:
+    case ReaderVerdict::leave:
       return state.value == 0 ? ReaderStep::keep : ReaderStep::go;
-    case ReaderWish::late:
+    case ReaderVerdict::late:
       return step_of_late(state, limits, now_ms);
   }
   return ReaderStep::keep;

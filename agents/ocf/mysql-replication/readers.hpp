@@ -46,7 +46,7 @@ struct ReaderState {
   std::int64_t asked_ms = -1;  // when it last asked whether any node has readers
 };
 
-enum class ReaderWish {
+enum class ReaderVerdict {
   read,       // the server is good
   as_it_was,  // nothing is known that requires a change
   leave,      // an error
@@ -70,7 +70,8 @@ struct ReaderLimits {
   Duration ask_again = 3s;
 };
 
-ReaderStep next_step(const ReaderState& state, ReaderWish wish, const ReaderLimits& limits, std::int64_t now_ms);
+ReaderStep next_step(const ReaderState& state, ReaderVerdict reader_verdict, const ReaderLimits& limits,
+                     std::int64_t now_ms);
 /// Returns the state after the step. The steps that ask change nothing but asked_ms.
 ReaderState after(ReaderState state, ReaderStep step, const ReaderLimits& limits, std::int64_t now_ms,
                   std::int64_t lag_ms);

@@ -12,7 +12,7 @@
 #include "agents/mysql/server/process.hpp"
 #include "agents/ocf/mysql-replication/acts.hpp"
 #include "agents/ocf/mysql-replication/heartbeat.hpp"
-#include "agents/ocf/mysql-replication/look.hpp"
+#include "agents/ocf/mysql-replication/observe.hpp"
 #include "agents/ocf/mysql-replication/peer.hpp"
 #include "agents/ocf/mysql-replication/tell.hpp"
 #include "common/base/text.hpp"

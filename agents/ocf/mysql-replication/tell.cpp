@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 
 #include "agents/kit/process.hpp"
-#include "agents/ocf/mysql-replication/look.hpp"
+#include "agents/ocf/mysql-replication/observe.hpp"
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
 

@@ -21,16 +21,16 @@
 #include "agents/mysql/server/credentials.hpp"
 #include "agents/mysql/server/danger_words.hpp"
 #include "agents/mysql/server/database_identity.hpp"
-#include "agents/ocf/mysql/bulletin.hpp"
 #include "agents/ocf/mysql/client_ports.hpp"
 #include "agents/ocf/mysql/cluster.hpp"
 #include "agents/ocf/mysql/compare_process.hpp"
 #include "agents/ocf/mysql/donor.hpp"
 #include "agents/ocf/mysql/durability.hpp"
 #include "agents/ocf/mysql/full_disk.hpp"
-#include "agents/ocf/mysql/look.hpp"
 #include "agents/ocf/mysql/opened_replica.hpp"
+#include "agents/ocf/mysql/publisher.hpp"
 #include "agents/ocf/mysql/rejoin_process.hpp"
+#include "agents/ocf/mysql/sampler.hpp"
 #include "agents/ocf/mysql/server_tls.hpp"
 #include "agents/ocf/mysql/step_aside.hpp"
 #include "agents/ocf/mysql/trouble_notice.hpp"
@@ -68,7 +68,7 @@ class Helper {
         own_(call.paths(), call.meta().resource()),
         identity_(give_identity(settings)),
         durability_(durability_of(settings, shared_, patience(tool_patience))),
-        look_(settings),
+        sampler_(settings),
         sync_(rules(), cluster_.own_copy(), boot_time()),
         donor_(call, settings, {cluster_.self()}),
         troubles_(shared_, settings, cluster_.self(), call.meta().resource()),
@@ -80,8 +80,8 @@ class Helper {
     std::optional<Time> died;
     for (;;) {
       const bool alive = !process->ended_by(Deadline::in(look_every));
-      SeenServer seen = look_.at(alive, settings_.ack_timeout);
-      if (close_if_opened(seen)) seen = look_.at(alive, settings_.ack_timeout);
+      SeenServer seen = sampler_.at(alive, settings_.ack_timeout);
+      if (close_if_opened(seen)) seen = sampler_.at(alive, settings_.ack_timeout);
       look_at_files(seen);
       seen.wants_copy = wants_copy_;
       seen.receipts = has_receipts_;
@@ -99,7 +99,7 @@ class Helper {
       ask_silent_primary(seen);
       give_up_takeover(seen);
       if (alive) see_to_troubles();
-      bulletin_.step(seen, sync_.record(), troubles_.published());
+      publisher_.step(seen, sync_.record(), troubles_.published());
       if (alive) continue;
       if (!died) {
         died = boot_time();
@@ -154,11 +154,11 @@ class Helper {
     if (set.first)
       if (const auto told = shared_.publish(*set.first, patience(tool_patience)); !told)
         return done(told, "notice");  // leave the source as it is; the next look tries again
-    return done(look_.set_source(set.on, settings_.ack_timeout), "semi-sync");
+    return done(sampler_.set_source(set.on, settings_.ack_timeout), "semi-sync");
   }
 
   Answer act(const CommitBarrier&) {
-    const auto gtid = look_.commit_barrier(sync_.record(), Deadline::in(settings_.ack_timeout));
+    const auto gtid = sampler_.commit_barrier(sync_.record(), Deadline::in(settings_.ack_timeout));
     if (!gtid) call_.log().warning("the barrier: {}", gtid.error().what);
     barrier_ = gtid ? *gtid : GtidList{};
     return BarrierEnded{gtid.has_value()};
@@ -173,7 +173,7 @@ class Helper {
   Result<PeerAnswer> ask(const std::string& node) {
     const std::string host = cluster_.address_of(node);
     const auto known = cluster_.learn_tls(host);
-    auto answer = known ? ask_peer(settings_, host, Deadline::in(settings_.ack_timeout)) : known.error();
+    auto answer = known ? ask_peer_state(settings_, host, Deadline::in(settings_.ack_timeout)) : known.error();
     not_asked_ = answer ? std::nullopt : std::optional(trouble_of_connection(answer.error()));
     return answer;
   }
@@ -184,10 +184,10 @@ class Helper {
     if (!answer || !answer->acknowledges || !contains(answer->applied, barrier_)) return false;
     for (const auto& [other, notice] : shared_.notices(patience(tool_patience))) {
       if (other == node || other == cluster_.self() || notice.kind != Notice::Kind::replica) continue;
-      const auto said = ask_peer(settings_, cluster_.address_of(other), Deadline::in(settings_.ack_timeout));
+      const auto said = ask_peer_state(settings_, cluster_.address_of(other), Deadline::in(settings_.ack_timeout));
       if (said && said->acknowledges) return false;
     }
-    const SeenServer now = look_.at(true, settings_.ack_timeout);
+    const SeenServer now = sampler_.at(true, settings_.ack_timeout);
     // If turning on the source has failed, the barrier was committed without waiting for the replica.
     return now.answers && now.source_on && now.clients == 1;
   }
@@ -215,15 +215,15 @@ class Helper {
     call_.log().notice("{}",
                        set.on ? "this replica now acknowledges the transactions that it receives"
                               : "this replica no longer acknowledges transactions, because it is not the one in sync");
-    return done(look_.acknowledge(set.on, tool_patience), "semi-sync");
+    return done(sampler_.acknowledge(set.on, tool_patience), "semi-sync");
   }
-  Answer act(const EndStreams&) { return done(look_.end_streams(settings_.ack_timeout), "connections of replicas"); }
-  Answer act(const Flush& flush) { return done(look_.flush(flush.on, tool_patience), "the relay log"); }
+  Answer act(const EndStreams&) { return done(sampler_.end_streams(settings_.ack_timeout), "connections of replicas"); }
+  Answer act(const Flush& flush) { return done(sampler_.flush(flush.on, tool_patience), "the relay log"); }
   Answer act(const AskStopped& ask) {
     call_.log().notice("commits wait for {}, where the database was stopped: having the cluster probe it", ask.node);
     return done(shared_.have_probed(ask.node, patience(tool_patience)), "the probe");
   }
-  Answer act(const BindRight&) { return done(look_.bind_right(tool_patience), "semi-sync"); }
+  Answer act(const BindRight&) { return done(sampler_.bind_right(tool_patience), "semi-sync"); }
 
   Answer act(const KillServer& kill) {
     if (const auto process = ServerProcess::find(settings_.place())) {
@@ -318,7 +318,7 @@ class Helper {
     const Record& record = sync_.record();
     const bool suspicious = seen.answers && seen.writable && !seen.source_on;
     if (!suspicious || !record.exists() || record.primary == cluster_.self()) return false;
-    const auto closed = look_.close_opened(settings_.ack_timeout);
+    const auto closed = sampler_.close_opened(settings_.ack_timeout);
     if (!closed) call_.log().warning("a writable replica cannot be made read-only: {}", closed.error().what);
     if (!closed || !*closed) return false;
     report_undone(std::string(opened_replica_closed));
@@ -339,8 +339,8 @@ class Helper {
   void undo_changes(bool answered) {
     const Time now = boot_time();
     std::vector<std::string> adapted;
-    for (const Change& change : look_.changes()) {
-      const auto undone = look_.undo(change, settings_.ack_timeout);
+    for (const Change& change : sampler_.changes()) {
+      const auto undone = sampler_.undo(change, settings_.ack_timeout);
       const std::string what = fmt::format("{} {} '{}' while the server runs", change.variable,
                                            settings_seen_right_ ? "was set to" : "is", change.found);
       if (undone && !settings_seen_right_) {
@@ -357,17 +357,17 @@ class Helper {
       say(Level::notice,
           fmt::format("the server was started with settings that are not safe for the cluster; changed: {}",
                       join(adapted, ", ")));
-    if (answered && look_.changes().empty()) settings_seen_right_ = true;
+    if (answered && sampler_.changes().empty()) settings_seen_right_ = true;
   }
 
   /// Ends the connection whose commit blocks all others, when the disk has space again. See full_disk.hpp.
   void see_to_full_disk(const ServerProcess& process) {
-    const unsigned long waits = look_.waits_for_room();
-    if (waits == 0 || !has_room_again(process.pid(), look_.log())) return;
+    const unsigned long waits = sampler_.waits_for_room();
+    if (waits == 0 || !has_room_again(process.pid(), sampler_.log())) return;
     say(Level::warning, fmt::format("the disk of the binary log was full and has free space again: closing connection "
                                     "{}, whose commit would block all others for up to a minute",
                                     waits));
-    done(look_.end_connection(waits, tool_patience), "the connection");
+    done(sampler_.end_connection(waits, tool_patience), "the connection");
   }
 
   /// Publishes another address if this machine has lost its own. It waits first, because an interface can be down for a
@@ -396,7 +396,7 @@ class Helper {
     refresh_accounts(settings_, call_.params());
     const auto rejoin = rejoin_state(call_.paths(), call_.meta().resource());
     wants_copy_ = rejoin && rejoin->running && rejoin->wants_copy;
-    if (seen.alive) ports_.look(look_.has_clients());
+    if (seen.alive) ports_.look(sampler_.has_clients());
     rejoin_obstacle_ = rejoin ? rejoin->obstacle : std::string{};
     if (seen.answers) see_to_request(seen.writable);
     if (now < next_receipts_look_) return;
@@ -456,7 +456,7 @@ class Helper {
   void see_to_troubles() {
     const bool leads = this->leads();
     if (sync_.state() == SyncState::sync) not_asked_.reset();
-    std::optional<Trouble> trouble = leads || !look_.trouble() ? not_asked_ : look_.trouble();
+    std::optional<Trouble> trouble = leads || !sampler_.trouble() ? not_asked_ : sampler_.trouble();
     if (!leads && !trouble && settings_.credentials_fault)
       trouble = Trouble{.kind = Trouble::Kind::login,
                         .text = shows_new_machine(settings_.credentials_fault) ? std::string(not_joined)
@@ -465,7 +465,7 @@ class Helper {
     if (!leads && !is_specific && !rejoin_obstacle_.empty())
       trouble = Trouble{.kind = Trouble::Kind::rejoin, .text = rejoin_obstacle_};
     troubles_.step({.replication = std::move(trouble),
-                    .log_folder = look_.log_folder(),
+                    .log_folder = sampler_.log_folder(),
                     .record = sync_.record(),
                     .leads = leads});
   }
@@ -477,7 +477,7 @@ class Helper {
     if (!silent_since_) silent_since_ = now;
     if (now - *silent_since_ < silence_told_after) return;
     silent_since_ = now + silence_told_again;
-    say(Level::warning, fmt::format("the server does not answer its helper: {}", look_.why_not()));
+    say(Level::warning, fmt::format("the server does not answer its helper: {}", sampler_.why_not()));
   }
 
   /// Publishes the promotion score and writes the state file, if they have changed.
@@ -528,7 +528,7 @@ class Helper {
   OwnCopy own_;
   std::string identity_;
   Durability durability_;
-  Look look_;
+  Sampler sampler_;
   SyncCoordinator sync_;
   GtidList barrier_;
   std::optional<Record> given_word_;
@@ -540,7 +540,7 @@ class Helper {
   Donor donor_;
   TroubleNotice troubles_;
   ClientPorts ports_;
-  Bulletin bulletin_{call_, look_};
+  Publisher publisher_{call_, sampler_};
   std::optional<Trouble> not_asked_;  // why the invited replica, or the silent primary, could not be asked
   std::optional<Time> silent_since_, unheard_since_, let_return_at_;
   Time next_question_{};

@@ -8,10 +8,10 @@
 #include "agents/mysql/replication/lost_tables.hpp"
 #include "agents/mysql/replication/rejoin_mark.hpp"
 #include "agents/ocf/mysql/durability.hpp"
-#include "agents/ocf/mysql/look.hpp"
 #include "agents/ocf/mysql/mysql_agent.hpp"
 #include "agents/ocf/mysql/opened_replica.hpp"
 #include "agents/ocf/mysql/rejoin_process.hpp"
+#include "agents/ocf/mysql/sampler.hpp"
 #include "agents/ocf/mysql/step_aside.hpp"
 #include "common/clock/clock.hpp"
 
@@ -130,7 +130,7 @@ Result<void> settle_with_replica(Call& call, const Settings& settings, Cluster& 
   cluster.learn_missing_tls({host});
   const Deadline patience = deadline.within(2 * settings.ack_timeout);
   do {
-    const auto answer = ask_peer(settings, host, patience);
+    const auto answer = ask_peer_state(settings, host, patience);
     if (answer && contains(answer->applied, position)) return {};
   } while (agents::pause_for(20ms, patience.at()));
   const SharedRecord shared(call.environment(), call.log(), call.meta().resource());

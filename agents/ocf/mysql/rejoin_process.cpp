@@ -22,10 +22,10 @@ namespace systole::mysql {
 
 namespace {
 
-constexpr Duration first_pause = 500ms, last_pause = 30s, nap = 500ms;
+constexpr Duration first_pause = 500ms, last_pause = 30s, poll_interval = 500ms;
 // A helper reads a request within seconds; without a helper, the next monitor of the primary does.
 constexpr Duration helper_patience = 30s, monitor_patience = 3min;
-constexpr Duration patience_for_all = 24h, stop_patience = 60s;
+constexpr Duration patience_for_all = 24h, server_stop_patience = 60s;
 constexpr Duration short_obstacle = 5s;
 constexpr std::string_view requested = "an administrator requested it";
 
@@ -88,7 +88,7 @@ class Worker {
   void rest(Duration& pause) {
     const Time end = boot_time() + pause;
     const bool asked = is_asked_for_copy();
-    while (asked == is_asked_for_copy() && agents::pause_for(nap, end)) continue;
+    while (asked == is_asked_for_copy() && agents::pause_for(poll_interval, end)) continue;
     pause = std::min<Duration>(pause * 2, last_pause);
   }
 
@@ -140,7 +140,7 @@ class Worker {
     call_.log().notice("the copy is ready: stopping the server, which will be restarted with it");
     note({.needs_copy = true, .text = "the copy is ready; the server will be started with it"});
     if (const auto told = process.signal(SIGTERM); !told) call_.log().warning("{}", told.error().what);
-    if (!process.ended_by(Deadline::in(stop_patience)))
+    if (!process.ended_by(Deadline::in(server_stop_patience)))
       if (const auto killed = process.signal(SIGKILL); !killed) call_.log().warning("{}", killed.error().what);
     return 0;
   }

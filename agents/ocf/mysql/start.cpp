@@ -179,7 +179,7 @@ void warn_of_dialect(const Server& server, const Settings& settings, const Varia
         dialect[Phrase::semi_sync_source_plugin], dialect[Phrase::semi_sync_replica_plugin]);
 }
 
-OcfCode join(Server& server, const Settings& settings, Call& call, Cluster& cluster, Deadline deadline) {
+OcfCode join_replication(Server& server, const Settings& settings, Call& call, Cluster& cluster, Deadline deadline) {
   const std::string host = primary_to_follow(call, settings, cluster);
   const auto track = track_now(server, settings, deadline);
   if (!track) return call.explain(OcfCode::bad_arguments, track.error().what);
@@ -252,7 +252,8 @@ OcfCode ready(Server& server, const Settings& settings, Call& call, Cluster& clu
   if (const auto id = server.take_fresh_server_id(deadline); !id) return call.explain(OcfCode::error, id.error().what);
   if (const auto told = announce_tls(settings, server, cluster, deadline); !told)
     call.log().warning("the other nodes do not know this server's certificate: {}", told.error().what);
-  if (const OcfCode joined = join(server, settings, call, cluster, deadline); joined != OcfCode::ok) return joined;
+  if (const OcfCode joined = join_replication(server, settings, call, cluster, deadline); joined != OcfCode::ok)
+    return joined;
   Facts facts = gather(settings, deadline, true);
   facts.must_follow = MustFollow(settings).is_set();
   facts.lacks = IncompleteMark(settings).note("");

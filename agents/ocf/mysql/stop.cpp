@@ -10,9 +10,9 @@
 #include "agents/mysql/server/owner.hpp"
 #include "agents/ocf/mysql/disk_check.hpp"
 #include "agents/ocf/mysql/durability.hpp"
-#include "agents/ocf/mysql/look.hpp"
 #include "agents/ocf/mysql/mysql_agent.hpp"
 #include "agents/ocf/mysql/rejoin_process.hpp"
+#include "agents/ocf/mysql/sampler.hpp"
 #include "common/clock/clock.hpp"
 
 namespace systole::mysql {
@@ -64,7 +64,7 @@ Result<void> end(Call& call, const Settings& settings, const ServerProcess& proc
 int first_signal(Call& call, const Settings& settings, Cluster& cluster) {
   const Record record = cluster.own_copy();
   if (record.primary != cluster.self() || record.in_sync.empty()) return SIGTERM;
-  const SeenServer seen = Look(settings).at(true, patience_of(call, settings.ack_timeout));
+  const SeenServer seen = Sampler(settings).at(true, patience_of(call, settings.ack_timeout));
   if (seen.answers && seen.longest_wait == Duration::zero()) return SIGTERM;
   call.log().warning("commits are waiting for the replica {}: killing the server, so that none of them is acknowledged",
                      record.in_sync);

@@ -52,7 +52,7 @@ void tell(Call& call, const Settings& settings, const std::vector<Answer>& answe
     if (answer.came && was_silent) call.log().notice("host '{}' answers again", host);
     if (answer.came && !was_silent && settings.telling == Telling::everything)
       call.log().info("host '{}' answered after {}", host,
-                      to_text(std::chrono::floor<std::chrono::microseconds>(answer.round_trip)));
+                      systole::to_text(std::chrono::floor<std::chrono::microseconds>(answer.round_trip)));
     if (!answer.came && (!was_silent || settings.telling != Telling::changes))
       call.log().warning("host '{}' does not answer: {}", host, answer.why);
   }

@@ -1,6 +1,7 @@
 # Real servers on private datadirs, sockets and loopback addresses; the cluster's tools are scripts (tools/).
+systole_library(mysql_rig KIND test SOURCES rig.cpp USES agent_mysql test_places GTest::gtest)
 function(mysql_agent_test name)
-  systole_test(${name} CONTAINED LABEL agents TIMEOUT 900 SOURCES ${name}.cpp rig.cpp USES agent_mysql)
+  systole_test(${name} CONTAINED LABEL agents TIMEOUT 900 SOURCES ${name}.cpp USES mysql_rig)
   add_dependencies(${name} ocf_mysql)
 endfunction()
 mysql_agent_test(mysql_server_test)
@@ -16,8 +17,7 @@ mysql_agent_test(mysql_file_position_test)
 mysql_agent_test(mysql_dialects_test)
 
 # Replaces MySQL's server, which Debian does not have.
-add_executable(fake_mysqld fake_mysqld.cpp)
-target_link_libraries(fake_mysqld PRIVATE house base fmt::fmt Threads::Threads)
+systole_program(fake_mysqld outer SOURCES fake_mysqld.cpp USES base fmt::fmt Threads::Threads)
 add_dependencies(mysql_dialects_test fake_mysqld ocf_mysql-replication)
 # These tests kill the rejoin at each of its steps, which takes minutes.
 set_tests_properties(mysql_rejoin_crash_test PROPERTIES LABELS full TIMEOUT 900 ENVIRONMENT "GTEST_FILTER=*step*")
@@ -31,7 +31,6 @@ set_tests_properties(mysql_dialects_test PROPERTIES TIMEOUT 900)  # 6 tests for 
 
 # The agent without the step that applies received transactions before a promotion. It proves that the tests notice lost
 # writes, and is never installed.
-add_executable(mysql_nodrain mysql_nodrain.cpp)
-target_link_libraries(mysql_nodrain PRIVATE agent_mysql)
+systole_program(mysql_nodrain outer SOURCES mysql_nodrain.cpp USES agent_mysql)
 set_target_properties(mysql_nodrain PROPERTIES OUTPUT_NAME mysql-nodrain RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 add_dependencies(mysql_failover_test mysql_nodrain)

@@ -19,7 +19,7 @@
 #include "agents/kit/process.hpp"
 #include "agents/mysql/failover/takeover.hpp"
 #include "agents/ocf/mysql/full_disk.hpp"
-#include "agents/ocf/mysql/look.hpp"
+#include "agents/ocf/mysql/sampler.hpp"
 #include "common/clock/clock.hpp"
 #include "common/process/launch.hpp"
 #include "tests/agents/mysql/rig.hpp"
@@ -146,9 +146,8 @@ TEST(MysqlServer, is_known_by_its_user_and_not_by_a_name_and_arguments_that_anyb
   const Fd null(::open("/dev/null", O_RDWR | O_CLOEXEC));
   for (const auto& [user, is_server] : {std::pair{"daemon", false}, std::pair{"nobody", true}}) {
     agents::Child child;
-    ASSERT_TRUE(
-        child.begin({.argv = {program, "-c", "kill -STOP $$", datadir}, .as = user_by_name(user).value()},
-                    {null.get(), null.get(), null.get()}));
+    ASSERT_TRUE(child.begin({.argv = {program, "-c", "kill -STOP $$", datadir}, .as = user_by_name(user).value()},
+                            {null.get(), null.get(), null.get()}));
     const std::string arguments = "/proc/" + std::to_string(child.pid()) + "/cmdline";
     ASSERT_TRUE(eventually([&] { return agents::read_file(arguments).value().find(datadir) != std::string::npos; }));
     EXPECT_EQ(rig.server("n1").has_value(), is_server) << user;

@@ -1,2 +1,1 @@
-add_executable(owner_watch owner_watch.cpp)
-target_link_libraries(owner_watch PRIVATE base)
+systole_program(owner_watch outer SOURCES owner_watch.cpp USES base)

@@ -5,10 +5,10 @@
 #include <sstream>
 
 #include "agents/mysql/binlog/coordinates.hpp"
+#include "agents/mysql/binlog/errant.hpp"
 #include "agents/mysql/binlog/gtid_set.hpp"
 #include "agents/mysql/binlog/receipt.hpp"
 #include "agents/mysql/binlog/relay_log.hpp"
-#include "agents/mysql/binlog/tail.hpp"
 #include "agents/mysql/binlog/undo_file.hpp"
 #include "agents/mysql/server/credentials.hpp"
 #include "agents/mysql/server/dialect.hpp"
@@ -91,9 +91,9 @@ const std::vector<std::string>& logs() {
 void check_logs(const std::string& text) {
   const std::vector<LogFile> files{{.path = "log", .bytes = std::as_bytes(std::span(text))}};
   const GtidList primary{{.domain = 0, .server = 7, .sequence = 1}};
-  if (const auto tail = scan_tail(files, primary)) {
-    ensure(!tail->begin || tail->begin->offset < text.size());
-    ensure(tail->begin.has_value() == !tail->transactions.empty());
+  if (const auto errant = find_errant(files, primary)) {
+    ensure(!errant->begin || errant->begin->offset < text.size());
+    ensure(errant->begin.has_value() == !errant->transactions.empty());
   }
   if (const auto relay = scan_relay_log(files, primary)) ensure(!relay->resume || relay->resume->offset < text.size());
   std::istringstream undo(text);

@@ -1,8 +1,6 @@
 # Like tests/sim: most seeds run without sanitizers.
 file(GLOB database_sources CONFIGURE_DEPENDS *.cpp)
-add_executable(sim_database ${database_sources})
-target_link_libraries(sim_database PRIVATE house mysql_failover base Threads::Threads)
-systole_compile_as(sim_database core)
+systole_program(sim_database simulator SOURCES ${database_sources} USES mysql_failover base Threads::Threads)
 
 set(sim_tests)
 if(NOT SYSTOLE_SANITIZE OR NOT product STREQUAL CMAKE_BINARY_DIR)

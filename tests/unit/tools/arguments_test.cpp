@@ -11,7 +11,7 @@ namespace {
 
 using tests::has_facts;
 
-const std::vector<Option> options{
+const std::vector<Option> known_options{
     {'G', {"query", "get-value"}, Takes::nothing, "print"},
     {'q', {"quiet"}, Takes::nothing, "less"},
     {'n', {"name"}, Takes::value, "name"},
@@ -21,7 +21,7 @@ const std::vector<Option> options{
 };
 
 Arguments parsed(const std::vector<std::string>& words) {
-  auto arguments = Arguments::parse(options, words);
+  auto arguments = Arguments::parse(known_options, words);
   EXPECT_TRUE(arguments) << arguments.error().what;
   return arguments ? *arguments : Arguments();
 }
@@ -68,11 +68,11 @@ TEST(Arguments, what_follows_two_dashes_is_not_an_option) {
 }
 
 TEST(Arguments, mistakes_are_named) {
-  EXPECT_TRUE(has_facts(Arguments::parse(options, {"-x"}).error().what, {"-x"}));
-  EXPECT_TRUE(has_facts(Arguments::parse(options, {"--bogus=1"}).error().what, {"--bogus"}));
-  EXPECT_TRUE(has_facts(Arguments::parse(options, {"-n"}).error().what, {"-n", "needs"}));
-  EXPECT_TRUE(has_facts(Arguments::parse(options, {"--n=1"}).error().what, {"--n", "ambiguous"}));
-  EXPECT_TRUE(has_facts(Arguments::parse(options, {"--quiet=1"}).error().what, {"--quiet", "no value"}));
+  EXPECT_TRUE(has_facts(Arguments::parse(known_options, {"-x"}).error().what, {"-x"}));
+  EXPECT_TRUE(has_facts(Arguments::parse(known_options, {"--bogus=1"}).error().what, {"--bogus"}));
+  EXPECT_TRUE(has_facts(Arguments::parse(known_options, {"-n"}).error().what, {"-n", "needs"}));
+  EXPECT_TRUE(has_facts(Arguments::parse(known_options, {"--n=1"}).error().what, {"--n", "ambiguous"}));
+  EXPECT_TRUE(has_facts(Arguments::parse(known_options, {"--quiet=1"}).error().what, {"--quiet", "no value"}));
 }
 
 }  // namespace

@@ -7,7 +7,7 @@
 
 #include "tests/golden/facts.hpp"
 #include "tests/golden/golden.hpp"
-#include "tests/unit/tools/scenes.hpp"
+#include "tests/unit/tools/scenarios.hpp"
 #include "tools/commands.hpp"
 
 namespace systole::tools {
@@ -15,20 +15,21 @@ namespace {
 
 using tests::has_facts;
 
-using test::Scene;
+using test::Scenario;
 using test::Shop;
 
 TEST(Continuity, status_names_what_hinders_a_take_over_and_what_to_do) {
   std::string text;
-  for (const auto* const scenes :
-       {&test::scenes_of_replication(), &test::scenes_of_connections(), &test::scenes_of_recovery(),
-        &test::scenes_of_resources(), &test::scenes_of_membership()})
-    for (const Scene& scene : *scenes) {
+  for (const auto* const scenarios :
+       {&test::scenarios_of_replication(), &test::scenarios_of_connections(), &test::scenarios_of_recovery(),
+        &test::scenarios_of_resources(), &test::scenarios_of_membership()})
+    for (const Scenario& scenario : *scenarios) {
       Shop shop;
-      scene.happens(shop);
+      scenario.happens(shop);
       const StatusView view = shop.view();
-      EXPECT_EQ(view.exit_code(), scene.exit_code) << scene.name << "\n" << status_text(view, false);
-      text += fmt::format("======== {} (exit code {})\n{}\n", scene.name, view.exit_code(), status_text(view, false));
+      EXPECT_EQ(view.exit_code(), scenario.exit_code) << scenario.name << "\n" << status_text(view, false);
+      text +=
+          fmt::format("======== {} (exit code {})\n{}\n", scenario.name, view.exit_code(), status_text(view, false));
     }
   tests::expect_golden("tests/golden/status.txt", text);
 }
@@ -169,6 +170,18 @@ TEST(Risk, promises_a_takeover_only_with_a_working_fencing_device) {
                      "resources");
   EXPECT_NE(shop.view().databases.at(0).risk.find("the service stops"), std::string::npos);
   shop.done("n2", "power", "start");
+  EXPECT_NE(shop.view().databases.at(0).risk.find("n2 takes over"), std::string::npos);
+}
+
+TEST(Risk, trusts_the_watchdog_only_of_nodes_that_announce_it) {
+  test::Shop shop;
+  shop.record("n2");
+  shop.daemon.cluster.mode = "witness";
+  shop.daemon.cluster.nodes.push_back({3, "mon", true, false, true, {}});
+  shop.daemon.change(R"(<cluster_property_set id="b"><nvpair id="w" name="stonith-watchdog-timeout" value="20s"/>
+    </cluster_property_set>)", "");
+  EXPECT_EQ(shop.view().databases.at(0).risk.find("n2 takes over"), std::string::npos);
+  shop.daemon.cluster.nodes.front().resets_itself = true;
   EXPECT_NE(shop.view().databases.at(0).risk.find("n2 takes over"), std::string::npos);
 }
 

@@ -60,7 +60,7 @@ mode_t mode_of(const std::string& path) {
 /// Collects the output of a command, even while it runs.
 class Ear {
  public:
-  Voice voice() {
+  Console console() {
     return {[this](std::string_view text) { add(text); }, [this](std::string_view text) { add(text); }};
   }
   std::string all() const {
@@ -141,7 +141,7 @@ struct Waiting {
 
   explicit Waiting(Duration patience = 60s, Duration proof_patience = 3s) {
     Ear quiet;
-    EXPECT_EQ(init(quiet.voice(), one_node(folder)), 0) << quiet.all();
+    EXPECT_EQ(init(quiet.console(), one_node(folder)), 0) << quiet.all();
     before = content(folder / "cluster.conf");
     InviteOptions options;
     options.paths = one_node(folder).paths;
@@ -150,7 +150,7 @@ struct Waiting {
     options.port = at.port;
     options.patience = patience;
     options.proof_patience = proof_patience;
-    code = std::async(std::launch::async, [this, options] { return invite(ear.voice(), options); });
+    code = std::async(std::launch::async, [this, options] { return invite(ear.console(), options); });
   }
   invite::Guest guest() {
     return {invite::parse_token(ear.token()).value(), random_of(1), {SYSTOLE_VERSION, "n2", {"127.0.0.2"}}};
@@ -161,12 +161,12 @@ struct Waiting {
 TEST(Init, makes_a_secret_key_and_files_that_all_may_read) {
   const Folder folder;
   Ear ear;
-  EXPECT_EQ(init(ear.voice(), one_node(folder)), 0) << ear.all();
+  EXPECT_EQ(init(ear.console(), one_node(folder)), 0) << ear.all();
   EXPECT_EQ(mode_of(folder / "authkey"), 0400u);
   EXPECT_EQ(mode_of(folder / "cluster.conf"), 0644u);
   EXPECT_NE(content(folder / "first-cib.xml").find(R"(name="stonith-enabled" value="false")"), std::string::npos);
   EXPECT_EQ(folder.files(), 3u);
-  EXPECT_EQ(init(ear.voice(), one_node(folder)), 108);
+  EXPECT_EQ(init(ear.console(), one_node(folder)), 108);
 }
 
 TEST(Init, what_cannot_be_leaves_nothing) {
@@ -174,11 +174,11 @@ TEST(Init, what_cannot_be_leaves_nothing) {
   Ear ear;
   InitOptions options = one_node(folder);
   options.founding.mode = "ping";
-  EXPECT_NE(init(ear.voice(), options), 0);
+  EXPECT_NE(init(ear.console(), options), 0);
   EXPECT_TRUE(ear.heard("ping_target")) << ear.all();
   options = one_node(folder);
   options.founding.addresses.clear();
-  EXPECT_NE(init(ear.voice(), options), 0);
+  EXPECT_NE(init(ear.console(), options), 0);
   EXPECT_TRUE(ear.heard("available: ")) << ear.all();
   EXPECT_EQ(folder.files(), 0u);
 }
@@ -313,7 +313,7 @@ struct Joining {
     options.host = text_of(at);
     options.token = invite::to_text(token);
     options.name = "n2";
-    code = std::async(std::launch::async, [this, options] { return join(ear.voice(), options); });
+    code = std::async(std::launch::async, [this, options] { return join_cluster(ear.console(), options); });
   }
   Connection accept() { return std::move(*listener.accept(boot_time() + 10s).value()); }
   std::string conf(const std::string& name) const {

@@ -13,7 +13,7 @@
 #include "common/base/exit_codes.hpp"
 #include "common/base/text.hpp"
 #include "tools/http/server_certificate.hpp"
-#include "tools/mysql/endpoint/node_look.hpp"
+#include "tools/mysql/endpoint/node_sampler.hpp"
 #include "tools/mysql/endpoint/options.hpp"
 #include "tools/mysql/endpoint/service.hpp"
 
@@ -83,8 +83,8 @@ int serve(const Options& options) {
   boost::asio::io_context context(1);
   ParameterKeeper keeper(options.resource);
   const Duration patience = std::chrono::milliseconds(options.patience_ms);
-  NodeLook node(keeper, patience);
-  SharedLook look(
+  NodeSampler node(keeper, patience);
+  SharedSampler look(
       context, {.patience = patience + hand_over}, [&node] { return node.look(); },
       [&diary](const Seen& seen) { diary.note(seen); });
   Service service(context, look, certificate ? &*certificate : nullptr);

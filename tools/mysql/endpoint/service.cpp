@@ -12,7 +12,7 @@ constexpr std::uint16_t default_port = 9200;
 
 }  // namespace
 
-Service::Service(boost::asio::io_context& context, SharedLook& look, http::ServerCertificate* certificate,
+Service::Service(boost::asio::io_context& context, SharedSampler& look, http::ServerCertificate* certificate,
                  SessionLimits limits)
     : look_(look),
       certificate_(certificate),

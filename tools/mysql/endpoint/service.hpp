@@ -23,7 +23,7 @@ class Service {
   static constexpr std::size_t sessions_max = 128;
 
   /// Serves HTTPS if there is a certificate. `look` and the certificate must outlive this object.
-  Service(boost::asio::io_context& context, SharedLook& look, http::ServerCertificate* certificate = nullptr,
+  Service(boost::asio::io_context& context, SharedSampler& look, http::ServerCertificate* certificate = nullptr,
           SessionLimits limits = {});
 
   /// See Listeners.
@@ -36,7 +36,7 @@ class Service {
   void take(boost::asio::ip::tcp::socket socket);
   bool make_room();
 
-  SharedLook& look_;
+  SharedSampler& look_;
   http::ServerCertificate* const certificate_;
   const SessionLimits limits_;
   std::list<std::weak_ptr<Session>> sessions_;  // ordered by age, the oldest first

@@ -25,7 +25,7 @@ unsigned status_of(const boost::system::error_code& error) {
 
 }  // namespace
 
-Session::Session(boost::asio::ip::tcp::socket socket, SharedLook& look, http::ServerCertificate* certificate,
+Session::Session(boost::asio::ip::tcp::socket socket, SharedSampler& look, http::ServerCertificate* certificate,
                  const SessionLimits& limits)
     : stream_(std::move(socket)), look_(look), certificate_(certificate), limits_(limits) {
   parser_.header_limit(head_bytes_max);

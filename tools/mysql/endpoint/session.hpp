@@ -21,7 +21,7 @@
 
 #include "tools/http/server_certificate.hpp"
 #include "tools/mysql/endpoint/decision.hpp"
-#include "tools/mysql/endpoint/shared_look.hpp"
+#include "tools/mysql/endpoint/shared_sampler.hpp"
 
 namespace systole::endpoint {
 
@@ -34,7 +34,7 @@ struct SessionLimits {
 class Session : public std::enable_shared_from_this<Session> {
  public:
   /// Without a certificate, the connection is plain HTTP. `look` and the certificate must outlive this object.
-  Session(boost::asio::ip::tcp::socket socket, SharedLook& look, http::ServerCertificate* certificate,
+  Session(boost::asio::ip::tcp::socket socket, SharedSampler& look, http::ServerCertificate* certificate,
           const SessionLimits& limits);
 
   void begin();
@@ -67,7 +67,7 @@ class Session : public std::enable_shared_from_this<Session> {
 
   boost::beast::tcp_stream stream_;
   std::optional<boost::asio::ssl::stream<boost::beast::tcp_stream&>> tls_;  // from the first bytes of a handshake on
-  SharedLook& look_;
+  SharedSampler& look_;
   http::ServerCertificate* const certificate_;
   const SessionLimits limits_;
   Phase phase_ = Phase::reading;

@@ -9,7 +9,7 @@
 namespace systole::agents {
 namespace {
 
-About table() {
+About described_agent() {
   return {.name = "Tiny",
           .version = "1.0",
           .brief = "A small agent",
@@ -35,7 +35,7 @@ About table() {
 }
 
 TEST(Help, tells_the_whole_table) {
-  EXPECT_EQ(help_text(table()), R"(ocf:systole:Tiny - A small agent
+  EXPECT_EQ(help_text(described_agent()), R"(ocf:systole:Tiny - A small agent
 
 usage: [OCF_RESKEY_NAME=VALUE ...] Tiny ACTION
 
@@ -62,7 +62,7 @@ By hand
 }
 
 TEST(Help, folds_what_is_long) {
-  About about = table();
+  About about = described_agent();
   const std::string text = std::string(30, 'x') + " " + std::string(48, 'y') + " " + std::string(200, 'z') + " end";
   about.about = text;
   for (const std::string& line : split(help_text(about), '\n'))
@@ -70,14 +70,14 @@ TEST(Help, folds_what_is_long) {
 }
 
 TEST(ManualPage, escapes_what_roff_would_take_for_its_own) {
-  const std::string page = manual_page(table());
+  const std::string page = manual_page(described_agent());
   EXPECT_NE(page.find(".SH DESCRIPTION\nKeeps something, \\e and \\(aqmore\\(aq, .so what\n"), std::string::npos)
       << page;
   EXPECT_NE(page.find("\n\\&.dots begin requests of roff; \\-1 is no"), std::string::npos) << page;
 }
 
 TEST(ManualPage, has_examples_for_each_manager) {
-  const std::string page = manual_page(table());
+  const std::string page = manual_page(described_agent());
   EXPECT_NE(page.find("pcs resource create Tiny1 ocf:systole:Tiny who=\\(aqa b\\(aq op monitor interval=5s timeout=10s "
                       "role=Promoted promotable\n"),
             std::string::npos)

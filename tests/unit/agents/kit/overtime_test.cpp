@@ -26,17 +26,17 @@ TEST(OvertimeDeathTest, counts_from_the_latest_call) {
   EXPECT_EXIT(hang(), ::testing::ExitedWithCode(0), "^$");
 }
 
-const About table{.name = "Hanging",
-                  .version = "1",
-                  .brief = "h",
-                  .about = "h",
-                  .params = {},
-                  .actions = {{.name = "monitor", .timeout = "400ms"},
-                              {.name = "watch", .timeout = "400ms"},
-                              {.name = "validate-all", .timeout = "400ms"}}};
+const About hanging_agent{.name = "Hanging",
+                          .version = "1",
+                          .brief = "h",
+                          .about = "h",
+                          .params = {},
+                          .actions = {{.name = "monitor", .timeout = "400ms"},
+                                      {.name = "watch", .timeout = "400ms"},
+                                      {.name = "validate-all", .timeout = "400ms"}}};
 
 struct Hanging final : Agent {
-  const About& about() const override { return table; }
+  const About& about() const override { return hanging_agent; }
   OcfCode validate(Call&) override { return OcfCode::ok; }
   OcfCode start(Call&) override { return OcfCode::ok; }
   OcfCode stop(Call&) override { return OcfCode::ok; }

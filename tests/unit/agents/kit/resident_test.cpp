@@ -16,9 +16,10 @@
 namespace systole::agents {
 namespace {
 
-const About table{.name = "Fake", .version = "1", .brief = "fake", .about = "fake", .params = {}, .actions = {}};
+const About resident_agent{
+    .name = "Fake", .version = "1", .brief = "fake", .about = "fake", .params = {}, .actions = {}};
 
-std::string temporary(std::string_view name) {
+std::string resident_file(std::string_view name) {
   return ::testing::TempDir() + "systole-resident-" + std::to_string(::getpid()) + "-" + std::string(name);
 }
 
@@ -35,9 +36,9 @@ const Environment of_promote{{"PATH", "/usr/bin:/bin"},
 
 /// Runs `work` in a resident process and returns its result.
 std::string said_by_resident(const Environment& env, const std::function<std::string(Call&)>& work) {
-  const std::string pid_file = temporary("pid"), answer = temporary("answer");
+  const std::string pid_file = resident_file("pid"), answer = resident_file("answer");
   ::unlink(answer.c_str());
-  const Call starter(table, env, "promote", boot_time());
+  const Call starter(resident_agent, env, "promote", boot_time());
   const auto child =
       launch_resident(starter, "helper", pid_file, [&](Call& own) { return write_file(answer, work(own)) ? 0 : 1; });
   if (!child) return child.error().what;
@@ -83,8 +84,8 @@ TEST(Resident, has_default_umask_and_priority) {
 }
 
 TEST(Resident, is_known_by_its_file_before_it_works_and_ends_when_told) {
-  const std::string pid_file = temporary("pid"), seen = temporary("seen");
-  const Call starter(table, of_promote, "start", boot_time());
+  const std::string pid_file = resident_file("pid"), seen = resident_file("seen");
+  const Call starter(resident_agent, of_promote, "start", boot_time());
   const auto child = launch_resident(starter, "helper", pid_file, [&](Call&) {
     const auto text = read_file(pid_file);
     static_cast<void>(write_file(seen, text ? *text : "no pid file"));
@@ -106,10 +107,11 @@ TEST(Resident, is_known_by_its_file_before_it_works_and_ends_when_told) {
 }
 
 TEST(Resident, belongs_to_the_cluster_manager_that_launched_it) {
-  const std::string pid_file = temporary("manager");
+  const std::string pid_file = resident_file("manager");
   const Environment nobody, of_crmd{{"SYSTOLE_RUNDIR", "/run/systole"}}, of_pacemaker{{"PCMK_mcp", "true"}};
-  const Call by_hand(table, nobody, "monitor", boot_time()), crmd(table, of_crmd, "monitor", boot_time()),
-      pacemaker(table, of_pacemaker, "monitor", boot_time());
+  const Call by_hand(resident_agent, nobody, "monitor", boot_time()),
+      crmd(resident_agent, of_crmd, "monitor", boot_time()),
+      pacemaker(resident_agent, of_pacemaker, "monitor", boot_time());
   const auto launch = [&](const Call& starter) {
     EXPECT_TRUE(end_background(pid_file));
     ASSERT_TRUE(launch_resident(starter, "helper", pid_file, [](Call&) { return 0; }));
@@ -125,7 +127,7 @@ TEST(Resident, belongs_to_the_cluster_manager_that_launched_it) {
 }
 
 TEST(Resident, a_stale_file_harms_nobody) {
-  const std::string pid_file = temporary("stale");
+  const std::string pid_file = resident_file("stale");
   const auto self = identify(::getpid());
   ASSERT_TRUE(write_file(pid_file, to_text(ProcessId{self->pid, self->start - 1})));
   EXPECT_TRUE(end_background(pid_file));
@@ -135,7 +137,7 @@ TEST(Resident, a_stale_file_harms_nobody) {
 }
 
 TEST(Resident, does_not_start_when_its_file_cannot_be_written) {
-  const Call starter(table, of_promote, "start", boot_time());
+  const Call starter(resident_agent, of_promote, "start", boot_time());
   EXPECT_FALSE(launch_resident(starter, "helper", "/no/such/folder/pid", [](Call&) { return 0; }));
   int status = 0;
   ASSERT_GT(::waitpid(-1, &status, 0), 0);

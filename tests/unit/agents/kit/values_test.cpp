@@ -11,7 +11,7 @@ namespace {
 
 using tests::each_has_facts;
 
-const About about{
+const About with_all_types{
     .name = "T",
     .version = "1",
     .brief = "t",
@@ -25,8 +25,8 @@ const About about{
 
 TEST(Values, come_from_the_environment_or_the_table) {
   const Environment env{{"OCF_RESKEY_ip", "10.0.0.1"}, {"OCF_RESKEY_count", "7"}, {"OCF_RESKEY_bg", "No"}};
-  EXPECT_TRUE(Values::faults(about, env).empty());
-  const Values values(about, env);
+  EXPECT_TRUE(Values::faults(with_all_types, env).empty());
+  const Values values(with_all_types, env);
   EXPECT_EQ(values.text("ip"), "10.0.0.1");
   EXPECT_EQ(values.number("count"), 7);
   EXPECT_FALSE(values.flag("bg"));
@@ -43,20 +43,20 @@ TEST(Values, tell_every_fault_at_once_in_words) {
                         {"OCF_RESKEY_wait", "2x"},
                         {"OCF_RESKEY_mode", "c"}};
   EXPECT_TRUE(each_has_facts(
-      Values::faults(about, env),
+      Values::faults(with_all_types, env),
       {{"'ip'"}, {"'count'", "'0'"}, {"'bg'", "'ja'"}, {"'wait'", "'2x'", "500ms"}, {"'mode'", "'c'", "a, b"}}));
 }
 
 TEST(Values, refuse_numbers_with_anything_around_them) {
   for (const char* const text : {"5x", "0x5", "5.0", "99999999999999999999", "ten", "10"}) {
     const Environment env{{"OCF_RESKEY_ip", "x"}, {"OCF_RESKEY_count", text}};
-    EXPECT_EQ(Values::faults(about, env).size(), 1U) << text;
+    EXPECT_EQ(Values::faults(with_all_types, env).size(), 1U) << text;
   }
 }
 
 TEST(Values, with_a_fault_count_as_not_given) {
   const Environment env{{"OCF_RESKEY_count", "many"}};
-  const Values values(about, env);
+  const Values values(with_all_types, env);
   EXPECT_EQ(values.number("count"), 5);
   EXPECT_FALSE(values.given("count"));
 }

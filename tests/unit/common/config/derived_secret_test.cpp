@@ -11,16 +11,16 @@
 namespace systole::config {
 namespace {
 
-const std::string key(32, 'k');
+const std::string cluster_key(32, 'k');
 
 // The expected text must never change, because nodes with different releases must compute the same secret.
 TEST(DerivedSecret, is_the_same_on_every_node_and_in_every_release) {
-  EXPECT_EQ(derived_secret(key, "systole mysql replication db"), "aaUYgTL-eKrcTblJeSU0uBUkXXm8KuS76zyjO8sXBYU");
+  EXPECT_EQ(derived_secret(cluster_key, "systole mysql replication db"), "aaUYgTL-eKrcTblJeSU0uBUkXXm8KuS76zyjO8sXBYU");
 }
 
 TEST(DerivedSecret, differs_with_key_and_purpose) {
-  EXPECT_NE(derived_secret(key, "a"), derived_secret(key, "b"));
-  EXPECT_NE(derived_secret(key, "a"), derived_secret(key + "x", "a"));
+  EXPECT_NE(derived_secret(cluster_key, "a"), derived_secret(cluster_key, "b"));
+  EXPECT_NE(derived_secret(cluster_key, "a"), derived_secret(cluster_key + "x", "a"));
 }
 
 TEST(DerivedSecret, can_stand_in_option_files_and_statements_without_quotes) {

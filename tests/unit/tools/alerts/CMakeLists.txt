@@ -1,1 +1,1 @@
-systole_test(alerts_test APART SOURCES commands_test.cpp duty_test.cpp message_test.cpp programs_test.cpp reporter_test.cpp USES alert_rules)
+systole_test(alerts_test SOURCES commands_test.cpp schedule_test.cpp message_test.cpp programs_test.cpp reporter_test.cpp USES alert_rules)

@@ -27,12 +27,12 @@ HaMachine machine() {
 }
 
 HaTranslation translated(const std::string& ha_cf, const std::string& haresources, const HaMachine& on = machine(),
-                         const HaWishes& wishes = {}) {
+                         const HaOptions& ha_options = {}) {
   const HaCf conf = parse_ha_cf(pair + ha_cf);
-  EXPECT_EQ(systole::join(conf.faults, "\n"), "");
+  EXPECT_EQ(join(conf.faults, "\n"), "");
   const HaResources resources = parse_haresources(haresources, conf.nodes);
-  EXPECT_EQ(systole::join(resources.faults, "\n"), "");
-  return translate(conf, resources.groups, on, wishes);
+  EXPECT_EQ(join(resources.faults, "\n"), "");
+  return translate(conf, resources.groups, on, ha_options);
 }
 
 std::string xml_of(const HaTranslation& translation) {
@@ -42,7 +42,7 @@ std::string xml_of(const HaTranslation& translation) {
 }
 
 std::string faults_of(const std::string& ha_cf) {
-  return systole::join(parse_ha_cf(ha_cf).faults, "\n");
+  return join(parse_ha_cf(ha_cf).faults, "\n");
 }
 
 TEST(HaCf, faults_name_the_line_and_what_was_probably_meant) {
@@ -82,7 +82,7 @@ TEST(HaResourcesFile, a_backslash_can_divide_a_word) {
 
 TEST(HaKeys, faults_do_not_contain_secrets) {
   for (const char* const wrong : {"auth 1\n1 MySecretMySecret", "auth MySecret\n1 crc"})
-    EXPECT_EQ(systole::join(parse_authkeys(wrong).faults, "").find("MySecret"), std::string::npos);
+    EXPECT_EQ(join(parse_authkeys(wrong).faults, "").find("MySecret"), std::string::npos);
 }
 
 TEST(HaKeys, only_a_long_secret_becomes_a_key) {
@@ -98,15 +98,15 @@ TEST(HaKeys, only_a_long_secret_becomes_a_key) {
 
 TEST(Translation, addresses_of_nodes_come_from_the_interface_and_the_names) {
   const auto result = translated("", "a 192.0.2.100\n");
-  EXPECT_EQ(systole::join(result.faults, "\n"), "");
+  EXPECT_EQ(join(result.faults, "\n"), "");
   EXPECT_NE(result.cluster_conf.find("ring0_addr: 192.0.2.1\n"), std::string::npos);
   EXPECT_NE(result.cluster_conf.find("ring0_addr: 192.0.2.2\n"), std::string::npos) << "the one in the link's network";
   HaMachine lost = machine();
   lost.resolved.clear();
-  EXPECT_NE(systole::join(translated("", "a nginx", lost).faults, "").find("--address b=ADDRESS"), std::string::npos);
+  EXPECT_NE(join(translated("", "a nginx", lost).faults, "").find("--address b=ADDRESS"), std::string::npos);
   EXPECT_TRUE(translated("", "a nginx", lost, {.addresses = {{"b", {"192.0.2.9"}}}}).faults.empty());
   lost.addresses = {{"ens3", "192.0.2.1", 24}};
-  EXPECT_NE(systole::join(translated("", "a nginx", lost).faults, "").find("ens3"), std::string::npos);
+  EXPECT_NE(join(translated("", "a nginx", lost).faults, "").find("ens3"), std::string::npos);
   lost.host = "other";
   EXPECT_FALSE(translated("", "a nginx", lost).faults.empty());
 }
@@ -145,7 +145,7 @@ TEST(Translation, scripts_keep_their_arguments) {
   EXPECT_NE(mount.find(R"(name="device" value="UUID=1-2")"), std::string::npos);
   EXPECT_NE(mount.find(R"(name="options" value="data=writeback,noatime")"), std::string::npos);
   EXPECT_EQ(xml.find("mute-monitor"), std::string::npos) << "it has no status";
-  EXPECT_NE(systole::join(translated("", "a ngnix").faults, "").find("did you mean 'nginx'?"), std::string::npos);
+  EXPECT_NE(join(translated("", "a ngnix").faults, "").find("did you mean 'nginx'?"), std::string::npos);
 }
 
 TEST(Translation, an_address_that_follows_the_database_now_is_not_imported_again) {
@@ -154,18 +154,18 @@ TEST(Translation, an_address_that_follows_the_database_now_is_not_imported_again
   later.databases = {"db"};
   const auto result = translated("", "a 192.0.2.100\nb 192.0.2.101", later);
   EXPECT_EQ(xml_of(result).find("192.0.2.100"), std::string::npos);
-  EXPECT_NE(systole::join(result.notes, "").find("--with db"), std::string::npos);
+  EXPECT_NE(join(result.notes, "").find("--with db"), std::string::npos);
 }
 
 TEST(Translation, addresses_are_checked) {
-  EXPECT_NE(systole::join(translated("", "a 192.0.2.300").faults, "").find("haresources:1"), std::string::npos);
-  EXPECT_NE(systole::join(translated("", "a IPaddr").faults, ""), "");
-  EXPECT_NE(systole::join(translated("", "a 192.0.2.50\nb 192.0.2.50/24").faults, "").find("twice"), std::string::npos);
+  EXPECT_NE(join(translated("", "a 192.0.2.300").faults, "").find("haresources:1"), std::string::npos);
+  EXPECT_NE(join(translated("", "a IPaddr").faults, ""), "");
+  EXPECT_NE(join(translated("", "a 192.0.2.50\nb 192.0.2.50/24").faults, "").find("twice"), std::string::npos);
 }
 
 TEST(Translation, named_parameters_without_an_address_are_refused) {
   for (const char* const line : {"a IPaddr::nic=eth0", "a IPaddr2::1=2.0.2.50/24", "a IPaddr::ip="})
-    EXPECT_NE(systole::join(translated("", line).faults, "").find("haresources:1"), std::string::npos) << line;
+    EXPECT_NE(join(translated("", line).faults, "").find("haresources:1"), std::string::npos) << line;
 }
 
 TEST(Translation, an_address_can_be_a_named_parameter) {
@@ -186,8 +186,7 @@ TEST(Translation, a_replicated_database_is_left_alone) {
   EXPECT_NE(result.next[0].find("systole mysql create --ip 192.0.2.100 --home a --yes"), std::string::npos);
   HaMachine silent = machine();
   silent.replication = HaMachine::Replication::unknown;
-  EXPECT_NE(systole::join(translated("", "a 192.0.2.100 mysql", silent).faults, "").find("does not answer"),
-            std::string::npos);
+  EXPECT_NE(join(translated("", "a 192.0.2.100 mysql", silent).faults, "").find("does not answer"), std::string::npos);
   EXPECT_NE(xml_of(translated("", "a 192.0.2.100/24 mysql")).find(R"(type="mysql")"), std::string::npos);
   EXPECT_NE(
       xml_of(translated("", "a Filesystem::/dev/sdb1::/var/lib/mysql::ext4 mysql", replica)).find(R"(type="mysql")"),

@@ -85,7 +85,7 @@ TEST(HeartbeatMerge, changes_of_administrators_survive) {
   EXPECT_TRUE(merged(cib, {dummy("one"), dummy("two"), dummy("three")}).conflicts.empty()) << "the files are unchanged";
   const HaMerge result = merged(cib, {dummy("one", "new"), dummy("two", "new"), dummy("three", "new")});
   EXPECT_EQ(result.changed, (std::vector<std::string>{"three"}));
-  EXPECT_EQ(result.conflicts.size(), 2U) << systole::join(result.conflicts, "\n");
+  EXPECT_EQ(result.conflicts.size(), 2U) << join(result.conflicts, "\n");
   EXPECT_NE(result.cib.find("mine"), std::string::npos);
   EXPECT_EQ(result.cib.find(R"("two")"), std::string::npos);
   EXPECT_EQ(merged(result.cib, {dummy("one", "new"), dummy("two", "new"), dummy("three", "new")}).conflicts.size(), 2U)

@@ -148,8 +148,7 @@ TEST(HeartbeatSamples, mean_what_they_mean_to_heartbeat) {
     expect_value(sample, "watchdog", conf.watchdog);
     const json links = sample.expected.value("links", links_of(conf));
     EXPECT_EQ(links_of(conf), without(links, {"addresses", "ttl", "baud"})) << sample.name;
-    EXPECT_EQ(faults.empty(), !sample.expected.contains("refuse"))
-        << sample.name << ": " << systole::join(faults, "\n");
+    EXPECT_EQ(faults.empty(), !sample.expected.contains("refuse")) << sample.name << ": " << join(faults, "\n");
     if (!faults.empty()) continue;
     EXPECT_EQ(groups_of(resources.groups, translation), without_remarks(sample.expected["groups"])) << sample.name;
     expect_valid(translation, sample.name);
@@ -166,7 +165,7 @@ TEST(HeartbeatSamples, give_the_same_cluster_on_both_nodes) {
     const HaTranslation here = translate(first, groups, machine_for(sample, first, 0), {});
     HaMachine other = machine_for(sample, first, 1);
     const HaTranslation there = translate(second, groups, other, {});
-    EXPECT_EQ(here.cluster_conf, there.cluster_conf) << sample.name << systole::join(there.faults, "\n");
+    EXPECT_EQ(here.cluster_conf, there.cluster_conf) << sample.name << join(there.faults, "\n");
     ASSERT_EQ(here.elements.size(), there.elements.size()) << sample.name;
     for (std::size_t i = 0; i < here.elements.size(); ++i) EXPECT_EQ(here.elements[i].xml, there.elements[i].xml);
   }
@@ -230,7 +229,7 @@ TEST(HeartbeatSamples, a_misspelled_word_is_never_ignored) {
       std::vector<std::string> changed = lines;
       std::string& line = changed[static_cast<std::size_t>(directive.line - 1)];
       line.insert(line.find_first_not_of(" \t") + 2, "x");
-      const auto faults = parse_ha_cf(systole::join(changed, "\n")).faults;
+      const auto faults = parse_ha_cf(join(changed, "\n")).faults;
       ASSERT_FALSE(faults.empty()) << line;
       EXPECT_NE(faults.front().find(directive.word), std::string::npos) << faults.front();
     }

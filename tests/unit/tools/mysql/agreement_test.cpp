@@ -3,7 +3,7 @@
 // reason: `systole status`, `wait`, `standby` and `move`, and `systole mysql status` and `switch`.
 #include <gtest/gtest.h>
 
-#include "tests/unit/tools/scenes.hpp"
+#include "tests/unit/tools/scenarios.hpp"
 #include "tools/commands.hpp"
 #include "tools/continuity.hpp"
 #include "tools/mysql/switch.hpp"
@@ -11,7 +11,7 @@
 namespace systole::tools {
 namespace {
 
-using test::Scene;
+using test::Scenario;
 using test::Shop;
 
 struct Said {
@@ -20,17 +20,17 @@ struct Said {
 };
 
 /// Runs a command in the scene.
-Said say(const Scene& scene, const std::function<int(ToolContext& here)>& command) {
+Said say(const Scenario& scenario, const std::function<int(ToolContext& here)>& command) {
   Shop shop;
-  scene.happens(shop);
+  scenario.happens(shop);
   const int code = command(shop.here);
   return {code, shop.here.out + shop.here.err};
 }
 
 void at_once(Duration) {}
 
-Said standby_of_primary(const Scene& scene) {
-  return say(scene, [](ToolContext& here) {
+Said standby_of_primary(const Scenario& scenario) {
+  return say(scenario, [](ToolContext& here) {
     StandbyOptions options;
     options.node = "n1";
     return standby(here, options, at_once);
@@ -38,8 +38,8 @@ Said standby_of_primary(const Scene& scene) {
 }
 
 /// `systole mysql switch` does the same after its own checks.
-Said move_to_replica(const Scene& scene) {
-  return say(scene, [](ToolContext& here) {
+Said move_to_replica(const Scenario& scenario) {
+  return say(scenario, [](ToolContext& here) {
     MoveOptions options;
     options.resource = "db-clone";
     options.node = "n2";
@@ -47,8 +47,8 @@ Said move_to_replica(const Scene& scene) {
   });
 }
 
-Said wait_for_redundancy(const Scene& scene) {
-  return say(scene, [](ToolContext& here) { return wait_until_ready(here, 2s, at_once); });
+Said wait_for_redundancy(const Scenario& scenario) {
+  return say(scenario, [](ToolContext& here) { return wait_until_ready(here, 2s, at_once); });
 }
 
 /// What `systole mysql` sees on n1.
@@ -64,10 +64,10 @@ MysqlView mysql_view(const Shop& shop, const Situation& situation) {
 }
 
 TEST(Agreement, of_all_commands_on_a_replica_that_cannot_take_over) {
-  for (const Scene& scene : test::scenes_of_replication()) {
-    SCOPED_TRACE(scene.name);
+  for (const Scenario& scenario : test::scenarios_of_replication()) {
+    SCOPED_TRACE(scenario.name);
     Shop shop;
-    scene.happens(shop);
+    scenario.happens(shop);
     const auto situation = gather_situation(shop.daemon);
     ASSERT_TRUE(situation);
     const std::vector<Ending> endings = without_takeover(*situation);
@@ -75,13 +75,13 @@ TEST(Agreement, of_all_commands_on_a_replica_that_cannot_take_over) {
     const MysqlView view = mysql_view(shop, *situation);
     const auto target = switch_target(view, "");
     const Said switched{target ? 0 : 107, target ? *target : target.error().what};
-    const Said stands_by = standby_of_primary(scene), moves = move_to_replica(scene);
-    const Said waits = wait_for_redundancy(scene);
+    const Said stands_by = standby_of_primary(scenario), moves = move_to_replica(scenario);
+    const Said waits = wait_for_redundancy(scenario);
     const std::string mysql_status = mysql_status_text(view);
 
-    EXPECT_EQ(status.exit_code(), scene.exit_code);
-    EXPECT_EQ(mysql_status_code(view), scene.exit_code) << mysql_status;
-    EXPECT_EQ(waits.code, status.healing.empty() ? scene.exit_code : 124) << waits.text;
+    EXPECT_EQ(status.exit_code(), scenario.exit_code);
+    EXPECT_EQ(mysql_status_code(view), scenario.exit_code) << mysql_status;
+    EXPECT_EQ(waits.code, status.healing.empty() ? scenario.exit_code : 124) << waits.text;
     for (const Said& each : {switched, stands_by, moves}) EXPECT_EQ(each.code, endings.empty() ? 0 : 107) << each.text;
     // `systole mysql` does not know the names of nodes without a copy.
     const std::string no_copy = "no other node with a copy of db is in the cluster now";
@@ -97,23 +97,23 @@ TEST(Agreement, of_all_commands_on_a_replica_that_cannot_take_over) {
 
 /// `systole mysql` knows only the databases, so it can overlook an obstacle here, but never invents one.
 TEST(Agreement, of_all_commands_on_nodes_and_resources) {
-  for (const Scene& scene : test::scenes_of_resources()) {
-    SCOPED_TRACE(scene.name);
+  for (const Scenario& scenario : test::scenarios_of_resources()) {
+    SCOPED_TRACE(scenario.name);
     Shop shop;
-    scene.happens(shop);
+    scenario.happens(shop);
     const auto situation = gather_situation(shop.daemon);
     ASSERT_TRUE(situation);
     const MysqlView view = mysql_view(shop, *situation);
     if (view.record.exists()) {
-      EXPECT_LE(mysql_status_code(view), scene.exit_code) << mysql_status_text(view);
+      EXPECT_LE(mysql_status_code(view), scenario.exit_code) << mysql_status_text(view);
     }
-    const Said waits = wait_for_redundancy(scene);
+    const Said waits = wait_for_redundancy(scenario);
     if (shop.daemon.cluster.leader.empty()) {
       EXPECT_EQ(waits.code, 124) << waits.text;
       continue;
     }
-    EXPECT_EQ(waits.code, scene.exit_code) << waits.text;
-    const Said stands_by = standby_of_primary(scene);
+    EXPECT_EQ(waits.code, scenario.exit_code) << waits.text;
+    const Said stands_by = standby_of_primary(scenario);
     const std::vector<Ending> endings = without_takeover(*situation);
     EXPECT_EQ(stands_by.code, endings.empty() ? 0 : 107) << stands_by.text;
     for (const Ending& ending : endings)

@@ -1,1 +1,1 @@
-systole_test(web_test APART SOURCES answers_test.cpp history_test.cpp metrics_test.cpp site_test.cpp USES web_server)
+systole_test(web_test SOURCES answers_test.cpp history_test.cpp metrics_test.cpp site_test.cpp USES web_server)

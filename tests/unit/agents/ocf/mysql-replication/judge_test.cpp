@@ -12,7 +12,7 @@ namespace {
 
 using mysql::IoThread;
 
-constexpr std::int64_t now = 10'000'000;
+constexpr std::int64_t judged_at = 10'000'000;
 
 Settings settings() {
   Settings all;
@@ -59,8 +59,8 @@ Facts broken(unsigned sql_errno, IoThread io = IoThread::running) {
 /// Returns the memory of a replica that was up to date 5 s ago.
 Memory fresh() {
   Memory memory;
-  memory.fresh_ms = now - 5000;
-  memory.stands_since_ms = now - 10'000;
+  memory.fresh_ms = judged_at - 5000;
+  memory.stands_since_ms = judged_at - 10'000;
   return memory;
 }
 
@@ -69,7 +69,7 @@ struct Case {
   Facts facts;
   Condition condition;
   OcfCode code;
-  ReaderWish readers;
+  ReaderVerdict readers;
   std::optional<int> score;
   Repair repair;
 };
@@ -79,7 +79,7 @@ constexpr std::optional<int> no_score = std::nullopt;
 void check(const std::vector<Case>& cases, const Settings& with, const Memory& memory = fresh(),
            bool elsewhere = false) {
   for (const Case& each : cases) {
-    const Verdict verdict = judge(each.facts, memory, with, elsewhere, now).verdict;
+    const Verdict verdict = judge(each.facts, memory, with, elsewhere, judged_at).verdict;
     EXPECT_EQ(to_string(verdict.condition), to_string(each.condition)) << each.name;
     EXPECT_EQ(verdict.code, each.code) << each.name;
     EXPECT_EQ(verdict.readers, each.readers) << each.name;
@@ -95,21 +95,21 @@ void check(const std::vector<Case>& cases, const Settings& with, const Memory& m
 
 TEST(Judge, knows_who_it_is) {
   using enum Condition;
-  check({{"a good replica", replica(), replicating, OcfCode::ok, ReaderWish::read, 100, Repair::none},
+  check({{"a good replica", replica(), replicating, OcfCode::ok, ReaderVerdict::read, 100, Repair::none},
          {"a primary",
           changed(replica(),
                   [](Facts& f) {
                     f.read_only = false;
                     f.channel.reset();
                   }),
-          primary, OcfCode::ok, ReaderWish::read, 1000, Repair::none},
+          primary, OcfCode::ok, ReaderVerdict::read, 1000, Repair::none},
          {"a primary whose former replication was left in place",
           changed(broken(0, IoThread::stopped), [](Facts& f) { f.read_only = false; }), primary, OcfCode::ok,
-          ReaderWish::read, 1000, Repair::none},
+          ReaderVerdict::read, 1000, Repair::none},
          {"a replica that is writable", changed(replica(), [](Facts& f) { f.read_only = false; }), writable_replica,
-          OcfCode::degraded, ReaderWish::read, 100, Repair::none},
+          OcfCode::degraded, ReaderVerdict::read, 100, Repair::none},
          {"read-only, and follows nobody", changed(replica(), [](Facts& f) { f.channel.reset(); }), unconfigured,
-          OcfCode::degraded, ReaderWish::leave, 10, Repair::none},
+          OcfCode::degraded, ReaderVerdict::leave, 10, Repair::none},
          {"a primary whose disk is full",
           changed(replica(),
                   [](Facts& f) {
@@ -117,7 +117,7 @@ TEST(Judge, knows_who_it_is) {
                     f.channel.reset();
                     f.waits_for_space = true;
                   }),
-          no_space, OcfCode::degraded, ReaderWish::read, 1000, Repair::none}},
+          no_space, OcfCode::degraded, ReaderVerdict::read, 1000, Repair::none}},
         settings());
 }
 
@@ -125,37 +125,40 @@ TEST(Judge, of_two_servers_that_take_writes_calls_only_the_former_primary_writab
   const Facts facts = changed(broken(0, IoThread::stopped), [](Facts& f) { f.read_only = false; });
   Memory memory;
   memory.other_writes = true;
-  EXPECT_EQ(judge(facts, memory, settings(), false, now).verdict.condition, Condition::writable_replica);
-  EXPECT_EQ(judge(facts, memory, settings(), false, now).verdict.writable, std::optional(false));
+  EXPECT_EQ(judge(facts, memory, settings(), false, judged_at).verdict.condition, Condition::writable_replica);
+  EXPECT_EQ(judge(facts, memory, settings(), false, judged_at).verdict.writable, std::optional(false));
   memory.told_writable = "1";
-  EXPECT_EQ(judge(facts, memory, settings(), false, now).verdict.condition, Condition::primary);
+  EXPECT_EQ(judge(facts, memory, settings(), false, judged_at).verdict.condition, Condition::primary);
   memory.told_writable = "0";
   memory.other_writes = false;  // the other server is read-only or gone
-  EXPECT_EQ(judge(facts, memory, settings(), false, now).verdict.condition, Condition::primary);
+  EXPECT_EQ(judge(facts, memory, settings(), false, judged_at).verdict.condition, Condition::primary);
 }
 
 TEST(Judge, calls_only_a_server_writable_that_said_so) {
   for (const Contact contact : {Contact::down, Contact::hung, Contact::overloaded, Contact::refused}) {
     const Facts facts{.contact = contact, .silence = "words", .read_only = false};
-    EXPECT_NE(judge(facts, {}, settings(), false, now).verdict.writable, std::optional(true));
+    EXPECT_NE(judge(facts, {}, settings(), false, judged_at).verdict.writable, std::optional(true));
   }
-  EXPECT_EQ(
-      judge(changed(replica(), [](Facts& f) { f.read_only = false; }), {}, settings(), false, now).verdict.writable,
-      std::optional(false));
+  EXPECT_EQ(judge(changed(replica(), [](Facts& f) { f.read_only = false; }), {}, settings(), false, judged_at)
+                .verdict.writable,
+            std::optional(false));
 }
 
 TEST(Judge, takes_trouble_with_the_connection_for_no_fault_of_the_replica) {
   using enum Condition;
   const auto connecting = IoThread::connecting;
   check(
-      {{"no primary", stopped(2003, "t", connecting), disconnected, OcfCode::ok, ReaderWish::read, 100, Repair::none},
-       {"it gave up", stopped(2013, "t"), disconnected, OcfCode::ok, ReaderWish::read, 100, Repair::start_receiver},
-       {"stopped by hand", stopped(0, ""), disconnected, OcfCode::ok, ReaderWish::read, 100, Repair::start_receiver},
-       {"full primary", stopped(1040, "t", connecting), disconnected, OcfCode::ok, ReaderWish::read, 100, Repair::none},
-       {"refused", stopped(1045, "t", connecting), disconnected, OcfCode::ok, ReaderWish::read, 100, Repair::account},
-       {"same server_id", stopped(1593, "have equal MySQL server ids"), disconnected, OcfCode::ok, ReaderWish::read,
+      {{"no primary", stopped(2003, "t", connecting), disconnected, OcfCode::ok, ReaderVerdict::read, 100,
+        Repair::none},
+       {"it gave up", stopped(2013, "t"), disconnected, OcfCode::ok, ReaderVerdict::read, 100, Repair::start_receiver},
+       {"stopped by hand", stopped(0, ""), disconnected, OcfCode::ok, ReaderVerdict::read, 100, Repair::start_receiver},
+       {"full primary", stopped(1040, "t", connecting), disconnected, OcfCode::ok, ReaderVerdict::read, 100,
+        Repair::none},
+       {"refused", stopped(1045, "t", connecting), disconnected, OcfCode::ok, ReaderVerdict::read, 100,
+        Repair::account},
+       {"same server_id", stopped(1593, "have equal MySQL server ids"), disconnected, OcfCode::ok, ReaderVerdict::read,
         100, Repair::start_receiver},
-       {"an error nobody knows", stopped(4999, "t"), disconnected, OcfCode::ok, ReaderWish::read, 100,
+       {"an error nobody knows", stopped(4999, "t"), disconnected, OcfCode::ok, ReaderVerdict::read, 100,
         Repair::start_receiver}},
       settings());
 }
@@ -163,7 +166,7 @@ TEST(Judge, takes_trouble_with_the_connection_for_no_fault_of_the_replica) {
 TEST(Judge, keeps_data_in_doubt_from_readers_and_promotion_and_touches_nothing) {
   using enum Condition;
   const auto row = [](const char* name, Facts facts, Condition condition = quarantined) {
-    return Case{name, std::move(facts), condition, OcfCode::degraded, ReaderWish::leave, score_never, Repair::none};
+    return Case{name, std::move(facts), condition, OcfCode::degraded, ReaderVerdict::leave, score_never, Repair::none};
   };
   Settings with = settings();
   with.compare_rows = false;
@@ -181,7 +184,7 @@ TEST(Judge, keeps_data_in_doubt_from_readers_and_promotion_and_touches_nothing) 
 TEST(Judge, has_rows_compared_that_may_be_the_same_and_keeps_them_in_doubt_meanwhile) {
   using enum Condition;
   const auto row = [](const char* name, Facts facts, Repair repair) {
-    return Case{name, std::move(facts), quarantined, OcfCode::degraded, ReaderWish::leave, score_never, repair};
+    return Case{name, std::move(facts), quarantined, OcfCode::degraded, ReaderVerdict::leave, score_never, repair};
   };
   check({row("duplicate", broken(1062), Repair::same_rows), row("missing", broken(1032), Repair::same_rows),
          row("while the primary is away", broken(1062, IoThread::connecting), Repair::same_rows),
@@ -196,37 +199,38 @@ TEST(Judge, has_rows_compared_that_may_be_the_same_and_keeps_them_in_doubt_meanw
 
 TEST(Judge, starts_what_stands_still_in_the_order_that_loses_nothing) {
   using enum Condition;
-  check({{"the applier", broken(0), standing, OcfCode::ok, ReaderWish::read, 5, Repair::start_applier},
-         {"both", broken(0, IoThread::stopped), standing, OcfCode::ok, ReaderWish::read, 5, Repair::start_both},
-         {"the applier, while the primary is away", broken(0, IoThread::connecting), standing, OcfCode::ok,
-          ReaderWish::read, 5, Repair::start_applier},
-         {"a lock wait", broken(1205), standing, OcfCode::degraded, ReaderWish::read, 5, Repair::start_applier},
-         {"a deadlock, both", broken(1213, IoThread::stopped), standing, OcfCode::degraded, ReaderWish::read, 5,
-          Repair::start_both},
-         {"no room", broken(1114), standing, OcfCode::degraded, ReaderWish::read, 5, Repair::start_applier},
-         {"a damaged relay log", broken(1594), standing, OcfCode::degraded, ReaderWish::read, 5, Repair::fetch_again},
-         {"somebody died while the relay log was applied from its files",
-          changed(broken(0, IoThread::stopped), [](Facts& f) { f.channel->drain_interrupted = true; }), standing,
-          OcfCode::ok, ReaderWish::read, 5, Repair::start_both},
-         {"the relay log is still being applied from its files",
-          changed(stopped(0, ""),
-                  [](Facts& f) {
-                    f.channel->by_gtid = false;
-                    f.channel->drain_interrupted = true;
-                  }),
-          disconnected, OcfCode::ok, ReaderWish::read, 100, Repair::none}},
-        settings());
+  check(
+      {{"the applier", broken(0), standing, OcfCode::ok, ReaderVerdict::read, 5, Repair::start_applier},
+       {"both", broken(0, IoThread::stopped), standing, OcfCode::ok, ReaderVerdict::read, 5, Repair::start_both},
+       {"the applier, while the primary is away", broken(0, IoThread::connecting), standing, OcfCode::ok,
+        ReaderVerdict::read, 5, Repair::start_applier},
+       {"a lock wait", broken(1205), standing, OcfCode::degraded, ReaderVerdict::read, 5, Repair::start_applier},
+       {"a deadlock, both", broken(1213, IoThread::stopped), standing, OcfCode::degraded, ReaderVerdict::read, 5,
+        Repair::start_both},
+       {"no room", broken(1114), standing, OcfCode::degraded, ReaderVerdict::read, 5, Repair::start_applier},
+       {"a damaged relay log", broken(1594), standing, OcfCode::degraded, ReaderVerdict::read, 5, Repair::fetch_again},
+       {"somebody died while the relay log was applied from its files",
+        changed(broken(0, IoThread::stopped), [](Facts& f) { f.channel->drain_interrupted = true; }), standing,
+        OcfCode::ok, ReaderVerdict::read, 5, Repair::start_both},
+       {"the relay log is still being applied from its files",
+        changed(stopped(0, ""),
+                [](Facts& f) {
+                  f.channel->by_gtid = false;
+                  f.channel->drain_interrupted = true;
+                }),
+        disconnected, OcfCode::ok, ReaderVerdict::read, 100, Repair::none}},
+      settings());
 }
 
 TEST(Judge, leaves_what_was_stopped_without_an_error_for_the_dwell) {
   for (const Facts& facts : {stopped(0, ""), broken(0), broken(0, IoThread::stopped)}) {
     Memory memory = fresh();
     memory.stands_since_ms = -1;
-    Judgement judged = judge(facts, memory, settings(), false, now);
+    Judgement judged = judge(facts, memory, settings(), false, judged_at);
     EXPECT_EQ(judged.verdict.repair, Repair::none);
-    EXPECT_EQ(judge(facts, judged.memory, settings(), false, now + 9'999).verdict.repair, Repair::none);
-    EXPECT_NE(judge(facts, judged.memory, settings(), false, now + 10'000).verdict.repair, Repair::none);
-    judged = judge(replica(), judged.memory, settings(), false, now + 5'000);
+    EXPECT_EQ(judge(facts, judged.memory, settings(), false, judged_at + 9'999).verdict.repair, Repair::none);
+    EXPECT_NE(judge(facts, judged.memory, settings(), false, judged_at + 10'000).verdict.repair, Repair::none);
+    judged = judge(replica(), judged.memory, settings(), false, judged_at + 5'000);
     EXPECT_EQ(judged.memory.stands_since_ms, -1);
   }
 }
@@ -235,31 +239,32 @@ TEST(Judge, touches_nothing_where_it_may_not) {
   Settings none = settings();
   none.repair = RepairMode::none;
   for (const Facts& facts : {stopped(0, ""), broken(0), broken(0, IoThread::stopped), broken(1594), stopped(1045, "")})
-    EXPECT_EQ(judge(facts, fresh(), none, true, now).verdict.repair, Repair::none);
+    EXPECT_EQ(judge(facts, fresh(), none, true, judged_at).verdict.repair, Repair::none);
   const Facts named = changed(broken(0), [](Facts& f) { f.channel->name = "other"; });
-  EXPECT_EQ(judge(named, fresh(), settings(), false, now).verdict.repair, Repair::none);
+  EXPECT_EQ(judge(named, fresh(), settings(), false, judged_at).verdict.repair, Repair::none);
   Settings stranger = settings();
   stranger.has_account = false;
-  EXPECT_EQ(judge(broken(1594), fresh(), stranger, false, now).verdict.repair, Repair::none);
-  EXPECT_EQ(judge(stopped(1045, ""), fresh(), stranger, false, now).verdict.repair, Repair::start_receiver);
+  EXPECT_EQ(judge(broken(1594), fresh(), stranger, false, judged_at).verdict.repair, Repair::none);
+  EXPECT_EQ(judge(stopped(1045, ""), fresh(), stranger, false, judged_at).verdict.repair, Repair::start_receiver);
 }
 
 TEST(Judge, sets_replication_up_only_where_it_is_told_to) {
   const Facts nobody = changed(replica(), [](Facts& f) { f.channel.reset(); });
-  EXPECT_EQ(judge(nobody, {}, settings(), true, now).verdict.repair, Repair::none);
+  EXPECT_EQ(judge(nobody, {}, settings(), true, judged_at).verdict.repair, Repair::none);
   Settings setup = settings();
   setup.repair = RepairMode::setup;
-  EXPECT_EQ(judge(nobody, {}, setup, true, now).verdict.repair, Repair::follow);
-  EXPECT_EQ(judge(nobody, {}, setup, false, now).verdict.repair, Repair::none);
-  EXPECT_EQ(judge(stopped(2003, "", IoThread::connecting), fresh(), setup, true, now).verdict.repair, Repair::follow);
-  EXPECT_EQ(judge(broken(1146), fresh(), setup, true, now).verdict.repair, Repair::none);
+  EXPECT_EQ(judge(nobody, {}, setup, true, judged_at).verdict.repair, Repair::follow);
+  EXPECT_EQ(judge(nobody, {}, setup, false, judged_at).verdict.repair, Repair::none);
+  EXPECT_EQ(judge(stopped(2003, "", IoThread::connecting), fresh(), setup, true, judged_at).verdict.repair,
+            Repair::follow);
+  EXPECT_EQ(judge(broken(1146), fresh(), setup, true, judged_at).verdict.repair, Repair::none);
 }
 
 TEST(Judge, repairs_with_growing_pauses_and_not_without_end) {
   Memory memory = fresh();
-  std::int64_t at = now, last = -1, repairs = 0, longest = 0;
+  std::int64_t at = judged_at, last = -1, repairs = 0, longest = 0;
   std::string reason;
-  for (; at < now + 3'600'000; at += 500) {
+  for (; at < judged_at + 3'600'000; at += 500) {
     Judgement judged = judge(stopped(0, ""), memory, settings(), false, at);
     memory = std::move(judged.memory);
     memory.fresh_ms = at;
@@ -282,24 +287,25 @@ TEST(Judge, measures_lag_by_the_heartbeat_in_the_primarys_clock) {
   Facts facts = replica();
   facts.wall_us = 100'000'000;
   facts.beat_us = 101'500'000;
-  EXPECT_EQ(lag_of(facts, memory, true, now), 1500);
+  EXPECT_EQ(lag_of(facts, memory, true, judged_at), 1500);
   facts.beat_us = 104'000'000;  // the lag is never negative
-  EXPECT_EQ(lag_of(facts, memory, true, now), 0);
+  EXPECT_EQ(lag_of(facts, memory, true, judged_at), 0);
   facts.beat_us = 40'000'000;
-  EXPECT_EQ(lag_of(facts, memory, true, now), 63'000);
+  EXPECT_EQ(lag_of(facts, memory, true, judged_at), 63'000);
   facts.peer = Peer{.writable = true, .position = facts.applied, .errant = {}};
-  EXPECT_EQ(lag_of(facts, memory, true, now), 0);  // the primary writes no heartbeat, but has nothing newer either
+  EXPECT_EQ(lag_of(facts, memory, true, judged_at),
+            0);  // the primary writes no heartbeat, but has nothing newer either
   facts.peer->position = *mysql::parse_gtids("0-1-10");
-  EXPECT_EQ(lag_of(facts, memory, true, now), 63'000);
+  EXPECT_EQ(lag_of(facts, memory, true, judged_at), 63'000);
 }
 
 TEST(Judge, without_a_heartbeat_goes_by_the_server_and_then_by_the_time_since_it_knew) {
   Facts facts = replica();
   facts.channel->behind_s = 7;
-  EXPECT_EQ(lag_of(facts, {}, false, now), 7000);
-  EXPECT_EQ(lag_of(stopped(2003, ""), fresh(), false, now), 5000);
-  EXPECT_EQ(lag_of(stopped(2003, ""), {}, false, now), std::nullopt);
-  EXPECT_EQ(judge(stopped(2003, ""), {}, settings(), false, now).verdict.readers, ReaderWish::leave);
+  EXPECT_EQ(lag_of(facts, {}, false, judged_at), 7000);
+  EXPECT_EQ(lag_of(stopped(2003, ""), fresh(), false, judged_at), 5000);
+  EXPECT_EQ(lag_of(stopped(2003, ""), {}, false, judged_at), std::nullopt);
+  EXPECT_EQ(judge(stopped(2003, ""), {}, settings(), false, judged_at).verdict.readers, ReaderVerdict::leave);
 }
 
 TEST(Judge, of_a_sawtooth_around_the_bound_changes_its_mind_at_most_once_in_the_dwell) {
@@ -337,25 +343,25 @@ TEST(Judge, of_a_delayed_replica_counts_from_its_delay_on) {
   facts.channel->delay_s = 3600;
   facts.channel->behind_s = 3605;
   Settings with = settings();
-  EXPECT_EQ(judge(facts, {}, with, false, now).verdict.readers, ReaderWish::leave);
-  EXPECT_EQ(judge(facts, {}, with, false, now).verdict.score.points, score_never);
-  EXPECT_EQ(judge(facts, {}, with, false, now).verdict.code, OcfCode::ok);
+  EXPECT_EQ(judge(facts, {}, with, false, judged_at).verdict.readers, ReaderVerdict::leave);
+  EXPECT_EQ(judge(facts, {}, with, false, judged_at).verdict.score.points, score_never);
+  EXPECT_EQ(judge(facts, {}, with, false, judged_at).verdict.code, OcfCode::ok);
   with.read_delayed = with.promote_delayed = true;
-  EXPECT_EQ(judge(facts, {}, with, false, now).verdict.readers, ReaderWish::read);
-  EXPECT_EQ(judge(facts, {}, with, false, now).verdict.score.points, score_replica);
+  EXPECT_EQ(judge(facts, {}, with, false, judged_at).verdict.readers, ReaderVerdict::read);
+  EXPECT_EQ(judge(facts, {}, with, false, judged_at).verdict.score.points, score_replica);
   facts.channel->behind_s = 3611;
-  EXPECT_EQ(judge(facts, {}, with, false, now).verdict.readers, ReaderWish::late);
+  EXPECT_EQ(judge(facts, {}, with, false, judged_at).verdict.readers, ReaderVerdict::late);
 }
 
 TEST(Judge, that_sees_nothing_waits_and_then_asks_whether_others_stay) {
   const Facts facts{.contact = Contact::refused, .silence = "words"};
-  const Judgement first = judge(facts, fresh(), settings(), false, now);
-  EXPECT_EQ(first.verdict.readers, ReaderWish::as_it_was);
+  const Judgement first = judge(facts, fresh(), settings(), false, judged_at);
+  EXPECT_EQ(first.verdict.readers, ReaderVerdict::as_it_was);
   EXPECT_EQ(first.verdict.score.kind, Score::Kind::as_it_was);
   EXPECT_FALSE(first.verdict.writable);
-  EXPECT_EQ(judge(facts, first.memory, settings(), false, now + 9'999).verdict.readers, ReaderWish::as_it_was);
-  EXPECT_EQ(judge(facts, first.memory, settings(), false, now + 10'000).verdict.readers, ReaderWish::late);
-  EXPECT_EQ(judge(replica(), first.memory, settings(), false, now + 10'000).memory.blind_since_ms, -1);
+  EXPECT_EQ(judge(facts, first.memory, settings(), false, judged_at + 9'999).verdict.readers, ReaderVerdict::as_it_was);
+  EXPECT_EQ(judge(facts, first.memory, settings(), false, judged_at + 10'000).verdict.readers, ReaderVerdict::late);
+  EXPECT_EQ(judge(replica(), first.memory, settings(), false, judged_at + 10'000).memory.blind_since_ms, -1);
 }
 
 TEST(Judge, of_a_status_that_does_not_come_goes_by_age) {
@@ -364,29 +370,29 @@ TEST(Judge, of_a_status_that_does_not_come_goes_by_age) {
   facts.channel.reset();
   facts.silence = "words";
   facts.waits_for_space = true;
-  const Verdict verdict = judge(facts, fresh(), settings(), false, now).verdict;
+  const Verdict verdict = judge(facts, fresh(), settings(), false, judged_at).verdict;
   EXPECT_EQ(verdict.condition, Condition::no_space);
-  EXPECT_EQ(verdict.readers, ReaderWish::as_it_was);
+  EXPECT_EQ(verdict.readers, ReaderVerdict::as_it_was);
   EXPECT_EQ(verdict.code, OcfCode::degraded);
-  EXPECT_EQ(judge(facts, fresh(), settings(), false, now + 60'000).verdict.readers, ReaderWish::late);
+  EXPECT_EQ(judge(facts, fresh(), settings(), false, judged_at + 60'000).verdict.readers, ReaderVerdict::late);
   facts.waits_for_space = false;
-  EXPECT_EQ(judge(facts, {}, settings(), false, now).verdict.condition, Condition::hung);
+  EXPECT_EQ(judge(facts, {}, settings(), false, judged_at).verdict.condition, Condition::hung);
 }
 
 TEST(Judge, knows_the_types_of_clusters) {
   Settings with = settings();
   with.type = ClusterType::read_only;
-  EXPECT_EQ(judge(broken(1062), {}, with, false, now).verdict.readers, ReaderWish::read);
+  EXPECT_EQ(judge(broken(1062), {}, with, false, judged_at).verdict.readers, ReaderVerdict::read);
   with.type = ClusterType::galera;
-  EXPECT_EQ(judge(replica(), {}, with, false, now).verdict.readers, ReaderWish::leave);
+  EXPECT_EQ(judge(replica(), {}, with, false, judged_at).verdict.readers, ReaderVerdict::leave);
   const Verdict synced = judge(changed(replica(),
                                        [](Facts& f) {
                                          f.synced = true;
                                          f.read_only = false;
                                        }),
-                               {}, with, false, now)
+                               {}, with, false, judged_at)
                              .verdict;
-  EXPECT_EQ(synced.readers, ReaderWish::read);
+  EXPECT_EQ(synced.readers, ReaderVerdict::read);
   EXPECT_EQ(synced.writable, std::optional(true));
 }
 
@@ -394,9 +400,9 @@ TEST(Judge, says_what_a_fault_is_worth_as_it_was_told) {
   Settings with = settings();
   for (const OcfCode code : {OcfCode::ok, OcfCode::degraded, OcfCode::error}) {
     with.fault_code = code;
-    EXPECT_EQ(judge(broken(1062), {}, with, false, now).verdict.code, code);
-    EXPECT_EQ(judge(Facts{}, {}, with, false, now).verdict.code, code);
-    EXPECT_EQ(judge(stopped(2003, ""), fresh(), with, false, now).verdict.code, OcfCode::ok);
+    EXPECT_EQ(judge(broken(1062), {}, with, false, judged_at).verdict.code, code);
+    EXPECT_EQ(judge(Facts{}, {}, with, false, judged_at).verdict.code, code);
+    EXPECT_EQ(judge(stopped(2003, ""), fresh(), with, false, judged_at).verdict.code, OcfCode::ok);
   }
 }
 
@@ -405,24 +411,24 @@ TEST(Judge, suspects_another_replica_with_the_same_server_id_when_the_connection
   std::string reason;
   for (int i = 0; i < 5; ++i) {
     const Facts facts = i % 2 == 0 ? replica() : stopped(0, "", IoThread::connecting);
-    Judgement judged = judge(facts, memory, settings(), false, now + i * 2000);
+    Judgement judged = judge(facts, memory, settings(), false, judged_at + i * 2000);
     memory = std::move(judged.memory);
     reason = judged.verdict.reason;
     EXPECT_EQ(judged.verdict.code, OcfCode::ok);
     EXPECT_EQ(reason.find("server_id 2") != std::string::npos, i == 4) << i;
   }
-  memory = judge(replica(), memory, settings(), false, now + 100'000).memory;
+  memory = judge(replica(), memory, settings(), false, judged_at + 100'000).memory;
   EXPECT_EQ(memory.flips, 0);
 }
 
 TEST(Judge, tells_of_a_replica_that_does_not_acknowledge_only_where_it_should) {
   Facts facts = replica();
   facts.acknowledges = false;
-  EXPECT_EQ(judge(facts, {}, settings(), false, now).verdict.score.points, score_replica);
+  EXPECT_EQ(judge(facts, {}, settings(), false, judged_at).verdict.score.points, score_replica);
   Settings with = settings();
   with.semi_sync_expected = true;
-  EXPECT_EQ(judge(facts, {}, with, false, now).verdict.score.points, score_late);
-  EXPECT_EQ(judge(facts, {}, with, false, now).verdict.readers, ReaderWish::read);
+  EXPECT_EQ(judge(facts, {}, with, false, judged_at).verdict.score.points, score_late);
+  EXPECT_EQ(judge(facts, {}, with, false, judged_at).verdict.readers, ReaderVerdict::read);
 }
 
 }  // namespace

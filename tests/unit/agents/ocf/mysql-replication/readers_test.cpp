@@ -35,21 +35,21 @@ TEST(Readers, of_those_who_want_to_leave_the_greatest_lag_goes_first_then_the_fi
 TEST(Readers, go_at_once_for_an_error_and_never_at_once_for_lag) {
   const ReaderLimits limits;
   const ReaderState reading{.value = 1, .changed_ms = 0};
-  EXPECT_EQ(next_step(reading, ReaderWish::leave, limits, 1), ReaderStep::go);
-  EXPECT_EQ(next_step(reading, ReaderWish::late, limits, 9'999), ReaderStep::keep);
-  EXPECT_EQ(next_step(reading, ReaderWish::late, limits, 10'000), ReaderStep::mark);
+  EXPECT_EQ(next_step(reading, ReaderVerdict::leave, limits, 1), ReaderStep::go);
+  EXPECT_EQ(next_step(reading, ReaderVerdict::late, limits, 9'999), ReaderStep::keep);
+  EXPECT_EQ(next_step(reading, ReaderVerdict::late, limits, 10'000), ReaderStep::mark);
   const ReaderState marked = after(reading, ReaderStep::mark, limits, 10'000, 77);
-  EXPECT_EQ(next_step(marked, ReaderWish::late, limits, 11'999), ReaderStep::keep);
-  EXPECT_EQ(next_step(marked, ReaderWish::late, limits, 12'000), ReaderStep::ask_to_leave);
-  EXPECT_EQ(next_step(marked, ReaderWish::read, limits, 12'000), ReaderStep::unmark);
+  EXPECT_EQ(next_step(marked, ReaderVerdict::late, limits, 11'999), ReaderStep::keep);
+  EXPECT_EQ(next_step(marked, ReaderVerdict::late, limits, 12'000), ReaderStep::ask_to_leave);
+  EXPECT_EQ(next_step(marked, ReaderVerdict::read, limits, 12'000), ReaderStep::unmark);
 }
 
 TEST(Readers, return_after_the_dwell_and_at_once_where_nobody_reads) {
   const ReaderLimits limits;
   const ReaderState gone{.value = 0, .changed_ms = 100};
-  EXPECT_EQ(next_step(gone, ReaderWish::read, limits, 10'099), ReaderStep::keep);
-  EXPECT_EQ(next_step(gone, ReaderWish::read, limits, 10'100), ReaderStep::come);
-  EXPECT_EQ(next_step(gone, ReaderWish::late, limits, 101), ReaderStep::ask_to_return);
+  EXPECT_EQ(next_step(gone, ReaderVerdict::read, limits, 10'099), ReaderStep::keep);
+  EXPECT_EQ(next_step(gone, ReaderVerdict::read, limits, 10'100), ReaderStep::come);
+  EXPECT_EQ(next_step(gone, ReaderVerdict::late, limits, 101), ReaderStep::ask_to_return);
   EXPECT_FALSE(anybody_reads({{.node = "n2"}}));
 }
 
@@ -58,17 +58,17 @@ TEST(Readers, with_a_failcount_fall_step_by_step) {
   ReaderState state = after({}, ReaderStep::come, limits, 0, 0);
   EXPECT_EQ(state.value, 3);
   for (const int value : {2, 1, 0}) {
-    EXPECT_EQ(next_step(state, ReaderWish::leave, limits, 5), ReaderStep::go);
+    EXPECT_EQ(next_step(state, ReaderVerdict::leave, limits, 5), ReaderStep::go);
     state = after(state, ReaderStep::go, limits, 5, 0);
     EXPECT_EQ(state.value, value);
   }
-  EXPECT_EQ(next_step(state, ReaderWish::leave, limits, 6), ReaderStep::keep);
+  EXPECT_EQ(next_step(state, ReaderVerdict::leave, limits, 6), ReaderStep::keep);
 }
 
 TEST(Readers, of_a_first_look_come_or_stay_away_without_waiting) {
-  EXPECT_EQ(next_step({}, ReaderWish::read, {}, 0), ReaderStep::come);
-  EXPECT_EQ(next_step({}, ReaderWish::late, {}, 0), ReaderStep::go);
-  EXPECT_EQ(next_step({}, ReaderWish::as_it_was, {}, 0), ReaderStep::go);
+  EXPECT_EQ(next_step({}, ReaderVerdict::read, {}, 0), ReaderStep::come);
+  EXPECT_EQ(next_step({}, ReaderVerdict::late, {}, 0), ReaderStep::go);
+  EXPECT_EQ(next_step({}, ReaderVerdict::as_it_was, {}, 0), ReaderStep::go);
 }
 
 // ---- a simulated cluster: the nodes' lag rises and falls, and they see each other with a delay
@@ -96,13 +96,13 @@ class World {
 
   /// lag: returns the lag of a node at a time. watch: is called after each monitor.
   void run(std::int64_t until_ms, const std::function<std::int64_t(std::size_t, std::int64_t)>& lag,
-           const std::function<ReaderWish(std::size_t, std::int64_t, std::int64_t)>& wish,
+           const std::function<ReaderVerdict(std::size_t, std::int64_t, std::int64_t)>& reader_verdict,
            const std::function<void(std::int64_t)>& watch) {
     for (std::int64_t now = 0; now < until_ms; now += 10)
       for (std::size_t i = 0; i < nodes_.size(); ++i) {
         if (nodes_[i].next_ms > now) continue;
         nodes_[i].next_ms = now + options_.monitor_ms / 2 + draw(options_.monitor_ms);
-        look(i, wish(i, now, lag(i, now)), lag(i, now), now);
+        look(i, reader_verdict(i, now, lag(i, now)), lag(i, now), now);
         watch(now);
       }
   }
@@ -141,12 +141,12 @@ class World {
   }
   static std::string name(std::size_t i) { return "n" + std::to_string(i + 1); }
 
-  void look(std::size_t i, ReaderWish wish, std::int64_t lag, std::int64_t now) {
+  void look(std::size_t i, ReaderVerdict reader_verdict, std::int64_t lag, std::int64_t now) {
     Node& node = nodes_[i];
     const ReaderLimits limits;
     const int before = node.state.value;
     for (int steps = 0; steps < 3; ++steps) {
-      ReaderStep step = next_step(node.state, wish, limits, now);
+      ReaderStep step = next_step(node.state, reader_verdict, limits, now);
       if (!options_.with_protocol && step == ReaderStep::mark)
         step = anybody_reads(views(i, now)) ? ReaderStep::go : ReaderStep::keep;
       node.state = after(node.state, step, limits, now, lag);
@@ -171,9 +171,9 @@ class World {
 class Late {
  public:
   explicit Late(std::size_t nodes) : late_(nodes) {}
-  ReaderWish operator()(std::size_t node, std::int64_t, std::int64_t lag) {
+  ReaderVerdict operator()(std::size_t node, std::int64_t, std::int64_t lag) {
     late_[node] = lag > (late_[node] ? 800 : 1000);
-    return late_[node] ? ReaderWish::late : ReaderWish::read;
+    return late_[node] ? ReaderVerdict::late : ReaderVerdict::read;
   }
 
  private:
@@ -230,7 +230,7 @@ TEST(Readers, come_back_when_the_one_that_stayed_fails) {
   world.run(
       120'000, [](std::size_t, std::int64_t) { return 5000; },
       [](std::size_t node, std::int64_t now, std::int64_t) {
-        return node == 1 ? (now < 60'000 ? ReaderWish::read : ReaderWish::leave) : ReaderWish::late;
+        return node == 1 ? (now < 60'000 ? ReaderVerdict::read : ReaderVerdict::leave) : ReaderVerdict::late;
       },
       [&](std::int64_t now) {
         if (world.readers() > 0) without_since = -1;

@@ -5,7 +5,7 @@
 
 #include <gtest/gtest.h>
 
-#include "agents/ocf/mysql-replication/look.hpp"
+#include "agents/ocf/mysql-replication/observe.hpp"
 #include "tests/golden/golden.hpp"
 
 namespace systole::mysql_replication {

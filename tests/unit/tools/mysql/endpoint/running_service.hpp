@@ -114,7 +114,7 @@ class EndpointService : public testing::Test {
   std::atomic<bool> is_primary_ = true, hangs_ = false;
   boost::asio::io_context context_{1};
   boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_{context_.get_executor()};
-  SharedLook look_;
+  SharedSampler look_;
   Service service_;
   std::thread thread_;
 };

@@ -116,7 +116,7 @@ TEST_F(EndpointService, a_database_that_hangs_is_a_503_in_bounded_time) {
 
 TEST(EndpointListen, what_is_not_an_address_is_refused) {
   boost::asio::io_context context;
-  SharedLook look(
+  SharedSampler look(
       context, {}, [] { return Seen{}; }, [](const Seen&) {});
   Service service(context, look);
   for (const char* const text : {"", "host:1", "*:x", "*:70000", "127.0.0.1:0", "*9200", "1.2.3:1"})
@@ -125,7 +125,7 @@ TEST(EndpointListen, what_is_not_an_address_is_refused) {
 
 TEST(EndpointListen, an_address_that_is_taken_is_an_error_that_names_it) {
   boost::asio::io_context context;
-  SharedLook look(
+  SharedSampler look(
       context, {}, [] { return Seen{}; }, [](const Seen&) {});
   Service service(context, look);
   const auto absent = service.listen("192.0.2.77:29200");

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See tail.hpp. The scan goes back to the newest file whose initial GTID list the primary has completely, and reads all
-// events from there on.
-#include "agents/mysql/binlog/tail.hpp"
+// See errant.hpp. The scan goes back to the newest file whose initial GTID list the primary has completely, and reads
+// all events from there on.
+#include "agents/mysql/binlog/errant.hpp"
 
 #include <fmt/format.h>
 
@@ -62,9 +62,9 @@ std::string_view without_checksum(std::string_view text) {
   return text.substr(0, text.size() - std::min<std::size_t>(text.size(), 4));
 }
 
-class TailScanner {
+class ErrantScanner {
  public:
-  TailScanner(const GtidList& base, const GtidList& primary) : primary_(primary) { tail_.base = position_of(base); }
+  ErrantScanner(const GtidList& base, const GtidList& primary) : primary_(primary) { errant_.base = position_of(base); }
 
   Result<void> read(const LogFile& file) {
     const auto end = read_events(file, [&](const LogEvent& event) {
@@ -79,7 +79,7 @@ class TailScanner {
     return {};
   }
 
-  Tail finish() && { return std::move(tail_); }
+  ErrantTransactions finish() && { return std::move(errant_); }
 
  private:
   void begin(const LogEvent& event, LogPlace place) {
@@ -89,12 +89,12 @@ class TailScanner {
     standalone_ = begun->standalone;
     ours_ = !has_transaction(primary_, begun->gtid);
     if (!ours_) {
-      if (tail_.begin) hinder("it is followed by transactions that the primary has");
-      tail_.base = merged(tail_.base, {begun->gtid});
+      if (errant_.begin) hinder("it is followed by transactions that the primary has");
+      errant_.base = merged(errant_.base, {begun->gtid});
       return;
     }
-    if (!tail_.begin) tail_.begin = std::move(place);
-    tail_.transactions.push_back({.gtid = begun->gtid, .time_s = event.time_s});
+    if (!errant_.begin) errant_.begin = std::move(place);
+    errant_.transactions.push_back({.gtid = begun->gtid, .time_s = event.time_s});
   }
 
   void take(const LogEvent& event) {
@@ -104,7 +104,7 @@ class TailScanner {
   }
 
   void look_at(const LogEvent& event) {
-    TailTransaction& transaction = tail_.transactions.back();
+    ErrantTransaction& transaction = errant_.transactions.back();
     switch (event.type) {
       case event_xid:
         return;
@@ -132,7 +132,7 @@ class TailScanner {
     }
   }
 
-  void look_at_statement(const LogEvent& event, TailTransaction& transaction) {
+  void look_at_statement(const LogEvent& event, ErrantTransaction& transaction) {
     const Statement statement = statement_of(event);
     transaction.thread = statement.thread;
     const std::string text = shown(without_checksum(statement.text));
@@ -142,12 +142,12 @@ class TailScanner {
 
   /// Only the first obstacle is reported.
   void hinder(const std::string& why) {
-    if (!tail_.obstacle.empty()) return;
-    tail_.obstacle = fmt::format("transaction {}: {}", to_string(tail_.transactions.back().gtid), why);
+    if (!errant_.obstacle.empty()) return;
+    errant_.obstacle = fmt::format("transaction {}: {}", to_string(errant_.transactions.back().gtid), why);
   }
 
   const GtidList& primary_;
-  Tail tail_;
+  ErrantTransactions errant_;
   bool open_ = false, standalone_ = false, ours_ = false;
 };
 
@@ -180,14 +180,14 @@ std::optional<TableName> table_of(const LogEvent& event) {
   return TableName{std::move(*schema), std::move(*table)};
 }
 
-std::set<TableName> Tail::tables() const {
+std::set<TableName> ErrantTransactions::tables() const {
   std::set<TableName> all;
-  for (const TailTransaction& transaction : transactions)
+  for (const ErrantTransaction& transaction : transactions)
     all.insert(transaction.tables.begin(), transaction.tables.end());
   return all;
 }
 
-Result<Tail> scan_tail(std::span<const LogFile> files, const GtidList& primary) {
+Result<ErrantTransactions> find_errant(std::span<const LogFile> files, const GtidList& primary) {
   for (std::size_t first = files.size(); first-- > 0;) {
     const auto list = before(files[first]);
     if (!list) return list.error();
@@ -195,7 +195,7 @@ Result<Tail> scan_tail(std::span<const LogFile> files, const GtidList& primary) 
     // Check each GTID and not only the last of each domain: a parallel applier may have written transactions of the
     // primary after one of our own that has a lower number.
     if (!std::ranges::all_of(**list, [&](const Gtid& gtid) { return has_transaction(primary, gtid); })) continue;
-    TailScanner scanner(**list, primary);
+    ErrantScanner scanner(**list, primary);
     for (const LogFile& file : files.subspan(first))
       if (const auto read = scanner.read(file); !read) return read.error();
     return std::move(scanner).finish();
@@ -205,8 +205,8 @@ Result<Tail> scan_tail(std::span<const LogFile> files, const GtidList& primary) 
                "the primary"};
 }
 
-Result<Tail> scan_received(std::span<const LogFile> files, const GtidList& primary) {
-  TailScanner scanner({}, primary);
+Result<ErrantTransactions> scan_received(std::span<const LogFile> files, const GtidList& primary) {
+  ErrantScanner scanner({}, primary);
   for (const LogFile& file : files)
     if (const auto read = scanner.read(file); !read) return read.error();
   return std::move(scanner).finish();

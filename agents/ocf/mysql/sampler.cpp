@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See look.hpp.
-#include "agents/ocf/mysql/look.hpp"
+// See sampler.hpp.
+#include "agents/ocf/mysql/sampler.hpp"
 
 #include <fmt/format.h>
 #include <time.h>
@@ -48,7 +48,7 @@ std::string source_query() {
 
 }  // namespace
 
-Server* Look::server(Deadline deadline) {
+Server* Sampler::server(Deadline deadline) {
   if (server_) return &*server_;
   auto opened = Server::connect(settings_, deadline);
   if (!opened) {
@@ -59,7 +59,7 @@ Server* Look::server(Deadline deadline) {
   return &*server_;
 }
 
-SeenServer Look::at(bool alive, Duration patience) {
+SeenServer Sampler::at(bool alive, Duration patience) {
   SeenServer seen{.alive = alive};
   changes_.clear();
   waits_for_room_ = 0;
@@ -82,7 +82,7 @@ SeenServer Look::at(bool alive, Duration patience) {
   return seen;
 }
 
-Result<void> Look::source_facts(Server& server, SeenServer& seen, Deadline deadline) {
+Result<void> Sampler::source_facts(Server& server, SeenServer& seen, Deadline deadline) {
   const auto answer = server.ask(source_query(), deadline);
   if (!answer) return answer.error();
   const auto number = [&](std::string_view column) { return parse_int<std::uint64_t>(answer->text(0, column)); };
@@ -125,7 +125,7 @@ Result<void> Look::source_facts(Server& server, SeenServer& seen, Deadline deadl
   return {};
 }
 
-Result<void> Look::replica_facts(Server& server, SeenServer& seen, Deadline deadline) {
+Result<void> Sampler::replica_facts(Server& server, SeenServer& seen, Deadline deadline) {
   const auto answer = server.ask("SHOW ALL SLAVES STATUS", deadline);
   if (!answer) return answer.error();
   if (answer->rows.empty()) return {};
@@ -148,14 +148,14 @@ Result<void> Look::replica_facts(Server& server, SeenServer& seen, Deadline dead
   return {};
 }
 
-Result<void> Look::set_source(bool on, Duration patience) {
+Result<void> Sampler::set_source(bool on, Duration patience) {
   const Deadline deadline = Deadline::in(patience);
   Server* const own = server(deadline);
   if (own == nullptr) return Error{Errc::not_connected, "the server does not answer"};
   return own->set_semi_sync(on, settings_, deadline);
 }
 
-Result<void> Look::acknowledge(bool on, Duration patience) {
+Result<void> Sampler::acknowledge(bool on, Duration patience) {
   const Deadline deadline = Deadline::in(patience);
   Server* const own = server(deadline);
   if (own == nullptr) return Error{Errc::not_connected, "the server does not answer"};
@@ -164,7 +164,7 @@ Result<void> Look::acknowledge(bool on, Duration patience) {
   return on ? own->set_may_acknowledge(false, deadline) : Result<void>{};
 }
 
-Result<void> Look::flush(bool on, Duration patience) {
+Result<void> Sampler::flush(bool on, Duration patience) {
   const Deadline deadline = Deadline::in(patience);
   Server* const own = server(deadline);
   if (own == nullptr) return Error{Errc::not_connected, "the server does not answer"};
@@ -174,7 +174,7 @@ Result<void> Look::flush(bool on, Duration patience) {
 /// Restarts the receiver while the applier continues, so that received transactions are kept. If the applier is
 /// stopped, starting the receiver again would delete them. Then it is at most stopped, and the monitor sets up
 /// replication again.
-Result<void> Look::restart_receiver(Server& server, bool acknowledges, Deadline deadline) {
+Result<void> Sampler::restart_receiver(Server& server, bool acknowledges, Deadline deadline) {
   const auto status = server.replication(deadline);
   if (!status) return status.error();
   if (!*status || (*status)->io == IoThread::stopped || (acknowledges && !(*status)->sql_running)) return {};
@@ -194,21 +194,21 @@ Result<void> Look::restart_receiver(Server& server, bool acknowledges, Deadline 
   return {};
 }
 
-Result<void> Look::undo(const Change& change, Duration patience) {
+Result<void> Sampler::undo(const Change& change, Duration patience) {
   const Deadline deadline = Deadline::in(patience);
   Server* const own = server(deadline);
   if (own == nullptr) return Error{Errc::not_connected, "the server does not answer"};
   return own->run(undoing(change), deadline);
 }
 
-Result<bool> Look::close_opened(Duration patience) {
+Result<bool> Sampler::close_opened(Duration patience) {
   const Deadline deadline = Deadline::in(patience);
   Server* const own = server(deadline);
   if (own == nullptr) return Error{Errc::not_connected, "the server does not answer"};
   return close_opened_replica(*own, settings_, deadline);
 }
 
-Result<void> Look::end_connection(unsigned long id, Duration patience) {
+Result<void> Sampler::end_connection(unsigned long id, Duration patience) {
   const Deadline deadline = Deadline::in(patience);
   Server* const own = server(deadline);
   if (own == nullptr) return Error{Errc::not_connected, "the server does not answer"};
@@ -216,7 +216,7 @@ Result<void> Look::end_connection(unsigned long id, Duration patience) {
 }
 
 /// The server tells this only on an encrypted connection. Its file may already contain a newer certificate.
-Result<std::int64_t> Look::certificate_end(Duration patience) {
+Result<std::int64_t> Sampler::certificate_end(Duration patience) {
   const Deadline deadline = Deadline::in(patience);
   Server* const own = server(deadline);
   if (own == nullptr) return Error{Errc::not_connected, "the server does not answer"};
@@ -236,7 +236,7 @@ Result<std::int64_t> Look::certificate_end(Duration patience) {
   return ::strptime(answer->text(0, "Value").c_str(), "%b %d %H:%M:%S %Y GMT", &end) != nullptr ? ::timegm(&end) : 0;
 }
 
-Result<void> Look::end_streams(Duration patience) {
+Result<void> Sampler::end_streams(Duration patience) {
   const Deadline deadline = Deadline::in(patience);
   Server* const own = server(deadline);
   if (own == nullptr) return Error{Errc::not_connected, "the server does not answer"};
@@ -249,7 +249,7 @@ Result<void> Look::end_streams(Duration patience) {
   return {};
 }
 
-Result<void> Look::bind_right(Duration patience) {
+Result<void> Sampler::bind_right(Duration patience) {
   const Deadline deadline = Deadline::in(patience);
   Server* const own = server(deadline);
   if (own == nullptr) return Error{Errc::not_connected, "the server does not answer"};
@@ -271,7 +271,7 @@ Result<void> write_row(Server& server, const Record& record, Deadline deadline) 
   return server.run(row, deadline);
 }
 
-Result<GtidList> Look::commit_barrier(const Record& record, Deadline deadline) {
+Result<GtidList> Sampler::commit_barrier(const Record& record, Deadline deadline) {
   auto own = Server::connect(settings_, deadline);
   if (!own) return own.error();
   if (const auto written = write_row(*own, record, deadline); !written) return written.error();
@@ -282,7 +282,7 @@ Result<GtidList> Look::commit_barrier(const Record& record, Deadline deadline) {
   return Error{Errc::invalid, fmt::format("the barrier's transaction has no GTID: '{}'", gtid->value())};
 }
 
-Result<PeerAnswer> ask_peer(const Settings& settings, const std::string& host, Deadline deadline) {
+Result<PeerAnswer> ask_peer_state(const Settings& settings, const std::string& host, Deadline deadline) {
   auto connection = sql::Connection::open(settings.peer(host, settings.peer_port()), settings.replication, deadline);
   if (!connection) return connection.error();
   const auto answer = connection->query(

@@ -10,21 +10,21 @@
 #include "agents/kit/agent.hpp"
 #include "agents/mysql/failover/figures.hpp"
 #include "agents/mysql/failover/news.hpp"
-#include "agents/ocf/mysql/look.hpp"
+#include "agents/ocf/mysql/sampler.hpp"
 
 namespace systole::mysql {
 
-class Bulletin {
+class Publisher {
  public:
   /// Both must outlive this object.
-  Bulletin(agents::Call& call, Look& look) : call_(call), look_(look) {}
+  Publisher(agents::Call& call, Sampler& look) : call_(call), sampler_(look) {}
 
   /// Call this after each look at the server, when everything urgent is done.
   void step(const SeenServer& seen, const Record& record, std::optional<Trouble> trouble);
 
  private:
   agents::Call& call_;
-  Look& look_;
+  Sampler& sampler_;
   News news_;
   std::pair<std::string, std::string> copies_;  // the primary and the in-sync replica
   Figures figures_;

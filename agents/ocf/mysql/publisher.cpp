@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See bulletin.hpp.
-#include "agents/ocf/mysql/bulletin.hpp"
+// See publisher.hpp.
+#include "agents/ocf/mysql/publisher.hpp"
 
 #include <ctime>
 
@@ -9,7 +9,7 @@
 
 namespace systole::mysql {
 
-void Bulletin::step(const SeenServer& seen, const Record& record, std::optional<Trouble> trouble) {
+void Publisher::step(const SeenServer& seen, const Record& record, std::optional<Trouble> trouble) {
   constexpr Duration figures_every = 5s, certificate_every = 30s, timeout = 1s;
   if (!agents::crmd_called(call_.environment()) || !seen.answers) return;
   const Time now = boot_time();
@@ -25,7 +25,7 @@ void Bulletin::step(const SeenServer& seen, const Record& record, std::optional<
   figures_.lag_s = to_ms(seen.behind) / 1000;
   if (now >= next_certificate_) {
     next_certificate_ = now + certificate_every;
-    if (const auto end = look_.certificate_end(timeout)) figures_.expires_s = *end;
+    if (const auto end = sampler_.certificate_end(timeout)) figures_.expires_s = *end;
   }
   if (published_ == figures_) return;
   const agents::Attributes attributes(call_.environment());

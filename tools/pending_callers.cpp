@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See lobby.hpp.
-#include "tools/lobby.hpp"
+// See pending_callers.hpp.
+#include "tools/pending_callers.hpp"
 #include "common/clock/clock.hpp"
 
 #include <poll.h>
@@ -22,7 +22,7 @@ constexpr int notes_max = 20;
 }  // namespace
 
 /// Waits for data, a new connection, or the first deadline.
-Result<void> Lobby::wait(Time until) {
+Result<void> PendingCallers::wait(Time until) {
   std::vector<pollfd> all{{listener_.fd(), POLLIN, 0}};
   for (const Caller& caller : callers_) {
     all.push_back({caller.connection.fd(), POLLIN, 0});
@@ -35,14 +35,14 @@ Result<void> Lobby::wait(Time until) {
   return {};
 }
 
-void Lobby::disconnect(Caller& caller, std::string_view why) {
+void PendingCallers::disconnect(Caller& caller, std::string_view why) {
   caller.over = true;
   if (notes_ < notes_max) note_(caller.connection.peer(), why);
   if (++notes_ == notes_max)
     note_(caller.connection.peer(), "further connections without a valid token will not be reported");
 }
 
-void Lobby::make_room() {
+void PendingCallers::make_room() {
   if (callers_.size() < callers_max) return;
   std::map<std::string_view, std::size_t> count;
   for (const Caller& caller : callers_) ++count[caller.connection.peer()];
@@ -51,7 +51,7 @@ void Lobby::make_room() {
   callers_.erase(std::ranges::max_element(callers_, {}, calls));
 }
 
-Result<void> Lobby::let_in() {
+Result<void> PendingCallers::let_in() {
   for (int i = 0; i < accepted_at_once; ++i) {
     auto connection = listener_.accept(boot_time());
     if (!connection) return connection.error();
@@ -65,7 +65,7 @@ Result<void> Lobby::let_in() {
   return {};
 }
 
-std::optional<invite::Request> Lobby::hear(Caller& caller) {
+std::optional<invite::Request> PendingCallers::hear(Caller& caller) {
   if (!caller.spoke) {
     if (boot_time() >= caller.until) disconnect(caller, "did not send a token in time");
     return {};
@@ -86,7 +86,7 @@ std::optional<invite::Request> Lobby::hear(Caller& caller) {
   return {};
 }
 
-Result<std::optional<Lobby::Guest>> Lobby::next(Time until) {
+Result<std::optional<PendingCallers::Guest>> PendingCallers::next(Time until) {
   for (;;) {
     if (const auto done = let_in(); !done) return done.error();
     if (const auto done = wait(until); !done) return done.error();

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See look.hpp.
-#include "agents/ocf/mysql-replication/look.hpp"
+// See observe.hpp.
+#include "agents/ocf/mysql-replication/observe.hpp"
 
 #include <fmt/format.h>
 #include <time.h>

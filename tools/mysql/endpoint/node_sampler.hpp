@@ -15,10 +15,10 @@
 
 namespace systole::endpoint {
 
-class NodeLook {
+class NodeSampler {
  public:
   /// `keeper` must outlive this object. A query takes at most `patience`.
-  NodeLook(ParameterKeeper& keeper, Duration patience) : keeper_(keeper), patience_(patience) {}
+  NodeSampler(ParameterKeeper& keeper, Duration patience) : keeper_(keeper), patience_(patience) {}
 
   /// Must always be called from the same thread.
   Seen look();

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Tests when people get a message.
-#include "tools/alerts/duty.hpp"
+#include "tools/alerts/schedule.hpp"
 
 #include <gtest/gtest.h>
 
@@ -13,9 +13,9 @@ using wire::Happened;
 constexpr Condition well{Health::well, false}, lacking{Health::no_redundancy, false},
     healing{Health::no_redundancy, true};
 
-class DutyTest : public testing::Test {
+class AlertScheduleTest : public testing::Test {
  protected:
-  DutyTest() { happens(1, Happened::told); }
+  AlertScheduleTest() { happens(1, Happened::told); }
 
   void happens(std::int64_t at_s, Happened what, Health health = Health::well, const std::string& why = {}) {
     entries_.push_back({.at_ms = at_s * 1000,
@@ -29,15 +29,15 @@ class DutyTest : public testing::Test {
   /// Looks each second, as the reporter does. Returns the first second at which a message is due; 0: none until then.
   std::int64_t due(std::int64_t from_s, std::int64_t until_s, const Condition& condition) {
     for (std::int64_t now_s = from_s; now_s <= until_s; ++now_s)
-      if (duty_.is_due(entries_, "ann", condition, now_s * 1000)) return now_s;
+      if (schedule_.is_due(entries_, "ann", condition, now_s * 1000)) return now_s;
     return 0;
   }
 
-  Duty duty_;
-  Duty::Entries entries_;
+  AlertSchedule schedule_;
+  AlertSchedule::Entries entries_;
 };
 
-TEST_F(DutyTest, one_message_when_the_incident_is_over) {
+TEST_F(AlertScheduleTest, one_message_when_the_incident_is_over) {
   happens(100, Happened::lost);
   happens(102, Happened::done);
   happens(107, Happened::done);
@@ -46,7 +46,7 @@ TEST_F(DutyTest, one_message_when_the_incident_is_over) {
   EXPECT_EQ(due(117, 1000, well), 0);
 }
 
-TEST_F(DutyTest, a_retry_that_fails_in_a_new_way_is_not_a_new_incident) {
+TEST_F(AlertScheduleTest, a_retry_that_fails_in_a_new_way_is_not_a_new_incident) {
   happens(100, Happened::failed, Health::well, "the server ended");
   happens(110, Happened::told, Health::no_redundancy);
   happens(190, Happened::failed, Health::well, "the disk is full");
@@ -55,18 +55,18 @@ TEST_F(DutyTest, a_retry_that_fails_in_a_new_way_is_not_a_new_incident) {
   EXPECT_EQ(due(400, 500, lacking), 410);
 }
 
-TEST_F(DutyTest, one_that_continues_is_told_after_a_minute) {
+TEST_F(AlertScheduleTest, one_that_continues_is_told_after_a_minute) {
   for (std::int64_t second = 100; second < 300; second += 5) happens(second, Happened::failed);
   EXPECT_EQ(due(100, 300, lacking), 160);
 }
 
-TEST_F(DutyTest, a_cluster_that_repairs_itself_gets_five_minutes) {
+TEST_F(AlertScheduleTest, a_cluster_that_repairs_itself_gets_five_minutes) {
   happens(100, Happened::lost);
   EXPECT_EQ(due(100, 300, healing), 0);
   EXPECT_EQ(due(300, 500, healing), 400);
 }
 
-TEST_F(DutyTest, what_people_did_themselves_is_not_told) {
+TEST_F(AlertScheduleTest, what_people_did_themselves_is_not_told) {
   for (const Happened what : {Happened::configured, Happened::shuts_down, Happened::out_of_service, Happened::done,
                               Happened::in_service, Happened::started, Happened::joined})
     happens(100, what);
@@ -74,20 +74,20 @@ TEST_F(DutyTest, what_people_did_themselves_is_not_told) {
 }
 
 /// A replica may stop without any event, for example if a disk fills up.
-TEST_F(DutyTest, other_health_is_told_without_an_event_and_again_when_it_is_over) {
+TEST_F(AlertScheduleTest, other_health_is_told_without_an_event_and_again_when_it_is_over) {
   EXPECT_EQ(due(100, 200, lacking), 110);
   happens(110, Happened::told, Health::no_redundancy);
   EXPECT_EQ(due(111, 500, lacking), 0);
   EXPECT_EQ(due(500, 600, well), 510);
 }
 
-TEST_F(DutyTest, a_machine_that_was_shut_down_has_five_minutes_to_return) {
+TEST_F(AlertScheduleTest, a_machine_that_was_shut_down_has_five_minutes_to_return) {
   happens(100, Happened::shuts_down);
   happens(103, Happened::lost);
   EXPECT_EQ(due(104, 1000, lacking), 404);
 }
 
-TEST_F(DutyTest, a_short_trouble_while_the_cluster_is_configured_is_not_told) {
+TEST_F(AlertScheduleTest, a_short_trouble_while_the_cluster_is_configured_is_not_told) {
   happens(100, Happened::trouble, Health::well, "no fencing");
   happens(101, Happened::trouble_over, Health::well, "no fencing");
   EXPECT_EQ(due(100, 300, well), 0);
@@ -95,13 +95,13 @@ TEST_F(DutyTest, a_short_trouble_while_the_cluster_is_configured_is_not_told) {
   EXPECT_EQ(due(300, 400, well), 310);
 }
 
-TEST_F(DutyTest, each_recipient_has_its_own_news) {
+TEST_F(AlertScheduleTest, each_recipient_has_its_own_news) {
   happens(100, Happened::lost);
   happens(120, Happened::told);
-  EXPECT_EQ(Duty::informed(entries_, "ann").until_ms, 120'000);
-  EXPECT_EQ(Duty::informed(entries_, "ben").until_ms, 0);
-  EXPECT_FALSE(duty_.is_due(entries_, "ann", well, 200'000));
-  EXPECT_TRUE(duty_.is_due(entries_, "ben", well, 200'000));
+  EXPECT_EQ(AlertSchedule::informed(entries_, "ann").until_ms, 120'000);
+  EXPECT_EQ(AlertSchedule::informed(entries_, "ben").until_ms, 0);
+  EXPECT_FALSE(schedule_.is_due(entries_, "ann", well, 200'000));
+  EXPECT_TRUE(schedule_.is_due(entries_, "ben", well, 200'000));
 }
 
 }  // namespace

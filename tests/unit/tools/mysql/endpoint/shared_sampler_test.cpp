@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Tests that many simultaneous health checks query the database only once.
-#include "tools/mysql/endpoint/shared_look.hpp"
+#include "tools/mysql/endpoint/shared_sampler.hpp"
 #include "common/clock/clock.hpp"
 
 #include <gtest/gtest.h>
@@ -11,7 +11,7 @@
 namespace systole::endpoint {
 namespace {
 
-class SharedLookTest : public testing::Test {
+class SharedSamplerTest : public testing::Test {
  protected:
   void run_until(const std::function<bool()>& done, Duration limit = 5s) {
     const Deadline deadline = Deadline::in(limit);
@@ -24,8 +24,8 @@ class SharedLookTest : public testing::Test {
   boost::asio::io_context context_{1};
 };
 
-TEST_F(SharedLookTest, a_thousand_checks_at_once_cost_one_look) {
-  SharedLook look(
+TEST_F(SharedSamplerTest, a_thousand_checks_at_once_cost_one_look) {
+  SharedSampler look(
       context_, {.fresh = 10s}, [] { return Seen{.node = "n1", .writable = true}; }, [](const Seen&) {});
   unsigned heard = 0;
   for (int i = 0; i < 1000; ++i) look.ask([&](const Seen& seen) { heard += seen.writable ? 1 : 0; });
@@ -35,9 +35,9 @@ TEST_F(SharedLookTest, a_thousand_checks_at_once_cost_one_look) {
   EXPECT_EQ(look.looks(), 1U);
 }
 
-TEST_F(SharedLookTest, what_is_not_fresh_any_more_is_looked_at_again) {
+TEST_F(SharedSamplerTest, what_is_not_fresh_any_more_is_looked_at_again) {
   std::atomic<int> count = 0;
-  SharedLook look(
+  SharedSampler look(
       context_, {.fresh = 0ms}, [&] { return Seen{.node = std::to_string(++count)}; }, [](const Seen&) {});
   std::string heard;
   look.ask([&](const Seen& seen) { heard = seen.node; });
@@ -46,10 +46,10 @@ TEST_F(SharedLookTest, what_is_not_fresh_any_more_is_looked_at_again) {
   run_until([&] { return heard == "2"; });
 }
 
-TEST_F(SharedLookTest, a_look_that_hangs_costs_nobody_more_than_the_patience_and_nobody_begins_another) {
+TEST_F(SharedSamplerTest, a_look_that_hangs_costs_nobody_more_than_the_patience_and_nobody_begins_another) {
   std::promise<void> go_on;
   const std::shared_future<void> may_go_on = go_on.get_future().share();
-  SharedLook look(
+  SharedSampler look(
       context_, {.fresh = 100ms, .patience = 50ms},
       [may_go_on] {
         may_go_on.wait();
@@ -73,9 +73,9 @@ TEST_F(SharedLookTest, a_look_that_hangs_costs_nobody_more_than_the_patience_and
   run_until([&] { return writable; });
 }
 
-TEST_F(SharedLookTest, each_outcome_is_told_once) {
+TEST_F(SharedSamplerTest, each_outcome_is_told_once) {
   int told = 0, heard = 0;
-  SharedLook look(
+  SharedSampler look(
       context_, {.fresh = 10s}, [] { return Seen{.silence = "no"}; },
       [&](const Seen& seen) { told += seen.silence == "no"; });
   for (int i = 0; i < 10; ++i) look.ask([&](const Seen&) { ++heard; });

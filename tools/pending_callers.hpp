@@ -15,11 +15,11 @@
 
 namespace systole::tools {
 
-class Lobby {
+class PendingCallers {
  public:
   /// note(peer, why): a caller was disconnected.
   using Note = std::function<void(std::string_view peer, std::string_view what)>;
-  Lobby(Listener listener, const invite::Token& token, Duration patience, Note note)
+  PendingCallers(Listener listener, const invite::Token& token, Duration patience, Note note)
       : listener_(std::move(listener)), token_(token), patience_(patience), note_(std::move(note)) {}
 
   /// A caller that has the token, and its request.

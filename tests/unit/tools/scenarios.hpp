@@ -12,7 +12,7 @@
 
 namespace systole::tools::test {
 
-struct Scene {
+struct Scenario {
   const char* name;
   int exit_code;  // of `systole status`
   void (*happens)(Shop& shop);
@@ -39,8 +39,8 @@ inline void kill_primary(Shop& shop) {
 }
 
 /// Situations of the database, as the helpers report them.
-inline const std::vector<Scene>& scenes_of_replication() {
-  static const std::vector<Scene> all{
+inline const std::vector<Scenario>& scenarios_of_replication() {
+  static const std::vector<Scenario> all{
       {"the replica is in sync", 0, [](Shop& shop) { shop.record("n2"); }},
       {"after create, before join", 1,
        [](Shop& shop) {
@@ -109,29 +109,29 @@ inline const std::vector<Scene>& scenes_of_replication() {
 }
 
 /// The in-sync replica is alive, but a planned switchover would have to wait.
-inline const std::vector<Scene>& scenes_of_connections() {
-  static const std::vector<Scene> all{{"all connections of the primary are in use", 2,
-                                       [](Shop& shop) {
-                                         shop.record("n2");
-                                         shop.tell("n1", "lineage", "primary 3.7 refuses");
-                                       }},
-                                      {"the in-sync replica has lost its connection, and nothing was written since", 0,
-                                       [](Shop& shop) {
-                                         shop.record("n2");
-                                         shop.tell("n2", "lineage", "replica 3.7");
-                                         shop.tell("n2", "trouble",
-                                                   "network connecting to 192.0.2.1:3307: no answer in time");
-                                       }},
-                                      {"writers wait for the replica", 2, [](Shop& shop) {
-                                         shop.record("n2");
-                                         shop.tell("n1", "lineage", "primary 3.7 stalled");
-                                       }}};
+inline const std::vector<Scenario>& scenarios_of_connections() {
+  static const std::vector<Scenario> all{
+      {"all connections of the primary are in use", 2,
+       [](Shop& shop) {
+         shop.record("n2");
+         shop.tell("n1", "lineage", "primary 3.7 refuses");
+       }},
+      {"the in-sync replica has lost its connection, and nothing was written since", 0,
+       [](Shop& shop) {
+         shop.record("n2");
+         shop.tell("n2", "lineage", "replica 3.7");
+         shop.tell("n2", "trouble", "network connecting to 192.0.2.1:3307: no answer in time");
+       }},
+      {"writers wait for the replica", 2, [](Shop& shop) {
+         shop.record("n2");
+         shop.tell("n1", "lineage", "primary 3.7 stalled");
+       }}};
   return all;
 }
 
 /// Failures from which the cluster recovers by itself, and one from which it cannot.
-inline const std::vector<Scene>& scenes_of_recovery() {
-  static const std::vector<Scene> all{
+inline const std::vector<Scenario>& scenarios_of_recovery() {
+  static const std::vector<Scenario> all{
       {"the replica's server was killed, and was restarted", 0,
        [](Shop& shop) {
          shop.record("n2");
@@ -187,8 +187,8 @@ inline const std::vector<Scene>& scenes_of_recovery() {
   return all;
 }
 
-inline const std::vector<Scene>& scenes_of_resources() {
-  static const std::vector<Scene> all{
+inline const std::vector<Scenario>& scenarios_of_resources() {
+  static const std::vector<Scenario> all{
       {"the database cannot be started on the other node", 1,
        [](Shop& shop) {
          shop.record("-");
@@ -259,8 +259,8 @@ inline const std::vector<Scene>& scenes_of_resources() {
 }
 
 /// What the local node knows of the others, and maintenance.
-inline const std::vector<Scene>& scenes_of_membership() {
-  static const std::vector<Scene> all{
+inline const std::vector<Scenario>& scenarios_of_membership() {
+  static const std::vector<Scenario> all{
       {"the replica takes over, and has many writes to apply first", 2,
        [](Shop& shop) {
          kill_primary(shop);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See duty.hpp.
-#include "tools/alerts/duty.hpp"
+// See schedule.hpp.
+#include "tools/alerts/schedule.hpp"
 
 #include "agents/mysql/failover/takeover.hpp"
 #include "tools/story.hpp"
@@ -51,7 +51,7 @@ bool is_alarm(const ChronicleEntry& entry) {
 }
 
 /// Returns whether the entry is about a resource that had already failed on this node when people were last told.
-bool had_failed(const ChronicleEntry& entry, const Duty::Entries& entries, std::int64_t told_ms) {
+bool had_failed(const ChronicleEntry& entry, const AlertSchedule::Entries& entries, std::int64_t told_ms) {
   if (entry.what != Happened::failed) return false;
   bool failed = false;
   for (const ChronicleEntry& earlier : entries) {
@@ -64,7 +64,7 @@ bool had_failed(const ChronicleEntry& entry, const Duty::Entries& entries, std::
 }
 
 /// While the cluster is configured, some things are missing for a moment.
-bool is_over(const ChronicleEntry& trouble, const Duty::Entries& entries) {
+bool is_over(const ChronicleEntry& trouble, const AlertSchedule::Entries& entries) {
   return trouble.what == Happened::trouble && std::ranges::any_of(entries, [&](const ChronicleEntry& later) {
            return later.what == Happened::trouble_over && later.at_ms >= trouble.at_ms && later.why == trouble.why;
          });
@@ -72,14 +72,14 @@ bool is_over(const ChronicleEntry& trouble, const Duty::Entries& entries) {
 
 }  // namespace
 
-Duty::Entries since(const Duty::Entries& entries, std::int64_t until_ms) {
-  Duty::Entries later;
+AlertSchedule::Entries since(const AlertSchedule::Entries& entries, std::int64_t until_ms) {
+  AlertSchedule::Entries later;
   std::ranges::copy_if(entries, std::back_inserter(later),
                        [&](const ChronicleEntry& entry) { return entry.at_ms > until_ms; });
   return later;
 }
 
-Informed Duty::informed(const Entries& entries, const std::string& recipient) {
+Informed AlertSchedule::informed(const Entries& entries, const std::string& recipient) {
   Informed newest;
   for (const ChronicleEntry& entry : entries)
     if (entry.what == Happened::told && entry.resource == recipient && entry.at_ms >= newest.until_ms)
@@ -87,7 +87,8 @@ Informed Duty::informed(const Entries& entries, const std::string& recipient) {
   return newest;
 }
 
-bool Duty::is_due(const Entries& entries, const std::string& recipient, const Condition& now, std::int64_t now_ms) {
+bool AlertSchedule::is_due(const Entries& entries, const std::string& recipient, const Condition& now,
+                           std::int64_t now_ms) {
   const Informed known = informed(entries, recipient);
   std::optional<std::int64_t> first;
   std::int64_t last = 0;

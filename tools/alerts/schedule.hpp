@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Duty decides when a recipient gets the next message: one for each incident, when it is over or has lasted for a
+// Decides when a recipient gets the next message: one for each incident, when it is over or has lasted for a
 // minute. What a recipient knows is part of the chronicle, so that another node continues where a lost one stopped.
 // Pure.
 #pragma once
@@ -26,7 +26,7 @@ struct Informed {
   Health health = Health::well;
 };
 
-class Duty {
+class AlertSchedule {
  public:
   using Entries = std::vector<wire::ChronicleEntry>;
 
@@ -40,6 +40,6 @@ class Duty {
 };
 
 /// Returns the entries that are newer than that.
-Duty::Entries since(const Duty::Entries& entries, std::int64_t until_ms);
+AlertSchedule::Entries since(const AlertSchedule::Entries& entries, std::int64_t until_ms);
 
 }  // namespace systole::tools

@@ -15,9 +15,9 @@
 
 namespace systole::endpoint {
 
-class SharedLook {
+class SharedSampler {
  public:
-  using Look = std::function<Seen()>;  // runs on the separate thread and may block
+  using Sample = std::function<Seen()>;  // runs on the separate thread and may block
   using Receiver = std::function<void(const Seen&)>;
   struct Rules {
     Duration fresh = 100ms;
@@ -25,7 +25,7 @@ class SharedLook {
   };
 
   /// `told` receives every result. All callbacks run on the thread of `context`; ask() must be called there, too.
-  SharedLook(boost::asio::io_context& context, Rules rules, Look look, Receiver told);
+  SharedSampler(boost::asio::io_context& context, Rules rules, Sample sample, Receiver told);
 
   /// Calls the receiver immediately or later, but always within `patience`.
   void ask(Receiver receiver);
@@ -40,12 +40,12 @@ class SharedLook {
 
   boost::asio::io_context& context_;
   const Rules rules_;
-  const Look look_;
+  const Sample sample_;
   const Receiver told_;
   std::optional<Seen> seen_;
   Time began_{};  // when the current or last query began
   Time seen_at_{};
-  bool looking_ = false;
+  bool sampling_ = false;
   unsigned looks_ = 0;
   std::vector<Receiver> waiting_;
   boost::asio::steady_timer bound_;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Queries the helper's own server over one connection, which stays open. Each look takes at most two statements, and
-// neither waits for a blocked commit. If the answer is late, the connection is closed, and the next look opens a new
+// Queries the helper's own server over one connection, which stays open. Each sample takes at most two statements, and
+// neither waits for a blocked commit. If the answer is late, the connection is closed, and the next sample opens a new
 // one.
 #pragma once
 
@@ -15,25 +15,25 @@
 
 namespace systole::mysql {
 
-class Look {
+class Sampler {
  public:
   /// `settings` must outlive this object.
-  explicit Look(const Settings& settings) : settings_(settings) {}
+  explicit Sampler(const Settings& settings) : settings_(settings) {}
 
   SeenServer at(bool alive, Duration patience);
-  /// Guarded settings that were changed, as of the last look.
+  /// Guarded settings that were changed, as of the last sample.
   const std::vector<Change>& changes() const { return changes_; }
   Result<void> undo(const Change& change, Duration patience);
   /// See opened_replica.hpp.
   Result<bool> close_opened(Duration patience);
-  /// Why the last look that failed was not answered.
+  /// Why the last sample that failed was not answered.
   const std::string& why_not() const { return why_not_; }
-  /// Why replication did not work at the last look; nullopt: no reason was found.
+  /// Why replication did not work at the last sample; nullopt: no reason was found.
   const std::optional<Trouble>& trouble() const { return trouble_; }
   /// The folder of the server's binary logs; "": not known yet.
   const std::string& log_folder() const { return log_folder_; }
 
-  /// The connection whose commit waits for disk space and blocks all others, as of the last look; 0: none.
+  /// The connection whose commit waits for disk space and blocks all others, as of the last sample; 0: none.
   unsigned long waits_for_room() const { return waits_for_room_; }
   /// Returns whether a client on another machine was connected.
   bool has_clients() const { return has_clients_; }
@@ -82,7 +82,7 @@ struct PeerAnswer {
   GtidList applied;
   bool acknowledges = false;  // its receiver acknowledges
 };
-Result<PeerAnswer> ask_peer(const Settings& settings, const std::string& host, Deadline deadline);
+Result<PeerAnswer> ask_peer_state(const Settings& settings, const std::string& host, Deadline deadline);
 
 /// Writes a row to the table systole.lineage, which is created if needed. This row is the first transaction of each
 /// epoch.

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See node_look.hpp.
-#include "tools/mysql/endpoint/node_look.hpp"
+// See node_sampler.hpp.
+#include "tools/mysql/endpoint/node_sampler.hpp"
 
 #include <fmt/format.h>
 
@@ -49,7 +49,7 @@ void read_record(const Parameters& parameters, const agents::Paths& paths, Seen&
 
 }  // namespace
 
-Seen NodeLook::look() {
+Seen NodeSampler::look() {
   const Deadline deadline = Deadline::in(patience_);
   Seen seen;
   const auto known = keeper_.known();
@@ -81,7 +81,7 @@ Seen NodeLook::look() {
   return seen;
 }
 
-Result<void> NodeLook::ask(const mysql::Settings& settings, Seen& seen, Deadline deadline) {
+Result<void> NodeSampler::ask(const mysql::Settings& settings, Seen& seen, Deadline deadline) {
   if (!server_) {
     auto opened = mysql::Server::connect(settings, deadline);
     if (!opened) return opened.error();
@@ -108,7 +108,7 @@ Result<void> NodeLook::ask(const mysql::Settings& settings, Seen& seen, Deadline
   return {};
 }
 
-Result<void> NodeLook::ask_stream(Seen& seen, Deadline deadline) {
+Result<void> NodeSampler::ask_stream(Seen& seen, Deadline deadline) {
   const auto status = server_->replication(deadline);
   if (!status) return status.error();
   if (!*status) return {};
@@ -142,7 +142,7 @@ Result<void> NodeLook::ask_stream(Seen& seen, Deadline deadline) {
   return {};
 }
 
-void NodeLook::ask_beat(Stream& stream, Deadline deadline) {
+void NodeSampler::ask_beat(Stream& stream, Deadline deadline) {
   if (boot_time() < no_beat_until_) return;
   const auto answer = server_->ask("SELECT MAX(ts) FROM systole.heartbeat", deadline);
   timespec wall{};
@@ -155,7 +155,7 @@ void NodeLook::ask_beat(Stream& stream, Deadline deadline) {
   stream.beat_age_ms = beat_.see(*row_us, std::int64_t{wall.tv_sec} * 1'000'000 + wall.tv_nsec / 1000, boot_time());
 }
 
-void NodeLook::note_silence(Seen& seen, const Error& error) {
+void NodeSampler::note_silence(Seen& seen, const Error& error) {
   server_.reset();
   keeper_.doubt();
   seen.silence = words_of(error, parameters_->settings, patience_);
@@ -164,7 +164,7 @@ void NodeLook::note_silence(Seen& seen, const Error& error) {
   seen.stream.reset();
 }
 
-void NodeLook::note_role(Seen& seen) {
+void NodeSampler::note_role(Seen& seen) {
   const std::string role(role_of(seen));
   if (role != role_) {
     role_ = role;

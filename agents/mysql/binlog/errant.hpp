@@ -25,7 +25,7 @@ using TableName = std::pair<std::string, std::string>;  // schema, table
 /// Returns the table of a Table_map event; nullopt if the event is damaged.
 std::optional<TableName> table_of(const LogEvent& event);
 
-struct TailTransaction {
+struct ErrantTransaction {
   Gtid gtid;
   std::uint32_t time_s = 0;        // since 1970
   std::uint32_t thread = 0;        // the client's connection; 0: unknown (the log has it only for statements)
@@ -33,19 +33,19 @@ struct TailTransaction {
   std::vector<std::string> sql{};  // the client's statements, as far as the log has them
 };
 
-struct Tail {
-  GtidList base = {};                              // the last common position
-  std::optional<LogPlace> begin = {};              // where its first transaction begins; nullopt: there is no tail
-  std::vector<TailTransaction> transactions = {};  // in their order
-  std::string obstacle = {};                       // why undoing the row changes is not enough; "": it is
+struct ErrantTransactions {
+  GtidList base = {};                                // the last common position
+  std::optional<LogPlace> begin = {};                // where its first transaction begins; nullopt: there is no tail
+  std::vector<ErrantTransaction> transactions = {};  // in their order
+  std::string obstacle = {};                         // why undoing the row changes is not enough; "": it is
   std::set<TableName> tables() const;
 };
 
 /// `files` are this server's binary logs, oldest first. `primary` is its gtid_binlog_state with its gtid_slave_pos.
 /// Errors: not_found: the logs do not reach back to where the histories part; corrupt or invalid: a file is not a
 /// binary log, or is encrypted.
-Result<Tail> scan_tail(std::span<const LogFile> files, const GtidList& primary);
+Result<ErrantTransactions> find_errant(std::span<const LogFile> files, const GtidList& primary);
 /// The same for relay logs: finds what was received and the primary does not have. `obstacle` has no meaning here.
-Result<Tail> scan_received(std::span<const LogFile> files, const GtidList& primary);
+Result<ErrantTransactions> scan_received(std::span<const LogFile> files, const GtidList& primary);
 
 }  // namespace systole::mysql
