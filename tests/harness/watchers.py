@@ -105,7 +105,7 @@ class Story:
 
 
 class OnItsOwn(Story):
-    def test_a_the_cluster_takes_the_example_and_the_replica_is_set_up(self):
+    def test_a_the_example_is_accepted_and_sets_up_the_replica(self):
         cluster = self.cluster
         for node in cluster.names:
             cluster.begin_server(node)
@@ -129,7 +129,7 @@ class OnItsOwn(Story):
     def test_c_lag_takes_the_readers_and_gives_them_back(self):
         self.lag_takes_the_readers_and_gives_them_back("n1")
 
-    def test_d_an_error_takes_the_readers_at_once_until_a_person_has_repaired_it(self):
+    def test_d_an_error_removes_the_readers_until_it_is_repaired(self):
         cluster = self.cluster
         cluster.sql("n2", "SET sql_log_bin=0; " + ROW.format(424242, 1))
         cluster.sql("n1", ROW.format(424242, 2))
@@ -142,7 +142,7 @@ class OnItsOwn(Story):
         self.reads("n2", "1")
         self.parted()
 
-    def test_e_a_replica_whose_server_died_serves_again_when_init_has_started_it(self):
+    def test_e_a_crashed_replica_serves_again_after_its_restart(self):
         cluster = self.cluster
         cluster.at("n2", "kill", "-9", cluster.at("n2", "cat", "/run/mysqld/mysqld.pid").stdout.strip())
         cluster.children.pop("server-n2").wait(20)
@@ -189,7 +189,7 @@ class BesideTheDatabase(Story):
     def test_b_lag_takes_the_readers_and_gives_them_back(self):
         self.lag_takes_the_readers_and_gives_them_back(self.primary())
 
-    def test_c_the_heartbeat_goes_with_the_primary_and_puts_nothing_into_a_replica(self):
+    def test_c_the_heartbeat_writer_follows_the_primary(self):
         cluster = self.cluster
         for _ in range(2):
             primary = self.primary()

@@ -131,7 +131,7 @@ def program_named(name):
 
 
 class Pages(unittest.TestCase):
-    def test_every_program_has_a_page_that_names_its_options_and_no_others(self):
+    def test_every_programs_page_lists_exactly_its_options(self):
         for program in PROGRAMS:
             name = os.path.basename(program)
             with self.subTest(name):
@@ -144,7 +144,7 @@ class Pages(unittest.TestCase):
         self.assertGreater(len(keys_in_source()["totem"]), 5, "the source's tables were not found")
         self.assertEqual([], faults_of_keys(page_text("systole-cluster.conf.5")))
 
-    def test_man_shows_every_page_without_a_warning_and_its_sections_are_in_order(self):
+    def test_pages_render_without_warnings_and_have_ordered_sections(self):
         for source in sorted((ROOT / PAGES_FOLDER).glob("*.scd")):
             with self.subTest(source.name):
                 text = source.read_text()
@@ -188,7 +188,7 @@ class Completion(unittest.TestCase):
 
 
 class FaultsAreFound(unittest.TestCase):
-    def test_an_option_that_is_missing_in_a_page_or_too_much(self):
+    def test_a_missing_or_extra_option_in_a_page(self):
         page, said = page_text("crm_node.8"), help_of(program_named("crm_node"))
         self.assertEqual(["crm_node: --list is in --help but not in the page"],
                          faults_of_program("crm_node", said, page.replace("*--list*\n\t", "\n\t")))
@@ -207,7 +207,7 @@ class FaultsAreFound(unittest.TestCase):
         self.assertEqual(["quorum: wait_for_all is read but not in the page"],
                          faults_of_keys(page.replace("*wait_for_all:*", "wait_for_all:")))
 
-    def test_a_page_with_the_fault_of_its_own(self):
+    def test_a_page_with_a_syntax_error(self):
         self.assertNotEqual("", complaints("a(8)\n\n### NAME\n"))
         self.assertIn("XYZ", complaints_of_man(".TH a 8\n.SH NAME\na \\- b\n.XYZ c\n"))
 

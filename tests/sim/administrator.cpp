@@ -74,7 +74,7 @@ void World::remove_node() {
 /// it.
 void World::careless_reload(Node& node) {
   if (plan_.mode != membership::Mode::majority || node.list.size() < 3 || node.id == plan_.witness) return;
-  tell(fmt::format("somebody on node {} reloads a list of this node alone", node.id.value));
+  tell(fmt::format("an administrator on node {} reloads a list with only this node", node.id.value));
   feed(node, Reload{members_of({node.id})});
 }
 

@@ -207,7 +207,7 @@ std::map<std::string, Wanted> all_wanted(const cib::Configuration& configuration
 std::string World::not_as_configured() const {
   const auto leader =
       std::ranges::find_if(nodes_, [](const Node& each) { return each.machine && each.machine->membership().leads(); });
-  if (leader == nodes_.end()) return "nobody leads";
+  if (leader == nodes_.end()) return "there is no leader";
   const auto configuration = cib::parse_configuration(leader->machine->replica().head().document);
   if (!configuration) return "the configuration cannot be read: " + configuration.error().what;
   const auto wanted = all_wanted(*configuration);
@@ -273,7 +273,7 @@ void World::finish_edits() {
   tell("--- at rest, " + (difference.empty() ? "as configured" : difference));
   editor_->agents_fail = false;
   Node* node = leader();
-  if (node == nullptr) return judge_.broken("nobody leads the edited cluster");
+  if (node == nullptr) return judge_.broken("the edited cluster has no leader");
   // A resource that still runs but should not, or with an old definition, could not be stopped or waits for another
   // member of its group. The leader must report that.
   const std::string problems = node->machine->problems({local(*node), 1'000'000});

@@ -62,7 +62,7 @@ void World::misfortune() {
     case 12:
       return slow_disk(node);
     case 13:
-      tell("somebody plays old packets back");
+      tell("an attacker replays old packets");
       return replay_old_packets(now_ + plan_.deadtime * 3);
     case 14:
       if (dice_.chance(1, 2)) return power_cut();

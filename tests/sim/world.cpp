@@ -199,7 +199,7 @@ std::string World::why_not_settled() const {
     if (!is_confirmed(leader)) return "its leader is not confirmed by a majority";
     return leader.machine->settled() ? "all resources are in place" : "its leader has not done yet";
   }
-  return "nobody leads";
+  return "there is no leader";
 }
 
 /// Ends the faults. Within a time limit there must be one leader that all nodes agree with, and a write must succeed.

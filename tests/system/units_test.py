@@ -73,7 +73,7 @@ class Units(unittest.TestCase):
                                  self.call("stop", unit)))
         self.assertEqual(self.call("start", unit), (0, ""))
 
-    def test_starts_looks_and_stops_as_often_as_it_is_told_to(self):
+    def test_start_and_stop_are_idempotent(self):
         self.assertEqual(self.call("monitor", "sound")[0], 7)
         for _ in range(2):
             self.started("sound")
@@ -90,13 +90,13 @@ class Units(unittest.TestCase):
         code, why = self.call("monitor", "sound")
         self.assertEqual((code, why), (7, "sound.service is failed (signal); see: systemctl status sound.service"))
 
-    def test_nor_what_somebody_else_started_once_it_was_seen(self):
+    def test_once_monitored_a_unit_started_by_hand_is_not_restarted(self):
         system.run("systemctl", "start", "sound")
         self.assertEqual(self.call("monitor", "sound"), (0, ""))
         self.addCleanup(self.call, "stop", "sound")
         self.assertEqual(show("sound", "Restart"), ["no"])
 
-    def test_a_unit_known_by_an_alias_and_enabled_is_the_same_and_warned_of(self):
+    def test_a_unit_alias_is_resolved_and_enabled_units_cause_warnings(self):
         system.run("systemctl", "enable", "wanted")
         self.addCleanup(system.run, "systemctl", "disable", "wanted")
         self.started("alias")
@@ -123,7 +123,7 @@ class Units(unittest.TestCase):
         self.assertEqual(self.call("start", "sound"),
                          (5, "sound.service is masked on this machine: systemctl unmask sound.service"))
 
-    def test_a_start_lasts_until_the_unit_says_that_it_is_ready(self):
+    def test_a_start_lasts_until_the_unit_is_ready(self):
         begun = time.monotonic()
         self.started("slow")
         self.assertGreater(time.monotonic() - begun, 0.6)
@@ -239,7 +239,7 @@ class WithCluster(unittest.TestCase):
         print(f"restarted after {took:.2f} s ", end="", file=sys.stderr)
         self.assertLess(took, 3, "only the watch can notice this early: the monitor interval is 30 s")
 
-    def test_the_end_of_the_lease_ends_the_unit_for_everybody(self):
+    def test_lease_expiry_stops_the_unit_and_blocks_manual_starts(self):
         daemon = show("systole", "MainPID")[0]
         system.run("kill", "-STOP", daemon)
         try:
@@ -253,7 +253,7 @@ class WithCluster(unittest.TestCase):
             system.run("kill", "-CONT", daemon)
         wait_until(self.runs, PATIENCE, "the cluster to start the unit again", state=last_messages)
 
-    def test_the_end_of_the_service_waits_for_no_order(self):
+    def test_stopping_systole_stops_the_unit_without_delay(self):
         begun = time.monotonic()
         system.run("systemctl", "stop", "systole")
         self.assertLess(time.monotonic() - begun, 5, system.journal("-u", "systole")[-2000:])
@@ -261,7 +261,7 @@ class WithCluster(unittest.TestCase):
         system.run("systemctl", "start", "systole")
         wait_until(self.runs, PATIENCE, "the cluster to start the unit again", state=last_messages)
 
-    def test_when_the_machine_is_switched_off_the_cluster_stops_it_first(self):
+    def test_when_powering_off_the_unit_stops_before_crmd_exits(self):
         system.write("/etc/systemd/system/sound.service.d/seen.conf",
                      f"[Service]\nExecStopPost=/bin/sh -c 'systemctl is-active systole >{SEEN}/systole'\n")
         system.run("systemctl", "daemon-reload")

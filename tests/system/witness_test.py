@@ -52,7 +52,7 @@ class Witness(unittest.TestCase):
                    state=lambda: self.node.run("systole", "status", check=False).stdout
                    + self.witness.journal("-u", "systole*")[-3000:])
 
-    def test_a_it_joins_and_starts_by_what_it_is_told(self):
+    def test_a_it_joins_and_starts_with_the_printed_commands(self):
         self.node.run("systole", "init", "--name", "shop", "--address", "192.0.2.1")
         inviting = subprocess.Popen(self.node.command("systole", "invite", "--witness"), stdout=subprocess.PIPE,
                                     text=True)

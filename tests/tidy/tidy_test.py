@@ -132,7 +132,7 @@ class Tree(unittest.TestCase):
         self.assertEqual(table["crmd/main"][0], ["all"])
         self.assertIn("libxml2", table["cib/xml"][1])
 
-    def test_a_tree_with_a_breach_is_found_and_one_without_a_table_too(self):
+    def test_violations_and_a_missing_table_are_both_reported(self):
         with tempfile.TemporaryDirectory() as folder:
             root = pathlib.Path(folder)
             (root / "docs").mkdir()

@@ -82,7 +82,7 @@ class Conformance(unittest.TestCase):
 
     @unittest.skipUnless(shutil.which("xmllint"), "xmllint (Debian package libxml2-utils) is not installed")
     @of_each
-    def test_the_meta_data_is_valid_by_its_own_dtd_and_by_pcs_schema(self, agent):
+    def test_meta_data_is_valid_against_its_dtd_and_pcs_schema(self, agent):
         checks = [["--valid"]] + ([["--relaxng", SCHEMA]] if os.path.exists(SCHEMA) else [])
         for check in checks:
             linted = run("xmllint", "--noout", *check, "-", input=self.meta_data(agent))
@@ -144,9 +144,9 @@ class Conformance(unittest.TestCase):
 
     # --- unprivileged users, and processes that are started ---
 
-    @unittest.skipUnless(is_root() and shutil.which("setpriv"), "needs root, to be nobody")
+    @unittest.skipUnless(is_root() and shutil.which("setpriv"), "needs root, to run as user nobody")
     @of_each
-    def test_nobody_may_ask_for_meta_data_and_validation(self, agent):
+    def test_unprivileged_users_can_run_meta_data_and_validate_all(self, agent):
         asked = run(*NOBODY, agent, "meta-data", env={})
         self.assertEqual((asked.returncode, asked.stdout), (0, self.meta_data(agent)))
         if os.path.basename(agent) == "mysql":
@@ -193,13 +193,13 @@ class Conformance(unittest.TestCase):
     # --- actions ---
 
     @of_each
-    def test_no_action_and_an_unknown_one_have_codes_of_their_own(self, agent):
+    def test_missing_and_unknown_actions_have_distinct_exit_codes(self, agent):
         self.assertEqual(run(agent, env={}).returncode, 2)
         asked = run(agent, "no-such-action", env=self.environment(agent))
         self.assertEqual(asked.returncode, 3)
         self.assertIn("ocf-exit-reason:", asked.stderr)
 
-    def test_dummy_outlives_its_timeout_and_sigterm_for_tests_of_the_manager(self):
+    def test_dummy_ignores_its_timeout_and_sigterm(self):
         env = {**self.environment("Dummy"), "OCF_RESKEY_CRM_meta_timeout": "300",
                "OCF_RESKEY_state": f"{self.folder}/d"}
         self.assertEqual(run(f"{FOLDER}/Dummy", "start", env=env).returncode, 0)

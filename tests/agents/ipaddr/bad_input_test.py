@@ -82,7 +82,7 @@ class BadInput(Case):
         os.makedirs(folder, exist_ok=True)
         return ["unshare", "--mount", "sh", "-c", f'mount -t tmpfs -o {options} none {folder} && exec "$@"', "sh"]
 
-    def test_a_state_folder_that_takes_nothing_costs_the_helper_but_not_the_address(self):
+    def test_an_unwritable_state_folder_does_not_affect_the_address(self):
         for name, options in (("read-only", "ro"), ("full", "size=4k,nr_inodes=1")):
             with self.subTest(folder=name):
                 self.assertEqual(self.run_agent("start", {}, self.read_only(options)), 0)

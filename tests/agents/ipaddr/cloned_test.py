@@ -61,7 +61,7 @@ class Cloned(Case):
 
     # --- what clients see ---
 
-    def test_each_connection_is_answered_by_one_node_and_both_have_a_share(self):
+    def test_both_nodes_serve_and_each_connection_gets_one_answer(self):
         self.both()
         seen = self.clients()
         self.assertEqual((sum(seen["by"].values()), seen["silent"], seen["doubled"]), (COUNT, 0, 0), seen)
@@ -83,7 +83,7 @@ class Cloned(Case):
         self.stop("a", 0)
         seen = self.clients()
         self.assertEqual(set(seen["by"]), {"b"})
-        self.assertGreater(seen["silent"], 0, "nobody has the share of a")
+        self.assertGreater(seen["silent"], 0, "no node serves the share of a")
         self.start("b", 0)
         self.assertEqual(self.clients(), {"by": {"b": COUNT}, "silent": 0, "doubled": 0})
         self.assertEqual((self.clone("b", "monitor", 0), self.clone("b", "monitor", 1)), (0, 0), self.last.stderr)
@@ -94,7 +94,7 @@ class Cloned(Case):
         seen = self.clients()
         self.assertEqual((set(seen["by"]), seen["silent"], seen["doubled"]), ({"a", "b"}, 0, 0), seen)
 
-    def test_connections_of_a_share_that_moves_are_reset_and_the_others_stay(self):
+    def test_moving_a_share_resets_only_its_own_connections(self):
         self.start("a", 0)
         self.start("a", 1)
         self.part("a", "serve", "a", VIP)
@@ -156,7 +156,7 @@ class Cloned(Case):
 
     # --- the life of an instance ---
 
-    def test_start_and_stop_work_as_often_as_asked_and_leave_nothing(self):
+    def test_start_and_stop_are_idempotent_and_leave_nothing_behind(self):
         self.assertEqual(self.clone("a", "probe", 0), 7)
         self.stop("a", 0)
         for _ in range(2):
@@ -175,7 +175,7 @@ class Cloned(Case):
             self.assertEqual((self.clone("a", "probe", 0), self.clone("a", "monitor", 1)), (7, 7))
         self.assert_nothing_left("a")
 
-    def test_instances_that_start_and_stop_at_the_same_time_do_not_lose_each_other(self):
+    def test_concurrent_starts_and_stops_of_instances_do_not_interfere(self):
         def all_at_once(action):
             command = ["ip", "netns", "exec", self.net.name("a"), self.AGENT, action]
             running = [subprocess.Popen(command, stderr=subprocess.PIPE, text=True, env=self.environment(
@@ -201,7 +201,7 @@ class Cloned(Case):
             self.stop("client", number, **inside)
         self.assert_nothing_left("a")
 
-    def test_a_part_that_is_missing_fails_the_monitor_and_a_start_repairs_it(self):
+    def test_monitor_detects_a_missing_part_and_start_repairs_it(self):
         self.start("a", 0)
         for what, harm in {
                 "all rules": lambda: self.nft("a", "flush", "ruleset"),
@@ -232,7 +232,7 @@ class Cloned(Case):
                 self.stop("a", 1)
                 self.assert_nothing_left("a")
 
-    def test_watch_tells_at_once_when_somebody_flushes_the_rules(self):
+    def test_watch_fails_immediately_when_the_rules_are_flushed(self):
         self.start("a", 0)
         env = self.environment("a", {"clone": 0, "clone_max": 2, "globally_unique": "true"}, {})
         watch = subprocess.Popen(["ip", "netns", "exec", self.net.name("a"), self.AGENT, "watch"], env=env, text=True,
@@ -274,7 +274,7 @@ class Cloned(Case):
         self.assertEqual(self.nft("a", "list", "tables"), "")
         self.assertIsNone(self.helper("a"))
 
-    def test_a_start_that_runs_out_of_time_takes_its_rules_back(self):
+    def test_a_start_that_times_out_removes_its_rules(self):
         nft = shutil.which("nft")
         with open(f"{self.folder}/nft", "w") as file:
             file.write(f'#!/bin/sh\n{nft} "$@" || exit\ncase "$1" in *"add chain"*) sleep 30;; esac\n')

@@ -180,7 +180,7 @@ class Codes(Case):
             with self.subTest(situation=situation.name):
                 self.assertEqual(found, {"ours": situation.codes, "theirs": theirs})
 
-    def test_what_is_not_an_action_has_the_codes_of_the_standard(self):
+    def test_unsupported_and_informational_actions_return_the_standard_codes(self):
         situation = SITUATIONS[0]
         for action, theirs in (("promote", 3), ("notify", 3), ("", 3)):
             with self.subTest(action=action):

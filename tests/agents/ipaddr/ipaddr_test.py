@@ -20,7 +20,7 @@ from harness.waiting import wait_until
 class IPaddr(Case):
     # --- the life of an address ---
 
-    def test_an_address_starts_runs_and_stops_each_as_often_as_asked(self):
+    def test_start_and_stop_are_idempotent(self):
         self.assertEqual(self.agent("a", "monitor"), 7)
         self.assertEqual(self.monitor("a"), 7)
         for _ in range(2):
@@ -76,7 +76,7 @@ class IPaddr(Case):
         self.assertEqual(self.net.run("a", [self.AGENT]).returncode, 2)
         self.assertEqual(self.agent("a", "usage"), 0)
 
-    def test_people_without_privileges_may_ask_but_not_change(self):
+    def test_unprivileged_users_can_query_but_not_start(self):
         self.assertEqual(self.agent("a", "meta-data", nobody=True), 0)
         self.assertIn('<resource-agent name="IPaddr"', self.last.stdout)
         self.assertEqual(self.agent("a", "validate-all", nobody=True), 0, self.last.stderr)
@@ -84,7 +84,7 @@ class IPaddr(Case):
         self.assertEqual(self.agent("a", "start", nobody=True), 4)
         self.assertNotIn(VIP, self.net.addresses("a"))
 
-    def test_a_dead_link_counts_as_not_running_and_refuses_a_start(self):
+    def test_a_dead_link_means_not_running_and_prevents_start(self):
         self.assertEqual(self.agent("a", "start"), 0)
         self.net.cable("a", "down")
         self.assertEqual(self.monitor("a"), 7)
@@ -94,12 +94,12 @@ class IPaddr(Case):
         self.assertEqual(self.agent("a", "start"), 5)
         self.assertNotIn(VIP, self.net.addresses("a"))
 
-    def test_an_interface_that_somebody_took_down_is_brought_up(self):
+    def test_start_brings_up_an_interface_that_is_down(self):
         self.net.ip(self.net.name("a"), "link", "set", "eth0", "down")
         self.assertEqual(self.agent("a", "start", nic="eth0", cidr_netmask="24"), 0, self.last.stderr)
         self.assertEqual(self.monitor("a"), 0)
 
-    def test_stop_takes_only_its_own_address_though_others_depend_on_it(self):
+    def test_stopping_a_primary_address_keeps_its_secondary_addresses(self):
         sysctl = "/proc/sys/net/ipv4/conf/eth0/promote_secondaries"
         self.net.run("a", ["sh", "-c", f"echo 0 >{sysctl}"])
         first, second = {"ip": "10.88.0.1"}, {"ip": "10.88.0.2"}
@@ -164,7 +164,7 @@ class IPaddr(Case):
         wait_until(lambda: self.helper("a") is None, 1, "the helper to end")
         self.assertEqual(os.listdir(f"{self.folder}/a"), [])
 
-    def test_a_monitor_starts_a_missing_helper_again_and_a_probe_does_not(self):
+    def test_monitor_restarts_a_missing_helper_but_probe_does_not(self):
         self.assertEqual(self.agent("a", "start"), 0)
         os.kill(self.helper("a"), signal.SIGKILL)
         wait_until(lambda: self.helper("a") is None, 1, "the helper to end")
@@ -173,7 +173,7 @@ class IPaddr(Case):
         self.assertEqual(self.monitor("a"), 0)
         self.assertIsNotNone(self.helper("a"))
 
-    def test_the_helper_never_announces_an_address_that_somebody_took_away(self):
+    def test_the_helper_never_announces_a_removed_address(self):
         self.assertEqual(self.agent("a", "start"), 0)
         self.net.ip(self.net.name("a"), "addr", "del", f"{VIP}/24", "dev", "eth0")
         ear = self.part("client", "sniff", 1.3, VIP)
@@ -198,7 +198,7 @@ class IPaddr(Case):
         begin_on_b()
         return self.net.begin("client", "reach", VIP, "b", 2).stdout.readline().strip()
 
-    def test_a_client_with_a_stale_neighbour_table_reaches_the_new_owner_at_once(self):
+    def test_clients_with_stale_neighbour_entries_reach_the_new_owner_immediately(self):
         took = self.take_over(lambda: self.assertEqual(self.agent("b", "start"), 0))
         self.assertNotEqual(took, "never")
         self.assertLess(float(took), 0.5)

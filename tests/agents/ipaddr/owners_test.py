@@ -24,7 +24,7 @@ STRANGER = "02:00:00:00:00:99"
 class Takeover(Case):
     """Tests for IPv6 what ipaddr_test.py tests for IPv4."""
 
-    def test_an_ipv6_address_starts_runs_and_stops_each_as_often_as_asked(self):
+    def test_ipv6_start_and_stop_are_idempotent(self):
         address = {"ip": "2001:DB8:77:0::100"}  # any notation is accepted
         self.assertEqual(self.agent("a", "monitor", **address), 7)
         for _ in range(2):
@@ -63,7 +63,7 @@ class Takeover(Case):
         begin_on_b()
         return self.net.begin("client", "reach", VIP6, "b", 2).stdout.readline().strip()
 
-    def test_an_ipv6_client_with_a_stale_table_reaches_the_new_owner_at_once(self):
+    def test_ipv6_clients_with_stale_entries_reach_the_new_owner_immediately(self):
         took = self.take_over(lambda: self.assertEqual(self.agent("b", "start", ip=VIP6), 0))
         self.assertNotEqual(took, "never")
         self.assertLess(float(took), 0.5)
@@ -80,7 +80,7 @@ class Takeover(Case):
         self.assertEqual(self.agent("a", "stop", ip=VIP6), 0)
         self.assertEqual(client.stdout.readline().split()[0], "reset")
 
-    def test_known_neighbours_are_told_alone_too(self):
+    def test_known_neighbours_also_get_a_unicast_announcement(self):
         for ip in BOTH:
             with self.subTest(ip=ip):
                 self.net.run("a", ["ping", "-c1", "-W1", "10.77.0.3" if ip == VIP else "2001:db8:77::3"])
@@ -95,7 +95,7 @@ class SecondOwner(Case):
         length = ("64", "nodad") if ":" in ip else ("24",)
         self.net.ip(self.net.name(host), "addr", "add", f"{ip}/{length[0]}", "dev", "eth0", *length[1:])
 
-    def test_one_that_is_there_already_is_found_after_the_start(self):
+    def test_an_existing_owner_is_detected_after_the_start(self):
         for ip in BOTH:
             with self.subTest(ip=ip):
                 self.take_by_hand("b", ip)
@@ -106,7 +106,7 @@ class SecondOwner(Case):
                 self.assertEqual(self.monitor("a", ip=ip), 190)
                 self.assertIn(self.net.mac("b"), self.last.stderr)
 
-    def test_one_that_comes_later_is_found_by_what_it_says(self):
+    def test_a_later_owner_is_detected_by_its_announcements(self):
         for ip in BOTH:
             with self.subTest(ip=ip):
                 self.assertEqual(self.agent("a", "start", ip=ip), 0)
@@ -117,7 +117,7 @@ class SecondOwner(Case):
                 self.assertEqual(self.monitor("a", ip=ip), 190)
                 self.assertEqual(self.monitor("b", ip=ip), 0)  # b was told not to check
 
-    def test_one_that_is_only_claimed_changes_nothing_and_neighbours_learn_the_truth(self):
+    def test_a_forged_claim_is_corrected_and_causes_no_conflict(self):
         self.assertEqual(self.agent("a", "start", arp_count=1), 0, self.last.stderr)
         time.sleep(0.3)  # the helper's own queries are over
         ear = self.part("b", "sniff", 1.0, VIP)
@@ -129,7 +129,7 @@ class SecondOwner(Case):
         self.assertIn("020000000099", said)
         self.assertIn(self.net.mac("a").replace(":", ""), said)
 
-    def test_before_refuses_to_take_what_somebody_has_and_leaves_nothing_behind(self):
+    def test_check_before_start_refuses_a_used_address_without_leftovers(self):
         for ip in BOTH:
             with self.subTest(ip=ip):
                 self.take_by_hand("b", ip)
@@ -147,7 +147,7 @@ class SecondOwner(Case):
                     self.assertEqual(forger.wait(timeout=5), 0)
                     self.assertEqual(self.agent("a", "stop", ip=ip), 0)
 
-    def test_before_is_not_stopped_by_a_machine_that_never_ends_probing(self):
+    def test_check_before_start_ignores_a_machine_that_probes_forever(self):
         for ip in BOTH:
             with self.subTest(ip=ip):
                 self.part("client", "forge", "probe", STRANGER, ip, 100)
@@ -169,7 +169,7 @@ class SecondOwner(Case):
         self.assertEqual(len(owners), 1)
         self.assertEqual(self.agent(owners[0], "stop", ip=ip), 0)
 
-    def test_only_one_of_two_machines_that_check_at_the_same_time_takes_it(self):
+    def test_only_one_of_two_simultaneous_starts_takes_the_address(self):
         for ip in BOTH:
             for pause in (0, 0.03, 0.08, 0.15):
                 with self.subTest(ip=ip, pause=pause):
@@ -195,13 +195,13 @@ class SecondOwner(Case):
                 self.assertGreater(took, 0.2)  # it waited for answers
                 self.assertLess(took, 0.7)
 
-    def test_off_does_not_look(self):
+    def test_conflict_check_off_detects_nothing(self):
         self.take_by_hand("b", VIP)
         self.assertEqual(self.agent("a", "start", conflict_check="off"), 0)
         time.sleep(0.4)
         self.assertEqual(self.monitor("a", conflict_check="off"), 0)
 
-    def test_a_machine_is_not_a_second_owner_of_its_own(self):
+    def test_another_local_interface_is_not_a_second_owner(self):
         net = self.net.name("a")
         self.net.ip(net, "link", "add", "eth1", "link", "eth0", "type", "macvlan", "mode", "bridge")
         self.net.ip(net, "link", "set", "eth1", "up")
@@ -209,7 +209,7 @@ class SecondOwner(Case):
         time.sleep(0.3)
         self.assertEqual(self.monitor("a"), 0, self.last.stderr)
 
-    def test_what_the_kernel_found_to_be_a_duplicate_is_a_failure(self):
+    def test_monitor_fails_when_the_kernel_detects_a_duplicate_address(self):
         self.take_by_hand("b", VIP6)
         self.net.ip(self.net.name("a"), "addr", "add", f"{VIP6}/64", "dev", "eth0")
         wait_until(lambda: self.net.addresses("a")[VIP6].get("dadfailed"), 3, "the kernel to find the duplicate")
@@ -219,7 +219,7 @@ class SecondOwner(Case):
         self.assertEqual(self.agent("a", "start", ip=VIP6), 0)  # the duplicate is replaced
         self.assertEqual(self.monitor("a", ip=VIP6), 0, self.last.stderr)
 
-    def test_optimistic_asks_the_kernel_to_look_where_it_can(self):
+    def test_optimistic_uses_the_kernels_duplicate_detection_if_enabled(self):
         name = "/proc/sys/net/ipv6/conf/eth0/optimistic_dad"
         self.assertEqual(self.agent("a", "start", ip=VIP6, optimistic="yes"), 0)
         self.assertIn(f"needs 1 in '{name}'", self.last.stderr)
@@ -309,7 +309,7 @@ class Reporting(Case):
         time.sleep(0.3)
         self.assertEqual(self.told(), ["--fail -r vip -N a"])
 
-    def test_a_fault_inside_a_namespace_is_told_outside_of_it_where_the_manager_is(self):
+    def test_a_fault_inside_a_namespace_is_reported_from_outside(self):
         self.manager("true")
         inside = self.net.room("inside", "10.77.0.9/24")
         self.assertEqual(self.agent("a", "start", network_namespace=inside), 0, self.last.stderr)
@@ -366,14 +366,14 @@ class SetUps(Case):
         self.assertIn(VIP, self.net.addresses("a"))
         self.assertEqual(self.monitor("a", **params), 0)
 
-    def test_an_address_label_keeps_an_ipv6_address_from_being_a_source(self):
+    def test_lvs_ipv6_addrlabel_adds_and_removes_an_address_label(self):
         params = {"ip": VIP6, "lvs_ipv6_addrlabel": "true"}
         self.assertEqual(self.agent("a", "start", **params), 0)
         self.assertIn(f"prefix {VIP6}/128 label 99", self.net.ip(self.net.name("a"), "addrlabel", "list"))
         self.assertEqual(self.agent("a", "stop", **params), 0)
         self.assertNotIn(VIP6, self.net.ip(self.net.name("a"), "addrlabel", "list"))
 
-    def test_each_instance_of_a_unique_clone_has_an_address_of_its_own(self):
+    def test_each_unique_clone_instance_gets_its_own_address(self):
         meta = {"clone": 2, "clone_max": 3, "globally_unique": "true"}
         self.assertEqual(self.agent("a", "start", meta, unique_clone_address="true"), 0, self.last.stderr)
         self.assertIn("10.77.0.102", self.net.addresses("a"))

@@ -106,7 +106,7 @@ class InitScript(Rooms):
         self.assertEqual(self.code("/mnt/rc2.d/S20vip", "start"), 0)
         self.assertEqual(self.code("/mnt/vip", "status"), 0)
 
-    def test_secrets_stay_with_root_and_nobody_elses_values_are_taken(self):
+    def test_settings_must_be_owned_and_writable_only_by_root(self):
         vip = self.install("vip", "IPaddr", f"ip={IP}", "nic=eth0")
         settings = "/etc/default/vip"
         self.assertEqual(os.stat(settings).st_mode & 0o777, 0o600)
@@ -127,7 +127,7 @@ class InitScript(Rooms):
         self.assertIn("/etc/default/vip:7:", self.last.stderr)
         self.assertFalse(os.path.exists("/run/was-run"))
 
-    def test_an_agent_that_hangs_is_ended_at_the_time_that_was_set(self):
+    def test_an_agent_that_hangs_is_killed_at_its_timeout(self):
         with open("/run/Slow", "w", encoding="utf-8") as file:
             file.write("#!/bin/sh\n[ $1 = start ] && exec sleep 100\nexit 0\n")
         os.chmod("/run/Slow", 0o755)
@@ -157,7 +157,7 @@ class InitScript(Rooms):
         with open("/etc/default/vip", encoding="utf-8") as file:
             self.assertIn(f"ip='{IP}'", file.read())
 
-    def test_remove_takes_both_files_and_what_is_left_says_so(self):
+    def test_remove_deletes_both_files_and_later_calls_fail(self):
         vip = self.install("vip", "IPaddr", f"ip={IP}", "nic=eth0")
         self.assertEqual(self.code(SYSTOLE_LSB, "--remove", "vip"), 0)
         self.assertFalse(os.path.exists(vip) or os.path.exists("/etc/default/vip"))
@@ -198,7 +198,7 @@ class Haresources(Rooms):
         self.call(f"IPaddr::{IP}", "start")
         self.assertEqual(self.last.stdout, "")
 
-    def test_words_that_make_no_sense_are_not_a_running_resource(self):
+    def test_wrong_resources_are_never_reported_as_running(self):
         for resource in ("IPaddr::", "IPaddr::not-an-address", "IPaddr::1.2.3.4::5.6.7.8", "NoSuchAgent"):
             with self.subTest(resource=resource):
                 self.assertNotEqual(self.call(resource, "start"), 0)
@@ -266,7 +266,7 @@ class Check(unittest.TestCase):
             text = self.source().replace("exit ", "return ").replace("\nreturn 0\n", f"\n{last}\n")
             self.assertIn("the last line does not hide failures", self.check("hidden", text)[1][0])
 
-    def test_a_file_that_everybody_may_write_or_nobody_may_run_is_noticed(self):
+    def test_a_file_with_wrong_permissions_is_noticed(self):
         path = "/etc/init.d/modes"
         self.check("modes-of", self.source())
         with open(path, "w", encoding="utf-8") as file:

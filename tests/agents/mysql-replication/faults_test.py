@@ -31,7 +31,7 @@ class Watching(Case):
             self.assertEqual(self.monitor().code, 0)
         self.assertEqual(self.rig.tool_calls(), before)
 
-    def test_stop_withdraws_what_was_said_and_a_stopped_one_is_7(self):
+    def test_stop_withdraws_the_attributes_and_monitor_then_returns_7(self):
         self.healthy(heartbeat="true")
         self.assertEqual(self.rig.call("n2", "stop", heartbeat="true").code, 0)
         self.assertEqual(self.rig.attribute("n2", "readable"), "0")
@@ -99,7 +99,7 @@ class Receiver(Case):
         self.expect("disconnected", 0, "1", "100", repair="reconnect")
         self.assertIn("connection", self.rig.memory("n2")["reason"])
 
-    def test_a_primary_that_was_lost_for_longer_than_max_slave_lag_makes_late(self):
+    def test_losing_the_primary_beyond_max_slave_lag_counts_as_lag(self):
         self.rig.set_attribute("n1", "readable", "1")
         self.healthy(max_slave_lag="1s")
         self.primary.kill()
@@ -156,7 +156,7 @@ class Receiver(Case):
         answer = self.expect("quarantined", DEGRADED, "0", NEVER, repair="reconnect")
         self.assertIn("diverged", answer.err)
 
-    def test_an_errant_transaction_in_an_unknown_domain_is_found_by_asking_the_primary(self):
+    def test_an_errant_transaction_in_an_unknown_domain_is_detected(self):
         self.healthy()
         self.replica.sql("SET gtid_domain_id=9; INSERT INTO d.t VALUES (77, 0)")
         pathlib.Path(self.replica.home, "state").write_text("")  # forgets that it asked a moment ago
@@ -267,7 +267,7 @@ class Applier(Case):
 
     full = "(5, 18446744073709551615, -128, -8388608, 'ä', 'x ', X'41FF', '{}')"
 
-    def test_a_duplicate_row_that_is_the_same_in_every_column_is_not_a_difference(self):
+    def test_an_identical_duplicate_row_is_not_a_difference(self):
         self.make_s()
         self.repaired(f"SET sql_log_bin=0; INSERT INTO d.s VALUES {self.full}",
                     f"DELETE FROM d.s WHERE k<0; INSERT INTO d.s VALUES {self.full}, (6, 1, 1, 1, '', '', '', NULL)",
@@ -276,11 +276,11 @@ class Applier(Case):
     def rows_after(self):
         return ["5\t18446744073709551615\t-128\t-8388608\tä\tx\t41FF\t{}", "6\t1\t1\t1\t\t\t\tNULL"]
 
-    def test_a_missing_row_that_was_to_be_deleted_is_not_a_difference(self):
+    def test_deleting_an_already_missing_row_is_not_a_difference(self):
         self.make_s()
         self.repaired("SET sql_log_bin=0; DELETE FROM d.s WHERE k=-1", "DELETE FROM d.s WHERE k<0", [""])
 
-    def test_a_row_that_differs_in_one_column_stays_and_so_does_the_quarantine(self):
+    def test_a_row_differing_in_one_column_keeps_the_replica_quarantined(self):
         self.make_s()
         for here in ("18446744073709551614, -128, -8388608, 'ä', 'x', X'41FF', '{}'",
                      "18446744073709551615, -128, -8388608, 'Ä', 'x', X'41FF', '{}'",
@@ -302,7 +302,7 @@ class Applier(Case):
                 self.primary.sql("DELETE FROM d.s WHERE k=5")
                 self.rig.catch_up()
 
-    def test_a_table_with_triggers_or_a_transaction_that_also_updates_is_not_judged(self):
+    def test_rows_are_not_compared_when_triggers_or_updates_are_involved(self):
         self.make_s()
         for here, there, words in (
                 ("CREATE TRIGGER d.g BEFORE DELETE ON d.s FOR EACH ROW SET @x=1; INSERT INTO d.s(k) VALUES (7)",
@@ -322,7 +322,7 @@ class Applier(Case):
     def test_a_missing_table_is_never_skipped(self):
         self.applier_fault("SET sql_log_bin=0; DROP TABLE d.t", "INSERT INTO d.t VALUES (9, 2)", "1146", "schema")
 
-    def test_a_write_on_the_replica_is_met_by_an_error_of_order(self):
+    def test_a_write_on_the_replica_causes_an_ordering_error(self):
         self.applier_fault("INSERT INTO d.t VALUES (50, 1), (51, 1)", "INSERT INTO d.t VALUES (9, 2)", "1950",
                            "out of order")
 
@@ -372,7 +372,7 @@ class Applier(Case):
         self.wait_slave("Slave_SQL_Running", "Yes")
         self.rig.catch_up()
 
-    def test_a_damaged_relay_log_is_kept_when_the_primary_is_gone(self):
+    def test_a_damaged_relay_log_is_kept_without_a_primary(self):
         self.healthy()
         self.damage_relay_log()
         self.primary.kill()
@@ -380,7 +380,7 @@ class Applier(Case):
         self.assertEqual(self.replica.slave("Slave_SQL_Running"), "No")
         self.assertIn("not repaired", self.rig.log("n2"))
 
-    def test_a_delayed_replica_is_readable_only_on_demand_and_never_promoted_unasked(self):
+    def test_reading_or_promoting_a_delayed_replica_must_be_enabled(self):
         self.replica.sql("STOP SLAVE; CHANGE MASTER TO MASTER_DELAY=3600; START SLAVE")
         self.wait_slave("Slave_IO_Running", "Yes")
         self.watch()
@@ -398,7 +398,7 @@ class OwnServer(Case):
         self.assertEqual(self.rig.attribute("n2", "writable"), "0")
         self.assertIn("read_only", answer.err)
 
-    def test_a_replica_that_stands_still_and_takes_writes_is_not_a_second_primary(self):
+    def test_a_stopped_writable_replica_is_not_a_second_primary(self):
         self.replica.sql("STOP SLAVE; SET GLOBAL read_only=0")
         self.watch()
         self.expect("writable replica", DEGRADED, "0", NEVER)
@@ -452,12 +452,12 @@ class OwnServer(Case):
         answer = self.expect("blind", DEGRADED, "1", "100", user="watcher", password="watch")
         self.assertIn("1227", answer.err)
 
-    def test_a_server_without_a_free_connection_keeps_its_readers_for_a_while(self):
+    def test_a_server_without_free_connections_keeps_its_readers_temporarily(self):
         self.healthy(user="watcher", password="watch")
         self.fill(self.replica, "-S", self.replica.socket, "-uwatcher", "-pwatch")
         self.expect("blind", 0, "1", "100", user="watcher", password="watch", dwell="10s")
 
-    def test_a_server_that_follows_nobody_is_not_readable(self):
+    def test_a_server_without_replication_settings_is_not_readable(self):
         self.healthy()
         self.replica.sql("STOP SLAVE; RESET SLAVE ALL")
         self.expect("unconfigured", DEGRADED, "0", "10", repair="reconnect")
@@ -491,7 +491,7 @@ class FullDisk(Case):
         real_start = server.start
         server.start = lambda *more: real_start(*more, f"--relay-log={server.home}/small/relay")
 
-    def test_a_status_that_hangs_because_the_disk_is_full_is_told_as_such(self):
+    def test_a_status_query_blocked_by_a_full_disk_is_reported(self):
         self.healthy()
         self.replica.sql("STOP SLAVE SQL_THREAD")  # otherwise, applied relay logs would be deleted and free space
         self.primary.sql("CREATE TABLE d.b(k INT PRIMARY KEY AUTO_INCREMENT, b LONGBLOB)")
@@ -511,7 +511,7 @@ class SemiSync(Case):
     options = ("--rpl-semi-sync-master-enabled=ON", "--rpl-semi-sync-slave-enabled=ON",
                "--rpl-semi-sync-master-timeout=100")
 
-    def test_a_replica_that_does_not_acknowledge_is_told_where_that_is_expected(self):
+    def test_a_replica_without_expected_semi_sync_gets_a_low_score(self):
         self.healthy(semi_sync="expected")
         self.replica.sql("SET GLOBAL rpl_semi_sync_slave_enabled=OFF; STOP SLAVE IO_THREAD; START SLAVE IO_THREAD")
         self.wait_slave("Slave_IO_Running", "Yes")

@@ -55,7 +55,7 @@ class Forgetful(Case):
         self.assertEqual(self.replica.sql("SELECT GROUP_CONCAT(k ORDER BY k) FROM d.t"), "1,2")
         self.assertEqual(self.replica.slave("Slave_IO_Running"), "No")
 
-    def test_a_primary_that_has_it_all_gives_it_again(self):
+    def test_missing_transactions_are_fetched_again_from_the_primary(self):
         self.crash()
         self.primary.start()
         self.expect("standing", 0, "1", "5")

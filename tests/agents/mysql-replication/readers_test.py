@@ -24,7 +24,7 @@ class Heartbeat(Case):
         self.assertIn(self.monitor(**{**BEAT, **params}).code, (0, 190))
         return int(self.rig.memory("n2")["lag"])
 
-    def test_lag_is_told_in_milliseconds_and_grows_while_the_applier_stands_still(self):
+    def test_lag_grows_in_milliseconds_while_the_applier_is_stopped(self):
         self.start_beats()
         self.assertLess(self.lag(), 2000)
         self.replica.sql("STOP SLAVE SQL_THREAD")
@@ -43,7 +43,7 @@ class Heartbeat(Case):
         time.sleep(1)
         self.assertGreaterEqual(self.lag(), before + 900)
 
-    def test_nothing_is_written_on_a_replica_even_one_that_lost_its_read_only(self):
+    def test_no_heartbeat_is_written_on_a_writable_replica(self):
         self.start_beats()
         self.replica.sql("SET GLOBAL read_only=0")
         time.sleep(1.5)
@@ -53,7 +53,7 @@ class Heartbeat(Case):
         time.sleep(1.5)
         self.assertEqual(self.replica.sql("SELECT @@gtid_binlog_pos"), before)
 
-    def test_a_server_that_becomes_read_only_under_the_writer_gets_no_transaction_more(self):
+    def test_heartbeats_stop_as_soon_as_the_server_becomes_read_only(self):
         self.start_beats()
         for _ in range(20):
             self.primary.sql("SET GLOBAL read_only=1")
@@ -63,7 +63,7 @@ class Heartbeat(Case):
             self.primary.sql("SET GLOBAL read_only=0")
             wait_until(lambda: self.primary.sql("SELECT @@gtid_binlog_pos") != before, PATIENCE, "a heartbeat")
 
-    def test_a_heartbeat_that_is_not_written_any_more_is_not_lag(self):
+    def test_a_stopped_heartbeat_writer_does_not_cause_lag(self):
         self.start_beats()
         self.assertEqual(self.rig.call("n1", "stop", **BEAT).code, 0)
         self.rig.catch_up()
@@ -97,7 +97,7 @@ class Blocked(Case):
     options = ("--rpl-semi-sync-master-timeout=4294967295", "--rpl-semi-sync-master-wait-no-slave=ON",
                "--rpl-semi-sync-master-wait-point=AFTER_SYNC", "--rpl-semi-sync-slave-enabled=ON")
 
-    def test_a_heartbeat_that_waits_for_a_replica_takes_one_connection_and_acknowledges_nothing(self):
+    def test_a_blocked_heartbeat_uses_one_connection_and_keeps_waiting(self):
         self.replica.sql("STOP SLAVE IO_THREAD; START SLAVE IO_THREAD")
         self.watch("n1", **BEAT)
         wait_until(lambda: self.primary.client("SELECT ts FROM systole.heartbeat").stdout.strip(), PATIENCE,
@@ -135,7 +135,7 @@ class Readers(Case):
         server.sql("STOP SLAVE SQL_THREAD")
         time.sleep(seconds)
 
-    def test_of_two_late_replicas_the_one_that_is_later_goes_and_the_last_one_stays(self):
+    def test_one_of_two_lagging_replicas_stays_readable(self):
         params = {**BEAT, "max_slave_lag": "1s"}
         self.watch("n1", "n2", "n3", **params)
         for node in ("n2", "n3"):

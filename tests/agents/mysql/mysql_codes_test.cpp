@@ -93,7 +93,7 @@ TEST(MysqlCodes, of_what_is_missing) {
   EXPECT_FALSE(rig.server("n1"));
 }
 
-TEST(MysqlCodes, of_values_that_are_wrong_everywhere_and_of_settings_that_cannot_be_safe) {
+TEST(MysqlCodes, of_invalid_values_and_unsafe_settings) {
   Rig rig({"n1"});
   check(rig, "start",
         {{"a relative datadir", {{"datadir", "mysql"}}, 6, "datadir"},
@@ -109,7 +109,7 @@ TEST(MysqlCodes, of_values_that_are_wrong_everywhere_and_of_settings_that_cannot
   // Exit code 6 would make the cluster manager stop the healthy servers on the other nodes, whose files are valid.
   append(rig.folder("n1") + "/my.cnf", "disable_log_bin\n");
   check(rig, "start", {{"no binary log by the file", {}, 2, "log-bin"}});
-  check(rig, "validate-all", {{"the same", {}, 2, "log-bin"}, {"without replicas it is nobody's business", plain, 0}});
+  check(rig, "validate-all", {{"the same", {}, 2, "log-bin"}, {"irrelevant without replicas", plain, 0}});
   append(rig.folder("n1") + "/my.cnf", "skip_disable_log_bin=0\nother.replicate-wild-ignore-table=shop.%\n");
   check(rig, "validate-all", {{"a filter of one connection", {}, 2, "replicate-wild-ignore-table"}});
   append(rig.folder("n1") + "/my.cnf", "user=somebody\n");
@@ -119,7 +119,7 @@ TEST(MysqlCodes, of_values_that_are_wrong_everywhere_and_of_settings_that_cannot
 }
 
 TEST(MysqlCodes, of_folders_that_the_servers_user_cannot_write_to) {
-  if (::geteuid() != 0) GTEST_SKIP() << "needs root, to run a server as somebody else";
+  if (::geteuid() != 0) GTEST_SKIP() << "needs root, to run a server as another user";
   Rig rig({"n1"});
   const Extra other{{"user", "daemon"}, {"group", "daemon"}};
   const std::string closed = rig.folder("n1") + "/closed";
@@ -128,10 +128,10 @@ TEST(MysqlCodes, of_folders_that_the_servers_user_cannot_write_to) {
         {{"a pid file in a folder of root's", {{"pid", closed + "/pid"}}, 4, "parameter pid"},
          {"a socket in a folder of root's", {{"socket", closed + "/s"}}, 4, "parameter socket"},
          {"a log where no folder can be made", {{"log", "/proc/nowhere/log"}}, 4, "/proc/nowhere"},
-         {"a datadir of somebody else's", other, 4, "datadir"}});
+         {"another user's datadir", other, 4, "datadir"}});
 }
 
-TEST(MysqlCodes, of_every_parameter_that_is_empty_or_huge_or_of_the_wrong_type) {
+TEST(MysqlCodes, of_empty_huge_or_mistyped_parameters) {
   Rig rig({"n1"});
   const std::vector<std::string> values{"", std::string(100'000, 'x'), "a\nb", "\xff$(false)"};
   for (const agents::Param& param : about_mysql().params) {
@@ -154,7 +154,7 @@ TEST(MysqlCodes, of_every_parameter_that_is_empty_or_huge_or_of_the_wrong_type) 
 }
 
 /// A server that refuses a login is alive, and a restart would not help.
-TEST(MysqlLogin, that_is_refused_leaves_a_running_server_alone_and_names_the_account) {
+TEST(MysqlLogin, refusal_names_the_account_and_leaves_the_server_running) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
   const std::string account = rig.environment("n1", "monitor").at("OCF_RESKEY_test_user");
@@ -167,7 +167,7 @@ TEST(MysqlLogin, that_is_refused_leaves_a_running_server_alone_and_names_the_acc
     EXPECT_NE(answer.err.find("'" + account + "'"), std::string::npos) << answer.err;
     EXPECT_EQ(answer.err.find("hidden"), std::string::npos) << answer.err;
   }
-  EXPECT_EQ(rig.call("n2", "promote", wrong).code, 1) << "nobody becomes a primary unasked";
+  EXPECT_EQ(rig.call("n2", "promote", wrong).code, 1) << "promotion must fail without a login";
   EXPECT_EQ(rig.call("n1", "monitor", {{"test_passwd", "hidden-1"}}).code, 8);
   rig.kill_server("n1");
   EXPECT_EQ(rig.call("n1", "monitor", wrong).code, 7);
@@ -210,7 +210,7 @@ TEST(MysqlLogin, is_not_needed_to_run_a_single_server) {
   EXPECT_TRUE(app->query("INSERT INTO d.t VALUES (1)", Deadline::in(5s))) << "its clients can write";
 }
 
-TEST(MysqlCodes, of_what_a_dead_server_left_do_not_prevent_a_start) {
+TEST(MysqlCodes, stale_pid_file_and_socket_do_not_prevent_a_start) {
   Rig rig({"n1"});
   fs::create_directories(rig.folder("n1") + "/run");
   give_to_server(rig.folder("n1") + "/run");
@@ -242,7 +242,7 @@ TEST(MysqlCodes, of_a_damaged_database_come_with_the_servers_last_error) {
 
 // --- enable_creation ---
 
-TEST(MysqlCreation, makes_a_database_and_its_folder_and_does_not_promote_it_where_a_primary_was_before) {
+TEST(MysqlCreation, creates_a_database_that_cannot_replace_an_earlier_primary) {
   Rig rig({"n1"});
   const std::string datadir = rig.folder("n1") + "/new/data";
   const Extra fresh{{"datadir", datadir}, {"enable_creation", "yes"}, {"CRM_meta_timeout", "60000"}};
@@ -279,7 +279,7 @@ TEST(MysqlCreation, that_fails_leaves_nothing_behind_and_says_why) {
   EXPECT_EQ(std::distance(fs::directory_iterator(datadir), {}), 1) << "lost+found was there before, and only that";
 }
 
-TEST(MysqlCreation, touches_neither_a_part_of_a_database_nor_one_that_was_not_made_to_its_end) {
+TEST(MysqlCreation, leaves_partial_and_unfinished_databases_untouched) {
   Rig rig({"n1"});
   const std::string datadir = rig.folder("n1") + "/new";
   fs::create_directories(datadir);
@@ -299,7 +299,7 @@ TEST(MysqlCreation, touches_neither_a_part_of_a_database_nor_one_that_was_not_ma
 
 // --- the server's own layout ---
 
-TEST(MysqlLayout, is_the_servers_own_where_no_parameter_says_otherwise_and_is_remembered_until_stop) {
+TEST(MysqlLayout, defaults_to_the_servers_configuration_and_is_cached_until_stop) {
   Rig rig({"n1"});
   const std::string home = rig.folder("n1"), calls = home + "/calls";
   fs::create_directories(home + "/conf.d");

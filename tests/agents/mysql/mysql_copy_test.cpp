@@ -60,7 +60,7 @@ Fd listen_at(const std::string& path) {
 
 /// The relay forwards bytes of the server's user with root's identity: at the cluster's socket they would be root's
 /// commands.
-TEST(LoginRelay, passes_nothing_on_to_a_socket_that_is_not_the_servers) {
+TEST(LoginRelay, forwards_only_to_the_servers_own_socket) {
   Rig rig({"n1"});
   ASSERT_EQ(rig.call("n1", "start").code, 0);
   const Settings settings = settings_on(rig, "n1");
@@ -109,7 +109,7 @@ Result<std::uint64_t> take(
   return taken ? Result<std::uint64_t>(taken->bytes) : taken.error();
 }
 
-TEST(MysqlCopy, is_the_givers_database_under_writes_and_knows_its_position) {
+TEST(MysqlCopy, matches_the_donor_under_writes_and_knows_its_position) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));
   rig.kill_server("n2");
@@ -143,7 +143,7 @@ TEST(MysqlCopy, is_the_givers_database_under_writes_and_knows_its_position) {
   EXPECT_EQ(rig.call("n2", "monitor").code, 0);
 }
 
-TEST(MysqlCopy, turns_away_whoever_does_not_know_the_key) {
+TEST(MysqlCopy, rejects_a_peer_with_the_wrong_key) {
   Rig rig({"n1", "n2"});
   auto listener = listen_for_copy(rig.address("n2"), 0);
   ASSERT_TRUE(listener);
@@ -263,7 +263,7 @@ std::vector<std::string> beside_datadir(Rig& rig, const std::string& node) {
   return names;
 }
 
-TEST(MysqlReseed, makes_a_copy_beside_the_running_server_which_the_next_start_takes) {
+TEST(MysqlReseed, copies_beside_the_running_server_for_the_next_start) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));
   ASSERT_NO_FATAL_FAILURE(run_each(rig, "n2", {"STOP SLAVE", "CREATE TABLE d.mine (a INT)"}));
@@ -294,7 +294,7 @@ TEST(MysqlReseed, makes_a_copy_beside_the_running_server_which_the_next_start_ta
 
 /// Each promotion sets a new server_id, and the position that MariaDB itself records in a backup omits transactions
 /// with another server_id.
-TEST(MysqlReseed, of_a_primary_that_wrote_nothing_since_its_promotion_continues_from_the_right_place) {
+TEST(MysqlReseed, from_an_idle_new_primary_resumes_at_the_right_position) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));
   ASSERT_NO_FATAL_FAILURE(run_each(rig, "n1", {"SET GLOBAL server_id=4711"}));
@@ -336,7 +336,7 @@ TEST(MysqlReseed, comes_as_a_dump_where_mariadb_backup_is_not_installed) {
   EXPECT_EQ(receipts(rig, "n2").size(), 1U);
 }
 
-TEST(MysqlReseed, leaves_the_old_database_there_where_its_surplus_could_not_be_kept) {
+TEST(MysqlReseed, keeps_the_old_database_if_errant_transactions_cannot_be_archived) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));
   ASSERT_NO_FATAL_FAILURE(run_each(rig, "n2", {"STOP SLAVE", "CREATE TABLE d.mine (a INT)", "FLUSH BINARY LOGS"}));
@@ -353,7 +353,7 @@ TEST(MysqlReseed, leaves_the_old_database_there_where_its_surplus_could_not_be_k
   ASSERT_EQ(rig.call("n2", "start", joining("n1")).code, 0);
   ASSERT_TRUE(eventually([&] { return rig.call("n2", "monitor").code == 0; }));
   ASSERT_EQ(rig.call("n2", "monitor").code, 0);
-  EXPECT_EQ(beside_datadir(rig, "n2"), std::vector<std::string>{"data.systole-old"}) << "it holds what nobody else has";
+  EXPECT_EQ(beside_datadir(rig, "n2"), std::vector<std::string>{"data.systole-old"}) << "no other server has its data";
   EXPECT_TRUE(receipts(rig, "n2").empty());
 
   // The old database must survive a second copy as well.
@@ -384,7 +384,7 @@ void mount_on_datadir(Rig& rig) {
   ASSERT_EQ(::mount(kept.c_str(), datadir.c_str(), nullptr, MS_BIND, nullptr), 0);
 }
 
-TEST(MysqlReseed, of_a_mounted_datadir_moves_its_contents_and_continues_where_it_was_interrupted) {
+TEST(MysqlReseed, of_a_mounted_datadir_resumes_an_interrupted_move) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));
   ASSERT_EQ(rig.call("n2", "stop").code, 0);
@@ -420,7 +420,7 @@ TEST(MysqlReseed, of_a_mounted_datadir_moves_its_contents_and_continues_where_it
   ASSERT_EQ(::umount(datadir.c_str()), 0);
 }
 
-TEST(MysqlReseed, may_die_at_any_step_and_is_begun_again) {
+TEST(MysqlReseed, may_die_at_any_step_and_is_retried) {
   for (const bool dump : {false, true}) {
     Rig rig({"n1", "n2"});
     ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));
@@ -466,7 +466,7 @@ TEST(MysqlReseed, takes_nothing_from_a_server_of_another_series) {
   EXPECT_TRUE(beside_datadir(rig, "n2").empty());
 }
 
-TEST(MysqlReseed, leaves_nothing_behind_when_nobody_gives) {
+TEST(MysqlReseed, leaves_nothing_behind_when_no_donor_answers) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));
   const Settings here = settings_on(rig, "n2");
@@ -510,8 +510,8 @@ TEST(MysqlFirstCopy, goes_into_no_datadir_that_was_not_prepared_for_it) {
   EXPECT_EQ(rig.call("n2", "start", joining("n1")).code, 0) << "the database is as it was";
 }
 
-/// Whoever can send a copy, or replace a plugin of the tool, controls the database, but must not gain root's rights.
-TEST(MysqlCopy, is_made_unpacked_and_prepared_with_the_rights_of_the_servers_user) {
+/// An attacker who sends a copy or replaces a plugin of the tool controls the database, but must not become root.
+TEST(MysqlCopy, runs_its_tools_as_the_servers_user) {
   if (::geteuid() != 0) GTEST_SKIP() << "needs root, to have rights that can be given up";
   Rig rig({"n1", "n2"});
   const std::string tools = rig.folder("n2") + "/bin", folder = fresh_folder(rig, "copy"), seen = folder + "/seen";
@@ -540,7 +540,7 @@ TEST(MysqlCopy, is_made_unpacked_and_prepared_with_the_rights_of_the_servers_use
     EXPECT_EQ(rights.find("Groups:\t0"), std::string::npos) << rights;
     for (const char* const kind : {"Inh", "Prm", "Eff", "Amb"})
       EXPECT_NE(rights.find(fmt::format("Cap{}:\t0000000000000000", kind)), std::string::npos) << rights;
-    EXPECT_EQ(rights.find("hidden"), std::string::npos) << "the agent's passwords are nobody else's";
+    EXPECT_EQ(rights.find("hidden"), std::string::npos) << "the agent's passwords must not reach the tools";
   }
   struct stat scratch {};
   ASSERT_EQ(::stat((rig.folder("n2") + "/scratch").c_str(), &scratch), 0);
@@ -548,7 +548,7 @@ TEST(MysqlCopy, is_made_unpacked_and_prepared_with_the_rights_of_the_servers_use
   EXPECT_EQ(scratch.st_uid, 65534U);
 }
 
-/// The server that runs on this node may write files for somebody who controls the donor.
+/// The server that runs on this node may write files for an attacker who controls the donor.
 TEST(MysqlCopy, is_prepared_with_options_that_the_servers_user_cannot_change) {
   if (::geteuid() != 0) GTEST_SKIP() << "needs root, which owns the options";
   Rig rig({"n1"});

@@ -198,7 +198,7 @@ TEST_P(OnMysql, promises_of_mariadb_are_refused_before_anything_runs) {
   EXPECT_FALSE(rig.server("n1"));
 }
 
-TEST_P(OnMysql, the_watcher_tells_the_state_and_starts_what_stands) {
+TEST_P(OnMysql, the_watcher_reports_the_state_and_restarts_stopped_threads) {
   ASSERT_NO_FATAL_FAILURE(make_pair());
   story.clear();
   EXPECT_EQ(watch("n2", "start", {{"semi_sync", "expected"}}).code, 0);

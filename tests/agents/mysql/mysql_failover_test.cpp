@@ -58,10 +58,10 @@ TEST(MysqlFailover, applies_what_an_opened_replica_received) {
   const Answer promoted = rig.call("n2", "promote", Rig::promotion("n2", "n2"));
   ASSERT_EQ(promoted.code, 0) << promoted.err;
   EXPECT_EQ(rig.sql("n2", "SELECT COUNT(*) FROM d.t"), "30");
-  EXPECT_EQ(rig.sql("n2", "SHOW SLAVE STATUS"), "") << "it follows nobody any more";
+  EXPECT_EQ(rig.sql("n2", "SHOW SLAVE STATUS"), "") << "it is no longer a replica";
 }
 
-TEST(MysqlFailover, does_not_call_a_primary_failed_whose_connections_are_all_in_use) {
+TEST(MysqlFailover, does_not_fail_a_primary_without_free_connections) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
   ASSERT_EQ(rig.call("n1", "monitor").code, 8);
@@ -96,7 +96,7 @@ TEST(MysqlFailover, without_the_drain_loses_rows_so_these_tests_can_fail) {
   EXPECT_EQ(rig.sql("n2", "SELECT COUNT(*) FROM d.t"), "0");
 }
 
-TEST(MysqlFailover, of_a_replica_that_was_restarted_alone_finds_what_it_had_received) {
+TEST(MysqlFailover, to_a_restarted_replica_keeps_its_received_transactions) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
   ASSERT_NO_FATAL_FAILURE(receive_without_applying(rig, "n1", "n2"));
@@ -110,7 +110,7 @@ TEST(MysqlFailover, of_a_replica_that_was_restarted_alone_finds_what_it_had_rece
   EXPECT_TRUE(eventually([&] { return rig.sql("n1", "SELECT COUNT(*) FROM d.t") == "30"; }));
 }
 
-TEST(MysqlFailover, under_load_loses_no_acknowledged_row_and_the_former_primary_joins) {
+TEST(MysqlFailover, under_load_keeps_acknowledged_writes_and_the_old_primary_rejoins) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
   std::set<int> acknowledged;
@@ -180,7 +180,7 @@ TEST(MysqlFailover, by_plan_under_load_loses_nothing_and_is_quick) {
   EXPECT_EQ(rig.call("n2", "monitor").code, 8);
 }
 
-TEST(MysqlFailover, is_not_held_up_by_a_long_statement_or_a_dead_replica) {
+TEST(MysqlFailover, is_not_delayed_by_long_statements_or_frozen_replicas) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
   std::thread reporter([&] { static_cast<void>(rig.sql("n1", "INSERT INTO d.t SELECT 1 + SLEEP(20)")); });
@@ -225,7 +225,7 @@ TEST(MysqlFailover, refuses_a_former_primary_whose_history_differs) {
   EXPECT_EQ(rig.slave("n1", "Slave_IO_Running"), "");
 }
 
-TEST(MysqlFailover, does_not_promote_a_server_that_came_back_and_has_not_caught_up) {
+TEST(MysqlFailover, does_not_promote_a_returning_server_before_it_catches_up) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
   rig.kill_server("n1");
@@ -238,7 +238,7 @@ TEST(MysqlFailover, does_not_promote_a_server_that_came_back_and_has_not_caught_
   EXPECT_EQ(rig.sql("n1", "SELECT @@read_only"), "1");
 }
 
-TEST(MysqlFailover, lets_a_crashed_primary_wait_for_the_one_that_is_being_promoted) {
+TEST(MysqlFailover, makes_a_crashed_primary_wait_for_its_successors_promotion) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
   ASSERT_EQ(rig.sql("n1", "INSERT INTO d.t VALUES (1)"), "");
@@ -251,7 +251,8 @@ TEST(MysqlFailover, lets_a_crashed_primary_wait_for_the_one_that_is_being_promot
   EXPECT_EQ(rig.slave("n1", "Slave_IO_Running"), "") << "n2 is not a primary yet";
   EXPECT_EQ(rig.attribute("n1", "master-db"), "");
   ASSERT_EQ(rig.call("n2", "promote", transition).code, 0);
-  EXPECT_EQ(rig.sql("n2", "SELECT @@rpl_semi_sync_master_enabled"), "0") << "the first commit would wait for nobody";
+  EXPECT_EQ(rig.sql("n2", "SELECT @@rpl_semi_sync_master_enabled"), "0")
+      << "no replica could acknowledge the first commit";
   ASSERT_EQ(rig.sql("n2", "INSERT INTO d.t VALUES (2)"), "");
   ASSERT_EQ(rig.call("n1", "monitor").code, 0);  // replication is set up even without a notification
   EXPECT_TRUE(eventually([&] { return rig.sql("n1", "SELECT COUNT(*) FROM d.t") == "2"; }));
@@ -259,7 +260,7 @@ TEST(MysqlFailover, lets_a_crashed_primary_wait_for_the_one_that_is_being_promot
   EXPECT_EQ(rig.attribute("n1", "master-db"), "100");
 }
 
-TEST(MysqlFailover, promotes_nobody_when_two_histories_differ) {
+TEST(MysqlFailover, refuses_promotion_when_two_histories_have_diverged) {
   Rig rig({"n1", "n2"});
   for (const char* const node : {"n1", "n2"}) {  // each node has been the only primary
     ASSERT_EQ(rig.call(node, "start").code, 0);
@@ -278,7 +279,7 @@ TEST(MysqlFailover, promotes_nobody_when_two_histories_differ) {
   EXPECT_EQ(rig.sql("n1", "SELECT @@read_only"), "1");
 }
 
-TEST(MysqlFailover, stands_back_for_a_node_that_received_more) {
+TEST(MysqlFailover, yields_to_a_node_that_received_more) {
   Rig rig({"n1", "n2", "n3"});
   ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
   ASSERT_EQ(rig.call("n3", "start", joining("n1")).code, 0);
@@ -328,7 +329,7 @@ TEST(MysqlEvents, run_on_the_primary_and_only_there) {
   EXPECT_EQ(scheduler("n1"), "OFF") << "a replica's events would write";
 }
 
-TEST(MysqlEvents, that_were_turned_on_or_off_by_hand_stay_so_on_each_new_primary) {
+TEST(MysqlEvents, keep_a_manual_scheduler_setting_across_switchovers) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
   ASSERT_EQ(rig.sql("n1", "CREATE EVENT d.tick ON SCHEDULE EVERY 1 HOUR DO DO 1"), "");

@@ -60,7 +60,7 @@ TEST_F(ByFile, a_replica_begins_where_the_first_primary_was_promoted) {
   EXPECT_EQ(published(), place) << "a monitor does not move it";
 }
 
-TEST_F(ByFile, a_fail_over_applies_what_was_received_and_the_former_primary_follows) {
+TEST_F(ByFile, failover_applies_received_transactions_and_the_former_primary_follows) {
   ASSERT_NO_FATAL_FAILURE(make_pair());
   ASSERT_EQ(rig.sql("n2", "STOP SLAVE SQL_THREAD"), "");
   insert("n1", 1, 15);
@@ -114,7 +114,7 @@ TEST_F(ByFile, a_planned_change_goes_both_ways) {
   expect_equal("n1", "n2");
 }
 
-TEST_F(ByFile, a_former_primary_that_has_more_is_refused_with_the_reason) {
+TEST_F(ByFile, a_former_primary_with_errant_transactions_is_refused) {
   ASSERT_NO_FATAL_FAILURE(make_pair());
   insert("n1", 1, 5);
   ASSERT_TRUE(has("n2", "5"));
@@ -131,7 +131,7 @@ TEST_F(ByFile, a_former_primary_that_has_more_is_refused_with_the_reason) {
   EXPECT_NE(promoted.err.find("follows no primary"), std::string::npos) << promoted.err;
 }
 
-TEST_F(ByFile, of_two_replicas_the_one_that_received_more_is_promoted_and_the_other_is_not_guessed_at) {
+TEST_F(ByFile, only_the_replica_that_received_more_is_promoted) {
   ASSERT_NO_FATAL_FAILURE(make_pair());
   ASSERT_EQ(start_beside("n3", "n1").code, 0);
   insert("n1", 1, 5);

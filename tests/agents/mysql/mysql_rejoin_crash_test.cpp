@@ -88,7 +88,7 @@ TEST(MysqlRejoinCrash, may_die_between_any_two_steps) {
 
 /// When the positions are set, the server forgets the transactions in its log. A row that was deleted just before would
 /// stay missing forever.
-TEST(MysqlRejoinCrash, does_not_follow_over_what_was_written_while_it_undid) {
+TEST(MysqlRejoinCrash, does_not_follow_after_a_write_during_the_rollback) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));
   Bench bench(rig);
@@ -103,7 +103,7 @@ TEST(MysqlRejoinCrash, does_not_follow_over_what_was_written_while_it_undid) {
 
 /// A client may write several statements to a replica. The first one can stop replication, but the rejoin must wait for
 /// the last.
-TEST(MysqlRejoinCrash, waits_until_nobody_writes_any_more) {
+TEST(MysqlRejoinCrash, waits_until_local_writes_have_stopped) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));
   Bench bench(rig);

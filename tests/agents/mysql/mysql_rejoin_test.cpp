@@ -24,7 +24,7 @@ void part(Rig& rig, const std::vector<std::string>& alone) {
       run_each(rig, "n2", {"INSERT INTO d.t VALUES (500)", "UPDATE d.wide SET v = 5 WHERE id = 1"}));
 }
 
-TEST(MysqlRejoin, undoes_what_the_primary_does_not_have_and_keeps_it) {
+TEST(MysqlRejoin, rolls_back_and_archives_errant_transactions) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));
   ASSERT_NO_FATAL_FAILURE(part(rig, changes));
@@ -83,7 +83,7 @@ TEST(MysqlRejoin, leaves_a_server_alone_whose_transactions_are_not_row_changes) 
 }
 
 /// A full disk can do this: the server has carried out a transaction, and its binary log ends before it.
-TEST(MysqlRejoin, replaces_a_database_whose_log_lacks_what_the_primary_does_not_have) {
+TEST(MysqlRejoin, needs_a_new_copy_when_the_log_lacks_errant_transactions) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));
   const std::filesystem::path log = std::filesystem::path(rig.sql("n1", "SELECT @@log_bin_basename")).parent_path() /
@@ -99,7 +99,7 @@ TEST(MysqlRejoin, replaces_a_database_whose_log_lacks_what_the_primary_does_not_
   })) << seen.err;
 }
 
-TEST(MysqlRejoin, by_a_copy_is_answered_by_the_primarys_monitor_where_no_helper_runs) {
+TEST(MysqlRejoin, by_copy_works_through_the_primarys_monitor_without_a_helper) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));
   ASSERT_NO_FATAL_FAILURE(part(rig, {"INSERT INTO d.t VALUES (100)", "ALTER TABLE d.t ADD COLUMN c INT"}));
@@ -112,11 +112,11 @@ TEST(MysqlRejoin, by_a_copy_is_answered_by_the_primarys_monitor_where_no_helper_
   EXPECT_TRUE(eventually([&] { return checksums(rig, "n1") == checksums(rig, "n2"); }));
   const std::size_t calls = rig.tool_calls();
   EXPECT_EQ(rig.call("n2", "monitor").code, 8);
-  EXPECT_EQ(rig.tool_calls(), calls) << "nobody is missed any more";
+  EXPECT_EQ(rig.tool_calls(), calls) << "no replica is missing now";
 }
 
 /// There is nothing to roll back here, and a restarted applier would fail with the same error.
-TEST(MysqlRejoin, by_a_copy_that_a_person_asks_for_ends_an_error_of_the_applier) {
+TEST(MysqlRejoin, by_a_requested_copy_clears_an_applier_error) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));
   // This error does not prove that rows or tables differ. Otherwise, a new copy would be made automatically.
@@ -159,7 +159,7 @@ TEST(MysqlRejoin, of_a_replica_that_was_written_to_while_it_replicates) {
   EXPECT_EQ(receipts(rig, "n2").size(), 1U);
 }
 
-TEST(MysqlRejoin, keeps_what_a_replica_received_and_the_new_primary_never_had) {
+TEST(MysqlRejoin, archives_received_transactions_that_the_new_primary_never_had) {
   Rig rig({"n1", "n2", "n3"});
   ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));
   ASSERT_EQ(rig.call("n3", "start", joining("n1")).code, 0);
@@ -180,7 +180,7 @@ TEST(MysqlRejoin, keeps_what_a_replica_received_and_the_new_primary_never_had) {
     EXPECT_NE(receipt.find(part), std::string::npos) << part << " in\n" << receipt;
 }
 
-TEST(MysqlRejoin, of_a_running_replica_that_was_written_to_needs_no_restart) {
+TEST(MysqlRejoin, of_a_replica_with_local_writes_needs_no_restart) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));
   const pid_t before = rig.server("n2")->pid();
@@ -193,7 +193,7 @@ TEST(MysqlRejoin, of_a_running_replica_that_was_written_to_needs_no_restart) {
   EXPECT_EQ(rig.server("n2")->pid(), before);
 }
 
-TEST(MysqlRejoin, of_a_replica_that_was_opened_for_writers_needs_no_restart) {
+TEST(MysqlRejoin, of_a_replica_made_writable_needs_no_restart) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));
   const pid_t before = rig.server("n2")->pid();

@@ -17,7 +17,7 @@ bool has_all(Rig& rig, const std::string& node, const std::string& count) {
   return eventually([&] { return rig.sql(node, "SELECT COUNT(*) FROM d.t") == count; });
 }
 
-TEST(MysqlReplication, is_set_up_by_the_agent_and_a_steady_monitor_runs_no_tool) {
+TEST(MysqlReplication, is_set_up_and_a_steady_monitor_runs_no_tool) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
   EXPECT_EQ(rig.sql("n1", "INSERT INTO d.t VALUES (1)"), "");
@@ -50,11 +50,11 @@ TEST(MysqlReplication, never_shows_the_password) {
   EXPECT_NE(rig.log("n2").find("1045"), std::string::npos) << "the reason is said";
 }
 
-TEST(MysqlReplication, of_a_replica_that_starts_later_begins_with_its_start) {
+TEST(MysqlReplication, is_set_up_when_a_replica_starts_later) {
   Rig rig({"n1", "n2"});
   ASSERT_EQ(rig.call("n1", "start").code, 0);
   ASSERT_EQ(rig.call("n1", "promote", Rig::promotion("n1", "n1")).code, 0);
-  EXPECT_EQ(rig.sql("n1", "SELECT @@rpl_semi_sync_master_enabled"), "0") << "nobody is there to wait for";
+  EXPECT_EQ(rig.sql("n1", "SELECT @@rpl_semi_sync_master_enabled"), "0") << "there is no replica to wait for";
   EXPECT_EQ(rig.sql("n1", "INSERT INTO d.t VALUES (1),(2)"), "");
   const Extra joining{{"CRM_meta_notify_promoted_uname", "n1"}, {"CRM_meta_notify_active_uname", "n1"}};
   ASSERT_EQ(rig.call("n2", "start", joining).code, 0);
@@ -122,7 +122,7 @@ TEST(MysqlReplication, of_a_restarted_replica_keeps_what_it_had_received) {
   EXPECT_EQ(rig.slave("n2", "Using_Gtid"), "Slave_Pos");
 }
 
-TEST(MysqlReplication, of_a_broken_applier_is_not_promotable_and_the_server_continues) {
+TEST(MysqlReplication, with_a_broken_applier_keeps_running_but_is_not_promotable) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
   ASSERT_EQ(rig.sql("n2", "SET STATEMENT sql_log_bin=0 FOR INSERT INTO d.t VALUES (7)"), "");
@@ -143,7 +143,7 @@ TEST(MysqlReplication, of_a_broken_applier_is_not_promotable_and_the_server_cont
   EXPECT_EQ(rig.sql("n2", "SELECT @@read_only"), "1");
 }
 
-TEST(MysqlReplication, behind_a_filter_leaves_a_gap_that_stays_when_the_filter_is_gone) {
+TEST(MysqlReplication, remembers_a_gap_after_its_filter_is_removed) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
   const auto set_filter = [&](const std::string& value) {

@@ -51,7 +51,7 @@ void add_control_user(Rig& rig, const std::string& node) {
   ASSERT_EQ(rig.sql(node, "GRANT ALL ON *.* TO ctl@localhost"), "");
 }
 
-TEST(MysqlSecrets, are_in_no_command_line_no_environment_of_others_no_log_and_no_reason) {
+TEST(MysqlSecrets, never_appear_in_arguments_environments_logs_or_exit_reasons) {
   Rig rig({"n1", "n2"});
   for (const std::string node : {"n1", "n2"}) {
     ASSERT_EQ(rig.call(node, "start", {{"CRM_meta_promoted_max", ""}}).code, 0);  // no binary log
@@ -91,7 +91,7 @@ TEST(MysqlSecrets, are_in_no_command_line_no_environment_of_others_no_log_and_no
   EXPECT_FALSE(tells(said)) << said;
 }
 
-TEST(MysqlSecrets, may_come_from_a_file_that_only_its_owner_may_read) {
+TEST(MysqlSecrets, may_come_from_a_private_credentials_file) {
   Rig rig({"n1"});
   ASSERT_EQ(rig.call("n1", "start").code, 0);
   add_control_user(rig, "n1");
@@ -180,7 +180,7 @@ struct Impostor {
   sql::Endpoint endpoint{.socket = {}, .host = "127.0.0.1", .port = 0, .tls = {}};
 };
 
-TEST(MysqlSecrets, are_not_told_to_a_server_that_asks_for_the_password_itself) {
+TEST(MysqlSecrets, are_not_sent_to_servers_that_request_cleartext_passwords) {
   const Impostor impostor;
   for (const char* const plugin : {"mysql_clear_password", "dialog", "caching_sha2_password"})
     for (const std::string& heard : impostor.heard_from_clients(plugin)) {
@@ -189,7 +189,7 @@ TEST(MysqlSecrets, are_not_told_to_a_server_that_asks_for_the_password_itself) {
     }
 }
 
-TEST(MysqlSecrets, and_the_login_are_not_told_to_a_server_without_the_required_tls) {
+TEST(MysqlSecrets, are_not_sent_without_the_required_tls) {
   Impostor impostor;
   impostor.endpoint.tls = {.required = true, .ca = "/etc/hostname", .cert = {}, .key = {}, .verifies_host = true};
   EXPECT_EQ(impostor.heard_from_clients("mysql_native_password"), std::vector<std::string>(3));

@@ -79,7 +79,7 @@ TEST(MysqlServer, that_another_program_started_gets_our_settings_without_a_warni
   EXPECT_EQ(rig.call("n1", "stop", recorded).code, 0);
 }
 
-TEST(MysqlServer, lives_in_a_session_of_its_own_and_holds_none_of_the_callers_pipes) {
+TEST(MysqlServer, runs_in_its_own_session_without_the_callers_pipes) {
   Rig rig({"n1"});
   ASSERT_EQ(rig.call("n1", "start").code, 0);  // would not return if the server held the caller's pipes
   const pid_t pid = rig.server("n1")->pid();
@@ -108,7 +108,7 @@ TEST(MysqlServer, that_dies_while_starting_is_reported_with_its_own_words) {
   EXPECT_LT(answer.took, 10s);
 }
 
-TEST(MysqlServer, without_a_cluster_of_roles_is_simply_writable) {
+TEST(MysqlServer, that_is_not_promotable_starts_writable) {
   Rig rig({"n1"});
   const Extra plain{{"CRM_meta_promoted_max", ""}};
   ASSERT_EQ(rig.call("n1", "start", plain).code, 0);
@@ -116,7 +116,7 @@ TEST(MysqlServer, without_a_cluster_of_roles_is_simply_writable) {
   EXPECT_EQ(rig.sql("n1", "SELECT @@read_only"), "0");
 }
 
-TEST(MysqlServer, is_found_without_its_pid_file_and_a_stranger_in_the_pid_file_is_left_alone) {
+TEST(MysqlServer, is_handled_safely_with_a_missing_or_wrong_pid_file) {
   Rig rig({"n1"});
   ASSERT_EQ(rig.call("n1", "start").code, 0);
   const std::string pid_file = rig.folder("n1") + "/run/pid";
@@ -138,7 +138,7 @@ TEST(MysqlServer, is_found_without_its_pid_file_and_a_stranger_in_the_pid_file_i
   EXPECT_EQ(rig.call("n1", "start").code, 0) << "the file is root's, and the server cannot write over it";
 }
 
-TEST(MysqlServer, is_known_by_its_user_and_not_by_a_name_and_arguments_that_anybody_can_use) {
+TEST(MysqlServer, is_identified_by_its_user_not_just_its_command_line) {
   if (::geteuid() != 0) GTEST_SKIP() << "needs root, to run a program as another user";
   Rig rig({"n1"});
   const std::string program = rig.folder("n1") + "/mysqld", datadir = "--datadir=" + rig.folder("n1") + "/data";
@@ -185,7 +185,7 @@ TEST(MysqlServer, writes_its_log_with_its_own_rights) {
   EXPECT_GT(fs::file_size(log), 0U);
 }
 
-TEST(MysqlServer, that_is_frozen_fails_the_monitor_in_bounded_time_and_can_be_stopped) {
+TEST(MysqlServer, that_is_frozen_fails_monitor_promptly_and_can_be_stopped) {
   Rig rig({"n1"});
   ASSERT_EQ(rig.call("n1", "start").code, 0);
   ASSERT_TRUE(rig.server("n1")->signal(SIGSTOP));
@@ -233,7 +233,7 @@ TEST(MysqlServer, that_is_killed_while_it_starts_is_started_again) {
 }
 
 /// An attacker who controls the server can replace its pid file. The agent must not block on that.
-TEST(MysqlServer, whose_pid_file_was_replaced_by_a_fifo_is_monitored_and_stopped_in_time) {
+TEST(MysqlServer, is_not_blocked_by_a_fifo_as_pid_file) {
   Rig rig({"n1"});
   ASSERT_EQ(rig.call("n1", "start").code, 0);
   const std::string pid_file = settings_on(rig, "n1").pid;
@@ -278,7 +278,7 @@ TEST(MysqlServer, flushes_its_relay_log_where_that_is_asked_for) {
   EXPECT_NE(rig.sql("n1", "SELECT @@global.sync_relay_log"), "1");
 }
 
-TEST(MysqlServer, that_is_stopped_in_passing_is_healthy) {
+TEST(MysqlServer, that_is_briefly_frozen_is_healthy) {
   Rig rig({"n1"});
   ASSERT_EQ(rig.call("n1", "start").code, 0);
   const auto process = rig.server("n1");
@@ -291,7 +291,7 @@ TEST(MysqlServer, that_is_stopped_in_passing_is_healthy) {
   waker.join();
 }
 
-TEST(MysqlServer, whose_full_disk_has_room_again_does_not_keep_its_writers_waiting_for_a_minute) {
+TEST(MysqlServer, resumes_writes_promptly_when_a_full_disk_has_space_again) {
   Rig rig({"n1"});
   ASSERT_EQ(::unshare(CLONE_NEWNS), 0);
   ASSERT_EQ(::mount("none", "/", nullptr, MS_REC | MS_PRIVATE, nullptr), 0);
@@ -308,13 +308,13 @@ TEST(MysqlServer, whose_full_disk_has_room_again_does_not_keep_its_writers_waiti
   const agents::Environment env = rig.environment("n1", "monitor");
   const agents::Call call(about_mysql(), env, "monitor", boot_time());
   const Settings settings = settings_of(call);
-  Look look(settings);
-  ASSERT_TRUE(eventually([&] { return look.at(true, 1s).answers && look.waits_for_room() != 0; }));
+  Sampler sampler(settings);
+  ASSERT_TRUE(eventually([&] { return sampler.at(true, 1s).answers && sampler.waits_for_room() != 0; }));
   const pid_t pid = rig.server("n1")->pid();
-  EXPECT_FALSE(has_room_again(pid, look.log()));
+  EXPECT_FALSE(has_room_again(pid, sampler.log()));
   fs::remove(small + "/fill");
-  EXPECT_TRUE(has_room_again(pid, look.log()));
-  ASSERT_TRUE(look.end_connection(look.waits_for_room(), 1s));
+  EXPECT_TRUE(has_room_again(pid, sampler.log()));
+  ASSERT_TRUE(sampler.end_connection(sampler.waits_for_room(), 1s));
   EXPECT_TRUE(eventually([&] { return rig.sql("n1", "INSERT INTO d.t VALUES (1)").empty(); }));
   big.join();
   EXPECT_EQ(rig.sql("n1", "SELECT k, LENGTH(b) FROM d.big"), "1 1000000") << "it was written all the same";

@@ -176,7 +176,7 @@ TEST_F(MysqlTls, keeps_the_login_from_a_server_in_the_primarys_place) {
     rig.call("n2", "notify", Rig::after_promotion("n1", "n1 n2"));
     EXPECT_NE(rig.log("n2").find("error 2026"), std::string::npos) << rig.log("n2");
     EXPECT_NE(ask_with_program().find("ERROR 2026"), std::string::npos);
-    EXPECT_TRUE(wire.hears("mysql_native_password")) << "nobody asked the wrong server";
+    EXPECT_TRUE(wire.hears("mysql_native_password")) << "no client contacted the wrong server";
     EXPECT_FALSE(wire.hears(login));
     rig.kill_server("n3");
   }
@@ -185,7 +185,7 @@ TEST_F(MysqlTls, keeps_the_login_from_a_server_in_the_primarys_place) {
   EXPECT_EQ(ask_with_program(), "1\n");
 }
 
-TEST_F(MysqlTls, keeps_the_login_from_an_impostor_after_a_reboot_while_the_primary_is_off) {
+TEST_F(MysqlTls, hides_the_login_from_an_impostor_after_a_reboot) {
   start("n1");
   start("n2");
   ASSERT_NO_FATAL_FAILURE(promote());

@@ -237,14 +237,14 @@ class Story(story.Story):
         self.delete(owner)
         time.sleep(3)
         self.no_failures()
-        self.expect(not self.cluster.owners(), f"somebody put the address back: {self.now()}")
+        self.expect(not self.cluster.owners(), f"the address was restored unexpectedly: {self.now()}")
         self.at("ip", "addr", "add", f"{VIP}/{PREFIX}", "brd", "+", "label", "eth0:v", "dev", "eth0", node=owner)
         self.at(*off)
         self.wait(lambda: self.served_by(OURS, [owner]), 15, f"an idle cluster after {name}")
         time.sleep(1)
         self.no_failures()
         self.only_one_helper(owner)
-        self.say(f"{name}: an address that somebody takes off is not reported")
+        self.say(f"{name}: an address that is removed by hand is not reported")
 
     def mistype(self):
         """An invalid address must make only the probes fail, but no stop: after a failed stop, the node would be

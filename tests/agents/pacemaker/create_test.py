@@ -55,7 +55,7 @@ class UnderPacemaker(unittest.TestCase):
         path.write_bytes(key)
         path.chmod(0o400)
 
-    def test_a_faults_are_said_all_at_once_and_nothing_is_touched(self):
+    def test_a_all_obstacles_are_reported_together_and_nothing_is_changed(self):
         code, said = self.pair.systole("n1", *CREATE)
         self.assertEqual(code, 1, said)
         self.assertIn("stonith-enabled", said)
@@ -79,7 +79,7 @@ class UnderPacemaker(unittest.TestCase):
         self.assertIsNone(self.pair.file("n1", DROP_IN))
         self.assertNotIn("<primitive", self.pair.cib())
 
-    def test_c_create_makes_a_primary_and_leaves_the_other_node_alone(self):
+    def test_c_create_makes_a_primary_without_touching_the_other_node(self):
         code, said = self.pair.systole("n1", *CREATE)
         self.assertEqual(code, 0, said)
         wait_until(lambda: self.pair.holds_address("n1"), 30, "the address on n1")

@@ -65,7 +65,7 @@ class UnderPacemaker(unittest.TestCase):
         self.assertIn(f"{replica} is the primary", done.stdout + done.stderr)
         self.assertEqual(self.heals(), replica)
 
-    def test_c_a_reader_address_leaves_the_node_that_is_not_readable_and_comes_back(self):
+    def test_c_a_reader_address_leaves_an_unreadable_node_and_returns(self):
         primary = self.heals()
         replica = self.cluster.other(primary)
         wait_until(self.cluster.parted, 60, "one reader address on each node")

@@ -129,7 +129,7 @@ class Ping(unittest.TestCase):
         self.assertEqual(self.agent("stop", host_list=hosts, dampen="7s", name="net"), 0)
         self.assertEqual(self.calls(), ["-n net -D -d 7s"])
 
-    def test_silent_hosts_cost_one_patience_together(self):
+    def test_silent_hosts_time_out_in_parallel(self):
         self.assertEqual(self.agent("start", timeout=3), 0)
         self.assertLess(self.took, 2)  # it does not wait if all hosts answer
         self.assertEqual(self.monitor(host_list=" ".join(DEAD), attempts=3, timeout="200ms"), 0)
@@ -156,7 +156,7 @@ class Ping(unittest.TestCase):
         self.assertEqual(self.calls(), ["-n pingd -B 1 -d 5s"])
         self.assertGreater(self.took, 0.15)
 
-    def test_a_host_that_goes_silent_and_comes_back_is_told_once_each(self):
+    def test_loss_and_return_of_a_host_are_each_logged_once(self):
         self.assertEqual(self.agent("start"), 0)
         self.assertEqual(self.log(), [])
         must("ip", "netns", "exec", FAR, "nft", "add table inet t; add chain inet t in { type filter hook input "
@@ -197,7 +197,7 @@ class Ping(unittest.TestCase):
         self.assertEqual(self.calls(), ["-n pingd -B 1 -d 5s"])
         self.assert_one_line("'nowhere'", "no address")
 
-    def test_a_resolver_that_hangs_costs_no_more_than_a_silent_host(self):
+    def test_a_hanging_resolver_times_out_like_a_silent_host(self):
         self.script("getent", "exec sleep 30")
         self.assertEqual(self.agent("start", host_list="10.78.0.2 one two three"), 0)
         self.assertLess(self.took, 5)
@@ -206,7 +206,7 @@ class Ping(unittest.TestCase):
 
     # --- exit codes ---
 
-    def test_a_score_below_failure_score_is_a_failure_with_a_reason(self):
+    def test_a_score_below_failure_score_fails_with_a_reason(self):
         params = {"host_list": "10.78.0.2 10.78.0.7", "failure_score": 2}
         self.assertEqual(self.agent("start", **params), 1)
         self.assertEqual(self.monitor(**params), 1)
@@ -236,7 +236,7 @@ class Ping(unittest.TestCase):
         self.assertEqual(self.agent("validate-all", options="-q -n -Q 3 -i 0.2", debug="loud"), 0)
         self.assertEqual(len([line for line in self.log() if "-Q 3 -i 0.2" in line or "'debug' is 'loud'" in line]), 2)
 
-    def test_a_manager_that_does_not_answer_is_a_failure_that_names_it(self):
+    def test_an_unreachable_manager_fails_the_start_with_a_reason(self):
         self.script("attrd_updater", "echo 'no connection' >&2; exit 102")
         self.assertEqual(self.agent("start"), 1)
         self.assertRegex(self.last.stderr, "ocf-exit-reason:.*'pingd'.* 3: .*no connection")
@@ -262,7 +262,7 @@ class Ping(unittest.TestCase):
         self.assertEqual(self.monitor(options="-I lo -c1 -W 0.1"), 0)
         self.assertEqual([line.split()[3] for line in self.calls()], ["3", "3", "0", "0"])
 
-    def test_people_without_privileges_may_validate_and_where_the_kernel_lets_them_ask(self):
+    def test_unprivileged_users_can_validate_and_ping_if_the_kernel_allows(self):
         self.assertEqual(self.agent("meta-data", nobody=True), 0)
         self.assertIn('<resource-agent name="ping"', self.last.stdout)
         self.assertEqual(self.agent("validate-all", nobody=True), 0, self.last.stderr)
@@ -277,7 +277,7 @@ class Ping(unittest.TestCase):
             must("ip", "netns", "exec", NODE, "sysctl", "-qw", "net.ipv4.ping_group_range=1 0")
         self.assertEqual(self.calls(), ["-n pingd -B 3 -d 5s"])
 
-    def test_a_folder_that_cannot_be_written_to_is_found_by_a_thorough_validation(self):
+    def test_thorough_validation_detects_an_unwritable_folder(self):
         self.assertEqual(self.agent("validate-all", pidfile="/proc/ping"), 0)
         level = ["env", "OCF_CHECK_LEVEL=10"]
         self.assertEqual(self.agent("validate-all", before=level, nobody=True, pidfile="/etc/ping"), 2)

@@ -118,7 +118,7 @@ class Sabotage(unittest.TestCase):
         agent("test", self.sabotaged("file "), "level=3")
         self.assertEqual(os.listdir(os.environ["TMPDIR"]), [])
 
-    def test_a_stop_that_waits_for_its_servers_end_sees_it(self):
+    def test_a_stop_can_wait_for_its_orphaned_server(self):
         path = self.sabotaged("server")
         with open(path, encoding="utf-8") as file:
             text = file.read()
@@ -190,7 +190,7 @@ class Agents(unittest.TestCase):
                 self.assertEqual(ended.returncode, 0, ended.stdout)
 
     @unittest.skipUnless(has("heartbeat:Delay"), "heartbeat:Delay (Debian package resource-agents) is not installed")
-    def test_the_faults_of_the_delay_agent_are_found_and_no_others(self):
+    def test_the_known_faults_of_the_delay_agent_are_found(self):
         ended = agent("test", "--quiet", "heartbeat:Delay", "startdelay=0", "stopdelay=0", "mondelay=0")
         self.assertEqual(ended.returncode, 1)
         self.assertIn("FAIL  an unknown action is refused", ended.stdout)
@@ -198,7 +198,7 @@ class Agents(unittest.TestCase):
         self.assertIn("FAIL  monitor after that stop", ended.stdout)
         self.assertIn(", 3 broken", ended.stdout)
 
-    def test_run_hands_on_code_and_reason(self):
+    def test_run_passes_on_exit_code_and_reason(self):
         self.assertEqual(agent("run", "IPaddr", "monitor", *ADDRESS).returncode, 7)
         started = agent("run", "systole:IPaddr", "start", *ADDRESS)
         self.assertEqual(started.returncode, 0, started.stderr)
@@ -221,7 +221,7 @@ class Agents(unittest.TestCase):
                      "OCF_RESOURCE_INSTANCE=db", "OCF_RA_VERSION_MAJOR=1", "OCF_ROOT=/usr/lib/ocf"):
             self.assertIn(line, told)
 
-    def test_a_slow_agent_is_killed_and_said_so(self):
+    def test_a_slow_agent_is_killed_with_exit_code_124(self):
         path = "/run/Slow"
         with open(path, "w", encoding="utf-8") as file:
             file.write("#!/bin/sh\n[ $1 = start ] && exec sleep 100\nexit 1\n")

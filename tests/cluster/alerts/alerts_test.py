@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The primary's machine loses power while somebody sleeps: one mail, one message to the chat, and the calls that an
+"""The primary's machine loses power while unattended: one mail, one message to the chat, and the calls that an
 alert agent of Pacemaker expects."""
 import json
 import os
@@ -91,7 +91,7 @@ class AlertsTest(unittest.TestCase):
         self.cluster.at(other, "cibadmin", "--delete", "--xpath", "//alert[@id='file']")
         pid = self.cluster.at(other, "pgrep", "systole-alerts", check=False)
         wait_until(lambda: self.cluster.at(other, "pgrep", "systole-alerts", check=False).returncode == 1, PATIENCE,
-                   f"systole-alerts ({pid.stdout.strip()}) to end, because nobody is told anything")
+                   f"systole-alerts ({pid.stdout.strip()}) to end, because no recipient is left")
         self.assertIsNone(re.search("ERROR", self.cluster.file(other, "var/log/systole.log")))
 
 

@@ -149,7 +149,7 @@ class TheConfigurationIsCostly(Case):
         self.daemon.start()
         self.assertEqual(self.daemon.stop(), 0)
 
-    def test_and_a_node_that_starts_with_it_says_so_each_time(self):
+    def test_and_the_problem_is_reported_after_every_start(self):
         for options in (self.first_cib(self.thing, self.apart), ()):
             self.daemon.start(*options)
             wait_until(lambda: "cannot decide what to run" in self.daemon.tool("systole", "status").stdout,
@@ -157,7 +157,7 @@ class TheConfigurationIsCostly(Case):
             self.assertIsNone(self.daemon.process.poll())
             self.assertEqual(self.daemon.stop(), 0)
 
-    def test_and_a_query_without_end_keeps_nobody_waiting(self):
+    def test_and_an_endless_query_does_not_block_other_clients(self):
         self.daemon.start()
         value = "<crm_config><cluster_property_set id='s'><nvpair id='v' name='long' value='" + "a" * 1_000_000 + \
                 "'/></cluster_property_set></crm_config>"
@@ -227,7 +227,7 @@ class AgentsMisbehave(Case):
     def test_one_dies_of_a_signal(self):
         self.fails_with("dies", "Resource agent interrupted by Segmentation fault signal")
 
-    def test_one_whose_name_is_a_path_never_runs_and_leaves_nothing(self):
+    def test_one_named_by_a_path_never_runs_and_is_removable(self):
         program = self.daemon.folder / "evil"
         program.write_text("#!/bin/sh\ntouch $0.ran\nexit 0\n")
         program.chmod(0o755)

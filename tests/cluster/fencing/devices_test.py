@@ -143,7 +143,7 @@ class DevicesTest(unittest.TestCase):
         self.assertEqual(self.owner(), "n1")
         self.assertIn("does not apply to n1", self.command("n2", "systole status"))
 
-    def test_a_watchdog_does_not_count_for_a_node_without_the_setting(self):
+    def test_watchdog_fencing_fails_for_a_node_without_the_setting(self):
         self.start_with_old_setting_on_n1()
         self.cluster.rig.cut("n1")
         wait_until(lambda: "n1 cannot be fenced" in self.cluster.at("n2", "systole", "status", check=False).stdout,

@@ -30,10 +30,10 @@ class Account(unittest.TestCase):
         self.assertEqual(account.measure(found, 1.5, 2.5)["two_owners_ms"], 0)
         self.assertEqual(account.measure(found, 0.5, 3.25)["two_owners_ms"], 750)
 
-    def test_a_stretch_that_has_not_ended_counts_up_to_the_end(self):
+    def test_an_open_gap_counts_until_the_window_ends(self):
         self.assertEqual(account.measure(account.changes(lines((0,))), 0.5, 3)["gap_ms"], 2500)
 
-    def test_the_last_line_of_the_watch_and_half_a_line_are_not_events(self):
+    def test_summary_lines_and_partial_lines_are_not_events(self):
         self.assertEqual(account.changes(["asked=3 two_owners=0", "12345", ""]), [])
 
     def test_a_node_owns_when_it_answers_alone_and_long_enough(self):
@@ -56,19 +56,19 @@ def result(**more):
 
 
 class Verdict(unittest.TestCase):
-    def test_two_owners_break_a_promise_and_are_none_where_none_was_made(self):
+    def test_two_owners_break_the_promise_only_where_one_was_made(self):
         self.assertEqual(report.broken(result()), [])
         self.assertEqual(len(report.broken(result(two_owners_ms=10))), 1)
         self.assertEqual(report.broken(result(two_owners_ms=10, expected="possible")), [])
 
-    def test_a_cluster_that_does_not_recover_breaks_its_promise_and_a_peer_never_does(self):
+    def test_failing_to_recover_breaks_the_promise_unless_only_measured(self):
         self.assertEqual(len(report.broken(result(settled=False, expected="possible"))), 1)
         self.assertEqual(report.broken(result(settled=False, two_owners_ms=9, expected="measured")), [])
 
     def test_a_gap_beyond_its_limit_breaks_the_promise(self):
         self.assertEqual(len(report.broken(result(gap_limit_ms=1050, gap_ms=1200))), 1)
 
-    def test_every_scenario_has_a_name_of_its_own_and_an_expectation_in_every_mode(self):
+    def test_scenarios_have_unique_names_and_expectations_for_every_mode(self):
         names = [s.name for s in scenarios.ALL]
         self.assertEqual(len(set(names)), len(names))
         for mode in ("none", "majority", "witness", "ping"):

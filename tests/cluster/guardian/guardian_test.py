@@ -214,7 +214,7 @@ def gone_times(crmd, child):
 
 
 class WhenTheLeaseEnds(Guarded):
-    def test_a_killed_crmd_costs_the_node_address_and_process_at_the_end_of_the_lease_and_not_before(self):
+    def test_resources_of_a_killed_crmd_stop_when_the_lease_expires(self):
         crmd, child = self.begin_crmd(), self.victim()
         self.hold_all(crmd, 400)
         until, address, process = gone_times(crmd, child)
@@ -223,7 +223,7 @@ class WhenTheLeaseEnds(Guarded):
             self.assertLess((gone - until) / 1e6, 500, self.logged())
         self.assertFalse(self.has(VIP))
 
-    def test_a_second_crmd_that_renews_in_time_finds_everything_in_place_and_hears_what_is_held(self):
+    def test_a_new_crmd_that_renews_in_time_inherits_active_resources(self):
         crmd, child = self.begin_crmd(), self.victim()
         self.hold_all(crmd, 700)
         crmd.signal(signal.SIGKILL)
@@ -245,7 +245,7 @@ class WhenTheLeaseEnds(Guarded):
         news = crmd.hear()
         self.assertRegex(news, r"^laddered \d+ yes .*vip, db")
 
-    def test_what_was_missed_is_told_to_the_next_crmd_once(self):
+    def test_a_teardown_is_reported_to_the_next_crmd_once(self):
         crmd, _ = self.begin_crmd(), self.victim()
         self.hold_all(crmd, 200)
         crmd.end()
@@ -258,7 +258,7 @@ class WhenTheLeaseEnds(Guarded):
         second.end()
         self.assertNotIn("laddered", self.begin_crmd().state)
 
-    def test_what_is_held_too_late_is_ended_and_not_acknowledged(self):
+    def test_a_resource_registered_after_lease_expiry_is_torn_down(self):
         crmd, child = self.begin_crmd(), self.victim()
         with open(f"{RUN}/lease", "r+b") as page:
             page.seek(UNTIL)
@@ -281,7 +281,7 @@ class WhenTheLeaseEnds(Guarded):
         time.sleep(0.2)
         self.assertTrue(self.has("198.51.100.8") and self.has("fd00:77::8"))
 
-    def test_an_agent_that_adds_the_address_again_dies_and_the_address_goes(self):
+    def test_teardown_defeats_an_agent_that_keeps_adding_the_address(self):
         again = f"while :; do ip address replace {VIP}/32 dev guard0; done"
         crmd, child = self.begin_crmd(), self.victim("sh", "-c", again)
         self.hold_all(crmd, 300)
@@ -292,7 +292,7 @@ class WhenTheLeaseEnds(Guarded):
         time.sleep(0.2)
         self.assertFalse(self.has(VIP))
 
-    def test_without_a_cgroup_groups_and_pid_files_name_what_dies(self):
+    def test_without_a_cgroup_teardown_uses_process_groups_and_pid_files(self):
         group = self.victim(cgroup=False)
         server = self.victim("sh", "-c", "sleep 60 & sleep 61", cgroup=False)
         pathlib.Path("/run/server.pid").write_text(f" {server.pid}\n")
@@ -338,12 +338,12 @@ class WhoMayDisturbIt(Guarded):
         self.assertEqual(child.wait(5), -signal.SIGKILL)
         self.assertIn(": not a valid message between crmd and the guardian", self.logged())
 
-    def test_many_strangers_who_say_nothing_do_not_keep_crmd_out(self):
+    def test_many_idle_connections_do_not_keep_crmd_out(self):
         for stranger in [connect() for _ in range(20)]:
             self.addCleanup(stranger.close)
         self.assertTrue(self.begin_crmd().state.startswith("state 3|"))
 
-    def test_signals_end_it_only_while_nothing_is_held(self):
+    def test_signals_end_it_only_without_active_resources(self):
         crmd = self.begin_crmd()
         self.hold_all(crmd, 5000)
         for number in (signal.SIGTERM, signal.SIGINT, signal.SIGHUP):
@@ -361,7 +361,7 @@ class WhoMayDisturbIt(Guarded):
         self.assertEqual(second.returncode, 108, second.stderr)
         self.assertIn("already running", second.stderr)
 
-    def test_without_its_folder_it_continues_to_guard_what_is_held(self):
+    def test_without_its_folder_it_still_guards_active_resources(self):
         crmd, child = self.begin_crmd(), self.victim()
         self.hold_all(crmd, 60_000)
         shutil.rmtree(RUN)
@@ -371,7 +371,7 @@ class WhoMayDisturbIt(Guarded):
         self.assertIsNone(self.guardian.poll(), "it must keep running while it holds resources")
         self.assertTrue(self.has(VIP) and child.poll() is None)
 
-    def test_without_its_folder_it_ends_when_it_holds_nothing(self):
+    def test_without_its_folder_it_exits_once_it_guards_nothing(self):
         crmd = self.begin_crmd()
         shutil.rmtree(RUN)
         time.sleep(1.5)
@@ -380,7 +380,7 @@ class WhoMayDisturbIt(Guarded):
         self.assertEqual(self.guardian.wait(5), 0)
         self.assertIn("crmd can no longer reach this guardian, which guards nothing", self.logged())
 
-    def test_it_leaves_the_socket_of_the_guardian_that_came_after_it(self):
+    def test_it_does_not_remove_its_successors_socket(self):
         self.begin_crmd().end()
         shutil.rmtree(RUN)
         os.makedirs(RUN)
@@ -391,7 +391,7 @@ class WhoMayDisturbIt(Guarded):
         self.assertIsNone(successor.poll())
         self.assertTrue(self.begin_crmd().state.startswith("state 3|"))
 
-    def test_one_that_is_killed_with_crmd_leaves_what_it_held_to_the_next(self):
+    def test_its_successor_tears_down_what_a_killed_guardian_left(self):
         crmd, child = self.begin_crmd(), self.victim()
         self.hold_all(crmd, 1000)
         crmd.signal(signal.SIGKILL)
@@ -409,7 +409,7 @@ class WhoMayDisturbIt(Guarded):
         for name in ("guardian.sock", "lease"):
             self.assertEqual(os.stat(f"{RUN}/{name}").st_mode & 0o777, 0o600, name)
 
-    def test_a_log_that_nobody_reads_does_not_stop_it(self):
+    def test_a_blocked_log_pipe_does_not_stop_it(self):
         self.guardian.kill()
         self.guardian.wait()
         read, write = os.pipe()

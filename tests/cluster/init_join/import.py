@@ -82,7 +82,7 @@ class Scripts(ClusterTest):
                 return node, pid
         return None
 
-    def test_a_script_with_an_argument_is_monitored_and_ended_by_the_guardian(self):
+    def test_a_script_is_monitored_and_killed_by_the_guardian(self):
         self.set_up_cluster({"n1": ["10.77.0.1"], "n2": ["10.77.0.2"]}, quorum="mode: none")
         for node in ("n1", "n2"):
             install = "mkdir -p /etc/ha.d/resource.d; cd /etc/ha.d/resource.d; cat >service; chmod 755 service"

@@ -50,7 +50,7 @@ class Founding(MachineTest):
 class FromNothing(Founding):
     count = 3
 
-    def test_three_commands_make_two_nodes_that_see_each_other_and_two_more_add_a_witness(self):
+    def test_init_and_join_create_two_nodes_and_a_witness(self):
         code, said = self.init("--deadtime", "700")
         self.assertEqual(code, 0, said)
         invitation = Invitation(self, "n1")
@@ -99,7 +99,7 @@ class FromNothing(Founding):
 class WithoutRestart(Founding):
     count = 3
 
-    def test_a_third_node_joins_two_that_run_and_none_of_them_is_restarted_or_loses_another(self):
+    def test_a_third_node_joins_without_disturbing_the_running_two(self):
         self.assertEqual(self.init("--mode", "majority")[0], 0)
         conf = self.rig.disk("n1", CONF)
         conf.write_text(conf.read_text().replace("to_syslog: yes", "to_stderr: yes"))
@@ -129,7 +129,7 @@ class WithoutRestart(Founding):
         _, cib = self.run_at("n1", "cibadmin", "--query", "--scope", "nodes")
         self.assertIn('uname="n3"', cib)
 
-    def test_what_cannot_be_taken_over_is_named_and_a_broken_file_changes_nothing(self):
+    def test_reload_rejects_broken_files_and_changes_that_need_a_restart(self):
         self.assertEqual(self.init("--mode", "majority")[0], 0)
         self.start_crmd("n1")
         self.wait_to_see("n1", ("n1",))
@@ -222,7 +222,7 @@ class GoesWrong(Founding):
         code, said = self.join("n2", invitation.line)
         self.assertEqual(code, 0, said)
 
-    def test_name_and_address_of_another_node_are_refused_and_the_same_token_may_try_again(self):
+    def test_name_conflicts_are_refused_and_the_token_stays_valid(self):
         invitation = Invitation(self, "n1")
         before = self.file("n1", CONF)
         code, said = self.join("n2", invitation.line, "--name", "n1")
@@ -232,7 +232,7 @@ class GoesWrong(Founding):
         self.assertEqual(self.file("n1", CONF), before)
         self.assertEqual(self.join("n2", invitation.line)[0], 0)
 
-    def test_who_belongs_to_a_cluster_already_does_not_join_another(self):
+    def test_with_existing_cluster_files_join_is_refused(self):
         invitation = Invitation(self, "n1")
         for path in (CONF, "var/lib/systole/cib.xml"):
             self.rig.disk("n2", path).write_text("mine")
@@ -248,7 +248,7 @@ class GoesWrong(Founding):
         self.rig.disk("n2", KEY).unlink()
         self.assertEqual(self.join("n2", invitation.line)[0], 0)
 
-    def test_a_node_of_another_cluster_joins_after_the_advice_was_followed(self):
+    def test_a_node_of_another_cluster_joins_after_following_the_advice(self):
         self.assertEqual(self.run_at("n2", "systole", "init", "--name", "mill", "--address", "10.77.0.2")[0], 0)
         self.start_crmd("n2")
         self.wait_to_see("n2", ("n2",))
@@ -282,7 +282,7 @@ class GoesWrong(Founding):
         self.assertEqual(code, 108, said)
         self.assertIn("a running crmd", said)
 
-    def test_a_machine_that_lost_its_disk_joins_again_as_the_node_that_it_was(self):
+    def test_a_machine_that_lost_its_disk_rejoins_under_its_name(self):
         self.assertEqual(self.join("n2", Invitation(self, "n1").line)[0], 0)
         before = self.file("n1", CONF)
         for path in (CONF, KEY, FIRST):
@@ -296,7 +296,7 @@ class GoesWrong(Founding):
         self.assertEqual(self.file("n1", CONF), before)
         self.assertEqual(self.file("n2", CONF), before)
 
-    def test_a_third_node_needs_another_mode_and_is_told_before_anybody_is_invited(self):
+    def test_a_third_node_needs_another_mode(self):
         self.assertEqual(self.join("n2", Invitation(self, "n1").line)[0], 0)
         code, said = Invitation(self, "n1").end()
         self.assertEqual(code, 1, said)

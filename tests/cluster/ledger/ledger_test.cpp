@@ -44,7 +44,7 @@ TEST_F(LedgerFile, what_was_entered_is_read_back) {
   EXPECT_EQ(account->unknown, (std::set<Key>{{1, 2}}));
 }
 
-TEST_F(LedgerFile, a_line_that_is_not_an_entry_is_named_with_its_number) {
+TEST_F(LedgerFile, an_invalid_line_is_reported_with_its_number) {
   std::ofstream{path_} << "A 1 1 5\nB 1 2 6\n";
   const auto account = read_account(path_);
   ASSERT_FALSE(account);
@@ -77,7 +77,7 @@ TEST(LedgerAudit, a_row_that_is_there_twice_is_duplicated) {
   EXPECT_FALSE(found.sound());
 }
 
-TEST(LedgerAudit, a_row_that_nobody_tried_is_extra) {
+TEST(LedgerAudit, a_row_that_was_never_written_is_extra) {
   const Findings found = compare({{{1, 1}}, {}}, {row({1, 1}), row({9, 9})});
   EXPECT_EQ(found.extra, 1u);
   EXPECT_FALSE(found.sound());

@@ -38,7 +38,7 @@ class Links(ClusterTest):
                 self.assertEqual(dropped[kind], 0, f"{node}: {dropped}")
             self.assertNotRegex(self.file(node, "var/log/crmd.log"), r"node n\d is lost")
 
-    def test_a_change_of_keys_refuses_no_packet_and_loses_no_node(self):
+    def test_a_key_rotation_loses_no_packet_and_no_node(self):
         # A long deadtime: a busy machine must not cause a lost node here.
         self.set_up_cluster({"n1": ["10.77.0.1"], "n2": ["10.77.0.2"]}, totem="  deadtime: 5000\n")
         first = self.rig.disk("n1", KEY).read_text()
@@ -60,7 +60,7 @@ class Links(ClusterTest):
         wait_until(lambda: self.dropped("n1")["foreign_key"] + self.dropped("n1")["tampered"] > 0, PATIENCE,
                    "n1 to refuse the old key")
 
-    def test_two_nodes_talk_by_ipv6_and_by_addresses_of_one_interface_alone(self):
+    def test_two_nodes_communicate_over_ipv6_and_link_local_addresses(self):
         local = {}
         for number, node in enumerate(("n1", "n2"), 1):
             self.rig.at(node, "ip", "-6", "addr", "add", f"fd77::{number}/64", "dev", "eth0", "nodad", check=False)
@@ -73,7 +73,7 @@ class Links(ClusterTest):
         self.assertEqual(self.links_of("n1")[1]["address"], local["n2"])
         self.assert_undisturbed()
 
-    def test_packets_go_to_a_multicast_group_and_to_all_of_a_network(self):
+    def test_packets_travel_by_multicast_and_broadcast(self):
         interface = "  interface {\n linknumber: %d\n %s\n }\n"
         for number in (1, 2):
             self.rig.at(f"n{number}", "ip", "-6", "addr", "add", f"fd77::{number}/64", "dev", "eth0", "nodad",
@@ -89,7 +89,7 @@ class Links(ClusterTest):
         self.assertIn("10.77.1.255:5407", listens)
         self.assert_undisturbed()
 
-    def test_another_ping_target_and_a_peers_other_address_are_taken_over_at_once(self):
+    def test_new_ping_targets_and_peer_addresses_apply_on_reload(self):
         self.set_up_cluster({"n1": ["10.77.0.1"], "n2": ["10.77.0.2"]},
                             quorum="mode: ping\nping_target: 10.77.0.254")
         for node in ("n1", "n2"):
@@ -110,7 +110,7 @@ class Links(ClusterTest):
         for node in ("n1", "n2"):
             self.wait_to_see(node, ("n1", "n2"))
 
-    def test_a_link_is_measured_and_one_that_went_and_came_back_is_named_while_it_proves_itself(self):
+    def test_a_link_is_measured_and_reported_when_it_flaps(self):
         self.set_up_cluster({"n1": ["10.77.0.1", "10.77.1.1"], "n2": ["10.77.0.2", "10.77.1.2"]},
                             totem="  keepalive: 100\n")
         wait_until(lambda: self.links_of("n1")[0]["expected"] >= 50, PATIENCE, "packets to be counted")

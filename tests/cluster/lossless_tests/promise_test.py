@@ -30,7 +30,7 @@ class Judge(unittest.TestCase):
         self.assertEqual(promise.verdict(result()), "kept")
         self.assertTrue(promise.clean(result()))
 
-    def test_each_kind_of_wrong_row_breaks_the_promise_and_is_named_with_its_node(self):
+    def test_any_wrong_row_breaks_the_promise_and_names_its_node(self):
         for kind in promise.WRONGS:
             self.breaks(f"3 {kind} on n2", nodes={"n1": SOUND, "n2": SOUND | {kind: 3}})
 
@@ -38,10 +38,10 @@ class Judge(unittest.TestCase):
         self.breaks("n1's database", nodes={"n1": None, "n2": SOUND})
         self.assertFalse(promise.clean(result(nodes={"n1": None, "n2": SOUND})))
 
-    def test_what_was_lost_while_it_served_counts_even_when_it_came_back_later(self):
+    def test_writes_that_were_temporarily_missing_break_the_promise(self):
         self.breaks("while 7 acknowledged writes were missing", stale=7)
 
-    def test_a_refusal_is_allowed_where_it_was_said_and_only_there(self):
+    def test_a_refusal_is_allowed_only_where_it_is_expected(self):
         self.assertEqual(promise.broken(result(served=False, promised=promise.REFUSE)), [])
         self.assertEqual(promise.verdict(result(served=False, promised=promise.REFUSE)), "refused, kept")
         self.breaks("no database accepted writes", served=False)
@@ -57,11 +57,11 @@ class Judge(unittest.TestCase):
         self.breaks("the limit is 800", gap_limit_ms=800)
         self.assertEqual(promise.broken(result(gap_limit_ms=900)), [])
 
-    def test_a_server_that_was_moved_or_restarted_breaks_a_promise_to_stay(self):
+    def test_a_restarted_server_breaks_the_promise_to_stay(self):
         self.breaks("unexpected change", stays=True, moved="n1's server was restarted")
         self.assertEqual(promise.broken(result(moved="n1's server was restarted")), [])
 
-    def test_a_write_acknowledged_alone_must_be_spoken_of(self):
+    def test_a_write_acknowledged_alone_must_be_reported(self):
         self.breaks("not reported", says=True, alone=1)
         self.assertEqual(promise.broken(result(says=True, alone=1, said=True)), [])
         self.assertEqual(promise.broken(result(says=True, alone=0)), [])
@@ -77,7 +77,7 @@ class Judge(unittest.TestCase):
         self.assertEqual(promise.verdict(lossy), "lost 1,200")
         self.assertEqual(promise.verdict(result(promised=promise.COUNTED)), "nothing lost")
 
-    def test_what_a_replica_does_not_follow_any_more_is_not_a_loss_but_no_redundancy_either(self):
+    def test_a_detached_replica_means_no_redundancy_rather_than_lost_writes(self):
         nodes = {"n1": SOUND | {"lost": 500}, "n2": SOUND | {"lost": 3}}
         cost = dict(promised=promise.COUNTED, nodes=nodes, redundant_s=None)
         self.assertEqual(promise.verdict(result(**cost)), "lost 3, no redundancy")
@@ -89,14 +89,14 @@ class Judge(unittest.TestCase):
 
 
 class Catalogue(unittest.TestCase):
-    def test_every_scenario_has_a_name_of_its_own_and_a_promise_in_every_durability(self):
+    def test_scenarios_have_unique_names_and_promises_for_every_durability(self):
         names = [s.name for s in catalogue.ALL]
         self.assertEqual(len(set(names)), len(names))
         for scenario in catalogue.ALL:
             for durability in promise.DURABILITIES:
                 self.assertIn(scenario.promise.of(durability), (promise.KEPT, promise.REFUSE, promise.COUNTED))
 
-    def test_lossless_never_merely_counts_and_no_durability_promises_more_than_it(self):
+    def test_weaker_durabilities_never_promise_more_than_stronger_ones(self):
         rank = {promise.COUNTED: 0, promise.REFUSE: 1, promise.KEPT: 2}
         for scenario in catalogue.ALL:
             self.assertNotEqual(scenario.promise.lossless, promise.COUNTED, scenario.name)
@@ -104,13 +104,13 @@ class Catalogue(unittest.TestCase):
                 self.assertEqual(scenario.promise.available, promise.COUNTED, scenario.name)
             self.assertGreaterEqual(rank[scenario.promise.crash_safe], rank[scenario.promise.available], scenario.name)
 
-    def test_names_that_do_not_exist_are_not_an_empty_choice(self):
+    def test_an_unknown_scenario_name_is_an_error(self):
         with self.assertRaises(KeyError):
             catalogue.chosen(["kill-server", "kil-server"])
         self.assertEqual([s.name for s in catalogue.chosen(["power-primary", "kill-server"])],
                          ["kill-server", "power-primary"])
 
-    def test_a_scenario_is_chosen_only_with_the_number_of_databases_that_it_was_made_for(self):
+    def test_scenarios_are_chosen_only_for_their_number_of_databases(self):
         for scenario in catalogue.ALL:
             for count in (2, 3):
                 self.assertEqual(scenario in catalogue.chosen([], count), count in scenario.databases, scenario.name)
@@ -128,7 +128,7 @@ class Page(unittest.TestCase):
         self.assertIn("1,234", text)
         self.assertIn("BROKEN", text)
 
-    def test_three_databases_have_a_column_each_and_two_have_no_third(self):
+    def test_the_table_has_one_column_per_database(self):
         three = result(nodes={"n1": SOUND, "n2": SOUND, "n3": SOUND | {"lost": 77}})
         self.assertIn("77/0/0/0", page.table([three, result(begun=False, nodes={})]))
         self.assertNotIn("n3", page.table([result()]))
@@ -138,7 +138,7 @@ class Page(unittest.TestCase):
 
 
 class Client(unittest.TestCase):
-    def test_the_answer_to_a_servers_challenge_is_bound_to_challenge_and_password(self):
+    def test_the_login_token_depends_on_challenge_and_password(self):
         self.assertEqual(token(b"", b"x" * 20), b"")
         answers = {token(b"app", b"x" * 20), token(b"app", b"y" * 20), token(b"apq", b"x" * 20)}
         self.assertEqual((len(answers), {len(a) for a in answers}), (3, {20}))

@@ -64,7 +64,7 @@ class Story(PairTest):
         self.assertNotIn("<primitive", self.pair.cib())
         self.assertNotIn("_mysql_master_IP", self.pair.cib())
 
-    def test_a_what_stands_in_the_way_is_said_before_anything_is_touched(self):
+    def test_a_obstacles_are_reported_before_anything_is_changed(self):
         code, said = self.systole("n1", *CREATE)
         self.assertEqual(code, 1, said)
         self.assertIn("stonith-enabled is true", said)
@@ -120,7 +120,7 @@ class Story(PairTest):
         self.assertEqual(code, 0, said)
         self.assertIn("in the cluster already", said)
 
-    def test_f_a_datadir_with_somebodys_data_is_refused(self):
+    def test_f_a_datadir_with_user_data_is_refused(self):
         self.pair.start_writers()
         wait_until(self.pair.acknowledged, 20, "the first acknowledged write")
         code, said = self.systole("n2", "join", "--yes")
@@ -155,7 +155,7 @@ class Story(PairTest):
         said = self.join_with("n1", "mariadb-backup", 'echo "disk is on fire" >&2; exit 2')
         self.assertIn("'mariadb-backup' exited with 2: disk is on fire", said)
 
-    def test_fc_a_cluster_that_took_what_its_tool_says_it_refused_does_not_keep_the_node(self):
+    def test_fc_rollback_removes_a_node_added_despite_a_cibadmin_error(self):
         said = self.join_with("n2", "cibadmin", '$REAL "$@" || exit; [[ "$*" != *db-databases-n2*uname* ]] || exit 124')
         self.assertIn("rollback: remove n2 from the nodes of the database", said)
 
@@ -174,7 +174,7 @@ class Story(PairTest):
         asked = self.pair.at("n1", "attrd_updater", "-Q", "-A", "-n", "db-copy").stdout
         self.assertIn('host="n2" value=""', asked, "the request for a copy is still there")
 
-    def test_g_killed_while_it_copies_no_half_database_is_ever_started(self):
+    def test_g_a_partial_copy_is_never_started(self):
         self.begin_copy("half")
         self.end("half", signal.SIGKILL)
         left = ("pgrep", "-x", "mysql|mbstream|mariadbd|mariadb-backup")
@@ -222,7 +222,7 @@ class Story(PairTest):
         self.assertEqual(code, 0, said)
         self.assertIn("already has a copy", said)
 
-    def test_ha_who_listens_between_the_nodes_learns_nothing(self):
+    def test_ha_an_eavesdropper_between_the_nodes_learns_nothing(self):
         self.assertEqual(self.pair.sql("n2", "SELECT no FROM demo.cards"), [[CARD]])
         self.pair.sql("n1", f"UPDATE demo.cards SET no = '{CARD[::-1]}'")
         wait_until(lambda: self.pair.sql("n2", "SELECT no FROM demo.cards") == [[CARD[::-1]]], 10, "the change")
@@ -235,7 +235,7 @@ class Story(PairTest):
         for secret in (CARD, CARD[::-1], "systole_replication", account[0][0]):
             self.assertNotIn(secret.encode(), heard)
 
-    def test_i_both_are_restarted_while_clients_write_and_the_replica_is_as_good_as_the_primary(self):
+    def test_i_rolling_restart_under_load_loses_no_write(self):
         before = self.servers()
         code, said = self.systole("n2", "restart")
         self.assertEqual(code, 1, said)

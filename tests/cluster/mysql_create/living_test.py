@@ -68,7 +68,7 @@ class Living(PairTest):
         self.assertEqual(self.servers(), servers, "a server was restarted")
         wait_until(lambda: self.pair.redundant() == "n2", 90, "n1 to be in sync")
 
-    def test_b_a_filter_that_is_set_at_run_time_ends_in_sync_and_its_gap_is_filled(self):
+    def test_b_a_runtime_filter_leads_to_a_new_copy(self):
         def filtered():
             for statement in ("STOP SLAVE SQL_THREAD", "SET GLOBAL replicate_do_db='demo'", "START SLAVE SQL_THREAD"):
                 self.pair.sql("n1", statement)
@@ -85,14 +85,14 @@ class Living(PairTest):
         self.pair.at("n1", "sh", "-c", f"""sed -i "s/^rest_until=.*/rest_until=0/" /{DATADIR}/systole_compared
             kill -9 $(cut -d ' ' -f 1 /run/resource-agents/systole-mysql-db.helper.compare.pid)""")
 
-    def test_c_a_row_that_no_log_has_is_found_by_the_comparison(self):
+    def test_c_the_comparison_finds_an_unlogged_row_change(self):
         self.wait_for_status("n2", "full comparison", 300, 0)
         self.pair.sql("n1", "SET STATEMENT sql_log_bin=0 FOR DELETE FROM demo.ledger LIMIT 1")
         self.compare_now()
         self.wait_for_status("n2", "table demo.ledger differs", 300, 1)
         self.wait_for_a_copy_on_n1()
 
-    def test_d_a_table_that_is_not_compared_is_named_on_the_primary(self):
+    def test_d_the_primary_reports_tables_that_are_not_compared(self):
         self.pair.sql("n2", "CREATE TABLE demo.cache (a INT) ENGINE=MEMORY")
         self.compare_now()
         self.wait_for_status("n2", "demo.cache (MEMORY)", 120, 0)
@@ -169,7 +169,7 @@ class Living(PairTest):
         code, said = self.systole("n1", "password", "--yes")
         self.assertEqual(code, 1, said)
 
-    def test_j_a_new_machine_of_the_same_name_gets_a_new_copy(self):
+    def test_j_a_reinstalled_machine_gets_a_new_copy(self):
         # In standby, because otherwise the cluster's agent would stop the server that the package starts.
         self.pair.at("n2", "systole", "standby", "n1", "--force", "--wait")
         for path in (DROP_IN, CREDENTIALS):
@@ -188,7 +188,7 @@ class Living(PairTest):
         self.assertEqual(self.pair.sql("n1", "CHECKSUM TABLE demo.ledger"),
                          self.pair.sql("n2", "CHECKSUM TABLE demo.ledger"))
 
-    def test_k_after_a_cut_with_two_primaries_one_follows_the_other_again(self):
+    def test_k_one_primary_follows_the_other_after_a_split_brain(self):
         for leads in ("primary", "replica"):  # the other node elects itself and has the later configuration
             with self.subTest(leads=leads):
                 self.wait_for_cluster(0, "All is well.")
@@ -256,7 +256,7 @@ class Living(PairTest):
         self.pair.at("n1", "rm", f"/{DATADIR}/big")
         self.wait_for_cluster(0, "All is well.", 180)  # the failure expires after 60 s
 
-    def test_n_a_replica_with_a_new_address_follows_and_takes_over(self):
+    def test_n_a_replica_with_a_new_address_can_take_over(self):
         """Changes the address in the order that docs/quick-start.md recommends."""
         old, new = self.pair.rig.address("n1"), "10.77.0.61"
         self.pair.at("n1", "sh", "-c", f"""set -e

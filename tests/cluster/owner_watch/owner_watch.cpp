@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // owner_watch INTERFACE ADDRESS [MILLISECONDS]: who owns an address? Asks by ARP every 10 ms, or as often as is said,
 // until SIGTERM and writes a line whenever the set of machines that answered one and the same question changes:
-//   ns MAC[,MAC…]     (CLOCK_MONOTONIC; "-": nobody answered)
+//   ns MAC[,MAC…]     (CLOCK_MONOTONIC; "-": no machine answered)
 // Two owners at once are two MACs in one line; the last line counts them. Works as a client does: it sees what the
 // network sees, not what a manager believes. Only answers addressed to us count, so a gratuitous ARP proves nothing.
 //

@@ -115,7 +115,7 @@ class PacemakerTools(ClusterTest):
         self.assertRegex(seen, r'ha_cluster_pacemaker_nodes{node="n2",status="online"[^}]*} 1')
         self.assertIn("ha_cluster_pacemaker_stonith_enabled 0", seen)
 
-    def test_a_flood_delays_nobody_and_costs_no_memory(self):
+    def test_a_flood_neither_delays_other_clients_nor_exhausts_memory(self):
         flood = [subprocess.Popen(self.rig.enter("n1", "/usr/bin/python3", FLOOD, str(FLOOD_SECONDS)),
                                   stdout=subprocess.PIPE, text=True) for _ in range(2)]
         slowest = 0

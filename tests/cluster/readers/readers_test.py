@@ -66,7 +66,7 @@ class Readers(unittest.TestCase):
                    "the endpoints to report the roles")
         return primary
 
-    def test_a_before_there_is_a_cluster_the_endpoint_says_that_it_knows_nothing(self):
+    def test_a_the_endpoint_reports_unknown_before_the_cluster_exists(self):
         wait_until(lambda: self.status("n1", "/") == 503, 20, "the endpoint to listen")
         self.assertIn("unknown", self.reason("n1", "/health"))
 
@@ -145,7 +145,7 @@ class Readers(unittest.TestCase):
                                "-uapp", "-papp", "-BNe", "SELECT @@hostname", check=False)
         return done.stdout.strip() == node
 
-    def test_f_a_switch_over_turns_the_answers_round_and_never_are_there_two_primaries(self):
+    def test_f_a_switchover_swaps_the_answers_without_two_primaries(self):
         primary = self.heals(in_sync=True)
         replica = self.cluster.other(primary)
         balanced = self.begin_haproxy()
@@ -184,7 +184,7 @@ class Readers(unittest.TestCase):
             wait_until(lambda: self.haproxy_leads(3307, primary), 30, "HAProxy to follow the replica")
             self.cluster.end_children("haproxy")
 
-    def test_h_an_account_that_is_refused_is_said_and_not_named(self):
+    def test_h_a_rejected_account_is_reported_without_its_name(self):
         node = self.heals()
         real = self.cluster.at(node, "which", "cibadmin").stdout.strip()
         script = (f"#!/bin/sh\n{real} \"$@\" | sed -e 's#<instance_attributes id=\"db-params\">#&<nvpair id=\"x\" "
@@ -202,7 +202,7 @@ class Readers(unittest.TestCase):
             self.assertNotIn(name, said["body"])
         self.cluster.end_children("refused")
 
-    def test_i_a_replica_with_an_error_loses_its_readers_and_has_them_again(self):
+    def test_i_a_broken_replica_loses_its_readers_until_repaired(self):
         primary = self.heals()
         replica = self.cluster.other(primary)
         row = "INSERT INTO demo.ledger (id, writer, seq, mark) VALUES (424242, 1, 1, {})"
@@ -219,7 +219,7 @@ class Readers(unittest.TestCase):
         wait_until(lambda: self.status(replica, "/replica") == 200, 60, "the endpoint to recover")
         wait_until(self.cluster.parted, 30, "the reader address to return")
 
-    def test_j_a_replica_that_hears_nothing_is_none(self):
+    def test_j_a_disconnected_replica_fails_the_replica_check(self):
         primary = self.heals()
         replica = self.cluster.other(primary)
         rules = ("add table inet cut; add chain inet cut in { type filter hook input priority 0; }\n"
@@ -251,7 +251,7 @@ class Readers(unittest.TestCase):
         self.assertTrue(any("did not answer within 1000 ms" in answer["body"] for answer in answers), answers)
         self.heals()
 
-    def test_l_a_node_without_a_server_says_so_and_its_reader_address_is_elsewhere(self):
+    def test_l_a_node_without_a_server_loses_its_readers(self):
         primary = self.heals()
         replica = self.cluster.other(primary)
         self.cluster.at(replica, "systole", "standby", replica, "--wait")
@@ -273,7 +273,7 @@ class Readers(unittest.TestCase):
             errors = (self.cluster.logs / f"{name}.err").read_text()
             self.assertNotIn("Sanitizer", errors)
 
-    def test_n_as_a_resource_it_runs_on_each_node_and_is_begun_again_when_it_ends(self):
+    def test_n_the_endpoint_runs_as_a_clone_and_is_restarted(self):
         page = (EXAMPLES.parent / "readers.md").read_text()
         clone = page[page.index('<clone id="endpoint-clone">'):]
         clone = clone[:clone.index("</clone>") + len("</clone>")]

@@ -76,7 +76,7 @@ class Changed(WithAddress):
         time.sleep(2)
         self.assertEqual(self.starts(), 2, f"it must be started once more and only once\n{self.log()}")
 
-    def test_a_changed_timeout_puts_the_monitor_in_again_and_restarts_nothing(self):
+    def test_a_changed_timeout_reschedules_the_monitor_without_a_restart(self):
         before, old = self.starts(), self.history()
         self.modify('<op id="vip-monitor" name="monitor" interval="60s" timeout="25s"/>')
         wait_until(lambda: self.digest(self.history()) not in ("", self.digest(old)), PATIENCE,

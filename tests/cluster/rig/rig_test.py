@@ -30,7 +30,7 @@ class TwoNodes(unittest.TestCase):
         self.addCleanup(self.rig.down)
         self.rig.up(2, 1, (), ["/bin/sh", "-c", "date > /var/lib/systole/booted; exec sleep 600"])
 
-    def test_nodes_know_and_reach_each_other_and_the_client_reaches_them(self):
+    def test_nodes_and_client_can_reach_the_nodes(self):
         self.assertTrue(pings(self.rig, "n1", "n2"))
         self.assertTrue(pings(self.rig, "n2", "n1"))
         self.assertTrue(pings(self.rig, "cl", "10.77.0.2"))
@@ -41,7 +41,7 @@ class TwoNodes(unittest.TestCase):
         self.assertIn("sleep 600", processes)
         self.assertLess(len(processes.splitlines()), 8)
 
-    def test_power_off_ends_all_processes_and_addresses_and_keeps_only_the_disk(self):
+    def test_only_the_disk_survives_a_power_off(self):
         self.rig.at("n1", "sh", "-c", "echo x > /var/lib/kept; echo x > /run/gone; echo x > /tmp/gone")
         self.rig.at("n1", "ip", "addr", "add", "10.77.0.100/24", "dev", "eth0")
         inside = self.rig.node_pids("n1")
@@ -55,7 +55,7 @@ class TwoNodes(unittest.TestCase):
         left = self.rig.at("n1", "sh", "-c", "ls /var/lib/kept /run/gone /tmp/gone 2>/dev/null", check=False).stdout
         self.assertEqual(left.split(), ["/var/lib/kept"])
 
-    def test_a_node_that_was_switched_off_leaves_no_goodbye_on_its_connections(self):
+    def test_power_off_does_not_close_connections(self):
         self.rig.at("n1", "sh", "-c", "setsid nohup python3 -c 'import socket, time\n"
                     "s = socket.create_server((\"\", 5000)); c, a = s.accept(); time.sleep(60)' >/dev/null 2>&1 &")
         client = subprocess.Popen(self.rig.enter("n2", "python3", "-c", "import socket, time\nfor turn in range(200):\n"
@@ -79,7 +79,7 @@ class TwoNodes(unittest.TestCase):
         self.rig.heal("n1")
         self.assertTrue(pings_again(self.rig, "n2", "n1"))
 
-    def test_a_block_stops_one_direction_only_and_only_between_the_two(self):
+    def test_a_block_affects_one_direction_between_two_nodes(self):
         heard = ["timeout", "3", "tcpdump", "-c1", "-nni", "eth0", "icmp[icmptype] == icmp-echo"]
         self.rig.block("n2", "n1")
         for node, expected in (("n2", True), ("n1", False)):
@@ -123,7 +123,7 @@ class TwoNodes(unittest.TestCase):
 
 
 class SmallVar(unittest.TestCase):
-    def test_a_var_of_its_own_can_be_full_and_survives_a_power_off(self):
+    def test_a_separate_var_can_fill_up_and_survives_power_off(self):
         rig = Rig(PREFIX)
         self.addCleanup(rig.down)
         rig.build_wiring(1)

@@ -140,19 +140,19 @@ class WhoMayAsk(Case):
     def test_root_may(self):
         self.answers(0, 0)
 
-    def test_members_of_haclient_may_by_their_first_and_by_a_further_group(self):
+    def test_members_of_haclient_may_by_primary_or_supplementary_group(self):
         self.answers(ANN, HACLIENT)
         self.answers(ANN, NOBODY, more=[1, HACLIENT])
 
     def test_the_user_hacluster_may(self):
         self.answers(HACLUSTER, NOBODY)
 
-    def test_nobody_may_not_and_is_told_what_to_do(self):
+    def test_other_users_are_refused_with_advice(self):
         self.refuses(NOBODY, NOBODY, "user 'nobody'", "root", "usermod --append --groups haclient nobody")
         self.refuses(ANN, NOBODY, "user 'ann'", more=[1, 2])
         self.refuses(4999, 4999, "user '4999'")
 
-    def test_where_the_group_does_not_exist_only_root_may_and_the_advice_makes_it(self):
+    def test_without_the_haclient_group_only_root_may(self):
         self.accounts.know_haclient(False)
         self.assertEqual(self.daemon.tool("systole", "daemon", "reexec").returncode, 0)
         self.refuses(ANN, HACLIENT, "groupadd --system haclient", "systole daemon reexec")
@@ -278,7 +278,7 @@ class ThroughPacemakersTools(Case):
         self.assertNotIn("evil", self.tool(0, "--query").stdout)
         self.assertIn(HIDDEN, self.tool(0, "--query").stdout)
 
-    def test_nobody_may_not_ask(self):
+    def test_other_users_are_refused(self):
         self.assertNotEqual(self.tool(NOBODY, "--query").returncode, 0)
 
 
@@ -287,7 +287,7 @@ class WhatLiesAround(Case):
         found = (self.daemon.folder / path).stat()
         return stat.S_IMODE(found.st_mode), found.st_uid, found.st_gid
 
-    def test_folders_and_sockets_have_owners_and_modes_that_do_not_depend_on_the_umask(self):
+    def test_folder_and_socket_permissions_do_not_depend_on_the_umask(self):
         for path, mode in (("run", 0o755), ("run/guardian.sock", 0o600), ("state", 0o750),
                            ("run/crmd.pid", 0o600), ("run/guardian.pid", 0o600)):
             self.assertEqual(self.about(path), (mode, 0, 0), path)
@@ -328,7 +328,7 @@ class WhatLiesAround(Case):
         self.assertEqual(done.returncode, 0, done.stderr)
         self.daemon.wait_for_leader()
 
-    def test_a_stranger_who_takes_the_name_of_pacemakers_socket_stops_no_start(self):
+    def test_a_stranger_who_takes_pacemakers_socket_name_cannot_prevent_starts(self):
         with self.stranger(SQUATTER):
             self.reexec()
             self.assertEqual(self.daemon.stop(), 0)
@@ -344,7 +344,7 @@ class WhatLiesAround(Case):
         self.assertIn("Pacemaker is running on this node", done.stderr)
         self.daemon.start()
 
-    def test_a_stranger_who_locks_the_pid_file_of_an_earlier_release_stops_no_start(self):
+    def test_a_stranger_who_locks_the_pid_file_cannot_prevent_starts(self):
         file = self.daemon.folder / "run/crmd.pid"
         file.chmod(0o644)
         with self.stranger(LOCKER, file):
@@ -357,7 +357,7 @@ class WhatLiesAround(Case):
             self.daemon.start()
         self.assertEqual(self.about("run/crmd.pid"), (0o600, 0, 0))
 
-    def test_a_folder_that_others_may_not_enter_is_named_as_the_cause(self):
+    def test_a_folder_without_access_is_named_as_the_cause(self):
         run = self.daemon.folder / "run"
         run.chmod(0o700)
         try:

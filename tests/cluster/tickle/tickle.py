@@ -95,7 +95,7 @@ class Tickle(ClusterTest):
                    state=lambda: self.log_tail(self.other))
         return time.monotonic()
 
-    def test_clients_that_wait_for_an_answer_are_reset_at_once_when_the_power_goes(self):
+    def test_waiting_clients_are_reset_promptly_after_a_power_failure(self):
         clients = self.sitting()
         since = self.power_goes()
         for client in clients:

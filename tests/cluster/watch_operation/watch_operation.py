@@ -41,7 +41,7 @@ class Watching(ClusterTest):
         lines = self.run_at(self.home, "pgrep", "-f", "resource.d/systole/IPaddr watch")[1].split()
         return int(lines[0]) if lines else None
 
-    def test_an_address_that_somebody_deletes_is_back_within_a_moment(self):
+    def test_an_address_that_is_deleted_is_restored_promptly(self):
         begin = time.monotonic()
         self.run_at(self.home, "ip", "addr", "del", f"{VIP}/24", "dev", "eth0")
         before = self.watch()

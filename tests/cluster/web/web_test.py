@@ -144,7 +144,7 @@ class WebTest(unittest.TestCase):
         self.assertEqual(status, 200)
         self.assertIn("n1 to n2, link 0: round trip", json.dumps(history))
 
-    def test_a_reader_changes_nothing_and_loses_his_session_with_his_group(self):
+    def test_a_reader_cannot_act_and_loses_access_with_the_group(self):
         self.cluster.at("n1", "groupadd", "watchers")
         self.cluster.add_user("n1", "bob", "-G", "haclient,watchers")
         self.cluster.at("n1", "cibadmin", "--modify", "--allow-create", "--scope", "acls", "--xml-pipe", data=READERS)
@@ -165,14 +165,14 @@ class WebTest(unittest.TestCase):
         self.cluster.at("n1", "usermod", "-L", "carl")
         self.assertNotEqual(browser.ask("/api/act", {"action": "cleanup", "resource": "db", "really": True})[0], 200)
 
-    def test_slow_clients_keep_nobody_out(self):
+    def test_slow_clients_do_not_block_others(self):
         self.cluster.background("slow", "gw", "/usr/bin/python3", "-c", SLOW_CLIENTS, self.cluster.rig.address("n1"),
                                 PORT)
         self.addCleanup(self.cluster.end_children, "slow")
         wait_until((self.cluster.logs / "slow.out").read_text, PATIENCE, "500 connections")
         self.assertEqual(self.browser().ask("/api/state")[0], 200)
 
-    def test_nothing_runs_while_it_is_off_and_status_names_a_bad_certificate(self):
+    def test_nothing_runs_when_disabled_and_status_reports_bad_certificates(self):
         def wait_for_problem(*facts):
             wait_until(lambda: all(fact in str(self.cluster.status("n2")["problems"]) for fact in facts), PATIENCE,
                        f"a problem with {facts}", 0.5)

@@ -72,7 +72,7 @@ std::string decided_again(const Story& story) {
   return world ? print(schedule(world->view()), story) : world.error().what;
 }
 
-TEST(SchedulerCases, each_decision_of_crmd_that_was_kept_is_decided_again_alike) {
+TEST(SchedulerCases, replaying_a_saved_decision_gives_the_same_transition) {
   for (const auto& path : cases()) {
     const std::string text = slurp(path);
     const auto story = parse_story(text.substr(0, text.find(dashes)));

@@ -221,7 +221,7 @@ void World::check_settled() {
   }
   // That disk may have had the only record of which node had every acknowledged write.
   if (primary < 0 && disks_ > voters_) return count("a person is needed after a disk was replaced");
-  if (primary < 0) return fail("nobody is promoted in the end", false);
+  if (primary < 0) return fail("no node is promoted in the end", false);
   if (now_ - last_ack_ > 2s) return fail("no write is acknowledged in the end", false);
   check_history(primary, "is the primary in the end");
   const Record& record = node(primary).cib;

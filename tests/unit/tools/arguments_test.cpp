@@ -32,7 +32,7 @@ TEST(Arguments, letters_may_be_bundled) {
   EXPECT_TRUE(arguments.has('q'));
 }
 
-TEST(Arguments, a_value_stands_in_the_next_word_after_equals_or_after_its_letter) {
+TEST(Arguments, a_value_may_be_separate_or_attached) {
   for (const std::vector<std::string>& words : {std::vector<std::string>{"-n", "x"},
                                                 {"-nx"},
                                                 {"--name", "x"},
@@ -43,7 +43,7 @@ TEST(Arguments, a_value_stands_in_the_next_word_after_equals_or_after_its_letter
     EXPECT_EQ(parsed(words).value('n'), "x") << words.front();
 }
 
-TEST(Arguments, a_value_may_begin_with_a_minus_and_may_be_empty) {
+TEST(Arguments, a_value_may_be_negative_or_empty) {
   EXPECT_EQ(parsed({"-v", "-INFINITY"}).value('v'), "-INFINITY");
   EXPECT_EQ(parsed({"--update="}).value('v'), "");
   EXPECT_EQ(parsed({"-v", ""}).value('v'), "");

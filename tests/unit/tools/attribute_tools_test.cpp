@@ -38,7 +38,7 @@ TEST(CrmAttribute, the_node_of_an_action_comes_from_its_environment) {
   EXPECT_TRUE(daemon.attributes.contains({"n3", "x"}));
 }
 
-TEST(CrmAttribute, a_promotion_score_belongs_to_the_instance_that_is_acted_on) {
+TEST(CrmAttribute, a_promotion_score_defaults_to_the_current_resource) {
   FakeDaemon daemon;
   EXPECT_EQ(run(crm_attribute, daemon, {"-p", "-v", "-INFINITY"}, {{"OCF_RESOURCE_INSTANCE", "db"}}).code, 0);
   EXPECT_EQ((daemon.attributes[{"n1", "master-db"}]), "-INFINITY");
@@ -66,7 +66,7 @@ TEST(CrmAttribute, a_permanent_attribute_lives_in_the_configuration_under_pacema
   EXPECT_EQ(run(crm_attribute, daemon, {"-N", "n9", "-n", "rack", "-v", "1"}).code, 105);
 }
 
-TEST(CrmAttribute, a_cluster_property_is_set_where_all_tools_look_for_it) {
+TEST(CrmAttribute, a_cluster_property_is_set_in_the_bootstrap_options) {
   FakeDaemon daemon;
   EXPECT_EQ(run(crm_attribute, daemon, {"-n", "stonith-enabled", "-v", "false"}).code, 0);
   EXPECT_NE(daemon.document.find(R"(id="cib-bootstrap-options-stonith-enabled")"), std::string::npos);
@@ -99,7 +99,7 @@ TEST(CrmAttribute, defaults_and_utilization_have_sets_of_their_own) {
             "Deleted crm_config option: id=cib-bootstrap-options-foo name=foo\n");
 }
 
-TEST(CrmAttribute, without_a_daemon_the_code_is_102_and_the_sentence_helps) {
+TEST(CrmAttribute, without_a_daemon_tools_exit_102_and_name_the_socket) {
   FakeDaemon daemon;
   daemon.gone = true;
   for (const Ran& ran :

@@ -51,7 +51,7 @@ TEST(Cibadmin, pacemakers_codes_and_words_come_first_and_ours_after) {
   EXPECT_EQ(run(cibadmin, daemon, {"-d", "--xpath", "//node"}).code, 107);
 }
 
-TEST(Cibadmin, broken_xml_is_refused_with_its_place_and_nothing_is_lost) {
+TEST(Cibadmin, broken_xml_is_refused_with_its_line_and_changes_nothing) {
   FakeDaemon daemon;
   const std::string before = daemon.document;
   const Ran broken = run(cibadmin, daemon, {"-R", "-X", "<cib><configuration>"});
@@ -60,7 +60,7 @@ TEST(Cibadmin, broken_xml_is_refused_with_its_place_and_nothing_is_lost) {
   EXPECT_EQ(daemon.document, before);
 }
 
-TEST(Cibadmin, a_wrong_command_line_asks_nobody) {
+TEST(Cibadmin, an_invalid_command_line_never_contacts_the_daemon) {
   FakeDaemon daemon;
   EXPECT_EQ(run(cibadmin, daemon, {}).code, 64);
   EXPECT_EQ(run(cibadmin, daemon, {"-C", "-o", "resources"}).code, 64);

@@ -18,7 +18,7 @@ using tests::has_facts;
 using test::Scenario;
 using test::Shop;
 
-TEST(Continuity, status_names_what_hinders_a_take_over_and_what_to_do) {
+TEST(Continuity, status_names_takeover_obstacles_and_gives_advice) {
   std::string text;
   for (const auto* const scenarios :
        {&test::scenarios_of_replication(), &test::scenarios_of_connections(), &test::scenarios_of_recovery(),
@@ -45,7 +45,7 @@ struct EndingTest : testing::Test, Shop {
   }
 };
 
-TEST_F(EndingTest, standby_of_the_primary_is_refused_while_nobody_can_take_over) {
+TEST_F(EndingTest, standby_of_the_primary_is_refused_without_a_successor) {
   record("-");
   tell("n2", "lineage", "replica 3.7 streams behind=20");
   const std::string before = daemon.document;
@@ -55,7 +55,7 @@ TEST_F(EndingTest, standby_of_the_primary_is_refused_while_nobody_can_take_over)
   EXPECT_EQ(to_standby("n2"), 0) << "a replica may always go\n" << here.err;
 }
 
-TEST_F(EndingTest, standby_with_force_tells_that_nobody_serves) {
+TEST_F(EndingTest, forced_standby_succeeds_but_waiting_reports_the_outage) {
   record("-");
   EXPECT_EQ(to_standby("n1", true), 0) << here.err;
   EXPECT_NE(daemon.document.find("standby"), std::string::npos);
@@ -70,7 +70,7 @@ TEST_F(EndingTest, standby_that_waits_fails_when_the_service_ended) {
   EXPECT_TRUE(has_facts(here.err, {"db", "nowhere"}));
 }
 
-TEST_F(EndingTest, a_ban_of_the_only_place_is_refused_and_a_move_to_a_sound_one_is_not) {
+TEST_F(EndingTest, banning_the_last_available_node_needs_force) {
   lose("n2");
   MoveOptions away;
   away.resource = "vip";
@@ -106,7 +106,7 @@ TEST_F(EndingTest, waiting_says_what_it_waits_for) {
   EXPECT_EQ(std::ranges::count(told, '\n'), 1) << "it is said once: " << told;
 }
 
-TEST_F(EndingTest, a_crash_is_called_one_though_a_demote_was_the_first_to_notice_it) {
+TEST_F(EndingTest, a_crash_noticed_by_demote_is_reported_as_a_crash) {
   cannot("demote", 7, "n2", "db", "the database server is not running");
   EXPECT_EQ(why(here, "db-clone"), 0) << here.err;
   EXPECT_NE(here.out.find("db stopped running on n2"), std::string::npos) << here.out;
@@ -134,7 +134,7 @@ TEST_F(EndingTest, the_last_quorum_is_not_redundancy) {
       << verdict_text(seen);
 }
 
-TEST_F(EndingTest, a_missing_witness_does_not_hide_that_there_is_only_one_copy) {
+TEST_F(EndingTest, a_missing_witness_does_not_hide_missing_redundancy) {
   record("-");
   tell("n2", "trouble", "login Access denied for user 'systole_replication'");
   daemon.cluster.mode = "witness";
@@ -179,7 +179,8 @@ TEST(Risk, trusts_the_watchdog_only_of_nodes_that_announce_it) {
   shop.daemon.cluster.mode = "witness";
   shop.daemon.cluster.nodes.push_back({3, "mon", true, false, true, {}});
   shop.daemon.change(R"(<cluster_property_set id="b"><nvpair id="w" name="stonith-watchdog-timeout" value="20s"/>
-    </cluster_property_set>)", "");
+    </cluster_property_set>)",
+                     "");
   EXPECT_EQ(shop.view().databases.at(0).risk.find("n2 takes over"), std::string::npos);
   shop.daemon.cluster.nodes.front().resets_itself = true;
   EXPECT_NE(shop.view().databases.at(0).risk.find("n2 takes over"), std::string::npos);

@@ -183,7 +183,7 @@ TEST(Init, what_cannot_be_leaves_nothing) {
   EXPECT_EQ(folder.files(), 0u);
 }
 
-TEST(Invite, a_guest_that_goes_before_it_is_prepared_leaves_cluster_conf_as_it_was) {
+TEST(Invite, a_guest_leaving_before_prepare_does_not_change_cluster_conf) {
   Waiting host(2s);
   {
     invite::Guest guest = host.guest();
@@ -199,7 +199,7 @@ TEST(Invite, a_guest_that_goes_before_it_is_prepared_leaves_cluster_conf_as_it_w
   EXPECT_EQ(host.folder.files(), 3u);
 }
 
-TEST(Invite, a_guest_that_goes_before_it_says_that_it_arrived_is_listed_and_the_way_out_is_named) {
+TEST(Invite, a_guest_leaving_after_commit_stays_listed_with_recovery_advice) {
   Waiting host;
   {
     invite::Guest guest = host.guest();
@@ -215,7 +215,7 @@ TEST(Invite, a_guest_that_goes_before_it_says_that_it_arrived_is_listed_and_the_
   EXPECT_EQ(mode_of(host.folder / "cluster.conf"), 0644u);
 }
 
-TEST(Invite, what_a_person_writes_into_cluster_conf_meanwhile_is_not_lost) {
+TEST(Invite, concurrent_edits_of_cluster_conf_are_not_lost) {
   Waiting host(2s);
   {
     invite::Guest guest = host.guest();
@@ -324,7 +324,7 @@ struct Joining {
 
 const std::string a_key = std::string(64, 'a') + "\n";
 
-TEST(Join, a_host_that_goes_before_it_commits_leaves_this_machine_as_it_was) {
+TEST(Join, a_host_leaving_before_commit_changes_nothing_here) {
   Joining guest;
   {
     invite::Host host(guest.token, random_of(2));
@@ -355,7 +355,7 @@ TEST(Join, files_that_do_not_fit_are_refused_and_leave_nothing) {
   }
 }
 
-TEST(Join, a_file_that_appears_at_the_last_moment_is_not_replaced_and_nothing_stays_beside_it) {
+TEST(Join, a_file_created_concurrently_is_not_replaced) {
   Joining guest;
   invite::Host host(guest.token, random_of(2));
   Connection connection = guest.accept();
@@ -370,7 +370,7 @@ TEST(Join, a_file_that_appears_at_the_last_moment_is_not_replaced_and_nothing_st
   EXPECT_EQ(guest.folder.files(), 1u);
 }
 
-TEST(Keygen, adds_a_key_below_the_old_one_and_leaves_the_mode_as_it_is) {
+TEST(Keygen, appends_a_key_and_keeps_the_file_mode) {
   const Folder folder;
   ToolContext here;
   const std::string path = folder / "authkey";

@@ -27,7 +27,7 @@ TEST_F(StatusTest, a_healthy_cluster_ends_with_0_and_says_so) {
   EXPECT_EQ(text.find('\033'), std::string::npos);
 }
 
-TEST_F(StatusTest, names_a_node_that_cluster_conf_has_and_the_daemon_does_not_know) {
+TEST_F(StatusTest, names_configured_nodes_that_the_daemon_does_not_know) {
   config::ClusterConf file;
   file.nodes = {{.id = NodeId{1}, .name = "n1", .addresses = {}}, {.id = NodeId{2}, .name = "n2", .addresses = {}}};
   EXPECT_EQ(unread_nodes(file, daemon.cluster), "");
@@ -95,7 +95,7 @@ TEST_F(StatusTest, says_what_each_kind_of_dropped_packet_means) {
   EXPECT_EQ(text.find("other addresses"), std::string::npos) << "nothing can be done about them";
 }
 
-TEST_F(StatusTest, link_status_shows_what_was_measured_and_ends_with_1_when_a_link_is_not_well) {
+TEST_F(StatusTest, link_status_shows_measurements_and_exits_1_on_trouble) {
   wire::ipc::LinkInfo& link = daemon.cluster.nodes[1].links[0];
   link.address = "192.0.2.2";
   link.lasts_ms = 63'000;
@@ -128,7 +128,7 @@ TEST_F(StatusTest, json_keeps_its_names_and_escapes_what_is_foreign) {
   EXPECT_EQ(std::ranges::count_if(json["resources"], is_vip), 1);
 }
 
-TEST_F(StatusTest, a_move_writes_the_constraint_that_crm_resource_would_write_and_says_how_to_undo_it) {
+TEST_F(StatusTest, a_move_writes_crm_resources_constraint_and_explains_undoing_it) {
   MoveOptions move;
   move.resource = "db";
   move.node = "n2";
@@ -172,7 +172,7 @@ TEST_F(StatusTest, a_move_that_holds_is_shown_until_it_is_cleared) {
   EXPECT_EQ(view().moves, std::vector<std::string>{"vip is kept on n2. To forget it: systole move vip --clear"});
 }
 
-TEST_F(StatusTest, a_move_away_bans_the_present_node_and_replaces_an_older_move) {
+TEST_F(StatusTest, a_move_away_bans_the_node_and_replaces_older_moves) {
   MoveOptions move;
   move.resource = "vip";
   move.node = "n2";
@@ -200,7 +200,7 @@ TEST_F(StatusTest, a_move_of_what_is_not_there_changes_nothing) {
   EXPECT_EQ(daemon.document, before);
 }
 
-TEST_F(StatusTest, a_move_that_waits_fails_when_the_resource_did_not_arrive) {
+TEST_F(StatusTest, a_waiting_move_fails_if_the_resource_does_not_arrive) {
   MoveOptions move;
   move.resource = "vip";
   move.node = "n2";

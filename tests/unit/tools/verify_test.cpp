@@ -42,7 +42,7 @@ std::string warnings(const std::string& operations, bool promotable = true) {
 
 const std::string unpromoted = op("slow", R"(interval="20s")");
 
-TEST(Verify, warns_of_a_promotable_resource_whose_promoted_instance_is_not_watched) {
+TEST(Verify, warns_of_an_unmonitored_promoted_instance) {
   const std::string role = R"(role="Promoted")";
   EXPECT_NE(warnings(""), "");
   EXPECT_EQ(warnings("").find(role), std::string::npos) << "no instance is monitored";
@@ -52,12 +52,12 @@ TEST(Verify, warns_of_a_promotable_resource_whose_promoted_instance_is_not_watch
     EXPECT_TRUE(has_facts(warnings(unpromoted + more), {"db", role})) << more;
 }
 
-TEST(Verify, is_content_with_a_monitor_of_the_promoted_role_by_its_new_or_old_name) {
+TEST(Verify, accepts_a_monitor_for_role_promoted_or_master) {
   EXPECT_EQ(warnings(unpromoted + op("fast", R"(interval="10s" role="Promoted")")), "");
   EXPECT_EQ(warnings(unpromoted + op("fast", R"(interval="10s" role="Master")")), "");
 }
 
-TEST(Verify, wants_no_monitor_of_the_promoted_role_where_nothing_is_promoted) {
+TEST(Verify, needs_no_promoted_monitor_for_a_plain_clone) {
   EXPECT_EQ(warnings(unpromoted, false), "");
 }
 

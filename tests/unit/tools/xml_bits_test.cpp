@@ -24,7 +24,7 @@ TEST(XmlBits, what_is_escaped_comes_back_as_it_was) {
   EXPECT_EQ(find_attribute("<node id=\"" + escape_xml(nasty) + "\"/>", "node", "id"), nasty);
 }
 
-TEST(XmlBits, an_xpath_literal_takes_the_quotes_that_the_text_has_not) {
+TEST(XmlBits, an_xpath_literal_uses_quotes_absent_from_the_text) {
   EXPECT_EQ(xpath_literal("n1"), "'n1'");
   EXPECT_EQ(xpath_literal("it's"), "\"it's\"");
   EXPECT_EQ(xpath_literal("'\""), std::nullopt);

@@ -83,7 +83,7 @@ TEST(RunCall, says_which_parameters_are_wrong_before_any_verb_runs) {
   EXPECT_TRUE(has_facts(outcome.reason, {"'ip'", "'n'", "'x'"}));
 }
 
-TEST(RunCall, lets_what_an_agent_found_take_the_place_of_the_fallbacks_but_not_of_what_was_given) {
+TEST(RunCall, discovered_values_override_defaults_but_not_given_values) {
   const auto number_with = [](const Fallbacks& found, const Environment& more) {
     Fake agent;
     agent.found = found;
@@ -108,7 +108,7 @@ TEST(RunCall, has_nothing_to_stop_without_a_required_value) {
   EXPECT_EQ(run("stop", {}).ran, "");
 }
 
-TEST(RunCall, takes_a_missing_installation_for_not_running_in_a_probe_only) {
+TEST(RunCall, treats_not_installed_as_not_running_only_in_probes) {
   EXPECT_EQ(run("monitor", good, OcfCode::not_installed).code, OcfCode::not_running);
   Environment recurring = good;
   recurring["OCF_RESKEY_CRM_meta_interval"] = "10000";

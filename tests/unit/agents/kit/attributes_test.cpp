@@ -56,7 +56,7 @@ TEST_F(Attribute, uses_crm_master_where_the_manager_is_old) {
   EXPECT_EQ(calls(), "crm_master -l reboot -v 100\n");
 }
 
-TEST_F(Attribute, sets_a_value_with_dampening_and_replaces_the_dampening_on_request) {
+TEST_F(Attribute, sets_dampened_values_and_replaces_the_dampening_on_request) {
   const Attributes attributes(env_);
   EXPECT_TRUE(attributes.set_dampened("pingd", "2", {.delay = "5s", .kind = Dampening::Kind::replaced}, soon()));
   EXPECT_TRUE(attributes.set_dampened("pingd", "3", {.delay = "5s"}, soon()));

@@ -67,7 +67,7 @@ TEST(OvertimeDeathTest, does_not_come_once_the_verb_is_done) {
   EXPECT_EXIT(end_slowly(), ::testing::ExitedWithCode(0), "^$");
 }
 
-TEST(OvertimeDeathTest, does_not_come_for_those_who_wait_by_trade) {
+TEST(OvertimeDeathTest, does_not_apply_to_watch) {
   EXPECT_EXIT(std::_Exit(run("watch")), ::testing::ExitedWithCode(0), "^$");
 }
 

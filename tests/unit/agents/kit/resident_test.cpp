@@ -62,7 +62,7 @@ TEST(Resident, inherits_no_deadline) {
             "in time");
 }
 
-TEST(Resident, keeps_what_is_true_of_the_resource_and_forgets_the_action) {
+TEST(Resident, inherits_the_resources_environment_but_not_the_actions) {
   EXPECT_EQ(said_by_resident(of_promote,
                              [](Call& own) {
                                std::string all;
@@ -83,7 +83,7 @@ TEST(Resident, has_default_umask_and_priority) {
   EXPECT_EQ(said, "18 0");
 }
 
-TEST(Resident, is_known_by_its_file_before_it_works_and_ends_when_told) {
+TEST(Resident, has_its_pid_file_before_it_runs_and_is_stoppable) {
   const std::string pid_file = resident_file("pid"), seen = resident_file("seen");
   const Call starter(resident_agent, of_promote, "start", boot_time());
   const auto child = launch_resident(starter, "helper", pid_file, [&](Call&) {
@@ -126,7 +126,7 @@ TEST(Resident, belongs_to_the_cluster_manager_that_launched_it) {
   while (::waitpid(-1, nullptr, 0) > 0) continue;
 }
 
-TEST(Resident, a_stale_file_harms_nobody) {
+TEST(Resident, a_stale_pid_file_kills_no_process) {
   const std::string pid_file = resident_file("stale");
   const auto self = identify(::getpid());
   ASSERT_TRUE(write_file(pid_file, to_text(ProcessId{self->pid, self->start - 1})));

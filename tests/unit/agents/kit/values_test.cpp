@@ -103,7 +103,7 @@ TEST(Values, that_no_row_of_the_table_knows_are_noticed) {
   EXPECT_TRUE(each_has_facts(Values::notices(renamed, env), {{"'cuont'"}}));
 }
 
-TEST(Values, with_a_fault_are_called_by_the_name_that_was_given) {
+TEST(Values, with_a_fault_are_reported_under_the_given_name) {
   const Environment env{{"OCF_RESKEY_COUNT", "many"}};
   EXPECT_TRUE(each_has_facts(Values::faults(renamed, env), {{"'COUNT'", "'many'"}}));
 }

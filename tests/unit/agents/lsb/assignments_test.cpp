@@ -45,7 +45,7 @@ TEST(Assignments, quotes_mean_what_they_mean_in_a_shell) {
   for (const Case& one : cases) EXPECT_EQ(value_of(one.text), one.value) << one.text;
 }
 
-TEST(Assignments, what_a_shell_would_compute_or_run_is_refused_with_its_line) {
+TEST(Assignments, shell_syntax_is_refused_with_its_line_number) {
   struct Case {
     const char *text, *where, *why;
   };
@@ -97,7 +97,7 @@ TEST(Settings, hold_the_agent_its_time_and_its_parameters) {
   EXPECT_EQ(read->parameters, (Parameters{{"ip", "192.0.2.1"}, {"nic", "e 0"}}));
 }
 
-TEST(Settings, that_lack_the_agent_or_hold_nonsense_are_refused_with_their_line) {
+TEST(Settings, that_are_incomplete_or_invalid_are_refused) {
   EXPECT_NE(parse_settings("ip=1", "f").error().what.find("OCF_AGENT"), std::string::npos);
   EXPECT_TRUE(parse_settings("\nOCF_AGENT=lsb:a:b", "f").error().what.starts_with("f:2: "));
   EXPECT_TRUE(parse_settings("OCF_AGENT=a\nOCF_TIMEOUT=soon", "f").error().what.starts_with("f:2: "));

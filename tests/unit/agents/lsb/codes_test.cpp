@@ -11,7 +11,7 @@
 namespace systole::lsb {
 namespace {
 
-TEST(Codes, each_code_of_ocf_has_its_place_in_lsb_and_its_word_for_heartbeat) {
+TEST(Codes, ocf_codes_map_to_lsb_codes_and_heartbeat_words) {
   struct Case {
     int ocf, action, status;
     std::string_view heartbeat;

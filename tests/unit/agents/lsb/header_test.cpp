@@ -75,7 +75,7 @@ TEST(Header, that_we_write_has_no_fault_nor_has_its_script) {
   EXPECT_NE(script.find("exec '/usr/sbin/systole-lsb' vip \"$@\"\n"), std::string::npos) << script;
 }
 
-TEST(ScriptNames, are_those_that_everybody_takes) {
+TEST(ScriptNames, are_validated) {
   for (const char* const name : {"vip", "my-sql_2", "0a"}) EXPECT_TRUE(is_script_name(name)) << name;
   for (const char* const name : {"", "a.sh", "-a", "a b", "../a", "a/b", "ä"})
     EXPECT_FALSE(is_script_name(name)) << name;

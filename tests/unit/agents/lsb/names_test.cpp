@@ -53,7 +53,7 @@ class Roots : public ::testing::Test {
   std::vector<std::string> roots_;
 };
 
-TEST_F(Roots, are_searched_for_the_provider_first_and_each_agent_is_listed_once) {
+TEST_F(Roots, are_searched_by_provider_and_list_each_agent_once) {
   EXPECT_EQ(found("IPaddr"), "/two/resource.d/systole/IPaddr");
   EXPECT_EQ(found("heartbeat:IPaddr"), "/one/resource.d/heartbeat/IPaddr");
   EXPECT_EQ(found("Dummy"), "/one/resource.d/heartbeat/Dummy");
@@ -77,7 +77,7 @@ TEST_F(Roots, what_is_not_there_is_answered_with_the_nearest) {
   EXPECT_EQ(found("completely-different").find("ocf:"), std::string::npos);
 }
 
-TEST(Links, of_run_levels_lose_their_order_and_others_keep_their_name) {
+TEST(Links, lose_their_order_prefix_only_in_runlevel_folders) {
   EXPECT_EQ(service_of_link("/etc/init.d/vip"), "vip");
   EXPECT_EQ(service_of_link("vip"), "vip");
   EXPECT_EQ(service_of_link("/etc/rc2.d/S20vip"), "vip");

@@ -104,7 +104,7 @@ TEST(Comparison, believes_in_a_difference_when_it_is_there_each_time) {
   EXPECT_TRUE(std::holds_alternative<Comparison::Rest>(comparison.next(1000)));
 }
 
-TEST(Comparison, knows_which_database_is_right_only_where_both_were_equal_under_this_primary) {
+TEST(Comparison, trusts_the_primary_only_after_a_match_in_its_epoch) {
   Comparison comparison({});
   const auto all_equal = [&](std::int64_t now) {
     while (!std::holds_alternative<Comparison::Rest>(comparison.next(now))) {

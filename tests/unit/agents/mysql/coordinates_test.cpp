@@ -17,7 +17,7 @@ TEST(CoordinatesOfALog, are_read_as_the_shell_agents_publish_them) {
     EXPECT_FALSE(parse_coordinates(text)) << text;
 }
 
-TEST(CoordinatesOfALog, of_one_log_are_in_the_order_of_files_then_bytes) {
+TEST(CoordinatesOfALog, are_ordered_by_file_number_then_position) {
   const Coordinates early{.host = "a", .file = "log.999999", .position = 900};
   const Coordinates late{.host = "a", .file = "log.1000000", .position = 4};
   EXPECT_TRUE(is_after(late, early)) << "by number, not by letters";
@@ -58,7 +58,7 @@ std::vector<EntryCase> entries() {
       {"follows it already", took_over, following("n2|log.000007|700"), keep, ""},
       {"follows it already, and nothing is published", "", following("n2|log.000007|700"), keep, ""},
       {"nothing is published", "", following("n1|log.000001|9000"), later, "has not published"},
-      {"somebody else has published", "n1|log.000001|328", following("n1|log.000001|9000"), later, "REPL_INFO"},
+      {"another node has published", "n1|log.000001|328", following("n1|log.000001|9000"), later, "REPL_INFO"},
       {"an address alone is published", "n2", {.self = "n3"}, later, "has not published"},
       {"a new server beside the first primary", first, {.self = "n3"}, at, "n2 log.000001:328"},
       {"stands where the takeover was", took_over, following("n1|log.000001|9000"), at, "n2 log.000007:500"},
@@ -72,7 +72,7 @@ std::vector<EntryCase> entries() {
        {.self = "n1", .applied = {}, .surplus = "its log has a transaction"},
        refuse,
        "its log has a transaction"},
-      {"follows nobody, and is not the former primary", took_over, {.self = "n3"}, refuse, "follows no primary"},
+      {"follows no server, and is not the former primary", took_over, {.self = "n3"}, refuse, "follows no primary"},
   };
 }
 
@@ -88,7 +88,7 @@ TEST(EntryPoints, are_where_the_takeover_was_and_nowhere_else) {
   }
 }
 
-TEST(CandidatesByCoordinates, give_way_to_whoever_received_more_of_the_same_log) {
+TEST(CandidatesByCoordinates, yield_to_the_candidate_furthest_in_the_same_log) {
   const auto candidate = [](const char* node, const char* place) {
     return CoordinateCandidate{.node = node, .received = parse_coordinates(place).value()};
   };

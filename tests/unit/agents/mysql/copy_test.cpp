@@ -9,7 +9,7 @@
 namespace systole::mysql {
 namespace {
 
-TEST(MysqlCopy, request_is_read_as_it_was_written_or_not_at_all) {
+TEST(MysqlCopy, request_survives_a_round_trip_and_invalid_text_is_refused) {
   const CopyRequest request{.donor = "n1", .host = "192.0.2.1", .port = 4444, .half = "ab"};
   EXPECT_EQ(parse_copy_request(to_text(request)), request);
   CopyRequest dump = request;

@@ -38,7 +38,7 @@ TEST(CreatedTables, do_not_count_when_a_later_statement_names_them) {
   }
 }
 
-TEST(CreatedTables, are_none_when_the_server_was_stopped_in_order) {
+TEST(CreatedTables, are_empty_after_a_clean_shutdown) {
   LogMaker log;
   create(log, 1, "copied").event(event_stop, 7, "");
   EXPECT_TRUE(found_in(log).empty());

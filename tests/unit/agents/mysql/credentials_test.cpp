@@ -28,7 +28,7 @@ TEST(Credentials, may_be_empty_on_purpose) {
   EXPECT_EQ(found->control.password, "");
 }
 
-TEST(Credentials, that_could_be_read_in_two_ways_are_refused_without_being_quoted) {
+TEST(Credentials, that_are_malformed_are_refused_without_being_quoted) {
   const std::vector<std::string> faulty{
       "",
       "[client]\npassword=hidden\n",
@@ -95,14 +95,14 @@ TEST_F(CredentialsFile, says_what_is_wrong_with_it_and_where) {
   EXPECT_EQ(load_credentials(folder_).error().code, Errc::permission) << "a directory";
 }
 
-TEST_F(CredentialsFile, of_somebody_else_is_refused) {
+TEST_F(CredentialsFile, owned_by_another_user_is_refused) {
   if (::geteuid() != 0) GTEST_SKIP() << "needs root";
   write("[systole-control]\npassword=hidden\n", 0600);
   ASSERT_EQ(::chown(path_.c_str(), 1, 1), 0);
   EXPECT_EQ(load_credentials(path_).error().code, Errc::permission);
 }
 
-TEST(Dangers, of_a_binary_log_without_whole_rows_say_what_undoing_needs) {
+TEST(Dangers, of_logs_without_full_row_images_mention_flashback) {
   EXPECT_EQ(danger_of_format("ROW", "FULL"), "");
   EXPECT_EQ(danger_of_format("", ""), "");
   for (const auto& [format, image] : {std::pair{"MIXED", "FULL"}, std::pair{"STATEMENT", ""},
@@ -110,7 +110,7 @@ TEST(Dangers, of_a_binary_log_without_whole_rows_say_what_undoing_needs) {
     EXPECT_NE(danger_of_format(format, image).find("--flashback"), std::string::npos) << format << image;
 }
 
-TEST(Dangers, of_super_end_with_10_11) {
+TEST(Dangers, of_super_privileges_end_with_mariadb_10_11) {
   EXPECT_TRUE(super_is_free("10.6.12-MariaDB-log"));
   EXPECT_TRUE(super_is_free("8.0.36"));
   EXPECT_TRUE(super_is_free("x"));

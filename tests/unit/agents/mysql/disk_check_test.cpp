@@ -103,7 +103,7 @@ TEST_F(SmallDisk, is_nearly_full) {
   EXPECT_TRUE(is_scarce_beside((4 << 20) - (100 << 10)));
 }
 
-TEST_F(SmallDisk, whose_folder_belongs_to_another_user_is_not_a_failed_disk) {
+TEST_F(SmallDisk, with_an_inaccessible_folder_is_not_a_failed_disk) {
   std::filesystem::permissions(folder, std::filesystem::perms::owner_all);
   DiskCheck disk(folder, user_by_name("nobody").value());
   check(disk);

@@ -49,7 +49,7 @@ class Action : public InTheCluster {
   }
 };
 
-TEST_F(Action, knows_of_the_other_node_what_the_manager_and_its_helper_say) {
+TEST_F(Action, learns_about_the_other_node_from_manager_and_helper) {
   keep("e=3 q=7 p=n2 s=n1");
   EXPECT_EQ(promotion_facts().value().other, (OtherNode{.member = true, .agrees = true, .seen = true}));
   EXPECT_EQ(promotion_facts().value().present, 2U);
@@ -61,7 +61,7 @@ TEST_F(Action, knows_of_the_other_node_what_the_manager_and_its_helper_say) {
   EXPECT_EQ(promotion_facts().value().present, 1U) << "its notice may be of before it was lost";
 }
 
-TEST_F(Action, takes_an_instance_for_promoted_unless_it_is_being_demoted_or_stopped) {
+TEST_F(Action, does_not_count_an_instance_being_demoted_as_promoted) {
   keep("e=3 q=7 p=n2 s=n1");
   env_["OCF_RESKEY_CRM_meta_notify_promoted_uname"] = "n2";
   EXPECT_TRUE(promotion_facts().value().other.promoted);
@@ -69,7 +69,7 @@ TEST_F(Action, takes_an_instance_for_promoted_unless_it_is_being_demoted_or_stop
   EXPECT_FALSE(promotion_facts().value().other.promoted);
 }
 
-TEST_F(Action, goes_by_the_operators_word_for_the_record_that_it_was_given_for_only) {
+TEST_F(Action, honours_an_operators_override_only_for_its_record) {
   keep("e=3 q=7 p=n2 s=n1");
   ASSERT_TRUE(own().give_operator_word(parse_record("e=3 q=7 p=n2 s=n1").value(), ""));
   EXPECT_TRUE(promotion_facts().value().operator_word);
@@ -84,19 +84,19 @@ TEST_F(Action, stops_at_a_damaged_copy_of_the_record) {
   EXPECT_EQ(plan().error().code, Errc::corrupt);
 }
 
-TEST_F(Action, start_removes_an_unacknowledged_tail_only_where_another_was_promoted_since) {
+TEST_F(Action, start_truncates_errant_transactions_only_after_another_nodes_promotion) {
   keep("e=3 q=7 p=n1 s=n2");
   cluster_says("e=3 q=7 p=n1 s=n2");
   EXPECT_FALSE(plan().value().cut_tail) << "it is still the primary, and its replica has what was acknowledged";
   cluster_says("e=4 q=0 p=n2 s=-");
   EXPECT_TRUE(plan().value().cut_tail);
   fake("crm_attribute", "exit 102");
-  EXPECT_FALSE(plan().value().cut_tail) << "nobody knows";
+  EXPECT_FALSE(plan().value().cut_tail) << "the cluster's record is unknown";
   cluster_says("e=2 q=0 p=n2 s=-");
   EXPECT_FALSE(plan().value().cut_tail) << "the cluster has kept an older record than this disk";
 }
 
-TEST_F(Action, start_of_the_replica_in_sync_acknowledges_and_flushes_where_nothing_may_be_lost) {
+TEST_F(Action, start_flushes_the_relay_log_only_in_sync_and_lossless) {
   EXPECT_TRUE(plan().value().in_sync);
   EXPECT_FALSE(plan().value().sync_relay_log) << "crash-safe";
   env_["OCF_RESKEY_durability"] = "lossless";
@@ -106,10 +106,10 @@ TEST_F(Action, start_of_the_replica_in_sync_acknowledges_and_flushes_where_nothi
   cluster_says("e=3 q=8 p=n2 s=-");
   env_["OCF_RESKEY_sync_relay_log"] = "on";
   EXPECT_FALSE(plan().value().in_sync);
-  EXPECT_FALSE(plan().value().sync_relay_log) << "what it receives now is acknowledged to nobody";
+  EXPECT_FALSE(plan().value().sync_relay_log) << "it no longer acknowledges what it receives";
 }
 
-TEST_F(Action, stop_gives_the_place_in_sync_up_here_before_the_cluster_hears_of_it) {
+TEST_F(Action, stop_records_leaving_sync_locally_before_telling_the_cluster) {
   keep("e=3 q=7 p=n2 s=n1");
   fake("cibadmin", "cat $SYSTOLE_STATEDIR/lineage/db >>$LOG");
   agents::Call now = call();
@@ -120,7 +120,7 @@ TEST_F(Action, stop_gives_the_place_in_sync_up_here_before_the_cluster_hears_of_
   EXPECT_NE(after.find("\ne=3 q=8 p=n2 s=-\n"), std::string::npos) << "the disk had it first: " << after;
 }
 
-TEST_F(Action, stop_keeps_the_place_in_sync_while_the_primary_is_gone) {
+TEST_F(Action, stop_stays_in_sync_while_the_primary_is_gone) {
   keep("e=3 q=7 p=n2 s=n1");
   for (const char* const members : {"echo n1", "exit 102"}) {
     fake("crm_node", members);
@@ -130,7 +130,7 @@ TEST_F(Action, stop_keeps_the_place_in_sync_while_the_primary_is_gone) {
   }
 }
 
-TEST_F(Action, a_probe_gives_the_place_in_sync_up_only_if_commits_wait_for_it) {
+TEST_F(Action, a_probe_leaves_sync_only_if_commits_are_waiting) {
   keep("e=3 q=7 p=n2 s=n1");
   for (const char* const primary : {"primary 3.7", "replica 3.7", "primary 3.7 stalled"}) {
     notices_are("down 3.7", primary);
@@ -141,7 +141,7 @@ TEST_F(Action, a_probe_gives_the_place_in_sync_up_only_if_commits_wait_for_it) {
   }
 }
 
-TEST_F(Action, promises_the_best_that_the_cluster_can_keep_unless_told_otherwise) {
+TEST_F(Action, defaults_to_the_best_durability_that_the_cluster_supports) {
   agents::Call now = call();
   Settings settings = settings_of(now);
   EXPECT_EQ(durability_of(settings, shared(), soon()), Durability::crash_safe);
@@ -177,7 +177,7 @@ class EndedPrimary : public Action {
   }
 };
 
-TEST_F(EndedPrimary, steps_aside_only_if_the_replica_can_take_over_at_once) {
+TEST_F(EndedPrimary, yields_only_if_the_replica_can_take_over_immediately) {
   keep("e=3 q=7 p=n1 s=n2");
   EXPECT_TRUE(steps_aside("replica 3.7 streams"));
   EXPECT_TRUE(steps_aside("replica 3.7")) << "it has lost its primary";
@@ -194,7 +194,7 @@ TEST_F(EndedPrimary, is_restarted_if_it_alone_has_every_acknowledged_write) {
   EXPECT_FALSE(steps_aside("replica 4.0 streams")) << "n1 was the replica";
 }
 
-TEST_F(Action, says_whether_a_change_of_the_record_is_refused_or_unknown) {
+TEST_F(Action, distinguishes_refused_record_changes_from_unknown_outcomes) {
   const Record from = parse_record("e=3 q=7 p=n2 s=n1").value(), to = after_promotion_of("n1", from);
   EXPECT_TRUE(share_record(shared(), from, to, soon()));
   fake("cibadmin", "exit 105");

@@ -20,9 +20,9 @@ struct Contest {
   const char* why;
 };
 
-TEST(Election, is_won_by_who_received_most_and_by_nobody_when_histories_differ) {
+TEST(Election, picks_the_most_advanced_replica_unless_histories_diverge) {
   const Contest cases[] = {
-      {"0-1-5", {}, "", "", 0, "nobody else lives"},
+      {"0-1-5", {}, "", "", 0, "no other candidate"},
       {"0-1-5", {candidate("n3", "0-1-5")}, "", "", 0, "equal"},
       {"0-1-5", {candidate("n3", "0-1-4")}, "", "", 0, "ahead"},
       {"0-1-5", {candidate("n3", "0-1-7")}, "n3", "", 2, "behind one"},

@@ -24,7 +24,7 @@ ErrantTransactions errant(const std::vector<LogFile>& files, std::string_view pr
   return found ? *found : ErrantTransactions{};
 }
 
-TEST(ErrantTransactions, begins_with_the_first_transaction_that_the_primary_does_not_have) {
+TEST(ErrantTransactions, begin_with_the_first_transaction_that_the_primary_lacks) {
   LogMaker log;
   log.before(list(""));
   change(change(log, 7, 1), 7, 2);
@@ -39,7 +39,7 @@ TEST(ErrantTransactions, begins_with_the_first_transaction_that_the_primary_does
   EXPECT_EQ(found.obstacle, "");
 }
 
-TEST(ErrantTransactions, of_a_relay_log_is_what_was_received_and_the_primary_does_not_have) {
+TEST(ErrantTransactions, are_found_in_a_relay_log) {
   LogMaker first, second;
   change(change(first, 7, 1), 7, 2);
   second.gtid(7, 3, true).statement("CREATE TABLE t (a INT)");
@@ -54,7 +54,7 @@ TEST(ErrantTransactions, of_a_relay_log_is_what_was_received_and_the_primary_doe
   EXPECT_FALSE(none->begin);
 }
 
-TEST(ErrantTransactions, of_a_log_that_the_primary_has_whole_is_none) {
+TEST(ErrantTransactions, are_empty_if_the_primary_has_the_whole_log) {
   LogMaker log;
   log.before(list("0-6-1"));
   change(log, 7, 2);
@@ -64,14 +64,14 @@ TEST(ErrantTransactions, of_a_log_that_the_primary_has_whole_is_none) {
   EXPECT_EQ(to_string(found.base), "0-7-2");
 }
 
-TEST(ErrantTransactions, is_told_from_the_primarys_own_transaction_of_the_same_number) {
+TEST(ErrantTransactions, differ_from_the_primarys_transactions_with_the_same_number) {
   LogMaker log;
   log.before(list("0-7-4"));
   change(log, 7, 5);
   EXPECT_EQ(errant({log.file("b")}, "0-7-4,0-8-5").transactions.size(), 1U);
 }
 
-TEST(ErrantTransactions, in_a_domain_that_the_primary_does_not_know_is_found) {
+TEST(ErrantTransactions, are_found_in_a_domain_unknown_to_the_primary) {
   LogMaker log;
   log.before(list("0-7-4"));
   change(log, 9, 1, "t", 3);
@@ -105,7 +105,7 @@ TEST(ErrantTransactions, that_began_before_the_oldest_log_is_an_error) {
   EXPECT_EQ(found.error().code, Errc::not_found);
 }
 
-TEST(ErrantTransactions, with_transactions_of_which_a_copied_primary_does_not_know_is_not_taken_for_a_shorter_one) {
+TEST(ErrantTransactions, are_not_underestimated_when_a_copied_primary_lacks_history) {
   LogMaker log;
   log.before(list(""));
   change(change(change(log, 3, 1), 5, 2), 6, 3);  // the primary was copied after 0-5-2, and does not know server 3
@@ -118,7 +118,7 @@ TEST(ErrantTransactions, with_transactions_of_which_a_copied_primary_does_not_kn
   EXPECT_FALSE(find_errant(files, list("0-5-2,0-8-3")));
 }
 
-TEST(ErrantTransactions, behind_which_a_parallel_applier_has_written_higher_numbers_has_an_obstacle) {
+TEST(ErrantTransactions, interleaved_by_a_parallel_applier_cannot_be_rolled_back) {
   LogMaker log;
   log.before(list("0-7-1"));
   change(log, 9, 2);  // only this server has it
@@ -135,7 +135,7 @@ TEST(ErrantTransactions, behind_which_a_parallel_applier_has_written_higher_numb
   EXPECT_FALSE(find_errant(files, list("0-7-4")));
 }
 
-TEST(ErrantTransactions, with_anything_but_whole_rows_has_an_obstacle) {
+TEST(ErrantTransactions, without_full_row_images_cannot_be_rolled_back) {
   const auto obstacle = [](const std::function<void(LogMaker&)>& fill) {
     LogMaker log;
     log.before(list("0-7-1"));
@@ -169,14 +169,14 @@ TEST(ErrantTransactions, whose_end_was_not_written_still_counts) {
   EXPECT_EQ(errant({log.file("b")}, "0-7-1,0-8-2").transactions.size(), 1U);
 }
 
-TEST(ErrantTransactions, behind_which_stand_the_primarys_own_transactions_has_an_obstacle) {
+TEST(ErrantTransactions, followed_by_the_primarys_transactions_cannot_be_rolled_back) {
   LogMaker log;
   log.before(list("0-7-1,3-9-1"));
   change(change(log, 7, 2), 9, 2, "t", 3);
   EXPECT_NE(errant({log.file("b")}, "0-7-1,0-8-2,3-9-2").obstacle, "");
 }
 
-TEST(ErrantTransactions, tells_who_and_what) {
+TEST(ErrantTransactions, include_their_time_and_sql) {
   LogMaker log;
   log.before(list("0-7-1"));
   log.time = 1'700'000'000;

@@ -24,7 +24,7 @@ std::string history(const std::string& action, const std::string& status, const 
 
 constexpr std::int64_t at = 1795938643;  // 2026-11-29 07:50:43 UTC
 
-TEST(Fencing, a_node_is_down_when_nobody_expects_it_back) {
+TEST(Fencing, a_node_is_down_when_offline_and_not_expected) {
   EXPECT_TRUE(is_down(node("false", "offline", "down")));
   EXPECT_TRUE(is_down(node("0", "0", "down")));
   EXPECT_FALSE(is_down(node("false", "offline", "member"))) << "lost, not yet fenced";
@@ -35,7 +35,7 @@ TEST(Fencing, a_node_is_down_when_nobody_expects_it_back) {
   EXPECT_FALSE(is_down("<node_state in_ccm=\"false"));
 }
 
-TEST(Fencing, a_success_counts_from_the_moment_at_which_the_node_was_last_seen) {
+TEST(Fencing, a_success_counts_only_since_the_node_was_last_seen) {
   const std::string done = history("reboot", "success", "2026-11-29 07:50:43Z");
   EXPECT_TRUE(was_fenced(done, at - 5));
   EXPECT_TRUE(was_fenced(done, at + 10)) << "it was shot while it was still a member";
@@ -43,7 +43,7 @@ TEST(Fencing, a_success_counts_from_the_moment_at_which_the_node_was_last_seen) 
   EXPECT_TRUE(was_fenced(history("off", "success", "2026-11-29 07:50:43.123456Z"), at));
 }
 
-TEST(Fencing, whatever_is_not_a_success_is_none) {
+TEST(Fencing, only_a_successful_reboot_or_power_off_counts) {
   for (const char* const status : {"failed", "pending", ""})
     EXPECT_FALSE(was_fenced(history("reboot", status, "2026-11-29 07:50:43Z"), at)) << status;
   EXPECT_FALSE(was_fenced(history("on", "success", "2026-11-29 07:50:43Z"), at));

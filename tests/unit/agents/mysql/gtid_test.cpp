@@ -43,7 +43,7 @@ struct DivergenceCase {
   const char* why;
 };
 
-TEST(Divergence, is_seen_by_who_wrote_what_not_by_numbers_alone) {
+TEST(Divergence, is_detected_by_server_id_and_sequence_number) {
   const DivergenceCase cases[] = {
       {"", "", "", "two new servers"},
       {"0-131-3", "0-131-3,0-132-5", "", "the former primary, all of whose transactions arrived"},
@@ -68,7 +68,7 @@ TEST(Gtids, of_a_state_end_where_the_position_does) {
   EXPECT_EQ(to_string(state_up_to(list("0-9-150"), {})), "0-9-150");
 }
 
-TEST(ServerIds, of_a_new_primary_are_never_zero_and_never_used_before) {
+TEST(ServerIds, are_never_zero_and_never_reused) {
   std::vector<std::uint32_t> drawn{0, 131, 132, 133};
   std::size_t next = 0;
   const auto draw = [&] { return drawn.at(next++); };

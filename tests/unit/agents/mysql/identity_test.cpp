@@ -31,7 +31,7 @@ TEST(Identity, a_record_with_identities_is_read_and_written) {
   EXPECT_FALSE(parse_record("e=3 q=1 p=n2 s=n1 k=cc"));
 }
 
-TEST(Identity, a_replaced_database_is_not_promoted_whatever_the_record_says_of_its_node) {
+TEST(Identity, a_replaced_database_is_never_promoted) {
   for (const char* const record : {both, "e=3 q=1 p=n1 s=n2 i=bb j=aa", "e=3 q=1 p=n1 s=- i=bb"}) {
     EXPECT_TRUE(may_promote(promotion_facts(record, "bb")).granted()) << record;
     EXPECT_TRUE(is_eligible(promotion_facts(record, "bb"))) << record;
@@ -43,7 +43,7 @@ TEST(Identity, a_replaced_database_is_not_promoted_whatever_the_record_says_of_i
   }
 }
 
-TEST(Identity, a_record_of_before_identities_names_nodes_as_it_always_did) {
+TEST(Identity, a_record_without_identities_keeps_its_old_format) {
   const Permission permission = may_promote(promotion_facts("e=3 q=1 p=n2 s=n1", "bb"));
   EXPECT_TRUE(permission.granted());
   EXPECT_EQ(to_string(permission.next), "e=4 q=0 p=n1 s=-") << "a helper of an earlier version must be able to read it";
@@ -83,9 +83,9 @@ class Helper : public ::testing::Test {
   std::optional<SyncCoordinator> coordinator_;
 };
 
-TEST_F(Helper, a_replaced_replica_gives_up_its_place_while_its_primary_is_at_work) {
+TEST_F(Helper, a_replaced_replica_leaves_sync_while_its_primary_runs) {
   begin(both, "cc");
-  EXPECT_EQ(written(), std::nullopt) << "nobody waits for it";
+  EXPECT_EQ(written(), std::nullopt) << "no primary waits for it";
   cluster_.notices["n2"] = {.kind = Notice::Kind::primary, .epoch = 3, .sequence = 1, .identity = "aa"};
   EXPECT_EQ(to_string(written().value_or(Record{})), "e=3 q=2 p=n2 s=- i=aa");
 }

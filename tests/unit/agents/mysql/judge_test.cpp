@@ -129,7 +129,7 @@ std::vector<Case> suitability() {
        changed(replica(), [](Facts& f) { f.replication->behind_s = 61; }), 0, score_lagging, false, Repair::none},
       {"a replica at the bound", changed(replica(), [](Facts& f) { f.replication->behind_s = 60; }), 0, score_replica,
        true, Repair::none},
-      {"never a replica, nobody known",
+      {"never a replica, no primary known",
        changed(replica(),
                [](Facts& f) {
                  f.replication.reset();
@@ -209,14 +209,14 @@ TEST(JudgeByFile, takes_file_and_position_for_right_and_gtids_for_wrong) {
   EXPECT_EQ(judge(facts, limits).repair, Repair::start_io);
 }
 
-TEST(JudgeByFile, gives_no_score_to_who_follows_nobody_where_there_was_a_primary) {
+TEST(JudgeByFile, does_not_score_unconfigured_replicas_once_a_primary_exists) {
   Facts facts = changed(replica(), [](Facts& f) { f.replication.reset(); });
   EXPECT_EQ(judge(facts, {.by_file = true}).score, no_score);
   facts.primary_host.clear();
   EXPECT_EQ(judge(facts, {.by_file = true}).score, score_unrelated);
 }
 
-TEST(JudgeOnMysql, knows_its_words_for_histories_that_differ) {
+TEST(JudgeOnMysql, recognizes_the_error_for_diverged_histories) {
   Replication replication{.io_errno = 13114};
   replication.io_error = "Got fatal error 1236 from source: 'Replica has more GTIDs than the source has'";  // by hand
   EXPECT_TRUE(says_diverged(replication));
@@ -224,7 +224,7 @@ TEST(JudgeOnMysql, knows_its_words_for_histories_that_differ) {
   EXPECT_FALSE(says_diverged(replication));
 }
 
-TEST(JudgeOnMysql, does_not_switch_on_what_no_plugin_brings) {
+TEST(JudgeOnMysql, does_not_enable_semi_sync_without_its_plugin) {
   Facts facts = primary();
   facts.variables->semi_sync_source = false;
   facts.variables->dump_threads = 1;
@@ -252,7 +252,7 @@ TEST(Judge, lets_only_sound_replicas_be_promoted_and_read) {
   check(suitability());
 }
 
-TEST(Judge, evicts_outdated_replicas_when_told_to_but_never_one_that_may_have_to_be_promoted) {
+TEST(Judge, evicts_outdated_replicas_on_request_except_promotion_candidates) {
   check(evictions(), true);
 }
 
@@ -268,7 +268,7 @@ TEST(Judge, leaves_semi_sync_alone_when_it_is_not_wanted) {
   EXPECT_EQ(judge(facts, {.max_slave_lag_s = 60, .semi_sync = false}).repair, Repair::none);
 }
 
-TEST(Judge, takes_a_server_that_stopped_applying_for_one_that_may_have_too_much) {
+TEST(Judge, suspects_errant_transactions_after_certain_replication_errors) {
   const auto apart = [](const std::function<void(Replication&)>& change) {
     Facts facts = replica();
     change(*facts.replication);

@@ -51,7 +51,7 @@ TEST(CommandLine, adds_a_binary_log_only_where_none_is_configured) {
   EXPECT_EQ(place(command_line(options), "--log-bin=mysql-bin"), -1);
 }
 
-TEST(CommandLine, flushes_the_relay_log_when_an_acknowledgement_shall_survive_the_loss_of_all_power) {
+TEST(CommandLine, enforces_sync_relay_log_when_requested) {
   ServerOptions options = plain();
   EXPECT_EQ(place(command_line(options), "--sync-relay-log=1"), -1);
   options.sync_relay_log = true;
@@ -59,7 +59,7 @@ TEST(CommandLine, flushes_the_relay_log_when_an_acknowledgement_shall_survive_th
   EXPECT_LT(place(command_line(options), "--sync-relay-log=0"), place(command_line(options), "--sync-relay-log=1"));
 }
 
-TEST(CommandLine, by_file_and_position_applies_with_one_thread_and_leaves_the_strict_mode_to_the_user) {
+TEST(CommandLine, by_file_position_applies_serially_without_forcing_strict_mode) {
   ServerOptions options = plain();
   options.by_file = true;
   const auto argv = command_line(options);
@@ -67,7 +67,7 @@ TEST(CommandLine, by_file_and_position_applies_with_one_thread_and_leaves_the_st
   EXPECT_EQ(place(argv, "--gtid-strict-mode=ON"), -1);
 }
 
-TEST(CommandLine, of_mysql_has_its_words_and_none_that_only_mariadb_knows) {
+TEST(CommandLine, for_mysql_uses_its_options_and_none_of_mariadbs) {
   for (const auto& [version, skip, updates] :
        {std::tuple{"5.7.44", "--skip-slave-start", "--log-slave-updates=ON"},
         std::tuple{"8.0.36", "--skip-replica-start", "--log-replica-updates=ON"},
@@ -88,7 +88,7 @@ TEST(CommandLine, of_mysql_has_its_words_and_none_that_only_mariadb_knows) {
   }
 }
 
-TEST(CommandLine, opens_a_second_port_with_room_for_some_replicas_where_one_is_named) {
+TEST(CommandLine, opens_an_extra_port_when_one_is_configured) {
   ServerOptions options = plain();
   for (const std::string& word : command_line(options)) EXPECT_FALSE(word.starts_with("--extra")) << word;
   options.extra_port = 3307;

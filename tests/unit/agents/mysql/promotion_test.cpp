@@ -36,7 +36,7 @@ TEST(Promotion, a_primary_keeps_its_in_sync_replica_when_it_resumes) {
   EXPECT_EQ(to_string(permission.next), "e=4 q=0 p=n1 s=n2");
 }
 
-TEST(Promotion, a_replica_that_is_not_here_loses_its_place_when_its_primary_resumes) {
+TEST(Promotion, a_resuming_primary_drops_its_absent_replica_from_the_record) {
   PromotionFacts now = promotion_facts("e=3 q=1 p=n1 s=n2");
   now.other = silent;
   now.majority = true;
@@ -44,7 +44,7 @@ TEST(Promotion, a_replica_that_is_not_here_loses_its_place_when_its_primary_resu
   EXPECT_EQ(to_string(may_promote(now).next), "e=4 q=1 p=n1 s=-") << "n2 may have begun with e=4 q=0, too";
 }
 
-TEST(Promotion, a_primary_that_returns_alone_waits_for_its_in_sync_replica) {
+TEST(Promotion, a_primary_returning_alone_waits_for_its_in_sync_replica) {
   PromotionFacts now = promotion_facts("e=3 q=1 p=n1 s=n2");
   now.other = never_seen;
   for (const Durability each : {Durability::lossless, Durability::crash_safe}) {
@@ -55,7 +55,7 @@ TEST(Promotion, a_primary_that_returns_alone_waits_for_its_in_sync_replica) {
   }
 }
 
-TEST(Promotion, a_node_that_was_started_alone_has_no_score_until_something_speaks_for_it) {
+TEST(Promotion, a_node_started_alone_has_no_score_without_evidence) {
   for (const char* const record : {"e=3 q=1 p=n1 s=n2", "e=3 q=1 p=n2 s=n1"}) {
     PromotionFacts now = promotion_facts(record);
     now.other = never_seen;
@@ -73,13 +73,13 @@ TEST(Promotion, a_node_that_was_started_alone_has_no_score_until_something_speak
   }
 }
 
-TEST(Promotion, an_operator_who_says_that_the_replica_is_gone_says_it_once) {
+TEST(Promotion, an_operators_override_drops_the_replica_from_the_record) {
   PromotionFacts now = promotion_facts("e=3 q=1 p=n1 s=n2");
   now.operator_word = true;
   EXPECT_EQ(to_string(may_promote(now).next), "e=4 q=1 p=n1 s=-");
 }
 
-TEST(Promotion, silence_is_evidence_in_crash_safe_only_and_only_of_a_node_that_was_a_member) {
+TEST(Promotion, only_crash_safe_accepts_a_former_members_silence_as_evidence) {
   PromotionFacts now = promotion_facts("e=3 q=1 p=n2 s=n1");
   now.other = silent;
   EXPECT_FALSE(may_promote(now).granted());
@@ -89,7 +89,7 @@ TEST(Promotion, silence_is_evidence_in_crash_safe_only_and_only_of_a_node_that_w
   EXPECT_FALSE(may_promote(now).granted());
 }
 
-TEST(Promotion, the_in_sync_replica_takes_over_by_each_kind_of_evidence) {
+TEST(Promotion, the_in_sync_replica_takes_over_on_any_evidence) {
   PromotionFacts now = promotion_facts("e=3 q=1 p=n2 s=n1");
   now.other = member;
   EXPECT_EQ(may_promote(now).by, Evidence::member);
@@ -105,7 +105,7 @@ TEST(Promotion, the_in_sync_replica_takes_over_by_each_kind_of_evidence) {
   EXPECT_EQ(may_promote(now).by, Evidence::operator_word);
 }
 
-TEST(Promotion, a_member_counts_only_after_it_has_said_that_it_knows_no_newer_record) {
+TEST(Promotion, a_member_counts_only_after_confirming_the_record) {
   PromotionFacts now = promotion_facts("e=3 q=1 p=n2 s=n1");
   now.durability = Durability::crash_safe;
   now.other = member;
@@ -121,7 +121,7 @@ TEST(Promotion, never_beside_an_instance_that_is_still_promoted) {
   EXPECT_FALSE(may_promote(now).granted());
 }
 
-TEST(Promotion, a_replica_that_is_not_in_sync_is_never_promoted_without_a_person) {
+TEST(Promotion, an_out_of_sync_replica_needs_an_operators_override) {
   for (const char* const record : {"e=3 q=1 p=n2 s=-", "e=3 q=1 p=n2 s=n3"}) {
     PromotionFacts now = promotion_facts(record);
     now.majority = true;
@@ -133,7 +133,7 @@ TEST(Promotion, a_replica_that_is_not_in_sync_is_never_promoted_without_a_person
   }
 }
 
-TEST(Promotion, an_operators_word_holds_until_the_promotion_that_it_allowed_is_done) {
+TEST(Promotion, an_operators_override_lasts_until_its_promotion_is_done) {
   for (const char* const record : {"e=3 q=1 p=n2 s=n1", "e=3 q=1 p=n1 s=n2"}) {
     PromotionFacts before = promotion_facts(record);
     before.other = never_seen;
@@ -150,7 +150,7 @@ TEST(Promotion, an_operators_word_holds_until_the_promotion_that_it_allowed_is_d
   }
 }
 
-TEST(Promotion, the_higher_copy_decides_wherever_it_is) {
+TEST(Promotion, the_newer_copy_of_the_record_decides) {
   PromotionFacts now = promotion_facts("e=3 q=1 p=n2 s=n1");
   now.majority = true;
   now.own = *parse_record("e=3 q=2 p=n2 s=-");  // this node gave up its place, which the cluster does not know yet
@@ -159,7 +159,7 @@ TEST(Promotion, the_higher_copy_decides_wherever_it_is) {
   EXPECT_TRUE(may_promote(now).granted());
 }
 
-TEST(Promotion, nobody_is_promoted_while_the_record_cannot_be_read) {
+TEST(Promotion, is_refused_while_the_record_is_unreadable) {
   PromotionFacts now = promotion_facts("e=3 q=1 p=n1 s=-");
   now.shared.reset();
   EXPECT_FALSE(may_promote(now).granted());
@@ -173,7 +173,7 @@ TEST(Promotion, a_server_that_must_follow_first_is_not_promoted) {
   EXPECT_EQ(promotion_score(now), std::nullopt);
 }
 
-TEST(Promotion, an_incomplete_copy_is_promoted_only_by_an_operators_word) {
+TEST(Promotion, an_incomplete_copy_needs_an_operators_override) {
   PromotionFacts now = promotion_facts("e=3 q=1 p=n2 s=n1");
   now.majority = true;
   now.lacks = "the replication filter replicate-do-db=demo leaves out writes of the primary";
@@ -184,7 +184,7 @@ TEST(Promotion, an_incomplete_copy_is_promoted_only_by_an_operators_word) {
   EXPECT_NE(promotion_score(now), std::nullopt);
 }
 
-TEST(Promotion, the_first_record_wants_all_instances) {
+TEST(Promotion, the_first_record_needs_all_instances) {
   PromotionFacts now = promotion_facts("");
   EXPECT_FALSE(may_promote(now).granted());
   EXPECT_NE(may_promote(now).why.find("1 of 2"), std::string::npos) << may_promote(now).why;
@@ -194,7 +194,7 @@ TEST(Promotion, the_first_record_wants_all_instances) {
   EXPECT_EQ(promotion_score(now), score_unrelated);
 }
 
-TEST(Promotion, a_first_promotion_that_never_reached_the_disk_wants_all_instances_again) {
+TEST(Promotion, an_unsaved_first_promotion_needs_all_instances_again) {
   PromotionFacts now = promotion_facts("e=1 q=0 p=n1 s=-");
   now.own = {};
   EXPECT_FALSE(may_promote(now).granted()) << "n2 may have stored the same of itself, on its side of a cut";
@@ -204,7 +204,7 @@ TEST(Promotion, a_first_promotion_that_never_reached_the_disk_wants_all_instance
   EXPECT_EQ(to_string(permission.next), "e=2 q=0 p=n1 s=-");
 }
 
-TEST(Promotion, scores_are_for_those_whom_the_record_names) {
+TEST(Promotion, only_nodes_in_the_record_get_a_score) {
   for (const auto& [record, score] : {std::pair{"e=3 q=1 p=n1 s=n2", std::optional(score_promoted)},
                                       std::pair{"e=3 q=1 p=n2 s=n1", std::optional(score_replica)},
                                       std::pair{"e=3 q=1 p=n2 s=n3", std::optional<int>()}}) {
@@ -230,7 +230,7 @@ TEST(Release, a_primary_gives_up_its_replica_by_evidence_only) {
   EXPECT_EQ(may_release(now), Evidence::fenced);
 }
 
-TEST(Release, that_the_replica_is_a_member_proves_nothing) {
+TEST(Release, the_replicas_membership_is_not_evidence) {
   PromotionFacts now = promotion_facts("e=3 q=1 p=n1 s=n2");
   now.durability = Durability::crash_safe;
   now.other = member;
@@ -239,7 +239,7 @@ TEST(Release, that_the_replica_is_a_member_proves_nothing) {
   EXPECT_EQ(may_release(now), Evidence::majority);
 }
 
-TEST(Release, nobody_but_the_primary_releases) {
+TEST(Release, only_the_primary_may_release) {
   PromotionFacts now = promotion_facts("e=3 q=1 p=n2 s=n1");
   now.majority = true;
   EXPECT_EQ(may_release(now), Evidence::none);

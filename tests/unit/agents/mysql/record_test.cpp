@@ -19,13 +19,13 @@ TEST(Record, reads_what_it_writes) {
   EXPECT_EQ(parse_record("  s=- p=n1 q=0   e=1 "), (Record{.epoch = 1, .sequence = 0, .primary = "n1", .in_sync = ""}));
 }
 
-TEST(Record, nothing_is_the_record_that_does_not_exist) {
+TEST(Record, empty_text_means_no_record) {
   EXPECT_EQ(parse_record(""), Record{});
   EXPECT_EQ(to_string(Record{}), "");
   EXPECT_FALSE(Record{}.exists());
 }
 
-TEST(Record, what_is_not_a_record_is_never_taken_for_one) {
+TEST(Record, invalid_text_is_refused) {
   for (const char* const text :
        {"e=1", "e=1 q=0 p=n1", "e=0 q=0 p=n1 s=-", "e=-1 q=0 p=n1 s=-", "e=1 q=0 p= s=-", "e=1 q=0 p=- s=n1",
         "e=1 q=0 p=n1 s=n1", "e=1 e=2 q=0 p=n1 s=-", "e=1 q=0 p=n1 s=- x=1", "e=1 q=0 p=n1 s=- rest",
@@ -33,7 +33,7 @@ TEST(Record, what_is_not_a_record_is_never_taken_for_one) {
     EXPECT_EQ(parse_record(text), std::nullopt) << text;
 }
 
-TEST(Record, the_higher_epoch_and_then_the_higher_sequence_is_the_true_one) {
+TEST(Record, is_ordered_by_epoch_then_sequence) {
   const Record old{.epoch = 3, .sequence = 9, .primary = "n2", .in_sync = "n1"};
   const Record later{.epoch = 3, .sequence = 10, .primary = "n2", .in_sync = ""};
   const Record promoted{.epoch = 4, .sequence = 0, .primary = "n1", .in_sync = ""};
@@ -44,7 +44,7 @@ TEST(Record, the_higher_epoch_and_then_the_higher_sequence_is_the_true_one) {
   EXPECT_EQ(newer(old, Record{}), old);
 }
 
-TEST(Record, of_two_promotions_in_one_epoch_all_nodes_name_the_same) {
+TEST(Record, ties_within_an_epoch_resolve_identically_on_all_nodes) {
   const Record one{.epoch = 4, .sequence = 0, .primary = "n1", .in_sync = ""};
   const Record other{.epoch = 4, .sequence = 0, .primary = "n2", .in_sync = ""};
   EXPECT_EQ(newer(one, other), newer(other, one));

@@ -14,7 +14,7 @@ RelayScan scan(const std::vector<LogFile>& files, std::string_view applied) {
   return scan_relay_log(files, list(applied)).value();
 }
 
-TEST(RelayLog, tells_what_was_received_and_where_the_first_unapplied_transaction_begins) {
+TEST(RelayLog, reports_received_transactions_and_the_first_unapplied_one) {
   LogMaker log;
   log.transaction(7, 1).transaction(7, 2);
   const std::size_t third = log.size();
@@ -101,7 +101,7 @@ TEST(RelayLog, that_begins_later_than_what_is_applied_has_a_gap) {
   EXPECT_EQ(found.unapplied, 2U);
 }
 
-TEST(RelayLog, of_a_server_that_has_applied_nothing_must_begin_with_the_first_transaction) {
+TEST(RelayLog, must_begin_with_the_first_transaction_if_nothing_was_applied) {
   LogMaker first, later;
   first.transaction(7, 1);
   later.transaction(7, 2);
@@ -120,14 +120,14 @@ TEST(RelayLog, of_several_domains_may_have_a_gap_in_one) {
   EXPECT_EQ(to_string(found.gap->next), "3-7-7");
 }
 
-TEST(RelayLog, of_a_primary_that_left_numbers_out_has_no_gap_while_it_holds_what_came_before) {
+TEST(RelayLog, skipped_sequence_numbers_alone_are_not_a_gap) {
   LogMaker log;
   log.transaction(7, 4).transaction(8, 100);
   EXPECT_FALSE(scan({log.file("r")}, "0-7-4").gap);
   EXPECT_TRUE(scan({log.file("r")}, "0-7-2").gap);
 }
 
-TEST(RelayLog, that_is_none_or_encrypted_is_an_error_with_the_files_name) {
+TEST(RelayLog, that_is_invalid_or_encrypted_is_reported_by_name) {
   const std::vector<std::byte> text(100, std::byte{'x'});
   const std::vector<LogFile> foreign{{.path = "/d/foreign", .bytes = text}};
   const auto none = scan_relay_log(foreign, {});

@@ -166,7 +166,7 @@ TEST(SameData, finds_what_a_replica_leaves_out) {
   EXPECT_EQ(gap_in(cells(stopped)), "");
 }
 
-TEST(SameData, tells_other_data_from_other_errors) {
+TEST(SameData, distinguishes_data_mismatches_from_other_errors) {
   for (const unsigned number : {1032U, 1062U, 1050U, 1146U}) EXPECT_TRUE(says_other_data(number)) << number;
   for (const unsigned number : {0U, 1205U, 1213U, 1021U, 1114U, 1236U, 1950U}) EXPECT_FALSE(says_other_data(number));
 }
@@ -196,7 +196,7 @@ class InSync : public ::testing::Test {
   SyncCoordinator coordinator_{{.self = "n2", .instances = 2}, record_, now_};
 };
 
-TEST_F(InSync, a_replica_with_a_gap_gives_up_its_place_at_once) {
+TEST_F(InSync, a_replica_with_a_gap_leaves_sync_immediately) {
   EXPECT_EQ(written(look()), nullptr);
   server_.lacks = "the replication filter replicate-do-db=demo leaves out writes of the primary";
   const auto effects = look();
@@ -205,7 +205,7 @@ TEST_F(InSync, a_replica_with_a_gap_gives_up_its_place_at_once) {
   EXPECT_TRUE(written(effects)->own_first);
 }
 
-TEST_F(InSync, a_replica_with_a_gap_is_not_a_successor_of_a_lost_primary) {
+TEST_F(InSync, a_replica_with_a_gap_cannot_replace_a_lost_primary) {
   look();
   cluster_.members = {"n2"};
   cluster_.notices.clear();

@@ -15,7 +15,7 @@ namespace {
 const Record old_one{.epoch = 3, .sequence = 7, .primary = "n1", .in_sync = "n2"};
 const Record new_one{.epoch = 3, .sequence = 8, .primary = "n1", .in_sync = ""};
 
-TEST_F(InTheCluster, none_is_a_record_that_does_not_exist_and_an_unreadable_one_is_an_error) {
+TEST_F(InTheCluster, a_missing_record_is_empty_and_an_unreadable_one_fails) {
   fake("crm_attribute", "exit 105");
   EXPECT_EQ(shared().read(soon()).value(), Record{});
   fake("crm_attribute", "echo 'e=3 q=7 p=n1 s=n2'");
@@ -35,7 +35,7 @@ TEST_F(InTheCluster, it_is_replaced_only_where_the_old_value_stands) {
       "s=-\"/>\n");
 }
 
-TEST_F(InTheCluster, a_write_that_was_not_answered_counts_neither_as_done_nor_as_refused) {
+TEST_F(InTheCluster, an_unanswered_write_has_an_unknown_outcome) {
   fake("cibadmin", "exit 105");
   EXPECT_EQ(shared().swap(old_one, new_one, soon()), Outcome::refused);
   fake("cibadmin", "exit 102");
@@ -44,7 +44,7 @@ TEST_F(InTheCluster, a_write_that_was_not_answered_counts_neither_as_done_nor_as
   EXPECT_EQ(shared().swap(old_one, new_one, boot_time() + 200ms), Outcome::unknown);
 }
 
-TEST_F(InTheCluster, the_first_one_is_created_and_never_overwrites_another_first_one) {
+TEST_F(InTheCluster, creating_the_first_record_never_overwrites_another) {
   const Record first{.epoch = 1, .sequence = 0, .primary = "n1", .in_sync = ""};
   EXPECT_EQ(shared().swap(Record{}, first, soon()), Outcome::done);
   EXPECT_NE(calls().find("cibadmin --create --scope crm_config"), std::string::npos) << calls();
@@ -98,7 +98,7 @@ TEST_F(InTheCluster, of_a_removed_database_no_copy_of_the_record_remains) {
   EXPECT_TRUE(own.remove()) << "twice";
 }
 
-TEST_F(InTheCluster, of_a_removed_database_only_the_mark_that_it_is_incomplete_remains) {
+TEST_F(InTheCluster, removing_a_database_keeps_only_the_unfinished_mark) {
   Settings settings;
   settings.datadir = folder_;
   settings.user = ::getpwuid(::geteuid())->pw_name;
@@ -141,7 +141,7 @@ TEST_F(AfterALoss, a_node_that_was_fenced_is_known_to_be_out) {
   EXPECT_EQ(look().fenced, std::vector<std::string>{"n2"});
 }
 
-TEST_F(AfterALoss, fencing_that_failed_or_is_older_than_the_loss_or_is_awaited_is_not_evidence) {
+TEST_F(AfterALoss, failed_old_or_pending_fencing_is_not_evidence) {
   tools_say("down", "failed");
   EXPECT_TRUE(look().fenced.empty());
   tools_say("down", "success", 3600);
@@ -161,7 +161,7 @@ TEST_F(AfterALoss, a_tool_that_fails_does_not_look_like_silence) {
   EXPECT_TRUE(look().seen.empty()) << "seen and no member any more would be evidence in crash-safe mode";
 }
 
-TEST_F(AfterALoss, where_lost_nodes_are_fenced_the_best_promise_can_be_kept) {
+TEST_F(AfterALoss, fencing_is_enabled_unless_disabled_or_unknown) {
   EXPECT_TRUE(shared().fencing(soon()));
   fake("crm_attribute", "exit 105");
   EXPECT_TRUE(shared().fencing(soon())) << "Pacemaker's default";
@@ -183,7 +183,7 @@ TEST_F(InTheCluster, nothing_is_made_up_when_no_tool_answers) {
 
 /// The cluster manager may restart between two queries. A primary must not conclude from half an answer that it is
 /// alone.
-TEST_F(AfterALoss, half_an_answer_is_none) {
+TEST_F(AfterALoss, a_partial_answer_is_discarded) {
   fake("crm_node", "exit 102");
   const SeenCluster seen = look();
   EXPECT_FALSE(seen.shared);

@@ -7,7 +7,7 @@ namespace {
 
 using namespace test;
 
-TEST_F(Story, a_replica_is_written_down_only_after_the_barrier_came_back_and_the_replica_confirmed) {
+TEST_F(Story, a_replica_is_recorded_only_after_barrier_and_confirmation) {
   begin("e=1 q=0 p=n1 s=-");
   make_primary();
   replica_streams(1);
@@ -48,7 +48,7 @@ TEST_F(Story, an_unknown_write_of_a_new_replica_counts_as_written) {
   EXPECT_EQ(find<SetSource>(look()), nullptr);
 }
 
-TEST_F(Story, a_barrier_that_is_late_ends_the_attempt_and_the_next_one_waits) {
+TEST_F(Story, a_late_barrier_aborts_the_attempt_and_delays_the_next) {
   begin("e=1 q=0 p=n1 s=-");
   make_primary();
   replica_streams(1);
@@ -64,7 +64,7 @@ TEST_F(Story, a_barrier_that_is_late_ends_the_attempt_and_the_next_one_waits) {
   EXPECT_NE(find<CommitBarrier>(look(600ms)), nullptr);
 }
 
-TEST_F(Story, a_replica_that_applies_slowly_is_asked_again_for_a_while_and_then_given_up) {
+TEST_F(Story, a_slow_replica_is_polled_until_the_attempt_times_out) {
   begin("e=1 q=0 p=n1 s=-");
   make_primary();
   replica_streams(1);
@@ -101,7 +101,7 @@ TEST_F(Story, a_commit_that_is_acknowledged_in_time_changes_nothing) {
   EXPECT_EQ(coordinator_->state(), SyncState::sync);
 }
 
-TEST_F(Story, who_learns_that_another_was_promoted_is_killed_at_once) {
+TEST_F(Story, a_superseded_primary_is_killed_immediately) {
   begin("e=1 q=1 p=n1 s=n2");
   make_primary();
   server_ = {.alive = true, .answers = true, .writable = true, .source_on = true, .clients = 1};
@@ -114,7 +114,7 @@ TEST_F(Story, who_learns_that_another_was_promoted_is_killed_at_once) {
   EXPECT_EQ(coordinator_->state(), SyncState::outdated);
 }
 
-TEST_F(Story, a_server_that_was_just_promoted_is_not_judged_by_an_old_record) {
+TEST_F(Story, an_old_record_does_not_kill_a_newly_promoted_server) {
   begin("e=1 q=1 p=n2 s=n1");
   make_replica();
   look();
@@ -125,7 +125,7 @@ TEST_F(Story, a_server_that_was_just_promoted_is_not_judged_by_an_old_record) {
   EXPECT_EQ(coordinator_->state(), SyncState::solo);
 }
 
-TEST_F(Story, a_replica_whose_server_ends_gives_up_its_place_while_its_primary_lives) {
+TEST_F(Story, a_dead_replica_leaves_sync_while_its_primary_runs) {
   begin("e=1 q=1 p=n2 s=n1");
   make_replica();
   cluster_.notices["n2"] = {.kind = Notice::Kind::primary, .epoch = 1, .sequence = 1};
@@ -146,7 +146,7 @@ TEST_F(Story, a_replica_whose_primary_is_gone_keeps_its_place) {
   for (int i = 0; i < 100; ++i) EXPECT_EQ(find<WriteRecord>(look()), nullptr);
 }
 
-TEST_F(Story, a_replica_that_receives_nothing_gives_up_its_place_when_it_is_asked_and_a_new_connection_did_not_help) {
+TEST_F(Story, a_disconnected_replica_leaves_sync_after_reconnecting_fails) {
   begin("e=1 q=1 p=n2 s=n1", Durability::lossless, false);
   make_replica();
   cluster_.notices["n2"] = {.kind = Notice::Kind::primary, .stalled = true, .invites = "n1", .epoch = 1, .sequence = 1};
@@ -165,7 +165,7 @@ TEST_F(Story, a_replica_that_receives_nothing_gives_up_its_place_when_it_is_aske
   EXPECT_EQ(to_string(find<WriteRecord>(out)->wanted), "e=1 q=2 p=n2 s=-");
 }
 
-TEST_F(Story, a_replica_that_receives_all_gives_up_its_place_when_its_primary_continues_waiting_for_it) {
+TEST_F(Story, a_streaming_replica_leaves_sync_if_its_primary_stays_stalled) {
   for (const bool stalled : {true, false}) {
     begin("e=1 q=1 p=n2 s=n1", Durability::lossless, false);
     make_replica();
@@ -196,7 +196,7 @@ TEST_F(Story, only_the_invited_replica_acknowledges) {
   EXPECT_TRUE(find<Acknowledge>(on)->on);
 }
 
-TEST_F(Story, the_right_to_acknowledge_is_of_one_connection) {
+TEST_F(Story, the_right_to_acknowledge_is_bound_to_one_connection) {
   begin("e=1 q=1 p=n2 s=n1");
   make_replica();
   server_.will_acknowledge = true;
@@ -216,7 +216,7 @@ TEST_F(Story, the_right_to_acknowledge_is_of_one_connection) {
   EXPECT_TRUE(find<Acknowledge>(out)->on);
 }
 
-TEST_F(Story, of_two_databases_a_slow_machine_has_its_time_to_ask_before_it_acknowledges) {
+TEST_F(Story, with_two_databases_slow_cluster_reads_still_allow_acknowledging) {
   begin("e=1 q=0 p=n2 s=-");
   make_replica();
   server_.acknowledges = false;
@@ -232,7 +232,7 @@ TEST_F(Story, of_two_databases_a_slow_machine_has_its_time_to_ask_before_it_ackn
   EXPECT_EQ(find<Acknowledge>(tell(cluster_)), nullptr);
 }
 
-TEST_F(Story, of_three_databases_a_replica_begins_to_acknowledge_only_by_what_it_asked_just_before) {
+TEST_F(Story, with_three_databases_acknowledging_needs_a_fresh_cluster_read) {
   begin("e=1 q=0 p=n2 s=-", Durability::lossless, true, 3);
   make_replica();
   server_.acknowledges = false;
@@ -250,7 +250,7 @@ TEST_F(Story, of_three_databases_a_replica_begins_to_acknowledge_only_by_what_it
   EXPECT_LE(find<Acknowledge>(fresh)->until, then + 1200ms);
 }
 
-TEST_F(Story, a_primary_of_several_replicas_lets_the_one_that_was_invited_before_hear_of_it) {
+TEST_F(Story, with_several_replicas_the_primary_waits_for_earlier_invitations) {
   begin("e=1 q=0 p=n1 s=-", Durability::lossless, true, 3);
   make_primary();
   look(2s);
@@ -263,7 +263,7 @@ TEST_F(Story, a_primary_of_several_replicas_lets_the_one_that_was_invited_before
   EXPECT_LT(waited, 3s);
 }
 
-TEST_F(Story, the_connection_of_a_lost_replica_is_not_counted_beside_the_one_that_takes_its_place) {
+TEST_F(Story, a_lost_replicas_connection_is_closed_before_its_successor_joins) {
   begin("e=1 q=2 p=n1 s=-", Durability::lossless, true, 3);
   make_primary();
   replica_streams(1);
@@ -280,7 +280,7 @@ TEST_F(Story, the_connection_of_a_lost_replica_is_not_counted_beside_the_one_tha
   EXPECT_NE(find<CommitBarrier>(out), nullptr);
 }
 
-TEST_F(Story, two_acknowledging_replicas_of_several_are_ended_again_and_again_until_there_is_one) {
+TEST_F(Story, acknowledging_connections_are_closed_repeatedly_while_there_are_two) {
   begin("e=1 q=2 p=n1 s=-", Durability::lossless, true, 3);
   make_primary();
   replica_streams(1);
@@ -304,7 +304,7 @@ TEST_F(Story, of_two_databases_no_connection_is_ended) {
   for (int i = 0; i < 50; ++i) EXPECT_EQ(find<EndStreams>(look()), nullptr);
 }
 
-TEST_F(Story, a_replica_flushes_what_it_receives_as_long_as_it_is_the_one_in_sync) {
+TEST_F(Story, a_replica_flushes_its_relay_log_only_while_in_sync) {
   begin("e=1 q=0 p=n2 s=-");
   coordinator_.emplace(SyncRules{.self = "n1", .instances = 2, .flushes = true}, own_, now_);
   make_replica();
@@ -323,7 +323,7 @@ TEST_F(Story, a_replica_flushes_what_it_receives_as_long_as_it_is_the_one_in_syn
   EXPECT_FALSE(find<Flush>(out)->on);
 }
 
-TEST_F(Story, a_replica_that_lost_its_place_behind_a_cut_no_longer_acknowledges) {
+TEST_F(Story, a_replica_replaced_during_a_partition_no_longer_acknowledges) {
   begin("e=1 q=1 p=n2 s=n1");
   make_replica();
   look();
@@ -334,7 +334,7 @@ TEST_F(Story, a_replica_that_lost_its_place_behind_a_cut_no_longer_acknowledges)
   for (int i = 0; i < 50; ++i) EXPECT_EQ(find<Acknowledge>(look()), nullptr);
 }
 
-TEST_F(Story, a_first_record_that_names_this_node_is_kept_by_its_promotion_alone) {
+TEST_F(Story, only_a_promotion_stores_this_nodes_first_record_locally) {
   begin("e=1 q=0 p=n1 s=-");
   coordinator_.emplace(SyncRules{.self = "n1", .instances = 2}, Record{}, now_);
   cluster_.own = Record{};
@@ -343,7 +343,7 @@ TEST_F(Story, a_first_record_that_names_this_node_is_kept_by_its_promotion_alone
   for (int i = 0; i < 50; ++i) EXPECT_EQ(find<KeepOwn>(look()), nullptr);
 }
 
-TEST_F(Story, nobody_acknowledges_alone_before_it_has_told_by_which_record) {
+TEST_F(Story, the_primary_announces_its_record_before_acknowledging_alone) {
   begin("e=1 q=2 p=n1 s=-");
   make_primary();
   server_.source_on = true;
@@ -354,7 +354,7 @@ TEST_F(Story, nobody_acknowledges_alone_before_it_has_told_by_which_record) {
   EXPECT_EQ(find<SetSource>(out)->first->sequence, 2U);
 }
 
-TEST_F(Story, a_replica_that_applies_late_says_so_in_few_steps_and_is_not_invited) {
+TEST_F(Story, a_lagging_replica_reports_coarse_lag_and_is_not_invited) {
   begin("e=1 q=0 p=n2 s=-");
   make_replica();
   look();
@@ -377,7 +377,7 @@ TEST_F(Story, a_replica_that_applies_late_says_so_in_few_steps_and_is_not_invite
   EXPECT_TRUE(invited);
 }
 
-TEST_F(Story, an_older_record_of_the_cluster_is_repaired_by_our_copy) {
+TEST_F(Story, the_local_copy_repairs_an_older_cluster_record) {
   begin("e=3 q=0 p=n2 s=-");
   cluster_.shared = parse_record("e=2 q=5 p=n1 s=n2");
   make_replica();
@@ -400,7 +400,7 @@ TEST_F(Story, commits_that_were_acknowledged_alone_are_told_loudly) {
   EXPECT_NE(find<Say>(out)->text.find("1 commits"), std::string::npos);
 }
 
-TEST_F(Story, a_primary_that_was_promoted_before_records_were_kept_writes_the_first_one) {
+TEST_F(Story, a_primary_without_a_record_writes_the_first_one) {
   begin("");
   server_ = {.alive = true, .answers = true, .writable = true};
   const Effects out = look();
@@ -408,7 +408,7 @@ TEST_F(Story, a_primary_that_was_promoted_before_records_were_kept_writes_the_fi
   EXPECT_EQ(to_string(find<WriteRecord>(out)->wanted), "e=1 q=0 p=n1 s=-");
 }
 
-TEST_F(Story, the_operators_word_counts_for_the_record_that_it_was_given_for) {
+TEST_F(Story, an_operators_override_counts_only_for_its_record) {
   begin("e=1 q=1 p=n1 s=n2", Durability::lossless, false);
   make_primary();
   server_ = {.alive = true, .answers = true, .writable = true, .source_on = true, .longest_wait = 1100ms};

@@ -9,7 +9,7 @@ using namespace test;
 
 class ReleaseStory : public Story {};
 
-TEST_F(ReleaseStory, writers_are_released_only_after_the_record_says_that_the_replica_is_out) {
+TEST_F(ReleaseStory, writers_are_released_only_after_the_record_drops_the_replica) {
   begin("e=1 q=1 p=n1 s=n2");
   make_primary();
   server_ = {.alive = true, .answers = true, .writable = true, .source_on = true, .clients = 0, .longest_wait = 1100ms};
@@ -26,7 +26,7 @@ TEST_F(ReleaseStory, writers_are_released_only_after_the_record_says_that_the_re
   EXPECT_EQ(coordinator_->state(), SyncState::solo);
 }
 
-TEST_F(ReleaseStory, a_stopped_member_is_asked_to_give_up_its_place_while_writers_wait) {
+TEST_F(ReleaseStory, a_stopped_member_is_asked_to_leave_sync_during_stalls) {
   for (const auto kind : {Notice::Kind::down, Notice::Kind::replica}) {
     begin("e=1 q=1 p=n1 s=n2", Durability::crash_safe, false);
     cluster_.notices["n2"] = {.kind = kind, .epoch = 1, .sequence = 1};
@@ -38,7 +38,7 @@ TEST_F(ReleaseStory, a_stopped_member_is_asked_to_give_up_its_place_while_writer
   }
 }
 
-TEST_F(ReleaseStory, an_unknown_or_refused_release_releases_nobody) {
+TEST_F(ReleaseStory, an_unknown_or_refused_write_releases_no_writers) {
   for (const Outcome outcome : {Outcome::unknown, Outcome::refused}) {
     begin("e=1 q=1 p=n1 s=n2");
     make_primary();
@@ -54,7 +54,7 @@ TEST_F(ReleaseStory, an_unknown_or_refused_release_releases_nobody) {
 
 /// A leader shows a change before other nodes have stored it, even after a restart. So a record that was only read may
 /// still be lost.
-TEST_F(ReleaseStory, a_release_that_was_only_read_releases_nobody) {
+TEST_F(ReleaseStory, a_release_that_was_only_read_must_be_rewritten_first) {
   begin("e=1 q=1 p=n1 s=n2");
   make_primary();
   server_ = {.alive = true, .answers = true, .writable = true, .source_on = true, .longest_wait = 1100ms};
@@ -72,7 +72,7 @@ TEST_F(ReleaseStory, a_release_that_was_only_read_releases_nobody) {
   EXPECT_NE(find<SetSource>(written(*find<WriteRecord>(out))), nullptr);
 }
 
-TEST_F(ReleaseStory, without_evidence_writers_wait_and_it_is_said) {
+TEST_F(ReleaseStory, without_evidence_writers_wait_and_an_error_is_logged) {
   begin("e=1 q=1 p=n1 s=n2", Durability::lossless, false);
   make_primary();
   server_ = {.alive = true, .answers = true, .writable = true, .source_on = true, .longest_wait = 1100ms};
@@ -88,7 +88,7 @@ TEST_F(ReleaseStory, without_evidence_writers_wait_and_it_is_said) {
   EXPECT_TRUE(said);
 }
 
-TEST_F(ReleaseStory, whoever_was_out_when_it_was_given_up_must_be_out_still_when_the_record_says_so) {
+TEST_F(ReleaseStory, the_evidence_must_still_hold_once_the_release_is_written) {
   begin("e=1 q=1 p=n1 s=n2", Durability::lossless, false);
   make_primary();
   server_.source_on = true;
@@ -115,7 +115,7 @@ TEST_F(ReleaseStory, whoever_was_out_when_it_was_given_up_must_be_out_still_when
   EXPECT_LT(index_of<KeepOwn>(done), index_of<SetSource>(done));
 }
 
-TEST_F(ReleaseStory, a_replica_that_is_stopped_in_order_keeps_no_writer_waiting) {
+TEST_F(ReleaseStory, a_cleanly_stopped_replica_does_not_block_writers) {
   begin("e=1 q=1 p=n1 s=n2", Durability::lossless, false);
   make_primary();
   server_.source_on = true;
@@ -132,7 +132,7 @@ TEST_F(ReleaseStory, a_replica_that_is_stopped_in_order_keeps_no_writer_waiting)
   EXPECT_FALSE(find<SetSource>(out)->on);
 }
 
-TEST_F(ReleaseStory, a_replica_may_say_late_that_it_gave_up_its_place) {
+TEST_F(ReleaseStory, a_replica_may_announce_late_that_it_left_sync) {
   begin("e=1 q=1 p=n1 s=n2", Durability::lossless, false);
   make_primary();
   server_.source_on = true;
@@ -149,7 +149,7 @@ TEST_F(ReleaseStory, a_replica_may_say_late_that_it_gave_up_its_place) {
   EXPECT_NE(find<SetSource>(out), nullptr);
 }
 
-TEST_F(ReleaseStory, a_helper_that_begins_after_a_release_was_written_asks_as_well) {
+TEST_F(ReleaseStory, a_restarted_helper_needs_evidence_for_an_existing_release) {
   begin("e=1 q=1 p=n1 s=n2", Durability::lossless, false);
   cluster_.shared = parse_record("e=1 q=2 p=n1 s=-");
   cluster_.members = {"n1"};

@@ -32,7 +32,7 @@ TEST(Takeover, is_for_the_replica_in_sync) {
   EXPECT_TRUE(has_facts(why(facts("")), {"n2", "sync"}));
 }
 
-TEST(Takeover, is_not_for_a_server_that_cannot_apply_or_store_what_it_has) {
+TEST(Takeover, is_not_for_a_server_with_applier_or_disk_errors) {
   DatabaseFacts known = facts("n2");
   known.troubles["n2"] = {.kind = Kind::network, .text = "the primary is gone"};
   EXPECT_EQ(why(known), "");
@@ -109,7 +109,7 @@ TEST(Takeover, is_asked_for_if_clients_probably_cannot_connect) {
   EXPECT_TRUE(has_facts(trouble_of_primary(known)->why, {"clients", "database on n1"}));
 }
 
-TEST(Takeover, by_a_machine_that_receives_its_first_copy_needs_no_advice) {
+TEST(Takeover, by_a_joiner_awaiting_its_first_copy_needs_no_advice) {
   DatabaseFacts known = facts("");
   known.notices["n2"] = {.kind = Notice::Kind::down, .wants_copy = true};
   const auto obstacle = obstacle_to_takeover(known, "db", "n2");

@@ -25,7 +25,7 @@ class DropInFiles : public testing::Test {
   DropIn drop_in;
 };
 
-TEST_F(DropInFiles, forbid_systemd_to_start_it_again_and_allow_the_cluster_to_start_it) {
+TEST_F(DropInFiles, disable_restarts_by_systemd_and_permit_the_clusters_start) {
   ASSERT_TRUE(drop_in.write("mariadb.service"));
   EXPECT_TRUE(drop_in.is_there());
   EXPECT_NE(drop_in.text().find("\n[Service]\n"), std::string::npos);

@@ -36,14 +36,14 @@ TEST(UnitFacts, a_unit_that_changes_is_waited_for) {
   EXPECT_FALSE(is_settled(queued)) << "its start is queued";
 }
 
-TEST(UnitFacts, a_word_that_no_version_knew_is_neither_on_nor_off) {
+TEST(UnitFacts, an_unknown_state_is_neither_on_nor_off) {
   EXPECT_EQ(phase_of("reloading"), Phase::on);
   EXPECT_EQ(phase_of("failed"), Phase::off);
   EXPECT_EQ(phase_of("maintenance"), Phase::unknown);
   EXPECT_EQ(phase_of(""), Phase::unknown);
 }
 
-TEST(UnitFacts, what_keeps_a_unit_from_starting_here_leaves_the_other_nodes_a_chance) {
+TEST(UnitFacts, a_unit_that_cannot_be_loaded_is_not_installed) {
   EXPECT_FALSE(obstacle_to("a.service", facts("inactive")));
   for (const char* const load : {"not-found", "masked", "bad-setting", "error"}) {
     const auto obstacle = obstacle_to("a.service", facts("inactive", load));

@@ -27,7 +27,7 @@ TEST(Expressions, know_the_built_in_attributes) {
   EXPECT_TRUE(holds(test_of("#uname", Compare::ne, "n2")));
 }
 
-TEST(Expressions, about_an_absent_attribute_hold_only_for_ne_and_not_defined) {
+TEST(Expressions, on_an_absent_attribute_match_only_ne_and_not_defined) {
   EXPECT_TRUE(holds(test_of("x", Compare::not_defined, "")));
   EXPECT_TRUE(holds(test_of("x", Compare::ne, "1")));
   for (const Compare one : {Compare::defined, Compare::eq, Compare::lt, Compare::gt, Compare::lte, Compare::gte}) {
@@ -74,7 +74,7 @@ TEST(Rules, need_all_of_their_parts_or_any) {
   EXPECT_TRUE(matches(outer, subject));
 }
 
-TEST(Rules, with_a_part_that_nobody_understands_never_match) {
+TEST(Rules, with_an_unsupported_part_never_match) {
   Rule rule;
   rule.any = true;
   rule.expressions = {test_of("#uname", Compare::eq, "n1")};
@@ -127,7 +127,7 @@ TEST(Properties, without_effect_are_named_unless_they_are_at_their_default) {
                                     {{"batch-limit=30"}, {"placement-strategy=balanced"}}));
 }
 
-TEST(Properties, with_a_misspelled_name_are_reported_and_data_of_agents_are_not) {
+TEST(Properties, misspelled_names_are_reported_but_agent_data_is_not) {
   Configuration configuration;
   configuration.cluster_properties = {set_of(0, {{"no-quorum-polcy", "ignore"},
                                                  {"stonith_enabled", "false"},

@@ -70,7 +70,7 @@ TEST(Dates, of_a_specification_match_every_field) {
 }
 
 /// A caller that sleeps until next_change() must not miss any change.
-TEST(Dates, change_exactly_when_they_say) {
+TEST(Dates, change_only_at_the_time_that_next_change_predicts) {
   const DateExpression all[] = {{"d", DateTest::before, {}, at("2026-12-31 13:00Z"), {}},
                                 {"d", DateTest::after, at("2026-12-31 13:00Z"), {}, {}},
                                 between("2026-12-31 12:30Z", "2026-12-31 13:00Z"),

@@ -10,7 +10,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-TEST(Digest, no_parameters_give_the_digest_that_every_cib_of_pacemaker_has) {
+TEST(Digest, of_no_parameters_matches_pacemakers) {
   EXPECT_EQ(digest_of({}), "f2317cad3d54cec5d7d7aa7d0bf35cf8");
 }
 
@@ -18,12 +18,12 @@ TEST(Digest, it_is_the_md5_of_the_sorted_attributes) {
   EXPECT_EQ(digest_of({{"ip", "10.0.0.1"}}), "ba6a72f3ccfb84f58fad1ff6a1d34598");
 }
 
-TEST(Digest, a_timeout_counts_and_stands_where_its_name_belongs) {
+TEST(Digest, includes_the_timeout_sorted_by_its_name) {
   EXPECT_EQ(digest_of({{"ip", "10.0.0.1"}}, 20s), "9d0e3d7dcf20dc743e906ea0e7813a27");
   EXPECT_EQ(digest_of({{"Name", "x"}}, 20s), "0067c490093524dd0c001c51c23296fd");
 }
 
-TEST(Digest, what_is_not_the_agents_and_what_is_empty_is_left_out) {
+TEST(Digest, ignores_internal_and_empty_parameters) {
   EXPECT_EQ(digest_of({{"CRM_meta_timeout", "1"}, {"on_node", "n1"}, {"crm_feature_set", "3.16.1"}, {"nic", ""}}),
             digest_of({}));
 }
@@ -32,7 +32,7 @@ TEST(Digest, characters_that_xml_reserves_are_escaped) {
   EXPECT_EQ(digest_of({{"v", "<a b=\"c\" & 'd'>\t\n"}}), "46c8c1e1b10ab8765897192d822df584");
 }
 
-TEST(Digest, from_a_character_beyond_ascii_on_nothing_is_escaped) {
+TEST(Digest, escaping_stops_at_the_first_non_ascii_character) {
   EXPECT_EQ(digest_of({{"v", "<\xc3\xa9<"}}), "6ff7a858d9cebb15eff8c68ec4a68b74");
 }
 

@@ -24,12 +24,12 @@ std::vector<std::string> keys(const ResourceHistory& history) {
   return found;
 }
 
-TEST(ActionResult, of_a_probe_is_not_a_failure_when_it_is_a_clear_answer) {
+TEST(ActionResult, of_a_probe_fails_only_without_a_clear_answer) {
   for (const int rc : {0, 7, 8, 190, 191}) EXPECT_FALSE(result("monitor", rc, 7).failed()) << rc;
   for (const int rc : {1, 2, 3, 4, 5, 6, 9, 193}) EXPECT_TRUE(result("monitor", rc, 7).failed()) << rc;
 }
 
-TEST(ActionResult, of_a_recurring_monitor_fails_when_it_is_not_what_was_expected) {
+TEST(ActionResult, of_a_recurring_monitor_fails_on_an_unexpected_code) {
   EXPECT_FALSE(result("monitor", 0, 0, 10s).failed());
   EXPECT_FALSE(result("monitor", 190, 0, 10s).failed()) << "degraded is running";
   EXPECT_FALSE(result("monitor", 191, 8, 10s).failed());
@@ -44,7 +44,7 @@ TEST(ActionResult, of_any_other_action_fails_unless_it_is_ok) {
   EXPECT_TRUE(result("promote", 8, 0).failed());
 }
 
-TEST(ActionResult, that_timed_out_failed_and_one_that_is_pending_did_not) {
+TEST(ActionResult, fails_on_timeout_but_not_when_pending_or_cancelled) {
   OperationResult one = result("start", 0, 0);
   one.status = OpStatus::timed_out;
   EXPECT_TRUE(one.failed());
@@ -55,7 +55,7 @@ TEST(ActionResult, that_timed_out_failed_and_one_that_is_pending_did_not) {
   EXPECT_FALSE(one.failed());
 }
 
-TEST(History, keeps_the_last_action_the_last_failure_and_each_recurring_one) {
+TEST(History, keeps_last_operation_last_failure_and_each_recurring_monitor) {
   ResourceHistory history;
   record(history, result("start", 0, 0, {}, 1));
   record(history, result("monitor", 0, 0, 10s, 2));
@@ -66,7 +66,7 @@ TEST(History, keeps_the_last_action_the_last_failure_and_each_recurring_one) {
   EXPECT_EQ(history.entries.at("monitor_10000").call_id, 4);
 }
 
-TEST(History, forgets_recurring_monitors_when_the_state_changes_but_not_the_failure) {
+TEST(History, a_state_change_drops_monitors_but_keeps_the_failure) {
   ResourceHistory history;
   record(history, result("start", 0, 0, {}, 1));
   record(history, result("monitor", 7, 0, 10s, 2));
@@ -90,7 +90,7 @@ TEST(History, forgets_a_monitor_that_was_cancelled) {
   EXPECT_EQ(keys(history), (std::vector<std::string>{"last_0", "monitor_20000"}));
 }
 
-TEST(History, is_told_in_the_order_of_call_ids) {
+TEST(History, is_sorted_by_call_id) {
   ResourceHistory history;
   record(history, result("start", 0, 0, {}, 9));
   record(history, result("monitor", 0, 0, 10s, 11));
@@ -101,7 +101,7 @@ TEST(History, is_told_in_the_order_of_call_ids) {
   EXPECT_EQ(ordered[2]->call_id, 11);
 }
 
-TEST(History, tells_the_failure_of_a_recurring_call_after_its_earlier_success) {
+TEST(History, sorts_a_monitors_failure_after_its_earlier_success) {
   ResourceHistory history;
   OperationResult well = result("monitor", 0, 0, 10s, 4), failed = result("monitor", 7, 0, 10s, 4);
   well.last_rc_change = 100;
@@ -112,7 +112,7 @@ TEST(History, tells_the_failure_of_a_recurring_call_after_its_earlier_success) {
   EXPECT_EQ(ordered[1]->rc, 7);
 }
 
-TEST(History, what_is_under_way_is_the_newest_unless_a_later_transition_did_something) {
+TEST(History, a_pending_operation_sorts_last_unless_a_later_transition_ran) {
   OperationResult start = result("start", -1, 0, {}, -1), stop = result("stop", 0, 0, {}, 8);
   start.status = OpStatus::pending;
   const auto last = [&](const char* of_start, const char* of_stop) {

@@ -16,7 +16,7 @@ TEST(StoredDocument, comes_back_as_it_was_stored) {
   EXPECT_EQ(*back, sample);
 }
 
-TEST(StoredDocument, ends_in_an_xml_comment_that_names_term_node_index_and_history) {
+TEST(StoredDocument, ends_in_a_comment_with_its_stamp_and_history) {
   const std::string text = encode(sample);
   EXPECT_NE(text.find("</cib>\n<!-- systole term=7 node=2 index=42 history=5.2.38,6.1.40 digest="), std::string::npos)
       << text;
@@ -43,7 +43,7 @@ TEST(StoredDocument, notices_every_cut) {
   }
 }
 
-TEST(StoredDocument, is_not_fooled_by_a_document_that_holds_an_older_stamp) {
+TEST(StoredDocument, ignores_an_older_stamp_inside_the_document) {
   Stamped nested{{{9, NodeId{1}}, 50}, encode(sample)};
   const auto back = decode(encode(nested));
   ASSERT_TRUE(back);
@@ -58,7 +58,7 @@ TEST(StoredDocument, of_a_release_that_kept_no_history_is_still_read) {
   EXPECT_EQ(*back, (Stamped{{{7, NodeId{2}}, 42}, "<cib/>\n"}));
 }
 
-TEST(StoredDocument, edited_by_hand_says_so) {
+TEST(StoredDocument, reports_an_edit_by_hand) {
   std::string text = encode(sample);
   text.replace(text.find("epoch=\"3\""), 9, "epoch=\"4\"");
   EXPECT_NE(decode(text).error().what.find("by hand"), std::string::npos);

@@ -23,7 +23,7 @@ std::size_t count(FakeDisk& disk) {
   return disk.list()->size() - (disk.has("pe-input.last") ? 1 : 0);
 }
 
-TEST(Decisions, are_numbered_from_0_on_and_continue_where_an_earlier_life_ended) {
+TEST(Decisions, are_numbered_from_0_and_continue_after_a_restart) {
   FakeDisk disk;
   EXPECT_EQ(*Decisions(disk).save("<cib a=''/>", 10), "pe-input-0.bz2");
   Decisions later(disk);
@@ -43,7 +43,7 @@ TEST(Decisions, are_bounded_the_oldest_is_overwritten) {
   EXPECT_EQ(content(disk, "pe-input-2.bz2"), "5");
 }
 
-TEST(Decisions, of_a_longer_series_go_when_a_shorter_one_is_wanted) {
+TEST(Decisions, are_deleted_when_the_limit_is_lowered) {
   FakeDisk disk;
   Decisions decisions(disk);
   for (int i = 0; i < 7; ++i) ASSERT_TRUE(decisions.save(std::to_string(i), -1));
@@ -62,7 +62,7 @@ TEST(Decisions, with_an_unreadable_number_restart) {
   }
 }
 
-TEST(Decisions, that_cannot_be_written_say_why_and_harm_no_other) {
+TEST(Decisions, a_failed_write_is_reported_and_spares_earlier_files) {
   for (std::uint64_t step = 0; step < 2; ++step) {
     FakeDisk disk;
     Decisions decisions(disk);

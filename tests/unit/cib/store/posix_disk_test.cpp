@@ -60,7 +60,7 @@ TEST_F(OnDisk, files_are_for_their_owner_only) {
   EXPECT_EQ(facts.st_mode & 07777U, 0600U);
 }
 
-TEST_F(OnDisk, a_leftover_of_a_crash_is_overwritten_and_a_planted_link_is_not_followed) {
+TEST_F(OnDisk, a_write_does_not_follow_a_planted_symlink) {
   PosixDisk here = disk();
   std::ofstream(path_ + "/victim") << "precious";
   std::filesystem::create_symlink(path_ + "/victim", path_ + "/cib/.cib.xml.new");
@@ -71,14 +71,14 @@ TEST_F(OnDisk, a_leftover_of_a_crash_is_overwritten_and_a_planted_link_is_not_fo
   EXPECT_EQ(victim, "precious");
 }
 
-TEST_F(OnDisk, an_absent_file_is_not_found_and_the_error_names_it) {
+TEST_F(OnDisk, a_missing_file_is_named_in_the_error) {
   const auto bytes = disk().read("cib.xml");
   ASSERT_FALSE(bytes);
   EXPECT_EQ(bytes.error().code, Errc::not_found);
   EXPECT_EQ(bytes.error().what, "opening " + path_ + "/cib/cib.xml: No such file or directory");
 }
 
-TEST_F(OnDisk, a_directory_that_cannot_be_is_an_error_with_its_name) {
+TEST_F(OnDisk, an_unusable_directory_is_named_in_the_error) {
   std::ofstream(path_ + "/file") << "x";
   const auto opened = PosixDisk::open(path_ + "/file");
   ASSERT_FALSE(opened);

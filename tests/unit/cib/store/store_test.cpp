@@ -30,7 +30,7 @@ Stamped loaded_from(FakeDisk& disk) {
   return loaded && loaded->newest ? *loaded->newest : Stamped{};
 }
 
-TEST(Store, that_is_new_holds_nothing_and_has_forgotten_nothing) {
+TEST(Store, starts_empty_and_reports_no_loss) {
   FakeDisk disk;
   Store store(disk);
   const auto loaded = store.load("when");
@@ -50,7 +50,7 @@ TEST(Store, keeps_the_newest_document_and_a_bounded_history) {
 }
 
 /// The leader tests each node's disk by saving the same document again, usually once a minute.
-TEST(Store, of_the_same_document_again_pushes_nothing_out_of_the_history) {
+TEST(Store, saving_the_same_document_again_leaves_the_history_unchanged) {
   FakeDisk disk;
   Store store(disk, 3);
   for (std::uint64_t i = 1; i <= 4; ++i) ASSERT_TRUE(store.save(document(i)));
@@ -59,7 +59,7 @@ TEST(Store, of_the_same_document_again_pushes_nothing_out_of_the_history) {
   EXPECT_EQ(*disk.list(), before);
 }
 
-TEST(Store, makes_room_on_a_full_disk_by_deleting_the_oldest_documents) {
+TEST(Store, deletes_the_oldest_documents_when_the_disk_is_full) {
   FakeDisk disk;
   Store store(disk);
   for (std::uint64_t i = 1; i <= 5; ++i) ASSERT_TRUE(store.save(document(i)));
@@ -104,7 +104,7 @@ std::uint64_t for_each_step(const Arrange& arrange, const std::function<void(Fak
   }
 }
 
-TEST(Store, a_power_cut_at_any_step_leaves_the_old_or_the_new_document) {
+TEST(Store, any_power_cut_leaves_the_old_or_the_new_document) {
   for (const bool lucky : {false, true}) {
     bool saw_old = false, saw_new = false;
     const auto steps = for_each_step([](FakeDisk& disk, std::uint64_t step) { disk.cut_at = step; },
@@ -122,7 +122,7 @@ TEST(Store, a_power_cut_at_any_step_leaves_the_old_or_the_new_document) {
   }
 }
 
-TEST(Store, a_failure_at_any_step_is_said_and_the_next_save_works) {
+TEST(Store, recovers_from_a_failure_at_any_step_of_saving) {
   const auto steps = for_each_step([](FakeDisk& disk, std::uint64_t step) { disk.fail_at = step; },
                                    [&](FakeDisk& disk, Store& store, bool saved) {
                                      const Stamped found = loaded_from(disk);
@@ -151,7 +151,7 @@ TEST(Store, a_power_cut_after_a_failure_still_leaves_a_document) {
   }
 }
 
-TEST(Store, on_a_full_disk_keeps_the_old_document_and_says_why) {
+TEST(Store, reports_a_full_disk_and_keeps_the_old_document) {
   FakeDisk disk;
   Store store(disk);
   ASSERT_TRUE(store.save(document(1)));
@@ -164,7 +164,7 @@ TEST(Store, on_a_full_disk_keeps_the_old_document_and_says_why) {
   EXPECT_TRUE(store.save(document(2)));
 }
 
-TEST(Store, that_cannot_be_read_is_an_error_and_not_an_empty_store) {
+TEST(Store, an_unreadable_disk_is_an_error_not_an_empty_store) {
   FakeDisk disk;
   ASSERT_TRUE(Store(disk).save(document(1)));
   disk.unreadable = true;
@@ -173,7 +173,7 @@ TEST(Store, that_cannot_be_read_is_an_error_and_not_an_empty_store) {
   EXPECT_FALSE(store.load_vote());
 }
 
-TEST(Store, puts_a_damaged_document_aside_and_takes_the_newest_sound_one_and_says_so) {
+TEST(Store, sets_damaged_documents_aside_and_loads_the_newest_intact_one) {
   FakeDisk disk;
   Store store(disk);
   for (std::uint64_t i = 1; i <= 4; ++i) ASSERT_TRUE(store.save(document(i)));
@@ -214,7 +214,7 @@ TEST(Store, a_power_cut_while_damage_is_put_aside_loses_nothing) {
   }
 }
 
-TEST(Store, without_any_sound_document_says_that_it_may_have_forgotten) {
+TEST(Store, without_an_intact_document_reports_a_possible_loss) {
   FakeDisk disk;
   ASSERT_TRUE(Store(disk).save(document(1)));
   disk.damage("cib.xml", 0);
@@ -224,7 +224,7 @@ TEST(Store, without_any_sound_document_says_that_it_may_have_forgotten) {
   EXPECT_TRUE(loaded->may_have_forgotten);
 }
 
-TEST(Store, that_may_have_forgotten_says_so_after_each_restart_until_it_has_saved_again) {
+TEST(Store, reports_a_possible_loss_until_the_next_save) {
   for (const std::uint64_t earlier : {0U, 1U}) {
     FakeDisk disk;
     Store store(disk);
@@ -240,7 +240,7 @@ TEST(Store, that_may_have_forgotten_says_so_after_each_restart_until_it_has_save
   }
 }
 
-TEST(Store, that_lost_only_its_newest_file_uses_an_earlier_one_and_may_have_forgotten) {
+TEST(Store, loads_an_earlier_document_if_the_newest_file_is_missing) {
   FakeDisk disk;
   Store store(disk);
   ASSERT_TRUE(store.save(document(1)));
@@ -276,7 +276,7 @@ TEST(Store, never_forgets_a_vote_that_it_said_it_kept) {
   }
 }
 
-TEST(Store, a_damaged_vote_is_an_error_and_not_a_fresh_start) {
+TEST(Store, a_damaged_vote_is_an_error) {
   FakeDisk disk;
   ASSERT_TRUE(Store(disk).save_vote({5, NodeId{2}}));
   disk.damage("term", 6);

@@ -106,7 +106,7 @@ TEST_F(CibChange, create_of_what_exists_is_refused) {
   EXPECT_EQ(exit_code_of(result.error()), 108);
 }
 
-TEST_F(CibChange, create_without_a_place_asks_for_one) {
+TEST_F(CibChange, create_needs_a_known_scope_and_well_formed_xml) {
   EXPECT_EQ(failure({.change = Change::create, .xml = dummy("d3")}), Errc::not_found);
   EXPECT_EQ(failure({.change = Change::create, .scope = "nosuch", .xml = dummy("d3")}), Errc::schema);
   EXPECT_EQ(failure({.change = Change::create, .scope = "resources", .xml = "<primitive id="}), Errc::invalid);
@@ -195,7 +195,7 @@ TEST_F(CibChange, replace_of_everything_never_brings_an_old_status_back) {
   EXPECT_NE(changed.document.find("validate-with=\"pacemaker-3.9\""), std::string::npos);
 }
 
-TEST_F(CibChange, replace_by_an_older_version_is_refused_and_a_newer_one_counts_on) {
+TEST_F(CibChange, replace_refuses_an_older_version_and_increments_a_newer_one) {
   const auto whole = [](const std::string& version) {
     return "<cib validate-with=\"pacemaker-3.9\" " + version +
            "><configuration><crm_config/><nodes/><resources/><constraints/></configuration></cib>";
@@ -254,7 +254,7 @@ TEST_F(CibChange, patch_of_a_transient_attribute_reaches_the_status) {
   EXPECT_EQ(changed.status->nodes.at(NodeName{"n1"}).transient.at("fail-count-d1#monitor_10000"), "2");
 }
 
-TEST_F(CibChange, patch_with_versions_fits_only_the_version_it_was_made_from) {
+TEST_F(CibChange, a_versioned_patch_applies_only_to_its_source_version) {
   const auto patch = [](const char* source, const char* target) {
     return fmt::format(R"(<diff format="2"><version><source admin_epoch="0" {}/><target admin_epoch="0" {}/></version>
         <change operation="modify" path="/cib"><change-list><change-attr name="epoch" operation="set"
@@ -275,7 +275,7 @@ TEST_F(CibChange, patch_with_versions_fits_only_the_version_it_was_made_from) {
       Errc::refused);
 }
 
-TEST_F(CibChange, patch_that_does_not_fit_changes_nothing_and_names_the_change) {
+TEST_F(CibChange, an_inapplicable_patch_is_refused_and_names_the_change) {
   const auto result = change({.change = Change::patch, .xml = R"(<diff format="2">
       <change operation="delete" path="/cib/configuration/resources/primitive[@id='d1']"/>
       <change operation="create" path="/cib/configuration/nope" position="0"><x/></change></diff>)"});
@@ -314,7 +314,7 @@ TEST_F(CibChange, upgrade_moves_to_the_newest_schema) {
   EXPECT_FALSE(done({.change = Change::upgrade}).configuration);
 }
 
-TEST_F(CibChange, that_drops_a_section_or_the_status_element_leaves_a_sound_document) {
+TEST_F(CibChange, may_delete_the_status_but_not_the_configuration) {
   EXPECT_EQ(failure({.change = Change::patch,
                      .xml = R"(<diff format="2"><change operation="delete" path="/cib/configuration"/></diff>)"}),
             Errc::schema);
@@ -325,7 +325,7 @@ TEST_F(CibChange, that_drops_a_section_or_the_status_element_leaves_a_sound_docu
 }
 
 /// Otherwise, users could find out a hidden value by asking for its first letter, then its second…
-TEST(CibAccess, an_xpath_does_not_tell_what_its_user_must_not_read) {
+TEST(CibAccess, an_xpath_does_not_leak_hidden_values) {
   const std::string cib = good(to_document(cib_of(
       {.properties = R"(<cluster_property_set id="o"><nvpair id="o-a" name="enable-acl" value="true"/>)"
                      "</cluster_property_set>",
@@ -358,7 +358,7 @@ std::string with_acl(std::string_view permissions, const std::string& more = {})
                   more, permissions)})));
 }
 
-TEST(CibAccess, an_error_does_not_name_what_its_user_must_not_read) {
+TEST(CibAccess, an_error_does_not_name_hidden_elements) {
   const std::string cib = with_acl(R"(<acl_permission id="p" kind="write" xpath="//constraints"/>)");
   for (const Request& request :
        {Request{.change = Change::erase, .scope = "resources", .xml = R"(<primitive type="Dummy"/>)"},
@@ -386,7 +386,7 @@ TEST(CibAccess, references_and_text_need_permission) {
   EXPECT_TRUE(!said || said->document.find("words") == std::string::npos);
 }
 
-TEST(CibAccess, is_allowed_only_if_each_of_the_elements_may_be_accessed) {
+TEST(CibAccess, requires_permission_for_every_matching_element) {
   const auto cib = [](std::string_view permissions) {
     return good(to_document(
         cib_of({.properties = R"(<cluster_property_set id="o"><nvpair id="o-a" name="enable-acl" value="true"/>)"

@@ -198,7 +198,7 @@ TEST_F(BesidePacemaker, each_sides_patches_lead_the_other_to_the_same_configurat
   EXPECT_GT(theirs_compared, 15);
 }
 
-TEST_F(BesidePacemaker, the_same_edits_give_the_same_configuration_and_the_same_exit_code) {
+TEST_F(BesidePacemaker, edits_give_the_same_configuration_and_exit_code) {
   const Case cases[] = {
       {"-C", request(Change::create, "resources", dummy("d3"))},
       {"-C", request(Change::create, "resources", dummy("d1"))},
@@ -239,7 +239,7 @@ TEST_F(BesidePacemaker, the_same_edits_give_the_same_configuration_and_the_same_
   for (const Case& one : cases) compare(one);
 }
 
-TEST_F(BesidePacemaker, the_same_patches_give_the_same_configuration_and_the_same_exit_code) {
+TEST_F(BesidePacemaker, patches_give_the_same_configuration_and_exit_code) {
   const std::string resources = "/cib/configuration/resources";
   const auto change = [&](const char* operation, const std::string& path, const std::string& inside = "") {
     return fmt::format(R"(<change operation="{}" path="{}{}" position="0">{}</change>)", operation, resources, path,

@@ -147,7 +147,7 @@ TEST(Configuration, resolves_id_ref_of_sets_pairs_operations_and_rules) {
   EXPECT_TRUE(c.unsupported.empty());
 }
 
-TEST(Configuration, a_rule_that_refers_to_its_own_ancestor_is_unsupported_and_ends) {
+TEST(Configuration, a_rule_that_refers_to_its_ancestor_is_unsupported) {
   const Configuration c = read({.resources = dummy("a"), .constraints = R"(<rsc_location id="l" rsc="a"><rule id="r">
       <rule id-ref="r"/></rule></rsc_location>)"});
   EXPECT_FALSE(c.unsupported.empty());
@@ -221,7 +221,7 @@ TEST(Configuration, reads_resource_and_operation_defaults) {
   EXPECT_EQ(value_of(c.operation_defaults, "timeout"), "30s");
 }
 
-TEST(Document, of_a_new_cluster_is_valid_and_carries_the_cluster_name) {
+TEST(Document, of_a_new_cluster_is_valid_and_has_its_name) {
   const std::string document = empty_document("my & \"cluster\"");
   const Configuration c = good(parse_configuration(document));
   EXPECT_EQ(c.version, Version{});
@@ -230,7 +230,7 @@ TEST(Document, of_a_new_cluster_is_valid_and_carries_the_cluster_name) {
   EXPECT_EQ(good(to_document(document)), document);
 }
 
-TEST(Document, keeps_comments_order_and_parts_that_nobody_here_knows) {
+TEST(Document, preserves_comments_order_and_uninterpreted_parts) {
   const std::string document = good(to_document(cib_of(
       {.resources = "<!-- first -->" + dummy("b") + dummy("a") + "<!-- last -->",
        .more = R"(<acls><acl_role id="r"><acl_permission id="p" kind="read" xpath="/cib"/></acl_role></acls>)"})));
@@ -252,7 +252,7 @@ TEST(Document, that_is_not_validated_keeps_unknown_attributes_and_elements) {
   EXPECT_EQ(good(parse_configuration(document)).unsupported, (Strings{"gadget x"}));
 }
 
-TEST(Document, has_neither_status_nor_the_header_of_the_moment) {
+TEST(Document, omits_the_status_and_volatile_header_attributes) {
   const std::string document =
       good(to_document(R"(<cib validate-with="pacemaker-3.9" epoch="1" num_updates="7" admin_epoch="2"
       have-quorum="1" dc-uuid="3"><configuration><crm_config/><nodes/><resources/><constraints/></configuration><status>

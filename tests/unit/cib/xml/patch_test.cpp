@@ -39,7 +39,7 @@ TEST(Diff, of_an_attribute_names_what_was_set_and_unset) {
 )");
 }
 
-TEST(Diff, lists_deletes_first_and_then_what_is_new_in_document_order) {
+TEST(Diff, lists_deletions_before_creations) {
   EXPECT_EQ(changes(dummy("a") + dummy("b"), dummy("x") + dummy("b")), R"(<diff format="2">
   <change operation="delete" path="/cib/configuration/resources/primitive[@id='a']"/>
   <change operation="create" path="/cib/configuration/resources" position="0">
@@ -49,7 +49,7 @@ TEST(Diff, lists_deletes_first_and_then_what_is_new_in_document_order) {
 )");
 }
 
-TEST(Diff, of_order_is_a_move_and_of_a_comment_names_its_position) {
+TEST(Diff, expresses_reordering_as_moves_and_locates_comments_by_position) {
   EXPECT_EQ(changes(dummy("a") + dummy("b"), dummy("b") + dummy("a")), R"(<diff format="2">
   <change operation="move" path="/cib/configuration/resources/primitive[@id='b']" position="0"/>
 </diff>
@@ -78,7 +78,7 @@ TEST(Diff, replaces_the_parent_where_paths_cannot_name_a_child) {
   EXPECT_NE(changes("<bundle id=\"b\">some</bundle>", "<bundle id=\"b\">other</bundle>"), "");
 }
 
-TEST(Patch, makes_the_new_document_out_of_the_old_one_whatever_they_are) {
+TEST(Patch, turns_any_old_document_into_the_new_one) {
   for (std::uint64_t seed = 1; seed <= 500; ++seed) {
     Dice dice(seed);
     const std::string from = random_cib(dice), to = random_cib(dice);

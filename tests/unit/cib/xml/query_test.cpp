@@ -22,7 +22,7 @@ TEST(Query, of_a_section_gives_the_section) {
   EXPECT_EQ(ask("status", ""), "<status/>\n");
 }
 
-TEST(Query, of_an_absent_section_finds_nothing_and_of_an_unknown_one_gives_all) {
+TEST(Query, an_absent_section_fails_and_an_unknown_one_gives_everything) {
   const auto absent = query(sample, "fencing-topology", "", false);
   ASSERT_FALSE(absent);
   EXPECT_EQ(exit_code_of(absent.error()), 105);
@@ -43,7 +43,7 @@ TEST(Query, by_xpath_gives_one_match_bare_and_several_wrapped) {
   EXPECT_EQ(ask("", "//node/@uname"), "<node id=\"1\" uname=\"n1\"/>\n");
 }
 
-TEST(Query, by_an_xpath_without_match_or_sense_says_so) {
+TEST(Query, by_an_invalid_or_unmatched_xpath_fails) {
   EXPECT_EQ(query(sample, "", "//foo", false).error().code, Errc::not_found);
   EXPECT_EQ(query(sample, "", "///[", false).error().code, Errc::invalid);
   EXPECT_EQ(query(sample, "", "count(//node)", false).error().code, Errc::not_found);

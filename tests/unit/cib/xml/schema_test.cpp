@@ -36,7 +36,7 @@ TEST(BrokenXml, of_every_kind_is_refused) {
   }
 }
 
-TEST(BrokenXml, with_a_document_type_is_refused_before_any_entity_is_read) {
+TEST(BrokenXml, with_a_doctype_is_refused_before_entities_are_read) {
   const std::string bomb =
       "<?xml version=\"1.0\"?><!DOCTYPE cib [<!ENTITY a \"aaaaaaaaaa\"><!ENTITY b \"&a;&a;&a;&a;\">]>"
       "<cib>&b;</cib>";
@@ -44,7 +44,7 @@ TEST(BrokenXml, with_a_document_type_is_refused_before_any_entity_is_read) {
   EXPECT_EQ(refused("<!DOCTYPE cib SYSTEM \"file:///etc/passwd\"><cib/>").code, Errc::invalid);
 }
 
-TEST(BrokenXml, that_is_too_deep_or_too_long_is_refused_with_the_limit) {
+TEST(BrokenXml, that_is_too_deep_or_too_long_is_refused) {
   std::string deep;
   for (int i = 0; i < 100; ++i) deep += "<a>";
   for (int i = 0; i < 100; ++i) deep += "</a>";
@@ -81,7 +81,7 @@ TEST(Schema, counts_what_is_referred_to_each_time) {
   EXPECT_TRUE(has_facts(error.what, {"id-ref", "300000 elements"}));
 }
 
-TEST(Schema, knows_the_attributes_of_sets_but_reads_what_an_earlier_version_stored) {
+TEST(Schema, refuses_new_unknown_set_attributes_but_reads_stored_ones) {
   const std::string set =
       "<rsc_order id='o'><resource_set id='s' sequental='false'><resource_ref id='a'/></resource_set></rsc_order>";
   const Request add{.change = Change::create, .scope = "constraints", .xml = set};
@@ -161,7 +161,7 @@ TEST(Schema, names_the_first_problems_of_many) {
   EXPECT_TRUE(refused(cib_of({.nodes = nodes})).what.ends_with("95 more"));
 }
 
-TEST(WrongSchema, names_root_missing_sections_and_strangers) {
+TEST(WrongSchema, names_a_wrong_root_missing_sections_and_misplaced_elements) {
   EXPECT_TRUE(has_facts(refused("<nodes/>").what, {"<nodes>", "<cib>"}));
   EXPECT_TRUE(has_facts(refused("<cib epoch='1' num_updates='0' admin_epoch='0'/>").what,
                         {"<cib>", "<configuration>", "found 0"}));
@@ -201,7 +201,7 @@ TEST(WrongSchema, names_unknown_missing_and_wrong_attributes) {
                         {"<clone id=\"c\">", "<primitive>", "<group>", "found 2"}));
 }
 
-TEST(WrongSchema, names_ids_that_are_used_twice_or_are_none) {
+TEST(WrongSchema, names_duplicate_and_invalid_ids) {
   EXPECT_TRUE(has_facts(refused_with({.resources = dummy("a"),
                                       .constraints = "<rsc_location id=\"a\" rsc=\"a\" node=\"n\" score=\"1\"/>"})
                             .what,
@@ -211,7 +211,7 @@ TEST(WrongSchema, names_ids_that_are_used_twice_or_are_none) {
                         {"<node id=\"2\">", "two nodes"}));
 }
 
-TEST(WrongSchema, names_constraints_that_refer_to_nothing_and_scores_that_are_none) {
+TEST(WrongSchema, names_dangling_references_and_invalid_values_in_constraints) {
   const auto constraint = [](const std::string& xml) {
     return refused_with({.resources = dummy("a"), .constraints = xml}).what;
   };

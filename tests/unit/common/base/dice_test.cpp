@@ -10,7 +10,7 @@
 namespace systole {
 namespace {
 
-TEST(DiceOfOneSeed, always_fall_the_same_way) {
+TEST(DiceOfOneSeed, produce_the_same_sequence) {
   Dice a(42), b(42), c(43);
   std::vector<std::uint64_t> from_a, from_b, from_c;
   for (int i = 0; i < 100; ++i) {
@@ -54,7 +54,7 @@ TEST(Dice, between_two_numbers_include_both) {
   EXPECT_TRUE(low && high);
 }
 
-TEST(Dice, never_and_always_are_certain) {
+TEST(Dice, chances_of_zero_and_one_are_certain) {
   Dice dice(1);
   for (int i = 0; i < 100; ++i) {
     EXPECT_FALSE(dice.chance(0, 5));

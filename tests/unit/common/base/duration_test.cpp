@@ -33,7 +33,7 @@ TEST(DurationText, may_be_an_iso_8601_duration) {
   EXPECT_EQ(parse_duration("P10S"), Duration(10s)) << "lax, but found in real CIBs";
 }
 
-TEST(DurationText, that_is_none_is_refused) {
+TEST(DurationText, that_is_invalid_is_refused) {
   for (const char* bad : {"",
                           " ",
                           "soon",

@@ -29,7 +29,7 @@ TEST(Descriptor, is_closed_when_its_owner_goes) {
   EXPECT_FALSE(is_open(number));
 }
 
-TEST(Descriptor, moves_and_lets_go) {
+TEST(Descriptor, can_be_moved_and_released) {
   Fd a(::open("/dev/null", O_RDONLY | O_CLOEXEC));
   const int number = a.get();
   Fd b(std::move(a));

@@ -59,7 +59,7 @@ TEST_F(LockFiles, can_be_opened_by_its_owner_alone) {
   EXPECT_EQ(mode(), 0600u);
 }
 
-TEST_F(LockFiles, of_an_earlier_release_do_not_stop_a_start_when_a_stranger_locked_them) {
+TEST_F(LockFiles, of_an_earlier_release_ignore_locks_of_unrelated_processes) {
   for (const pid_t named : {::getpid(), 0}) {  // this process, which keeps its pid through an exec, or none
     const Fd stranger = left_by_an_earlier_release(named);
     ASSERT_EQ(::flock(stranger.get(), LOCK_EX | LOCK_NB), 0);
@@ -71,7 +71,7 @@ TEST_F(LockFiles, of_an_earlier_release_do_not_stop_a_start_when_a_stranger_lock
   }
 }
 
-TEST_F(LockFiles, of_an_earlier_release_count_while_the_process_that_they_name_is_alive) {
+TEST_F(LockFiles, of_an_earlier_release_count_while_their_process_lives) {
   const Fd daemon = left_by_an_earlier_release(::getppid());
   ASSERT_EQ(::flock(daemon.get(), LOCK_EX | LOCK_NB), 0);
   const auto lock = LockFile::take(path);
@@ -79,7 +79,7 @@ TEST_F(LockFiles, of_an_earlier_release_count_while_the_process_that_they_name_i
   EXPECT_EQ(lock.error().code, Errc::exists);
 }
 
-TEST_F(LockFiles, of_an_earlier_release_that_a_stranger_has_open_are_replaced) {
+TEST_F(LockFiles, of_an_earlier_release_are_replaced_if_open_elsewhere) {
   const Fd stranger = left_by_an_earlier_release(0);
   const auto lock = LockFile::take(path);
   ASSERT_TRUE(lock);

@@ -19,7 +19,7 @@ TEST(Bzip2, gives_back_what_it_was_given) {
   }
 }
 
-TEST(Bzip2, of_a_file_that_was_cut_short_or_damaged_says_so) {
+TEST(Bzip2, reports_truncated_or_damaged_input_as_corrupt) {
   const std::string bytes = *compress(std::string(10'000, 'x') + "end");
   for (std::size_t size = 0; size < bytes.size(); ++size)
     EXPECT_EQ(decompress(bytes.substr(0, size), much).error().code, Errc::corrupt) << size;

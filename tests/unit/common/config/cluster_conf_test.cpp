@@ -60,14 +60,14 @@ TEST(ClusterConf, a_deadtime_of_50_ms_is_the_shortest) {
   EXPECT_TRUE(has_facts(complaint(with("deadtime: 49")), {"49ms", "50ms", "10m"}));
 }
 
-TEST(ClusterConf, an_unknown_word_is_refused_with_its_place_and_the_words_that_are_known) {
+TEST(ClusterConf, an_unknown_word_is_refused_with_its_line_and_alternatives) {
   EXPECT_TRUE(has_facts(complaint(replaced(two_nodes, "two_node", "tow_node")),
                         {"cluster.conf:28:", "'tow_node'", "'quorum'", "two_node"}));
   EXPECT_TRUE(has_facts(complaint(replaced(two_nodes, "quorum {", "quorums {")),
                         {"cluster.conf:26:", "'quorums'", "nodelist"}));
 }
 
-TEST(ClusterConf, a_word_of_corosync_that_means_nothing_here_is_refused_with_its_reason) {
+TEST(ClusterConf, an_unsupported_corosync_setting_is_refused_with_a_reason) {
   EXPECT_TRUE(has_facts(complaint(replaced(two_nodes, "version: 2", "crypto_cipher: none")),
                         {"cluster.conf:3:", "'crypto_cipher'", "XChaCha20-Poly1305"}));
 }
@@ -106,7 +106,7 @@ const std::string one_node =
 const std::string gamma_is_witness =
     "nodelist {\nnode {\nnodeid: 3\nname: gamma\nring0_addr: 192.0.2.3\nring1_addr: 2001:db8::3\nwitness: yes\n}";
 
-TEST(ClusterConf, a_single_node_is_its_own_majority_whatever_mode_it_is_to_have) {
+TEST(ClusterConf, a_single_node_always_uses_mode_majority) {
   for (const std::string mode : {"none", "majority", "witness", "ping\nping_target: 192.0.2.254"}) {
     const auto conf = parse_cluster_conf(one_node + "quorum {\nmode: " + mode + "\n}\n", "cluster.conf");
     ASSERT_TRUE(conf) << conf.error().what;
@@ -129,7 +129,7 @@ TEST(ClusterConf, a_witness_is_one_of_the_majority) {
             "accepted");
 }
 
-TEST(ClusterConf, mode_witness_without_a_witness_and_witnesses_without_a_worker_are_refused) {
+TEST(ClusterConf, inconsistent_witness_settings_are_refused) {
   EXPECT_TRUE(has_facts(complaint(replaced(two_nodes, "two_node: 1", "mode: witness")),
                         {"cluster.conf:26:", "'witness: yes'"}));
   EXPECT_TRUE(has_facts(complaint(replaced(one_node, "nodeid: 1", "nodeid: 1\nwitness: yes")),
@@ -154,7 +154,7 @@ TEST(ClusterConf, mode_ping_has_targets_that_are_not_nodes) {
                         {"cluster.conf:28:", "ping_target", "'gateway'"}));
 }
 
-TEST(ClusterConf, times_of_lease_and_takeover_are_computed_where_they_are_not_given) {
+TEST(ClusterConf, lease_guard_and_takeover_delay_are_optional) {
   const auto silent = parse_cluster_conf(replaced(two_nodes, "version: 2", "lease: 0"), "cluster.conf");
   ASSERT_TRUE(silent) << silent.error().what;
   EXPECT_EQ(silent->lease, std::nullopt);
@@ -222,7 +222,7 @@ TEST(ClusterConf, damaged_text_never_crashes_the_reader) {
   }
 }
 
-TEST(ClusterConf, this_node_is_found_by_option_then_host_name_then_address) {
+TEST(ClusterConf, finds_this_node_by_option_then_hostname_then_address) {
   const auto conf = parse_cluster_conf(two_nodes, "cluster.conf");
   ASSERT_TRUE(conf);
   EXPECT_EQ(find_self(*conf, "beta", "alpha", {}).value(), 1u);
@@ -232,7 +232,7 @@ TEST(ClusterConf, this_node_is_found_by_option_then_host_name_then_address) {
   EXPECT_EQ(find_self(*conf, "", "elsewhere", {}).error().code, Errc::not_found);
 }
 
-TEST(ClusterConf, a_missing_file_is_said_with_its_path) {
+TEST(ClusterConf, a_missing_file_is_reported_with_its_path) {
   const auto conf = read_cluster_conf("/nonexistent/cluster.conf");
   ASSERT_FALSE(conf);
   EXPECT_EQ(conf.error().code, Errc::not_found);
@@ -250,7 +250,7 @@ TEST(ClusterConf, an_empty_file_is_called_empty) {
   std::remove(path.c_str());
 }
 
-TEST(ConfAddress, an_ipv6_address_of_one_interface_alone_names_it_and_others_must_not) {
+TEST(ConfAddress, only_a_link_local_ipv6_address_may_name_an_interface) {
   const auto with = [](const std::string& address) {
     return parse_cluster_conf(
         "totem {\ncluster_name: shop\n}\nnodelist {\nnode {\nnodeid: 1\nname: n1\nring0_addr: " + address + "\n}\n}\n",
@@ -273,7 +273,7 @@ struct TransportTest : testing::Test {
   }
 };
 
-TEST_F(TransportTest, packets_go_to_each_node_alone_or_to_a_group_named_in_corosyncs_words) {
+TEST_F(TransportTest, accepts_corosyncs_unicast_multicast_and_broadcast_settings) {
   EXPECT_EQ(with("transport: udpu\n")->links.front().group, "");
   const auto group =
       with("transport: multicast\ninterface {\nlinknumber: 0\nmcastaddr: 239.192.7.1\nmcastport: 5499\n}\n");
@@ -287,7 +287,7 @@ TEST_F(TransportTest, packets_go_to_each_node_alone_or_to_a_group_named_in_coros
             "ff15::7");
 }
 
-TEST_F(TransportTest, a_group_that_cannot_be_is_refused_with_its_reason) {
+TEST_F(TransportTest, invalid_settings_are_refused_with_a_reason) {
   EXPECT_NE(why("transport: knet\n").find("udpu"), std::string::npos);
   EXPECT_NE(why("transport: multicast\n").find("interface"), std::string::npos);
   const std::string link = "interface {\nlinknumber: 0\n";

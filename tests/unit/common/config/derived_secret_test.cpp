@@ -31,7 +31,7 @@ TEST(DerivedSecret, can_stand_in_option_files_and_statements_without_quotes) {
   }));
 }
 
-TEST(ForeignKey, is_read_only_if_nobody_else_may_read_it_and_it_is_long_enough) {
+TEST(ForeignKey, must_be_private_to_its_owner_and_long_enough) {
   const std::string path = testing::TempDir() + "/foreign-key";
   std::ofstream(path) << std::string(128, 'x');
   ASSERT_EQ(::chmod(path.c_str(), 0400), 0);

@@ -32,7 +32,7 @@ TEST(KeyChange, only_the_sealing_key_is_left_in_the_end) {
   EXPECT_EQ(parse_keys(*text, "k").value(), std::vector<Key>{key_of(0xbb)});
 }
 
-TEST(KeyChange, a_file_with_one_key_has_nothing_to_change_over_to_and_none_to_drop) {
+TEST(KeyChange, a_single_key_cannot_be_rotated_or_dropped) {
   for (const std::string& one : {std::string(64, 'a'), std::string(32, '\xaa')}) {
     EXPECT_EQ(with_last_key_first(one, "k").error().code, Errc::refused);
     EXPECT_EQ(with_first_key_only(one, "k").error().code, Errc::refused);

@@ -22,7 +22,7 @@ struct KeyFile : testing::Test {
   std::string folder, path;
 };
 
-TEST_F(KeyFile, a_generated_key_is_readable_by_its_owner_only_and_opens) {
+TEST_F(KeyFile, a_generated_key_is_valid_and_private_to_its_owner) {
   ASSERT_TRUE(generate_key_file(path));
   struct stat about {};
   ASSERT_EQ(::stat(path.c_str(), &about), 0);
@@ -43,7 +43,7 @@ TEST_F(KeyFile, an_existing_key_is_never_replaced) {
   EXPECT_EQ(std::distance(std::filesystem::directory_iterator(folder), {}), 1) << "a temporary file was left behind";
 }
 
-TEST_F(KeyFile, a_key_that_others_may_read_is_refused_with_the_command_that_helps) {
+TEST_F(KeyFile, wrong_permissions_are_refused_with_a_chmod_hint) {
   ASSERT_TRUE(generate_key_file(path));
   for (const mode_t mode : {0440u, 0604u, 0777u, 0500u}) {
     ASSERT_EQ(::chmod(path.c_str(), mode), 0);
@@ -54,7 +54,7 @@ TEST_F(KeyFile, a_key_that_others_may_read_is_refused_with_the_command_that_help
   }
 }
 
-TEST_F(KeyFile, what_is_not_a_regular_file_is_refused_and_does_not_hang) {
+TEST_F(KeyFile, a_fifo_or_directory_is_refused_without_hanging) {
   ASSERT_EQ(::mkfifo(path.c_str(), 0400), 0);
   EXPECT_EQ(read_key_file(path).error().code, Errc::permission);
   EXPECT_EQ(read_key_file(folder).error().code, Errc::permission);
@@ -86,7 +86,7 @@ TEST(Keys, a_bad_line_is_named_but_not_shown) {
   EXPECT_FALSE(parse_keys("", "authkey"));
 }
 
-TEST(Keys, one_more_key_is_added_below_and_the_first_still_seals) {
+TEST(Keys, a_new_key_is_appended_after_the_sealing_key) {
   Key old{}, fresh{};
   old.fill(0xaa);
   fresh.fill(0xbb);

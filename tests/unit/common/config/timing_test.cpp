@@ -25,7 +25,7 @@ bool holds(const ClusterConf& conf, const Timing& timing) {
          (conf.deadtime + timing.takeover_delay) * 98 / 100;
 }
 
-TEST(Timing, every_deadtime_from_50_ms_on_keeps_the_inequality_with_the_smallest_takeover_delay) {
+TEST(Timing, the_inequality_holds_for_every_deadtime_from_50_ms) {
   for (int ms = 50; ms <= 30'000; ms += ms < 400 ? 1 : 177) {
     const ClusterConf conf = three_nodes(std::chrono::milliseconds(ms));
     const auto timing = timing_of(conf, true);
@@ -38,7 +38,7 @@ TEST(Timing, every_deadtime_from_50_ms_on_keeps_the_inequality_with_the_smallest
   }
 }
 
-TEST(Timing, takeover_delay_is_the_same_whether_this_machine_grants_real_time_priority_or_not) {
+TEST(Timing, takeover_delay_does_not_depend_on_real_time_priority) {
   const ClusterConf conf = three_nodes(300ms);
   const auto with = timing_of(conf, true), without = timing_of(conf, false);
   ASSERT_TRUE(with && without);
@@ -47,13 +47,13 @@ TEST(Timing, takeover_delay_is_the_same_whether_this_machine_grants_real_time_pr
   EXPECT_TRUE(holds(conf, *without));
 }
 
-TEST(Timing, where_nothing_is_left_for_a_lease_the_reason_is_said) {
+TEST(Timing, a_deadtime_too_short_for_a_lease_is_explained) {
   const auto timing = timing_of(three_nodes(100ms), false);
   ASSERT_FALSE(timing.has_value());
   EXPECT_NE(timing.error().what.find("real-time"), std::string::npos) << timing.error().what;
 }
 
-TEST(Timing, a_watchdog_without_a_timeout_is_reckoned_with_what_it_will_be_told) {
+TEST(Timing, a_watchdog_without_a_timeout_gets_the_default) {
   ClusterConf conf = three_nodes(1s);
   conf.guardian = {"/dev/watchdog", std::nullopt};
   const auto timing = timing_of(conf, true);
@@ -72,7 +72,7 @@ TEST(Timing, a_watchdog_makes_the_others_wait_for_it) {
   EXPECT_GT(timing->takeover_delay, 4s);
 }
 
-TEST(Timing, a_lease_that_breaks_the_inequality_is_refused_with_the_inequality) {
+TEST(Timing, a_lease_that_breaks_the_inequality_is_refused) {
   ClusterConf conf = three_nodes(1s);
   conf.lease = 990ms;
   conf.takeover_delay = 0ms;
@@ -81,7 +81,7 @@ TEST(Timing, a_lease_that_breaks_the_inequality_is_refused_with_the_inequality) 
   EXPECT_TRUE(has_facts(timing.error().what, {"lease 990ms", "guard 20ms"}));
 }
 
-TEST(Timing, mode_none_waits_for_nobody) {
+TEST(Timing, mode_none_has_no_takeover_delay) {
   ClusterConf conf = three_nodes(50ms);
   conf.nodes.pop_back();
   conf.mode = QuorumMode::none;

@@ -27,7 +27,7 @@ std::string without(std::string text, std::string_view what, std::string_view by
   return text.replace(at, what.size(), by);
 }
 
-TEST(FirstClusterConf, says_what_it_was_told_and_nothing_else) {
+TEST(FirstClusterConf, contains_the_given_settings) {
   Founding founding = shop();
   founding.addresses.push_back("2001:db8::1");
   founding.deadtime = 700ms;
@@ -51,7 +51,7 @@ TEST(FirstClusterConf, says_what_it_was_told_and_nothing_else) {
   }
 }
 
-TEST(FirstClusterConf, a_value_that_would_become_lines_of_its_own_is_refused) {
+TEST(FirstClusterConf, a_value_with_a_line_break_is_refused) {
   Founding founding = shop();
   founding.cluster_name = "shop\n    key_file: /tmp/mine";
   EXPECT_FALSE(first_cluster_conf(founding, "cluster.conf"));
@@ -63,7 +63,7 @@ TEST(FirstClusterConf, a_value_that_would_become_lines_of_its_own_is_refused) {
   EXPECT_FALSE(first_cluster_conf(founding, "cluster.conf")) << "mode ping without a target";
 }
 
-TEST(WithNode, a_second_node_is_added_after_the_first_and_comments_stay) {
+TEST(WithNode, appends_a_second_node_and_keeps_comments) {
   const auto first = first_cluster_conf(shop(), "cluster.conf");
   ASSERT_TRUE(first);
   const std::string expected =
@@ -91,7 +91,7 @@ TEST(WithNode, a_witness_makes_a_majority_of_two_nodes_without_one) {
   EXPECT_EQ(conf->mode, QuorumMode::majority);
 }
 
-TEST(WithNode, a_witness_ends_the_pinging_and_the_target_stays_as_a_comment) {
+TEST(WithNode, adding_a_witness_comments_out_the_ping_target) {
   const std::string text =
       without(two_nodes, "  two_node: 1", "  mode: ping\n  two_node: 0\n  ping_target: 192.0.2.254");
   const auto done =
@@ -107,7 +107,7 @@ TEST(WithNode, the_number_of_expected_votes_follows) {
   EXPECT_NE(text.find("\n    expected_votes: 3\n"), std::string::npos) << text;
 }
 
-TEST(WithNode, who_is_listed_already_gets_the_same_file_once_more) {
+TEST(WithNode, a_node_already_listed_leaves_the_file_unchanged) {
   const auto done = with_node(two_nodes, {.name = "beta", .addresses = {"192.0.2.2", "2001:db8::2"}}, "cluster.conf");
   ASSERT_TRUE(done) << done.error().what;
   EXPECT_TRUE(done->was_listed);
@@ -122,7 +122,7 @@ TEST(WithNode, name_and_address_of_another_node_are_refused) {
                         {"'n3'", "2001:db8::1", "'alpha'"}));
 }
 
-TEST(WithNode, what_the_cluster_cannot_take_is_refused_with_the_way_out) {
+TEST(WithNode, an_unsuitable_node_is_refused_with_advice) {
   EXPECT_TRUE(has_facts(grown(two_nodes, {.name = "n3", .addresses = {"192.0.2.3", "2001:db8::3"}}),
                         {"'n3'", "'mode: majority'", "systole invite --witness"}));
   EXPECT_TRUE(has_facts(grown(two_nodes, {.name = "w", .addresses = {"192.0.2.3"}, .witness = true}),
@@ -144,7 +144,7 @@ TEST(WithNode, a_name_cannot_bring_lines_of_its_own) {
   EXPECT_FALSE(done);
 }
 
-TEST(WithNode, a_file_without_a_last_line_break_and_with_those_of_another_system_is_read_back) {
+TEST(WithNode, accepts_crlf_and_a_missing_final_line_break) {
   std::string text;
   for (const char c : two_nodes) text += c == '\n' ? std::string("\r\n") : std::string(1, c);
   text.resize(text.size() - 2);

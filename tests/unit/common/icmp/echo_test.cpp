@@ -15,7 +15,7 @@ std::string reply_to(std::string request, unsigned char type) {
   return request;
 }
 
-TEST(EchoRequest, of_ipv4_has_a_checksum_that_makes_the_sum_of_all_words_all_ones) {
+TEST(EchoRequest, of_ipv4_has_a_valid_checksum) {
   EXPECT_EQ(echo_request(Family::v4, 0x1234, 1, "ab"), "\x08\x00\x84\x68\x12\x34\x00\x01"s + "ab");
   for (const std::string_view payload : {"", "a", "abc", "\xff\xff\xff\xff\xff\xff\xff"}) {
     std::string message = echo_request(Family::v4, 0xffff, 0xffff, payload);

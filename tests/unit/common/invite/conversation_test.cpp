@@ -38,7 +38,7 @@ struct Pair {
   }
 };
 
-TEST(Invitation, two_who_have_the_token_come_to_the_end) {
+TEST(Invitation, completes_when_both_sides_have_the_token) {
   Pair pair;
   const auto asked = pair.ask();
   ASSERT_TRUE(asked.event);
@@ -67,7 +67,7 @@ TEST(Invitation, bytes_may_come_one_by_one) {
   EXPECT_EQ(event->request, request);
 }
 
-TEST(Invitation, another_token_gets_nothing_and_is_told_so) {
+TEST(Invitation, a_wrong_token_fails_on_both_sides) {
   Pair pair;
   Guest stranger(token_of(2), random_of(20), request);
   const auto greeted = pair.host.hear(stranger.hello());
@@ -92,7 +92,7 @@ TEST(Invitation, a_false_host_cannot_hand_out_files) {
   EXPECT_EQ(heard.event->what, Guest::What::failed);
 }
 
-TEST(Invitation, a_recording_is_worth_nothing) {
+TEST(Invitation, a_replayed_request_is_refused) {
   Pair once;
   const std::string hello = once.guest.hello();
   const std::string asked = once.guest.hear(once.host.hear(hello).reply).reply;
@@ -129,7 +129,7 @@ TEST(Invitation, nothing_of_a_secret_is_readable_on_the_way) {
   EXPECT_EQ(pair.host.offer(offer).find("totem"), std::string::npos);
 }
 
-TEST(Invitation, any_changed_bit_ends_it) {
+TEST(Invitation, a_tampered_offer_is_never_accepted) {
   const std::size_t size = [] {
     Pair pair;
     (void)pair.ask();
@@ -145,7 +145,7 @@ TEST(Invitation, any_changed_bit_ends_it) {
   }
 }
 
-TEST(Invitation, who_speaks_another_version_is_told_both_versions) {
+TEST(Invitation, a_version_mismatch_names_both_versions) {
   Pair pair;
   std::string hello = pair.guest.hello();
   hello[7] = 9;
@@ -158,7 +158,7 @@ TEST(Invitation, who_speaks_another_version_is_told_both_versions) {
   EXPECT_NE(pair.guest.hear(hello).event->why.find("version 9"), std::string::npos);
 }
 
-TEST(Invitation, somebody_else_on_the_port_is_not_a_try) {
+TEST(Invitation, traffic_of_another_protocol_fails_without_a_reply) {
   for (const std::string noise : {"GET / HTTP/1.1\r\n\r\n", "SYSJOIM", "\x16\x03\x01"}) {
     Pair pair;
     const auto heard = pair.host.hear(noise);
@@ -168,7 +168,7 @@ TEST(Invitation, somebody_else_on_the_port_is_not_a_try) {
   }
 }
 
-TEST(Invitation, messages_out_of_turn_end_it) {
+TEST(Invitation, an_unexpected_message_ends_the_conversation) {
   Pair pair;
   (void)pair.ask();
   Channel guest(Side::guest, token_of(1), random_of(20));

@@ -49,7 +49,7 @@ TEST(Token, nearly_every_wrong_character_is_found_before_anything_is_sent) {
   EXPECT_LE(accepted, 3);
 }
 
-TEST(Token, what_is_none_is_refused_without_being_repeated) {
+TEST(Token, invalid_text_is_refused_without_being_echoed) {
   for (const std::string& text : {std::string(), std::string("AAAA"), to_text(some(2)) + "0", std::string("UUUU-UUUU"),
                                   std::string("\xff\0x", 3)}) {
     const auto token = parse_token(text);

@@ -94,7 +94,7 @@ TEST(Log, adds_fields_to_each_line_of_the_journal) {
   EXPECT_EQ(journal.next(), "PRIORITY=6\nSYSLOG_IDENTIFIER=IPaddr(vip)\nOCF_RESOURCE_INSTANCE=vip\nMESSAGE=added\n");
 }
 
-TEST(Log, leads_the_journal_to_the_explanation) {
+TEST(Log, sends_the_message_id_to_the_journal) {
   Listener journal(temporary("explained"));
   Log log;
   log.add(make_journal_sink("crmd", temporary("explained")));
@@ -135,7 +135,7 @@ TEST(Log, finds_a_journal_that_came_late) {
   EXPECT_NE(journal.next().find("MESSAGE=this is heard\n"), std::string::npos);
 }
 
-TEST(Log, appends_to_a_file_and_follows_it_when_it_is_rotated) {
+TEST(Log, appends_to_a_file_and_reopens_it_after_rotation) {
   const std::string path = temporary("file");
   Log log;
   log.add(make_file_sink("crmd", path));

@@ -33,7 +33,7 @@ class Links : public ::testing::Test {
   const std::string folder = ::testing::TempDir() + "systole-multicall-" + std::to_string(::getpid());
 };
 
-TEST(Multicall, goes_by_the_last_part_of_the_name_it_is_called_by) {
+TEST(Multicall, dispatches_on_the_basename_of_the_command) {
   EXPECT_EQ(called({"/usr/lib/ocf/resource.d/systole/ping", "monitor"}), 202);
   EXPECT_EQ(called({"IPaddr"}), 101);
 }
@@ -42,7 +42,7 @@ TEST(Multicall, under_its_own_name_takes_the_first_argument) {
   EXPECT_EQ(called({"/usr/lib/systole/systole-agents", "ping", "monitor"}), 202);
 }
 
-TEST(Multicall, without_a_name_that_it_knows_fails_as_a_wrong_usage) {
+TEST(Multicall, an_unknown_name_is_a_usage_error) {
   EXPECT_EQ(called({"/usr/lib/systole/systole-agents"}), 64);
   EXPECT_EQ(called({"/usr/lib/systole/systole-agents", "Ping"}), 64);
   EXPECT_EQ(called({}), 64);
@@ -53,12 +53,12 @@ TEST_F(Links, are_followed_to_a_name_that_it_knows) {
   EXPECT_EQ(called({folder + "/custom/MyAddress", "monitor"}), 102);
 }
 
-TEST_F(Links, that_bear_the_name_of_another_program_count_for_less_than_what_they_lead_to) {
+TEST_F(Links, the_targets_name_wins_over_the_links_name) {
   std::filesystem::create_symlink(folder + "/systole/IPaddr", folder + "/custom/ping");
   EXPECT_EQ(called({folder + "/custom/ping", "monitor"}), 102);
 }
 
-TEST_F(Links, to_a_file_that_bears_the_name_of_another_program_itself_count_for_more) {
+TEST_F(Links, the_links_name_wins_over_the_executables_own_name) {
   std::filesystem::create_symlink("ping", folder + "/IPaddr");
   EXPECT_EQ(called({folder + "/IPaddr", "monitor"}), 102);
 }

@@ -54,7 +54,7 @@ TEST(Pattern, means_what_the_c_library_takes_it_for) {
       EXPECT_EQ(Pattern::parse(pattern)->matches(text), matches_in_libc(pattern, text)) << pattern << " in " << text;
 }
 
-TEST(Pattern, is_refused_with_a_reason_if_it_is_not_valid_or_too_costly) {
+TEST(Pattern, is_refused_if_invalid_or_too_costly) {
   for (const char* const pattern : {"(", "[a", "(a*)\\1", ".*{10,}{10,}{10,}{10,}{10,}", "((((a{99}){99}){99}){99})"}) {
     const auto parsed = Pattern::parse(pattern);
     ASSERT_FALSE(parsed) << pattern;

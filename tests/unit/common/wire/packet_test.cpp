@@ -51,7 +51,7 @@ TEST(Packet, larger_than_a_datagram_is_refused) {
   EXPECT_NE(why(encode_packet(packet)).find(std::to_string(plain_packet_bytes_max)), std::string::npos);
 }
 
-TEST(Packet, without_sender_or_session_or_with_an_unknown_role_is_refused) {
+TEST(Packet, with_an_invalid_sender_session_role_or_ballot_is_refused) {
   Packet packet = sample();
   packet.from = {};
   EXPECT_NE(why(encode_packet(packet)).find("sender"), std::string::npos);
@@ -66,7 +66,7 @@ TEST(Packet, without_sender_or_session_or_with_an_unknown_role_is_refused) {
   EXPECT_NE(why(encode_packet(packet)).find("ballot"), std::string::npos);
 }
 
-TEST(Packet, with_a_term_from_which_one_could_not_count_on_is_refused) {
+TEST(Packet, with_a_term_that_would_overflow_is_refused) {
   Packet packet = sample();
   packet.term.number = ~std::uint64_t{0};
   EXPECT_NE(why(encode_packet(packet)).find("term"), std::string::npos);
@@ -81,7 +81,7 @@ TEST(Packet, filled_to_its_room_fits_the_datagram_to_the_byte) {
   EXPECT_TRUE(decode_packet(encode_packet(packet)).has_value());
 }
 
-TEST(Packet, made_of_noise_or_damaged_does_no_harm_and_what_is_taken_is_the_only_spelling) {
+TEST(Packet, random_bytes_decode_only_if_they_are_a_canonical_encoding) {
   Dice dice(1);
   const std::string good = encode_packet(sample());
   for (int i = 0; i < 30'000; ++i) {

@@ -45,7 +45,7 @@ TEST(Attributes, all_of_a_node_together_have_a_limit) {
   EXPECT_TRUE(attributes.apply(set("a0", value))) << "there is room again";
 }
 
-TEST(Attributes, a_name_that_xml_cannot_hold_is_refused_with_a_reason) {
+TEST(Attributes, an_invalid_name_is_refused) {
   Attributes attributes;
   for (const char* bad : {"", "a b", "a<b", "a\"b"}) {
     const auto result = attributes.apply(set(bad, "1"));
@@ -79,7 +79,7 @@ TEST(Attributes, a_repeated_value_does_not_wait_longer) {
   for (const Duration repeated : {1s, 2s, 3s, 4s, 5s}) attributes.schedule_write(at(repeated), set("pingd", "2"));
   EXPECT_EQ(attributes.next_deadline(), at(6s).at);
   attributes.schedule_write(at(5s), set("pingd", "2", 0s));
-  EXPECT_EQ(attributes.next_deadline(), at(5s).at) << "somebody asks for an immediate write";
+  EXPECT_EQ(attributes.next_deadline(), at(5s).at) << "the caller asks for an immediate write";
   attributes.schedule_write(at(5s), set("pingd", "3", 5s));
   attributes.cancel_write(n1, "pingd");
   EXPECT_EQ(attributes.next_deadline(), never);
@@ -94,7 +94,7 @@ TEST(Attributes, a_pattern_finds_names_and_a_broken_one_is_refused) {
   EXPECT_FALSE(attributes.matching(n1, ".*{10,}{10,}{10,}{10,}{10,}"));
 }
 
-TEST(Attributes, what_a_node_said_goes_with_the_node) {
+TEST(Attributes, forgetting_a_node_drops_its_attributes_and_pending_writes) {
   Attributes attributes;
   static_cast<void>(attributes.apply(set("x", "1")));
   attributes.schedule_write(at(0s), set("x", "1"));

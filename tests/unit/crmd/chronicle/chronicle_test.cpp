@@ -117,7 +117,7 @@ TEST(Chronicle, keeps_old_stories_when_something_fails_again_and_again) {
   EXPECT_EQ(chronicle.entries().back().at_ms, 1 + 3 * int(entries_max));
 }
 
-TEST(Chronicle, drops_the_oldest_entry_when_it_is_full_of_different_ones) {
+TEST(Chronicle, drops_the_oldest_entry_when_full_of_distinct_entries) {
   Chronicle chronicle(1, "n1", {});
   for (int i = 0; i <= int(entries_max); ++i) chronicle.write(lost(i, std::to_string(i % 1000)));
   EXPECT_EQ(chronicle.entries().size(), entries_max);

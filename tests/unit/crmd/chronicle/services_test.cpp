@@ -86,14 +86,14 @@ TEST_F(ServicesTest, a_lost_node_takes_its_services_along) {
 }
 
 /// `crm_resource --refresh` clears it, although the resource keeps running.
-TEST_F(ServicesTest, a_missing_history_says_nothing) {
+TEST_F(ServicesTest, a_cleared_history_is_not_an_outage) {
   after("n1", "vip", "start");
   status_.nodes[NodeName{"n1"}].history.clear();
   EXPECT_EQ(in_short(services_.observe(status_)), "");
   EXPECT_EQ(after("n1", "vip", "monitor", 7), "-vip n1 ");
 }
 
-TEST_F(ServicesTest, a_node_that_has_not_joined_yet_says_nothing) {
+TEST_F(ServicesTest, a_node_not_yet_joined_is_not_an_outage) {
   after("n1", "vip", "start");
   status_.nodes[NodeName{"n1"}].online = false;
   EXPECT_EQ(in_short(services_.observe(status_)), "");

@@ -37,7 +37,7 @@ class ChronicleOfCores : public testing::Test {
   Cores cluster_{2, membership::Mode::none};
 };
 
-TEST_F(ChronicleOfCores, a_lost_node_and_how_long_its_service_was_missing) {
+TEST_F(ChronicleOfCores, records_a_lost_node_and_the_outage_of_its_service) {
   const std::uint32_t victim = runs_on_, other = 3 - victim;
   ASSERT_NE(victim, 0U);
   const std::int64_t killed_ms = to_ms(cluster_.now.time_since_epoch());
@@ -71,7 +71,7 @@ TEST_F(ChronicleOfCores, a_node_learns_what_happened_while_it_was_away) {
 }
 
 /// Values in a change may be secret.
-TEST_F(ChronicleOfCores, who_changed_what_but_no_values) {
+TEST_F(ChronicleOfCores, records_user_and_id_of_changes_but_no_values) {
   const std::uint32_t asked = 3 - cluster_.leader();
   cluster_.change(asked, 7, R"(<nvpair id="db-passwd" value="hunter2"/>)", "ann");
   cluster_.run(1s);

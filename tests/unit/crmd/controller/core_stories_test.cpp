@@ -10,7 +10,7 @@ namespace {
 
 /// The leader's answer to a request of the killed daemon must not be taken for the answer to a request of the restarted
 /// one.
-TEST(Core, an_answer_for_the_daemon_before_a_restart_answers_nobody_after_it) {
+TEST(Core, ignores_an_answer_to_a_request_from_before_its_restart) {
   Cores cluster(3);
   cluster.run(3s);
   ASSERT_NE(cluster.leader(), 0U);
@@ -50,7 +50,7 @@ TEST(Core, names_a_node_with_another_quorum_mode) {
   EXPECT_FALSE(names("n3 "));
 }
 
-TEST(Core, a_change_by_root_does_not_wait_for_those_of_other_users) {
+TEST(Core, changes_by_root_overtake_those_of_other_users) {
   Cores cluster(1, membership::Mode::majority, {}, true);
   cluster.run(5s);
   ASSERT_EQ(cluster.leader(), 1U);
@@ -65,7 +65,7 @@ TEST(Core, a_change_by_root_does_not_wait_for_those_of_other_users) {
 
 /// The leader was stopped for longer than deadtime. The first event after that may be old, or have nothing to do with
 /// its peers.
-TEST(Core, that_did_not_run_for_long_gives_its_leadership_up_before_it_does_anything) {
+TEST(Core, steps_down_on_the_first_event_after_a_long_pause) {
   Cores cluster(3);
   cluster.run(3s);
   const std::uint32_t leader = cluster.leader();
@@ -77,7 +77,7 @@ TEST(Core, that_did_not_run_for_long_gives_its_leadership_up_before_it_does_anyt
 
 /// In mode none, no other node has to confirm the leader. Waiting for the next heartbeat would only delay each
 /// failover.
-TEST(Core, that_leads_alone_in_mode_none_acts_at_once_on_the_loss_of_the_other) {
+TEST(Core, in_mode_none_the_survivor_takes_over_immediately) {
   Cores cluster(2, membership::Mode::none);
   cib::Primitive vip;
   vip.id = ResourceId{"vip"};
@@ -99,7 +99,7 @@ TEST(Core, that_leads_alone_in_mode_none_acts_at_once_on_the_loss_of_the_other) 
 }
 
 /// Otherwise, a disk that hangs on one of two nodes would block all changes forever.
-TEST(Core, a_member_that_does_not_store_is_given_up_after_five_seconds_and_taken_back_when_it_does) {
+TEST(Core, expels_a_member_with_a_hung_disk_until_it_recovers) {
   Cores cluster(2, membership::Mode::none);
   cluster.run(5s);
   const std::uint32_t leader = cluster.leader(), other = 3 - leader;
@@ -128,7 +128,7 @@ TEST(Core, a_member_that_does_not_store_is_given_up_after_five_seconds_and_taken
 }
 
 /// A failed disk would otherwise be noticed only when its node's vote is needed, after the loss of another node.
-TEST(Core, notices_a_disk_that_cannot_write_though_nobody_changes_anything) {
+TEST(Core, notices_a_hung_disk_without_a_configuration_change) {
   constexpr std::uint32_t witness = 3;
   Cores cluster(3, membership::Mode::majority, {witness});
   cluster.run(5s);
@@ -137,7 +137,7 @@ TEST(Core, notices_a_disk_that_cannot_write_though_nobody_changes_anything) {
   for (const std::uint32_t id : {witness, other, leader}) {
     cluster.hold_disk(id);
     cluster.run(70s);
-    EXPECT_EQ(cluster.leader(), leader) << "nobody is given up for a change that nobody has made";
+    EXPECT_EQ(cluster.leader(), leader) << "the leader must not step down while no change is pending";
     EXPECT_TRUE(cluster.core(leader).status().nodes.at(NodeName{fmt::format("n{}", other)}).online);
     for (const std::uint32_t asked : {leader, other}) {
       EXPECT_FALSE(cluster.seen_by(asked, id).stores) << "node " << id << " by node " << asked;
@@ -149,7 +149,7 @@ TEST(Core, notices_a_disk_that_cannot_write_though_nobody_changes_anything) {
   }
 }
 
-TEST(Core, continues_leading_when_its_disk_is_full_and_nobody_changes_anything) {
+TEST(Core, an_idle_leader_with_a_full_disk_keeps_leading) {
   Cores cluster(3);
   cluster.run(5s);
   const std::uint32_t leader = cluster.leader();
@@ -163,7 +163,7 @@ TEST(Core, continues_leading_when_its_disk_is_full_and_nobody_changes_anything) 
 }
 
 /// A client that repeats a write, because it got no answer, must not be told that the value is stored before it is.
-TEST(Core, a_request_that_changes_nothing_is_answered_when_what_it_found_is_stored) {
+TEST(Core, a_no_op_change_waits_until_earlier_changes_are_stored) {
   Cores cluster(3);
   cluster.run(5s);
   const std::uint32_t leader = cluster.leader();
@@ -181,7 +181,7 @@ TEST(Core, a_request_that_changes_nothing_is_answered_when_what_it_found_is_stor
 }
 
 /// A new leader may need the very witness about which it has already complained.
-TEST(Core, a_witness_that_stores_too_late_for_a_new_leader_is_told_the_status_all_the_same) {
+TEST(Core, a_witness_that_stores_late_still_receives_the_status) {
   constexpr std::uint32_t witness = 3;
   Cores cluster(3, membership::Mode::majority, {witness});
   cluster.hold_disks();
@@ -200,7 +200,7 @@ TEST(Core, a_witness_that_stores_too_late_for_a_new_leader_is_told_the_status_al
 }
 
 /// Its return does not cause a decision, after which all nodes would learn that there is nothing to do.
-TEST(Core, of_a_witness_that_returns_learns_that_the_cluster_is_settled) {
+TEST(Core, a_returning_witness_learns_that_the_cluster_is_settled) {
   constexpr std::uint32_t witness = 3;
   Cores cluster(3, membership::Mode::majority, {witness});
   cluster.run(5s);
@@ -212,7 +212,7 @@ TEST(Core, of_a_witness_that_returns_learns_that_the_cluster_is_settled) {
   EXPECT_TRUE(cluster.seen_by(witness).settled);
 }
 
-TEST(Core, of_a_witness_changes_nothing_and_says_where_to_do_it) {
+TEST(Core, a_witness_refuses_changes_and_names_the_other_nodes) {
   Cores cluster(3, membership::Mode::majority, {3});
   cluster.run(5s);
   cluster.change(3, 1, "evil");
@@ -225,7 +225,7 @@ TEST(Core, of_a_witness_changes_nothing_and_says_where_to_do_it) {
 }
 
 /// An attacker who controls a witness can make its daemon do anything, but must not gain control of the nodes.
-TEST(Core, obeys_no_stolen_witness) {
+TEST(Core, does_not_obey_a_compromised_witness) {
   Cores cluster(3, membership::Mode::majority, {3});
   cluster.configuration.resources.emplace_back(
       cib::Primitive{ResourceId{"vip"}, "ocf", "systole", "IPaddr", {}, {}, {}});
@@ -260,7 +260,7 @@ TEST(Core, obeys_no_stolen_witness) {
   EXPECT_FALSE(ran.contains(2)) << "it ordered something";
 }
 
-TEST(Core, of_a_witness_hands_a_configuration_over_that_it_alone_has) {
+TEST(Core, a_witness_hands_over_a_configuration_that_only_it_has) {
   Cores cluster(3, membership::Mode::majority, {3});
   cluster.agent = Cores::nothing_runs;
   cluster.run(5s);
@@ -278,7 +278,7 @@ TEST(Core, of_a_witness_hands_a_configuration_over_that_it_alone_has) {
   EXPECT_TRUE(cluster.core(absent).replica().head().document.ends_with("newest"));
 }
 
-TEST(Core, does_not_explain_a_resource_by_a_witness) {
+TEST(Core, omits_witnesses_when_explaining_a_resource) {
   Cores cluster(3, membership::Mode::majority, {3});
   cluster.configuration.nodes.pop_back();
   cluster.configuration.cluster_properties.push_back({"b", {}, {}, {{"stonith-enabled", "false"}}});
@@ -297,7 +297,7 @@ TEST(Core, does_not_explain_a_resource_by_a_witness) {
 }
 
 /// A renewal of the lease may reach the guardian too late, when the guardian has already stopped everything.
-TEST(Core, whose_guardian_has_dropped_all_lets_go_and_joins_again_with_nothing) {
+TEST(Core, rejoins_without_active_resources_after_the_guardians_teardown) {
   Cores cluster(3);
   cluster.run(3s);
   const std::uint32_t leader = cluster.leader(), other = leader % 3 + 1;
@@ -311,7 +311,7 @@ TEST(Core, whose_guardian_has_dropped_all_lets_go_and_joins_again_with_nothing) 
 
 /// After kill -9, crmd must keep its resources if it restarts in time, because the lease of its previous process is
 /// still valid.
-TEST(Core, that_is_back_before_the_old_lease_ends_keeps_what_it_inherits) {
+TEST(Core, keeps_inherited_resources_after_a_restart_within_the_lease) {
   Cores cluster(3);
   cluster.run(3s);
   const std::uint32_t other = cluster.leader() % 3 + 1;
@@ -324,7 +324,7 @@ TEST(Core, that_is_back_before_the_old_lease_ends_keeps_what_it_inherits) {
 }
 
 /// Without its promotion score, the primary would be demoted although nothing is wrong with it.
-TEST(Core, that_is_back_before_the_old_lease_ends_keeps_its_attributes) {
+TEST(Core, keeps_its_attributes_after_a_restart_within_the_lease) {
   Cores cluster(3);
   cluster.run(3s);
   const std::uint32_t other = cluster.leader() % 3 + 1;
@@ -358,7 +358,7 @@ TEST(Core, that_is_to_reexec_hands_its_leadership_over_first) {
   EXPECT_EQ(cluster.reexecuted.size(), 1U);
 }
 
-TEST(Core, that_is_to_reexec_and_runs_something_waits_until_all_members_hold_it) {
+TEST(Core, reexec_with_active_resources_waits_for_all_members_to_agree) {
   Cores cluster(3);
   cluster.run(3s);
   const std::uint32_t leader = cluster.leader(), other = leader % 3 + 1, third = 6 - leader - other;
@@ -386,7 +386,7 @@ TEST(Core, a_leader_whose_own_disk_hangs_no_longer_leads) {
 }
 
 /// A leader that expelled a member may lead again while its session with that member still exists.
-TEST(Core, a_member_that_was_given_up_gets_a_lease_of_the_same_node_when_that_leads_again) {
+TEST(Core, an_expelled_member_gets_a_lease_from_the_reelected_leader) {
   Cores cluster(3);
   cluster.run(3s);
   const std::uint32_t leader = cluster.leader(), other = leader % 3 + 1;
@@ -412,7 +412,7 @@ TEST(Core, a_member_that_was_given_up_gets_a_lease_of_the_same_node_when_that_le
 
 /// Two of the nodes 1 to 3 have stored a change. If node 4 is added and one of these two is removed, two of the
 /// remaining three nodes are a majority, and neither of them may have the change.
-TEST(Core, takes_no_other_list_of_nodes_over_before_it_has_what_its_leader_has) {
+TEST(Core, refuses_a_new_node_list_until_its_configuration_is_current) {
   Cores cluster(3);
   cluster.run(3s);
   const std::uint32_t leader = cluster.leader(), slow = leader % 3 + 1;
@@ -431,7 +431,7 @@ TEST(Core, takes_no_other_list_of_nodes_over_before_it_has_what_its_leader_has) 
   EXPECT_FALSE(cluster.refused[slow]) << *cluster.refused[slow];
 }
 
-TEST(Core, takes_no_other_list_of_nodes_over_while_nobody_leads) {
+TEST(Core, refuses_a_new_node_list_without_a_leader) {
   Cores cluster(3);
   cluster.run(3s);
   const std::uint32_t leader = cluster.leader(), gone = leader % 3 + 1, rest = gone % 3 + 1;
@@ -444,7 +444,8 @@ TEST(Core, takes_no_other_list_of_nodes_over_while_nobody_leads) {
   EXPECT_NE(cluster.refused[rest]->find("'systole status'"), std::string::npos) << *cluster.refused[rest];
 }
 
-/// In mode ping, a node continues alone only if a ping_target answers it. Nobody would notice before that is needed.
+/// In mode ping, a node continues alone only if a ping_target answers it. Without this report, a silent target
+/// would go unnoticed until it is needed.
 TEST(Core, a_silent_ping_target_is_reported_by_all_nodes) {
   Cores cluster(2, membership::Mode::ping);
   const auto silent_for_n2 = [&](std::uint32_t asked) {
@@ -489,7 +490,7 @@ TEST(Core, a_reported_failure_is_recovered_like_that_of_a_monitor) {
 }
 
 /// A ban with a lifetime must end on time even if nothing else happens in the cluster.
-TEST(Core, a_leader_wakes_when_the_date_of_a_rule_has_passed) {
+TEST(Core, the_leader_wakes_when_a_rules_date_has_passed) {
   Cores cluster(1);
   cib::Primitive vip;
   vip.id = ResourceId{"vip"};

@@ -60,7 +60,7 @@ class OneNode : public testing::Test {
   Core core_{config(), 7, {}, {}, "<cib/>", rules(), Dice(1), now_};
 };
 
-TEST_F(OneNode, what_the_leader_decided_on_is_kept_but_not_that_all_is_still_well) {
+TEST_F(OneNode, saves_decisions_but_not_rechecks_that_find_nothing) {
   pass(15s);
   ASSERT_FALSE(decisions_.empty());
   const KeepDecision& last = decisions_.back();

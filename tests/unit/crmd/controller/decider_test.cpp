@@ -28,7 +28,7 @@ struct Decisions : testing::Test {
   }
 };
 
-TEST_F(Decisions, that_fail_leave_all_as_it_is_and_name_the_last_change) {
+TEST_F(Decisions, that_fail_start_nothing_and_name_the_last_change) {
   cib::Primitive vip;
   vip.id = ResourceId{"vip"};
   cluster.configuration.resources.emplace_back(vip);

@@ -131,7 +131,7 @@ TEST_F(Definitions, a_demoted_instance_is_restarted_with_a_changed_parameter) {
   EXPECT_EQ(count(on, "/old"), 0);
 }
 
-TEST_F(Definitions, what_was_deleted_and_not_stopped_can_be_cleaned_up) {
+TEST_F(Definitions, a_deleted_resource_whose_stop_failed_can_be_cleaned_up) {
   configure({primitive("/old")});
   fails = {"stop"};
   configure({});
@@ -163,7 +163,7 @@ TEST_F(Definitions, a_corrected_type_is_started_without_a_cleanup) {
 }
 
 /// Its earlier failures belong to the deleted resource.
-TEST_F(Definitions, what_was_deleted_and_created_again_starts_with_no_failures) {
+TEST_F(Definitions, a_recreated_resource_starts_without_failures) {
   fails = {"start"};
   configure({primitive("/x")});
   ASSERT_EQ(count(on), 0);

@@ -84,7 +84,7 @@ TEST_P(Race, leaves_the_first_node_four_seconds_to_cut_the_power) {
 }
 INSTANTIATE_TEST_SUITE_P(ModeFencing, Race, testing::Range(0, 400, 20));
 
-TEST_F(ModeFencing, does_not_fence_a_leaving_node_that_stops_its_unmanaged_resource) {
+TEST_F(ModeFencing, spares_a_leaving_node_that_stops_its_unmanaged_resource) {
   // The leader does not get to decide again before the node is gone.
   on_stop_of_address = [this] { cores.decision_time = 5s; };
   shut_down_with_unmanaged_address();

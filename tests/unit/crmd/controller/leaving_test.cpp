@@ -10,7 +10,7 @@ namespace {
 
 /// This happens when a whole site is shut down: the leader dies or leaves, and the others are told to leave at some
 /// time between its last heartbeat and the next leader's first decision. Each of them must end soon.
-TEST(Core, whoever_is_to_leave_does_so_soon_whatever_happens_to_the_leader) {
+TEST(Core, shutdown_finishes_soon_even_if_the_leader_dies_or_leaves) {
   for (const bool dies : {true, false})
     for (const std::set<std::uint32_t>& witnesses : {std::set<std::uint32_t>{}, {1}, {3}, {1, 2}, {2, 3}})
       for (Duration between{}; between < 1200ms; between += 50ms) {
@@ -78,7 +78,7 @@ TEST(Core, nodes_that_shut_down_together_leave_their_resources_running) {
   }
 }
 
-TEST(Core, lets_a_witness_go_that_is_leaving_when_it_joins) {
+TEST(Core, a_witness_can_shut_down_while_it_joins) {
   Cores cluster(3, membership::Mode::majority, {3});
   cluster.kill(3);
   cluster.run(20s);
@@ -88,7 +88,7 @@ TEST(Core, lets_a_witness_go_that_is_leaving_when_it_joins) {
   EXPECT_TRUE(cluster.ended.contains(3));
 }
 
-TEST(Core, waits_for_the_probe_of_an_inherited_resource_before_it_leaves) {
+TEST(Core, shutdown_waits_for_the_probe_of_an_inherited_resource) {
   Cores cluster(3);
   cluster.run(3s);
   const std::uint32_t node = cluster.leader() % 3 + 1;

@@ -45,7 +45,7 @@ TEST(Run, an_action_begins_when_all_before_it_have_succeeded) {
   EXPECT_FALSE(run.failed());
 }
 
-TEST(Run, what_waits_for_a_failed_action_never_begins_and_what_only_wants_it_over_does) {
+TEST(Run, a_failure_skips_dependent_actions_but_not_merely_ordered_ones) {
   controller::Run run(transition({action(0, "stop"), action(1, "start", {0}), action(2, "start", {}, {1})}));
   static_cast<void>(run.next(Time{}));
   run.ended(0, false);
@@ -55,7 +55,7 @@ TEST(Run, what_waits_for_a_failed_action_never_begins_and_what_only_wants_it_ove
   EXPECT_TRUE(run.failed());
 }
 
-TEST(Run, pseudo_actions_are_passed_by_themselves) {
+TEST(Run, pseudo_actions_complete_automatically) {
   scheduler::Action pseudo = action(1, "group_started", {0});
   pseudo.kind = scheduler::ActionKind::pseudo;
   controller::Run run(transition({action(0, "start"), pseudo, action(2, "start", {1})}));
@@ -64,7 +64,7 @@ TEST(Run, pseudo_actions_are_passed_by_themselves) {
   EXPECT_EQ(ids(run.next(Time{})), std::vector{2});
 }
 
-TEST(Run, after_an_abort_nothing_new_begins_but_what_was_done_is_announced) {
+TEST(Run, after_an_abort_only_post_notifications_begin) {
   scheduler::Action announce = action(1, "notify", {0});
   announce.meta["notify_type"] = "post";
   controller::Run run(transition({action(0, "promote"), announce, action(2, "start", {0})}));
@@ -109,7 +109,7 @@ TEST(Run, a_node_runs_a_limited_number_of_actions_at_once) {
   EXPECT_TRUE(run.done());
 }
 
-TEST(Run, an_action_without_a_result_is_overdue_after_its_timeout_and_the_cluster_delay) {
+TEST(Run, an_action_is_overdue_after_its_timeout_plus_cluster_delay) {
   controller::Run run(transition({action(0, "start")}));
   static_cast<void>(run.next(Time{}));
   EXPECT_TRUE(run.overdue(Time{} + 79s).empty());

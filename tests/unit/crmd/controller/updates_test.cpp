@@ -62,7 +62,7 @@ TEST(Updates, a_cancelled_monitor_is_known_to_have_ended) {
   EXPECT_FALSE(known.status.nodes[n1].history.at(ResourceId{"db"}).entries.contains("monitor_10000"));
 }
 
-TEST(Updates, the_end_of_a_monitor_does_not_make_a_resource_known) {
+TEST(Updates, cancelling_a_monitor_creates_no_history) {
   Known known;
   learn(known, HistoryAdded{n1, report("cancel", 0, 0)});
   EXPECT_TRUE(known.status.nodes[n1].history.empty());

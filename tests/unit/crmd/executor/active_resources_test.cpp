@@ -24,7 +24,7 @@ Outcome ended(int rc, cib::OpStatus status = cib::OpStatus::done) {
 
 constexpr int not_running = 7;
 
-TEST(ActiveResources, a_resource_is_held_before_its_agent_runs_with_the_address_that_it_will_have) {
+TEST(ActiveResources, include_a_resource_and_its_address_before_its_start_runs) {
   ActiveResources active;
   active.begins(request_of("start"));
   EXPECT_TRUE(active.take_changed());
@@ -33,7 +33,7 @@ TEST(ActiveResources, a_resource_is_held_before_its_agent_runs_with_the_address_
   EXPECT_FALSE(active.take_changed());
 }
 
-TEST(ActiveResources, a_failed_start_and_a_failed_stop_leave_it_held) {
+TEST(ActiveResources, a_failed_start_or_stop_leaves_the_resource_active) {
   ActiveResources active;
   active.begins(request_of("start"));
   active.ended(request_of("start"), ended(1));
@@ -42,7 +42,7 @@ TEST(ActiveResources, a_failed_start_and_a_failed_stop_leave_it_held) {
   EXPECT_FALSE(active.empty());
 }
 
-TEST(ActiveResources, a_stop_that_worked_or_a_probe_that_finds_nothing_ends_it) {
+TEST(ActiveResources, a_successful_stop_or_negative_probe_removes_the_resource) {
   ActiveResources active;
   active.begins(request_of("start"));
   active.ended(request_of("stop"), ended(0));
@@ -55,7 +55,7 @@ TEST(ActiveResources, a_stop_that_worked_or_a_probe_that_finds_nothing_ends_it) 
 
 /// While its link is down, the agent of an address reports "not running", but the address works again as soon as the
 /// link is up.
-TEST(ActiveResources, a_recurring_monitor_that_fails_leaves_it_held_until_its_stop) {
+TEST(ActiveResources, a_failed_recurring_monitor_leaves_the_resource_active) {
   ActiveResources active;
   active.begins(request_of("start"));
   Request monitor = request_of("monitor");
@@ -66,7 +66,7 @@ TEST(ActiveResources, a_recurring_monitor_that_fails_leaves_it_held_until_its_st
   EXPECT_TRUE(active.empty());
 }
 
-TEST(ActiveResources, a_probe_that_finds_it_active_or_cannot_tell_holds_it) {
+TEST(ActiveResources, a_positive_or_inconclusive_probe_adds_the_resource) {
   ActiveResources active;
   active.ended(request_of("monitor", "a"), ended(0));
   active.ended(request_of("monitor", "b"), ended(1, cib::OpStatus::timed_out));
@@ -75,20 +75,20 @@ TEST(ActiveResources, a_probe_that_finds_it_active_or_cannot_tell_holds_it) {
   EXPECT_EQ(active.list().size(), 2U);
 }
 
-TEST(ActiveResources, a_cancelled_monitor_says_nothing) {
+TEST(ActiveResources, a_cancelled_monitor_adds_no_resource) {
   ActiveResources active;
   active.ended(request_of("monitor"), ended(1, cib::OpStatus::cancelled));
   EXPECT_TRUE(active.empty());
 }
 
-TEST(ActiveResources, an_address_that_was_changed_is_held_beside_the_new_one) {
+TEST(ActiveResources, a_changed_address_is_kept_beside_the_new_one) {
   ActiveResources active;
   active.begins(request_of("start", "vip", "192.0.2.9"));
   active.begins(request_of("start", "vip", "192.0.2.10/24"));
   EXPECT_EQ(active.list().front().addresses, (std::vector<std::string>{"192.0.2.10", "192.0.2.9"}));
 }
 
-TEST(ActiveResources, a_monitor_does_not_change_as_what_it_was_started) {
+TEST(ActiveResources, a_monitor_does_not_change_the_start_parameters) {
   ActiveResources active;
   active.begins(request_of("start", "db", ""));
   active.take_changed();
@@ -99,7 +99,7 @@ TEST(ActiveResources, a_monitor_does_not_change_as_what_it_was_started) {
   EXPECT_TRUE(active.take_changed());
 }
 
-TEST(ActiveResources, what_an_earlier_life_held_is_held_until_something_shows_that_it_is_off) {
+TEST(ActiveResources, an_inherited_resource_is_active_until_found_stopped) {
   ActiveResources active;
   active.inherit({{ResourceId{"vip"}, {"192.0.2.9"}}});
   EXPECT_FALSE(active.empty());

@@ -90,7 +90,7 @@ TEST_F(Redefined, a_failed_start_is_stopped_as_it_was_started) {
 }
 
 /// The digest must be that of the order. Otherwise, the leader would order the monitor again and again.
-TEST_F(Redefined, a_monitor_asks_what_runs_and_its_digest_is_that_of_its_order) {
+TEST_F(Redefined, a_monitor_uses_old_parameters_but_reports_the_requested_digest) {
   run(make("start"));
   const Report report = run(changed("monitor", 10s));
   EXPECT_EQ(parameter("datadir"), "/old");
@@ -108,14 +108,14 @@ TEST_F(Redefined, parameters_of_the_operation_alone_are_kept) {
   EXPECT_EQ(parameter("depth"), "");
 }
 
-TEST_F(Redefined, a_probe_tells_the_definition_of_what_it_finds) {
+TEST_F(Redefined, a_probe_reports_the_definition_of_the_running_resource) {
   run(make("start"));
   const Report report = run(probe());
   EXPECT_EQ(report.type, "mysql");
   EXPECT_EQ(report.result.digests.all, cib::digest_of({{"datadir", "/old"}}));
 }
 
-TEST_F(Redefined, what_is_not_installed_does_not_run) {
+TEST_F(Redefined, a_probe_without_an_installed_agent_counts_as_stopped) {
   for (const auto status : {cib::OpStatus::done, cib::OpStatus::not_installed}) {
     Request old = probe();
     old.type = "ethmonitor";
@@ -126,18 +126,18 @@ TEST_F(Redefined, what_is_not_installed_does_not_run) {
   }
 }
 
-TEST_F(Redefined, an_agent_that_is_gone_does_not_show_its_resource_to_be_off) {
+TEST_F(Redefined, a_started_resource_stays_active_when_its_agent_disappears) {
   run(make("start"));
   run(make("monitor", 10s), not_installed, cib::OpStatus::not_installed);
   EXPECT_TRUE(run(make("stop"), not_installed, cib::OpStatus::not_installed).result.failed());
   EXPECT_FALSE(executor.active().empty());
 }
 
-TEST_F(Redefined, what_was_never_started_needs_no_agent_to_be_stopped) {
+TEST_F(Redefined, stopping_a_never_started_resource_needs_no_agent) {
   EXPECT_FALSE(run(make("stop"), not_installed, cib::OpStatus::not_installed).result.failed());
 }
 
-TEST_F(Redefined, what_could_not_be_stopped_counts_as_promoted_until_it_is_known_not_to_be) {
+TEST_F(Redefined, a_failed_stop_reports_failed_promoted_until_a_demotion_succeeds) {
   run(make("start"));
   run(make("promote"));
   run(make("demote"), 1);
@@ -169,7 +169,7 @@ TEST_F(Redefined, a_cancelled_monitor_takes_no_history_along) {
 }
 
 /// The leader probes only resources that are configured.
-TEST_F(Redefined, what_may_run_without_a_history_is_looked_at) {
+TEST_F(Redefined, an_active_resource_without_a_history_is_probed) {
   run(make("start"));
   run(orphaned("stop"), 1);
   executor.forget_failures(ResourceId{"db"});
@@ -189,7 +189,7 @@ TEST_F(Redefined, a_failed_monitor_is_not_followed_by_a_probe) {
   EXPECT_TRUE(executor.look_at_unasked(at(now + 10s)).empty());
 }
 
-TEST_F(Redefined, whose_history_is_forgotten_has_no_monitor_any_more) {
+TEST_F(Redefined, forgetting_a_resource_cancels_its_monitor) {
   run(make("start"));
   run(make("monitor", 10s));
   static_cast<void>(executor.forget(ResourceId{"db"}));

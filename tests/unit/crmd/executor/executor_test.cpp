@@ -75,7 +75,7 @@ TEST(Executor, an_init_script_gets_no_parameters) {
   EXPECT_FALSE(run[0].environment.contains("OCF_RESKEY_datadir"));
 }
 
-TEST(Executor, a_recurring_monitor_runs_again_one_interval_after_its_end_and_reports_only_changes) {
+TEST(Executor, a_recurring_monitor_repeats_after_its_interval_reporting_only_changes) {
   Executor executor(AgentEnvironment{});
   const auto first = only<RunAgent>(executor.request(at(0s), make("monitor", "db", 10s)));
   auto effects = executor.done(at(2s), first[0].call, ok());
@@ -88,7 +88,7 @@ TEST(Executor, a_recurring_monitor_runs_again_one_interval_after_its_end_and_rep
   again = only<RunAgent>(executor.tick(at(23s)));
   const auto reports = only<Report>(executor.done(at(24s), again[0].call, with_rc(7)));
   ASSERT_EQ(reports.size(), 1U);
-  EXPECT_EQ(reports[0].request, 0U) << "nobody waits for it";
+  EXPECT_EQ(reports[0].request, 0U) << "no request waits for this result";
   EXPECT_TRUE(reports[0].result.failed());
   EXPECT_EQ(reports[0].result.exit_reason, "because");
 }
@@ -126,7 +126,7 @@ TEST(Executor, a_stop_uses_the_parameters_of_the_start) {
 }
 
 /// The daemon was restarted and a probe found the resource, which was then deleted from the configuration.
-TEST(Executor, a_stop_uses_the_parameters_with_which_a_monitor_found_what_nobody_here_started) {
+TEST(Executor, a_stop_uses_the_parameters_of_a_positive_probe) {
   Executor executor(AgentEnvironment{});
   const auto probe = only<RunAgent>(executor.request(at(0s), make("monitor")));
   static_cast<void>(executor.done(at(1s), probe[0].call, ok()));
@@ -137,7 +137,7 @@ TEST(Executor, a_stop_uses_the_parameters_with_which_a_monitor_found_what_nobody
   EXPECT_EQ(run[0].environment.at("OCF_RESKEY_datadir"), "/srv/db");
 }
 
-TEST(Executor, after_a_stop_the_parameters_of_the_start_no_longer_apply) {
+TEST(Executor, a_stop_discards_the_parameters_of_the_start) {
   Executor executor(AgentEnvironment{});
   const auto start = only<RunAgent>(executor.request(at(0s), make("start")));
   static_cast<void>(executor.done(at(1s), start[0].call, ok()));
@@ -159,7 +159,7 @@ Request probe() {
   return request;
 }
 
-TEST(Executor, a_probe_looks_first_for_what_an_earlier_life_started) {
+TEST(Executor, a_probe_tries_the_inherited_definition_first) {
   Executor executor(AgentEnvironment{});
   executor.inherit(left_by_an_earlier_life);
   const Request request = probe();
@@ -177,7 +177,7 @@ TEST(Executor, a_probe_looks_first_for_what_an_earlier_life_started) {
   EXPECT_EQ(stop.at(0).environment.at("OCF_RESKEY_datadir"), "/old");
 }
 
-TEST(Executor, where_that_is_gone_the_probe_looks_for_what_is_configured) {
+TEST(Executor, a_probe_falls_back_to_the_configured_definition) {
   Executor executor(AgentEnvironment{});
   executor.inherit(left_by_an_earlier_life);
   const Request request = probe();
@@ -195,7 +195,7 @@ TEST(Executor, where_that_is_gone_the_probe_looks_for_what_is_configured) {
   EXPECT_TRUE(only<RunAgent>(executor.done(at(4s), third.at(0).call, with_rc(7))).empty()) << "it is known to be off";
 }
 
-TEST(Executor, what_was_inherited_and_nobody_asked_for_is_looked_at_once_as_it_was_started) {
+TEST(Executor, probes_an_unrequested_inherited_resource_once_with_its_old_definition) {
   Executor executor(AgentEnvironment{});
   executor.inherit(left_by_an_earlier_life);
   const auto runs = only<RunAgent>(executor.look_at_unasked(at(0s)));
@@ -213,7 +213,7 @@ TEST(Executor, what_was_inherited_and_nobody_asked_for_is_looked_at_once_as_it_w
   EXPECT_TRUE(asked.look_at_unasked(at(0s)).empty());
 }
 
-TEST(Executor, a_result_says_with_which_parameters_it_was_and_of_a_monitor_with_which_timeout) {
+TEST(Executor, digests_cover_the_parameters_and_a_monitors_timeout) {
   Executor executor(AgentEnvironment{});
   Request request = make("start");
   const auto start = only<RunAgent>(executor.request(at(0s), request));
@@ -250,7 +250,7 @@ TEST(Executor, cancelling_a_monitor_stops_it_and_says_so) {
 }
 
 /// A new leader orders each monitor that it does not know to be running, and waits for the result.
-TEST(Executor, a_monitor_that_is_ordered_again_while_it_runs_answers_both_orders) {
+TEST(Executor, a_monitor_requested_again_while_running_answers_both_requests) {
   Executor executor(AgentEnvironment{});
   const Request first = make("monitor", "db", 10s), again = make("monitor", "db", 10s);
   const auto run = only<RunAgent>(executor.request(at(0s), first));
@@ -272,7 +272,7 @@ TEST(Executor, a_result_that_comes_twice_counts_once) {
   EXPECT_TRUE(executor.done(at(1s), run[0].call, ok()).empty());
 }
 
-TEST(Executor, orders_in_flight_are_told_to_a_new_leader) {
+TEST(Executor, lists_the_operations_in_flight) {
   Executor executor(AgentEnvironment{});
   const Request start = make("start"), promote = make("promote");
   static_cast<void>(executor.request(at(0s), start));
@@ -280,7 +280,7 @@ TEST(Executor, orders_in_flight_are_told_to_a_new_leader) {
   EXPECT_EQ(executor.in_flight(), (std::vector<std::uint64_t>{start.id, promote.id}));
 }
 
-TEST(Executor, alone_it_stops_what_is_active_newest_first) {
+TEST(Executor, stop_everything_stops_active_resources_newest_first) {
   Executor executor(AgentEnvironment{});
   for (const char* name : {"first", "second", "stopped"}) {
     const auto run = only<RunAgent>(executor.request(at(0s), make("start", name)));

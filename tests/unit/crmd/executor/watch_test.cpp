@@ -38,7 +38,7 @@ class Watched : public testing::Test {
   Executor executor{AgentEnvironment{}};
 };
 
-TEST_F(Watched, watch_begins_when_a_recurring_monitor_found_all_well) {
+TEST_F(Watched, watch_begins_after_a_successful_recurring_monitor) {
   EXPECT_TRUE(only<BeginWatch>(run(0s, make("start"))).empty());
   const auto watch = only<BeginWatch>(run(1s, make("monitor", 10s)));
   ASSERT_EQ(watch.size(), 1U);
@@ -48,7 +48,7 @@ TEST_F(Watched, watch_begins_when_a_recurring_monitor_found_all_well) {
   EXPECT_TRUE(executor.in_flight().empty());
 }
 
-TEST_F(Watched, watch_does_not_begin_after_a_probe_or_a_monitor_that_found_a_fault) {
+TEST_F(Watched, no_watch_begins_after_a_probe_or_a_failed_monitor) {
   EXPECT_TRUE(only<BeginWatch>(run(0s, make("monitor"))).empty());
   EXPECT_TRUE(only<BeginWatch>(run(1s, make("monitor", 10s), 7)).empty());
 }
@@ -58,7 +58,7 @@ TEST_F(Watched, watch_runs_once_however_many_monitors_there_are) {
   EXPECT_TRUE(only<BeginWatch>(run(2s, make("monitor", 11s))).empty());
 }
 
-TEST_F(Watched, an_ended_watch_makes_the_monitors_look_at_once) {
+TEST_F(Watched, an_ended_watch_runs_the_monitor_immediately) {
   const std::uint64_t watch = watching();
   const auto monitor = only<RunAgent>(executor.watch_ended(at(5s), watch, true));
   ASSERT_EQ(monitor.size(), 1U);
@@ -69,7 +69,7 @@ TEST_F(Watched, an_ended_watch_makes_the_monitors_look_at_once) {
   EXPECT_TRUE(executor.watch_ended(at(6s), watch, true).empty());  // only the first end counts
 }
 
-TEST_F(Watched, a_watch_that_ends_for_nothing_restarts_and_is_not_a_failure) {
+TEST_F(Watched, a_false_alarm_restarts_the_watch_without_a_failure) {
   const auto monitor = only<RunAgent>(executor.watch_ended(at(5s), watching(), true));
   const auto after = executor.done(at(5s), monitor.at(0).call, {0, cib::OpStatus::done, {}, 10ms});
   EXPECT_TRUE(only<Report>(after).empty());
@@ -96,7 +96,7 @@ TEST_F(Watched, a_watch_that_ends_at_once_waits_longer_each_time) {
   EXPECT_EQ(pauses, (std::vector<std::int64_t>{1, 1, 1, 1, 2, 4, 6, 6}));  // waits of 1, 2, 4 … 60 s, in monitors
 }
 
-TEST_F(Watched, what_changes_the_resource_ends_the_watch_first) {
+TEST_F(Watched, a_stop_ends_the_watch_first) {
   const std::uint64_t watch = watching();
   const auto effects = executor.request(at(5s), make("stop"));
   ASSERT_EQ(effects.size(), 2U);
@@ -106,13 +106,13 @@ TEST_F(Watched, what_changes_the_resource_ends_the_watch_first) {
   EXPECT_TRUE(executor.watch_ended(at(5s), watch, true).empty());
 }
 
-TEST_F(Watched, a_notification_does_not_end_it_and_the_last_cancelled_monitor_does) {
+TEST_F(Watched, watch_survives_notifications_but_not_cancelling_the_last_monitor) {
   watching();
   EXPECT_TRUE(only<EndWatch>(run(2s, make("notify"))).empty());
   EXPECT_EQ(only<EndWatch>(executor.request(at(3s), make("cancel", 10s))).size(), 1U);
 }
 
-TEST_F(Watched, the_end_of_the_lease_and_a_successor_end_it) {
+TEST_F(Watched, lease_expiry_and_reexec_end_the_watch) {
   watching();
   EXPECT_EQ(only<EndWatch>(executor.end_watches()).size(), 1U);
   EXPECT_TRUE(executor.end_watches().empty());

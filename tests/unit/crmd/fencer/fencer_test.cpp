@@ -94,7 +94,7 @@ TEST_F(FencerTest, waits_for_its_delay_unless_the_node_is_off) {
   EXPECT_EQ(done.at(1).took, 0s);
 }
 
-TEST_F(FencerTest, fences_once_for_all_who_ask) {
+TEST_F(FencerTest, fences_once_for_concurrent_requests) {
   device("a");
   for (const std::uint64_t asker : {1U, 2U}) {
     Request request = reboot();

@@ -115,7 +115,7 @@ TEST_F(AgentCalls, an_exit_code_and_the_last_exit_reason_come_back) {
   EXPECT_TRUE(logged("debug: start of thing: hello"));
 }
 
-TEST_F(AgentCalls, the_last_words_of_an_agent_that_says_much_are_never_lost) {
+TEST_F(AgentCalls, the_exit_reason_survives_long_output) {
   agent("head -c 17000 /dev/zero | tr '\\0' x >&2; echo >&2; echo ocf-exit-reason:the disk is gone >&2; exit 5");
   const executor::RunAgent run = call_of("start");
   agents->run(run);
@@ -125,7 +125,7 @@ TEST_F(AgentCalls, the_last_words_of_an_agent_that_says_much_are_never_lost) {
   EXPECT_EQ(outcomes[run.call].exit_reason, "the disk is gone");
 }
 
-TEST_F(AgentCalls, the_environment_is_the_agents_own_with_our_tools_first_in_the_path) {
+TEST_F(AgentCalls, the_environment_is_clean_with_our_tools_first_in_path) {
   agent("env > " + folder + "/seen; exit 0");
   ::setenv("LD_LIBRARY_PATH_OF_NOBODY", "leaked", 1);
   executor::RunAgent run = call_of("monitor");
@@ -141,7 +141,7 @@ TEST_F(AgentCalls, the_environment_is_the_agents_own_with_our_tools_first_in_the
   EXPECT_EQ(seen.find("leaked"), std::string::npos);
 }
 
-TEST_F(AgentCalls, an_agent_gets_no_descriptor_of_ours_and_an_empty_standard_input) {
+TEST_F(AgentCalls, an_agent_inherits_no_descriptors_and_gets_empty_input) {
   // These descriptors are not close-on-exec, like Asio's sockets. Some have lower numbers than those that the call
   // opens.
   write("ours", "", 0644);
@@ -164,7 +164,7 @@ TEST_F(AgentCalls, a_hanging_agent_is_killed_with_all_its_children) {
   EXPECT_TRUE(test::run_until(context, [&] { return is_dead(child); })) << "the agent's child lives on";
 }
 
-TEST_F(AgentCalls, a_stop_that_hangs_kills_what_is_left_and_runs_once_more) {
+TEST_F(AgentCalls, a_hung_stop_kills_remaining_processes_and_retries_once) {
   auto cgroups = Cgroups::open("test-stop-" + std::to_string(::getpid()));
   if (!cgroups) GTEST_SKIP() << cgroups.error().what;
   make_agents(*cgroups);
@@ -213,7 +213,7 @@ TEST_F(AgentCalls, an_agent_that_ignores_signals_ends_all_the_same) {
   EXPECT_EQ(result_of(call_of("monitor", 200ms)).status, cib::OpStatus::timed_out);
 }
 
-TEST_F(AgentCalls, an_agent_that_floods_stderr_neither_blocks_nor_fills_our_memory) {
+TEST_F(AgentCalls, a_flood_on_stderr_is_discarded_without_blocking) {
   agent("head -c 50000000 /dev/zero | tr '\\0' 'x' >&2; echo >&2; echo 'ocf-exit-reason:too much' >&2; exit 1");
   const executor::Outcome outcome = result_of(call_of("start", 60s));
   EXPECT_EQ(outcome.rc, 1);
@@ -221,7 +221,7 @@ TEST_F(AgentCalls, an_agent_that_floods_stderr_neither_blocks_nor_fills_our_memo
   EXPECT_TRUE(logged("discarded"));
 }
 
-TEST_F(AgentCalls, an_agent_that_dies_of_a_signal_is_an_error_that_names_it) {
+TEST_F(AgentCalls, death_by_signal_is_an_error_that_names_the_signal) {
   agent("kill -SEGV $$");
   const executor::Outcome outcome = result_of(call_of("monitor"));
   EXPECT_EQ(outcome.rc, 1);
@@ -229,7 +229,7 @@ TEST_F(AgentCalls, an_agent_that_dies_of_a_signal_is_an_error_that_names_it) {
   EXPECT_EQ(outcome.exit_reason, "Resource agent interrupted by Segmentation fault signal");
 }
 
-TEST_F(AgentCalls, a_server_left_behind_with_our_pipes_open_does_not_hold_up_the_call) {
+TEST_F(AgentCalls, a_child_keeping_our_pipes_open_does_not_delay_completion) {
   agent("(trap '' HUP; sleep 5) & echo started; exit 0");
   const Time begin = boot_time();
   const executor::Outcome outcome = result_of(call_of("start"));
@@ -255,7 +255,7 @@ TEST_F(AgentCalls, an_agent_that_is_not_there_is_not_installed) {
   EXPECT_NE(outcome.exit_reason.find("resource.d/test/agent"), std::string::npos);
 }
 
-TEST_F(AgentCalls, a_file_that_cannot_be_run_says_so_and_leaves_no_zombie) {
+TEST_F(AgentCalls, an_unexecutable_file_is_reported_and_leaves_no_zombie) {
   write("resource.d/test/agent", "#!/nonexistent/interpreter\n");
   EXPECT_EQ(result_of(call_of("monitor")).status, cib::OpStatus::not_installed);
   write("resource.d/test/agent", "not for running", 0644);
@@ -264,7 +264,7 @@ TEST_F(AgentCalls, a_file_that_cannot_be_run_says_so_and_leaves_no_zombie) {
   EXPECT_EQ(errno, ECHILD);
 }
 
-TEST_F(AgentCalls, an_init_script_is_asked_for_its_status_and_its_code_is_translated) {
+TEST_F(AgentCalls, an_init_scripts_status_is_translated_to_an_ocf_code) {
   write("init.d/service", "#!/bin/sh\n[ \"$1\" = status ] && exit 3\nexit 0\n");
   executor::RunAgent run = call_of("monitor");
   run.standard = "lsb";
@@ -291,7 +291,7 @@ std::string in_folder(const std::string& folder, std::string script) {
   return "cd " + folder + "\n" + std::move(script);
 }
 
-TEST_F(AgentCalls, a_watch_runs_until_it_has_news_and_its_agent_is_asked_once_whether_it_can) {
+TEST_F(AgentCalls, a_watch_waits_for_an_event_and_reads_metadata_once) {
   agent(in_folder(folder, with_watch));
   const auto run = call_of("watch", {});
   agents->watch(run);
@@ -319,7 +319,7 @@ TEST_F(AgentCalls, an_agent_without_a_watch_is_never_called_for_one) {
   EXPECT_EQ(std::string(std::istreambuf_iterator<char>(calls), {}), "meta-data\n");
 }
 
-TEST_F(AgentCalls, an_agent_that_is_not_there_or_cannot_tell_ends_the_watch_and_may_be_asked_again) {
+TEST_F(AgentCalls, a_missing_or_failing_agent_ends_the_watch_allowing_retries) {
   for (const char* const script : {"", "exit 1"}) {
     if (*script != 0) agent(script);
     const auto run = call_of("watch", {});
@@ -329,7 +329,7 @@ TEST_F(AgentCalls, an_agent_that_is_not_there_or_cannot_tell_ends_the_watch_and_
   }
 }
 
-TEST_F(AgentCalls, a_watch_that_is_ended_is_killed_and_tells_nothing) {
+TEST_F(AgentCalls, a_cancelled_watch_is_killed_and_reports_nothing) {
   agent("case $1 in meta-data) echo '<action name=\"watch\"/>' ;; *) echo $$ >" + folder + "/pid; sleep 1000 ;; esac");
   const auto run = call_of("watch", {});
   agents->watch(run);

@@ -47,7 +47,7 @@ TEST(AgentRules, the_status_of_heartbeats_scripts_is_what_they_print) {
   EXPECT_EQ(judge_ending("heartbeat", "start", {exited(5), "running"}).rc, 1);
 }
 
-TEST(AgentRules, the_exit_reason_is_cut_at_its_limit_but_not_within_a_character) {
+TEST(AgentRules, the_exit_reason_is_truncated_at_a_character_boundary) {
   EXPECT_EQ(exit_reason_of("no reason here\n"), "");
   EXPECT_EQ(exit_reason_of("ocf-exit-reason:a\nocf-exit-reason:b\nmore\n"), "b");
   const std::string umlauts = "ocf-exit-reason:x" + std::string(64, '\xc3').append("") + "";
@@ -59,7 +59,7 @@ TEST(AgentRules, the_exit_reason_is_cut_at_its_limit_but_not_within_a_character)
   EXPECT_EQ(exit_reason_of(text).size(), limits::exit_reason_bytes_max - 1) << "half a character is left";
 }
 
-TEST(AgentRules, an_agent_whose_name_is_a_path_counts_as_not_installed) {
+TEST(AgentRules, a_path_as_agent_name_counts_as_not_installed) {
   AgentSettings settings;
   settings.ocf_root = "/";
   settings.init_folder = "/etc";
@@ -99,14 +99,14 @@ TEST(AgentRules, a_unit_of_systemd_is_called_by_its_whole_name) {
   EXPECT_EQ(std::get<AgentCommand>(prepared).arguments, (std::vector<std::string>{"monitor", "mariadb.service"}));
 }
 
-TEST(AgentRules, without_the_program_for_units_nobody_claims_that_a_unit_is_not_installed) {
+TEST(AgentRules, a_missing_unit_program_is_a_generic_error) {
   const auto prepared = prepare_call({}, call_of("systemd", "mariadb"), nullptr);
   ASSERT_TRUE(std::holds_alternative<executor::Outcome>(prepared));
   EXPECT_EQ(std::get<executor::Outcome>(prepared).rc, 1);
   EXPECT_EQ(std::get<executor::Outcome>(prepared).status, cib::OpStatus::error);
 }
 
-TEST(AgentRules, class_service_is_an_init_script_where_there_is_one_and_a_unit_elsewhere) {
+TEST(AgentRules, class_service_prefers_an_init_script_to_a_unit) {
   AgentSettings settings;
   settings.init_folder = "/bin";
   EXPECT_EQ(with_real_class(settings, call_of("service", "sh")).standard, "lsb");
@@ -114,7 +114,7 @@ TEST(AgentRules, class_service_is_an_init_script_where_there_is_one_and_a_unit_e
   EXPECT_EQ(with_real_class(settings, call_of("ocf", "sh")).standard, "ocf");
 }
 
-TEST(AgentRules, what_systemd_may_run_for_a_resource_is_known_by_its_unit) {
+TEST(AgentRules, maps_systemd_service_and_lsb_agents_to_their_units) {
   EXPECT_EQ(unit_behind("systemd::nginx"), "nginx.service");
   EXPECT_EQ(unit_behind("service::backup.timer"), "backup.timer");
   EXPECT_EQ(unit_behind("lsb::nfsd"), "nfsd.service");
@@ -123,7 +123,7 @@ TEST(AgentRules, what_systemd_may_run_for_a_resource_is_known_by_its_unit) {
   EXPECT_EQ(unit_behind(""), "");
 }
 
-TEST(AgentRules, units_speak_as_ocf_agents_do) {
+TEST(AgentRules, units_report_ocf_codes_and_exit_reasons) {
   const auto outcome = judge_ending("systemd", "monitor", {exited(7), "", "ocf-exit-reason:nginx.service is failed\n"});
   EXPECT_EQ(outcome.rc, 7);
   EXPECT_EQ(outcome.exit_reason, "nginx.service is failed");

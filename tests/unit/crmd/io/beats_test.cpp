@@ -42,7 +42,7 @@ struct BeatsTest : testing::Test {
   std::size_t due() { return beats.overdue(now).size(); }
 };
 
-TEST_F(BeatsTest, a_packet_and_its_copies_for_other_links_leave_with_one_number_and_one_time) {
+TEST_F(BeatsTest, copies_for_other_links_share_sequence_number_and_time) {
   wire::Packet first = said(), copy = first;
   first = core_says(first);
   now += 3ms;
@@ -52,7 +52,7 @@ TEST_F(BeatsTest, a_packet_and_its_copies_for_other_links_leave_with_one_number_
   EXPECT_GT(core_says(said()).seq, first.seq);
 }
 
-TEST_F(BeatsTest, the_echo_is_of_the_newest_packet_and_says_how_long_it_was_held) {
+TEST_F(BeatsTest, echoes_the_newest_packet_with_its_age) {
   core_says(said());
   now += 100ms;
   const Duration newest = now.time_since_epoch() - 1ms;
@@ -65,7 +65,7 @@ TEST_F(BeatsTest, the_echo_is_of_the_newest_packet_and_says_how_long_it_was_held
   EXPECT_EQ(packet.echo_age, 30ms);
 }
 
-TEST_F(BeatsTest, a_late_core_is_stood_in_for_from_one_and_a_half_keepalives_on) {
+TEST_F(BeatsTest, sends_the_heartbeat_when_the_core_is_late) {
   core_says(said());
   EXPECT_EQ(beats.next_deadline(now), now + 300ms);
   now += 299ms;
@@ -79,7 +79,7 @@ TEST_F(BeatsTest, a_late_core_is_stood_in_for_from_one_and_a_half_keepalives_on)
   EXPECT_EQ(due(), 0u) << "once";
 }
 
-TEST_F(BeatsTest, what_may_be_said_only_once_is_not_repeated) {
+TEST_F(BeatsTest, a_repeated_packet_omits_ballot_fragments_and_urgency) {
   wire::Packet packet = said();
   packet.ballot.emplace();
   packet.fragments.push_back({1, true, "x"});
@@ -106,7 +106,7 @@ TEST_F(BeatsTest, a_hung_core_falls_silent) {
   EXPECT_EQ(due(), 0u) << "the peer has given this node up meanwhile";
 }
 
-TEST_F(BeatsTest, after_a_standstill_of_the_whole_machine_nothing_is_due_any_more) {
+TEST_F(BeatsTest, nothing_is_due_after_the_whole_machine_stalled) {
   core_says(said());
   now += 600ms;  // nothing ran on this machine, not even the pulse
   EXPECT_EQ(due(), 0u);
@@ -117,7 +117,7 @@ TEST_F(BeatsTest, after_a_standstill_of_the_whole_machine_nothing_is_due_any_mor
   EXPECT_EQ(beats.next_deadline(now), never) << "it must no longer lead";
 }
 
-TEST_F(BeatsTest, a_leader_that_computes_is_repeated_only_as_long_as_it_may_lead) {
+TEST_F(BeatsTest, repeats_a_busy_leaders_heartbeat_only_while_it_may_lead) {
   core_says(said(), now + 310ms);
   now += 310ms;
   EXPECT_EQ(due(), 0u);
@@ -126,7 +126,7 @@ TEST_F(BeatsTest, a_leader_that_computes_is_repeated_only_as_long_as_it_may_lead
   EXPECT_EQ(due(), 1u);
 }
 
-TEST_F(BeatsTest, a_hello_is_not_repeated_nor_is_a_session_that_the_core_has_given_up) {
+TEST_F(BeatsTest, hellos_and_abandoned_sessions_are_not_repeated) {
   core_says(said(7, 0));
   now += 300ms;
   EXPECT_EQ(due(), 0u);
@@ -147,7 +147,7 @@ TEST_F(BeatsTest, packets_of_another_session_and_older_ones_are_not_echoed) {
   EXPECT_EQ(core_says(packet).echo, first);
 }
 
-TEST_F(BeatsTest, a_peer_that_comes_back_after_it_was_lost_is_not_told_that_it_was_heard) {
+TEST_F(BeatsTest, a_peer_that_returns_after_being_lost_gets_no_echo) {
   core_says(said());
   now += 1s;  // lost_after
   beats.fed(now);
@@ -187,7 +187,7 @@ TEST_F(PatientBeats, a_heartbeat_that_says_nothing_new_is_not_news) {
   EXPECT_FALSE(news(heartbeat()));
 }
 
-TEST_F(PatientBeats, whatever_a_packet_says_but_numbers_and_times_is_news) {
+TEST_F(PatientBeats, any_change_except_numbers_and_times_is_news) {
   news(heartbeat());
   wire::Packet packet = heartbeat();
   packet.term.number = 5;
@@ -213,7 +213,7 @@ TEST_F(PatientBeats, whatever_a_packet_says_but_numbers_and_times_is_news) {
   }
 }
 
-TEST_F(PatientBeats, a_leaders_heartbeat_is_news_once_not_its_copy_over_another_link) {
+TEST_F(PatientBeats, a_leaders_heartbeat_is_news_but_its_copy_is_not) {
   wire::Packet packet = heartbeat();
   packet.role = wire::Role::leader;
   EXPECT_TRUE(news(packet)) << "the first one of its session";
@@ -223,7 +223,7 @@ TEST_F(PatientBeats, a_leaders_heartbeat_is_news_once_not_its_copy_over_another_
   EXPECT_FALSE(news(packet));
 }
 
-TEST_F(PatientBeats, the_answer_that_was_asked_for_at_once_is_news) {
+TEST_F(PatientBeats, the_answer_to_an_urgent_packet_is_news) {
   news(heartbeat());
   EXPECT_FALSE(news(heartbeat()));
   wire::Packet question = said();
@@ -233,7 +233,7 @@ TEST_F(PatientBeats, the_answer_that_was_asked_for_at_once_is_news) {
   EXPECT_FALSE(news(heartbeat()));
 }
 
-TEST_F(PatientBeats, what_is_of_another_session_and_a_peer_that_was_silent_for_too_long_are_news) {
+TEST_F(PatientBeats, other_sessions_and_packets_after_long_silence_are_news) {
   news(heartbeat());
   wire::Packet hello = heartbeat();
   hello.to_session = 0;
@@ -244,7 +244,7 @@ TEST_F(PatientBeats, what_is_of_another_session_and_a_peer_that_was_silent_for_t
   EXPECT_TRUE(news(heartbeat()));
 }
 
-TEST_F(PatientBeats, a_core_that_is_late_is_told_of_every_packet) {
+TEST_F(PatientBeats, every_packet_is_news_to_a_late_core) {
   EXPECT_TRUE(news(heartbeat()));
   const wire::Packet first = heartbeat(), second = heartbeat();
   beats.fed(now - 299ms);

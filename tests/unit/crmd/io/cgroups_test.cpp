@@ -33,7 +33,7 @@ TEST(Cgroups, the_own_one_is_found_where_cgroup2_is_mounted) {
             "/sys/fs/cgroup/a");
 }
 
-TEST(Cgroups, a_mount_of_a_part_of_the_tree_and_odd_names_are_understood) {
+TEST(Cgroups, handles_subtree_mounts_and_escaped_mount_points) {
   EXPECT_EQ(own_cgroup("30 23 0:26 /box /sys/fs/cgroup rw - cgroup2 cgroup2 rw\n", "0::/box/a\n"), "/sys/fs/cgroup/a");
   EXPECT_EQ(own_cgroup("30 23 0:26 /box /sys/fs/cgroup rw - cgroup2 cgroup2 rw\n", "0::/other\n"), "");
   EXPECT_EQ(own_cgroup("30 23 0:26 / /my\\040mount rw - cgroup2 none rw\n", "0::/a\n"), "/my mount/a");
@@ -45,7 +45,7 @@ TEST(Cgroups, without_cgroup2_there_is_none) {
   EXPECT_EQ(own_cgroup("broken - cgroup2 x\n", "0::/\n"), "");
 }
 
-TEST(Cgroups, any_name_of_a_resource_is_a_folder_of_its_own) {
+TEST(Cgroups, resource_names_are_escaped_into_safe_directory_names) {
   EXPECT_EQ(as_folder_name("vip-1_a"), "vip-1_a");
   EXPECT_EQ(as_folder_name("db:0"), "db%3A0");
   EXPECT_EQ(as_folder_name("../x"), "%2E%2E%2Fx");

@@ -83,7 +83,7 @@ struct GuardianClientTest : test::Scratch {
 
 const guardian::ActiveResource nothing_real{"vip", {"198.51.100.77"}, "", {}, {}};
 
-TEST_F(GuardianClientTest, a_guardian_is_started_where_none_answers_and_takes_what_is_held) {
+TEST_F(GuardianClientTest, starts_a_guardian_and_sends_it_the_active_resources) {
   Crmd crmd(*this);
   crmd.client.feed(boot_time() + 10s);
   const auto number = crmd.client.guard({nothing_real});
@@ -93,7 +93,7 @@ TEST_F(GuardianClientTest, a_guardian_is_started_where_none_answers_and_takes_wh
   EXPECT_EQ(::getsid(crmd.client.pid()), crmd.client.pid()) << "a session of its own";
 }
 
-TEST_F(GuardianClientTest, the_next_crmd_hears_what_its_predecessor_held) {
+TEST_F(GuardianClientTest, the_next_crmd_learns_its_predecessors_active_resources) {
   pid_t first = 0;
   {
     Crmd crmd(*this);
@@ -109,7 +109,7 @@ TEST_F(GuardianClientTest, the_next_crmd_hears_what_its_predecessor_held) {
   EXPECT_TRUE(next.states[0].until);
 }
 
-TEST_F(GuardianClientTest, a_guardian_that_is_killed_is_replaced_at_once_and_told_everything_again) {
+TEST_F(GuardianClientTest, a_killed_guardian_is_replaced_and_gets_the_list_again) {
   Crmd crmd(*this);
   crmd.client.feed(boot_time() + 10s);
   crmd.client.guard({nothing_real});
@@ -126,7 +126,7 @@ TEST_F(GuardianClientTest, a_guardian_that_is_killed_is_replaced_at_once_and_tol
   EXPECT_TRUE(crmd.states.at(1).until);
 }
 
-TEST_F(GuardianClientTest, a_guardian_that_stands_still_is_killed_and_replaced) {
+TEST_F(GuardianClientTest, a_hung_guardian_is_killed_and_replaced) {
   Crmd crmd(*this);
   crmd.client.feed(boot_time() + 60s);
   crmd.client.guard({nothing_real});
@@ -152,7 +152,7 @@ TEST_F(GuardianClientTest, a_guardian_that_is_idle_is_not_taken_for_stuck) {
   EXPECT_EQ(crmd.active, 1u);
 }
 
-TEST_F(GuardianClientTest, at_the_end_of_the_lease_what_is_held_dies_and_crmd_hears_of_it) {
+TEST_F(GuardianClientTest, lease_expiry_kills_active_resources_and_notifies_crmd) {
   make_victim();
   Crmd crmd(*this);
   const Time end = boot_time() + 300ms;
@@ -167,7 +167,7 @@ TEST_F(GuardianClientTest, at_the_end_of_the_lease_what_is_held_dies_and_crmd_he
   EXPECT_EQ(WTERMSIG(status), SIGKILL);
 }
 
-TEST_F(GuardianClientTest, a_lease_that_is_fed_in_time_ends_nothing) {
+TEST_F(GuardianClientTest, a_lease_renewed_in_time_causes_no_teardown) {
   make_victim();
   Crmd crmd(*this);
   crmd.client.feed(boot_time() + 300ms);
@@ -181,7 +181,7 @@ TEST_F(GuardianClientTest, a_lease_that_is_fed_in_time_ends_nothing) {
   EXPECT_EQ(::waitpid(victim, nullptr, WNOHANG), 0);
 }
 
-TEST_F(GuardianClientTest, renewals_wake_no_guardian_and_yet_it_knows_the_end_to_the_moment) {
+TEST_F(GuardianClientTest, the_guardian_sleeps_through_renewals_but_notices_the_expiry) {
   Crmd crmd(*this);
   int sleeps = 0;
   Time end{};
@@ -206,7 +206,7 @@ TEST_F(GuardianClientTest, renewals_wake_no_guardian_and_yet_it_knows_the_end_to
   RecordProperty("late_us", static_cast<int>((crmd.teardowns[0].at - end) / 1us));
 }
 
-TEST_F(GuardianClientTest, a_crmd_that_was_away_hears_of_the_teardown_when_it_is_back) {
+TEST_F(GuardianClientTest, a_returning_crmd_learns_of_the_teardown_it_missed) {
   make_victim();
   {
     Crmd crmd(*this);
@@ -239,7 +239,7 @@ TEST_F(GuardianClientTest, an_orderly_end_ends_the_guardian_too) {
   EXPECT_TRUE(run_until([&] { return ::kill(pid, 0) != 0 && errno == ESRCH; })) << "it lives, or was not reaped";
 }
 
-TEST_F(GuardianClientTest, without_the_program_it_says_so_and_continues) {
+TEST_F(GuardianClientTest, logs_a_missing_guardian_program_and_continues) {
   GuardianClient client(context, {.run_directory = folder, .program = "/nowhere/systole-guardian"}, log, {});
   EXPECT_TRUE(was_logged("/nowhere/systole-guardian")) << ::testing::PrintToString(lines);
   client.feed(boot_time() + 1s);

@@ -109,7 +109,7 @@ TEST_F(IpcServerTest, a_tool_is_answered_and_its_user_is_known) {
   EXPECT_EQ(users.front(), ::geteuid() == 0 ? "root" : users.front());
 }
 
-TEST_F(IpcServerTest, another_protocol_version_hears_both_versions) {
+TEST_F(IpcServerTest, a_protocol_version_mismatch_is_refused_and_named) {
   wire::Writer writer;
   writer(std::uint32_t{3})(std::uint16_t{99})(std::uint8_t{0});
   const auto reply = answer_to(writer.take());
@@ -118,7 +118,7 @@ TEST_F(IpcServerTest, another_protocol_version_hears_both_versions) {
   EXPECT_NE(reply->text.find("99"), std::string::npos);
 }
 
-TEST_F(IpcServerTest, a_frame_beyond_the_limit_is_refused_before_it_is_read) {
+TEST_F(IpcServerTest, an_oversized_frame_is_refused_before_it_is_read) {
   wire::Writer writer;
   writer(static_cast<std::uint32_t>(limits::ipc_frame_bytes_max + 1))(ipc::protocol_version);
   const auto reply = answer_to(writer.take());
@@ -198,7 +198,7 @@ TEST_F(IpcServerTest, without_a_daemon_the_tool_says_so) {
   EXPECT_EQ(exit_code_of(reply.error()), 102);
 }
 
-TEST_F(IpcServerTest, a_user_who_asks_without_end_has_to_wait_and_root_has_not) {
+TEST_F(IpcServerTest, a_busy_user_is_throttled_but_root_is_not) {
   if (::geteuid() != 0) GTEST_SKIP() << "only root can become another user";
   work_of_users = 700ms;  // the next request waits 2 s
   const Fd user = connect_as(4702);

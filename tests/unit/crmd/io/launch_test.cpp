@@ -54,7 +54,7 @@ class Launches : public testing::TestWithParam<Way> {
   Fd read_, write_;
 };
 
-TEST_P(Launches, make_a_leader_of_its_own_group_with_that_environment_and_nothing_of_ours_open) {
+TEST_P(Launches, get_their_own_group_and_environment_and_inherit_no_descriptors) {
   const Fd ours(::fcntl(null_.get(), F_DUPFD, 57));  // like one that a library opened without close-on-exec
   ASSERT_EQ(ours.get(), 57);
   const Launched launched =
@@ -68,7 +68,7 @@ TEST_P(Launches, make_a_leader_of_its_own_group_with_that_environment_and_nothin
   EXPECT_EQ(::waitpid(launched.pid, &status, 0), launched.pid);
 }
 
-TEST_P(Launches, of_what_is_not_a_program_tell_why_and_leave_no_child) {
+TEST_P(Launches, that_fail_report_errno_and_leave_no_child) {
   EXPECT_EQ(start("/nowhere/agent", "").error, ENOENT);
   write_ = Fd(::dup(null_.get()));
   EXPECT_EQ(start("/etc/passwd", "").error, EACCES);
@@ -92,8 +92,7 @@ TEST_P(Launches, happen_in_the_cgroup) {
   cgroups->remove_empty();
 }
 
-// Linux 6.18 kills every process that starts in a cgroup if somebody has ever written to the cgroup.kill of that
-// cgroup.
+// Linux 6.18 kills every process that starts in a cgroup if that cgroup's cgroup.kill was ever written to.
 TEST_P(Launches, happen_in_a_cgroup_where_all_was_killed_before) {
   auto cgroups = Cgroups::open("launch-test-" + std::to_string(::getpid()));
   if (!cgroups) GTEST_SKIP() << cgroups.error().what;

@@ -121,7 +121,7 @@ TEST_F(LinksTest, the_core_is_told_once_until_it_takes) {
   EXPECT_EQ(came + taken(**two).size(), 4u);
 }
 
-TEST_F(LinksTest, the_pulse_beats_for_a_core_that_computes_and_falls_silent_when_it_hangs) {
+TEST_F(LinksTest, heartbeats_continue_for_a_busy_core_until_it_hangs) {
   const auto one = open("127.0.0.1"), two = open("127.0.0.2");
   ASSERT_TRUE(one);
   ASSERT_TRUE(two);
@@ -144,7 +144,7 @@ TEST_F(LinksTest, the_pulse_beats_for_a_core_that_computes_and_falls_silent_when
   EXPECT_EQ(all[1].packet.session, 77u);
 }
 
-TEST_F(LinksTest, what_does_not_hold_is_counted_by_kind_and_never_arrives) {
+TEST_F(LinksTest, invalid_datagrams_are_counted_by_kind_and_dropped) {
   const auto two = open("127.0.0.2");
   ASSERT_TRUE(two);
   const Sealer ours({key_of(1)}), theirs({key_of(9)});
@@ -166,7 +166,7 @@ TEST_F(LinksTest, what_does_not_hold_is_counted_by_kind_and_never_arrives) {
   EXPECT_TRUE((*two)->take().empty());
 }
 
-TEST_F(LinksTest, a_packet_for_another_node_is_not_taken_for_a_recording_of_ours) {
+TEST_F(LinksTest, another_nodes_packet_does_not_make_ours_a_replay) {
   const auto two = open("127.0.0.2");
   ASSERT_TRUE(two);
   wire::Packet packet;
@@ -241,7 +241,7 @@ TEST_F(LinksTest, a_packet_that_is_played_back_never_arrives_again) {
   EXPECT_EQ((*two)->take().size(), 1u);
 }
 
-TEST_F(LinksTest, what_comes_from_an_address_of_no_node_is_dropped_by_the_kernel) {
+TEST_F(LinksTest, the_kernel_drops_packets_from_unknown_addresses) {
   const auto two = open("127.0.0.2");
   ASSERT_TRUE(two);
   for (int i = 0; i < 50; ++i) send_raw("garbage", "127.0.0.99");
@@ -250,7 +250,7 @@ TEST_F(LinksTest, what_comes_from_an_address_of_no_node_is_dropped_by_the_kernel
   EXPECT_EQ((*two)->refused().by_kernel, 50u);
 }
 
-TEST_F(LinksTest, addresses_of_version_6_are_told_apart_whole) {
+TEST_F(LinksTest, the_kernel_filter_passes_a_known_ipv6_address) {
   const std::map<NodeId, std::vector<std::string>> peers{{NodeId{1}, {"::1"}}, {NodeId{2}, {"::2"}}};
   const auto open_v6 = [&] {
     return Links::open(NodeId{2}, {{"::1", port(), ""}}, peers, Sealer({key_of(1)}), BeatTimes{}, log, [] {});
@@ -264,7 +264,7 @@ TEST_F(LinksTest, addresses_of_version_6_are_told_apart_whole) {
   EXPECT_EQ((*known)->refused().by_kernel, 0u);
 }
 
-TEST_F(LinksTest, a_port_in_use_is_said_with_the_command_that_finds_the_user) {
+TEST_F(LinksTest, a_port_in_use_is_reported_with_an_ss_hint) {
   const auto first = open("127.0.0.1");
   ASSERT_TRUE(first);
   const auto second = open("127.0.0.1");

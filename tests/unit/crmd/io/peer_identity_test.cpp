@@ -23,7 +23,7 @@ constexpr gid_t haclient = 4711, others = 4712;
 
 struct PeerIdentityTest : test::Scratch {
   void SetUp() override {
-    if (::geteuid() != 0) GTEST_SKIP() << "only root can become somebody else";
+    if (::geteuid() != 0) GTEST_SKIP() << "only root can become another user";
     write("passwd", "# people\nroot:x:0:0::/:/bin/sh\nhacluster:x:4701:4712::/:/bin/sh\nann:x:4702:4712::/:/bin/sh\n",
           0644);
     write("group", "root:x:0:\n\nhaclient:x:4711:somebody,else\nothers:x:4712:\n", 0644);
@@ -66,7 +66,7 @@ TEST_F(PeerIdentityTest, root_the_user_hacluster_and_members_of_haclient_may_con
   EXPECT_EQ(peer(4799, haclient), "4799") << "a user without a name here has a number";
 }
 
-TEST_F(PeerIdentityTest, nobody_else_may_connect) {
+TEST_F(PeerIdentityTest, other_users_must_not_connect) {
   EXPECT_EQ(peer(4702, others, {1, 2}), "");
 }
 

@@ -15,7 +15,7 @@ struct Heard {
   bool in_time = true;
 };
 
-TEST(Pinger, reports_an_answer_of_either_family_with_the_time_of_its_request) {
+TEST(Pinger, reports_answers_of_targets_and_peers_with_the_request_time) {
   boost::asio::io_context context;
   Log log;
   Heard heard;

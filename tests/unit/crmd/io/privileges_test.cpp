@@ -33,7 +33,7 @@ int drop_and_look(const std::string& file) {
   return permitted_in(std::ifstream(file)) == before ? 0 : 4;
 }
 
-TEST(Privileges, that_are_not_needed_are_given_up_and_what_is_started_has_them_again) {
+TEST(Privileges, unneeded_ones_are_dropped_but_started_programs_regain_them) {
   if (::geteuid() != 0) GTEST_SKIP() << "needs root";
   const std::string file = testing::TempDir() + "systole-capabilities-" + std::to_string(::getpid());
   const pid_t child = ::fork();

@@ -35,14 +35,14 @@ TEST_F(ReplaysTest, a_packet_is_let_through_once) {
   EXPECT_FALSE(admits(7, 10));
 }
 
-TEST_F(ReplaysTest, one_that_was_overtaken_is_let_through_and_one_far_too_old_is_not) {
+TEST_F(ReplaysTest, a_reordered_packet_passes_unless_it_is_too_old) {
   EXPECT_TRUE(admits(7, 2'000));
   EXPECT_TRUE(admits(7, 1'998));
   EXPECT_FALSE(admits(7, 1'998));
   EXPECT_FALSE(admits(7, 5));
 }
 
-TEST_F(ReplaysTest, copies_over_several_links_and_packets_of_several_nodes_are_not_taken_for_replays) {
+TEST_F(ReplaysTest, links_and_nodes_are_tracked_separately) {
   EXPECT_TRUE(admits(7, 10, true, 0));
   EXPECT_TRUE(admits(7, 10, true, 3));
   EXPECT_TRUE(admits(7, 10, true, 1));
@@ -50,7 +50,7 @@ TEST_F(ReplaysTest, copies_over_several_links_and_packets_of_several_nodes_are_n
   EXPECT_FALSE(admits(7, 10, true, 3));
 }
 
-TEST_F(ReplaysTest, a_restarted_daemon_restarts_and_its_earlier_life_stays_known) {
+TEST_F(ReplaysTest, a_restart_is_accepted_and_old_packets_stay_refused) {
   EXPECT_TRUE(admits(7, 5'000));
   EXPECT_TRUE(admits(8, 1, false));
   EXPECT_TRUE(admits(8, 2));
@@ -58,7 +58,7 @@ TEST_F(ReplaysTest, a_restarted_daemon_restarts_and_its_earlier_life_stays_known
   EXPECT_FALSE(admits(7, 4));
 }
 
-TEST_F(ReplaysTest, what_is_of_no_session_is_let_through_at_a_bounded_rate) {
+TEST_F(ReplaysTest, packets_outside_a_session_are_rate_limited) {
   EXPECT_EQ(strays(100'000), 512);
   now += 100ms;
   EXPECT_EQ(strays(100'000), 100);
@@ -66,7 +66,7 @@ TEST_F(ReplaysTest, what_is_of_no_session_is_let_through_at_a_bounded_rate) {
   EXPECT_EQ(strays(100'000), 512);
 }
 
-TEST_F(ReplaysTest, a_flood_of_old_lives_keeps_out_no_packet_of_the_session) {
+TEST_F(ReplaysTest, a_flood_of_stray_packets_does_not_block_the_session) {
   EXPECT_TRUE(admits(7, 1));
   for (std::uint64_t seq = 2; seq < 50; ++seq) {
     strays(1'000);
@@ -74,7 +74,7 @@ TEST_F(ReplaysTest, a_flood_of_old_lives_keeps_out_no_packet_of_the_session) {
   }
 }
 
-TEST_F(ReplaysTest, packets_from_endless_nodes_take_no_endless_memory) {
+TEST_F(ReplaysTest, the_number_of_tracked_nodes_is_bounded) {
   int through = 0;
   for (std::uint32_t node = 1; node < 10'000; ++node) through += admits(7, 1, true, 0, NodeId{node}) ? 1 : 0;
   EXPECT_LT(through, 1'000);

@@ -9,7 +9,7 @@ namespace {
 
 using RunDirectory = test::Scratch;
 
-TEST_F(RunDirectory, missing_directories_are_made_and_a_file_in_the_way_is_named) {
+TEST_F(RunDirectory, creates_missing_directories_and_names_a_conflicting_file) {
   EXPECT_TRUE(make_directory(folder + "/a/b", 0750));
   EXPECT_TRUE(std::filesystem::is_directory(folder + "/a/b"));
   write("file", "", 0644);

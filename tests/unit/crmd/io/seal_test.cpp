@@ -47,7 +47,7 @@ TEST(Sealer, another_key_is_foreign_and_pieces_are_truncated) {
   EXPECT_EQ(ours.open(std::string(limits::packet_bytes_max + 1, 'x')).refusal, Sealer::Refusal::oversized);
 }
 
-TEST(Sealer, keys_are_changed_node_by_node_whatever_the_order_of_lines) {
+TEST(Sealer, keys_can_be_rotated_node_by_node) {
   const Sealer old_only({key_of(1)}), old_first({key_of(1), key_of(2)}), new_first({key_of(2), key_of(1)}),
       new_only({key_of(2)});
   EXPECT_EQ(old_first.open(old_only.seal("a")).plain, "a");
@@ -58,7 +58,7 @@ TEST(Sealer, keys_are_changed_node_by_node_whatever_the_order_of_lines) {
   EXPECT_TRUE(new_only.open(old_only.seal("a")).refusal);
 }
 
-TEST(Sealer, a_witness_speaks_for_itself_alone) {
+TEST(Sealer, a_witness_key_works_only_for_the_witness) {
   constexpr NodeId node{1}, witness{3};
   const Sealer ours({key_of(1)}, {witness}), theirs({config::witness_key(key_of(1))});
   const auto opened = ours.open(theirs.seal("vote"));

@@ -17,7 +17,7 @@ Cluster cluster_of(std::size_t nodes, Mode mode, std::set<std::uint32_t> damaged
   return cluster;
 }
 
-TEST(DamagedStore, keeps_its_node_from_voting_for_a_document_that_is_older_than_what_it_acknowledged) {
+TEST(DamagedStore, prevents_votes_for_a_document_older_than_one_it_acknowledged) {
   Cluster cluster = cluster_of(3, Mode::majority, {2});
   cluster.documents[3] = old_one;  // only node 1 has the newer one now, and it is off
   cluster.start(2);
@@ -50,7 +50,7 @@ TEST(DamagedStore, is_repaired_by_a_document_from_a_leader) {
   EXPECT_NE(cluster.leader(), 0U) << "its vote is needed now";
 }
 
-TEST(DamagedStore, that_holds_just_what_the_leader_sends_is_repaired_by_that) {
+TEST(DamagedStore, is_repaired_by_an_identical_document_from_the_leader) {
   Cluster cluster = cluster_of(3, Mode::majority, {2});
   cluster.start_all();
   cluster.run(3s);
@@ -66,7 +66,7 @@ TEST(DamagedStore, that_holds_just_what_the_leader_sends_is_repaired_by_that) {
   EXPECT_NE(cluster.leader(), 0U);
 }
 
-TEST(DamagedStore, on_all_nodes_lets_nobody_lead_and_says_what_to_do) {
+TEST(DamagedStore, on_all_nodes_prevents_an_election_and_gives_advice) {
   for (const Mode mode : {Mode::majority, Mode::none}) {
     Cluster cluster = cluster_of(2, mode, {1, 2});
     cluster.start_all();
@@ -76,7 +76,7 @@ TEST(DamagedStore, on_all_nodes_lets_nobody_lead_and_says_what_to_do) {
   }
 }
 
-TEST(DamagedStore, of_a_single_node_lets_it_wait_for_its_operator) {
+TEST(DamagedStore, of_a_single_node_waits_for_the_administrator) {
   Cluster cluster = cluster_of(1, Mode::majority, {1});
   cluster.start(1);
   cluster.run(5min);
@@ -84,7 +84,7 @@ TEST(DamagedStore, of_a_single_node_lets_it_wait_for_its_operator) {
   EXPECT_NE(cluster.notes(1).find("crmd --accept-loss"), std::string::npos);
 }
 
-TEST(DamagedStore, without_a_tie_break_never_leads_alone_and_says_what_to_do) {
+TEST(DamagedStore, in_mode_none_never_leads_alone_and_gives_advice) {
   Cluster cluster = cluster_of(2, Mode::none, {1});
   cluster.start(1);
   cluster.run(5min);
@@ -107,7 +107,7 @@ TEST(DamagedStore, without_a_tie_break_does_not_stop_the_healthy_node) {
   }
 }
 
-TEST(DamagedStore, without_a_tie_break_still_wins_over_an_older_document_once_both_are_there) {
+TEST(DamagedStore, in_mode_none_still_wins_over_a_peers_older_document) {
   Cluster cluster = cluster_of(2, Mode::none, {1});
   cluster.documents[2] = {{3, NodeId{2}}, 4};
   cluster.start_all();
@@ -126,7 +126,7 @@ TEST(DamagedStore, without_a_tie_break_takes_over_after_it_was_repaired) {
   EXPECT_EQ(cluster.leader(), 1U);
 }
 
-TEST(DamagedStore, without_a_tie_break_lost_its_whole_peer_before_it_was_repaired_and_waits) {
+TEST(DamagedStore, in_mode_none_waits_if_its_peer_dies_before_repair) {
   Cluster cluster = cluster_of(2, Mode::none, {1});
   cluster.start_all();
   cluster.run(3s);
@@ -136,7 +136,7 @@ TEST(DamagedStore, without_a_tie_break_lost_its_whole_peer_before_it_was_repaire
   EXPECT_EQ(cluster.leader(), 0U);
 }
 
-TEST(DamagedStore, without_a_tie_break_does_not_take_a_peer_for_whole_because_it_once_was) {
+TEST(DamagedStore, in_mode_none_notices_that_its_peer_became_damaged_too) {
   Cluster cluster = cluster_of(2, Mode::none, {1});
   cluster.start_all();
   cluster.run(3s);

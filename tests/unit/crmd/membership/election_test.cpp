@@ -45,7 +45,7 @@ TEST(Election, a_vote_is_on_disk_before_it_is_sent) {
   EXPECT_GT(granted_votes(cluster), 0U);
 }
 
-TEST(Election, a_node_votes_once_in_a_term_even_after_a_restart) {
+TEST(Election, a_node_votes_once_per_term_even_after_a_restart) {
   Cluster alone(3);
   alone.votes[1] = {7, NodeId{2}};
   alone.start(1);
@@ -73,7 +73,7 @@ TEST(Election, a_node_votes_once_in_a_term_even_after_a_restart) {
   EXPECT_TRUE(ask(2));  // repeats its vote
 }
 
-TEST(Election, the_node_with_the_newest_document_is_elected_and_no_other) {
+TEST(Election, the_node_with_the_newest_document_is_elected) {
   for (std::uint32_t newest = 1; newest <= 3; ++newest) {
     Cluster cluster(3);
     for (std::uint32_t id = 1; id <= 3; ++id) cluster.documents[id] = {{4, NodeId{1}}, 10};
@@ -99,7 +99,7 @@ TEST(Election, the_leaders_power_off_costs_a_deadtime_and_little_more) {
   }
 }
 
-TEST(Election, a_minority_never_leads_and_a_leader_cut_off_gives_up_within_deadtime) {
+TEST(Election, an_isolated_leader_steps_down_within_deadtime) {
   Cluster cluster(3);
   cluster.start_all();
   cluster.run(3s);
@@ -118,7 +118,7 @@ TEST(Election, a_minority_never_leads_and_a_leader_cut_off_gives_up_within_deadt
   EXPECT_NE(cluster.leader(), old);
 }
 
-TEST(Election, a_node_that_comes_back_from_a_cut_does_not_disturb_the_leader) {
+TEST(Election, a_reconnected_node_does_not_disturb_the_leader) {
   Cluster cluster(3);
   cluster.start_all();
   cluster.run(3s);
@@ -131,7 +131,7 @@ TEST(Election, a_node_that_comes_back_from_a_cut_does_not_disturb_the_leader) {
   for (std::uint32_t id = 1; id <= 3; ++id) EXPECT_EQ(cluster.node(id).term(), before) << id;
 }
 
-TEST(Election, a_vote_request_that_comes_when_its_sender_leads_already_changes_nothing) {
+TEST(Election, a_late_vote_request_from_the_leader_changes_nothing) {
   Cluster cluster(3);
   std::optional<Transmit> late;
   cluster.lose = [&](const Transmit& transmit) {
@@ -174,7 +174,7 @@ TEST(Election, a_single_node_leads_at_once) {
   EXPECT_EQ(cluster.leader(), 1U);
 }
 
-TEST(Election, without_a_tie_break_two_nodes_that_are_both_there_still_need_both_votes) {
+TEST(Election, in_mode_none_two_connected_nodes_need_both_votes) {
   Cluster cluster(2, Mode::none);
   cluster.start_all();
   cluster.run(3s);
@@ -183,7 +183,7 @@ TEST(Election, without_a_tie_break_two_nodes_that_are_both_there_still_need_both
   EXPECT_GT(granted_votes(cluster), 0U);
 }
 
-TEST(Election, without_a_tie_break_the_survivor_leads_as_soon_as_its_vote_is_stored) {
+TEST(Election, in_mode_none_the_survivor_leads_after_storing_its_vote) {
   Cluster cluster(2, Mode::none);
   cluster.start_all();
   cluster.run(3s);
@@ -200,7 +200,7 @@ TEST(Election, without_a_tie_break_the_survivor_leads_as_soon_as_its_vote_is_sto
   EXPECT_TRUE(cluster.node(survivor).quorate());
 }
 
-TEST(Election, without_a_tie_break_a_node_alone_from_a_cold_start_waits_for_initdead) {
+TEST(Election, in_mode_none_a_lone_cold_start_waits_for_initdead) {
   Cluster cluster(2, Mode::none);
   cluster.start(1);
   cluster.run(3990ms);
@@ -209,7 +209,7 @@ TEST(Election, without_a_tie_break_a_node_alone_from_a_cold_start_waits_for_init
   EXPECT_EQ(cluster.leader(), 1U);
 }
 
-TEST(Election, without_a_tie_break_a_leader_left_alone_leads_on_in_its_term) {
+TEST(Election, in_mode_none_a_leader_left_alone_keeps_its_term) {
   Cluster cluster(2, Mode::none);
   cluster.start_all();
   cluster.run(3s);
@@ -221,7 +221,7 @@ TEST(Election, without_a_tie_break_a_leader_left_alone_leads_on_in_its_term) {
   EXPECT_TRUE(cluster.node(leader).leads());
 }
 
-TEST(Election, when_two_that_led_alone_meet_the_later_term_continues) {
+TEST(Election, the_later_term_wins_when_two_solo_leaders_meet) {
   Cluster cluster(2, Mode::none);
   cluster.start_all();
   cluster.run(3s);
@@ -236,7 +236,7 @@ TEST(Election, when_two_that_led_alone_meet_the_later_term_continues) {
   EXPECT_NE(cluster.notes(old).find("later term"), std::string::npos);
 }
 
-TEST(Election, two_solo_terms_of_one_number_are_settled_by_the_node_id) {
+TEST(Election, the_node_id_decides_between_equal_solo_terms) {
   Cluster cluster(2, Mode::none);
   cluster.isolate(1);
   cluster.start_all();
@@ -248,7 +248,7 @@ TEST(Election, two_solo_terms_of_one_number_are_settled_by_the_node_id) {
   EXPECT_EQ(cluster.leader(), 2U);
 }
 
-TEST(Election, a_term_learnt_from_the_stored_document_is_not_taken_again) {
+TEST(Election, the_term_of_the_stored_document_is_not_reused) {
   Cluster cluster(2, Mode::none);
   cluster.documents[1] = {{6, NodeId{2}}, 3};
   cluster.start(1);

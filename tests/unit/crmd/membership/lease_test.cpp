@@ -22,7 +22,7 @@ TEST(Lease, a_connected_node_renews_its_lease_long_before_it_ends) {
   }
 }
 
-TEST(Lease, hearing_alone_renews_nothing) {
+TEST(Lease, is_not_renewed_by_one_way_traffic) {
   Cluster cluster(3);
   cluster.start_all();
   cluster.run(3s);
@@ -35,7 +35,7 @@ TEST(Lease, hearing_alone_renews_nothing) {
   EXPECT_LT(until, cluster.now);
 }
 
-TEST(Lease, of_a_leader_that_nobody_hears_ends_and_its_term_with_it_before_the_others_elect) {
+TEST(Lease, of_an_unheard_leader_expires_before_the_others_elect) {
   Cluster cluster(3);
   cluster.start_all();
   cluster.run(3s);
@@ -83,7 +83,7 @@ TEST(Lease, survives_a_cable_that_loses_every_third_packet) {
 }
 
 /// The votes may have arrived so late that another node already leads a later term.
-TEST(Lease, is_granted_by_a_new_leader_only_when_a_majority_has_said_that_it_follows) {
+TEST(Lease, is_granted_only_after_a_majority_follows_the_new_leader) {
   Cluster cluster(3);
   cluster.start_all();
   cluster.run(3s);
@@ -94,7 +94,7 @@ TEST(Lease, is_granted_by_a_new_leader_only_when_a_majority_has_said_that_it_fol
   EXPECT_TRUE(std::find_if(cluster.on_wire.rbegin(), cluster.on_wire.rend(), leads)->packet.grants);
 }
 
-TEST(Lease, of_a_leader_is_not_renewed_by_nodes_that_do_not_follow_it) {
+TEST(Lease, of_a_leader_is_renewed_only_by_its_followers) {
   Cluster cluster(3);
   cluster.start_all();
   cluster.run(3s);
@@ -133,7 +133,7 @@ TEST(Lease, in_mode_none_lasts_as_long_as_the_daemon_runs) {
   EXPECT_TRUE(cluster.node(1).leads());
 }
 
-TEST(Lease, a_silent_node_is_released_when_it_is_lost_and_a_restarted_one_only_when_its_lease_must_be_over) {
+TEST(Lease, is_over_for_lost_nodes_but_awaited_for_restarted_ones) {
   Cluster cluster(3);
   cluster.start_all();
   cluster.run(3s);
@@ -166,7 +166,7 @@ std::uint32_t next_after(Cluster& cluster, std::uint32_t leader) {
 
 /// The previous leader still heard the silent node, which the new one did not hear, and renewed its lease until it
 /// resigned.
-TEST(Lease, of_the_leader_before_is_waited_for_though_the_new_leader_has_not_heard_the_node_for_long) {
+TEST(Lease, from_the_previous_leader_is_awaited_for_long_silent_nodes) {
   Cluster cluster(3);
   cluster.start_all();
   cluster.run(3s);
@@ -185,7 +185,7 @@ TEST(Lease, of_the_leader_before_is_waited_for_though_the_new_leader_has_not_hea
 }
 
 /// As above, but the node still counts as up when the next leader begins, and is lost a moment later.
-TEST(Lease, of_the_leader_before_is_waited_for_when_the_new_leader_loses_the_node) {
+TEST(Lease, from_the_previous_leader_is_awaited_for_newly_lost_nodes) {
   Cluster cluster(3);
   cluster.start_all();
   cluster.run(3s);
@@ -208,7 +208,7 @@ TEST(Lease, of_the_leader_before_is_waited_for_when_the_new_leader_loses_the_nod
 }
 
 /// No node has waited for the lease of a leader that resigns, so the next leader must wait for it as for all others.
-TEST(Lease, of_a_leader_that_resigned_is_waited_for_as_the_others_are) {
+TEST(Lease, of_a_leader_that_resigned_is_awaited_too) {
   Cluster cluster(3);
   cluster.documents[1] = cluster.documents[2] = {Term{1, NodeId{1}}, 5};  // so that node 3 is never elected
   cluster.start_all();
@@ -231,7 +231,7 @@ TEST(Lease, of_a_leader_that_resigned_is_waited_for_as_the_others_are) {
   EXPECT_GE(cluster.node(next).released_at(NodeId{leader}), until);
 }
 
-TEST(Lease, of_a_leader_is_not_renewed_by_followers_that_have_turned_away_from_it) {
+TEST(Lease, of_a_leader_is_not_renewed_by_deserting_followers) {
   Cluster cluster(3);
   cluster.start_all();
   cluster.run(3s);
@@ -253,7 +253,7 @@ TEST(Lease, of_a_leader_is_not_renewed_by_followers_that_have_turned_away_from_i
   EXPECT_GT(packets, 0) << "they did answer";
 }
 
-TEST(Lease, of_a_node_whose_daemon_restarts_is_longer_once_and_nobody_takes_over_or_votes_meanwhile) {
+TEST(Lease, is_extended_once_for_an_agreed_restart_without_a_takeover) {
   Cluster cluster(3);
   cluster.start_all();
   cluster.run(3s);
@@ -276,7 +276,7 @@ TEST(Lease, of_a_node_whose_daemon_restarts_is_longer_once_and_nobody_takes_over
   EXPECT_FALSE(cluster.node(third).up().contains(NodeId{node}));
 }
 
-TEST(Lease, of_healthy_nodes_outlives_their_leader_until_the_next_one_leads) {
+TEST(Lease, of_healthy_nodes_lasts_until_the_next_leader_is_elected) {
   for (const std::uint32_t nodes : {3U, 5U}) {
     Cluster cluster(nodes);
     cluster.start_all();
@@ -294,7 +294,7 @@ TEST(Lease, of_healthy_nodes_outlives_their_leader_until_the_next_one_leads) {
   }
 }
 
-TEST(Lease, of_a_node_that_alone_cannot_hear_the_leader_is_renewed_by_nobody) {
+TEST(Lease, expires_on_a_node_cut_off_from_only_the_leader) {
   Cluster cluster(3);
   cluster.start_all();
   cluster.run(3s);
@@ -309,7 +309,7 @@ TEST(Lease, of_a_node_that_alone_cannot_hear_the_leader_is_renewed_by_nobody) {
 
 /// The third node is cut off a moment after the second. These two renew each other's leases, while this leader keeps
 /// its authority slightly longer than it waits for the second.
-TEST(Lease, of_a_lost_node_counts_as_over_only_for_a_leader_that_was_confirmed_since) {
+TEST(Lease, of_a_lost_node_ends_only_for_a_reconfirmed_leader) {
   for (const bool too : {false, true}) {
     Cluster cluster(3);
     cluster.start_all();
@@ -328,7 +328,7 @@ TEST(Lease, of_a_lost_node_counts_as_over_only_for_a_leader_that_was_confirmed_s
   }
 }
 
-TEST(Lease, of_a_leader_is_not_renewed_by_a_daemon_that_may_have_turned_away_before_it_restarted) {
+TEST(Lease, is_not_renewed_by_restarted_followers_that_may_have_deserted) {
   for (const Duration away : {100ms, 850ms}) {
     Cluster cluster(3);
     cluster.start_all();
@@ -346,7 +346,7 @@ TEST(Lease, of_a_leader_is_not_renewed_by_a_daemon_that_may_have_turned_away_bef
   }
 }
 
-TEST(Lease, of_a_leader_whose_followers_all_turned_away_is_taken_up_again_in_the_next_term) {
+TEST(Lease, a_deserted_leader_is_reelected_in_a_later_term) {
   Cluster cluster(3);
   cluster.start_all();
   cluster.run(3s);
@@ -356,11 +356,11 @@ TEST(Lease, of_a_leader_whose_followers_all_turned_away_is_taken_up_again_in_the
   cluster.run(660ms);
   cluster.repair();
   cluster.run(1s);
-  EXPECT_EQ(cluster.leader(), leader) << "it was not lost yet, so nobody else was elected";
+  EXPECT_EQ(cluster.leader(), leader) << "it was not lost yet, so no other node was elected";
   EXPECT_GT(cluster.node(leader).term(), before);
 }
 
-TEST(Lease, of_a_node_that_is_held_is_safe_from_a_leader_who_does_not_hold_it) {
+TEST(Lease, a_node_unaware_of_an_agreed_restart_is_not_elected) {
   Cluster cluster(3);
   cluster.start_all();
   cluster.run(3s);
@@ -375,7 +375,7 @@ TEST(Lease, of_a_node_that_is_held_is_safe_from_a_leader_who_does_not_hold_it) {
   }
 }
 
-TEST(PingMode, a_node_that_is_alone_leads_only_while_the_target_answers_and_no_address_of_the_peer_does) {
+TEST(PingMode, a_lone_node_leads_only_while_just_the_target_answers) {
   Cluster cluster(2, Mode::ping);
   cluster.start_all();
   cluster.run(5s);
@@ -404,7 +404,7 @@ TEST(PingMode, a_node_that_is_alone_leads_only_while_the_target_answers_and_no_a
   EXPECT_FALSE(cluster.node(1).leads()) << "the target has not answered for longer than a lease";
 }
 
-TEST(Lease, is_granted_while_the_nodes_change_their_mode_one_after_the_other) {
+TEST(Lease, is_granted_during_a_rolling_change_of_mode) {
   for (const Mode before : {Mode::ping, Mode::none}) {
     Cluster cluster(2, before);
     cluster.start_all();
@@ -427,7 +427,7 @@ TEST(Lease, is_granted_while_the_nodes_change_their_mode_one_after_the_other) {
   }
 }
 
-TEST(Alone, with_wait_for_all_a_cold_start_waits_until_a_person_confirms_the_loss) {
+TEST(Alone, wait_for_all_blocks_until_an_administrator_confirms_the_loss) {
   Cluster cluster(2, Mode::none);
   cluster.config().wait_for_all = true;
   cluster.start(1);
@@ -439,7 +439,7 @@ TEST(Alone, with_wait_for_all_a_cold_start_waits_until_a_person_confirms_the_los
   EXPECT_TRUE(cluster.node(1).leads());
 }
 
-TEST(Witness, lets_the_nodes_that_run_something_lead) {
+TEST(Witness, leaves_the_leadership_to_the_other_nodes) {
   Cluster cluster(3);
   cluster.config().nodes[2].witness = true;
   cluster.start_all();

@@ -24,7 +24,7 @@ struct OneLink : testing::Test {
   LinkHealth link{keepalive, deadtime};
 };
 
-TEST_F(OneLink, silence_makes_it_late_and_then_dead_and_says_since_when) {
+TEST_F(OneLink, silence_makes_the_link_late_and_then_dead) {
   hear_for(2s);  // the last packet arrived one keepalive ago
   EXPECT_EQ(view().state, LinkState::up);
   EXPECT_EQ(view().lasts, 2s);
@@ -37,14 +37,14 @@ TEST_F(OneLink, silence_makes_it_late_and_then_dead_and_says_since_when) {
   EXPECT_TRUE(has_facts(view().trouble, {"1.1 s"}));
 }
 
-TEST_F(OneLink, the_first_packet_ever_is_not_a_return) {
+TEST_F(OneLink, the_first_packet_is_not_a_flap) {
   EXPECT_FALSE(view().ever_heard);
   link.heard(now);
   EXPECT_TRUE(link.carries(now));
   EXPECT_EQ(link.flaps(), 0U);
 }
 
-TEST_F(OneLink, each_return_must_prove_itself_for_twice_as_long_up_to_a_bound) {
+TEST_F(OneLink, probation_doubles_with_each_flap_up_to_a_limit) {
   hear_for(2s);
   Duration expected = 2 * keepalive;
   for (int flap = 0; flap < 9; ++flap) {
@@ -60,7 +60,7 @@ TEST_F(OneLink, each_return_must_prove_itself_for_twice_as_long_up_to_a_bound) {
   EXPECT_EQ(link.flaps(), 9U);
 }
 
-TEST_F(OneLink, being_late_on_probation_restarts_it_and_being_late_afterwards_does_not) {
+TEST_F(OneLink, lateness_restarts_probation_only_during_probation) {
   hear_for(2s);
   now += 2s;
   hear_for(200ms);
@@ -75,7 +75,7 @@ TEST_F(OneLink, being_late_on_probation_restarts_it_and_being_late_afterwards_do
   EXPECT_EQ(link.flaps(), 1U);
 }
 
-TEST_F(OneLink, a_minute_of_steadiness_makes_good_for_earlier_returns) {
+TEST_F(OneLink, a_long_stable_period_resets_the_probation_time) {
   for (int flap = 0; flap < 4; ++flap) {
     hear_for(2s);
     now += 2s;
@@ -86,7 +86,7 @@ TEST_F(OneLink, a_minute_of_steadiness_makes_good_for_earlier_returns) {
   EXPECT_EQ(link.probation(now), 2 * keepalive);
 }
 
-TEST_F(OneLink, a_peer_that_was_rebooted_is_not_the_fault_of_the_cable) {
+TEST_F(OneLink, a_peers_reboot_is_not_a_flap) {
   hear_for(2s);
   now += 30s;
   link.session_begins(now, false);
@@ -95,7 +95,7 @@ TEST_F(OneLink, a_peer_that_was_rebooted_is_not_the_fault_of_the_cable) {
   EXPECT_TRUE(link.carries(now));
 }
 
-TEST_F(OneLink, round_trips_are_kept_for_a_window_and_a_slow_link_is_named) {
+TEST_F(OneLink, keeps_recent_round_trips_and_reports_a_slow_link) {
   for (int i = 0; i < 100; ++i) link.round_trip(1s);
   hear_for(2s);
   EXPECT_TRUE(has_facts(view().trouble, {"1000 ms", "200 ms"}));
@@ -118,7 +118,7 @@ TEST_F(OneLink, packets_of_an_outage_do_not_count_as_lost_afterwards) {
   EXPECT_TRUE(has_facts(trouble(), {"10 %"}));
 }
 
-TEST(Arrivals, what_the_other_link_brought_is_missing_here) {
+TEST(Arrivals, packets_seen_only_on_another_link_count_as_lost) {
   Arrivals arrivals;
   for (std::uint64_t seq = 1000; seq < 1200; ++seq) {
     arrivals.came(seq, 0, false);
@@ -135,7 +135,7 @@ TEST(Arrivals, a_number_that_no_link_brought_is_lost_on_all) {
   EXPECT_EQ(arrivals.loss(0).lost, 50U);
 }
 
-TEST(Arrivals, packets_with_pieces_of_messages_prove_nothing_because_they_spare_some_links) {
+TEST(Arrivals, packets_with_fragments_do_not_count_as_lost) {
   Arrivals arrivals;
   for (std::uint64_t seq = 1; seq <= 300; ++seq) {
     arrivals.came(seq, 0, seq % 3 != 0);
@@ -145,7 +145,7 @@ TEST(Arrivals, packets_with_pieces_of_messages_prove_nothing_because_they_spare_
   EXPECT_GT(arrivals.loss(1).expected, 90U);
 }
 
-TEST(Arrivals, the_copy_that_is_still_under_way_is_not_yet_missed) {
+TEST(Arrivals, a_copy_still_in_flight_is_not_yet_lost) {
   Arrivals arrivals;
   for (std::uint64_t seq = 1; seq <= 50; ++seq) {
     arrivals.came(seq, 0, false);
@@ -178,7 +178,7 @@ TEST(LinkHealth, a_cluster_measures_loss_and_round_trip_per_link) {
   EXPECT_EQ(peer.links.at(0).round_trip->average, 2 * Cluster::flight);
 }
 
-TEST(LinkHealth, a_link_that_came_back_carries_no_message_at_first_but_every_heartbeat) {
+TEST(LinkHealth, a_link_on_probation_carries_heartbeats_but_no_messages) {
   Cluster cluster(2, Mode::majority, keepalive, deadtime, 2);
   cluster.start_all();
   cluster.run(3s);
@@ -202,7 +202,7 @@ TEST(LinkHealth, a_link_that_came_back_carries_no_message_at_first_but_every_hea
   EXPECT_TRUE(heartbeat);
 }
 
-TEST(LinkHealth, a_link_on_probation_is_all_there_is_and_carries_both) {
+TEST(LinkHealth, the_last_link_carries_messages_even_on_probation) {
   Cluster cluster(2, Mode::majority, keepalive, deadtime, 2);
   cluster.start_all();
   cluster.run(3s);

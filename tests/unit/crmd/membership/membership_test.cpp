@@ -14,7 +14,7 @@ TEST(Membership, nodes_that_hear_each_other_are_up_within_three_flights) {
   for (std::uint32_t id = 1; id <= 3; ++id) EXPECT_EQ(cluster.node(id).up().size(), 3U) << id;
 }
 
-TEST(Membership, a_peer_that_falls_silent_is_lost_exactly_deadtime_after_its_last_packet) {
+TEST(Membership, a_peer_is_lost_exactly_deadtime_after_its_last_packet) {
   Cluster cluster(2, Mode::none);
   cluster.start_all();
   cluster.run(3050ms);
@@ -32,7 +32,7 @@ TEST(Membership, a_peer_that_falls_silent_is_lost_exactly_deadtime_after_its_las
   EXPECT_EQ(*cluster.when<PeerLost>(2), last + 1s);
 }
 
-TEST(Membership, a_peer_that_does_not_hear_us_is_not_a_peer_however_well_we_hear_it) {
+TEST(Membership, a_one_way_connection_brings_no_peer_up) {
   Cluster cluster(2);
   cluster.cut(1, 2);
   cluster.start_all();
@@ -56,7 +56,7 @@ TEST(Membership, a_restarted_daemon_is_noticed_at_once_and_named) {
   EXPECT_EQ(cluster.node(2).up().size(), 2U);
 }
 
-TEST(Membership, packets_played_back_are_counted_and_neither_end_a_session_nor_keep_a_peer_alive) {
+TEST(Membership, replayed_packets_are_counted_and_keep_no_peer_alive) {
   Cluster cluster(2);
   cluster.start_all();
   cluster.run(3s);
@@ -73,7 +73,7 @@ TEST(Membership, packets_played_back_are_counted_and_neither_end_a_session_nor_k
   EXPECT_GT(cluster.node(2).counters().replayed, 0U);
 }
 
-TEST(Membership, an_old_hello_played_back_cannot_tear_a_living_session_down) {
+TEST(Membership, a_replayed_hello_does_not_end_a_live_session) {
   Cluster cluster(2);
   cluster.start_all();
   cluster.run(3s);
@@ -88,7 +88,7 @@ TEST(Membership, an_old_hello_played_back_cannot_tear_a_living_session_down) {
   EXPECT_FALSE(cluster.when<PeerLost>(2).has_value());
 }
 
-TEST(Membership, packets_of_a_session_that_is_over_are_counted_and_dropped) {
+TEST(Membership, packets_of_an_ended_session_are_counted_and_dropped) {
   Cluster cluster(2);
   cluster.start_all();
   cluster.run(1s);
@@ -102,7 +102,7 @@ TEST(Membership, packets_of_a_session_that_is_over_are_counted_and_dropped) {
   EXPECT_EQ(cluster.node(2).counters().old_session, 1U);
 }
 
-TEST(Membership, strangers_are_counted_by_kind_and_named_once_a_minute) {
+TEST(Membership, foreign_packets_are_counted_by_kind_and_logged_once) {
   Cluster cluster(2);
   cluster.start_all();
   wire::Packet packet;
@@ -124,7 +124,7 @@ TEST(Membership, strangers_are_counted_by_kind_and_named_once_a_minute) {
   EXPECT_NE(notes.find("nodeid 9"), std::string::npos) << notes;
 }
 
-TEST(Membership, two_machines_with_our_own_nodeid_are_told_loudly) {
+TEST(Membership, another_machine_with_our_nodeid_is_reported) {
   Cluster cluster(2);
   cluster.start_all();
   wire::Packet packet;
@@ -137,7 +137,7 @@ TEST(Membership, two_machines_with_our_own_nodeid_are_told_loudly) {
   EXPECT_NE(cluster.notes(1).find("nodeid 1"), std::string::npos);
 }
 
-TEST(Membership, two_machines_with_one_peers_nodeid_are_found_out_and_the_living_session_stays) {
+TEST(Membership, two_machines_with_the_same_peer_nodeid_are_reported) {
   // The test plays two daemons that both answer node 1 as node 2.
   Cluster cluster(2);
   cluster.start(1);
@@ -162,7 +162,7 @@ TEST(Membership, two_machines_with_one_peers_nodeid_are_found_out_and_the_living
   EXPECT_NE(cluster.notes(1).find("nodeid 2"), std::string::npos);
 }
 
-TEST(Membership, what_a_group_hears_and_is_meant_for_another_node_is_passed_over_and_no_fault) {
+TEST(Membership, multicast_packets_for_another_node_are_silently_ignored) {
   Cluster cluster(3);
   cluster.start_all();
   cluster.run(3s);
@@ -177,7 +177,7 @@ TEST(Membership, what_a_group_hears_and_is_meant_for_another_node_is_passed_over
   EXPECT_EQ(cluster.node(3).up().size(), 3U);
 }
 
-TEST(Membership, a_dead_link_is_named_and_the_other_one_carries_on) {
+TEST(Membership, a_dead_link_is_reported_and_the_other_carries_messages) {
   Cluster cluster(2, Mode::majority, 200ms, 1s, 2);
   cluster.start_all();
   cluster.run(3s);
@@ -224,7 +224,7 @@ struct StoppedDaemon : testing::Test {
   std::uint32_t leader = 0, follower = 0;
 };
 
-TEST_F(StoppedDaemon, gives_the_other_time_to_be_heard_before_it_takes_over) {
+TEST_F(StoppedDaemon, waits_to_hear_its_peer_before_taking_over) {
   ASSERT_NO_FATAL_FAILURE(stop(false));
   cluster.lose = {};
   cluster.told.clear();
@@ -233,7 +233,7 @@ TEST_F(StoppedDaemon, gives_the_other_time_to_be_heard_before_it_takes_over) {
   EXPECT_NE(cluster.notes(follower).find("suspended"), std::string::npos);
 }
 
-TEST_F(StoppedDaemon, no_longer_leads_when_it_wakes_after_the_end_of_its_lease) {
+TEST_F(StoppedDaemon, steps_down_when_it_wakes_after_its_lease_expired) {
   ASSERT_NO_FATAL_FAILURE(stop(true));
   ASSERT_TRUE(cluster.node(follower).leads());
   cluster.step(leader, Tick{});

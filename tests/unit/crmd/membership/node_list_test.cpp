@@ -35,21 +35,21 @@ struct NodeListTest : testing::Test {
   Presence presence;
 };
 
-TEST_F(NodeListTest, one_node_more_may_come_and_one_that_is_off_may_go) {
+TEST_F(NodeListTest, allows_adding_one_node_or_removing_an_offline_one) {
   EXPECT_EQ(hindrance(list(3)), "");
   EXPECT_EQ(hindrance(list(4)), "");
   presence.up.erase(NodeId{3});
   EXPECT_EQ(hindrance(list(2)), "");
 }
 
-TEST_F(NodeListTest, a_member_is_not_removed_nor_is_one_that_may_still_run_something) {
+TEST_F(NodeListTest, refuses_to_remove_a_member_or_an_unreleased_node) {
   EXPECT_TRUE(has_facts(hindrance(list(2)), {"n3", "stop crmd"}));
   presence.up.erase(NodeId{3});
   presence.unreleased.insert(NodeId{3});
   EXPECT_TRUE(has_facts(hindrance(list(2)), {"n3", "resources"}));
 }
 
-TEST_F(NodeListTest, two_lists_without_a_common_majority_are_never_neighbours) {
+TEST_F(NodeListTest, refuses_a_change_that_allows_two_disjoint_majorities) {
   EXPECT_NE(hindrance(list(5)).find("one node at a time"), std::string::npos);
   for (std::uint32_t before = 1; before <= 8; ++before)
     for (std::uint32_t after = before; after <= 8; ++after) {
@@ -75,7 +75,7 @@ TEST_F(NodeListTest, a_list_that_would_end_the_quorum_is_refused) {
   EXPECT_NE(hindrance(list(4)).find("only 2"), std::string::npos);
 }
 
-TEST_F(NodeListTest, two_nodes_without_votes_stay_two_and_nobody_changes_his_part) {
+TEST_F(NodeListTest, refuses_growth_in_mode_none_and_changes_of_witness_role) {
   all_up(2);
   present.mode = Mode::none;
   EXPECT_NE(hindrance(list(3)), "");
@@ -88,7 +88,7 @@ TEST_F(NodeListTest, two_nodes_without_votes_stay_two_and_nobody_changes_his_par
 
 // ---- in a cluster
 
-TEST(Reconfigure, a_third_node_joins_two_that_run_and_its_vote_counts) {
+TEST(Reconfigure, a_third_node_joins_a_running_pair_and_votes) {
   Cluster cluster(2);
   cluster.start_all();
   cluster.run(4s);
@@ -105,7 +105,7 @@ TEST(Reconfigure, a_third_node_joins_two_that_run_and_its_vote_counts) {
   }
   cluster.start(3);
   cluster.run(3s);
-  EXPECT_EQ(cluster.leader(), leader) << "nobody was upset";
+  EXPECT_EQ(cluster.leader(), leader) << "adding a node must not change the leader";
   EXPECT_FALSE(cluster.when<PeerLost>(1) || cluster.when<PeerLost>(2));
   for (std::uint32_t id = 1; id <= 3; ++id) EXPECT_EQ(cluster.node(id).up().size(), 3U) << id;
   cluster.power_off(leader);
@@ -114,7 +114,7 @@ TEST(Reconfigure, a_third_node_joins_two_that_run_and_its_vote_counts) {
   EXPECT_NE(cluster.leader(), leader);
 }
 
-TEST(Reconfigure, a_node_that_is_off_is_removed_and_the_majority_is_that_of_the_rest) {
+TEST(Reconfigure, removing_an_offline_node_lowers_the_majority) {
   Cluster cluster(4);
   cluster.start_all();
   cluster.run(4s);
@@ -132,7 +132,7 @@ TEST(Reconfigure, a_node_that_is_off_is_removed_and_the_majority_is_that_of_the_
   EXPECT_NE(cluster.leader(), 0U) << "two of three lead; of four they would not";
 }
 
-TEST(Reconfigure, a_new_node_is_taken_to_run_something_until_it_surely_does_not) {
+TEST(Reconfigure, a_new_node_may_have_active_resources_for_one_deadtime) {
   Cluster cluster(3);
   cluster.start_all();
   cluster.run(4s);

@@ -12,7 +12,7 @@
 namespace systole::membership {
 namespace {
 
-TEST(Stream, messages_of_all_sizes_arrive_complete_and_in_order_over_a_network_that_loses_every_fifth_packet) {
+TEST(Stream, messages_arrive_complete_and_in_order_despite_packet_loss) {
   Cluster cluster(2);
   cluster.start_all();
   cluster.run(3s);
@@ -62,7 +62,7 @@ TEST(Stream, a_megabyte_crosses_in_a_few_dozen_round_trips) {
   EXPECT_EQ(cluster.delivered(2).front().size(), 1U << 20);
 }
 
-TEST(Stream, a_peer_that_takes_nothing_in_is_given_up_with_the_number_of_bytes) {
+TEST(Stream, a_peer_is_lost_when_its_backlog_exceeds_the_limit) {
   Cluster cluster(2);
   cluster.start_all();
   cluster.run(3s);
@@ -75,7 +75,7 @@ TEST(Stream, a_peer_that_takes_nothing_in_is_given_up_with_the_number_of_bytes) 
   EXPECT_TRUE(lost.has_value());
 }
 
-TEST(Stream, a_message_to_somebody_who_is_not_there_is_dropped) {
+TEST(Stream, a_message_to_an_absent_node_is_dropped) {
   Cluster cluster(2);
   cluster.start(1);
   cluster.node(1).send(NodeId{2}, "nobody hears this");
@@ -86,7 +86,7 @@ TEST(Stream, a_message_to_somebody_who_is_not_there_is_dropped) {
   EXPECT_TRUE(cluster.delivered(2).empty());
 }
 
-TEST(Stream, a_lost_fragment_is_sent_again_when_three_later_ones_arrived_without_waiting_for_the_timer) {
+TEST(Stream, a_fragment_is_resent_once_three_later_ones_are_acknowledged) {
   Outgoing out(10, 50ms);
   for (int i = 0; i < 5; ++i) ASSERT_TRUE(out.push(std::string(10, 'x')));
   wire::Packet first;
@@ -108,7 +108,7 @@ TEST(Stream, fragments_far_outside_the_window_are_dropped) {
   EXPECT_EQ(in.ack(), (wire::Ack{0, 0}));
 }
 
-TEST(Window, tells_newest_overtaken_and_known_apart) {
+TEST(Window, distinguishes_newest_reordered_and_known_numbers) {
   Window window;
   EXPECT_EQ(window.take(5), Window::Verdict::newest);
   EXPECT_EQ(window.take(5), Window::Verdict::known);

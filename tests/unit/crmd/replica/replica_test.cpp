@@ -39,7 +39,7 @@ Replica ready_leader() {
   return replica;
 }
 
-TEST(Replica, a_new_leader_stamps_its_document_again_and_serves_only_when_that_is_at_a_majority) {
+TEST(Replica, a_new_leader_serves_once_a_majority_stores_its_stamp) {
   Replica replica(a, 3, Mode::majority, document({2, b}, 7, "old"));
   const auto effects = replica.lead({3, a}, {a, b, c});
   ASSERT_NE(first<Store>(effects), nullptr);
@@ -52,7 +52,7 @@ TEST(Replica, a_new_leader_stamps_its_document_again_and_serves_only_when_that_i
   EXPECT_TRUE(replica.ready());
 }
 
-TEST(Replica, a_write_is_committed_when_a_majority_has_it_on_disk_the_leaders_own_included_or_not) {
+TEST(Replica, a_majority_commits_a_write_even_without_the_leaders_disk) {
   Replica replica = ready_leader();
   const auto proposed = replica.propose("new");
   EXPECT_EQ(count<Committed>(replica.message(b, Kept{{3, a}, {{3, a}, proposed.index}})), 0U);
@@ -70,7 +70,7 @@ TEST(Replica, an_acknowledgement_of_another_term_counts_for_nothing) {
   EXPECT_EQ(count<Committed>(replica.message(b, Kept{{3, a}, {{3, a}, proposed.index + 5}})), 0U);  // never sent
 }
 
-TEST(Replica, a_follower_acknowledges_after_the_store_and_only_in_the_term_it_is_in) {
+TEST(Replica, a_follower_acknowledges_after_storing_and_only_within_the_term) {
   Replica replica(b, 3, Mode::majority, {});
   replica.follow({3, a}, a);
   const auto taken = replica.message(a, Keep{{3, a}, document({3, a}, 4, "x")});
@@ -91,7 +91,7 @@ TEST(Replica, a_follower_refuses_what_is_not_of_its_leaders_term) {
   EXPECT_TRUE(replica.head().document.empty());
 }
 
-TEST(Replica, a_member_that_comes_back_is_sent_the_newest_document_and_answers_at_once_when_it_has_it) {
+TEST(Replica, a_returning_member_acknowledges_a_known_document_without_storing_it) {
   Replica leader = ready_leader();
   leader.members({a, b});
   const auto effects = leader.members({a, b, c});
@@ -105,7 +105,7 @@ TEST(Replica, a_member_that_comes_back_is_sent_the_newest_document_and_answers_a
 }
 
 /// A disk may fill up long after the newest document was stored.
-TEST(Replica, a_member_that_is_asked_again_writes_again_and_is_in_doubt_until_it_has) {
+TEST(Replica, a_rechecked_member_is_in_doubt_until_it_stores_again) {
   Replica leader = ready_leader();
   const auto asked = leader.ask_again(b);
   ASSERT_EQ(count<Send>(asked), 1U);
@@ -129,7 +129,7 @@ TEST(Replica, a_member_that_is_asked_again_writes_again_and_is_in_doubt_until_it
   EXPECT_FALSE(leader.in_doubt(b));
 }
 
-TEST(Replica, in_mode_none_a_write_waits_for_every_present_member_and_for_nobody_else) {
+TEST(Replica, in_mode_none_writes_wait_only_for_present_members) {
   Replica replica(a, 2, Mode::none, {});
   replica.lead({1, a}, {a, b});
   replica.stored({{1, a}, 1});
@@ -140,7 +140,7 @@ TEST(Replica, in_mode_none_a_write_waits_for_every_present_member_and_for_nobody
   EXPECT_NE(first<Committed>(replica.stored({{1, a}, proposed.index})), nullptr);
 }
 
-TEST(Replica, a_member_that_was_forsaken_is_waited_for_again_once_it_has_stored_the_newest_document) {
+TEST(Replica, a_forsaken_member_is_awaited_again_after_catching_up) {
   Replica replica(a, 2, Mode::none, document({2, b}, 7, "old"));
   replica.lead({3, a}, {a, b});
   EXPECT_FALSE(replica.ready()) << "b has not stored it";
@@ -169,7 +169,7 @@ TEST(Replica, a_leader_whose_disk_fails_no_longer_serves) {
   EXPECT_FALSE(replica.ready());
 }
 
-TEST(Replica, a_follower_whose_disk_failed_stores_again_when_told_to_and_then_acknowledges) {
+TEST(Replica, a_follower_retries_a_failed_store_and_then_acknowledges) {
   Replica replica(b, 3, Mode::majority, {});
   replica.follow({3, a}, a);
   replica.message(a, Keep{{3, a}, document({3, a}, 4, "x")});
@@ -180,7 +180,7 @@ TEST(Replica, a_follower_whose_disk_failed_stores_again_when_told_to_and_then_ac
   EXPECT_EQ(count<Send>(replica.stored({{3, a}, 4})), 1U);
 }
 
-TEST(Replica, two_histories_that_meet_in_mode_none_keep_the_later_term_and_put_the_other_document_aside) {
+TEST(Replica, in_mode_none_the_older_diverged_document_is_set_aside) {
   // Both nodes had the document (1, a, 5). Then each of them led alone.
   Replica loser(a, 2, Mode::none, document({2, a}, 9, "mine", {{{1, a}, 5}}));
   loser.follow({3, b}, b);
@@ -190,7 +190,7 @@ TEST(Replica, two_histories_that_meet_in_mode_none_keep_the_later_term_and_put_t
   EXPECT_EQ(loser.head().document, "theirs");
 }
 
-TEST(Replica, a_document_that_the_leaders_was_made_from_is_replaced_without_ado) {
+TEST(Replica, an_ancestor_of_the_leaders_document_is_simply_replaced) {
   Replica follower(a, 2, Mode::none, document({2, a}, 9, "older", {{{1, a}, 5}}));
   follower.follow({4, b}, b);
   const auto effects =
@@ -199,13 +199,13 @@ TEST(Replica, a_document_that_the_leaders_was_made_from_is_replaced_without_ado)
   EXPECT_NE(first<Adopted>(effects), nullptr);
 }
 
-TEST(Replica, a_document_put_there_by_hand_is_kept_aside_when_a_leader_has_another) {
+TEST(Replica, a_manually_installed_document_is_set_aside_for_the_leaders) {
   Replica follower(c, 3, Mode::majority, document({}, 0, "by hand"));
   follower.follow({3, a}, a);
   EXPECT_NE(first<Aside>(follower.message(a, Keep{{3, a}, document({3, a}, 1, "the cluster's")})), nullptr);
 }
 
-TEST(Replica, history_stays_bounded_and_still_tells_ancestors) {
+TEST(Replica, history_stays_bounded_and_still_identifies_ancestors) {
   Replica replica(a, 1, Mode::majority, {});
   for (std::uint64_t term = 1; term <= 100; ++term) {
     replica.lead({term, a}, {a});

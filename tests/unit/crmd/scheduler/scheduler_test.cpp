@@ -103,7 +103,7 @@ TEST(Probes, nothing_is_promoted_before_every_online_node_was_asked) {
   EXPECT_TRUE(outcome.before("probe db:0 n2", "promote db:0 n1")) << outcome.all();
 }
 
-TEST(Probes, a_node_whose_history_knows_the_resource_is_not_asked_again) {
+TEST(Probes, skip_a_node_that_has_history_for_the_resource) {
   const Outcome outcome(std::string(two_nodes) + "primitive a" + dummy + "history n1 a probe=7\n");
   EXPECT_FALSE(outcome.does("probe a n1"));
   EXPECT_TRUE(outcome.does("probe a n2"));
@@ -170,7 +170,7 @@ TEST(Operations, a_monitor_of_a_promoted_instance_expects_8) {
   EXPECT_EQ(outcome.find("monitor/10s db:1 n2")->meta.at("role"), "Promoted");
 }
 
-TEST(Promotion, nobody_is_promoted_before_an_agent_gave_a_score) {
+TEST(Promotion, no_instance_is_promoted_without_a_promotion_score) {
   const Outcome outcome(mysql(both_replicas));
   EXPECT_TRUE(outcome.transition().empty()) << outcome.all();
   EXPECT_EQ(outcome.where("db:0"), "Unpromoted n1");
@@ -183,7 +183,7 @@ TEST(Promotion, the_highest_score_wins_and_the_address_starts_after_it) {
   EXPECT_FALSE(outcome.does("promote db:0 n1"));
 }
 
-TEST(Promotion, a_negative_score_is_a_no) {
+TEST(Promotion, a_negative_score_prevents_promotion) {
   const Outcome outcome(
       mysql("attribute n1 master-db=-1\nattribute n2 master-db=-INFINITY\n" + std::string(both_replicas)));
   EXPECT_TRUE(outcome.transition().empty()) << outcome.all();
@@ -206,7 +206,7 @@ TEST(Promotion, promoted_max_two_promotes_two) {
   EXPECT_TRUE(outcome.does("promote db:1 n2"));
 }
 
-TEST(Promotion, monitors_of_the_old_role_end_before_the_new_role_begins) {
+TEST(Promotion, monitors_of_the_old_role_are_cancelled_first) {
   const Outcome outcome(mysql("attribute n2 master-db=100\n" + std::string(both_replicas)));
   EXPECT_TRUE(outcome.before("cancel monitor/11s db:1 n2", "promote db:1 n2")) << outcome.all();
   EXPECT_FALSE(outcome.does("cancel monitor/11s db:0 n1"));
@@ -216,7 +216,7 @@ constexpr const char* primary_on_n1 =
     "history n1 db probe=7 start=0 promote=0 monitor/10000!8=8\nhistory n2 db probe=7 start=0 monitor/11000=0\n"
     "history n1 vip probe=7 start=0 monitor/10000=0\nhistory n2 vip probe=7\n";
 
-TEST(Promotion, a_planned_move_takes_the_address_off_first_and_puts_it_on_last) {
+TEST(Promotion, a_switchover_stops_the_address_first_and_starts_it_last) {
   const Outcome outcome(
       mysql("attribute n1 master-db=100\nattribute n2 master-db=10\n"
             "location move db-clone role=Promoted n1 -INFINITY\n" +
@@ -236,7 +236,7 @@ TEST(Promotion, the_address_of_a_lost_primary_moves_without_a_demotion) {
   EXPECT_FALSE(outcome.does("stop vip n1"));
 }
 
-TEST(Promotion, notifications_surround_it_in_order) {
+TEST(Promotion, notifications_come_before_and_after_the_promotion) {
   const Outcome outcome(mysql("attribute n2 master-db=100\n" + std::string(both_replicas)));
   EXPECT_TRUE(outcome.before("notify(pre-promote) db:0 n1", "promote db:1 n2")) << outcome.all();
   EXPECT_TRUE(outcome.before("promote db:1 n2", "notify(post-promote) db:0 n1"));
@@ -253,7 +253,7 @@ TEST(Promotion, a_failed_notification_holds_nothing_up) {
   }
 }
 
-TEST(Placing, stickiness_keeps_a_resource_against_a_weaker_wish) {
+TEST(Placing, stickiness_outweighs_a_weaker_location_constraint) {
   const std::string common = std::string(two_nodes) + "rsc-default resource-stickiness=100\nprimitive a" + dummy +
                              "history n1 a start=0 monitor/10000=0\nhistory n2 a probe=7\n";
   EXPECT_TRUE(Outcome(common + "location l a n2 99\n").transition().empty());
@@ -280,7 +280,7 @@ TEST(Placing, the_more_important_resource_chooses_first) {
   EXPECT_EQ(outcome.where("b"), "Started n1");
 }
 
-TEST(Placing, a_resource_listens_to_where_its_dependents_may_run) {
+TEST(Placing, a_resource_considers_where_its_dependents_may_run) {
   const Outcome outcome(
       "node n1\nnode n2\nprimitive a ocf:heartbeat:Dummy\nprimitive b ocf:heartbeat:Dummy\n"
       "colocation b-with-a INFINITY b a\nlocation b-not-n1 b n1 -INFINITY\n");
@@ -288,7 +288,7 @@ TEST(Placing, a_resource_listens_to_where_its_dependents_may_run) {
   EXPECT_EQ(outcome.where("b"), "Started n2");
 }
 
-TEST(Placing, a_wish_that_leaves_no_node_is_not_granted) {
+TEST(Placing, an_optional_colocation_that_leaves_no_node_is_ignored) {
   const Outcome outcome(
       "node n1\nprimitive a ocf:heartbeat:Dummy\nprimitive b ocf:heartbeat:Dummy\ncolocation apart -100 b a\n");
   EXPECT_EQ(outcome.where("b"), "Started n1");
@@ -312,7 +312,7 @@ TEST(Failures, at_the_threshold_drive_the_resource_away) {
       << outcome.find("stop a n1")->reason;
 }
 
-TEST(Failures, run_out_with_failure_timeout_and_the_clock_is_set_for_it) {
+TEST(Failures, expire_after_failure_timeout_with_a_scheduled_recheck) {
   const std::string common = std::string(two_nodes) +
                              "rsc-default migration-threshold=1 failure-timeout=60s\nprimitive a" + dummy +
                              "attribute n1 fail-count-a#monitor_10000=1 last-failure-a#monitor_10000=1000\n"
@@ -325,7 +325,7 @@ TEST(Failures, run_out_with_failure_timeout_and_the_clock_is_set_for_it) {
   EXPECT_EQ(after.transition().recheck_at, std::nullopt);
 }
 
-TEST(Failures, a_failed_stop_without_fencing_blocks_and_says_what_to_do) {
+TEST(Failures, a_failed_stop_without_fencing_blocks_and_suggests_a_cleanup) {
   const Outcome outcome(std::string(two_nodes) + "primitive a" + dummy + "history n1 a start=0 stop=1\n");
   EXPECT_FALSE(outcome.does("start a n2"));
   ASSERT_FALSE(outcome.transition().problems.empty());
@@ -358,7 +358,7 @@ TEST(Quorum, freeze_keeps_what_runs_and_starts_nothing) {
   EXPECT_TRUE(outcome.transition().empty()) << outcome.all();
 }
 
-TEST(Fencing, without_a_device_nothing_is_touched_and_the_way_out_is_named) {
+TEST(Fencing, without_a_device_nothing_starts_and_advice_is_given) {
   const Outcome outcome(
       "property stonith-enabled=true\nnode n1\nprimitive a ocf:heartbeat:Dummy\nhistory n1 a probe=7\n");
   EXPECT_TRUE(outcome.transition().empty());

@@ -157,7 +157,7 @@ void check(std::uint64_t seed) {
   check_single(story);
 }
 
-TEST(RandomClusters, come_to_rest_when_every_action_succeeds) {
+TEST(RandomClusters, settle_when_every_action_succeeds) {
   for (std::uint64_t seed = 1; seed <= 1500 && !::testing::Test::HasFailure(); ++seed) check(seed);
 }
 

@@ -18,7 +18,7 @@ TEST(Conversation, begins_with_hello) {
   EXPECT_NE(only<Hello>(Conversation().connected()), nullptr);
 }
 
-TEST(Conversation, what_is_held_before_there_is_a_guardian_is_said_when_there_is_one) {
+TEST(Conversation, active_resources_are_sent_once_a_guardian_connects) {
   Conversation talk;
   EXPECT_TRUE(talk.guard({vip}).empty());
   EXPECT_FALSE(talk.all_accepted());
@@ -28,7 +28,7 @@ TEST(Conversation, what_is_held_before_there_is_a_guardian_is_said_when_there_is
   EXPECT_EQ(only<GuardList>(said)->active, std::vector{vip});
 }
 
-TEST(Conversation, the_first_list_does_not_let_go_what_an_earlier_crmd_left) {
+TEST(Conversation, the_first_list_includes_an_earlier_crmds_resources) {
   Conversation talk;
   talk.guard({vip});
   State state;
@@ -41,7 +41,7 @@ TEST(Conversation, the_first_list_does_not_let_go_what_an_earlier_crmd_left) {
 
 TEST(Conversation, agents_wait_until_the_newest_list_is_accepted) {
   Conversation talk;
-  EXPECT_FALSE(talk.all_accepted()) << "nobody knows yet what an earlier crmd left";
+  EXPECT_FALSE(talk.all_accepted()) << "the guardian has not yet reported what an earlier crmd left";
   talk.meet({});
   EXPECT_TRUE(talk.all_accepted());
   talk.guard({vip});
@@ -52,7 +52,7 @@ TEST(Conversation, agents_wait_until_the_newest_list_is_accepted) {
   EXPECT_TRUE(talk.all_accepted());
 }
 
-TEST(Conversation, a_guardian_in_the_place_of_one_that_was_lost_is_told_everything_and_leaves_nothing_to_adopt) {
+TEST(Conversation, a_replacement_guardian_gets_the_current_list) {
   Conversation talk;
   talk.meet({});
   talk.guard({vip});
@@ -64,7 +64,7 @@ TEST(Conversation, a_guardian_in_the_place_of_one_that_was_lost_is_told_everythi
   EXPECT_EQ(only<GuardList>(said)->number, 2u);
 }
 
-TEST(Conversation, news_of_a_teardown_are_confirmed_before_anything_is_held_again) {
+TEST(Conversation, a_teardown_is_acknowledged_before_a_new_list_is_sent) {
   Conversation talk;
   talk.guard({vip});
   State state;
@@ -76,7 +76,7 @@ TEST(Conversation, news_of_a_teardown_are_confirmed_before_anything_is_held_agai
   EXPECT_TRUE(std::holds_alternative<GuardList>(said[1]));
 }
 
-TEST(Conversation, a_list_that_was_said_while_the_state_was_taken_in_is_not_said_again) {
+TEST(Conversation, a_list_sent_during_the_handshake_is_not_repeated) {
   Conversation talk;
   talk.meet({});
   talk.guard({vip});

@@ -59,7 +59,7 @@ Machine with_lease_and(std::vector<ActiveResource> active, Settings settings = {
 
 // ---- the lease
 
-TEST(Guardian, a_renewal_that_is_seen_late_is_not_called_valid_again_but_one_after_a_teardown_is) {
+TEST(Guardian, logs_a_lease_as_valid_again_only_after_a_teardown) {
   Machine machine = with_lease_and({vip});
   machine.at(1200ms, LeaseUntil{start + 2s});
   machine.tick(1200ms);
@@ -70,7 +70,7 @@ TEST(Guardian, a_renewal_that_is_seen_late_is_not_called_valid_again_but_one_aft
   EXPECT_TRUE(has_facts(machine.notes.back(), {"valid again"}));
 }
 
-TEST(Guardian, at_the_end_of_the_lease_the_teardown_runs_with_all_that_is_held) {
+TEST(Guardian, lease_expiry_tears_down_all_active_resources) {
   Machine machine = with_lease_and({vip, db});
   EXPECT_EQ(machine.guardian.next_deadline(), start + 1s);
   EXPECT_TRUE(machine.tick(999ms).empty());
@@ -79,7 +79,7 @@ TEST(Guardian, at_the_end_of_the_lease_the_teardown_runs_with_all_that_is_held) 
   EXPECT_EQ(find<RunTeardown>(effects)->active, (std::vector{vip, db}));
 }
 
-TEST(Guardian, nothing_stands_before_the_teardown_not_even_a_line_of_the_log) {
+TEST(Guardian, the_teardown_comes_before_any_other_effect) {
   Machine machine = with_lease_and({vip});
   const auto effects = machine.guardian.step(start + 1s, Tick{});
   ASSERT_FALSE(effects.empty());
@@ -93,7 +93,7 @@ TEST(Guardian, a_lease_renewed_in_time_drops_nothing) {
   EXPECT_EQ(machine.guardian.next_deadline(), start + 2s);
 }
 
-TEST(Guardian, an_earlier_end_of_the_lease_than_the_known_one_is_ignored) {
+TEST(Guardian, an_update_cannot_shorten_the_lease) {
   Machine machine = with_lease_and({vip});
   machine.at(100ms, LeaseUntil{start + 500ms});
   EXPECT_TRUE(machine.tick(600ms).empty());
@@ -116,19 +116,19 @@ TEST(Guardian, a_lease_longer_than_an_hour_counts_as_an_hour) {
   EXPECT_NE(find<RunTeardown>(machine.tick(lease_longest)), nullptr);
 }
 
-TEST(Guardian, a_lease_that_lapses_while_nothing_is_held_does_nothing) {
+TEST(Guardian, lease_expiry_without_active_resources_does_nothing) {
   Machine machine = with_lease_and({});
   EXPECT_EQ(machine.guardian.next_deadline(), never);
   EXPECT_TRUE(machine.tick(5s).empty());
 }
 
-TEST(Guardian, what_is_held_only_after_the_lease_has_lapsed_is_ended_at_once) {
+TEST(Guardian, a_resource_added_after_expiry_is_torn_down_immediately) {
   Machine machine = with_lease_and({});
   machine.tick(1s);
   EXPECT_NE(find<RunTeardown>(machine.at(5s, Guard{{vip}})), nullptr);
 }
 
-TEST(Guardian, what_is_no_longer_held_is_not_dropped) {
+TEST(Guardian, the_teardown_skips_resources_that_are_no_longer_active) {
   Machine machine = with_lease_and({vip, db});
   machine.at(500ms, Guard{{db}});
   const auto effects = machine.tick(1s);
@@ -138,7 +138,7 @@ TEST(Guardian, what_is_no_longer_held_is_not_dropped) {
 
 // ---- which lists are accepted
 
-TEST(Guardian, a_list_is_accepted_at_once_while_the_lease_lasts_or_none_is_known) {
+TEST(Guardian, accepts_a_list_immediately_unless_the_lease_has_expired) {
   Machine machine;
   machine.at(0s, Guard{{vip}, 1});
   machine.at(0s, LeaseUntil{start + 1s});
@@ -146,7 +146,7 @@ TEST(Guardian, a_list_is_accepted_at_once_while_the_lease_lasts_or_none_is_known
   EXPECT_EQ(machine.accepted, (std::vector<std::uint64_t>{1, 2}));
 }
 
-TEST(Guardian, a_list_that_comes_after_the_end_of_the_lease_is_never_accepted) {
+TEST(Guardian, never_accepts_a_list_that_arrives_after_expiry) {
   Machine machine = with_lease_and({});
   machine.accepted.clear();
   machine.at(1s, Guard{{vip}, 7});
@@ -155,7 +155,7 @@ TEST(Guardian, a_list_that_comes_after_the_end_of_the_lease_is_never_accepted) {
   EXPECT_TRUE(machine.accepted.empty());
 }
 
-TEST(Guardian, a_list_that_comes_during_a_teardown_is_accepted_after_it_if_there_is_a_lease_again) {
+TEST(Guardian, defers_a_list_during_teardown_and_accepts_it_after_renewal) {
   Machine machine = with_lease_and({vip});
   machine.accepted.clear();
   machine.tick(1s);
@@ -166,7 +166,7 @@ TEST(Guardian, a_list_that_comes_during_a_teardown_is_accepted_after_it_if_there
   EXPECT_EQ(machine.accepted, std::vector<std::uint64_t>{7});
 }
 
-TEST(Guardian, an_empty_list_is_accepted_even_when_the_lease_is_over) {
+TEST(Guardian, accepts_an_empty_list_even_after_expiry) {
   Machine machine = with_lease_and({});
   machine.at(5s, Guard{{}, 7});
   EXPECT_EQ(machine.accepted.back(), 7u);
@@ -174,7 +174,7 @@ TEST(Guardian, an_empty_list_is_accepted_even_when_the_lease_is_over) {
 
 // ---- crmd ends and restarts
 
-TEST(Guardian, a_crmd_that_is_gone_has_until_the_end_of_its_lease_to_come_back) {
+TEST(Guardian, crmd_may_return_until_its_lease_expires) {
   Machine machine = with_lease_and({vip});
   EXPECT_TRUE(machine.at(200ms, CrmdGone{}).empty());
   ASSERT_EQ(machine.notes.size(), 1u);
@@ -185,7 +185,7 @@ TEST(Guardian, a_crmd_that_is_gone_has_until_the_end_of_its_lease_to_come_back) 
   EXPECT_TRUE(machine.tick(1s).empty());
 }
 
-TEST(Guardian, a_crmd_that_is_gone_and_stays_away_costs_the_node_its_resources) {
+TEST(Guardian, tears_down_if_crmd_does_not_return) {
   Machine machine = with_lease_and({vip});
   machine.at(200ms, CrmdGone{});
   EXPECT_NE(find<RunTeardown>(machine.tick(1s)), nullptr);
@@ -196,13 +196,13 @@ TEST(Guardian, it_ends_with_a_crmd_that_ended_in_order) {
   EXPECT_NE(find<Exit>(machine.at(500ms, Done{})), nullptr);
 }
 
-TEST(Guardian, a_crmd_that_dies_while_nothing_is_held_changes_nothing) {
+TEST(Guardian, crmds_death_without_active_resources_changes_nothing) {
   Machine machine = with_lease_and({});
   EXPECT_TRUE(machine.at(1s, CrmdGone{}).empty());
   EXPECT_TRUE(machine.tick(100s).empty());
 }
 
-TEST(Guardian, a_signal_ends_it_only_while_nothing_is_held) {
+TEST(Guardian, exits_on_a_signal_only_without_active_resources) {
   Machine machine = with_lease_and({vip});
   EXPECT_TRUE(machine.at(100ms, Asked{"SIGTERM"}).empty());
   ASSERT_EQ(machine.notes.size(), 1u);
@@ -211,7 +211,7 @@ TEST(Guardian, a_signal_ends_it_only_while_nothing_is_held) {
   EXPECT_NE(find<Exit>(machine.at(300ms, Asked{"SIGTERM"})), nullptr);
 }
 
-TEST(Guardian, whom_no_crmd_can_reach_ends_once_it_holds_nothing_and_says_why) {
+TEST(Guardian, when_unreachable_exits_once_no_resource_is_active) {
   Machine machine = with_lease_and({vip});
   EXPECT_TRUE(machine.at(100ms, Unreachable{"s is gone"}).empty()) << "its crmd is there";
   machine.at(200ms, CrmdGone{});
@@ -223,7 +223,7 @@ TEST(Guardian, whom_no_crmd_can_reach_ends_once_it_holds_nothing_and_says_why) {
   EXPECT_TRUE(has_facts(machine.notes.back(), {"s is gone"}));
 }
 
-TEST(Guardian, whom_no_crmd_can_reach_keeps_feeding_a_watchdog) {
+TEST(Guardian, when_unreachable_keeps_feeding_the_watchdog) {
   Machine machine({.watchdog_timeout = 3s});
   EXPECT_EQ(find<Exit>(machine.at(1s, Unreachable{"s is gone"})), nullptr);
   EXPECT_NE(find<FeedWatchdog>(machine.tick(5s)), nullptr);
@@ -231,7 +231,7 @@ TEST(Guardian, whom_no_crmd_can_reach_keeps_feeding_a_watchdog) {
 
 // ---- the teardown
 
-TEST(Guardian, after_a_teardown_that_left_nothing_nothing_is_held) {
+TEST(Guardian, a_complete_teardown_leaves_no_active_resources) {
   Machine machine = with_lease_and({vip, db});
   machine.tick(1s);
   EXPECT_TRUE(machine.guardian.is_tearing_down());
@@ -253,7 +253,7 @@ TEST(Guardian, while_something_is_left_it_retries_every_100_ms) {
   EXPECT_NE(find<RunTeardown>(machine.tick(1700ms)), nullptr);
 }
 
-TEST(Guardian, a_lease_that_comes_back_in_the_middle_of_a_teardown_does_not_stop_it) {
+TEST(Guardian, a_renewed_lease_does_not_stop_a_running_teardown) {
   Machine machine = with_lease_and({vip});
   machine.tick(1s);
   machine.at(1010ms, TeardownRan{false, "process 7"});
@@ -261,7 +261,7 @@ TEST(Guardian, a_lease_that_comes_back_in_the_middle_of_a_teardown_does_not_stop
   EXPECT_NE(find<RunTeardown>(machine.tick(1110ms)), nullptr);
 }
 
-TEST(Guardian, what_is_held_during_a_teardown_counts_after_it) {
+TEST(Guardian, a_list_received_during_a_teardown_applies_after_it) {
   Machine machine = with_lease_and({vip});
   machine.tick(1s);
   machine.at(1010ms, TeardownRan{false, "process 7"});
@@ -274,7 +274,7 @@ TEST(Guardian, what_is_held_during_a_teardown_counts_after_it) {
   EXPECT_EQ(machine.guardian.active(), std::vector{db});
 }
 
-TEST(Guardian, what_is_held_during_a_teardown_is_ended_after_it_if_the_lease_is_still_over) {
+TEST(Guardian, resources_added_during_teardown_are_torn_down_without_a_renewal) {
   Machine machine = with_lease_and({vip});
   machine.tick(1s);
   machine.at(1001ms, Guard{{db}});
@@ -299,7 +299,7 @@ TEST(Guardian, an_orderly_end_during_a_teardown_waits_for_it) {
   EXPECT_NE(find<Exit>(machine.at(1002ms, TeardownRan{true, ""})), nullptr);
 }
 
-TEST(Guardian, an_answer_that_nobody_asked_for_is_ignored) {
+TEST(Guardian, ignores_an_unrequested_teardown_result) {
   Machine machine = with_lease_and({vip});
   EXPECT_TRUE(machine.at(500ms, TeardownRan{true, ""}).empty());
   EXPECT_EQ(machine.guardian.active(), std::vector{vip});
@@ -307,7 +307,7 @@ TEST(Guardian, an_answer_that_nobody_asked_for_is_ignored) {
 
 // ---- what crmd is told
 
-TEST(Guardian, crmd_is_told_of_a_teardown_and_not_again_once_it_heard) {
+TEST(Guardian, reports_a_teardown_to_crmd_only_until_acknowledged) {
   Machine machine = with_lease_and({vip});
   machine.tick(1s);
   const auto effects = machine.at(1003ms, TeardownRan{true, ""});
@@ -320,7 +320,7 @@ TEST(Guardian, crmd_is_told_of_a_teardown_and_not_again_once_it_heard) {
   EXPECT_EQ(find<Tell>(machine.at(3s, CrmdHere{})), nullptr);
 }
 
-TEST(Guardian, a_crmd_that_comes_later_is_told_of_the_teardown_that_it_missed) {
+TEST(Guardian, reports_a_missed_teardown_when_crmd_connects) {
   Machine machine = with_lease_and({vip});
   machine.at(500ms, CrmdGone{});
   machine.tick(1s);
@@ -328,7 +328,7 @@ TEST(Guardian, a_crmd_that_comes_later_is_told_of_the_teardown_that_it_missed) {
   EXPECT_NE(find<Tell>(machine.at(5s, CrmdHere{})), nullptr);
 }
 
-TEST(Guardian, a_crmd_that_died_before_it_heard_leaves_the_news_to_the_next) {
+TEST(Guardian, reports_an_unacknowledged_teardown_to_the_next_crmd) {
   Machine machine = with_lease_and({vip});
   machine.tick(1s);
   EXPECT_NE(find<Tell>(machine.at(1003ms, TeardownRan{true, ""})), nullptr);
@@ -336,7 +336,7 @@ TEST(Guardian, a_crmd_that_died_before_it_heard_leaves_the_news_to_the_next) {
   EXPECT_NE(find<Tell>(machine.at(3s, CrmdHere{})), nullptr);
 }
 
-TEST(Guardian, crmd_is_told_once_that_something_is_left_and_once_that_it_is_gone) {
+TEST(Guardian, reports_an_incomplete_teardown_once_and_its_completion_once) {
   Machine machine = with_lease_and({vip});
   machine.tick(1s);
   const auto first = machine.at(1020ms, TeardownRan{false, "process 7"});
@@ -363,7 +363,7 @@ TEST(Guardian, the_watchdog_is_fed_three_times_within_its_timeout) {
   EXPECT_NE(find<FeedWatchdog>(machine.tick(1s)), nullptr);
 }
 
-TEST(Guardian, the_watchdog_is_fed_while_the_lease_is_valid_and_after_a_teardown_that_left_nothing) {
+TEST(Guardian, feeds_the_watchdog_during_leases_and_after_complete_teardowns) {
   Machine machine = with_lease_and({vip}, with_watchdog);
   machine.at(900ms, LeaseUntil{start + 2s});
   EXPECT_NE(find<FeedWatchdog>(machine.tick(1s)), nullptr);
@@ -378,7 +378,7 @@ TEST(Guardian, the_watchdog_is_not_fed_during_a_teardown) {
   EXPECT_EQ(find<FeedWatchdog>(machine.at(1500ms, TeardownRan{false, "process 7"})), nullptr);
 }
 
-TEST(Guardian, the_watchdog_fires_when_a_teardown_leaves_something_for_too_long) {
+TEST(Guardian, stops_feeding_the_watchdog_when_a_teardown_takes_too_long) {
   Machine machine = with_lease_and({vip}, with_watchdog);
   machine.tick(1s);
   for (Duration now = 1020ms; now < 1850ms; now += 100ms) {
@@ -392,7 +392,7 @@ TEST(Guardian, the_watchdog_fires_when_a_teardown_leaves_something_for_too_long)
   EXPECT_NE(find<RunTeardown>(machine.tick(2200ms)), nullptr) << "it keeps retrying until the machine is reset";
 }
 
-TEST(Guardian, a_watchdog_that_has_not_fired_when_all_is_gone_is_fed_again) {
+TEST(Guardian, feeds_the_watchdog_again_when_a_late_teardown_completes) {
   Machine machine = with_lease_and({vip}, with_watchdog);
   machine.tick(1s);
   machine.at(1020ms, TeardownRan{false, "process 7"});
@@ -432,7 +432,7 @@ TEST(Guardian, a_watchdog_that_fences_spares_a_node_without_resources) {
 
 // ---- a guardian that was killed
 
-TEST(Guardian, what_it_holds_is_written_down_for_the_next_one_before_it_is_accepted) {
+TEST(Guardian, saves_a_list_before_accepting_it) {
   Machine machine;
   machine.at(0s, LeaseUntil{start + 1s});
   const auto effects = machine.guardian.step(start, Guard{{vip}, 7});
@@ -442,7 +442,7 @@ TEST(Guardian, what_it_holds_is_written_down_for_the_next_one_before_it_is_accep
   EXPECT_TRUE(std::holds_alternative<Accept>(effects[1]));
 }
 
-TEST(Guardian, what_a_teardown_has_still_to_end_stays_written_down_beside_a_newer_list) {
+TEST(Guardian, keeps_resources_under_teardown_saved_beside_a_newer_list) {
   Machine machine = with_lease_and({vip});
   machine.tick(1s);
   machine.at(1010ms, TeardownRan{false, "process 7"});
@@ -456,7 +456,7 @@ TEST(Guardian, what_a_teardown_has_still_to_end_stays_written_down_beside_a_newe
   EXPECT_TRUE(machine.remembered.empty());
 }
 
-TEST(Guardian, continues_with_what_the_one_before_it_held_when_it_was_killed) {
+TEST(Guardian, inherits_the_active_resources_of_a_killed_guardian) {
   Machine machine;
   machine.at(0s, LeaseUntil{start + 1s});
   EXPECT_TRUE(machine.at(0s, Remembered{{vip}}).empty());
@@ -464,7 +464,7 @@ TEST(Guardian, continues_with_what_the_one_before_it_held_when_it_was_killed) {
   EXPECT_NE(find<RunTeardown>(machine.tick(1s)), nullptr);
 }
 
-TEST(Guardian, that_begins_after_the_end_of_the_lease_ends_what_the_one_before_it_held_at_once) {
+TEST(Guardian, tears_down_inherited_resources_immediately_if_the_lease_expired) {
   Machine machine;
   machine.at(1s, LeaseUntil{start + 1s});
   EXPECT_NE(find<RunTeardown>(machine.at(1s, Remembered{{vip}})), nullptr);

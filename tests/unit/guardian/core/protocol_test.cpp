@@ -53,13 +53,13 @@ TEST(Protocol, foreign_names_cannot_forge_a_second_line) {
   comes_back(GuardList{1, {nasty}});
 }
 
-TEST(Protocol, the_words_are_plain_so_that_a_trace_can_be_read) {
+TEST(Protocol, messages_are_readable_text) {
   EXPECT_EQ(encode(FromCrmd{GuardList{7, {address, database}}}).value(),
             "hold 7\nresource vip\naddress 10.0.0.5\naddress fd00::5\nresource db\n"
             "cgroup /sys/fs/cgroup/systole-n1/db\ngroup 4711\npidfile /run/mysqld/mysqld.pid\n");
 }
 
-TEST(Protocol, as_what_it_was_started_is_remembered_unless_the_list_would_be_too_long) {
+TEST(Protocol, start_definitions_are_omitted_if_the_list_is_too_long) {
   ActiveResource started = address;
   started.agent = "ocf:systole:IPaddr";
   started.parameters = {"ip=10.0.0.5", "nic=eth0\nagent x"};
@@ -71,7 +71,7 @@ TEST(Protocol, as_what_it_was_started_is_remembered_unless_the_list_would_be_too
   EXPECT_TRUE(std::get<GuardList>(*shortened) == (GuardList{1, std::vector<ActiveResource>(2'000, without)}));
 }
 
-TEST(Protocol, a_unit_is_known_by_its_agent_however_long_the_list_is) {
+TEST(Protocol, a_shortened_list_keeps_units_and_their_agents) {
   ActiveResource web{"web", {}, "/sys/fs/cgroup/systole-n1/web", {7}, {}};
   web.agent = "systemd::nginx";
   web.unit = "nginx.service";
@@ -100,7 +100,7 @@ TEST(Protocol, garbage_is_refused_with_the_line_that_is_wrong) {
     EXPECT_FALSE(decode_from_guardian(bytes)) << bytes;
 }
 
-TEST(Protocol, a_list_too_long_for_one_datagram_is_refused_in_words) {
+TEST(Protocol, a_list_too_long_for_one_datagram_is_refused) {
   const auto refused = encode(FromCrmd{GuardList{1, std::vector<ActiveResource>(20'000, address)}});
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code, Errc::too_big);

@@ -23,7 +23,7 @@ TEST(Addresses, both_families_are_read_with_and_without_a_prefix) {
   EXPECT_NE(parse_active_ip("10.0.0.5"), parse_active_ip("10.0.0.6"));
 }
 
-TEST(Addresses, what_nobody_can_hold_is_not_an_address) {
+TEST(Addresses, malformed_loopback_and_unspecified_addresses_are_refused) {
   for (const char* const text : {"", "vip", "10.0.0", "10.0.0.5x", "127.0.0.1", "127.1.2.3/8", "::1", "0.0.0.0", "::"})
     EXPECT_FALSE(parse_active_ip(text)) << text;
 }
@@ -67,7 +67,7 @@ struct ProcessesTest : testing::Test {
   pid_t child = 0;
 };
 
-TEST_F(ProcessesTest, a_pid_file_names_a_process_or_is_nonsense) {
+TEST_F(ProcessesTest, a_pid_file_gives_a_valid_pid_or_zero) {
   EXPECT_EQ(read_pid_file(pid_file("4711\n")), 4711);
   EXPECT_EQ(read_pid_file(pid_file("  4711 \nmore\n")), 4711);
   for (const char* const text : {"", "\n", "1", "0", "-5", "-1", "4711 4712", "abc", "99999999999999999999"})
@@ -78,7 +78,7 @@ TEST_F(ProcessesTest, a_pid_file_names_a_process_or_is_nonsense) {
   EXPECT_EQ(read_pid_file(folder + "/fifo"), 0) << "and it did not wait for a writer";
 }
 
-TEST_F(ProcessesTest, a_killed_process_counts_as_gone_before_its_parent_has_reaped_it) {
+TEST_F(ProcessesTest, a_killed_process_counts_as_gone_before_it_is_reaped) {
   begin_child();
   const Processes processes({"db", {}, "", {child}, {pid_file(std::to_string(child))}}, {::getpid()});
   EXPECT_NE(processes.left(), "");
@@ -89,7 +89,7 @@ TEST_F(ProcessesTest, a_killed_process_counts_as_gone_before_its_parent_has_reap
   EXPECT_EQ(::kill(child, 0), 0) << "it is a zombie still";
 }
 
-TEST_F(ProcessesTest, those_who_are_spared_live_and_their_groups_too) {
+TEST_F(ProcessesTest, spared_processes_and_their_groups_are_not_killed) {
   begin_child();
   const Processes processes({"db", {}, "", {child, ::getpgid(0), 0, 1, -1}, {pid_file(std::to_string(child))}},
                             {::getpid(), child});
@@ -98,7 +98,7 @@ TEST_F(ProcessesTest, those_who_are_spared_live_and_their_groups_too) {
   EXPECT_EQ(processes.left(), "");
 }
 
-TEST_F(ProcessesTest, what_cannot_be_ended_is_named) {
+TEST_F(ProcessesTest, invalid_teardown_targets_are_named) {
   EXPECT_EQ(complaint_about({"vip", {"10.0.0.5", "fd00::5"}, "", {4711}, {"/run/x.pid"}}), "");
   EXPECT_NE(complaint_about({"vip", {"ten"}, "", {}, {}}).find("'ten'"), std::string::npos);
   EXPECT_NE(complaint_about({"db", {}, "", {1}, {}}).find("process group"), std::string::npos);

@@ -34,7 +34,7 @@ struct LeaseFileTest : testing::Test {
   std::string folder, path;
 };
 
-TEST_F(LeaseFileTest, a_new_page_holds_no_lease_and_is_for_its_owner_only) {
+TEST_F(LeaseFileTest, a_new_file_is_private_and_has_no_lease) {
   const auto page = LeaseFile::open(path);
   ASSERT_TRUE(page) << page.error().what;
   EXPECT_FALSE(page->until());
@@ -79,7 +79,7 @@ TEST_F(LeaseFileTest, a_file_that_is_not_a_page_becomes_one) {
   EXPECT_EQ(std::filesystem::file_size(path), lease_page_bytes);
 }
 
-TEST_F(LeaseFileTest, a_folder_that_is_not_there_is_named) {
+TEST_F(LeaseFileTest, a_missing_directory_is_named_in_the_error) {
   const auto page = LeaseFile::open(folder + "/not/there");
   ASSERT_FALSE(page);
   EXPECT_NE(page.error().what.find("/not/there"), std::string::npos);

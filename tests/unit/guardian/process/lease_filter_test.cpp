@@ -82,7 +82,7 @@ struct LeaseFilterTest : testing::Test {
   };
 };
 
-TEST_F(LeaseFilterTest, a_held_address_is_silent_when_its_lease_is_over_and_answers_when_it_is_renewed) {
+TEST_F(LeaseFilterTest, an_active_address_answers_only_while_the_lease_is_valid) {
   in_own_network([this] {
     LeaseFilter filter(lease);
     filter.guard({vip, vip6});
@@ -92,7 +92,7 @@ TEST_F(LeaseFilterTest, a_held_address_is_silent_when_its_lease_is_over_and_answ
     renewed = false;
     EXPECT_TRUE(becomes_true([this] { return !answers(vip) && !answers(vip6); }));
     EXPECT_GE(boot_time().time_since_epoch().count(), until - 20'000'000) << "not before the end";
-    EXPECT_TRUE(answers(other)) << "nobody holds it";
+    EXPECT_TRUE(answers(other)) << "this address belongs to no active resource";
     renewed = true;
     EXPECT_TRUE(becomes_true([this] { return answers(vip) && answers(vip6); }));
     filter.guard({});

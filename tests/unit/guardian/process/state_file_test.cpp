@@ -36,7 +36,7 @@ TEST_F(StateFileTest, what_was_saved_is_found_by_the_next_guardian) {
   EXPECT_EQ(about.st_mode & 0777, 0600u);
 }
 
-TEST_F(StateFileTest, nothing_is_held_without_a_file_and_nothing_held_leaves_none) {
+TEST_F(StateFileTest, no_file_is_equivalent_to_no_active_resources) {
   const StateFile file(path());
   EXPECT_TRUE(file.load().value().empty());
   ASSERT_TRUE(file.save({vip}));
@@ -44,14 +44,14 @@ TEST_F(StateFileTest, nothing_is_held_without_a_file_and_nothing_held_leaves_non
   EXPECT_TRUE(std::filesystem::is_empty(folder));
 }
 
-TEST_F(StateFileTest, a_spoilt_file_is_refused) {
+TEST_F(StateFileTest, a_damaged_file_is_refused) {
   for (const char* const bytes : {"", "hold 0\nresource a", "done\n"}) {
     std::ofstream(path()) << bytes;
     EXPECT_FALSE(StateFile(path()).load()) << bytes;
   }
 }
 
-TEST_F(StateFileTest, a_folder_that_is_gone_is_an_error_in_words) {
+TEST_F(StateFileTest, a_missing_directory_is_named_in_the_error) {
   const auto saved = StateFile(folder + "/nowhere/held").save({vip});
   ASSERT_FALSE(saved);
   EXPECT_NE(saved.error().what.find("/nowhere/held"), std::string::npos);

@@ -28,7 +28,7 @@ class ForbiddenUnit : public testing::Test {
   std::filesystem::path top;
 };
 
-TEST_F(ForbiddenUnit, has_no_permit_any_more_and_its_cgroup_is_found_in_whatever_slice) {
+TEST_F(ForbiddenUnit, loses_its_permit_and_is_found_in_any_slice) {
   permit("nginx.service");
   cgroup("system.slice/nginx.service.d");
   const std::string wanted = cgroup("web.slice/web-front.slice/nginx.service");
@@ -39,20 +39,20 @@ TEST_F(ForbiddenUnit, has_no_permit_any_more_and_its_cgroup_is_found_in_whatever
   EXPECT_EQ(forbidden("nginx.service").cgroups, std::vector{wanted}) << "a second time as well";
 }
 
-TEST_F(ForbiddenUnit, is_not_taken_for_one_of_the_same_name_of_a_user_or_a_container) {
+TEST_F(ForbiddenUnit, is_not_confused_with_a_user_or_container_unit) {
   cgroup("user.slice/user-1000.slice/user@1000.service/app.slice/nginx.service");
   cgroup("machine.slice/guest.scope/system.slice/nginx.service");
   EXPECT_TRUE(forbidden("nginx.service").cgroups.empty());
 }
 
-TEST_F(ForbiddenUnit, that_was_configured_by_an_alias_is_found_by_its_real_name) {
+TEST_F(ForbiddenUnit, with_an_alias_is_found_by_its_real_name) {
   permit("mariadb.service");
   const std::string wanted = cgroup("system.slice/mariadb.service");
   EXPECT_EQ(forbidden("mysql.service").cgroups, std::vector{wanted});
   EXPECT_EQ(forbidden("mysql.service").cgroups, std::vector{wanted}) << "the name outlives the permit";
 }
 
-TEST_F(ForbiddenUnit, that_was_allowed_and_has_no_cgroup_may_be_starting_now) {
+TEST_F(ForbiddenUnit, with_a_permit_but_no_cgroup_may_be_starting) {
   permit("nginx.service");
   EXPECT_TRUE(forbidden("nginx.service").may_start_yet);
   EXPECT_FALSE(forbidden("nginx.service").may_start_yet) << "not after the second look";

@@ -97,7 +97,7 @@ TEST_F(ReporterTest, is_silent_while_another_node_leads) {
   run(50);
   EXPECT_TRUE(sent_.empty());
   run(30);
-  EXPECT_EQ(sent_.size(), 1U) << "nobody else would say it";
+  EXPECT_EQ(sent_.size(), 1U) << "without a leader, no other node would report it";
 }
 
 TEST_F(ReporterTest, runs_programs_for_news_only) {

@@ -46,7 +46,7 @@ TEST_F(AlertScheduleTest, one_message_when_the_incident_is_over) {
   EXPECT_EQ(due(117, 1000, well), 0);
 }
 
-TEST_F(AlertScheduleTest, a_retry_that_fails_in_a_new_way_is_not_a_new_incident) {
+TEST_F(AlertScheduleTest, a_retry_with_another_error_is_not_a_new_incident) {
   happens(100, Happened::failed, Health::well, "the server ended");
   happens(110, Happened::told, Health::no_redundancy);
   happens(190, Happened::failed, Health::well, "the disk is full");
@@ -74,20 +74,20 @@ TEST_F(AlertScheduleTest, what_people_did_themselves_is_not_told) {
 }
 
 /// A replica may stop without any event, for example if a disk fills up.
-TEST_F(AlertScheduleTest, other_health_is_told_without_an_event_and_again_when_it_is_over) {
+TEST_F(AlertScheduleTest, health_changes_are_reported_even_without_an_event) {
   EXPECT_EQ(due(100, 200, lacking), 110);
   happens(110, Happened::told, Health::no_redundancy);
   EXPECT_EQ(due(111, 500, lacking), 0);
   EXPECT_EQ(due(500, 600, well), 510);
 }
 
-TEST_F(AlertScheduleTest, a_machine_that_was_shut_down_has_five_minutes_to_return) {
+TEST_F(AlertScheduleTest, a_clean_shutdown_is_reported_only_after_five_minutes) {
   happens(100, Happened::shuts_down);
   happens(103, Happened::lost);
   EXPECT_EQ(due(104, 1000, lacking), 404);
 }
 
-TEST_F(AlertScheduleTest, a_short_trouble_while_the_cluster_is_configured_is_not_told) {
+TEST_F(AlertScheduleTest, brief_trouble_is_not_reported) {
   happens(100, Happened::trouble, Health::well, "no fencing");
   happens(101, Happened::trouble_over, Health::well, "no fencing");
   EXPECT_EQ(due(100, 300, well), 0);

@@ -60,7 +60,7 @@ logging {{
                                               nodes));
 }
 
-TEST(Grow, corosyncs_key_is_the_same_on_each_node_and_long_enough) {
+TEST(Grow, corosyncs_key_is_deterministic_and_long_enough) {
   const config::Key one{1}, other{2};
   EXPECT_EQ(corosync_key(one), corosync_key(one));
   EXPECT_NE(corosync_key(one), corosync_key(other));

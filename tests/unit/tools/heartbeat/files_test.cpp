@@ -148,7 +148,7 @@ TEST(Translation, scripts_keep_their_arguments) {
   EXPECT_NE(join(translated("", "a ngnix").faults, "").find("did you mean 'nginx'?"), std::string::npos);
 }
 
-TEST(Translation, an_address_that_follows_the_database_now_is_not_imported_again) {
+TEST(Translation, an_address_that_follows_the_database_is_not_imported_again) {
   HaMachine later = machine();
   later.addresses_of_others = {{"192.0.2.100", "db-vip"}};
   later.databases = {"db"};

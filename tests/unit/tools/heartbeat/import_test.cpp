@@ -15,7 +15,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// Somebody else changes the CIB after each query.
+/// This daemon simulates another client that changes the CIB after each query.
 class BusyDaemon : public FakeDaemon {
  public:
   Result<wire::ipc::Reply> ask(const wire::ipc::Request& request) override {
@@ -61,7 +61,7 @@ TEST_F(ImportTest, merges_again_what_changed_in_the_meantime) {
   EXPECT_NE(daemon_.document.find("value=\"1\""), std::string::npos) << "the others' last change is still there";
 }
 
-TEST_F(ImportTest, gives_up_if_somebody_changes_it_all_the_time) {
+TEST_F(ImportTest, fails_if_the_cib_keeps_changing) {
   daemon_.changes = 1000;
   EXPECT_NE(import_heartbeat(here_, options_), 0);
   EXPECT_EQ(daemon_.document.find("ip-192.0.2.9"), std::string::npos);

@@ -36,7 +36,7 @@ TEST(MysqlForce, founds_a_cluster_whose_other_instances_never_came) {
   EXPECT_TRUE(has(told("e=1 q=0 p=n1 s=-", ""), "n1 has the authoritative data"));
 }
 
-TEST(MysqlForce, is_refused_where_nobody_is_waited_for) {
+TEST(MysqlForce, is_refused_when_no_other_node_is_awaited) {
   EXPECT_TRUE(has(told("e=3 q=1 p=n1 s=-", "e=3 q=1 p=n1 s=-"), "refused: n1"));
 }
 
@@ -50,7 +50,7 @@ TEST(MysqlForce, cannot_replace_a_vote) {
 }
 
 /// After a power failure, and after a crash of the primary's server.
-TEST(MysqlStatus, asks_for_patience_while_a_database_with_all_writes_may_start) {
+TEST(MysqlStatus, advises_waiting_while_a_database_with_authoritative_data_may_start) {
   MysqlView view{.resource = "db", .self = "n1", .record = *mysql::parse_record("e=3 q=1 p=n1 s=n2")};
   view.members = {"n1", "n2"};
   std::string status = mysql_status_text(view);
@@ -78,7 +78,7 @@ TEST(MysqlForce, is_refused_while_the_other_database_runs) {
 }
 
 /// n1 got a new disk.
-TEST(MysqlForce, is_refused_for_a_database_that_the_record_does_not_mean) {
+TEST(MysqlForce, is_refused_for_a_replaced_database_unless_restored) {
   MysqlView view{.resource = "db", .self = "n1", .record = *mysql::parse_record("e=3 q=1 p=n2 s=n1 i=aa j=bb")};
   view.shared = view.own = view.record;
   view.notices["n1"].identity = "cc";

@@ -23,7 +23,7 @@ TEST(Piped, a_program_reads_its_input_and_its_output_comes_back) {
   EXPECT_EQ(ran->code, 3);
 }
 
-TEST(Piped, a_program_that_does_not_read_or_does_not_end_keeps_nobody_waiting) {
+TEST(Piped, a_program_that_ignores_input_or_hangs_does_not_block) {
   EXPECT_TRUE(run_with_input(shell("exit 0"), std::string(1 << 20, 'x'), boot_time() + 10s));
   const Time begin = boot_time();
   const auto ran = run_with_input(shell("sleep 60"), "", begin + 300ms);
@@ -38,7 +38,7 @@ TEST(Piped, a_program_that_is_not_there_is_said_by_name) {
   EXPECT_NE(ran.error().what.find("systole-no-such-program"), std::string::npos);
 }
 
-TEST(Piped, a_secret_is_a_file_to_the_program_that_gets_it) {
+TEST(Piped, a_secret_is_readable_only_by_the_program_inheriting_it) {
   const auto secret = SecretText::of("user=root\n");
   ASSERT_TRUE(secret);
   const auto ran =
@@ -59,7 +59,7 @@ TEST(Piped, what_a_watched_program_said_comes_back_at_its_end) {
   EXPECT_EQ(ran->err, "why\n");
 }
 
-TEST(Piped, the_watcher_sees_the_last_complete_line_and_can_end_the_program_with_all_that_it_started) {
+TEST(Piped, the_watcher_sees_complete_lines_and_can_kill_all_descendants) {
   const Time begin = boot_time();
   const auto ran = run_watched(shell("setsid sleep 1 & echo one; echo two; printf thr; sleep 60"),
                                [](const std::string& line) -> Result<void> {

@@ -39,7 +39,7 @@ std::string cib_with(std::string configuration, const std::string& properties = 
          "<status/></cib>";
 }
 
-TEST(MysqlSetupCib, what_is_written_is_a_valid_configuration_with_and_without_an_address) {
+TEST(MysqlSetupCib, is_valid_with_and_without_an_address) {
   for (const auto& wanted : {std::optional<WantedAddress>(), std::optional(address)}) {
     const auto parsed = cib::parse_configuration(cib_with(setup_xml(names, "n1", wanted, 3307)));
     ASSERT_TRUE(parsed) << parsed.error().what;
@@ -47,7 +47,7 @@ TEST(MysqlSetupCib, what_is_written_is_a_valid_configuration_with_and_without_an
   }
 }
 
-TEST(MysqlSetupCib, what_was_written_is_known_again_and_nothing_of_it_counts_as_taken) {
+TEST(MysqlSetupCib, recognizes_its_own_configuration_without_name_conflicts) {
   const CibFacts facts = read_cib(cib_with(setup_xml(names, "n1", address, 0)), names);
   EXPECT_TRUE(facts.resource);
   EXPECT_EQ(facts.databases, std::vector<std::string>{"n1"});
@@ -81,7 +81,7 @@ TEST(MysqlSetupCib, a_home_is_valid_and_counts_as_our_own_constraint) {
   EXPECT_EQ(read_cib(cib_with(configuration), names).foreign_constraints, std::vector<std::string>{});
 }
 
-TEST(MysqlSetupCib, a_resource_of_that_name_by_somebody_else_is_not_ours) {
+TEST(MysqlSetupCib, a_foreign_resource_with_the_same_name_is_a_conflict) {
   const CibFacts facts =
       read_cib(cib_with(R"(<configuration><resources><primitive class="ocf" id="db" provider="systole" )"
                         R"(type="mysql"/></resources><constraints/></configuration>)"),
@@ -102,14 +102,14 @@ TEST(MysqlSetupCib, fencing_is_expected_unless_the_property_says_no) {
                   .fencing);
 }
 
-TEST(MysqlSetupCib, a_node_that_joins_is_one_change_of_rule_and_number) {
+TEST(MysqlSetupCib, a_join_changes_rule_and_clone_max_together) {
   const std::string xml = joined_xml(names, "n2", 2);
   EXPECT_NE(xml.find(R"(name="clone-max" value="2")"), std::string::npos);
   EXPECT_NE(xml.find(R"(<expression id="db-databases-n2" attribute="#uname" operation="ne" value="n2"/>)"),
             std::string::npos);
 }
 
-TEST(MysqlSetupCib, what_was_made_goes_with_the_constraints_of_others_that_name_it) {
+TEST(MysqlSetupCib, removal_includes_foreign_constraints_that_refer_to_the_database) {
   std::string mine = setup_xml(names, "n1", address, 0);
   const std::string_view end = "</resources><constraints>";
   mine.insert(mine.find(end), R"(<primitive id="reader" class="ocf" provider="systole" type="IPaddr"/>)");
@@ -129,7 +129,7 @@ TEST(MysqlSetupCib, what_was_made_goes_with_the_constraints_of_others_that_name_
   EXPECT_TRUE(left->colocations.empty() && left->orders.empty());
 }
 
-TEST(MysqlSetupCib, a_failure_is_what_has_a_reason_and_a_code_that_is_not_a_state) {
+TEST(MysqlSetupCib, a_failure_needs_a_reason_and_an_error_code) {
   const std::string status =
       R"(<lrm_resource id="db" class="ocf"><lrm_rsc_op id="a" operation="monitor" rc-code="7" exit-reason="no"/>)"
       R"(<lrm_rsc_op id="b" operation="start" rc-code="5" exit-reason="no &quot;user&quot;"/></lrm_resource>)"
@@ -138,7 +138,7 @@ TEST(MysqlSetupCib, a_failure_is_what_has_a_reason_and_a_code_that_is_not_a_stat
   EXPECT_EQ(failures_of(status, names), std::vector({SetupFailure{"start", "no \"user\"", true}}));
 }
 
-TEST(MysqlSetupCib, names_and_addresses_are_taken_only_as_they_can_be_written_everywhere) {
+TEST(MysqlSetupCib, names_and_addresses_are_validated) {
   for (const char* const good : {"db", "a", "shop-1.db_x"}) EXPECT_TRUE(is_database_name(good)) << good;
   for (const char* const bad : {"", "1db", "a b", "a'b", "../x", "ä", "a\"", "a:0"})
     EXPECT_FALSE(is_database_name(bad)) << bad;
@@ -196,7 +196,7 @@ TEST(MysqlDropIn, is_known_again_with_what_started_the_server_before) {
   EXPECT_EQ(services_noted(text), (std::vector<std::string>{"script mariadb active enabled", "x"}));
 }
 
-TEST(MysqlDropIn, sorts_behind_the_files_of_either_distribution_and_keeps_its_name) {
+TEST(MysqlDropIn, sorts_after_the_distributions_files_and_keeps_its_name) {
   EXPECT_EQ(drop_in_name({"50-server.cnf", "60-galera.cnf", "README"}), "90-systole.cnf");
   EXPECT_EQ(drop_in_name({"client.cnf", "mariadb-server.cnf"}), "zz-systole.cnf");
   EXPECT_EQ(drop_in_name({"90-systole.cnf", "mariadb-server.cnf"}), "90-systole.cnf");
@@ -264,7 +264,7 @@ TEST(MysqlDropIn, goes_where_the_server_reads_last) {
   EXPECT_EQ(last_included_folder("#!includedir /etc/my.cnf.d\n[mysqld]\n"), "");
 }
 
-TEST(OwnService, a_unit_under_two_names_is_one_and_what_is_not_installed_is_none) {
+TEST(OwnService, unit_aliases_are_merged_and_missing_units_are_skipped) {
   const auto units = parse_units(
       "Id=mariadb.service\nLoadState=loaded\nActiveState=active\nUnitFileState=enabled\n\n"
       "Id=mariadb.service\nLoadState=loaded\nActiveState=active\nUnitFileState=enabled\n\n"
@@ -280,7 +280,7 @@ TEST(OwnService, a_unit_that_is_starting_counts_as_active) {
   EXPECT_FALSE(parse_units("Id=a\nLoadState=loaded\nActiveState=failed\n").at(0).active);
 }
 
-TEST(OwnService, a_line_of_text_gives_the_same_again) {
+TEST(OwnService, survives_a_round_trip_through_text) {
   for (const OwnService& each :
        {OwnService{Kind::unit, "mysql.service", true, false}, OwnService{Kind::script, "mariadb", false, true}})
     EXPECT_EQ(parse_service(to_text(each)), each);
@@ -297,7 +297,7 @@ TEST(MysqlDataDir, is_fresh_only_with_the_folders_of_packages_in_it) {
   EXPECT_EQ(state_of({}, {"ibdata1"}), State::strange);
 }
 
-TEST(MysqlDataDir, a_copy_that_is_not_whole_is_never_taken_for_anything_else) {
+TEST(MysqlDataDir, an_incomplete_copy_always_counts_as_unfinished) {
   EXPECT_EQ(state_of({"mysql", "shop"}, {"systole_unfinished"}), State::unfinished);
   EXPECT_EQ(state_of({"mysql", "shop"}, {"systole_unfinished", "systole_seeded"}), State::unfinished);
   EXPECT_EQ(state_of({"mysql", "shop"}, {"systole_seeded"}), State::seeded);
@@ -313,7 +313,7 @@ TEST(MysqlCompare, names_the_settings_that_clients_would_notice) {
   EXPECT_TRUE(each_has_facts(differences(here, there, "n1"), {{"max_connections", "200 on n1", "151"}}));
 }
 
-TEST(MysqlSeed, takes_the_position_only_from_a_dump_that_came_to_its_end) {
+TEST(MysqlSeed, takes_the_position_only_from_a_complete_dump) {
   const std::string end =
       "INSERT …\n-- SET GLOBAL gtid_slave_pos='0-5-6,1-2-3';\n/*!40103 … */;\n\n-- Dump completed on X\n";
   EXPECT_EQ(mysql::position_in_dump(end), "0-5-6,1-2-3");
@@ -330,7 +330,7 @@ TEST(MysqlClient, a_password_of_any_characters_comes_through_the_option_file) {
             "[client]\nprotocol=tcp\nhost=\"h\"\nport=3307\nplugin-dir=/nonexistent\nuser=\"root\"\n");
 }
 
-TEST(MysqlClient, a_literal_cannot_be_left_by_what_stands_in_it) {
+TEST(MysqlClient, a_literal_escapes_quotes_and_backslashes) {
   EXPECT_EQ(sql_literal("a'b\\"), "'a''b\\\\'");
 }
 
@@ -367,7 +367,7 @@ TEST(Undo, goes_backwards_and_says_what_it_could_not_take_back) {
   EXPECT_TRUE(undo.all());
 }
 
-TEST(Undo, leaves_the_rest_where_one_step_decides_and_fails) {
+TEST(Undo, stops_when_a_critical_step_fails) {
   std::string said;
   bool touched = false;
   Undo undo([&](std::string_view text) { said += text; });

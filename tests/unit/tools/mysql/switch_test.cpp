@@ -33,7 +33,7 @@ TEST(MysqlSwitch, goes_to_the_replica_that_is_in_sync) {
   EXPECT_EQ(refusal_of(healthy(), "n2"), "to n2");
 }
 
-TEST(MysqlSwitch, to_where_the_primary_is_already_is_nothing_to_refuse) {
+TEST(MysqlSwitch, to_the_current_primary_is_not_refused) {
   EXPECT_EQ(refusal_of(healthy(), "n1"), "to n1");
 }
 
@@ -59,7 +59,7 @@ TEST(MysqlSwitch, is_refused_while_the_pair_is_not_healthy) {
   EXPECT_TRUE(has_facts(refusal_of(down), {"n1", "primary"}));
 }
 
-TEST(MysqlSwitch, waits_a_moment_for_what_speaks_against_it_to_be_over) {
+TEST(MysqlSwitch, waits_briefly_for_obstacles_to_clear) {
   MysqlView starting = healthy();
   starting.notices.erase("n1");
   MysqlOptions options;
@@ -70,7 +70,7 @@ TEST(MysqlSwitch, waits_a_moment_for_what_speaks_against_it_to_be_over) {
   EXPECT_TRUE(has_facts(here.out, {"n1", "already"}));
 }
 
-TEST(MysqlSwitch, is_done_when_any_replica_is_in_sync_with_the_target) {
+TEST(MysqlSwitch, is_done_when_the_target_has_any_replica_in_sync) {
   MysqlView view = healthy();
   EXPECT_FALSE(is_switched(view, "n2"));
   EXPECT_TRUE(is_switched(view, "n1"));
@@ -89,7 +89,7 @@ TEST(MysqlSwitch, is_refused_without_the_clusters_record) {
   EXPECT_EQ(switch_target(none, "").error().code, Errc::not_found);
 }
 
-TEST(MysqlStatus, of_a_node_that_is_cut_off_claims_nothing_of_the_others) {
+TEST(MysqlStatus, of_an_isolated_node_claims_nothing_about_other_nodes) {
   test::FakeDaemon daemon;
   ToolContext here;
   here.daemon = &daemon;

@@ -116,7 +116,7 @@ TEST_F(CrmSimulate, says_why) {
   EXPECT_TRUE(says("Reasons:\n  * a: runs on n1: score 0 (no preference); n2 has 0 (no preference)")) << here_.out;
 }
 
-TEST_F(CrmSimulate, writes_what_was_imagined_and_what_came_of_it) {
+TEST_F(CrmSimulate, writes_the_simulated_input_and_its_results) {
   ASSERT_EQ(run({"-S", "-x", file("a.xml", cib(monitored("a"), started("a"))), "-i", "a_monitor_10000@n1=7", "-I",
                  path("in.xml"), "-O", path("out.xml"), "-G", path("graph.xml"), "-D", path("graph.dot")}),
             0)
@@ -150,7 +150,7 @@ TEST_F(CrmSimulate, shows_attributes_and_fail_counts) {
       << here_.out;
 }
 
-TEST_F(CrmSimulate, says_what_is_wrong_and_ends_with_a_code_for_it) {
+TEST_F(CrmSimulate, exits_with_a_specific_code_for_each_error) {
   const std::string source = file("a.xml", cib(primitive("a")));
   EXPECT_EQ(run({"-x", path("missing")}), exit_code::no_such);
   EXPECT_EQ(run({"-x", file("b.xml", "<cib>")}), exit_code::data) << here_.err;
@@ -163,7 +163,7 @@ TEST_F(CrmSimulate, says_what_is_wrong_and_ends_with_a_code_for_it) {
   EXPECT_EQ(run({"--help"}), 0);
 }
 
-TEST_F(CrmSimulate, reads_what_the_leader_kept_of_a_decision_as_the_leader_took_it) {
+TEST_F(CrmSimulate, replays_a_saved_decision_as_the_leader_made_it) {
   // n2 is lost. Pacemaker would fence it first; crmd knows from its lease that nothing runs there.
   std::string text = cib(primitive("a"), started("a"));
   const std::string lost = R"(uname="n2" in_ccm="false" crmd="offline" join="down" expected="member")";
@@ -199,7 +199,7 @@ class WhatIf : public CrmSimulate {
   }
 };
 
-TEST_F(WhatIf, a_node_that_dies_leaves_its_resources_to_the_other_one) {
+TEST_F(WhatIf, a_dead_nodes_resources_move_to_the_other_node) {
   ASSERT_EQ(simulate(file("a.xml", cib(monitored("a"), started("a"))), {{Step::What::node_dies, "n1"}}), 0)
       << here_.err << here_.out;
   EXPECT_TRUE(says("1. node n1 dies:\n  * start a on n2")) << here_.out;
@@ -236,7 +236,7 @@ TEST_F(WhatIf, several_things_happen_one_after_the_other) {
   EXPECT_TRUE(says("5. 10min pass:\n  no actions")) << here_.out;
 }
 
-TEST_F(WhatIf, a_failure_that_nobody_would_notice_is_said_so) {
+TEST_F(WhatIf, reports_that_an_unmonitored_failure_would_go_unnoticed) {
   ASSERT_EQ(simulate(file("a.xml", cib(primitive("a"), started("a"))), {{Step::What::resource_fails, "a"}}), 0);
   EXPECT_TRUE(says("would not notice")) << here_.out;
 }

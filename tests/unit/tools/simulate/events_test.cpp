@@ -14,7 +14,7 @@ namespace {
 
 using test::cib, test::monitored, test::primitive, test::started, test::status_of, test::world_of;
 
-TEST(ImaginedResult, is_read_from_the_right_so_that_names_may_have_underscores) {
+TEST(ImaginedResult, allows_underscores_in_names) {
   const auto read = parse_imagined_result("my_db:0_monitor_10000@n_1.example.com=7");
   ASSERT_TRUE(read) << read.error().what;
   EXPECT_EQ(read->resource.value, "my_db:0");
@@ -24,7 +24,7 @@ TEST(ImaginedResult, is_read_from_the_right_so_that_names_may_have_underscores) 
   EXPECT_EQ(read->rc, 7);
 }
 
-TEST(ImaginedResult, that_is_none_is_refused_with_the_part_that_is_wrong) {
+TEST(ImaginedResult, that_is_invalid_is_refused_with_an_example) {
   for (const char* text :
        {"", "@", "a@n1=1", "a_start@n1=1", "_start_0@n1=1", "a__0@n1=1", "a_start_x@n1=1", "a_start_-1@n1=1",
         "a_start_0@n1", "a_start_0@=1", "a_start_0@n1=", "a_start_0@n1=256", "a_start_0=1@n1"}) {
@@ -48,7 +48,7 @@ TEST(Events, a_failed_monitor_counts_and_its_resource_is_recovered) {
   EXPECT_EQ(show_changes(scheduler::schedule_in_full(world.view()).snapshot), "  * Recover    a       (    n1 )\n");
 }
 
-TEST(Events, a_node_that_left_runs_nothing_and_one_that_failed_is_gone) {
+TEST(Events, nodes_can_leave_return_and_fail) {
   World left = world_of(cib(primitive("a"), started("a")));
   Events down;
   down.down = {NodeName{"n1"}};
@@ -66,7 +66,7 @@ TEST(Events, a_node_that_left_runs_nothing_and_one_that_failed_is_gone) {
   EXPECT_EQ(show_changes(scheduler::schedule_in_full(failed.view()).snapshot), "  * Start      a       (    n2 )\n");
 }
 
-TEST(Events, a_name_that_nothing_bears_is_refused) {
+TEST(Events, unknown_nodes_and_resources_are_refused) {
   World world = world_of(cib(primitive("a")));
   Events nowhere;
   nowhere.down = {NodeName{"n9"}};
@@ -112,7 +112,7 @@ TEST(DateTime, is_read_as_iso_8601_writes_it) {
   EXPECT_EQ(utc_text(1'796'073'285), "2026-11-30 21:14:45Z");
 }
 
-TEST(DateTime, that_is_none_is_refused) {
+TEST(DateTime, that_is_invalid_is_refused) {
   for (const char* text : {"", "now", "2026", "2026-13-01", "2026-02-30", "2025-366", "2026-000", "2026-11-30T25:00",
                            "2026-11-30T12:60", "2026-11-30T1", "2026-11-30 12:30X"})
     EXPECT_FALSE(parse_date_time(text)) << text;

@@ -49,7 +49,7 @@ TEST(Simulate, says_in_one_word_what_becomes_of_a_resource) {
             "  * Stop       a       (    n1 )  due to node availability\n");
 }
 
-TEST(Simulate, plays_what_would_be_done_and_shows_what_comes_of_it) {
+TEST(Simulate, plays_the_transition_and_shows_the_result) {
   World world = world_of(cib(primitive("a")));
   const auto lines = world.play(schedule(world.view()));
   EXPECT_EQ(join(lines, "\n"),
@@ -71,7 +71,7 @@ TEST(Simulate, says_what_is_wrong_with_its_input) {
   EXPECT_FALSE(World::of("", 0));
 }
 
-TEST(Simulate, draws_what_is_to_be_done_and_in_red_what_cannot_be) {
+TEST(Simulate, draws_the_graph_with_blocked_actions_in_red) {
   scheduler::PlanSnapshot snapshot;
   snapshot.points = {
       {.name = "a_start_0 n1"}, {.name = "g_running_0", .pseudo = true}, {.name = "b_start_0 n1", .done = false}};

@@ -17,7 +17,7 @@ tools::Situation with_round_trip(std::int64_t us) {
   return now;
 }
 
-TEST(History, keeps_the_highest_value_of_each_quarter_of_an_hour_for_seven_days) {
+TEST(History, keeps_each_15_minute_maximum_for_seven_days) {
   History history;
   const int quarters = 8 * 24 * 4;
   for (int i = 0; i < quarters; ++i)

@@ -82,7 +82,7 @@ TEST_F(SiteTest, refuses_requests_that_another_page_could_send) {
   EXPECT_EQ(status(token, "POST", "/api/state"), 405U);
 }
 
-TEST_F(SiteTest, gives_each_login_a_new_token_and_ends_the_old_session) {
+TEST_F(SiteTest, a_new_login_replaces_the_old_session) {
   const std::string token = log_in();
   const Response again = ask({.method = "POST", .path = "/api/login", .body = "{}", .token = token, .of_page = true});
   EXPECT_EQ(again.cookie.find(token), std::string::npos);

@@ -26,7 +26,7 @@ TEST_F(DummyAgent, runs_while_its_state_file_is_there) {
   EXPECT_EQ(run("monitor", recurring), OcfCode::not_running);
 }
 
-TEST_F(DummyAgent, of_a_globally_unique_clone_has_a_state_of_its_own) {
+TEST_F(DummyAgent, has_separate_state_per_globally_unique_instance) {
   EXPECT_EQ(run("start", {{"OCF_RESKEY_CRM_meta_globally_unique", "true"}}), OcfCode::ok);
   EXPECT_TRUE(std::filesystem::exists(folder_ + "/state/Dummy-r:0.state"));
   EXPECT_EQ(run("monitor"), OcfCode::not_running);
@@ -47,7 +47,7 @@ TEST_F(DummyAgent, fails_at_the_check_levels_that_order_it) {
   EXPECT_LT(failed, 120);
 }
 
-TEST_F(DummyAgent, fails_to_start_on_the_node_that_is_named_but_runs_there) {
+TEST_F(DummyAgent, fails_to_start_on_the_named_node_but_runs_anyway) {
   std::array<char, 256> host{};
   ::gethostname(host.data(), host.size() - 1);
   EXPECT_EQ(run("start", {{"OCF_RESKEY_fail_start_on", host.data()}}), OcfCode::error);

@@ -40,7 +40,7 @@ TEST(ClientList, comes_back_from_its_text) {
   EXPECT_EQ(parse_clients(to_text(six, 1000).text, IpFamily::v6), six);
 }
 
-TEST(ClientList, leaves_out_and_counts_who_finds_no_room) {
+TEST(ClientList, omits_and_counts_clients_that_do_not_fit) {
   for (std::size_t room = 0; room < 60; ++room) {
     const ClientList list = to_text(three, room);
     EXPECT_LE(list.text.size(), room);
@@ -48,7 +48,7 @@ TEST(ClientList, leaves_out_and_counts_who_finds_no_room) {
   }
 }
 
-TEST(ClientList, what_is_not_understood_or_of_the_other_family_is_skipped) {
+TEST(ClientList, skips_invalid_entries_and_the_other_address_family) {
   for (const char* const text :
        {"", " ", "=", "3306", "3306=", "3306=10.0.0.7", "0=10.0.0.7:5", "70000=10.0.0.7:5", "x=10.0.0.7:5",
         "3306=10.0.0.7:0", "3306=10.0.0.7:65536", "3306=[]:5", "3306=[fd00::1]:7", "3306=10.0.0:5", "3306=224.0.0.1:5",
@@ -88,7 +88,7 @@ TEST(Tickle, is_a_bare_ACK_from_the_address_to_the_client) {
   EXPECT_EQ(tcp_sum(packet, 12), 0);
 }
 
-TEST(Tickle, of_IPv6_has_a_head_of_its_own_and_the_same_segment) {
+TEST(Tickle, over_IPv6_has_a_valid_header_and_checksum) {
   const Packet packet = tickle(address6, client(3306, "fd00::1", 7));
   ASSERT_EQ(packet.size(), 60U);
   EXPECT_EQ(packet[0], 0x60);
@@ -99,7 +99,7 @@ TEST(Tickle, of_IPv6_has_a_head_of_its_own_and_the_same_segment) {
   EXPECT_EQ(tcp_sum(packet, 8), 0);
 }
 
-TEST(CopyPlan, copies_what_is_new_and_now_and_then_what_is_not) {
+TEST(CopyPlan, copies_changes_immediately_and_unchanged_lists_periodically) {
   const Time begin = Time{} + 100s;
   CopyPlan plan;
   EXPECT_TRUE(plan.due(begin, ""));  // a previous owner may have left its list

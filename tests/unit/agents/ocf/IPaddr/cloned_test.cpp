@@ -101,7 +101,7 @@ TEST(ClonedAddress, is_refused_where_it_cannot_work) {
   }
 }
 
-TEST(ClonedAddress, is_not_meant_by_other_clones_and_resources) {
+TEST(ClonedAddress, is_not_used_for_other_clones_or_plain_resources) {
   EXPECT_FALSE(clone_with({{"OCF_RESKEY_unique_clone_address", "true"}})->cloned);
   EXPECT_EQ(clone_with({{"OCF_RESKEY_unique_clone_address", "true"}})->ip, ip("10.0.0.10"));
   EXPECT_FALSE(
@@ -168,7 +168,7 @@ TEST(ShareListing, lacks_what_was_deleted_and_what_other_parameters_made) {
                                     {{"03:56:0a:00:00:09", "10.0.0.9", "eth0"}}));
 }
 
-TEST(ShareListing, of_the_interface_names_those_that_were_told_to_hear) {
+TEST(ShareListing, names_the_interfaces_that_joined_the_multicast_address) {
   const std::string text =
       "2    eth0            1     0     333300000001\n2    eth0            1     1     03560a000009\n"
       "3    eth1            1     0     03560a000009\n4    eth2            2     1     03560a000008\n";
@@ -182,7 +182,7 @@ OcfCode judged(int instance, bool address, const ShareSeen& seen) {
   return judge_share(options_of(instance), machine(address), address ? Verdict{} : not_here, seen).code;
 }
 
-TEST(ClonedMonitor, finds_an_instance_running_with_address_rules_and_ears) {
+TEST(ClonedMonitor, reports_a_complete_instance_as_running) {
   EXPECT_EQ(judged(0, true, made(shares({0}))), OcfCode::ok);
   EXPECT_EQ(judged(2, true, made(shares({0, 2}))), OcfCode::ok);
 }
@@ -207,7 +207,7 @@ TEST(ClonedMonitor, takes_half_of_an_instance_for_a_failure) {
   EXPECT_NE(verdict.why.find("03:56:0a:00:00:09"), std::string::npos);
 }
 
-TEST(ClonedMonitor, wants_a_stop_where_the_link_of_a_running_instance_is_down) {
+TEST(ClonedMonitor, fails_a_running_instance_whose_link_is_down) {
   const Verdict dead{OcfCode::not_running, "10.0.0.9 is on 'eth0', but that link is down"};
   EXPECT_EQ(judge_share(options_of(0), machine(true), dead, made(shares({0}))).code, OcfCode::error);
   EXPECT_EQ(judge_share(options_of(1), machine(true), dead, made(shares({0}))), dead);

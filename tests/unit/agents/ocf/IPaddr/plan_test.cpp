@@ -182,7 +182,7 @@ TEST(IPaddrPlace, computes_broadcast_as_told) {
   EXPECT_EQ(place(options, machine())->address.broadcast, ip("10.0.0.77"));
 }
 
-TEST(IPaddrPlace, stays_with_the_address_where_it_is_when_no_interface_is_named) {
+TEST(IPaddrPlace, defaults_to_the_interface_that_already_has_the_address) {
   Facts facts = machine();
   facts.addresses.push_back(entry(3, "10.0.0.9", 32, "eth1"));
   EXPECT_EQ(place(asks("10.0.0.9"), facts)->nic.name, "eth1");

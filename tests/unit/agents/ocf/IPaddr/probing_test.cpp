@@ -32,7 +32,7 @@ Checked check(const std::vector<Claim>& after_each_probe) {
   }
 }
 
-TEST(CheckBeforeStart, takes_a_quarter_of_a_second_if_no_other_machine_is_heard) {
+TEST(CheckBeforeStart, takes_250_ms_if_no_other_machine_answers) {
   const Checked alone = check({});
   EXPECT_EQ(alone.owner, std::nullopt);
   EXPECT_EQ(alone.took, 250ms);

@@ -69,7 +69,7 @@ TEST(Resident, makes_the_later_announcements_and_asks_three_times) {
   EXPECT_EQ(life.state().announced, 3);
 }
 
-TEST(Resident, asks_nothing_where_it_is_not_to) {
+TEST(Resident, sends_no_probes_when_conflict_check_is_off) {
   Life life(ConflictCheck::off);
   life.pass(10s);
   life.tell({.heard = Claim{stranger, false}});
@@ -118,13 +118,13 @@ TEST(Resident, does_not_fight_against_a_rival_that_answers) {
   EXPECT_EQ(life.announced.size(), 1U) << "neighbours may know the other machine";
 }
 
-TEST(Resident, takes_a_question_of_another_for_no_claim) {
+TEST(Resident, does_not_treat_a_probe_as_a_claim) {
   Life life;
   life.tell({.heard = Claim{stranger, true}});
   EXPECT_EQ(life.state().conflict, std::nullopt);
 }
 
-TEST(Resident, reports_a_fault_once_and_announces_again_when_it_is_over) {
+TEST(Resident, reports_a_fault_once_and_announces_again_after_recovery) {
   Life life;
   life.pass(10s);
   life.announced.clear();

@@ -108,7 +108,7 @@ TEST(Arp, reply_form_carries_the_senders_hardware_address_as_target) {
   EXPECT_EQ(gratuitous_arp_to(other_mac, mac, ip4), expected);
 }
 
-TEST(Arp, probe_teaches_nobody_anything) {
+TEST(Arp, probe_has_no_sender_address) {
   const Frame frame = arp_probe(mac, ip4);
   EXPECT_TRUE(std::all_of(frame.begin() + 28, frame.begin() + 38, [](auto byte) { return byte == 0; }));
   EXPECT_EQ(claim_in(frame, ip4, {}), (Claim{mac, true}));
@@ -211,7 +211,7 @@ TEST(Netlink, reads_only_routes_of_a_link_in_the_main_table) {
   EXPECT_EQ(parse_route(route_message(RT_TABLE_LOCAL, false)), std::nullopt);
 }
 
-TEST(Netlink, knows_neighbours_that_somebody_answered_for) {
+TEST(Netlink, reads_only_resolved_neighbours) {
   EXPECT_EQ(parse_neighbour(neighbour_message(NUD_STALE)), (Neighbour{.index = 7, .ip = ip4, .mac = mac}));
   EXPECT_EQ(parse_neighbour(neighbour_message(NUD_FAILED)), std::nullopt);
   EXPECT_EQ(parse_neighbour(neighbour_message(NUD_INCOMPLETE)), std::nullopt);
@@ -250,7 +250,7 @@ TEST(Netlink, survives_rubbish) {
   }
 }
 
-TEST(MacText, makes_a_round_trip_and_refuses_what_is_none) {
+TEST(MacText, survives_a_round_trip_and_refuses_invalid_text) {
   EXPECT_EQ(to_text(*parse_mac("02:00:00:aa:bb:cc")), "02:00:00:aa:bb:cc");
   for (const char* const text : {"", "02:00:00:aa:bb", "02:00:00:aa:bb:cg", "02.00.00.aa.bb.cc", "2:0:0:aa:bb:cc:dd"})
     EXPECT_EQ(parse_mac(text), std::nullopt) << text;

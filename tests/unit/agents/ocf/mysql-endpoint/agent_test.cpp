@@ -25,7 +25,7 @@ TEST(EndpointAgent, the_table_gives_the_meta_data_that_is_written_down) {
   systole::tests::expect_golden("tests/golden/meta-data/mysql-endpoint.xml", meta_data(about_mysql_endpoint()));
 }
 
-TEST(EndpointAgent, a_place_that_is_none_is_wrong_on_every_node) {
+TEST(EndpointAgent, invalid_parameters_are_a_configuration_error) {
   for (const char* const listen : {"9200", "n1:http", "*:0", "*:70000", "*:9200 x", ":"})
     EXPECT_EQ(validate("start", {{"OCF_RESKEY_listen", listen}}), OcfCode::not_configured) << listen;
   for (const char* const patience : {"10ms", "2m"})
@@ -33,7 +33,7 @@ TEST(EndpointAgent, a_place_that_is_none_is_wrong_on_every_node) {
   EXPECT_EQ(validate("start", {{"OCF_RESKEY_key", "/k.pem"}}), OcfCode::not_configured);
 }
 
-TEST(EndpointAgent, a_machine_without_the_program_is_told_at_start_and_hinders_no_monitor) {
+TEST(EndpointAgent, a_missing_program_fails_validation_for_start_but_not_monitor) {
   const Environment env{{"PATH", "/nowhere"}};
   EXPECT_EQ(validate("start", env), OcfCode::not_installed);
   EXPECT_EQ(validate("monitor", env), OcfCode::ok);
@@ -58,7 +58,7 @@ Place listen_somewhere(Fd& socket) {
   return {"127.0.0.1", std::to_string(ntohs(at.sin_port))};
 }
 
-TEST(EndpointAgent, who_listens_and_says_nothing_does_not_keep_the_monitor_waiting) {
+TEST(EndpointAgent, a_silent_listener_makes_the_request_time_out) {
   Fd socket;
   const Place place = listen_somewhere(socket);
   const Time begin = boot_time();
@@ -68,7 +68,7 @@ TEST(EndpointAgent, who_listens_and_says_nothing_does_not_keep_the_monitor_waiti
   EXPECT_LT(boot_time() - begin, 2s);
 }
 
-TEST(EndpointAgent, where_nobody_listens_nobody_answers) {
+TEST(EndpointAgent, a_closed_port_gives_a_connection_error) {
   Fd socket;
   const Place place = listen_somewhere(socket);
   socket.reset();

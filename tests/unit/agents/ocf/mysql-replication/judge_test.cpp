@@ -93,7 +93,7 @@ void check(const std::vector<Case>& cases, const Settings& with, const Memory& m
   }
 }
 
-TEST(Judge, knows_who_it_is) {
+TEST(Judge, recognizes_the_servers_role) {
   using enum Condition;
   check({{"a good replica", replica(), replicating, OcfCode::ok, ReaderVerdict::read, 100, Repair::none},
          {"a primary",
@@ -108,7 +108,7 @@ TEST(Judge, knows_who_it_is) {
           ReaderVerdict::read, 1000, Repair::none},
          {"a replica that is writable", changed(replica(), [](Facts& f) { f.read_only = false; }), writable_replica,
           OcfCode::degraded, ReaderVerdict::read, 100, Repair::none},
-         {"read-only, and follows nobody", changed(replica(), [](Facts& f) { f.channel.reset(); }), unconfigured,
+         {"read-only, and follows no primary", changed(replica(), [](Facts& f) { f.channel.reset(); }), unconfigured,
           OcfCode::degraded, ReaderVerdict::leave, 10, Repair::none},
          {"a primary whose disk is full",
           changed(replica(),
@@ -121,7 +121,7 @@ TEST(Judge, knows_who_it_is) {
         settings());
 }
 
-TEST(Judge, of_two_servers_that_take_writes_calls_only_the_former_primary_writable) {
+TEST(Judge, of_two_writable_servers_accepts_only_the_former_primary) {
   const Facts facts = changed(broken(0, IoThread::stopped), [](Facts& f) { f.read_only = false; });
   Memory memory;
   memory.other_writes = true;
@@ -144,7 +144,7 @@ TEST(Judge, calls_only_a_server_writable_that_said_so) {
             std::optional(false));
 }
 
-TEST(Judge, takes_trouble_with_the_connection_for_no_fault_of_the_replica) {
+TEST(Judge, does_not_blame_the_replica_for_connection_errors) {
   using enum Condition;
   const auto connecting = IoThread::connecting;
   check(
@@ -158,12 +158,12 @@ TEST(Judge, takes_trouble_with_the_connection_for_no_fault_of_the_replica) {
         Repair::account},
        {"same server_id", stopped(1593, "have equal MySQL server ids"), disconnected, OcfCode::ok, ReaderVerdict::read,
         100, Repair::start_receiver},
-       {"an error nobody knows", stopped(4999, "t"), disconnected, OcfCode::ok, ReaderVerdict::read, 100,
+       {"an unknown error", stopped(4999, "t"), disconnected, OcfCode::ok, ReaderVerdict::read, 100,
         Repair::start_receiver}},
       settings());
 }
 
-TEST(Judge, keeps_data_in_doubt_from_readers_and_promotion_and_touches_nothing) {
+TEST(Judge, quarantines_doubtful_data_without_repairing_it) {
   using enum Condition;
   const auto row = [](const char* name, Facts facts, Condition condition = quarantined) {
     return Case{name, std::move(facts), condition, OcfCode::degraded, ReaderVerdict::leave, score_never, Repair::none};
@@ -171,7 +171,7 @@ TEST(Judge, keeps_data_in_doubt_from_readers_and_promotion_and_touches_nothing) 
   Settings with = settings();
   with.compare_rows = false;
   check({row("duplicate row", broken(1062)), row("missing row", broken(1032)), row("out of order", broken(1950)),
-         row("missing table", broken(1146)), row("an error nobody knows", broken(4999)),
+         row("missing table", broken(1146)), row("an unknown error", broken(4999)),
          row("both stopped", broken(1062, IoThread::stopped)),
          row("diverged", stopped(1236, "not in the master's binlog")),
          row("purged", stopped(1236, "have been purged"), outdated)},
@@ -181,7 +181,7 @@ TEST(Judge, keeps_data_in_doubt_from_readers_and_promotion_and_touches_nothing) 
   check({row("a transaction that the primary never had", replica())}, settings(), errant);
 }
 
-TEST(Judge, has_rows_compared_that_may_be_the_same_and_keeps_them_in_doubt_meanwhile) {
+TEST(Judge, compares_possibly_identical_rows_and_quarantines_them_meanwhile) {
   using enum Condition;
   const auto row = [](const char* name, Facts facts, Repair repair) {
     return Case{name, std::move(facts), quarantined, OcfCode::degraded, ReaderVerdict::leave, score_never, repair};
@@ -209,7 +209,7 @@ TEST(Judge, starts_what_stands_still_in_the_order_that_loses_nothing) {
         Repair::start_both},
        {"no room", broken(1114), standing, OcfCode::degraded, ReaderVerdict::read, 5, Repair::start_applier},
        {"a damaged relay log", broken(1594), standing, OcfCode::degraded, ReaderVerdict::read, 5, Repair::fetch_again},
-       {"somebody died while the relay log was applied from its files",
+       {"applying the relay log from its files was interrupted",
         changed(broken(0, IoThread::stopped), [](Facts& f) { f.channel->drain_interrupted = true; }), standing,
         OcfCode::ok, ReaderVerdict::read, 5, Repair::start_both},
        {"the relay log is still being applied from its files",
@@ -299,7 +299,7 @@ TEST(Judge, measures_lag_by_the_heartbeat_in_the_primarys_clock) {
   EXPECT_EQ(lag_of(facts, memory, true, judged_at), 63'000);
 }
 
-TEST(Judge, without_a_heartbeat_goes_by_the_server_and_then_by_the_time_since_it_knew) {
+TEST(Judge, without_a_heartbeat_uses_server_lag_then_elapsed_time) {
   Facts facts = replica();
   facts.channel->behind_s = 7;
   EXPECT_EQ(lag_of(facts, {}, false, judged_at), 7000);
@@ -308,7 +308,7 @@ TEST(Judge, without_a_heartbeat_goes_by_the_server_and_then_by_the_time_since_it
   EXPECT_EQ(judge(stopped(2003, ""), {}, settings(), false, judged_at).verdict.readers, ReaderVerdict::leave);
 }
 
-TEST(Judge, of_a_sawtooth_around_the_bound_changes_its_mind_at_most_once_in_the_dwell) {
+TEST(Judge, changes_at_most_once_per_dwell_when_lag_oscillates) {
   Memory memory;
   std::vector<std::int64_t> changes;
   for (std::int64_t at = 0; at < 300'000; at += 200) {
@@ -353,7 +353,7 @@ TEST(Judge, of_a_delayed_replica_counts_from_its_delay_on) {
   EXPECT_EQ(judge(facts, {}, with, false, judged_at).verdict.readers, ReaderVerdict::late);
 }
 
-TEST(Judge, that_sees_nothing_waits_and_then_asks_whether_others_stay) {
+TEST(Judge, keeps_its_verdict_briefly_when_the_login_is_refused) {
   const Facts facts{.contact = Contact::refused, .silence = "words"};
   const Judgement first = judge(facts, fresh(), settings(), false, judged_at);
   EXPECT_EQ(first.verdict.readers, ReaderVerdict::as_it_was);
@@ -364,7 +364,7 @@ TEST(Judge, that_sees_nothing_waits_and_then_asks_whether_others_stay) {
   EXPECT_EQ(judge(replica(), first.memory, settings(), false, judged_at + 10'000).memory.blind_since_ms, -1);
 }
 
-TEST(Judge, of_a_status_that_does_not_come_goes_by_age) {
+TEST(Judge, without_a_status_uses_the_age_of_the_last_one) {
   Facts facts = replica();
   facts.status_known = false;
   facts.channel.reset();
@@ -396,7 +396,7 @@ TEST(Judge, knows_the_types_of_clusters) {
   EXPECT_EQ(synced.writable, std::optional(true));
 }
 
-TEST(Judge, says_what_a_fault_is_worth_as_it_was_told) {
+TEST(Judge, returns_the_configured_fault_code) {
   Settings with = settings();
   for (const OcfCode code : {OcfCode::ok, OcfCode::degraded, OcfCode::error}) {
     with.fault_code = code;
@@ -406,7 +406,7 @@ TEST(Judge, says_what_a_fault_is_worth_as_it_was_told) {
   }
 }
 
-TEST(Judge, suspects_another_replica_with_the_same_server_id_when_the_connection_flips) {
+TEST(Judge, suspects_a_duplicate_server_id_when_the_connection_flaps) {
   Memory memory = fresh();
   std::string reason;
   for (int i = 0; i < 5; ++i) {
@@ -421,7 +421,7 @@ TEST(Judge, suspects_another_replica_with_the_same_server_id_when_the_connection
   EXPECT_EQ(memory.flips, 0);
 }
 
-TEST(Judge, tells_of_a_replica_that_does_not_acknowledge_only_where_it_should) {
+TEST(Judge, penalizes_missing_acknowledgements_only_where_semi_sync_is_expected) {
   Facts facts = replica();
   facts.acknowledges = false;
   EXPECT_EQ(judge(facts, {}, settings(), false, judged_at).verdict.score.points, score_replica);

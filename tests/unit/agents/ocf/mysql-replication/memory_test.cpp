@@ -25,13 +25,13 @@ TEST(Memory, is_the_same_after_its_way_through_a_file) {
   EXPECT_EQ(parse_memory(to_text(memory), remembered_at).reason, "it = so");
 }
 
-TEST(Memory, of_a_text_that_is_none_is_empty) {
+TEST(Memory, is_empty_for_invalid_text) {
   for (const char* const text :
        {"", "\n\n", "readable", "=1", "readable=x\nlate=2\nchanged=", "\xff\xfe=1", "readable=1000000", "readable=-7"})
     EXPECT_EQ(to_text(parse_memory(text, remembered_at)), to_text(Memory{})) << text;
 }
 
-TEST(Memory, of_another_boot_knows_no_moments) {
+TEST(Memory, discards_timestamps_from_another_boot) {
   const Memory memory =
       parse_memory("changed=2000000\nfresh=99999999999999999\ntold=1000001\nmarked=-5\n", remembered_at);
   EXPECT_EQ(memory.readers.changed_ms, -1);

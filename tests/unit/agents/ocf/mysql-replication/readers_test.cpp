@@ -15,7 +15,7 @@ namespace {
 
 using Views = std::vector<ReaderView>;
 
-TEST(Readers, leave_only_where_somebody_stays) {
+TEST(Readers, leave_only_if_another_node_stays_readable) {
   EXPECT_FALSE(may_leave("n1", 10, {}));
   EXPECT_FALSE(may_leave("n1", 10, {{.node = "n2", .reads = false}}));
   EXPECT_FALSE(may_leave("n1", 10, {{.node = "n2", .reads = false, .mark_ms = 5}}));
@@ -23,7 +23,7 @@ TEST(Readers, leave_only_where_somebody_stays) {
   EXPECT_FALSE(may_leave("n1", 10, {{.node = "n1", .reads = true}}));  // only itself
 }
 
-TEST(Readers, of_those_who_want_to_leave_the_greatest_lag_goes_first_then_the_first_name) {
+TEST(Readers, leave_in_order_of_greatest_lag_then_name) {
   EXPECT_TRUE(may_leave("n1", 10, {{.node = "n2", .reads = true, .mark_ms = 9}}));
   EXPECT_FALSE(may_leave("n1", 10, {{.node = "n2", .reads = true, .mark_ms = 11}}));
   EXPECT_TRUE(may_leave("n1", 10, {{.node = "n2", .reads = true, .mark_ms = 10}}));
@@ -32,7 +32,7 @@ TEST(Readers, of_those_who_want_to_leave_the_greatest_lag_goes_first_then_the_fi
       may_leave("n2", 10, {{.node = "n1", .reads = true, .mark_ms = 20}, {.node = "n3", .reads = true, .mark_ms = 5}}));
 }
 
-TEST(Readers, go_at_once_for_an_error_and_never_at_once_for_lag) {
+TEST(Readers, leave_immediately_on_errors_but_not_on_lag) {
   const ReaderLimits limits;
   const ReaderState reading{.value = 1, .changed_ms = 0};
   EXPECT_EQ(next_step(reading, ReaderVerdict::leave, limits, 1), ReaderStep::go);
@@ -44,7 +44,7 @@ TEST(Readers, go_at_once_for_an_error_and_never_at_once_for_lag) {
   EXPECT_EQ(next_step(marked, ReaderVerdict::read, limits, 12'000), ReaderStep::unmark);
 }
 
-TEST(Readers, return_after_the_dwell_and_at_once_where_nobody_reads) {
+TEST(Readers, return_after_the_dwell_or_if_no_node_is_readable) {
   const ReaderLimits limits;
   const ReaderState gone{.value = 0, .changed_ms = 100};
   EXPECT_EQ(next_step(gone, ReaderVerdict::read, limits, 10'099), ReaderStep::keep);
@@ -65,7 +65,7 @@ TEST(Readers, with_a_failcount_fall_step_by_step) {
   EXPECT_EQ(next_step(state, ReaderVerdict::leave, limits, 6), ReaderStep::keep);
 }
 
-TEST(Readers, of_a_first_look_come_or_stay_away_without_waiting) {
+TEST(Readers, are_decided_immediately_on_the_first_monitor) {
   EXPECT_EQ(next_step({}, ReaderVerdict::read, {}, 0), ReaderStep::come);
   EXPECT_EQ(next_step({}, ReaderVerdict::late, {}, 0), ReaderStep::go);
   EXPECT_EQ(next_step({}, ReaderVerdict::as_it_was, {}, 0), ReaderStep::go);
@@ -204,7 +204,7 @@ Count play(World::Options options, unsigned seed) {
   return count;
 }
 
-TEST(Readers, of_a_sawtooth_never_all_leave_and_nobody_flaps_though_views_are_old) {
+TEST(Readers, neither_all_leave_nor_flap_under_oscillating_lag) {
   int changes = 0;
   for (const std::size_t nodes : {2U, 3U, 5U})
     for (unsigned seed = 1; seed <= 60; ++seed) {

@@ -60,7 +60,7 @@ TEST(ReplicationSettings, understand_every_parameter_of_mysql_monitor) {
   EXPECT_TRUE(value_faults(all).empty());
 }
 
-TEST(ReplicationSettings, refuse_what_would_become_something_else_in_a_statement_or_a_command) {
+TEST(ReplicationSettings, refuse_values_that_are_unsafe_in_statements_or_commands) {
   for (const auto& [name, value] :
        std::vector<std::pair<std::string, std::string>>{{"socket", "x"},
                                                         {"socket", "/" + std::string(200, 'x')},

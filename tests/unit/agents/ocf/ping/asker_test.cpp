@@ -7,7 +7,7 @@
 namespace systole::agents::ping {
 namespace {
 
-TEST(PingAsker, a_reply_counts_even_if_the_process_reads_it_too_late) {
+TEST(PingAsker, a_reply_counts_even_if_it_is_read_late) {
   const Manner manner{.attempts = 3, .wait = Duration{}, .options = {}};
   const auto answers = ask({*parse_address("127.0.0.1")}, manner);
   if (!answers && answers.error().code == Errc::permission) GTEST_SKIP() << "needs root";

@@ -11,7 +11,7 @@ namespace {
 
 using tests::has_facts;
 
-TEST(Options, are_read_apart_together_and_in_heaps) {
+TEST(Options, may_be_separate_attached_or_bundled) {
   for (const char* const text : {"-n -q -c 3 -W 2 -I eth1 -s 100 -t 9 -4", "-c3 -W2 -Ieth1 -s100 -t9 -4 -nq",
                                  "-4nqc3 -W 2.0 -I eth1 -s 100 -t9"}) {
     const auto options = parse_options(text);

@@ -59,7 +59,7 @@ TEST(Settings, name_the_state_file_after_attribute_or_instance) {
   EXPECT_EQ(settings({{"OCF_RESKEY_pidfile", "x"}})->notices.size(), 1U);
 }
 
-TEST(Settings, refuse_hosts_that_are_none) {
+TEST(Settings, refuse_invalid_hosts) {
   for (const char* const text : {" ", "a;b", "-n", "$(x)", "fe80::1%", "a/b"})
     EXPECT_FALSE(settings({{"OCF_RESKEY_host_list", text}})) << text;
   std::string many;

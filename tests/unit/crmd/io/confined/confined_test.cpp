@@ -71,7 +71,7 @@ TEST(Confined, has_no_rights) {
   EXPECT_EQ(ask(process, context, "grow"), "Cannot allocate memory");
 }
 
-TEST(Confined, may_fail_in_any_way_and_the_next_question_is_answered) {
+TEST(Confined, answers_again_after_a_crash_endless_loop_or_endless_recursion) {
   boost::asio::io_context context;
   Confined process(context);
   EXPECT_NE(ask(process, context, "crash").find("crashed"), std::string::npos);
@@ -81,11 +81,11 @@ TEST(Confined, may_fail_in_any_way_and_the_next_question_is_answered) {
   EXPECT_EQ(ask(process, context, "hello"), "hello");
 }
 
-TEST(Confined, gives_a_question_up_for_the_next_one) {
+TEST(Confined, a_new_question_cancels_the_pending_one) {
   boost::asio::io_context context;
   Confined process(context);
-  const auto nobody = [](const Result<std::string>&) { ADD_FAILURE() << "nobody waits for this answer"; };
-  ASSERT_TRUE(process.ask("run on", nobody));
+  const auto cancelled = [](const Result<std::string>&) { ADD_FAILURE() << "a cancelled question was answered"; };
+  ASSERT_TRUE(process.ask("run on", cancelled));
   EXPECT_EQ(ask(process, context, "hello"), "hello");
 }
 

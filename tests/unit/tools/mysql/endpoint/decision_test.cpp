@@ -23,7 +23,7 @@ bool has(const Answer& said, std::string_view words) {
   return said.body.find(words) != std::string::npos;
 }
 
-TEST(EndpointDecision, the_primary_is_the_primary_and_a_reader_and_no_replica) {
+TEST(EndpointDecision, a_primary_passes_every_check_except_replica) {
   const Seen seen = sound_primary();
   EXPECT_EQ(answer(primary, seen).status, 200U);
   EXPECT_EQ(answer(read_only, seen).status, 200U);
@@ -31,7 +31,7 @@ TEST(EndpointDecision, the_primary_is_the_primary_and_a_reader_and_no_replica) {
   EXPECT_EQ(answer(replica, seen).status, 503U);
 }
 
-TEST(EndpointDecision, a_replica_is_a_replica_and_a_reader_and_no_primary) {
+TEST(EndpointDecision, a_replica_passes_every_check_except_primary) {
   const Seen seen = sound_replica();
   EXPECT_EQ(answer(replica, seen).status, 200U);
   EXPECT_EQ(answer(read_only, seen).status, 200U);
@@ -42,7 +42,7 @@ TEST(EndpointDecision, a_replica_is_a_replica_and_a_reader_and_no_primary) {
   EXPECT_TRUE(has(said, "192.0.2.2")) << said.body;
 }
 
-TEST(EndpointDecision, a_writable_server_is_not_a_primary_when_the_record_names_another_node) {
+TEST(EndpointDecision, a_writable_server_fails_if_the_record_names_another_primary) {
   Seen seen = sound_primary();
   seen.record.primary = "n2";
   for (const Question& question : {primary, read_only, health}) {
@@ -53,7 +53,7 @@ TEST(EndpointDecision, a_writable_server_is_not_a_primary_when_the_record_names_
   EXPECT_EQ(answer(replica, seen).status, 503U);
 }
 
-TEST(EndpointDecision, where_no_record_is_kept_the_servers_word_counts) {
+TEST(EndpointDecision, without_a_record_the_servers_own_state_decides) {
   Seen seen = sound_primary();
   seen.record = {};
   seen.helper.reset();
@@ -66,13 +66,13 @@ TEST(EndpointDecision, the_record_alone_makes_no_primary) {
   EXPECT_EQ(answer(primary, seen).status, 503U);
 }
 
-TEST(EndpointDecision, a_helper_that_knows_of_a_successor_is_believed) {
+TEST(EndpointDecision, a_superseded_primary_fails_the_primary_check) {
   Seen seen = sound_primary();
   seen.helper->state = mysql::SyncState::outdated;
   EXPECT_EQ(answer(primary, seen).status, 503U);
 }
 
-TEST(EndpointDecision, a_primary_whose_writers_wait_is_still_the_primary_and_says_so) {
+TEST(EndpointDecision, a_stalled_primary_passes_and_reports_its_waiting_writers) {
   Seen seen = sound_primary();
   seen.helper->state = mysql::SyncState::stalled;
   const Answer said = answer(primary, seen);
@@ -80,7 +80,7 @@ TEST(EndpointDecision, a_primary_whose_writers_wait_is_still_the_primary_and_say
   EXPECT_TRUE(has(said, "writers")) << said.body;
 }
 
-TEST(EndpointDecision, a_server_that_does_not_answer_is_nothing_and_nobody_hears_details) {
+TEST(EndpointDecision, a_silent_server_fails_every_check_without_leaking_details) {
   const Seen seen = silent_server();
   for (const Question& question : {primary, replica, read_only, health, replica_within(1000)}) {
     const Answer said = answer(question, seen);
@@ -91,7 +91,7 @@ TEST(EndpointDecision, a_server_that_does_not_answer_is_nothing_and_nobody_hears
   }
 }
 
-TEST(EndpointDecision, what_was_last_known_of_a_silent_server_is_not_told_as_true) {
+TEST(EndpointDecision, old_data_of_a_silent_server_is_not_reported) {
   Seen seen = sound_primary();
   seen.silence = "it does not answer";
   const Answer said = answer(health, seen);
@@ -100,14 +100,14 @@ TEST(EndpointDecision, what_was_last_known_of_a_silent_server_is_not_told_as_tru
   EXPECT_EQ(answer(primary, seen).status, 503U);
 }
 
-TEST(EndpointDecision, a_read_only_server_that_follows_nobody_is_not_a_replica) {
+TEST(EndpointDecision, a_read_only_server_without_replication_is_not_a_replica) {
   Seen seen = sound_replica();
   seen.stream.reset();
   for (const Question& question : {primary, replica, read_only, health}) EXPECT_EQ(answer(question, seen).status, 503U);
   EXPECT_TRUE(has(answer(health, seen), R"("role":"alone")"));
 }
 
-TEST(EndpointDecision, a_replica_with_an_error_says_its_number_and_never_its_text) {
+TEST(EndpointDecision, a_replication_error_is_reported_by_number_only) {
   Seen seen = sound_replica();
   seen.stream->status.sql_running = false;
   seen.stream->status.sql_errno = 1062;
@@ -119,7 +119,7 @@ TEST(EndpointDecision, a_replica_with_an_error_says_its_number_and_never_its_tex
   EXPECT_FALSE(has(answer(health, seen), "secret"));
 }
 
-TEST(EndpointDecision, a_replica_that_is_not_connected_or_stands_still_does_not_replicate) {
+TEST(EndpointDecision, a_disconnected_or_stopped_replica_fails_the_replica_check) {
   Seen seen = sound_replica();
   seen.stream->status.io = mysql::IoThread::connecting;
   seen.stream->status.io_errno = 2003;
@@ -182,7 +182,7 @@ TEST(EndpointDecision, readable_is_what_the_agent_makes_of_it) {
   EXPECT_TRUE(has(answer(health, outdated), R"("readable":false)"));
 }
 
-TEST(EndpointDecision, health_tells_all_of_it) {
+TEST(EndpointDecision, health_reports_every_field) {
   EXPECT_EQ(Json::parse(answer(health, sound_replica()).body), Json::parse(R"({
     "status": 200, "reason": "a replica of 192.0.2.2", "node": "n1", "resource": "db", "role": "replica",
     "lag_ms": 0, "writable": false, "readable": true, "gtid": "0-2-100", "record": "e=7 q=12 p=n2 s=n1",

@@ -125,7 +125,7 @@ TEST_F(EndpointHttps, a_client_that_does_not_finish_the_handshake_is_disconnecte
   }
 }
 
-TEST_F(EndpointHttps, many_unfinished_handshakes_keep_no_check_away) {
+TEST_F(EndpointHttps, many_unfinished_handshakes_do_not_block_checks) {
   std::vector<Client> mutes;
   for (int i = 0; i < 400; ++i) {
     mutes.push_back(client());
@@ -136,7 +136,7 @@ TEST_F(EndpointHttps, many_unfinished_handshakes_keep_no_check_away) {
   EXPECT_LT(boot_time() - begin, 3s);
 }
 
-TEST_F(EndpointHttps, uses_a_renewed_certificate_as_soon_as_both_files_are_there) {
+TEST_F(EndpointHttps, uses_a_renewed_certificate_once_both_files_are_replaced) {
   const std::string first = ask_over_tls(client()).certificate;
   const auto next = make_certificate({"n1"});
   files_.write("c.pem", next->certificate);
@@ -158,7 +158,7 @@ TEST(ServerCertificate, can_be_in_one_file_with_its_key) {
   EXPECT_TRUE(http::ServerCertificate::read(files.path("both.pem"), files.path("both.pem"), {}));
 }
 
-TEST(ServerCertificate, that_cannot_be_used_is_an_error_that_names_the_file) {
+TEST(ServerCertificate, that_is_unusable_gives_an_error_naming_the_file) {
   const Files files;
   files.write("other.pem", make_certificate({"n1"})->key);
   files.write("text", "no certificate");

@@ -16,7 +16,7 @@ Stream behind(std::optional<long> seconds) {
   return stream;
 }
 
-TEST(EndpointLag, is_the_age_of_the_heartbeats_row_while_somebody_writes_it) {
+TEST(EndpointLag, is_the_heartbeats_age_while_heartbeats_are_written) {
   BeatWatch watch;
   EXPECT_EQ(watch.see(5'000'000, 90'000'000, Time{1s}), std::nullopt) << "an old row may be left from another time";
   EXPECT_EQ(watch.see(5'500'000, 5'740'000, Time{2s}), 240);
@@ -37,7 +37,7 @@ TEST(EndpointLag, is_not_known_where_the_server_says_NULL) {
   EXPECT_EQ(lag_ms(behind(std::nullopt)), std::nullopt);
 }
 
-TEST(EndpointLag, of_who_has_applied_all_that_came_is_zero_whatever_the_age_of_it) {
+TEST(EndpointLag, is_zero_when_everything_received_is_applied) {
   Stream stream = sound_stream();
   stream.status.behind_s = 3000;
   EXPECT_EQ(lag_ms(stream), 0);
@@ -45,7 +45,7 @@ TEST(EndpointLag, of_who_has_applied_all_that_came_is_zero_whatever_the_age_of_i
   EXPECT_EQ(lag_ms(stream), 0);
 }
 
-TEST(EndpointLag, is_the_servers_number_while_what_was_received_is_not_known) {
+TEST(EndpointLag, is_the_servers_value_while_the_received_position_is_unknown) {
   Stream stream = behind(4);
   stream.status.received.clear();
   EXPECT_EQ(lag_ms(stream), 4000);

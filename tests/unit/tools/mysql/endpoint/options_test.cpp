@@ -25,12 +25,12 @@ TEST(EndpointOptions, without_any_it_listens_everywhere) {
   EXPECT_EQ(options.patience_ms, 1000U);
 }
 
-TEST(EndpointOptions, an_address_takes_the_place_of_all_and_there_may_be_several) {
+TEST(EndpointOptions, listen_addresses_replace_the_default_and_may_be_repeated) {
   const Options options = parsed({"--listen", "127.0.0.1:1", "--listen=[::1]:2", "--resource", "db"});
   EXPECT_EQ(options.listen, (std::vector<std::string>{"127.0.0.1:1", "[::1]:2"}));
 }
 
-TEST(EndpointOptions, said_again_they_are_the_same) {
+TEST(EndpointOptions, survive_a_round_trip_through_the_command_line) {
   for (const std::vector<std::string>& words : {std::vector<std::string>{},
                                                 {"--listen=127.0.0.1:1", "--listen=[::1]:2", "--resource=-x",
                                                  "--patience=77", "--certificate=a b", "--key=c"}}) {

@@ -38,7 +38,7 @@ TEST(EndpointParameters, the_only_database_needs_no_name) {
   EXPECT_EQ(chosen->values, (cib::Pairs{{"socket", "/run/db"}, {"test_user", "checker"}}));
 }
 
-TEST(EndpointParameters, of_several_one_must_be_named_by_its_id_or_its_clones) {
+TEST(EndpointParameters, one_of_several_databases_is_chosen_by_resource_or_clone) {
   const std::string two = clone("db") + clone("shop");
   EXPECT_EQ(choose(two).error().code, Errc::invalid);
   EXPECT_NE(choose(two).error().what.find("db, shop"), std::string::npos);

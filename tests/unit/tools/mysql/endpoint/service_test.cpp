@@ -8,7 +8,7 @@
 namespace systole::endpoint {
 namespace {
 
-TEST_F(EndpointService, get_options_and_head_hear_the_same_and_head_no_body) {
+TEST_F(EndpointService, get_options_and_head_agree_and_head_has_no_body) {
   const std::string got = said("GET /primary HTTP/1.1\r\nHost: x\r\n\r\n");
   EXPECT_TRUE(is(got, 200)) << got;
   EXPECT_NE(got.find("Connection: close\r\n"), std::string::npos) << got;
@@ -60,12 +60,12 @@ TEST_F(EndpointService, of_what_is_piped_behind_a_request_nothing_is_answered) {
   EXPECT_EQ(answer.find("HTTP/1.1", 1), std::string::npos) << answer;
 }
 
-TEST_F(EndpointService, a_body_is_thrown_away_and_does_not_cost_the_answer) {
+TEST_F(EndpointService, a_request_body_is_ignored) {
   EXPECT_TRUE(is(said("GET /primary HTTP/1.1\r\nContent-Length: 30000\r\n\r\n" + std::string(30'000, 'x')), 200));
   EXPECT_TRUE(is(said("GET /primary HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\nzz\r\n"), 200));
 }
 
-TEST_F(EndpointService, a_request_in_single_bytes_is_one_all_the_same) {
+TEST_F(EndpointService, a_request_sent_byte_by_byte_is_answered) {
   Client slow = client();
   for (const char byte : std::string_view("GET /primary HTTP/1.0\r\n\r\n")) {
     slow.send({&byte, 1});
@@ -74,14 +74,14 @@ TEST_F(EndpointService, a_request_in_single_bytes_is_one_all_the_same) {
   EXPECT_TRUE(is(slow.all(), 200));
 }
 
-TEST_F(EndpointService, who_has_sent_his_request_and_closes_his_side_hears_the_answer) {
+TEST_F(EndpointService, a_half_closed_client_gets_its_answer) {
   Client polite = client();
   polite.send("GET /primary HTTP/1.0\r\n\r\n");
   polite.say_no_more();
   EXPECT_TRUE(is(polite.all(), 200));
 }
 
-TEST_F(EndpointService, who_says_nothing_or_never_comes_to_an_end_is_disconnected) {
+TEST_F(EndpointService, silent_and_endlessly_sending_clients_are_disconnected) {
   Client mute = client(), endless = client();
   const Time begin = boot_time();
   while (endless.send("x") && boot_time() - begin < 3s) std::this_thread::sleep_for(std::chrono::milliseconds(20));
@@ -90,7 +90,7 @@ TEST_F(EndpointService, who_says_nothing_or_never_comes_to_an_end_is_disconnecte
   EXPECT_TRUE(mute.closed());
 }
 
-TEST_F(EndpointService, many_who_say_nothing_keep_no_check_away) {
+TEST_F(EndpointService, many_silent_clients_do_not_block_checks) {
   std::vector<Client> mutes;
   for (int i = 0; i < 400; ++i) mutes.push_back(client());
   const Time begin = boot_time();
@@ -123,7 +123,7 @@ TEST(EndpointListen, what_is_not_an_address_is_refused) {
     EXPECT_FALSE(service.listen(text)) << text;
 }
 
-TEST(EndpointListen, an_address_that_is_taken_is_an_error_that_names_it) {
+TEST(EndpointListen, an_unavailable_address_is_named_in_the_error) {
   boost::asio::io_context context;
   SharedSampler look(
       context, {}, [] { return Seen{}; }, [](const Seen&) {});

@@ -24,7 +24,7 @@ class SharedSamplerTest : public testing::Test {
   boost::asio::io_context context_{1};
 };
 
-TEST_F(SharedSamplerTest, a_thousand_checks_at_once_cost_one_look) {
+TEST_F(SharedSamplerTest, a_thousand_concurrent_checks_share_one_sample) {
   SharedSampler look(
       context_, {.fresh = 10s}, [] { return Seen{.node = "n1", .writable = true}; }, [](const Seen&) {});
   unsigned heard = 0;
@@ -35,7 +35,7 @@ TEST_F(SharedSamplerTest, a_thousand_checks_at_once_cost_one_look) {
   EXPECT_EQ(look.looks(), 1U);
 }
 
-TEST_F(SharedSamplerTest, what_is_not_fresh_any_more_is_looked_at_again) {
+TEST_F(SharedSamplerTest, a_stale_sample_is_refreshed) {
   std::atomic<int> count = 0;
   SharedSampler look(
       context_, {.fresh = 0ms}, [&] { return Seen{.node = std::to_string(++count)}; }, [](const Seen&) {});
@@ -46,7 +46,7 @@ TEST_F(SharedSamplerTest, what_is_not_fresh_any_more_is_looked_at_again) {
   run_until([&] { return heard == "2"; });
 }
 
-TEST_F(SharedSamplerTest, a_look_that_hangs_costs_nobody_more_than_the_patience_and_nobody_begins_another) {
+TEST_F(SharedSamplerTest, a_hanging_sample_times_out_and_no_second_one_starts) {
   std::promise<void> go_on;
   const std::shared_future<void> may_go_on = go_on.get_future().share();
   SharedSampler look(
