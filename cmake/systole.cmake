@@ -42,12 +42,12 @@ endif()
 target_link_libraries(house INTERFACE hardening)
 
 # systole_compile_as(TARGET KIND) sets how much the compiler optimizes the target, and which precompiled headers it uses.
-#   core    pure code. The simulator and the golden cases spend their time in it, so it is optimized even with sanitizers.
-#   outer   tools and agents. They spend most of their time waiting, so they are optimized for size. With sanitizers they are
-#           not optimized, because that would take longer than they ever run.
-#   shell   code that uses Asio: like outer
-#   test    code that uses GoogleTest
-#   simulator   like core, but with sanitizers like outer, because only a few seeds run with them
+#   core       pure code. The simulator and the golden cases spend their time in it, so it is optimized even with sanitizers.
+#   outer      tools and agents. They spend most of their time waiting, so they are optimized for size. With sanitizers they are
+#              not optimized, because that would take longer than they ever run.
+#   shell      code that uses Asio: like outer
+#   test       code that uses GoogleTest
+#   simulator  like core, but with sanitizers like outer, because only a few seeds run with them
 function(systole_compile_as target kind)
   if(kind STREQUAL simulator AND SYSTOLE_SANITIZE)
     set(kind outer)

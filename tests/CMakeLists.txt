@@ -1,11 +1,18 @@
-# The Python tests find their common package, tests/harness, by this variable.
-file(CONFIGURE OUTPUT environment.cmake CONTENT [[set(ENV{PYTHONPATH} "@CMAKE_CURRENT_SOURCE_DIR@")]] @ONLY)
+# The Python tests find their common package, tests/harness, by PYTHONPATH. Their nodes have their disks in memory, because tests that run
+# at the same time would otherwise wait for each other's writes.
+file(CONFIGURE OUTPUT environment.cmake CONTENT [[
+set(ENV{PYTHONPATH} "@CMAKE_CURRENT_SOURCE_DIR@")
+set(ENV{SYSTOLE_RIG_IN_MEMORY} 1)
+]] @ONLY)
 set_property(DIRECTORY PROPERTY TEST_INCLUDE_FILES ${CMAKE_CURRENT_BINARY_DIR}/environment.cmake)
 
 # What the tests of agents and clusters run. `./run test` lets most of them run a second build, in which each call of an agent takes a fifth
 # of the time; a few run the programs of this one, with its sanitizers.
 set(SYSTOLE_PRODUCT ${CMAKE_BINARY_DIR} CACHE PATH "Build folder of the programs that the tests of agents and clusters run")
 set(product ${SYSTOLE_PRODUCT})
+
+# A deadtime in ms that a busy machine does not exceed.
+set(patient --deadtime 3000)
 
 # The longest tests have a COST, their time in seconds: ctest starts them first. It knows the others only from earlier runs.
 # Each test folder that has a CMakeLists.txt is added; nothing is registered by hand.

@@ -4,7 +4,7 @@ find_program(PYTHON3 NAMES python3 PATHS /usr/bin NO_DEFAULT_PATH REQUIRED)
 add_test(NAME rig_test COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/rig/rig_test.py)
 set_tests_properties(rig_test PROPERTIES LABELS cluster TIMEOUT 900)
 
-set(demo ${CMAKE_CURRENT_SOURCE_DIR}/demo --build)
+set(demo ${CMAKE_CURRENT_SOURCE_DIR}/demo ${patient} --build)
 add_test(NAME demo COMMAND ${demo} ${product} --prefix test-demo --logs ${CMAKE_BINARY_DIR}/demo-logs)
 set_tests_properties(demo PROPERTIES COST 70 LABELS cluster TIMEOUT 900)
 

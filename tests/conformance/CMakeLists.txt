@@ -11,7 +11,7 @@ endforeach()
 set_tests_properties(conformance conformance_production PROPERTIES LABELS conformance)
 set_tests_properties(conformance_renamed conformance_alone PROPERTIES LABELS full)
 set_tests_properties(conformance conformance_production conformance_renamed conformance_alone PROPERTIES COST 140 TIMEOUT 900 SKIP_RETURN_CODE 77 PROCESSORS 2
-                     RESOURCE_LOCK conformance_cases) # fetched by whoever is first
+                     RESOURCE_LOCK conformance_cases) # the first of them fetches the cases
 # Random clusters beside Debian's own crm_simulate: a short slice here, more by hand.
 add_test(NAME conformance_differential
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/differential --binary ${product}/lib/systole/bin/crm_simulate --seeds 1..40 --floor 97)

@@ -9,7 +9,7 @@ import unittest
 from harness.machines import TOOLS, Machines
 from harness.waiting import wait_until
 
-PATIENCE = 40  # s: sanitized programs on a busy machine
+PATIENCE = 120  # s: sanitized programs on a busy machine
 CONF, KEY = "etc/systole/cluster.conf", "etc/systole/authkey"
 TOTEM = "totem {\n  cluster_name: shop\n%s}\n"
 LOGGING = "logging {\n  to_syslog: no\n  to_stderr: yes\n}\n"

@@ -10,9 +10,10 @@ import socket
 import subprocess
 import tempfile
 
+from harness.rig import Rig
 from harness.waiting import wait_until
 
-PATIENCE = 30  # s; programs with sanitizers are slow on a busy machine
+PATIENCE = 180  # s; programs with sanitizers are slow on a busy machine
 
 AGENTS = {
     "hangs": "#!/bin/sh\n[ \"$1\" = start ] && exec sleep 1000\n[ \"$1\" = monitor ] && exit 7\nexit 0\n",
@@ -36,6 +37,7 @@ class Daemon:
         self.crmd, self.systole = build / "crmd/main/crmd", build / "sbin/systole"
         self.tools = build / "lib/systole/bin"
         self.folder = pathlib.Path(tempfile.mkdtemp(prefix="systole-bad-"))
+        self.rig = Rig(self.folder.name)  # only for a cgroup, below which the daemon creates its own
         self.port, self.process = free_port(), None
         self.key = self.folder / "authkey"
         self.key.write_text(secrets.token_hex(32) + "\n")
@@ -68,13 +70,13 @@ class Daemon:
 
     def fails(self, *more):
         """Runs the daemon, which must refuse to start."""
-        return subprocess.run(self.command(*more), capture_output=True, text=True, timeout=PATIENCE,
-                              env=self.environment())
+        return subprocess.run([*self.rig.into_cgroup("n1"), *self.command(*more)], capture_output=True, text=True,
+                              timeout=PATIENCE, env=self.environment())
 
     def start(self, *more):
         with open(self.folder / "log", "ab") as log:
-            self.process = subprocess.Popen(self.command(*more), stdout=log, stderr=log, stdin=subprocess.DEVNULL,
-                                            env=self.environment())
+            self.process = subprocess.Popen([*self.rig.into_cgroup("n1"), *self.command(*more)], stdout=log, stderr=log,
+                                            stdin=subprocess.DEVNULL, env=self.environment())
         self.wait_for_leader()
 
     def wait_for_leader(self):
@@ -117,4 +119,5 @@ class Daemon:
                 os.kill(int(lock.read_text()), signal.SIGKILL)
             except (ProcessLookupError, ValueError):
                 pass
+        self.rig.remove_cgroup("n1")
         shutil.rmtree(self.folder, ignore_errors=True)

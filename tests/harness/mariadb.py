@@ -18,8 +18,9 @@ GRANT REPLICATION SLAVE ON *.* TO repl@'%';
 
 
 def client(socket):
-    """Returns the command of a client that logs in by a server's socket."""
-    return ["mariadb", "--no-defaults", "-S", str(socket)]
+    """Returns the command of a client that logs in by a server's socket. With TLS it would need three times as long
+    to start."""
+    return ["mariadb", "--no-defaults", "--skip-ssl", "-S", str(socket)]
 
 
 MARIADB = client("/run/mysqld/mysqld.sock")  # in a node

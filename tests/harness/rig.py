@@ -17,9 +17,12 @@ usage: rig.py [--prefix P] COMMAND
 
 Each node has its own network, PIDs, mounts, host name and IPC. Link i is the network 10.77.i.0/24: node nK is .K, the
 client .250, the gateway .254. MAC addresses are fixed, as on real hardware. Clusters with different prefixes are
-separate. The files are in $SYSTOLE_RIG_DIR (default /var/tmp/systole-rig)."""
+separate. The files are in $SYSTOLE_RIG_DIR (default /var/tmp/systole-rig). With SYSTOLE_RIG_IN_MEMORY=1 they
+are on a tmpfs, so that a busy disk delays no node. A power-off loses no written data in either case."""
 import argparse
+import contextlib
 import fcntl
+import functools
 import os
 import pathlib
 import shutil
@@ -53,6 +56,15 @@ def start_time(pid):
         return pathlib.Path(f"/proc/{pid}/stat").read_text().rsplit(")", 1)[1].split()[19]
     except OSError:
         return None
+
+
+@functools.cache
+def cgroup_root():
+    """Returns where a writable cgroup2 file system is mounted, or None."""
+    for fields in map(str.split, pathlib.Path("/proc/self/mountinfo").read_text().splitlines()):
+        if "cgroup2" in fields[fields.index("-") + 1:] and os.access(fields[4], os.W_OK):
+            return pathlib.Path(fields[4])
+    return None
 
 
 class Rig:
@@ -133,6 +145,8 @@ class Rig:
     def build_wiring(self, links):
         """Creates the switch, the client and the gateway, but no nodes."""
         self.dir.mkdir(parents=True)
+        if os.environ.get("SYSTOLE_RIG_IN_MEMORY") == "1":
+            run("mount", "-t", "tmpfs", "-o", "mode=755", "systole-rig", self.dir)
         (self.dir / "links").write_text(str(links))
         run("ip", "netns", "add", self.netns("sw"))
         batch = "".join(f"link add br{i} type bridge forward_delay 0 mcast_snooping 0\nlink set br{i} up\n"
@@ -221,11 +235,7 @@ class Rig:
 
     # -- cgroups: one for each node, because nodes of different clusters can have the same name
     def cgroup(self, node):
-        mounts = pathlib.Path("/proc/self/mountinfo").read_text().splitlines()
-        for fields in (line.split() for line in mounts):
-            if "cgroup2" in fields[fields.index("-") + 1:] and os.access(fields[4], os.W_OK):
-                return pathlib.Path(fields[4], f"systole-rig-{self.prefix}-{node}")
-        return None
+        return cgroup_root() and cgroup_root() / f"systole-rig-{self.prefix}-{node}"
 
     def into_cgroup(self, node):
         folder = self.cgroup(node)
@@ -260,8 +270,9 @@ class Rig:
             return ["nsenter", f"--net=/run/netns/{self.netns(name)}", *map(str, command)]
         # -r is needed if the rig runs in a chroot. nsenter's own --wd opens the folder before it changes the mounts, so
         # `env` changes the folder.
-        return ["nsenter", "-t", str(self.need_on(name)), "-m", "-r", "-u", "-i", "-n", "-p", "env", "-i", "-C", "/",
-                *[f"{k}={v}" for k, v in self.environment().items()], *map(str, command)]
+        pid = str(self.need_on(name))
+        return [*self.into_cgroup(name), "nsenter", "-t", pid, "-m", "-r", "-u", "-i", "-n", "-p", "env", "-i", "-C",
+                "/", *[f"{k}={v}" for k, v in self.environment().items()], *map(str, command)]
 
     def at(self, name, *command, check=True, data=None):
         return run(*self.enter(name, *command), check=check, data=data)
@@ -366,8 +377,10 @@ class Rig:
             if space.rpartition("-")[0] == self.prefix:
                 self.kill_members(space)
                 run("ip", "netns", "del", space, check=False)
+        if self.dir.is_mount():
+            run("umount", "--lazy", self.dir)
         shutil.rmtree(self.dir, ignore_errors=True)
-        if ROOT.is_dir() and not any(ROOT.iterdir()):
+        with contextlib.suppress(OSError):  # another rig is up
             ROOT.rmdir()
 
     @staticmethod

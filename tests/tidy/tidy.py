@@ -41,6 +41,8 @@ PHRASES = [
     (r"ladder|climb(?:s|ed)?|pet(?:s|ted)?|bites?|giver(?!\.pid)|surroundings", "use the term of docs/glossary.md"),
 ]
 VAGUE_ACTORS = [(r"(?<!user )(?<![\"`])nobody|somebody|whoever", "name the actor, such as the leader or an operator")]
+TEST_NAME = re.compile(r"(?:\bTEST\w*\(\w+, |\bdef test_(?:\d+[a-z]?_)?)(\w+)")
+TEST_WORDS_MAX = 10
 PROSE = (".cpp", ".hpp", ".ts", ".tsx", ".md", ".scd")
 QUOTING = ("tests/tidy/tidy.py", "tests/tidy/tidy_test.py", "docs/lossless-results.md")  # the last has recorded output
 
@@ -251,12 +253,25 @@ def check_source(name, raw, table):
 
 
 def check_language(name, raw):
-    """Test names count as prose, with underscores for spaces."""
+    """Test names count as prose, with underscores for spaces. The code of tests often means the user nobody."""
     for number, line in enumerate(raw.split("\n"), 1):
-        prose = line.replace("_", " ") if re.search(r"\bTEST\w*\(|\bdef test_", line) else line
-        for pattern, instead in PHRASES + ([] if name.startswith("tests/") else VAGUE_ACTORS):
+        test = TEST_NAME.search(line)
+        if test and test[1].count("_") >= TEST_WORDS_MAX:
+            yield f"{name}:{number}: the name of this test has more than {TEST_WORDS_MAX} words"
+        prose = line.replace("_", " ") if test else line
+        is_test_code = name.startswith("tests/") and not test and not re.match(r'\s*(//|#|""")', line)
+        for pattern, instead in PHRASES + ([] if is_test_code else VAGUE_ACTORS):
             if found := re.search(rf"\b(?:{pattern})\b", prose, re.IGNORECASE):
                 yield f"{name}:{number}: '{found[0]}': {instead}"
+
+
+def check_references(name, raw, files):
+    """Finds names of C++ files that were moved or removed. files: all paths, each with a slash in front."""
+    for number, line in enumerate(raw.split("\n"), 1):
+        comment = line if name.endswith(".md") else line.partition("//")[2]
+        for named in re.findall(r"(?<![\w/.*<-])\w[\w/-]*\.[ch]pp\b", comment):
+            if not any(file.endswith("/" + named) for file in files):
+                yield f"{name}:{number}: there is no file {named}"
 
 
 def sources(root):
@@ -277,8 +292,11 @@ def check_tree(root):
     table = architecture(root)
     if not table:
         yield "docs/ARCHITECTURE.md:1: the table of folders is missing"
+    files = [f"/{path.relative_to(root)}" for path in sources(root)]
     for path in sources(root):
         name = str(path.relative_to(root))
+        if path.suffix in (".cpp", ".hpp", ".md"):
+            yield from check_references(name, path.read_text(), files)
         if (path.suffix in PROSE or is_python(path)) and name not in QUOTING:
             yield from check_language(name, path.read_text())
         if path.suffix in (".cpp", ".hpp"):

@@ -119,6 +119,21 @@ class Language(unittest.TestCase):
                      "it leads no more", "Clients may not write."):
             self.assertTrue(list(tidy.check_language("docs/a.md", line)), line)
 
+    def test_a_long_name_of_a_test_is_found(self):
+        name = "_".join(["word"] * tidy.TEST_WORDS_MAX)
+        for line in (f"TEST(Suite, {name}%s) {{", f"def test_1_{name}%s(self):"):
+            self.assertEqual(list(tidy.check_language("tests/a.cpp", line % "")), [])
+            self.assertEqual(len(list(tidy.check_language("tests/a.cpp", line % "_more"))), 1)
+
+    def test_vague_actors_are_found_in_comments_of_tests(self):
+        self.assertEqual(len(list(tidy.check_language("tests/a.cpp", "// Somebody sends it."))), 1)
+        self.assertEqual(list(tidy.check_language("tests/a.cpp", "run_as(nobody);")), [])
+
+    def test_a_reference_to_a_missing_file_is_found(self):
+        files = ["/tools/mysql/setup.hpp"]
+        self.assertEqual(list(tidy.check_references("a.cpp", "// See mysql/setup.hpp.", files)), [])
+        self.assertEqual(len(list(tidy.check_references("a.cpp", "// See mysql_setup.hpp.", files))), 1)
+
     def test_ordinary_english_passes(self):
         for line in ("There is no leader.", "It is no longer fed.", "runs as user nobody", "no more than 5 s",
                      "It may not exist yet.", "append(recommended)"):

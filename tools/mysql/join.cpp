@@ -47,7 +47,7 @@ struct Joining {
   DataDir data = {};
   Login primary = {};
   std::string primary_version = {};
-  std::string password_round = {};  // round of the replication password; see mysql_password.cpp
+  std::string password_round = {};  // round of the replication password; see password.cpp
   std::uint64_t primary_bytes = 0;
   bool joined = false;                     // the cluster may already run an instance here
   bool replaced = false;                   // the listed copy was on another machine or a lost disk

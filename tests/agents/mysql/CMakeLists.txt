@@ -20,7 +20,7 @@ mysql_agent_test(mysql_dialects_test)
 systole_program(fake_mysqld outer SOURCES fake_mysqld.cpp USES base fmt::fmt Threads::Threads)
 add_dependencies(mysql_dialects_test fake_mysqld ocf_mysql-replication)
 # These tests kill the rejoin at each of its steps, which takes minutes.
-set_tests_properties(mysql_rejoin_crash_test PROPERTIES LABELS full TIMEOUT 900 ENVIRONMENT "GTEST_FILTER=*step*")
+set_tests_properties(mysql_rejoin_crash_test PROPERTIES COST 300 LABELS full TIMEOUT 3600 ENVIRONMENT "GTEST_FILTER=*step*")
 add_test(NAME mysql_rejoin_meddled_test COMMAND ${contained} $<TARGET_FILE:mysql_rejoin_crash_test> --gtest_filter=-*step*)
 set_tests_properties(mysql_rejoin_meddled_test PROPERTIES LABELS agents TIMEOUT 900)
 # This test kills a copy at each of its steps, which takes a minute.

@@ -7,6 +7,7 @@
 #include <sys/socket.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <fstream>
 
 #include "common/base/handles.hpp"
@@ -47,6 +48,28 @@ TEST(MysqlFailover, applies_what_was_received_before_it_promotes) {
   ASSERT_EQ(promoted.code, 0) << promoted.err;
   EXPECT_EQ(rig.sql("n2", "SELECT COUNT(*) FROM d.t"), "30");
   EXPECT_EQ(rig.call("n2", "monitor").code, 8);
+}
+
+/// The helper publishes it, too, but may not run yet when the former primary returns with the previous record.
+TEST(MysqlFailover, publishes_the_new_epoch_while_still_a_replica) {
+  Rig rig({"n1"});
+  const std::string cibadmin = rig.folder("n1") + "/cibadmin";  // stores the record, and nothing else
+  std::ofstream(cibadmin) << R"sh(#!/bin/sh
+record=$*
+record=${record##* value=\"}
+crm_attribute -t crm_config -n db -v "${record%%\"*}"
+)sh";
+  std::filesystem::permissions(cibadmin, std::filesystem::perms::owner_all);
+  const Extra crash_safe{{"durability", "crash-safe"},
+                         {"CRM_meta_clone_max", "1"},
+                         {"PATH", rig.folder("n1") + ":" + rig.environment("n1", "start").at("PATH")}};
+  ASSERT_EQ(rig.call("n1", "start", crash_safe).code, 0);
+  Extra promotion = Rig::promotion("n1", "n1");
+  promotion.insert(crash_safe.begin(), crash_safe.end());
+  const Answer promoted = rig.call("n1", "promote", promotion);
+  ASSERT_EQ(promoted.code, 0) << promoted.err;
+  const std::string calls = rig.tool_calls();
+  EXPECT_LT(calls.find("replica 1."), calls.find("primary 1.")) << calls;
 }
 
 TEST(MysqlFailover, applies_what_an_opened_replica_received) {

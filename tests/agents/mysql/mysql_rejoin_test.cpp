@@ -110,7 +110,7 @@ TEST(MysqlRejoin, by_copy_works_through_the_primarys_monitor_without_a_helper) {
   ASSERT_EQ(rig.call("n1", "start", joining("n2")).code, 0);
   EXPECT_TRUE(eventually([&] { return rig.call("n1", "monitor").code == 0; }));
   EXPECT_TRUE(eventually([&] { return checksums(rig, "n1") == checksums(rig, "n2"); }));
-  const std::size_t calls = rig.tool_calls();
+  const std::string calls = rig.tool_calls();
   EXPECT_EQ(rig.call("n2", "monitor").code, 8);
   EXPECT_EQ(rig.tool_calls(), calls) << "no replica is missing now";
 }

@@ -29,7 +29,7 @@ TEST(MysqlReplication, is_set_up_and_a_steady_monitor_runs_no_tool) {
   EXPECT_EQ(rig.attribute("cluster", "db_REPL_INFO"), rig.address("n1"));
   EXPECT_EQ(rig.sql("n1", "SELECT @@rpl_semi_sync_master_enabled, @@rpl_semi_sync_master_wait_point"), "1 AFTER_SYNC");
 
-  const std::size_t calls = rig.tool_calls();
+  const std::string calls = rig.tool_calls();
   EXPECT_EQ(rig.call("n1", "monitor").code, 8);
   EXPECT_EQ(rig.call("n2", "monitor").code, 0);
   EXPECT_EQ(rig.tool_calls(), calls);

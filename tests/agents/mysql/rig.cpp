@@ -54,7 +54,7 @@ agents::Environment plain_environment(const std::string& temporary) {
 }
 
 std::string fresh_folder() {
-  std::string pattern = "/tmp/systole-mysql-test-XXXXXX";
+  std::string pattern = std::filesystem::temp_directory_path() / "systole-mysql-test-XXXXXX";
   if (::mkdtemp(pattern.data()) == nullptr || ::chmod(pattern.c_str(), 0755) != 0) ADD_FAILURE() << "mkdtemp";
   return pattern;
 }
@@ -242,8 +242,8 @@ void Rig::set_attribute(const std::string& node, const std::string& name, const 
   write_text(fmt::format("{}/cluster/{}/{}", root_, node, name), value);
 }
 
-std::size_t Rig::tool_calls() const {
-  return split(whole_file(root_ + "/cluster/calls"), '\n').size() - 1;
+std::string Rig::tool_calls() const {
+  return whole_file(root_ + "/cluster/calls");
 }
 
 std::string Rig::log(const std::string& node) const {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Several nodes on one machine: each has its own datadir, socket and loopback address, and the agent is called as a
-// cluster would call it. All files are in one folder in /tmp. The rig deletes it at its end, and kills the servers.
+// cluster would call it. All files are in a temporary folder. The rig deletes it at its end, and kills the servers.
 #pragma once
 
 #include <atomic>
@@ -51,8 +51,8 @@ class Rig {
   /// properties.
   std::string attribute(const std::string& node, const std::string& name) const;
   void set_attribute(const std::string& node, const std::string& name, const std::string& value) const;
-  /// Returns how often the cluster's tools were called.
-  std::size_t tool_calls() const;
+  /// Returns a line for each call of the cluster's tools: the node, the tool and its arguments.
+  std::string tool_calls() const;
   std::string log(const std::string& node) const;  // of the agent
   std::string folder(const std::string& node) const { return root_ + "/" + node; }
   std::string address(const std::string& node) const;

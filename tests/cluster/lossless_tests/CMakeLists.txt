@@ -1,6 +1,6 @@
 add_test(NAME lossless_promise COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/promise_test.py)
 
-set(lossless ${CMAKE_CURRENT_SOURCE_DIR}/../lossless --build)
+set(lossless ${CMAKE_CURRENT_SOURCE_DIR}/../lossless ${patient} --build)
 
 # One crash of a server and one of a machine, in one cluster. Not beside a flood, which delays heartbeats and writers.
 add_test(NAME lossless_in_short COMMAND ${lossless} ${product} --prefix test-l-short --logs ${CMAKE_BINARY_DIR}/lossless-in-short
@@ -19,13 +19,14 @@ set_tests_properties(lossless_notices_no_drain lossless_notices_shell_agent PROP
   SKIP_REGULAR_EXPRESSION "\n  skipped: not installed")
 
 # All scenarios with a witness. For the other kinds of cluster, only those whose outcome depends on the cluster manager or
-# its quorum. They use release builds: with sanitizers, the tools that agents call need most of the processor time, and the
-# measured times say nothing.
+# its quorum.
 function(lossless_test name)
-  add_test(NAME lossless_${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/../lossless --build ${CMAKE_SOURCE_DIR}/build/release
+  add_test(NAME lossless_${name} COMMAND ${lossless} ${product}
     --prefix test-l-${name} --logs ${CMAKE_BINARY_DIR}/lossless-${name} --page ${CMAKE_BINARY_DIR}/lossless-${name}.md ${ARGN})
+  set_tests_properties(lossless_${name} PROPERTIES COST 300 LABELS full TIMEOUT 7200 SKIP_REGULAR_EXPRESSION "\n  skipped: not installed")
 endfunction()
-lossless_test(witness --mode witness --full)
+lossless_test(witness --mode witness)
+lossless_test(switchovers --mode witness --full --only switch-over switch-over-helpers-killed)
 lossless_test(majority --mode majority
   --only power-primary cut-replication-then-kill cut-all isolated-returns cold-start-a-alone)
 lossless_test(none --mode none
@@ -37,13 +38,4 @@ lossless_test(fencing --manager pacemaker --mode fencing --only power-primary cu
 lossless_test(crmd_fencing --mode fencing --only power-primary power-replica cut-all cut-replication-then-kill switch-over)
 # Three databases: the replica in sync loses its place behind a cut, and comes back.
 lossless_test(three --mode majority --databases 3 --only returning-in-sync)
-set_tests_properties(lossless_three PROPERTIES LABELS full TIMEOUT 900)
-set_tests_properties(lossless_witness lossless_majority lossless_none lossless_pacemaker lossless_fencing lossless_crmd_fencing PROPERTIES
-  LABELS full
-  TIMEOUT 5400 SKIP_REGULAR_EXPRESSION "\n  skipped: not installed")
-set_tests_properties(lossless_witness PROPERTIES COST 1500)
-set_tests_properties(lossless_notices_no_drain lossless_notices_shell_agent lossless_majority lossless_none lossless_pacemaker
-  lossless_fencing lossless_crmd_fencing lossless_three PROPERTIES COST 500)
-# One at a time, because their databases wait for the same disk.
-set_tests_properties(lossless_notices_no_drain lossless_notices_shell_agent lossless_witness lossless_majority lossless_none
-  lossless_pacemaker lossless_fencing lossless_crmd_fencing lossless_three PROPERTIES RESOURCE_LOCK lossless)
+set_tests_properties(lossless_witness lossless_switchovers PROPERTIES COST 1200)

@@ -4,4 +4,4 @@ set_tests_properties(mysql_create PROPERTIES COST 180 LABELS cluster TIMEOUT 180
 add_test(NAME mysql_create_three COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/three_test.py ${product})
 set_tests_properties(mysql_create_three PROPERTIES LABELS full TIMEOUT 900)
 add_test(NAME mysql_living COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/living_test.py ${product})
-set_tests_properties(mysql_living PROPERTIES LABELS full TIMEOUT 1800)
+set_tests_properties(mysql_living PROPERTIES COST 280 LABELS full TIMEOUT 1800)

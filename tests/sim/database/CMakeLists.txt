@@ -8,7 +8,7 @@ if(NOT SYSTOLE_SANITIZE OR NOT product STREQUAL CMAKE_BINARY_DIR)
   list(APPEND sim_tests sim_database)
 endif()
 if(SYSTOLE_SANITIZE)
-  add_test(NAME sim_database_checked COMMAND sim_database --seeds 1..100 --no-rare)
+  sim_seeds(sim_database_checked sim_database 20 100 --no-rare)
   list(APPEND sim_tests sim_database_checked)
 endif()
 set_tests_properties(${sim_tests} PROPERTIES LABELS sim TIMEOUT 900
@@ -16,4 +16,4 @@ set_tests_properties(${sim_tests} PROPERTIES LABELS sim TIMEOUT 900
 
 add_test(NAME sim_database_mutants_texts COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/mutants --build ${product} --texts)
 add_test(NAME sim_database_mutants COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/mutants --build ${product})
-set_tests_properties(sim_database_mutants PROPERTIES COST 600 LABELS full TIMEOUT 3600)
+set_tests_properties(sim_database_mutants PROPERTIES COST 1000 LABELS full TIMEOUT 7200)

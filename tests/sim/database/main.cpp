@@ -52,7 +52,7 @@ constexpr const char* rare_branches[] = {
     "disk replaced of a node that the record names",
     "write refused",
     "outdated primary killed",
-    "truncation: of a tail that nobody acknowledged",
+    "truncation: of unacknowledged transactions",
     "truncation: of acknowledged transactions",
     "truncation: refused because of DDL",
     "drain from files",

@@ -30,7 +30,7 @@ void World::launch(int n, bool as_replica) {
     // It refuses this role, and the agent starts it with its whole log.
     count("truncation: refused because of DDL");
   } else if (as_replica) {
-    if (waiting > 0) count("truncation: of a tail that nobody acknowledged");
+    if (waiting > 0) count("truncation: of unacknowledged transactions");
     if (cut > 0) count("truncation: of acknowledged transactions");
     server.log.resize(server.committed - cut);
   }
