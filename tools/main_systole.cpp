@@ -213,7 +213,7 @@ void describe_paths(CLI::App& verb, FoundingPaths& paths) {
 }
 
 void describe_import(CLI::App& app, ImportOptions& options) {
-  auto* const import = app.add_subcommand("import", "turn the files of a Heartbeat cluster into a cluster of Systole");
+  auto* const import = app.add_subcommand("import", "convert a Heartbeat configuration to Systole");
   import->add_option("folder", options.folder, "where ha.cf, haresources and authkeys are")->capture_default_str();
   import
       ->add_option("--address", options.addresses,
@@ -352,8 +352,7 @@ void describe(CLI::App& app, Command& command) {
   verify->add_option("--config", command.verify.config, "the cluster's configuration")->capture_default_str();
   verify->add_option("--node", command.verify.node, "name of this node");
   verify->add_option("--cib", command.verify.cib_file, "check this CIB file instead of the running cluster's CIB");
-  auto* const move =
-      app.add_subcommand("move", "move a resource (promotable: its promoted instance) to a node, or away");
+  auto* const move = app.add_subcommand("move", "move a resource to or off a node; for a database, move the primary");
   move->add_option("resource", command.move.resource, "the resource");
   move->add_option("node,--to", command.move.node, "the node to move to (default: away from the current node)");
   move->add_flag("--clear", command.move.clear, "remove the constraints of earlier moves");

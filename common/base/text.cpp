@@ -129,6 +129,10 @@ std::string escape_xml(std::string_view text) {
   return out;
 }
 
+std::string plural(std::uint64_t count, std::string_view noun) {
+  return fmt::format("{} {}{}", count, noun, count == 1 ? "" : "s");
+}
+
 std::string size_in_words(std::uint64_t bytes) {
   constexpr std::array<const char*, 5> units{"bytes", "KB", "MB", "GB", "TB"};
   double size = static_cast<double>(bytes);

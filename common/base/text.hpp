@@ -24,6 +24,9 @@ bool starts_with_ignoring_case(std::string_view text, std::string_view prefix);
 /// Escapes text for an element, or an attribute in double quotes. Characters that XML does not permit become '?'.
 std::string escape_xml(std::string_view text);
 
+/// Returns a text such as "1 row" or "2 rows".
+std::string plural(std::uint64_t count, std::string_view noun);
+
 /// Returns a size such as "3.2 GB".
 std::string size_in_words(std::uint64_t bytes);
 

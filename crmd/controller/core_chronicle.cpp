@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The core's part in the chronicle: what this node itself sees, and the exchange of entries between the nodes.
 // Witnesses take no part in the exchange, because entries name resources.
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "common/base/agent_events.hpp"
 #include "common/base/exit_codes.hpp"
+#include "common/base/message_ids.hpp"
 #include "crmd/controller/core_impl.hpp"
 
 namespace systole::controller {
@@ -20,6 +23,9 @@ void Core::Impl::tell_lost(Now now, const membership::PeerLost& lost) {
   in_their.erase(lost.peer);
   const auto node = std::ranges::find(config.membership.nodes, lost.peer, &membership::Member::id);
   if (node == config.membership.nodes.end()) return;
+  const std::string text =
+      fmt::format("{} {} is lost: {}", node->witness ? "witness" : "node", node->name, lost.reason);
+  note(membership::Note::Level::warning, text, node->witness ? std::string_view{} : message_id::node_lost);
   tell(now,
        {.what = wire::Happened::lost, .node = node->name, .why = lost.reason, .lasted_ms = to_ms(now.at - lost.heard)});
 }

@@ -237,7 +237,7 @@ void Leader::on(Now now, const membership::PeerUp& up) {
   unfenced_.erase(name.value);
   tell_fencer_of_members(now);
   if (ready_) offer(now, peer);
-  changed(fmt::format("node {} was added", name.value));
+  changed(fmt::format("node {} joined", name.value));
   proceed(now);
 }
 
@@ -255,7 +255,7 @@ void Leader::on(Now now, const membership::PeerLost& lost) {
   heard_[peer] = heard;
   if (runs_nothing(peer)) {
     peers_.erase(peer);
-    return note(membership::Note::Level::warning, fmt::format("witness {} is lost: {}", name.value, reason));
+    return;
   }
   const cib::NodeState& before = known_.status.nodes[name];
   // "down" after an orderly shutdown, "member" after any other loss
@@ -265,7 +265,6 @@ void Leader::on(Now now, const membership::PeerLost& lost) {
   forget_orders(name);
   publish(NodeChanged{name, std::to_string(peer.value), false, false, "down", expected});
   publish(NodeGone{name});
-  note(membership::Note::Level::warning, fmt::format("node {} is lost: {}", name.value, reason), message_id::node_lost);
   tell_lost_services(now, peer, fmt::format("{} was lost", name.value), heard);
   tell_fencer_of_members(now);
   shut_out_.erase(name.value);
@@ -374,9 +373,11 @@ void Leader::result(Now now, NodeId from, const executor::Report& report) {
 
 void Leader::count_failure(Now now, const NodeName& node, const executor::Report& report) {
   const cib::OperationResult& result = report.result;
+  const std::string status =
+      result.status == cib::OpStatus::done ? "" : fmt::format(", {}", cib::to_words(result.status));
   note(membership::Note::Level::warning,
-       fmt::format("{} of {} on {} failed: rc {} ({}), {}{}{}", result.operation, result.resource.value, node.value,
-                   result.rc, cib::to_words(static_cast<OcfCode>(result.rc)), cib::to_words(result.status),
+       fmt::format("{} of {} on {} failed: rc {} ({}){}{}{}", result.operation, result.resource.value, node.value,
+                   result.rc, cib::to_words(static_cast<OcfCode>(result.rc)), status,
                    result.exit_reason.empty() ? "" : ": ", result.exit_reason),
        message_id::operation_failed);
   const bool one_shot_monitor = result.operation == "monitor" && result.interval == Duration{};
@@ -419,7 +420,7 @@ void Leader::on(Now now, const replica::Committed& document) {
   configuration_committed();
   fruitless_ = 0;
   not_before_ = Time::min();
-  changed("the configuration changed");
+  changed("the configuration or an agent's record in it changed");
   proceed(now);
 }
 
@@ -462,7 +463,7 @@ void Leader::on(Now now, const membership::Tick& /*tick*/) {
   }
   for (const auto& [node, name] : known_.attributes.due(now)) {
     publish(AttributeWritten{node, name});
-    changed(fmt::format("attribute {} of {} changed", name, node.value));
+    changed(fmt::format("attribute '{}' changed on {}", name, node.value));
   }
   if (recheck_ && *recheck_ <= now.at) {
     recheck_ = now.at + config_.recheck_interval;

@@ -145,8 +145,8 @@ void Leader::on(Now now, Decided answer) {
   }
   if (++fruitless_ > fruitless_limit) not_before_ = now.at + 1s;
   ++transition_number_;
-  note(membership::Note::Level::notice,
-       fmt::format("transition {}: {} actions, because {}", transition_number_, last_.actions.size(), asked.why));
+  note(membership::Note::Level::notice, fmt::format("transition {}: {}, because {}", transition_number_,
+                                                    plural(last_.actions.size(), "action"), asked.why));
   keep_decision(now, std::move(asked.status));
   run_.emplace(last_);
   orders_.clear();
@@ -203,8 +203,12 @@ void Leader::dispatch(Now now) {
 }
 
 void Leader::carry_out(Now now, const scheduler::Action& action) {
-  note(membership::Note::Level::info, fmt::format("{} {} on {}: {}", action.probe ? "probe" : action.operation,
-                                                  action.resource.value, action.node.value, action.reason));
+  const std::string verb = action.kind == scheduler::ActionKind::cancel
+                               ? fmt::format("cancel the {} of", action.operation)
+                           : action.probe ? "probe"
+                                          : action.operation;
+  note(membership::Note::Level::info,
+       fmt::format("{} {} on {}: {}", verb, action.resource.value, action.node.value, action.reason));
   if (action.kind == scheduler::ActionKind::clear_failure) {
     // A resource that is no longer configured is not probed again, so its history must still show that it runs.
     if (configured(action.resource) != nullptr)

@@ -154,7 +154,7 @@ bool Leader::set_attributes(Now now, const std::vector<attributes::Change>& chan
   const auto due = known_.attributes.due(now);
   for (const auto& [node, name] : due) {
     publish(AttributeWritten{node, name});
-    changed(fmt::format("attribute {} of {} changed", name, node.value));
+    changed(fmt::format("attribute '{}' changed on {}", name, node.value));
   }
   return !due.empty();
 }

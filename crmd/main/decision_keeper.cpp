@@ -49,8 +49,8 @@ void DecisionKeeper::done(std::uint64_t transition, const Result<std::string>& n
   if (!name) return failed(name.error().what);
   complained_ = false;
   if (name->empty()) return;
-  const std::string what = transition == 0 ? "nothing to do" : fmt::format("transition {}", transition);
-  log_.info("{}: the input of this decision is saved in {}/{}", what, directory_, *name);
+  const std::string what = transition == 0 ? "no action needed" : fmt::format("transition {}", transition);
+  log_.info("{}: input saved as {}/{}", what, directory_, *name);
 }
 
 void DecisionKeeper::failed(const std::string& why) {

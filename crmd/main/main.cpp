@@ -71,7 +71,7 @@ int run(const Options& options) {
   }
   setting->timing = *timing;
   log.notice("mode {}: {}", config::mode_of(setting->conf), config::guarantee_of(setting->conf));
-  log.info("{}", config::inequality(setting->conf, *timing));
+  log.info("timing check passed: {}", config::inequality(setting->conf, *timing));
 
   Daemon daemon(options, std::move(*setting), std::move(*memory), log);
   if (const auto opened = daemon.open(std::move(kept)); !opened) {

@@ -311,11 +311,10 @@ void Election::take_solo() {
 
 void Election::lead(Time now) {
   if (up_.empty() && nodes_ > 1) probe("leads alone");
-  say(Note::Level::notice,
-      up_.empty() && nodes_ > 1
-          ? fmt::format("is the leader of term {} on its own; no other node is heard", vote_.number)
-          : fmt::format("is the leader of term {}, elected by {} of {} nodes", vote_.number, granted_.size() + 1,
-                        nodes_));
+  say(Note::Level::notice, up_.empty() && nodes_ > 1
+                               ? fmt::format("no other node answers, so this node leads alone (term {})", vote_.number)
+                               : fmt::format("this node won the election of term {} with {} of {} votes", vote_.number,
+                                             granted_.size() + 1, nodes_));
   const bool next_of_its_leader = phase_ == Phase::solo || (all_waited_ && served_.number + 1 == vote_.number);
   outlasted_ = next_of_its_leader ? served_.node : NodeId{};
   deserters_.clear();

@@ -121,7 +121,7 @@ void bind_to_role(Plan& plan, Item& dependent, const Item& primary, const PlanCo
     if (change.points == 0) continue;
     dependent.weights[std::size_t(node)].score = dependent.weights[std::size_t(node)].score + change;
     note(dependent, node, change,
-         must ? fmt::format("score of {} there", child->id)
+         must ? fmt::format("from {}", child->id)
               : fmt::format("colocation {}: {} is {} there", colocation.id, child->id,
                             to_words(*colocation.primary_role)));
   }

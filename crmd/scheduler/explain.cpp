@@ -104,7 +104,8 @@ std::string why_come(const Plan& plan, const Item& item) {
 std::string why_role(const Plan& plan, const Item& item) {
   const Item* instance = &item;
   while (instance->parent != nullptr && instance->parent->kind != Kind::clone) instance = instance->parent;
-  if (item.next() == Role::promoted) return fmt::format("highest of {}: {}", top_of(item).id, instance->role_why);
+  if (item.next() == Role::promoted)
+    return fmt::format("it ranks highest in {}: {}", top_of(item).id, instance->role_why);
   static_cast<void>(plan);
   return instance->role_why.empty() ? "another instance is promoted" : instance->role_why;
 }

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Places resources in order of priority; each gets the best node that is left. Placing one may first place another that
-// it must be with. Among equal nodes, the one on which it runs wins, then the one with fewer resources, then the first
-// by name. A group is placed member by member; its colocations keep it together.
+// it must be with. Among nodes with the same positive score, the one on which it runs wins. Otherwise the one with
+// fewer resources wins, then the one on which it runs, then the first by name. A group is placed member by member; its
+// colocations keep it together.
 #include <fmt/format.h>
 
 #include <algorithm>

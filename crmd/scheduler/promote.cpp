@@ -158,8 +158,8 @@ bool may_promote(const Plan& plan, const Item& clone, Item& instance, int promot
   if (instance.promotion.points < 0 || instance.sort_index.points < 0 || !plan.nodes[std::size_t(node)].can_run())
     return false;
   if (promoted >= clone.promoted_max) {
-    instance.role_why += fmt::format("; promoted-max={} is already reached by instances with an equal or higher score",
-                                     clone.promoted_max);
+    instance.role_why +=
+        fmt::format("; only {} can be promoted (promoted-max), and others rank at least as high", clone.promoted_max);
     return false;
   }
   if (clone.counts[std::size_t(node)] >= clone.promoted_node_max) return false;

@@ -59,7 +59,7 @@ PlanAction& add_monitor(Plan& plan, Item& item, int node, const cib::Operation& 
 void cancel_for_role(Plan& plan, Item& item, const cib::Operation& operation) {
   const Role next = item.next();
   PlanAction& act = cancelling_action(plan, item, item.allocated, operation.name, operation.interval,
-                                      fmt::format("its new role is {}", to_words(next)));
+                                      fmt::format("it is about to become {}", to_words(next)));
   std::optional<Task> before;
   if (item.role == Role::promoted) before = Task::demote;
   if ((item.role == Role::unpromoted || item.role == Role::started) && next == Role::promoted) before = Task::promote;

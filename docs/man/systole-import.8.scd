@@ -2,7 +2,7 @@ systole-import(8) "Systole"
 
 # NAME
 
-systole-import - turn the files of a Heartbeat cluster into a cluster of Systole
+systole-import - convert a Heartbeat configuration to Systole
 
 # SYNOPSIS
 

@@ -582,7 +582,7 @@ first three options one after the other, as described in *systole-authkey*(5).
 
 ## systole import [FOLDER]
 
-Turns the files of a Heartbeat cluster in _FOLDER_ (default: _/etc/ha.d_) into a cluster of Systole, or applies what has changed in them. See
+Converts the Heartbeat configuration in _FOLDER_ (default: _/etc/ha.d_) to Systole, or applies what has changed in it. See
 *systole-import*(8).
 
 *--yes*

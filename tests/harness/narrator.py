@@ -80,7 +80,7 @@ class Observer(threading.Thread):
     def note_write(self, moment):
         if self.still:
             self.still = False
-            self.narrator.say(f"  writes are acknowledged again, after {moment - self.last:.2f} s without")
+            self.narrator.say(f"  writes resume after a gap of {moment - self.last:.2f} s")
         self.last = moment
 
     def look_at_roles(self):

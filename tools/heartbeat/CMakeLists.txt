@@ -1,4 +1,4 @@
-# `systole import`, which turns the files of a Heartbeat cluster into a cluster of Systole, and Heartbeat's commands.
+# `systole import`, which converts a Heartbeat configuration to Systole, and Heartbeat's commands.
 systole_library(heartbeat KIND shell
   SOURCES commands.cpp ha_cf.cpp ha_log.cpp haresources.cpp import.cpp machine.cpp merge.cpp translate_nodes.cpp translate_resources.cpp
   USES mysql_commands people_tools lsb config)

@@ -373,7 +373,7 @@ void describe_setup(CLI::App& verb, SetupOptions& options) {
                      "the cluster's key)");
   }
   auto* const leave = verb.add_subcommand(
-      "leave", "remove this node's server from the cluster; it keeps its data, and its own service starts it again");
+      "leave", "take this node's server out of the cluster and hand it back to its system service; the data stays");
   auto* const password = verb.add_subcommand(
       "password",
       "change the replication password without an interruption: on the primary's node, then on each replica's");
@@ -395,7 +395,7 @@ void describe_mysql(CLI::App& app, MysqlOptions& options) {
                                             "show which databases have every acknowledged write, and what is safe now "
                                             "(exit 1: one copy, 2: no writes possible)");
   auto* const force = verb->add_subcommand(
-      "force", "confirm that the other node in the record is gone for good (only if you are sure)");
+      "force", "let this node continue without the other one, which is gone for good (may lose writes)");
   force->add_flag("--yes", options.yes, "apply the confirmation (default: only show what would be lost)");
   force->add_flag(
       "--restored", options.restored,
@@ -412,8 +412,7 @@ void describe_mysql(CLI::App& app, MysqlOptions& options) {
   for (auto* const each : {status, force, change, restart})
     each->add_option("resource", options.resource, "the database's resource (default: the only one)");
   auto* const receipts = verb->add_subcommand(
-      "receipts",
-      "list the transactions that were rolled back on this node, so that its databases could follow the primary again");
+      "receipts", "list the transactions that were rolled back when this node rejoined as a replica");
   receipts->add_option("resource", options.resource, "the database's resource (default: all)");
   auto* const reseed =
       verb->add_subcommand("reseed", "replace the database of this node, a replica, by a new copy of the primary's");

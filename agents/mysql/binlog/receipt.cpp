@@ -22,10 +22,6 @@ std::string tables_of(const ErrantTransaction& transaction) {
   return names.empty() ? "no table" : join(names, ", ");
 }
 
-std::string plural(std::uint64_t count, std::string_view what) {
-  return fmt::format("{} {}{}", count, what, count == 1 ? "" : "s");
-}
-
 RowCount total(const RowCounts& counts) {
   RowCount all;
   for (const auto& [table, count] : counts) {

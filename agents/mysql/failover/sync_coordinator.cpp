@@ -138,7 +138,10 @@ void SyncCoordinator::on(Time now, const WriteEnded& ended, Effects& out) {
   }
   note_release();
   if (leaving_.empty()) own_ = newer(own_, ended.wanted);
-  out.push_back(Say{.text = fmt::format("the primary record is now: {}", to_string(ended.wanted))});
+  const Record& stored = ended.wanted;
+  out.push_back(
+      Say{.text = fmt::format("{} is the primary, and {} is in sync (primary record {}.{})", stored.primary,
+                              stored.in_sync.empty() ? "no replica" : stored.in_sync, stored.epoch, stored.sequence)});
 }
 
 void SyncCoordinator::on(Time now, const BarrierEnded& ended, Effects& out) {

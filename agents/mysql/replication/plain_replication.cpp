@@ -224,7 +224,7 @@ Result<void> follow_plain(Server& server, const Settings& settings, Track track,
       return changed;
   }
   if (const auto started = server.run(Phrase::start_both, deadline); !started) return started;
-  log.info("following {}:{}{}{}", primary.host, primary.port, position->empty() ? "" : " by ", *position);
+  log.info("replicating from {}:{}{}{}", primary.host, primary.port, position->empty() ? "" : " by ", *position);
   return {};
 }
 

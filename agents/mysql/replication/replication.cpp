@@ -289,7 +289,9 @@ Result<GtidList> follow(Server& server, const Settings& settings, const PrimaryA
   if (acknowledges)
     if (const auto set = server.set_may_acknowledge(*acknowledges, deadline); !set) return set.error();
   if (const auto started = server.run("START SLAVE", deadline); !started) return started.error();
-  log.info("following {}:{} from {}", primary.host, primary.port, to_string(settled->applied()));
+  const std::string position = to_string(settled->applied());
+  log.info("replicating from {}:{}, starting {}", primary.host, primary.port,
+           position.empty() ? "at the beginning" : "after GTID " + position);
   return peer->position;
 }
 

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "agents/ocf/IPaddr/netlink.hpp"
+#include "common/base/text.hpp"
 
 namespace systole::agents::ipaddr {
 
@@ -89,7 +90,7 @@ Result<std::size_t> reset_connections(const Ip& ip, Time deadline) {
 
 void reset_clients(Call& call, const Ip& ip) {
   const auto reset = reset_connections(ip, call.deadline());
-  if (reset && *reset > 0) call.log().info("reset {} connections to {}", *reset, to_text(ip));
+  if (reset && *reset > 0) call.log().info("reset {} to {}", plural(*reset, "connection"), to_text(ip));
   if (reset) return;
   if (reset.error().code == Errc::invalid) {
     call.log().notice(

@@ -63,7 +63,7 @@ std::vector<Client> Tickler::take_over() {
   // Delete the list, so that a helper that is started later does not use it again.
   static_cast<void>(attributes_.delete_transient(name_, self_, boot_time() + tool_patience));
   auto clients = parse_clients(*list, options_.ip.family);
-  call_.log().info("clients of {1} are told that its owner has changed: {0}", clients.size(), to_text(options_.ip));
+  call_.log().info("notifying {} that {} has moved", plural(clients.size(), "client"), to_text(options_.ip));
   return clients;
 }
 

@@ -125,7 +125,7 @@ class Comparer {
     if (!may) return may.error();
     if (may->value() == "0")
       return Error{Errc::permission,
-                   fmt::format("the primary does not let '{0}' read tables: GRANT SELECT ON *.* TO it",
+                   fmt::format("user '{}' cannot read tables on the primary: grant it SELECT ON *.* there",
                                settings_.replication.user)};
     for (const std::string& statement : session_statements()) {
       if (const auto done = local->run(statement, deadline); !done) return done;

@@ -92,8 +92,9 @@ Result<StartPlan> plan_start(agents::Call& call, const Settings& settings, const
   plan.sync_relay_log = plan.in_sync && flushes_relay_log(settings, durability_of(settings, shared, deadline));
   if (plan.cut_tail)
     call.log().notice(
-        "{} was promoted in the meantime ({}): removing the transactions here that were never acknowledged",
-        plan.record.primary, to_string(plan.record));
+        "{} became the primary while this server was down; discarding any local transactions that were never "
+        "acknowledged",
+        plan.record.primary);
   return plan;
 }
 

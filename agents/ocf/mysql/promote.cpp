@@ -175,8 +175,9 @@ OcfCode MysqlAgent::promote_by_record(Call& call, const Settings& settings, Serv
   const bool commits_wait = !permission.next.in_sync.empty();
   if (const auto done = become_writable(server, settings, commits_wait, permission.next, deadline); !done)
     return call.explain(OcfCode::error, done.error().what);
-  call.log().notice("promoted{}, record {}: {}", drained->empty() ? "" : " at " + to_string(*drained),
-                    to_string(permission.next), to_string(permission.by));
+  call.log().notice("promoted{} (primary record {}.{}); this is allowed because {}",
+                    drained->empty() ? "" : " at GTID " + to_string(*drained), permission.next.epoch,
+                    permission.next.sequence, to_string(permission.by));
   // Set the scores before the manager decides again: it would choose the former primary by its old score.
   cluster.publish_score(score_promoted, true);
   const std::string former = record_of(*promotion_facts).primary;

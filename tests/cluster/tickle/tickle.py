@@ -126,7 +126,7 @@ class Tickle(ClusterTest):
                 "OCF_RESKEY_nic=eth0", f"OCF_RESKEY_cidr_netmask={prefix}", "OCF_RESKEY_CRM_meta_interval=1000",
                 "HA_LOGFILE=/var/log/helper.log", "/usr/lib/ocf/resource.d/systole/IPaddr", "monitor")
             self.assertEqual(code, 0, said)
-            told = f"clients of {ip} are told that its owner has changed: 1"
+            told = f"notifying 1 client that {ip} has moved"
             wait_until(lambda told=told: told in (self.file(self.home, "var/log/helper.log") or ""), PATIENCE, told)
             for word in ("one", "two"):
                 client.stdin.write(word + "\n")
