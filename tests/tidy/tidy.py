@@ -13,7 +13,7 @@ import sys
 LINE_MAX, FUNCTION_MAX, FILE_MAX = 120, 70, 600
 SHELL = ("crmd/io", "crmd/main", "guardian/process", "pacemaker/server", "common/clock", "common/log", "common/config",
          "agents", "tools", "tests")
-PURE = ("agents/mysql/binlog", "agents/mysql/comparison", "agents/mysql/failover")  # although they are in `agents`
+PURE = ("agents/mysql/binlog", "agents/mysql/data_comparison", "agents/mysql/failover")  # although they are in `agents`
 LIBRARIES = {  # first part of an <include> → the name that the table uses
     "boost/asio": "asio", "qb/": "libqb", "boost/beast": "beast", "boost/process": "process", "libxml": "libxml2",
     "sodium": "libsodium", "re2": "re2", "nlohmann": "json", "curl": "curl",

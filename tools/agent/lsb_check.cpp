@@ -8,10 +8,10 @@
 #include <cstdio>
 #include <filesystem>
 
+#include "agents/as_init_script/header.hpp"
 #include "agents/kit/agent.hpp"
 #include "agents/kit/paths.hpp"
 #include "agents/kit/process.hpp"
-#include "agents/lsb/header.hpp"
 #include "common/clock/clock.hpp"
 #include "tools/agent/interrupt.hpp"
 #include "tools/agent/leaks.hpp"

@@ -7,8 +7,8 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "agents/as_init_script/positional.hpp"
 #include "agents/kit/attributes.hpp"
-#include "agents/lsb/positional.hpp"
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
 #include "tools/agent/about_agent.hpp"

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "agents/lsb/positional.hpp"
+#include "agents/as_init_script/positional.hpp"
 
 namespace systole::tools {
 

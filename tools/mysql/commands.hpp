@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "agents/mysql/comparison/comparison.hpp"
+#include "agents/mysql/data_comparison/comparison.hpp"
 #include "agents/mysql/failover/takeover.hpp"
 #include "agents/mysql/record/helper_state.hpp"
 #include "agents/mysql/record/rejoin_state.hpp"

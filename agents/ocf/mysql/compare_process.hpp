@@ -4,7 +4,7 @@
 #pragma once
 
 #include "agents/kit/agent.hpp"
-#include "agents/mysql/comparison/comparison.hpp"
+#include "agents/mysql/data_comparison/comparison.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/mysql/server/settings.hpp"
 

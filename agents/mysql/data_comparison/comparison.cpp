@@ -1,0 +1,221 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// See comparison.hpp.
+#include "agents/mysql/data_comparison/comparison.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+
+#include "common/base/text.hpp"
+
+namespace systole::mysql {
+
+namespace {
+
+// A difference must be found this many times in a row, because then the replica is no longer in sync and its database
+// is replaced by a new copy.
+constexpr unsigned suspicions = 3;
+constexpr Duration look_again_after = 1s;
+constexpr Duration range_target = 50ms;
+// Reading fewer than rows_usual takes no less time. So a range is smaller only after the server aborted a larger one.
+constexpr unsigned rows_min = 16, rows_usual = 1000, rows_max = 100'000;
+constexpr int rest_per_work = 9;
+constexpr Duration pause_max = 5s, obstacle_pause = 10s;
+constexpr unsigned apart_max = 60, changed_max = 5;
+// The servers work for the comparison at most 1 % of the time. A round of a small database takes less than a second,
+// but for a large one the disk may have to be read completely.
+constexpr std::int64_t rest_min_s = 30, rest_max_s = 86'400, rest_per_round = 99;
+
+std::string hex(std::string_view text) {
+  std::string all;
+  for (const char c : text) all += fmt::format("{:02x}", static_cast<unsigned char>(c));
+  return all;
+}
+
+std::string from_hex(std::string_view text) {
+  std::string all;
+  for (std::size_t i = 0; i + 1 < text.size(); i += 2) {
+    const auto digit = [](char c) { return c >= 'a' ? c - 'a' + 10 : c - '0'; };
+    all += static_cast<char>(digit(text[i]) * 16 + digit(text[i + 1]));
+  }
+  return all;
+}
+
+}  // namespace
+
+std::string to_text(const ComparisonState& state) {
+  std::string text =
+      fmt::format("begun={}\nfinished={}\nrest_until={}\nwork_ms={}\nrows={}\nobstacle={}\n", state.begun,
+                  state.finished, state.rest_until, state.work_ms, state.rows, hex(state.obstacle));
+  text += fmt::format("epoch={}\nconfirmed={}\n", state.epoch, state.confirmed ? 1 : 0);
+  if (state.table) text += fmt::format("table={} {}\n", hex(state.table->schema), hex(state.table->table));
+  for (const std::string& literal : state.after) text += fmt::format("after={}\n", hex(literal));
+  for (const std::string& each : state.left_out) text += fmt::format("left_out={}\n", hex(each));
+  return text;
+}
+
+ComparisonState parse_comparison(std::string_view text) {
+  ComparisonState state;
+  const auto number = [](std::string_view word) { return parse_int<std::int64_t>(word).value_or(0); };
+  for (const std::string& line : split(text, '\n')) {
+    const std::size_t equals = line.find('=');
+    if (equals == std::string::npos) continue;
+    const std::string key = line.substr(0, equals), value = line.substr(equals + 1);
+    if (key == "begun") state.begun = number(value);
+    if (key == "finished") state.finished = number(value);
+    if (key == "rest_until") state.rest_until = number(value);
+    if (key == "work_ms") state.work_ms = number(value);
+    if (key == "rows") state.rows = std::clamp(parse_int<unsigned>(value).value_or(0), rows_min, rows_max);
+    if (key == "obstacle") state.obstacle = from_hex(value);
+    if (key == "epoch") state.epoch = parse_int<std::uint64_t>(value).value_or(0);
+    if (key == "confirmed") state.confirmed = value == "1";
+    if (key == "after") state.after.push_back(from_hex(value));
+    if (key == "left_out") state.left_out.push_back(from_hex(value));
+    if (const auto names = words(value); key == "table" && names.size() == 2)
+      state.table = ComparedTable{from_hex(names[0]), from_hex(names[1])};
+  }
+  return state;
+}
+
+std::string age_words(std::int64_t seconds) {
+  if (seconds < 120) return fmt::format("{} s", std::max<std::int64_t>(seconds, 0));
+  if (seconds < 7200) return fmt::format("{} min", seconds / 60);
+  if (seconds < 172'800) return fmt::format("{} h", seconds / 3600);
+  return fmt::format("{} days", seconds / 86'400);
+}
+
+std::string comparison_words(const ComparisonState& state, std::int64_t now) {
+  std::string text = state.finished == 0
+                         ? std::string("not yet compared completely with the primary")
+                         : fmt::format("compared completely {} ago: equal", age_words(now - state.finished));
+  if (!state.obstacle.empty()) return fmt::format("{}; it cannot be compared now: {}", text, state.obstacle);
+  if (state.table) text += fmt::format("; comparing {}", state.table->words());
+  if (!state.left_out.empty()) text += fmt::format("; not compared: {}", join(state.left_out, ", "));
+  return text;
+}
+
+void Comparison::under(std::uint64_t epoch) {
+  if (epoch == state_.epoch) return;
+  state_.epoch = epoch;
+  state_.confirmed = false;
+  state_.rest_until = 0;
+  state_.table.reset();
+  state_.after.clear();
+  suspicion_.clear();
+  listed_ = false;
+}
+
+Comparison::Task Comparison::next(std::int64_t now) const {
+  if (!difference_.empty() || now < state_.rest_until) return Rest{};
+  if (!listed_ || !state_.table) return List{};
+  return Range{
+      .table = *state_.table, .after = state_.after, .rows = state_.rows, .reading = tables_.at(*state_.table)};
+}
+
+void Comparison::listed(std::int64_t now, const std::vector<ListedTable>& here, const std::vector<ListedTable>& there) {
+  state_.obstacle.clear();
+  std::map<ComparedTable, std::string> engines;
+  for (const ListedTable& each : here) engines[each.name] = each.engine;
+  for (const ListedTable& each : there)
+    if (!engines.contains(each.name)) return suspect(fmt::format("table {} is missing", each.name.words()));
+  for (const ListedTable& each : here)
+    if (std::ranges::find(there, each.name, &ListedTable::name) == there.end())
+      return suspect(fmt::format("the primary has no table {}", each.name.words()));
+  suspicion_.clear();
+  if (!state_.table) {
+    state_.begun = now;
+    state_.work_ms = 0;
+    state_.left_out.clear();
+  }
+  tables_.clear();
+  for (const auto& [name, engine] : engines) {
+    if (const Reading reading = reading_of(engine); reading != Reading::none) {
+      tables_.emplace(name, reading);
+    } else if (!state_.table) {
+      state_.left_out.push_back(fmt::format("{} ({})", name.words(), engine));
+    }
+  }
+  listed_ = true;
+  pause_ = Duration::zero();
+  const ComparedTable from = state_.table.value_or(ComparedTable{});
+  const auto found = tables_.lower_bound(from);
+  if (found == tables_.end()) return finish(now);
+  if (found->first != from) state_.after.clear();
+  state_.table = found->first;
+}
+
+void Comparison::ended(std::int64_t now, const RangeEnded& range) {
+  state_.obstacle.clear();
+  const Duration rest = range.took * rest_per_work;
+  pause_ = std::min(rest, pause_max);
+  state_.work_ms += to_ms(range.work);
+  using Match = RangeEnded::Match;
+  if (range.match != Match::apart) apart_ = 0;
+  if (range.match != Match::changed) changed_ = 0;
+  switch (range.match) {
+    case Match::equal: {
+      suspicion_.clear();
+      const auto fits = range.took <= Duration::zero() ? 2.0 : std::chrono::duration<double>(range_target) / range.took;
+      state_.rows = std::clamp(static_cast<unsigned>(state_.rows * std::clamp(fits, 0.25, 2.0)),
+                               std::min(state_.rows, rows_usual), rows_max);
+      state_.after = range.upto;
+      if (range.upto.empty()) next_table(now);
+      return;
+    }
+    case Match::different:
+      return suspect(fmt::format("table {} differs", state_.table->words()));
+    case Match::apart:
+      pause_ = look_again_after;
+      state_.rows = std::min(state_.rows, rows_usual);  // a short query is more likely to run between two writes
+      if (++apart_ >= apart_max) leave_out(now, "it is written to too often");
+      return;
+    case Match::too_long:
+      if (range.whole) return leave_out(now, "it is too large and has no primary key");
+      if (state_.rows <= rows_min) return leave_out(now, "reading it takes too long");
+      state_.rows = std::max(state_.rows / 4, rows_min);
+      return;
+    case Match::changed:
+      listed_ = false;
+      pause_ = look_again_after;
+      if (++changed_ >= changed_max) leave_out(now, "it cannot be read");
+      return;
+  }
+}
+
+void Comparison::hindered(std::string why) {
+  state_.obstacle = std::move(why);
+  pause_ = obstacle_pause;
+}
+
+void Comparison::suspect(std::string what) {
+  suspected_ = what == suspicion_ ? suspected_ + 1 : 1;
+  suspicion_ = std::move(what);
+  pause_ = look_again_after;
+  if (suspected_ >= suspicions) difference_ = suspicion_;
+}
+
+void Comparison::leave_out(std::int64_t now, std::string_view why) {
+  state_.left_out.push_back(fmt::format("{} ({})", state_.table->words(), why));
+  apart_ = changed_ = 0;
+  state_.rows = ComparisonState{}.rows;
+  next_table(now);
+}
+
+void Comparison::next_table(std::int64_t now) {
+  state_.after.clear();
+  const auto found = tables_.upper_bound(*state_.table);
+  if (found == tables_.end()) return finish(now);
+  state_.table = found->first;
+}
+
+void Comparison::finish(std::int64_t now) {
+  state_.finished = now;
+  state_.confirmed = true;
+  state_.rest_until = now + std::clamp(state_.work_ms * rest_per_round / 1000, rest_min_s, rest_max_s);
+  state_.table.reset();
+  state_.after.clear();
+  listed_ = false;
+}
+
+}  // namespace systole::mysql

@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Compares a replica with its primary, again and again: selects the next rows, interprets the results, and sets the
+// pauses. Both servers count and hash the same range of rows at the same replication position, so a different result
+// means different data. This part does no I/O; compare_process.cpp runs the queries.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+#include "agents/mysql/data_comparison/comparison_sql.hpp"
+#include "common/base/time.hpp"
+
+namespace systole::mysql {
+
+/// The state that is kept in the datadir. A new copy of the database starts without it.
+struct ComparisonState {
+  std::int64_t begun = 0;                   // start of this round, in seconds since 1970; 0: never
+  std::int64_t finished = 0;                // end of the last round without a difference
+  std::int64_t rest_until = 0;              // start of the next round
+  std::int64_t work_ms = 0;                 // how long the servers have worked for this round
+  std::optional<ComparedTable> table = {};  // the current table; all tables before it are done
+  std::vector<std::string> after = {};      // key of the last row compared in that table, as literals; empty: none yet
+  unsigned rows = 1000;                     // size of the next range
+  std::vector<std::string> left_out = {};   // tables omitted from this round, with the reason
+  std::string obstacle = {};                // why nothing can be compared now
+  std::uint64_t epoch = 0;                  // of the primary record; each primary has another one
+  bool confirmed = false;                   // a round without a difference has ended in this epoch
+  /// Whether there is nothing to report but the time of the last complete round.
+  bool is_plain() const { return finished != 0 && !table && left_out.empty() && obstacle.empty(); }
+  bool operator==(const ComparisonState&) const = default;
+};
+std::string to_text(const ComparisonState& state);
+/// Ignores what it does not understand. Then more is compared than necessary.
+ComparisonState parse_comparison(std::string_view text);
+/// For display, such as "compared completely 3 h ago: equal".
+std::string comparison_words(const ComparisonState& state, std::int64_t now);
+/// Such as "3 h".
+std::string age_words(std::int64_t seconds);
+
+struct RangeEnded {
+  enum class Match {
+    equal,
+    different,
+    apart,     // the servers were never read at the same position, because too much is being written
+    too_long,  // the server aborted the query
+    changed,   // the table's definition changed
+  } match = Match::equal;
+  std::vector<std::string> upto = {};  // equal: the end of the range; empty: the end of the table
+  Duration took = {};                  // duration of the query on one server
+  Duration work = {};                  // duration of all queries for this range, on both servers
+  bool whole = false;                  // the table was read at once, because it has no usable key
+};
+
+class Comparison {
+ public:
+  explicit Comparison(ComparisonState kept) : state_(std::move(kept)) {}
+
+  struct Rest {};  // nothing to do until the next round
+  struct List {};  // the result goes to listed()
+  struct Range {   // the result goes to ended()
+    ComparedTable table;
+    std::vector<std::string> after;
+    unsigned rows;
+    Reading reading = Reading::snapshot;
+  };
+  using Task = std::variant<Rest, List, Range>;
+  /// Sets the epoch of the primary record; call this before each task. A new epoch restarts the comparison immediately.
+  void under(std::uint64_t epoch);
+  Task next(std::int64_t now) const;
+
+  /// Takes the lists of all tables of both servers.
+  void listed(std::int64_t now, const std::vector<ListedTable>& here, const std::vector<ListedTable>& there);
+  void ended(std::int64_t now, const RangeEnded& range);
+  /// Notes why nothing can be compared now.
+  void hindered(std::string why);
+
+  /// The pause after the last task. Usually it keeps the servers busy for at most a tenth of the time.
+  Duration pause() const { return pause_; }
+  /// A difference that was found several times in a row; "": none.
+  const std::string& difference() const { return difference_; }
+  /// Whether the primary's data is known to be right, because both databases were equal at some time since it became
+  /// the primary. Otherwise the replica may have rows that the primary lacks.
+  bool primary_is_right() const { return state_.confirmed; }
+  const ComparisonState& state() const { return state_; }
+
+ private:
+  void suspect(std::string what);
+  void leave_out(std::int64_t now, std::string_view why);
+  void next_table(std::int64_t now);
+  void finish(std::int64_t now);
+
+  ComparisonState state_;
+  std::map<ComparedTable, Reading> tables_;
+  bool listed_ = false;
+  std::string suspicion_, difference_;
+  unsigned suspected_ = 0, apart_ = 0, changed_ = 0;
+  Duration pause_{};
+};
+
+}  // namespace systole::mysql

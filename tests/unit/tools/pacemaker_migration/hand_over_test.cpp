@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Tests what one cluster manager hands over to the next one.
+#include "tools/pacemaker_migration/hand_over.hpp"
+
+#include <fmt/format.h>
+#include <gtest/gtest.h>
+
+#include "tools/pacemaker_migration/packages.hpp"
+
+namespace systole::tools {
+namespace {
+
+constexpr const char* nodes = R"(    node {
+        nodeid: 1
+        name: db1
+        ring0_addr: 192.0.2.1
+        ring1_addr: 198.51.100.1
+    }
+    node {
+        nodeid: 4
+        name: db2
+        ring0_addr: 192.0.2.2
+        ring1_addr: 198.51.100.2
+    }
+)";
+constexpr const char* witness = R"(    node {
+        nodeid: 5
+        name: mon
+        ring0_addr: 192.0.2.3
+        ring1_addr: 198.51.100.3
+        witness: yes
+    }
+)";
+
+TEST(Grow, corosync_gets_the_same_nodes_without_the_witness) {
+  const auto conf =
+      config::parse_cluster_conf(fmt::format("totem {{\n    version: 2\n    cluster_name: shop\n}}\nnodelist "
+                                             "{{\n{}{}}}\nquorum {{\n    mode: witness\n}}\n",
+                                             nodes, witness),
+                                 "cluster.conf");
+  ASSERT_TRUE(conf) << conf.error().what;
+  EXPECT_EQ(corosync_conf(*conf), fmt::format(R"(# Written by 'systole grow', from /etc/systole/cluster.conf.
+totem {{
+    version: 2
+    cluster_name: shop
+    transport: knet
+    crypto_cipher: aes256
+    crypto_hash: sha256
+}}
+nodelist {{
+{}}}
+quorum {{
+    provider: corosync_votequorum
+    two_node: 1
+}}
+logging {{
+    to_syslog: yes
+}}
+)",
+                                              nodes));
+}
+
+TEST(Grow, corosyncs_key_is_deterministic_and_long_enough) {
+  const config::Key one{1}, other{2};
+  EXPECT_EQ(corosync_key(one), corosync_key(one));
+  EXPECT_NE(corosync_key(one), corosync_key(other));
+  EXPECT_GE(corosync_key(one).size(), 128U);
+}
+
+TEST(Grow, the_next_manager_gets_the_configuration_still_in_maintenance) {
+  const std::string cib =
+      R"(<cib epoch="3"><configuration><crm_config><cluster_property_set id="o">)"
+      R"(<nvpair id="a" name="maintenance-mode" value="true"/><nvpair name="shutdown-keeps-resources" value="1"/>)"
+      R"(</cluster_property_set></crm_config></configuration><status><node_state id="1"/></status></cib>)";
+  EXPECT_EQ(
+      for_the_next_manager(cib),
+      R"(<cib epoch="3"><configuration><crm_config><cluster_property_set id="o">)"
+      R"(<nvpair id="a" name="maintenance-mode" value="true"/></cluster_property_set></crm_config></configuration>)"
+      R"(<status/></cib>)");
+  EXPECT_EQ(without_option("<broken name=\"x\"", "x"), "<broken name=\"x\"");
+}
+
+TEST(Grow, a_prediction_says_what_runs_and_what_would_change) {
+  const std::string before = R"(Current cluster status:
+  * Node List:
+    * Online: [ db1 db2 ]
+
+  * Full List of Resources:
+    * vip	(ocf:systole:IPaddr):	 Started db1
+
+Transition Summary:
+)";
+  const Prediction calm = read_prediction(before + "\nExecuting Cluster Transition:\n\nRevised Cluster Status:\n");
+  EXPECT_EQ(calm.runs, "    * vip	(ocf:systole:IPaddr):	 Started db1\n");
+  EXPECT_EQ(calm.changes, "");
+  const std::string move = "  * Move       vip       ( db1 -> db2 )\n";
+  EXPECT_EQ(read_prediction(before + move + "\nExecuting Cluster Transition:\n"), (Prediction{calm.runs, move}));
+  EXPECT_EQ(read_prediction(""), Prediction());
+}
+
+TEST(Grow, apt_says_what_an_installation_removes) {
+  EXPECT_EQ(parse_removed("Reading package lists...\nRemv systole [0.1.0-1]\nInst pacemaker (2.1.5)\n"),
+            std::vector<std::string>{"systole"});
+}
+
+}  // namespace
+}  // namespace systole::tools
