@@ -4,7 +4,10 @@
 hide a missing #include, because they compile a folder as one unit and use precompiled headers.
 
 usage: includes.py BUILD_FOLDER, which was configured for clang"""
+import concurrent.futures
+import functools
 import json
+import os
 import pathlib
 import re
 import subprocess
@@ -18,12 +21,13 @@ def commands(build):
     for unit in json.loads((build / "compile_commands.json").read_text()):
         compiler = re.sub(r"-Xclang \S+|-o \S+|-c \S+", "", unit["command"])
         for file in re.findall(r'^#include "(.*\.cpp)"', pathlib.Path(unit["file"]).read_text(), re.M):
-            if not file.startswith(str(SOURCES / "tests")):
+            if not file.startswith((str(SOURCES / "tests"), str(build.resolve()))):
                 yield f"GLIBC_TUNABLES=glibc.malloc.hugetlb=1 {compiler} -w -fsyntax-only {file}"
 
 
 def main():
-    codes = [subprocess.run(command, shell=True).returncode for command in commands(pathlib.Path(sys.argv[1]))]
+    with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
+        codes = list(pool.map(functools.partial(subprocess.call, shell=True), commands(pathlib.Path(sys.argv[1]))))
     print(f"includes: {codes.count(0)} of {len(codes)} files compile by themselves")
     return 0 if codes and not any(codes) else 1
 

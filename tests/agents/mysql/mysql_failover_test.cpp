@@ -50,7 +50,7 @@ TEST(MysqlFailover, applies_what_was_received_before_it_promotes) {
   EXPECT_EQ(rig.call("n2", "monitor").code, 8);
 }
 
-/// The helper publishes it, too, but may not run yet when the former primary returns with the previous record.
+/// The helper publishes it, too, but may start only after the former primary has returned with the previous record.
 TEST(MysqlFailover, publishes_the_new_epoch_while_still_a_replica) {
   Rig rig({"n1"});
   const std::string cibadmin = rig.folder("n1") + "/cibadmin";  // stores the record, and nothing else

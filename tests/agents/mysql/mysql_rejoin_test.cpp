@@ -203,8 +203,8 @@ TEST(MysqlRejoin, of_a_replica_made_writable_needs_no_restart) {
   EXPECT_TRUE(eventually([&] { return flows(rig, "n2") && checksums(rig, "n1") == checksums(rig, "n2"); }))
       << "the primary never had this row";
   EXPECT_EQ(receipts(rig, "n2").size(), 1U);
-  EXPECT_TRUE(eventually([&] { return rig.call("n2", "monitor").code == 0; }));
-  EXPECT_EQ(rig.attribute("n2", "master-db"), "100");
+  EXPECT_TRUE(
+      eventually([&] { return rig.call("n2", "monitor").code == 0 && rig.attribute("n2", "master-db") == "100"; }));
   EXPECT_EQ(rig.server("n2")->pid(), before);
 }
 

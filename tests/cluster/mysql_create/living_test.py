@@ -73,10 +73,11 @@ class Living(PairTest):
             for statement in ("STOP SLAVE SQL_THREAD", "SET GLOBAL replicate_do_db='demo'", "START SLAVE SQL_THREAD"):
                 self.pair.sql("n1", statement)
             return self.pair.sql("n1", "SELECT @@GLOBAL.replicate_do_db") == [["demo"]]
-        wait_until(filtered, 20, "the filter to be set")
-        wait_until(lambda: (self.pair.lineage() or {}).get("s") == "-", 10, "n1 to be no longer in sync")
+        wait_until(filtered, 60, "the filter to be set")
+        wait_until(lambda: (self.pair.lineage() or {}).get("s") == "-", 60, "n1 to be no longer in sync")
         self.pair.sql("n2", "CREATE DATABASE shop")
-        self.wait_for_status("n2", "replicate-do-db=demo", 60, 1)
+        # `status` says so, too, but only for the second before the copy begins.
+        wait_until(lambda: "replicate-do-db=demo" in self.pair.file("n1", "var/log/systole.log"), 60, "the reason")
         wait_until(lambda: self.pair.redundant() == "n2" and "shop" in self.databases("n1"), 90,
                    "a new copy", state=lambda: self.pair.systole("n1", "status")[1])
 

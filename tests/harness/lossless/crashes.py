@@ -93,7 +93,7 @@ def drain(trial):
     """The primary's machine loses power. The replica must first apply the received writes, and cannot do so yet."""
     lock = blocked_replica(trial)
     trial.power_off(trial.primary)
-    trial.hold(STILL_HELD)
+    trial.hold(trial.stretched(STILL_HELD))
     harm.release(trial, lock)
     trial.someone_serves([trial.replica], 2 * SERVES_LIMIT)
     trial.hold(3)

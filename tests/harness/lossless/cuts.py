@@ -24,8 +24,8 @@ def cut_everything(trial):
     """The primary's machine is cut off from all nodes, clients and the gateway."""
     trial.harm()
     trial.cluster.rig.cut(trial.primary)
-    trial.someone_serves([trial.replica], LONG)
-    trial.hold(max(0.0, trial.began + LONG - time.monotonic()))
+    trial.someone_serves([trial.replica], trial.stretched(LONG))
+    trial.hold(max(0.0, trial.began + trial.stretched(LONG) - time.monotonic()))
     trial.cluster.rig.heal(trial.primary)
     trial.healed()
 
@@ -38,7 +38,7 @@ def isolated_returns(trial):
             trial.wait_for_redundancy(60)
             trial.hold(2)
         harm.isolate(trial, trial.primary)
-        trial.hold(LONG)
+        trial.hold(trial.stretched(LONG))
         trial.cluster.rig.unblock()
         trial.healed()
 

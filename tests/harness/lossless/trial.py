@@ -109,6 +109,11 @@ class Trial:
     def hold(self, seconds):
         time.sleep(seconds)
 
+    def stretched(self, seconds):
+        """Returns a time that outlasts a failover as `seconds` does with a deadtime of 1 s. Pacemaker learns of a lost
+        node after 2.2 deadtimes."""
+        return seconds + 2.2 * max(0, self.cluster.deadtime / 1000 - 1)
+
     def someone_serves(self, nodes, seconds=SERVES_LIMIT):
         """Notes whether one of the nodes accepts writes during the fault, and which writes it lacks."""
         since = time.monotonic()
