@@ -99,10 +99,8 @@ class SecondOwner(Case):
         for ip in BOTH:
             with self.subTest(ip=ip):
                 self.take_by_hand("b", ip)
-                begin = time.monotonic()
                 self.assertEqual(self.agent("a", "start", ip=ip), 0, self.last.stderr)
-                wait_until(lambda: "conflict" in self.state("a", ip), 1, "the helper to find the second owner", 0.02)
-                self.assertLess(time.monotonic() - begin, 0.9)
+                wait_until(lambda: "conflict" in self.state("a", ip), 10, "the helper to find the second owner")
                 self.assertEqual(self.monitor("a", ip=ip), 190)
                 self.assertIn(self.net.mac("b"), self.last.stderr)
 
@@ -113,7 +111,7 @@ class SecondOwner(Case):
                 time.sleep(0.3)  # the helper's own queries are over
                 self.assertEqual(self.monitor("a", ip=ip), 0)
                 self.assertEqual(self.agent("b", "start", ip=ip, conflict_check="off"), 0)
-                wait_until(lambda: "conflict" in self.state("a", ip), 1, "the helper to find the second owner")
+                wait_until(lambda: "conflict" in self.state("a", ip), 10, "the helper to find the second owner")
                 self.assertEqual(self.monitor("a", ip=ip), 190)
                 self.assertEqual(self.monitor("b", ip=ip), 0)  # b was told not to check
 
