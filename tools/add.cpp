@@ -17,8 +17,6 @@
 namespace systole::tools {
 namespace {
 
-namespace ipc = wire::ipc;
-
 constexpr std::string_view add_tool = "systole";
 
 /// The resource that the new one depends on.
@@ -60,16 +58,14 @@ const cib::Primitive* database_in(const cib::Resource& top) {
   return primitive != nullptr && primitive->provider == "systole" && primitive->type == "mysql" ? primitive : nullptr;
 }
 
-int change_cib(ToolContext& here, cib::Request request) {
+int change_resources(ToolContext& here, cib::Request request) {
   request.client = add_tool;
-  const auto reply = here.daemon->ask(ipc::ChangeCib{std::move(request)});
-  if (!reply) return fail(here, add_tool, reply.error());
-  return reply->exit_code == exit_code::ok ? exit_code::ok : fail(here, add_tool, refusal(*reply));
+  return change_cib(here, add_tool, std::move(request));
 }
 
 int start(ToolContext& here, const std::string& id, const std::string& resource, const std::string& constraints,
           Duration patience, const Pause& pause) {
-  const int changed = change_cib(
+  const int changed = change_resources(
       here, {.change = cib::Change::modify,
              .scope = "configuration",
              .xml = fmt::format("<configuration><resources>{}</resources><constraints>{}</constraints></configuration>",
@@ -211,9 +207,9 @@ int remove_resource(ToolContext& here, const std::string& name, Duration patienc
   const std::string constraints = join(*ids, ", ");
   ids->push_back(id.value);
   for (std::string& each : *ids) each = fmt::format("@id='{}'", each);
-  const int changed = change_cib(here, {.change = cib::Change::erase,
-                                        .xpath = fmt::format("//configuration//*[{}]", join(*ids, " or ")),
-                                        .all_matches = true});
+  const int changed = change_resources(here, {.change = cib::Change::erase,
+                                              .xpath = fmt::format("//configuration//*[{}]", join(*ids, " or ")),
+                                              .all_matches = true});
   if (changed != exit_code::ok) return changed;
   here.out += fmt::format("{} is no longer in the configuration{}{}.\n", id.value,
                           constraints.empty() ? "" : "; its constraints went with it: ", constraints);

@@ -30,9 +30,7 @@ Result<std::vector<cib::Recipient>> recipients(DaemonLink& daemon) {
 int change_alerts(ToolContext& here, cib::Request request) {
   request.scope = "alerts";
   request.client = request.change == cib::Change::erase ? "systole alert remove" : "systole alert add";
-  const auto reply = here.daemon->ask(ipc::ChangeCib{std::move(request)});
-  if (!reply) return fail(here, alert_tool, reply.error());
-  return reply->exit_code == exit_code::ok ? exit_code::ok : fail(here, alert_tool, refusal(*reply));
+  return change_cib(here, alert_tool, std::move(request));
 }
 
 /// Ids appear in logs and events, so they must not contain the path of a webhook, which is a secret.

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // `systole invite` waits for one machine that has the token, and adds it to cluster.conf. Callers that have not shown
-// the token stay in the lobby (pending_callers.hpp), so that they cannot delay or end the invitation.
+// the token remain pending (pending_callers.hpp), so that they cannot delay or end the invitation.
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/file.h>

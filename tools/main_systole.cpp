@@ -397,13 +397,13 @@ void describe(CLI::App& app, Command& command) {
     verb->add_option("--timeout", command.timeout_s, "seconds to wait")->capture_default_str();
 }
 
-Console own_voice() {
+Console own_console() {
   return {[](std::string_view text) { print(stdout, std::string(text)); },
           [](std::string_view text) { print(stderr, std::string(text)); }};
 }
 
 int found(const std::string& verb, Command& command) {
-  const Console console = own_voice();
+  const Console console = own_console();
   command.init.founding.deadtime = std::chrono::milliseconds(command.deadtime_ms);
   command.invite.patience = std::chrono::seconds(command.patience_s);
   for (FoundingPaths* const paths : {&command.init.paths, &command.invite.paths, &command.join.paths})
@@ -432,7 +432,7 @@ int perform(const CLI::App& app, Command& command, ToolContext& here) {
       !live)
     return fail(here, "systole", live.error());
   if (founds) return found(verb, command);
-  if (verb == "grow") return grow(own_voice(), command.grow);
+  if (verb == "grow") return grow(own_console(), command.grow);
   if (verb == "import") return import_heartbeat(here, command.import);
   if (verb == "agent") return agent(here, *app.get_subcommands().front(), command.agent);
   if (verb == "lsb-check") return lsb_check(here, command.lsb_check);

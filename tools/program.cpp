@@ -43,6 +43,12 @@ int fail(ToolContext& here, std::string_view tool, const Error& error) {
   return exit_code_of(error);
 }
 
+int change_cib(ToolContext& here, std::string_view tool, cib::Request request) {
+  const auto reply = here.daemon->ask(wire::ipc::ChangeCib{std::move(request)});
+  if (!reply) return fail(here, tool, reply.error());
+  return reply->exit_code == exit_code::ok ? exit_code::ok : fail(here, tool, refusal(*reply));
+}
+
 int usage(ToolContext& here, std::string_view tool, std::string_view problem) {
   here.err += fmt::format("{}: {} (see {} --help)\n", tool, problem, tool);
   return exit_code::usage;

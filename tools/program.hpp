@@ -43,6 +43,8 @@ int crm_node(ToolContext& here);
 
 /// Prints "TOOL: …" to `err` and returns the exit code of the error.
 int fail(ToolContext& here, std::string_view tool, const Error& error);
+/// Asks the daemon to change the CIB and returns the exit code. A failure or refusal is printed as by fail().
+int change_cib(ToolContext& here, std::string_view tool, cib::Request request);
 int usage(ToolContext& here, std::string_view tool, std::string_view problem);
 
 /// Returns the node that an agent means if it names none (OCF_RESKEY_CRM_meta_on_node); "" is the local one.

@@ -10,16 +10,12 @@
 namespace systole::tools {
 namespace {
 
-namespace ipc = wire::ipc;
-
 constexpr std::string_view web_tool = "systole web";
 
 int change(ToolContext& here, cib::Request request) {
   request.scope = "crm_config";
   request.client = request.change == cib::Change::erase ? "systole web disable" : "systole web enable";
-  const auto reply = here.daemon->ask(ipc::ChangeCib{std::move(request)});
-  if (!reply) return fail(here, web_tool, reply.error());
-  return reply->exit_code == exit_code::ok ? exit_code::ok : fail(here, web_tool, refusal(*reply));
+  return change_cib(here, web_tool, std::move(request));
 }
 
 }  // namespace

@@ -125,8 +125,9 @@ bool Leader::resets_itself(NodeId node) const {
 fencer::Request Leader::fencing_request(Now now, const std::string& action, const std::string& target) const {
   fencer::Request request{.action = action, .target = target, .levels = fencer::levels_for(*configuration_, target)};
   const NodeId node = id_of(NodeName{target});
-  if (!fencer::is_fencing(action) || watchdog_wait() == Duration{} || !resets_itself(node)) return request;
-  request.watchdog = watchdog_wait();
+  const Duration wait = watchdog_wait();
+  if (!fencer::is_fencing(action) || wait == Duration{} || !resets_itself(node)) return request;
+  request.watchdog = wait;
   if (const auto lease = unreleased_.find(node); lease != unreleased_.end())
     request.watchdog += std::clamp<Duration>(lease->second - now.at, {}, 1h);
   return request;
@@ -283,8 +284,9 @@ void Leader::look_at_fencing(Now now) {
 
 void Leader::add_fencing(Progress& progress) const {
   std::ranges::copy(fencing_problems_, std::back_inserter(progress.problems));
+  const bool relies_on_watchdogs = watchdog_wait() > Duration{};
   for (const auto& [id, peer] : peers_)
-    if (watchdog_wait() > Duration{} && peer.joined && !runs_nothing(id) && !resets_itself(id))
+    if (relies_on_watchdogs && peer.joined && !runs_nothing(id) && !resets_itself(id))
       progress.problems.push_back(
           fmt::format("stonith-watchdog-timeout does not apply to {}: set watchdog_fencing in its cluster.conf, and "
                       "restart systole there",

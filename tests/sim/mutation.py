@@ -270,13 +270,14 @@ class Hunt:
 
     def __init__(self, build, simulator):
         self.program = functools.cache(lambda target: Program(build, target))
+        self.failure_of_unchanged = functools.cache(lambda target: failed_unit_test(self.program(target).path))
         self.simulator = simulator
 
     def attempt(self, way, build):
         """Returns None, or (the way, narrowed to one seed; the reason). build(target) returns the broken program."""
         if isinstance(way, str):
             reason = failed_unit_test(build(way))
-            unchanged = reason and failed_unit_test(self.program(way).path)
+            unchanged = reason and self.failure_of_unchanged(way)
         else:
             seed, reason = first_failure([build(self.simulator), *way.options], way.first, way.last) or (None, None)
             way = way if seed is None else Seeds(way.options, seed, seed)

@@ -153,7 +153,7 @@ Result<void> write_all(const Fd& into, std::span<const std::byte> bytes) {
   return {};
 }
 
-void archive_errant_of(std::string& tail, std::span<const std::byte> piece) {
+void keep_tail_of(std::string& tail, std::span<const std::byte> piece) {
   tail.append(reinterpret_cast<const char*>(piece.data()), piece.size());
   if (tail.size() > dump_tail_bytes) tail.erase(0, tail.size() - dump_tail_bytes);
 }
@@ -174,7 +174,7 @@ Result<void> pass_on(CopyChannel& channel, const Fd& into, const CopyWatch& watc
     if (const auto got = receive_all(channel, piece); !got) return got.error();
     if (const auto written = write_all(into, piece); !written) return written.error();
     taken.bytes += length;
-    if (taken.kind == CopyKind::dump) archive_errant_of(taken.tail, piece);
+    if (taken.kind == CopyKind::dump) keep_tail_of(taken.tail, piece);
     if (boot_time() - looked < 1s) continue;
     looked = boot_time();
     watch.look(taken.bytes);

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <array>
 
+#include "common/base/sql_identifier.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::mysql {
@@ -32,12 +33,6 @@ Kind kind_of(const Column& column) {
   return found == lines.end() ? Kind::other : found->kind;
 }
 
-std::string identifier(std::string_view name) {
-  std::string all = "`";
-  for (const char c : name) all += c == '`' ? std::string("``") : std::string(1, c);
-  return all + "`";
-}
-
 std::string name_literal(std::string_view name) {
   std::string all;
   for (const char c : name) all += fmt::format("{:02X}", static_cast<unsigned char>(c));
@@ -49,11 +44,12 @@ std::string name_literal(std::string_view name) {
 std::string beside(const TableShape& shape, const std::vector<std::string>& values, char sign, bool inclusive) {
   std::string all;
   for (std::size_t i = values.size(); i-- > 0;) {
-    const std::string column = identifier(shape.key[i].name);
+    const std::string column = sql_identifier(shape.key[i].name);
     const std::string strict = fmt::format("{} {}{} {}", column, sign, all.empty() && inclusive ? "=" : "", values[i]);
     all = all.empty() ? strict : fmt::format("({} OR ({} = {} AND {}))", strict, column, values[i], all);
   }
-  return values.size() < 2 ? all : fmt::format("{} {}= {} AND {}", identifier(shape.key[0].name), sign, values[0], all);
+  return values.size() < 2 ? all
+                           : fmt::format("{} {}= {} AND {}", sql_identifier(shape.key[0].name), sign, values[0], all);
 }
 
 std::string from_table(const TableShape& shape) {
@@ -62,7 +58,7 @@ std::string from_table(const TableShape& shape) {
 
 /// Returns an expression for the column's bytes. It does not depend on the character set and is never NULL.
 std::string hashed(const Column& column) {
-  const std::string name = identifier(column.name);
+  const std::string name = sql_identifier(column.name);
   const bool large = column.type.ends_with("text") || column.type.ends_with("blob");
   return large ? fmt::format("IFNULL(MD5({}),'-')", name) : fmt::format("QUOTE(CAST({} AS BINARY))", name);
 }
@@ -81,7 +77,7 @@ std::string ComparedTable::words() const {
 }
 
 std::string ComparedTable::quoted() const {
-  return fmt::format("{}.{}", identifier(schema), identifier(table));
+  return fmt::format("{}.{}", sql_identifier(schema), sql_identifier(table));
 }
 
 Reading reading_of(std::string_view engine) {
@@ -138,7 +134,7 @@ std::string snapshot_question() {
 std::string bound_question(const TableShape& shape, const std::vector<std::string>& after, unsigned rows) {
   std::vector<std::string> cells, order;
   for (const Column& column : shape.key) {
-    const std::string name = identifier(column.name);
+    const std::string name = sql_identifier(column.name);
     const bool as_hex = kind_of(column) == Kind::text || kind_of(column) == Kind::bytes;
     cells.push_back(fmt::format("{} AS k{}", as_hex ? fmt::format("HEX({})", name) : name, cells.size()));
     order.push_back(name);

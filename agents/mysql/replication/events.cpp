@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "agents/mysql/server/options.hpp"
+#include "common/base/sql_identifier.hpp"
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
 
@@ -12,17 +13,11 @@ namespace systole::mysql {
 
 namespace {
 
-std::string quoted_name(std::string_view name) {
-  std::string quoted = "`";
-  for (const char c : name) quoted += c == '`' ? std::string("``") : std::string(1, c);
-  return quoted + "`";
-}
-
 /// Converts "app@web-1" to `app`@`web-1`. A user's name can contain an @, a host's cannot.
 std::string account(std::string_view definer) {
   const std::size_t at = definer.rfind('@');
-  if (at == std::string_view::npos) return quoted_name(definer);
-  return quoted_name(definer.substr(0, at)) + "@" + quoted_name(definer.substr(at + 1));
+  if (at == std::string_view::npos) return sql_identifier(definer);
+  return sql_identifier(definer.substr(0, at)) + "@" + sql_identifier(definer.substr(at + 1));
 }
 
 }  // namespace
@@ -47,7 +42,7 @@ void start_events(Server& server, Deadline deadline, Log& log) {
     // Without DEFINER, the agent's account would become the definer.
     const auto enabled =
         server.run(fmt::format("ALTER DEFINER={} EVENT {}.{} ENABLE", account(received->text(row, "definer")),
-                               quoted_name(db), quoted_name(name)),
+                               sql_identifier(db), sql_identifier(name)),
                    deadline);
     if (!enabled) log.warning("the event {}.{} does not run here: {}", db, name, enabled.error().what);
   }

@@ -11,20 +11,11 @@
 #include "agents/mysql/replication/mapped_file.hpp"
 #include "agents/mysql/replication/must_follow.hpp"
 #include "agents/mysql/replication/rejoin_mark.hpp"
+#include "common/base/sql_identifier.hpp"
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
 
 namespace systole::mysql {
-
-namespace {
-
-std::string identifier(const std::string& name) {
-  std::string quoted = "`";
-  for (const char c : name) quoted += c == '`' ? std::string("``") : std::string(1, c);
-  return quoted + "`";
-}
-
-}  // namespace
 
 Result<void> look_for_lost_tables(Server& server, const Settings& settings, bool replica, Deadline deadline) {
   const auto index = server.ask("SELECT @@global.log_bin_index", deadline);
@@ -43,7 +34,7 @@ Result<void> look_for_lost_tables(Server& server, const Settings& settings, bool
                     server.quoted(schema), server.quoted(table)),
         deadline);
     if (!found) return found.error();
-    if (found->value() == "0") lost.push_back(identifier(schema) + "." + identifier(table));
+    if (found->value() == "0") lost.push_back(sql_identifier(schema) + "." + sql_identifier(table));
   }
   if (lost.empty()) return {};
   if (replica)

@@ -206,10 +206,10 @@ OcfCode IPaddr::start(Call& call) {
   const StartPlan plan = plan_start(place.options, *facts);
   if (plan.step == StartStep::refuse) return call.explain(plan.verdict.code, plan.verdict.why);
   const Interface& nic = plan.placement.nic;
-  Result<LinkSocket> console = Error{Errc::invalid, "there are no neighbours to notify"};
-  if (nic.speaks_arp()) console = LinkSocket::open(nic, place.options.ip, {}, place.options.common_mac());
-  if (!console && console.error().code == Errc::permission)
-    return call.explain(OcfCode::permission, console.error().what);
+  Result<LinkSocket> link_socket = Error{Errc::invalid, "there are no neighbours to notify"};
+  if (nic.speaks_arp()) link_socket = LinkSocket::open(nic, place.options.ip, {}, place.options.common_mac());
+  if (!link_socket && link_socket.error().code == Errc::permission)
+    return call.explain(OcfCode::permission, link_socket.error().what);
   if (const auto link = ready_link(call, *route, place.options, nic); !link) {
     return call.explain(link.error().code == Errc::not_connected ? OcfCode::not_installed : code_of(link.error()),
                         link.error().what);
@@ -221,7 +221,7 @@ OcfCode IPaddr::start(Call& call) {
     undo_share(place, nic);
     return added;
   }
-  announce(place, *route, plan.placement, console);
+  announce(place, *route, plan.placement, link_socket);
   return OcfCode::ok;
 }
 

@@ -6,6 +6,7 @@
 
 #include <array>
 
+#include "common/base/sql_identifier.hpp"
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
 
@@ -20,12 +21,6 @@ struct Column {
   bool is_unsigned = false;
   bool in_key = false;
 };
-
-std::string quoted_name(std::string_view name) {
-  std::string out = "`";
-  for (const char c : name) out += c == '`' ? std::string("``") : std::string(1, c);
-  return out + "`";
-}
 
 std::string hex(std::string_view bytes) {
   std::string out = "X'";
@@ -88,7 +83,7 @@ Result<std::vector<Column>> columns_of(Server& server, const RowTable& table, De
       return refused(table, "has a column that is not as on the primary, or is computed");
     const bool in_key = answer->text(row, "COLUMN_KEY") == "PRI";
     keyed = keyed || in_key;
-    all.push_back({.name = quoted_name(answer->text(row, "COLUMN_NAME")),
+    all.push_back({.name = sql_identifier(answer->text(row, "COLUMN_NAME")),
                    .is_unsigned = lower(answer->text(row, "COLUMN_TYPE")).find("unsigned") != std::string::npos,
                    .in_key = in_key});
   }
@@ -146,7 +141,7 @@ class Prover {
  private:
   /// Returns whether a row had to be changed.
   Result<bool> prove(const LoggedRow& row, const RowTable& table, const std::vector<Column>& columns) {
-    const std::string name = quoted_name(table.database) + "." + quoted_name(table.name);
+    const std::string name = sql_identifier(table.database) + "." + sql_identifier(table.name);
     const auto same = count(
         fmt::format("SELECT COUNT(*) FROM {} WHERE {} AND {}", name, has_key(row, columns), equals(row, columns)));
     if (!same) return same.error();
