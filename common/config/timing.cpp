@@ -121,7 +121,7 @@ std::string guarantee_of(const ClusterConf& conf) {
     case QuorumMode::none:
       if (conf.fences)
         return "a resource never runs on two nodes at once, unless a fencing device reports a false success";
-      return "no protection from split brain: if the nodes lose contact, both become active, and the writes of one are "
+      return "split brain is possible. If the nodes lose contact, both become active, and the writes of one are "
              "lost";
   }
   return "?";

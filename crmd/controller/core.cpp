@@ -191,7 +191,7 @@ void Core::Impl::handle(Now now, NodeId from, const Message& message) {
                  },
                  [&](const RestartAgreed& promise) { agreed(from, promise); },
                  [&](const Forward& forward) { forwarded(now, from, forward); },
-                 [&](const Forwarded& answer) {
+                 [&](const ForwardReply& answer) {
                    const auto waiting = asked.find(answer.id);
                    if (waiting == asked.end()) return;
                    out.push_back(Reply{waiting->second.client, answer.reply});
@@ -218,9 +218,9 @@ void Core::Impl::lead(Now now, LeaderEvent event) {
 }
 
 void Core::Impl::take(Now now, std::vector<LeaderEffect> effects) {
-  // Questions go to the shell, or are answered here if Config::decides_apart is not set.
+  // Questions go to the shell, or are answered here if Config::has_external_decider is not set.
   const auto ask_decider = [this](auto& question) {
-    if (config.decides_apart)
+    if (config.has_external_decider)
       out.push_back(std::move(question));
     else
       inbox.emplace_back(own_decider.answer(question));
@@ -233,7 +233,7 @@ void Core::Impl::take(Now now, std::vector<LeaderEffect> effects) {
                      if (answer.reply.text.size() > limits::reply_text_bytes_max)
                        answer.reply.text.resize(limits::reply_text_bytes_max);
                      if (answer.origin.node)
-                       send(answer.origin.node, Forwarded{answer.origin.id, std::move(answer.reply)});
+                       send(answer.origin.node, ForwardReply{answer.origin.id, std::move(answer.reply)});
                    },
                    [&](replica::Effect& of_document) {
                      std::vector<replica::Effect> one;  // an initializer list would copy the document

@@ -36,7 +36,7 @@ struct Config {
   std::vector<wire::ChronicleEntry> chronicle = {};
   Duration was_off{};  // how long crmd had not been running; zero if that is unknown
   // true: the shell answers each Decide and each Try; false: the core does.
-  bool decides_apart = false;
+  bool has_external_decider = false;
   bool watchdog_fences = false;  // a watchdog resets this machine if its lease ends while it has active resources
 };
 

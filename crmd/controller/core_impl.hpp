@@ -125,7 +125,7 @@ struct Core::Impl {
   bool all_agreed(Now now);
   void agreed(NodeId peer, const RestartAgreed& promise);
   void reconfigure(Now now, const std::vector<membership::Member>& nodes);
-  std::optional<std::string> lags() const;
+  std::optional<std::string> why_not_reconfigurable() const;
   void shut_down(Now now);
   void may_leave(Now now, NodeId from, const MayLeave& leave);
   void look_at_departure(Now now);
@@ -148,7 +148,7 @@ struct Core::Impl {
   membership::Membership members;
   replica::Replica documents;
   executor::Executor runner;
-  Decider own_decider;  // not used if Config::decides_apart is set
+  Decider own_decider;  // not used if Config::has_external_decider is set
   Known known;
   attributes::OfNode kept_attributes;  // as last passed to KeepAttributes
   std::optional<Leader> leader;

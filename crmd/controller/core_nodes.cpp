@@ -9,7 +9,7 @@ namespace systole::controller {
 /// leader's configuration, or a committed change could be lost: nodes 1 and 2 of {1, 2, 3} have a change; node 4 is
 /// added and node 1 removed; then 3 and 4 are a majority without it. With this rule, every node of the next list has
 /// what was committed under any list before the present one.
-std::optional<std::string> Core::Impl::lags() const {
+std::optional<std::string> Core::Impl::why_not_reconfigurable() const {
   const Stamp stored = documents.stored_stamp();
   if (!members.leader()) {
     probe("node list refused: no leader");
@@ -27,8 +27,8 @@ void Core::Impl::reconfigure(Now now, const std::vector<membership::Member>& nod
   std::set<NodeId> before, configured;
   for (const membership::Member& node : config.membership.nodes) before.insert(node.id);
   for (const membership::Member& node : nodes) configured.insert(node.id);
-  auto refused = members.hinders(now, nodes);
-  if (!refused && before != configured) refused = lags();
+  auto refused = members.why_not_usable(now, nodes);
+  if (!refused && before != configured) refused = why_not_reconfigurable();
   out.push_back(Reconfigured{refused});
   if (refused) return;
   config.membership.nodes = nodes;

@@ -116,10 +116,12 @@ void Core::Impl::pass_on(Now now, std::uint64_t id) {
 }
 
 void Core::Impl::forwarded(Now now, NodeId from, const Forward& forward) {
-  if (auto refused = refusal_of(from, forward.request)) return send(from, Forwarded{forward.id, std::move(*refused)});
+  if (auto refused = refusal_of(from, forward.request))
+    return send(from, ForwardReply{forward.id, std::move(*refused)});
   if (leader) return lead(now, FromTool{Origin{from, forward.id, forward.user}, forward.request});
-  send(from, Forwarded{forward.id,
-                       {exit_code::no_quorum, "the node that was asked is no longer the leader; try again", {}, {}}});
+  send(from,
+       ForwardReply{forward.id,
+                    {exit_code::no_quorum, "the node that was asked is no longer the leader; try again", {}, {}}});
 }
 
 void Core::Impl::pass_on_waiting(Now now) {
@@ -164,7 +166,7 @@ void Core::Impl::confirm_lost(Now now, const ClientRequest& request, const std::
   if (node->id == config.membership.self) return reply(client, exit_code::usage, fmt::format("{} is this node", name));
   if (members.up().contains(node->id))
     return reply(client, exit_code::error, fmt::format("{} is not lost: this node receives its heartbeats", name));
-  const bool replaces_fencing = config.membership.fences || has(known.progress.unfenced, name);
+  const bool replaces_fencing = config.membership.fences || has(known.progress.to_fence, name);
   if (config.membership.mode == membership::Mode::majority && !replaces_fencing)
     return reply(client, exit_code::error,
                  fmt::format("in mode {}, more than half of the {} nodes must agree, and a confirmation cannot replace "
@@ -234,7 +236,7 @@ wire::ipc::ClusterInfo Core::Impl::cluster_info(Now now) const {
   info.configuration = documents.head().stamp;
   info.under_way = known.progress.under_way;
   info.problems = known.progress.problems;
-  if (members.forgetful())
+  if (members.store_damaged())
     info.problems.push_back(
         fmt::format("the stored configuration of {} was damaged: this node neither votes nor leads until a leader has "
                     "sent it the current one. If no undamaged node can be started, run crmd --accept-loss",

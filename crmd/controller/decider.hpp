@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Work that the leader does not do itself, because configurations come from users and may crash it or take long:
 // decisions, and changes of the configuration. The leader asks, continues with its other work, and gets an answer. The
-// daemon has a separate process for each of the two. If Config::decides_apart is not set, the core answers at once.
+// daemon has a separate process for each of the two. If Config::has_external_decider is not set, the core answers at
+// once.
 #pragma once
 
 #include <functional>
@@ -61,7 +62,8 @@ struct Decided {
   }
 };
 
-/// Change the configuration, and decide on the result: one that allows no decision must not be stored.
+/// Applies a change to a copy and runs the scheduler on it. A configuration that cannot be scheduled must not be
+/// stored.
 struct Try {
   std::uint64_t number = 0;
   Situation situation;

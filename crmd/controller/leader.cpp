@@ -145,7 +145,7 @@ void Leader::on(Now now, const replica::Ready& /*document*/) {
   tell_first_services(now);
   // A witness that does not store is not expelled, so it would get no offer later.
   for (const auto& [peer, state] : peers_)
-    if (!state.forsaken || runs_nothing(peer)) offer(now, peer);
+    if (!state.store_timed_out || runs_nothing(peer)) offer(now, peer);
   ensure_nodes_are_configured(now);
   for (auto& [origin, wanted] : std::exchange(waiting_, {})) request(now, origin, wanted);
   changed("a new leader took over");
@@ -196,7 +196,7 @@ void Leader::look_at_joins(Now now) {
     }
     if (now.at < peer.released) continue;
     if (!std::exchange(peer.empty, true)) changed(fmt::format("node {} was expelled", name_of(id).value));
-    if (ready_ && !peer.forsaken && (peer.offered == never || peer.offered < peer.released)) offer(now, id);
+    if (ready_ && !peer.store_timed_out && (peer.offered == never || peer.offered < peer.released)) offer(now, id);
   }
 }
 
@@ -234,7 +234,7 @@ void Leader::on(Now now, const membership::PeerUp& up) {
   const NodeName name = name_of(peer);
   const std::string expected = known_.status.nodes[name].expected;
   publish(NodeChanged{name, std::to_string(peer.value), true, false, "pending", expected});
-  unfenced_.erase(name.value);
+  to_fence_.erase(name.value);
   tell_fencer_of_members(now);
   if (ready_) offer(now, peer);
   changed(fmt::format("node {} joined", name.value));
@@ -267,7 +267,7 @@ void Leader::on(Now now, const membership::PeerLost& lost) {
   publish(NodeGone{name});
   tell_lost_services(now, peer, fmt::format("{} was lost", name.value), heard);
   tell_fencer_of_members(now);
-  shut_out_.erase(name.value);
+  to_unfence_.erase(name.value);
   changed(fmt::format("node {} is lost", name.value));
   proceed(now);
 }
@@ -474,13 +474,14 @@ void Leader::on(Now now, const membership::Tick& /*tick*/) {
 
 Time Leader::next_deadline() const {
   Time soonest = std::min({known_.attributes.next_deadline(), show_again_, fencer_.next_deadline()});
-  for (const auto* const nodes : {&unfenced_, &shut_out_})
+  for (const auto* const nodes : {&to_fence_, &to_unfence_})
     for (const auto& [node, attempts] : *nodes) soonest = std::min(soonest, attempts.retry_at);
   if (run_) soonest = std::min(soonest, run_->next_deadline());
   if (recheck_) soonest = std::min(soonest, *recheck_);
   if (!dirty_.empty() && !run_ && not_before_ > looked_at_) soonest = std::min(soonest, not_before_);
   for (const auto& [id, peer] : peers_) {
-    if (peer.behind_since != never && !peer.forsaken) soonest = std::min(soonest, peer.behind_since + store_timeout);
+    if (peer.behind_since != never && !peer.store_timed_out)
+      soonest = std::min(soonest, peer.behind_since + store_timeout);
     soonest = std::min(soonest, disk_deadline(id, peer));
     if (peer.joined) continue;
     if (peer.released != never && !peer.empty) soonest = std::min(soonest, peer.released);

@@ -35,7 +35,7 @@ struct Origin {
 struct TermBegins {
   std::set<NodeId> up;
   std::map<NodeId, Time> released;
-  std::map<NodeId, Time> heard;  // when the last packet of each node arrived that was lost at some time
+  std::map<NodeId, Time> heard;  // for each node that was ever lost: when its last packet arrived
 };
 /// The list of nodes has changed. released: as for TermBegins.
 struct NodesChanged {
@@ -97,7 +97,7 @@ class Leader {
     // A document that it has not stored yet, and since when.
     std::uint64_t behind = 0;
     Time behind_since = never;
-    bool forsaken = false;              // did not store for store_timeout; ignored until it has
+    bool store_timed_out = false;       // did not store for store_timeout; ignored until it has
     Time disk_checked = never;          // when it was last asked to write to its disk
     std::set<std::uint64_t> in_flight;  // orders of an earlier leader whose results are still missing
     std::deque<Forget> forgets;         // not yet confirmed
@@ -262,8 +262,8 @@ class Leader {
     std::string why = {};   // the last one failed
     Time retry_at = never;  // never: the next decision may try again
   };
-  std::map<std::string, Attempts> unfenced_;  // by node that must be fenced
-  std::map<std::string, Attempts> shut_out_;  // by member that must be unfenced
+  std::map<std::string, Attempts> to_fence_;    // by node that must be fenced
+  std::map<std::string, Attempts> to_unfence_;  // by member that must be unfenced
   std::map<std::uint64_t, Origin> fence_askers_;
   std::vector<std::string> fencing_problems_;  // of the configuration
   chronicle::Services services_;

@@ -44,7 +44,7 @@ cib::Status Leader::status_for_decisions() const {
   for (const membership::Member& node : config_.membership.nodes)
     if (node.witness) status.nodes.erase(NodeName{node.name});
   for (const auto& [id, peer] : peers_) {
-    if ((peer.leaving && !runs_nothing(id)) || shut_out_.contains(name_of(id).value))
+    if ((peer.leaving && !runs_nothing(id)) || to_unfence_.contains(name_of(id).value))
       status.nodes[name_of(id)].transient["standby"] = "on";
   }
   if (!fencing_is_enabled()) return status;
@@ -293,7 +293,7 @@ void Leader::show_progress(Now now) {
   add_fencing(progress);
   if (!ready_) progress.under_way = {"waiting until enough nodes have stored the configuration"};
   const bool same = progress.settled == known_.progress.settled && progress.problems == known_.progress.problems &&
-                    progress.unfenced == known_.progress.unfenced &&
+                    progress.to_fence == known_.progress.to_fence &&
                     progress.under_way.empty() == known_.progress.under_way.empty();
   if (same && now.at < show_again_) return;
   tell_problems(known_.progress.problems, progress.problems);

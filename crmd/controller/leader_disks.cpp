@@ -13,7 +13,7 @@ void Leader::look_at_stores(Now now) {
   for (auto& [id, peer] : peers_) {
     if (replica_.kept_by(id) >= peer.behind) peer.behind_since = never;
     if (replica_.holds_head(id)) {
-      if (std::exchange(peer.forsaken, false)) {
+      if (std::exchange(peer.store_timed_out, false)) {
         probe("member stores again");
         note(membership::Note::Level::notice, fmt::format("node {} stores the configuration again", name_of(id).value));
       }
@@ -23,8 +23,8 @@ void Leader::look_at_stores(Now now) {
     if (peer.behind_since == never) {
       peer.behind = replica_.head().stamp.index;
       peer.behind_since = now.at;
-    } else if (!peer.forsaken && now.at >= peer.behind_since + store_timeout) {
-      peer.forsaken = true;
+    } else if (!peer.store_timed_out && now.at >= peer.behind_since + store_timeout) {
+      peer.store_timed_out = true;
       does_not_store(now, id, peer);
     }
   }

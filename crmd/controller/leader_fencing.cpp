@@ -52,7 +52,7 @@ bool Leader::fencing_is_enabled() const {
 /// while a device is about to switch it off.
 bool Leader::waits_for_fencing() const {
   return std::ranges::any_of(fencer_.pending(), [this](const fencer::Request* each) {
-    const auto& nodes = each->action == "on" ? shut_out_ : unfenced_;
+    const auto& nodes = each->action == "on" ? to_unfence_ : to_fence_;
     const auto attempts = nodes.find(each->target);
     return each->askers.empty() && (attempts == nodes.end() || attempts->second.failures == 0);
   });
@@ -68,12 +68,12 @@ std::vector<std::string> Leader::unaccounted() const {
 
 void Leader::plan_fencing(Now now, scheduler::Transition& transition) {
   const std::vector<std::string> unknown = unaccounted();
-  auto before = std::exchange(unfenced_, {});
+  auto before = std::exchange(to_fence_, {});
   for (const std::string& node : unknown)
-    unfenced_[node] = {.why = "fencing is not enabled, or the cluster is in maintenance"};
+    to_fence_[node] = {.why = "fencing is not enabled, or the cluster is in maintenance"};
   for (const scheduler::Action& action : transition.actions)
-    if (is_node_fencing(action)) unfenced_[action.node.value] = before[action.node.value];
-  if (unfenced_.empty()) return;
+    if (is_node_fencing(action)) to_fence_[action.node.value] = before[action.node.value];
+  if (to_fence_.empty()) return;
   for (const scheduler::Action& action : transition.actions) {
     const auto fences = [&](int id) { return is_node_fencing(transition.actions[static_cast<std::size_t>(id)]); };
     // With concurrent-fencing=false, and for the leader's own node, another one comes first.
@@ -84,13 +84,13 @@ void Leader::plan_fencing(Now now, scheduler::Transition& transition) {
   leave_out(transition, [&](const scheduler::Action& action) {
     const bool takes_over =
         (action.operation == "start" || action.operation == "promote") && action.standard != "stonith";
-    return is_node_fencing(action) || unfenced_.contains(action.node.value) || (takes_over && !unknown.empty());
+    return is_node_fencing(action) || to_fence_.contains(action.node.value) || (takes_over && !unknown.empty());
   });
 }
 
 void Leader::fence(Now now, const scheduler::Action& action) {
   const std::string& target = action.node.value;
-  if (unfenced_[target].retry_at != never || steps_aside_for(target)) return;
+  if (to_fence_[target].retry_at != never || steps_aside_for(target)) return;
   // A node that is about to leave must not switch off the one that serves the clients.
   const NodeId self = config_.membership.self;
   if (peers_.at(self).leaving && cib::shows_inactive(known_.status.nodes[name_of(self)])) return;
@@ -152,8 +152,8 @@ void Leader::unfence(Now now) {
     for (const fencer::Device& device : devices)
       if (device.unfences && device.may_fence(node)) level.push_back(device);
     if (level.empty() || !peer.joined || peer.was_unfenced || runs_nothing(id))
-      shut_out_.erase(node);
-    else if (shut_out_[node].retry_at == never)
+      to_unfence_.erase(node);
+    else if (to_unfence_[node].retry_at == never)
       tell_fencer(now, fencer::Request{"on", node, {std::move(level)}});
   }
 }
@@ -219,7 +219,7 @@ void Leader::fencing_ended(Now now, const fencer::Done& done) {
   if (!fencer::is_fencing(done.action) && !unfences) return;
   changed(fmt::format("fencing of {} has ended", done.target));
   if (done.result == fencer::Done::Result::unnecessary) return;
-  auto& nodes = unfences ? shut_out_ : unfenced_;
+  auto& nodes = unfences ? to_unfence_ : to_fence_;
   if (!failed) nodes.erase(done.target);
   if (const auto found = nodes.find(done.target); found != nodes.end()) {
     probe("fencing: failed");
@@ -254,7 +254,7 @@ void Leader::mark_down(const NodeName& node) {
 
 /// Called for each new configuration. It may have repaired a device, so failed attempts are repeated at once.
 void Leader::check_devices() {
-  for (auto* const nodes : {&unfenced_, &shut_out_})
+  for (auto* const nodes : {&to_fence_, &to_unfence_})
     for (auto& [node, attempts] : *nodes) attempts.retry_at = never;
   fencing_problems_.clear();
   if (!fencing_is_enabled()) {
@@ -274,7 +274,7 @@ void Leader::check_devices() {
 
 void Leader::look_at_fencing(Now now) {
   tell_fencer(now, fencer::Tick{});
-  for (auto* const nodes : {&unfenced_, &shut_out_})
+  for (auto* const nodes : {&to_fence_, &to_unfence_})
     for (auto& [node, attempts] : *nodes) {
       if (now.at < attempts.retry_at) continue;
       attempts.retry_at = never;
@@ -293,15 +293,15 @@ void Leader::add_fencing(Progress& progress) const {
                       name_of(id).value));
   for (const fencer::Request* const each : fencer_.pending())
     if (!each->target.empty()) progress.under_way.push_back(fmt::format("fence {} ({})", each->target, each->action));
-  for (const auto& [node, attempts] : unfenced_) {
-    progress.unfenced.push_back(node);
+  for (const auto& [node, attempts] : to_fence_) {
+    progress.to_fence.push_back(node);
     if (!attempts.why.empty())
       progress.problems.push_back(
           fmt::format("{0} cannot be fenced, so nothing is taken over from it. Switch it off, then run 'systole "
                       "confirm-lost {0}'. The reason: {1}",
                       node, attempts.why));
   }
-  for (const auto& [node, attempts] : shut_out_)
+  for (const auto& [node, attempts] : to_unfence_)
     if (!attempts.why.empty())
       progress.problems.push_back(
           fmt::format("{} cannot be unfenced, so it runs no resources: {}", node, attempts.why));

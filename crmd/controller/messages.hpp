@@ -142,11 +142,11 @@ struct AttributeWritten {
 struct Progress {
   bool settled = false;
   std::vector<std::string> under_way, problems;
-  std::vector<std::string> unfenced = {};  // nodes that must be fenced
+  std::vector<std::string> to_fence = {};  // nodes that must be fenced
   bool operator==(const Progress&) const = default;
   template <class Archive>
   void fields(Archive& a) {
-    a(settled)(under_way)(problems)(unfenced);
+    a(settled)(under_way)(problems)(to_fence);
   }
 };
 using Update = std::variant<NodeChanged, NodeJoined, NodeGone, HistoryAdded, HistoryForgotten, AttributeChanged,
@@ -227,7 +227,7 @@ struct Forward {
   }
 };
 /// Leader to member: the reply.
-struct Forwarded {
+struct ForwardReply {
   std::uint64_t id = 0;
   wire::ipc::Reply reply;
   template <class Archive>
@@ -308,7 +308,7 @@ struct ResetsItself {
 
 using Message =
     std::variant<JoinOffer, JoinRequest, Welcome, RunOperation, ResultOf, Updates, AttributesWanted, Forget, Forward,
-                 Forwarded, Leaving, MayLeave, Expelled, replica::Message, Restarting, RestartAgreed, Forgotten,
+                 ForwardReply, Leaving, MayLeave, Expelled, replica::Message, Restarting, RestartAgreed, Forgotten,
                  ChronicleExtent, ChronicleEntries, CallDevice, DeviceAnswered, Emptied, Farewell, ResetsItself>;
 
 /// A private attribute that the leader sets for a node or witness that cannot write to its disk.

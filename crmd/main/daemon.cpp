@@ -200,7 +200,7 @@ Started<void> Daemon::open_pinger() {
 void Daemon::ping() {
   pinger_->ask_targets();
   // Do not ping the peer's addresses while the peer is heard.
-  if (core_ && core_->membership().missed(io::present().at)) {
+  if (core_ && core_->membership().any_peer_late(io::present().at)) {
     std::vector<std::string> elsewhere;
     for (const std::string& address : service_addresses_)
       if (std::ranges::none_of(active_, [&](const executor::ActiveResource& active) {
@@ -238,7 +238,7 @@ int Daemon::run() {
   config.chronicle = chronicle_keeper_.saved();
   config.was_off = chronicle_keeper_.was_off();
   chronicle_keeper_.begin();
-  config.decides_apart = true;
+  config.has_external_decider = true;
   deciders_.emplace(context_, rules_with(setting_.keys), log_,
                     [this](controller::Event event) { put(std::move(event)); });
   if (!setting_.conf.nodes[setting_.self].witness) deciders_->start();

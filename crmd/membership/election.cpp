@@ -42,18 +42,18 @@ Election::Election(const Config& config, Vote stored, Stamp document, Dice dice,
       document_(document),
       dice_(dice),
       started_(now),
-      forgetful_(config.may_have_forgotten),
+      store_damaged_(config.may_have_forgotten),
       ask_for_help_at_(now + config.initdead),
       promised_until_(now + lost_after_) {
   // A stored document of a later term than the stored vote: this node learned of that term, but did not vote in it.
   if (document.term.number > vote_.number) set_vote({document.term.number, {}});
-  if (forgetful_)
+  if (store_damaged_)
     say(Note::Level::warning,
         "this node's stored configuration was damaged and may lack changes that the node had acknowledged; it takes no "
         "part in elections until a leader has sent it the current one");
 }
 
-Duration Election::some(Duration low, Duration high) {
+Duration Election::random_between(Duration low, Duration high) {
   return Duration(dice_.between(low.count(), high.count()));
 }
 
@@ -78,7 +78,7 @@ void Election::peer_lost(NodeId peer) {
   ballots_.erase(peer);
   granted_.erase(peer);
   deserters_.erase(peer);
-  peer_is_whole_ = false;
+  peer_store_intact_ = false;
   if (leader_ == peer) leaderless();
 }
 
@@ -87,8 +87,8 @@ void Election::document(Stamp stored) {
   // the present leader has just sent it.
   const bool of_a_leader = stored != document_ || (leader_ && stored.term == term());
   document_ = stored;
-  if (!forgetful_ || !of_a_leader) return;
-  forgetful_ = false;
+  if (!store_damaged_ || !of_a_leader) return;
+  store_damaged_ = false;
   say(Note::Level::notice, "has stored a leader's configuration and takes part in elections again");
 }
 
@@ -117,7 +117,7 @@ void Election::heard(Time now, NodeId peer, Term term, Role role) {
     probe("leader hears of a later term");
     say(Note::Level::notice,
         fmt::format("gives up term {}: node {} has already seen term {}", vote_.number, peer.value, term.number));
-    proclaim_ = true;
+    announce_ = true;
   }
   adopt(term.number);
 }
@@ -138,7 +138,7 @@ bool Election::yields_to(Term theirs) {
       probe("leader hears another leader of its term");
       say(Note::Level::warning,
           fmt::format("gives up term {}: node {} is also a leader of that term", vote_.number, theirs.node.value));
-      proclaim_ = true;
+      announce_ = true;
     }
   } else if (!later) {
     adopt(theirs.number + 1);
@@ -149,7 +149,7 @@ bool Election::yields_to(Term theirs) {
 void Election::ballot(Time now, NodeId from, const Ballot& ballot) {
   const bool request = ballot.kind == Ballot::Kind::pre_vote || ballot.kind == Ballot::Kind::vote;
   if (request ? ballot.candidate != from : ballot.candidate != self_) return;
-  if (request && two_nodes()) peer_is_whole_ = true;
+  if (request && two_nodes()) peer_store_intact_ = true;
   switch (ballot.kind) {
     case Ballot::Kind::pre_vote:
       pre_vote_request(now, from, ballot);
@@ -171,7 +171,7 @@ void Election::ballot(Time now, NodeId from, const Ballot& ballot) {
 }
 
 bool Election::holds_back() const {
-  return forgetful_ && !peer_is_whole_;
+  return store_damaged_ && !peer_store_intact_;
 }
 
 bool Election::refuses(Time now, const Ballot& ballot) const {
@@ -208,7 +208,7 @@ void Election::pre_vote_request(Time now, NodeId from, const Ballot& request) {
   const bool goes_first = std::pair(request.document, from) > std::pair(document_, self_);
   if (phase_ == Phase::asking && !goes_first) return;
   if (phase_ == Phase::asking) phase_ = Phase::following;
-  if (phase_ == Phase::following) campaign_at_ = now + some(keepalive_ / 2, keepalive_);
+  if (phase_ == Phase::following) campaign_at_ = now + random_between(keepalive_ / 2, keepalive_);
 }
 
 void Election::vote_request(Time now, NodeId from, Ballot request) {
@@ -223,7 +223,7 @@ void Election::vote_request(Time now, NodeId from, Ballot request) {
     set_vote({request.number, from});
   }
   phase_ = Phase::following;
-  campaign_at_ = now + some(keepalive_, 2 * keepalive_);
+  campaign_at_ = now + random_between(keepalive_, 2 * keepalive_);
   if (durable_ >= vote_)
     answer(from, request, true);
   else
@@ -250,7 +250,7 @@ void Election::resign() {
   resigned_ = true;
   if (phase_ != Phase::leading) return;
   leaderless();
-  proclaim_ = true;
+  announce_ = true;
 }
 
 // ---- state changes
@@ -283,7 +283,7 @@ void Election::follow(NodeId leader) {
 void Election::ask(Time now) {
   phase_ = Phase::asking;
   granted_.clear();
-  campaign_at_ = now + some(keepalive_ / 4, keepalive_ / 2);
+  campaign_at_ = now + random_between(keepalive_ / 4, keepalive_ / 2);
   if (enough(1)) return request_votes(now);
   for (const NodeId peer : up_) ballots_[peer].push_back(request(now, Ballot::Kind::pre_vote, vote_.number + 1));
 }
@@ -293,7 +293,7 @@ void Election::request_votes(Time now) {
   set_vote({vote_.number + 1, self_});
   phase_ = Phase::voting;
   all_waited_ = now >= promised_until_;
-  campaign_at_ = now + some(keepalive_, 2 * keepalive_);
+  campaign_at_ = now + random_between(keepalive_, 2 * keepalive_);
   ask_again_at_ = now + keepalive_ / 2;
   request_from_rest(now);
 }
@@ -321,7 +321,7 @@ void Election::lead(Time now) {
   phase_ = Phase::leading;
   leader_ = self_;
   served_ = term();
-  proclaim_ = true;
+  announce_ = true;
   led_since_ = now;
   authority_ = {};
 }
@@ -343,7 +343,7 @@ bool Election::has_evidence(Time now) const {
 }
 
 bool Election::alone_allowed(Time now) const {
-  return two_nodes() && !forgetful_ && up_.empty() && now >= alone_at() && has_evidence(now);
+  return two_nodes() && !store_damaged_ && up_.empty() && now >= alone_at() && has_evidence(now);
 }
 
 void Election::ping_answered(const PingAnswered& answer) {
@@ -383,7 +383,7 @@ void Election::check_authority(Time now) {
   say(Note::Level::warning, fmt::format("gives up term {}: {}", vote_.number, why));
   leaderless();
   if (hurry) campaign_at_ = now;
-  proclaim_ = true;
+  announce_ = true;
 }
 
 void Election::tick(Time now) {
@@ -405,7 +405,7 @@ void Election::tick(Time now) {
 }
 
 void Election::ask_for_help(Time now) {
-  if (!forgetful_ || now < ask_for_help_at_) return;
+  if (!store_damaged_ || now < ask_for_help_at_) return;
   ask_for_help_at_ = now + help_interval;
   say(Note::Level::warning,
       "there is no leader, and this node cannot become one, because its stored configuration was damaged. Start the "
@@ -419,7 +419,7 @@ void Election::campaign(Time now) {
     if (nodes_ == 1)  // there is no other node to wait for or to collide with
       campaign_at_ = std::max(quiet_until_, now);
     else
-      campaign_at_ = std::max({started_ + lost_after_, quiet_until_, now}) + some({}, keepalive_ / 4) +
+      campaign_at_ = std::max({started_ + lost_after_, quiet_until_, now}) + random_between({}, keepalive_ / 4) +
                      (witness_ ? witness_modesty * keepalive_ : Duration{});
   }
   if (now >= campaign_at_ && now >= quiet_until_) {
@@ -433,9 +433,9 @@ void Election::campaign(Time now) {
 Time Election::next_deadline() const {
   if (phase_ == Phase::leading && !two_nodes() && nodes_ > 1) return std::max(authority_, led_since_ + lease_);
   if (leader_ || phase_ == Phase::solo) return never;
-  const Time help = forgetful_ ? ask_for_help_at_ : never;
+  const Time help = store_damaged_ ? ask_for_help_at_ : never;
   // In mode ping, missing evidence arrives as an event.
-  if (two_nodes() && up_.empty()) return forgetful_ || mode_ == Mode::ping ? help : alone_at();
+  if (two_nodes() && up_.empty()) return store_damaged_ || mode_ == Mode::ping ? help : alone_at();
   if (holds_back() || !enough(up_.size() + 1)) return help;
   const Time campaign = std::min(help, std::max(campaign_at_, quiet_until_));
   return phase_ == Phase::voting ? std::min(campaign, ask_again_at_) : campaign;

@@ -8,10 +8,10 @@
 // votes before that, because it counts itself only afterwards. If it restarts and has forgotten the request, it can at
 // most win the same term once.
 //
-// After a store was damaged, one copy fewer of an acknowledged document may exist than its leader counted on. The node
-// takes no part in elections until a leader's document is on its disk again, so that an elected leader has at least
-// what the others stored. With two nodes and no tie-breaker there are no others: the damaged node must not lead alone,
-// but once the intact one asks for votes, both documents are at hand, and the newer one wins as usual.
+// A damaged store may have lost a document that this node acknowledged, leaving one copy fewer than the leader assumed.
+// The node takes no part in elections until a leader's document is on its disk again, so that an elected leader has at
+// least what the others stored. With two nodes and no tie-breaker there are no others: the damaged node must not lead
+// alone, but once the intact one asks for votes, both documents are at hand, and the newer one wins as usual.
 #pragma once
 
 #include <map>
@@ -48,7 +48,7 @@ class Election {
   /// Sets when this leader's lease for the current term ends.
   void authority(Time until) { authority_ = until; }
   void ping_answered(const PingAnswered& answer);
-  /// The peer's daemon restarts: until then, this node votes only for candidates that hold the peer, too.
+  /// The peer's daemon restarts: until then, this node votes only for candidates that also wait for it.
   void set_restarting(NodeId peer, Time until) { restarting_[peer] = until; }
   void confirm_lost() { confirmed_ = true; }
   /// Leader: this follower has deserted us, or not (see lease.hpp).
@@ -71,14 +71,14 @@ class Election {
   /// Returns true if this node follows another one in this term, or did so earlier.
   bool followed_in_term() const;
   /// Returns true if the store was damaged and no leader's document has come since.
-  bool forgetful() const { return forgetful_; }
+  bool store_damaged() const { return store_damaged_; }
   /// Returns the leader of the previous term if all voters had waited until its lease was over, otherwise none.
   NodeId outlasted() const { return outlasted_; }
   std::optional<wire::Ballot> take_ballot(NodeId peer);
   bool has_ballot(NodeId peer) const;
   std::optional<Vote> take_vote() { return std::exchange(to_store_, std::nullopt); }
   /// Returns true once after leadership was won or given up: the peers should hear of it now.
-  bool take_proclaim() { return std::exchange(proclaim_, false); }
+  bool take_announcement() { return std::exchange(announce_, false); }
   std::vector<Note> take_notes() { return std::exchange(notes_, {}); }
 
  private:
@@ -109,7 +109,7 @@ class Election {
   void request_votes(Time now);
   void take_solo();
   void lead(Time now);
-  Duration some(Duration low, Duration high);
+  Duration random_between(Duration low, Duration high);
   void say(Note::Level level, std::string text) { notes_.push_back({level, std::move(text)}); }
 
   NodeId self_;
@@ -128,8 +128,8 @@ class Election {
   Phase phase_ = Phase::following;
   std::set<NodeId> up_, granted_, deserters_;
   bool met_anyone_ = false;
-  bool forgetful_;              // see forgetful()
-  bool peer_is_whole_ = false;  // two nodes: the other one asked for votes, so its store is intact
+  bool store_damaged_;              // see store_damaged()
+  bool peer_store_intact_ = false;  // two nodes: the other one asked for votes, so its store is intact
   Time ask_for_help_at_;
   Time promised_until_;      // when the lease of the leader that we followed is over
   bool all_waited_ = false;  // this candidate and all its voters had waited for promised_until_
@@ -143,8 +143,8 @@ class Election {
   Time campaign_at_ = never;                     // next attempt while there is no leader
   Time ask_again_at_ = never;                    // when a running election repeats its requests
   Time quiet_until_ = Time::min();               // after resign(): do not campaign before
-  bool resigned_ = false;                        // resign() does not know the time, so tick() sets hold_until_
-  bool proclaim_ = false;
+  bool resigned_ = false;                        // resign() does not know the time, so tick() sets quiet_until_
+  bool announce_ = false;
   std::map<NodeId, std::vector<wire::Ballot>> ballots_;
   std::optional<Vote> to_store_;
   std::vector<Note> notes_;

@@ -65,7 +65,7 @@ class Lease {
   /// A node that can grant the lease alone (the leader, the peer or the ping target) has received the packet that we
   /// sent then.
   void granted(Time sent);
-  /// All members hold this node, and were asked at that time.
+  /// All members have promised to wait for this node's restart. `asked` is when the request was sent.
   void agreed_restart(Time asked);
   Duration restart_length() const { return restart_length_; }
   // For modes and clusters in which no other node has to grant the lease.

@@ -338,7 +338,7 @@ void Membership::Impl::announce(Time now) {
 }
 
 void Membership::Impl::flush(Time now) {
-  bool heartbeat = election.take_proclaim();
+  bool heartbeat = election.take_announcement();
   if (now >= keepalive_at) {
     heartbeat = true;
     const NodeId leader = election.term().node;
@@ -464,11 +464,11 @@ void Membership::confirm_lost() {
   impl_->election.confirm_lost();
 }
 
-std::optional<std::string> Membership::hinders(Now now, const std::vector<Member>& nodes) const {
+std::optional<std::string> Membership::why_not_usable(Now now, const std::vector<Member>& nodes) const {
   Presence presence{up(), {}, quorate()};
   for (const Peer& peer : impl_->peers)
     if (!peer.session && now.at < peer.released) presence.unreleased.insert(peer.id);
-  return hinders_change(impl_->config, nodes, presence);
+  return why_not_changeable(impl_->config, nodes, presence);
 }
 
 Time Membership::lease_until() const {
@@ -496,8 +496,8 @@ bool Membership::leads() const {
   return leader() == impl_->config.self;
 }
 
-bool Membership::forgetful() const {
-  return impl_->election.forgetful();
+bool Membership::store_damaged() const {
+  return impl_->election.store_damaged();
 }
 
 bool Membership::quorate() const {
@@ -515,7 +515,7 @@ Time Membership::confirmed_at() const {
   return impl_->config.mode == Mode::ping ? never : impl_->lease.confirmed();
 }
 
-bool Membership::missed(Time now) const {
+bool Membership::any_peer_late(Time now) const {
   return std::ranges::any_of(impl_->peers, [&](const Peer& peer) {
     return !peer.session ||
            std::ranges::none_of(peer.links, [&](const Link& link) { return link.health.state(now) == LinkState::up; });

@@ -174,11 +174,12 @@ class Membership {
   void set_document(Stamp stored);
   /// Leader: stops or resumes renewing this member's lease. In a new session, it is renewed.
   void grant(NodeId peer, bool yes);
-  /// Holds a peer whose daemon restarts: it counts as lost no earlier than 2 × (deadtime + takeover_delay) from now,
-  /// and until then this node votes only for candidates that hold it, too. This node may forget that when it restarts;
-  /// see lease.hpp.
+  /// Waits for a peer whose daemon restarts: it counts as lost no earlier than 2 × (deadtime + takeover_delay) from
+  /// now, and until then this node votes only for candidates that also wait for it. This node may forget that when it
+  /// restarts; see lease.hpp.
   void set_restarting(Now now, NodeId peer);
-  /// Extends the lease: all members that are up hold this node, and were asked at that time.
+  /// Extends the lease: all members that are up have promised to wait for this node. `asked` is when the request was
+  /// sent.
   void agreed_restart(Time asked);
   /// Modes ping and none: an administrator says that the peer is off. Ends all waiting until the peer is heard.
   void confirm_lost();
@@ -187,22 +188,22 @@ class Membership {
   void resign();
 
   /// Returns why this list of nodes cannot be used from now on; nullopt: it can. See node_list.hpp.
-  std::optional<std::string> hinders(Now now, const std::vector<Member>& nodes) const;
+  std::optional<std::string> why_not_usable(Now now, const std::vector<Member>& nodes) const;
 
   Term term() const;
   NodeId leader() const;  // none: no leader is known
   bool leads() const;
-  bool forgetful() const;          // the store was damaged, and no leader has sent a document since
+  bool store_damaged() const;      // the store was damaged, and no leader has sent a document since
   bool quorate() const;            // enough nodes for decisions: a majority, or with two nodes any leader
   Time lease_until() const;        // until when this node may run its resources
   Duration restart_lease() const;  // how long agreed_restart() extends the lease, counted from `asked`
-  /// Leader: returns from when on a node that is not up runs no resources.
+  /// Leader: returns the time after which a lost node is certain to run no resources.
   Time released_at(NodeId peer) const;
   std::set<NodeId> up() const;  // including this node
-  /// Leader: returns up to when a majority has confirmed it. A lease that was to end at a time is surely over only if
-  /// this is not earlier; see lease.hpp.
+  /// Leader: returns the send time of the newest packet that a majority has confirmed. A lease that ends at T is
+  /// certainly over only if this time is not before T; see lease.hpp.
   Time confirmed_at() const;
-  bool missed(Time now) const;  // another node is lost, or late on all its links
+  bool any_peer_late(Time now) const;  // another node is lost, or late on all its links
   std::vector<PeerView> peers(Time now) const;
   const Counters& counters() const;
 

@@ -26,8 +26,8 @@ std::size_t majority_of(std::size_t nodes) {
 
 }  // namespace
 
-std::optional<std::string> hinders_change(const Config& present, const std::vector<Member>& wanted,
-                                          const Presence& presence) {
+std::optional<std::string> why_not_changeable(const Config& present, const std::vector<Member>& wanted,
+                                              const Presence& presence) {
   std::size_t added = 0, removed = 0;
   for (const Member& node : wanted) {
     const Member* const before = member_of(present.nodes, node.id);

@@ -21,7 +21,7 @@ struct Presence {
 };
 
 /// Returns nullopt if the list may be used from now on, otherwise why not and what to do.
-std::optional<std::string> hinders_change(const Config& present, const std::vector<Member>& wanted,
-                                          const Presence& presence);
+std::optional<std::string> why_not_changeable(const Config& present, const std::vector<Member>& wanted,
+                                              const Presence& presence);
 
 }  // namespace systole::membership

@@ -173,7 +173,7 @@ class WholeCore final : public Machine {
                              .agent_environment = {},
                              .disk_check_interval = 2 * deadtime,  // the faults last only seconds
                              .attributes = disk.attributes,
-                             .decides_apart = true};
+                             .has_external_decider = true};
     return {std::move(whole), boot, disk.vote, disk.document, std::move(first), rules, dice, now};
   }
 

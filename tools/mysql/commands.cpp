@@ -61,7 +61,8 @@ std::string notice_words(const mysql::Notice& notice) {
     case mysql::Notice::Kind::down:
       return notice.wants_copy ? "no server yet, waiting for its first copy" : "no server";
     case mysql::Notice::Kind::replica:
-      if (!notice.lacks.empty()) return fmt::format("replica, INCOMPLETE COPY of the primary: {}", notice.lacks);
+      if (!notice.why_incomplete.empty())
+        return fmt::format("replica, INCOMPLETE COPY of the primary: {}", notice.why_incomplete);
       if (notice.behind_s > 0) return fmt::format("replica, at least {} s behind", notice.behind_s);
       if (!notice.streams) return "replica, replication is not confirmed at the moment";
       return notice.compared == 0

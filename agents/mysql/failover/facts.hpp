@@ -66,8 +66,8 @@ struct Facts {
   bool replication_known = false;               // its status could be read
   std::optional<Replication> replication = {};  // nullopt: not configured, or unknown
   bool must_follow = false;                     // started as a replica, and has not caught up with a primary since
-  std::string lacks = {};         // why this is not a complete copy of the primary (IncompleteMark); "": it is
-  std::string primary_host = {};  // the primary's address from the last notification or start; "": unknown
+  std::string why_incomplete = {};  // why this is not a complete copy of the primary (IncompleteMark); "": it is
+  std::string primary_host = {};    // the primary's address from the last notification or start; "": unknown
   unsigned primary_port = 0;
 };
 

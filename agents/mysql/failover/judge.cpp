@@ -61,11 +61,11 @@ Verdict judge_replica(const Facts& facts, const Replication& replication, const 
             .reason = fmt::format("this database has transactions that the primary {} does not have ({}): save what "
                                   "you need, then give this node a new copy of the primary",
                                   replication.host, replication.io_error),
-            .apart = true};
-  if (!facts.lacks.empty())
+            .may_have_diverged = true};
+  if (!facts.why_incomplete.empty())
     return {.code = success,
-            .reason = fmt::format("this database is not a complete copy of the primary's: {}", facts.lacks),
-            .apart = true};
+            .reason = fmt::format("this database is not a complete copy of the primary's: {}", facts.why_incomplete),
+            .may_have_diverged = true};
   if (std::string why = limits.evict_outdated ? reason_to_evict(replication, limits) : ""; !why.empty())
     return {.code = installed, .reason = std::move(why)};
   Verdict verdict{.code = success, .reason = {}, .score = score_replica, .readable = true};
@@ -75,7 +75,7 @@ Verdict judge_replica(const Facts& facts, const Replication& replication, const 
     verdict.readable = false;
     // There may be errant transactions, so the primary must be asked. Each worker of a parallel applier reports a GTID
     // that is used twice (error 1950) in other words, and errant rows make later changes fail, too.
-    verdict.apart = true;
+    verdict.may_have_diverged = true;
     return verdict;  // starting it again would fail at the same transaction
   }
   verdict.repair = repair_of(facts, replication, limits);

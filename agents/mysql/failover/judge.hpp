@@ -29,7 +29,7 @@ struct Verdict {
   std::optional<int> score = {};  // promotion score; nullopt: none, must not be promoted
   bool readable = false;          // value of the reader attribute
   Repair repair = Repair::none;
-  bool apart = false;  // replication reports errant transactions, or may have stopped because of them
+  bool may_have_diverged = false;  // replication reports errant transactions, or may have stopped because of them
 };
 
 struct Limits {

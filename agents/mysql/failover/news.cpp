@@ -43,17 +43,17 @@ std::vector<Sentences> problems_in(const News::Seen& seen) {
   const SeenServer& server = seen.server;
   std::vector<Sentences> all;
   if (seen.trouble) all.push_back(sentences_for(*seen.trouble));
-  if (server.scarce) all.emplace_back("its disk is nearly full", "the warning about disk space has ended");
-  if (server.refuses)
+  if (server.disk_nearly_full) all.emplace_back("its disk is nearly full", "the warning about disk space has ended");
+  if (server.at_max_connections)
     all.emplace_back("it refuses clients, because max_connections are open", "it accepts clients again");
   if (server.locked)
     all.emplace_back("writes wait for a lock of all tables, such as that of a backup",
                      "writes no longer wait for the lock");
-  if (!server.shut.empty())
-    all.emplace_back(fmt::format("the port for clients seems to be closed on {}", server.shut),
+  if (!server.closed_ports.empty())
+    all.emplace_back(fmt::format("the port for clients seems to be closed on {}", server.closed_ports),
                      "the port for clients is open again");
-  if (!server.lacks.empty())
-    all.emplace_back("it is not a complete copy: " + server.lacks, "it is a complete copy again");
+  if (!server.why_incomplete.empty())
+    all.emplace_back("it is not a complete copy: " + server.why_incomplete, "it is a complete copy again");
   if (server.receipts)
     all.emplace_back("writes that the primary never had were removed and saved; see 'systole mysql receipts'",
                      "the removed writes were reviewed");

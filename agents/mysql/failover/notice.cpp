@@ -57,18 +57,18 @@ std::string to_string(const Notice& notice) {
   if (!notice.invites.empty()) text += " invites=" + notice.invites;
   if (notice.wants_copy) text += " copy";
   if (notice.receipts) text += " receipts";
-  if (notice.scarce) text += " scarce";
-  if (notice.refuses) text += " refuses";
+  if (notice.disk_nearly_full) text += " scarce";
+  if (notice.at_max_connections) text += " refuses";
   if (notice.locked) text += " locked";
   if (notice.blocked) text += " blocked";
-  if (!notice.shut.empty()) text += " shut=" + notice.shut;
+  if (!notice.closed_ports.empty()) text += " shut=" + notice.closed_ports;
   if (!notice.identity.empty()) text += " id=" + notice.identity;
   if (notice.compared > 0) text += fmt::format(" compared={}", notice.compared);
   if (!notice.omitted.empty()) {
     text += " omits=" + notice.omitted;
     std::replace(text.end() - static_cast<std::ptrdiff_t>(notice.omitted.size()), text.end(), ' ', blank);
   }
-  if (!notice.lacks.empty()) text += fmt::format("{}{}", lacks_mark, notice.lacks);
+  if (!notice.why_incomplete.empty()) text += fmt::format("{}{}", lacks_mark, notice.why_incomplete);
   return text;
 }
 
@@ -82,7 +82,7 @@ std::string words_for_notice(std::string_view text) {
 std::optional<Notice> parse_notice(std::string_view text) {
   Notice notice;
   if (const std::size_t at = text.find(lacks_mark); at != std::string_view::npos) {
-    notice.lacks = words_for_notice(text.substr(at + lacks_mark.size()));
+    notice.why_incomplete = words_for_notice(text.substr(at + lacks_mark.size()));
     text = text.substr(0, at);
   }
   const std::vector<std::string> all = words(text);
@@ -94,11 +94,11 @@ std::optional<Notice> parse_notice(std::string_view text) {
     if (all[i] == "stalled") notice.stalled = true;
     if (all[i] == "copy") notice.wants_copy = true;
     if (all[i] == "receipts") notice.receipts = true;
-    if (all[i] == "scarce") notice.scarce = true;
-    if (all[i] == "refuses") notice.refuses = true;
+    if (all[i] == "scarce") notice.disk_nearly_full = true;
+    if (all[i] == "refuses") notice.at_max_connections = true;
     if (all[i] == "locked") notice.locked = true;
     if (all[i] == "blocked") notice.blocked = true;
-    if (all[i].starts_with(shut)) notice.shut = all[i].substr(shut.size());
+    if (all[i].starts_with(shut)) notice.closed_ports = all[i].substr(shut.size());
     if (all[i].starts_with(compared))
       notice.compared = parse_int<std::int64_t>(all[i].substr(compared.size())).value_or(0);
     if (all[i].starts_with(omits)) {

@@ -17,7 +17,7 @@ Evidence evidence(const PromotionFacts& promotion_facts) {
   if (other.promoted) return Evidence::none;
   if (promotion_facts.majority) return Evidence::majority;
   if (other.fenced) return Evidence::fenced;
-  if (promotion_facts.operator_word) return Evidence::operator_word;
+  if (promotion_facts.operator_confirmed) return Evidence::operator_confirmed;
   const bool silent = other.seen && !other.member;
   if (promotion_facts.durability == Durability::crash_safe && silent) return Evidence::silence;
   return Evidence::none;
@@ -32,8 +32,8 @@ bool is_half_founded(const PromotionFacts& promotion_facts) {
 
 Permission found(const PromotionFacts& promotion_facts) {
   const bool all = promotion_facts.wanted > 0 && promotion_facts.present >= promotion_facts.wanted;
-  if (all || promotion_facts.operator_word)
-    return {.by = all ? Evidence::founding : Evidence::operator_word,
+  if (all || promotion_facts.operator_confirmed)
+    return {.by = all ? Evidence::founding : Evidence::operator_confirmed,
             .why = {},
             .next = after_promotion_of(promotion_facts.self, record_of(promotion_facts), promotion_facts.identity)};
   return {
@@ -54,7 +54,7 @@ bool is_alone_in_the_dark(const PromotionFacts& promotion_facts) {
 
 /// The operator can overrule this, and thereby gives up the missing data.
 bool is_incomplete(const PromotionFacts& promotion_facts) {
-  return !promotion_facts.lacks.empty() && !promotion_facts.operator_word;
+  return !promotion_facts.why_incomplete.empty() && !promotion_facts.operator_confirmed;
 }
 
 std::string waits_for(const PromotionFacts& promotion_facts, const std::string& other, bool we_are_primary) {
@@ -101,7 +101,7 @@ std::string_view to_string(Evidence evidence) {
       return "a majority has stored the record";
     case Evidence::fenced:
       return "the other node was fenced";
-    case Evidence::operator_word:
+    case Evidence::operator_confirmed:
       return "an administrator confirmed it";
     case Evidence::silence:
       return "the other node is silent (crash-safe)";
@@ -139,19 +139,19 @@ Permission may_promote(const PromotionFacts& promotion_facts) {
     return {.by = Evidence::none,
             .why = fmt::format("this database is not a complete copy of the primary's: {}. Give it a new copy, or run "
                                "'systole mysql force' here if the primary is gone for good",
-                               promotion_facts.lacks),
+                               promotion_facts.why_incomplete),
             .next = {}};
   if (!record.exists() || is_half_founded(promotion_facts)) return found(promotion_facts);
   const bool primary = is_primary(record, promotion_facts.self, promotion_facts.identity);
   const bool replica = is_in_sync(record, promotion_facts.self, promotion_facts.identity);
   const bool replaced = is_replaced(record, promotion_facts.self, promotion_facts.identity);
-  if (replaced && !promotion_facts.operator_word)
+  if (replaced && !promotion_facts.operator_confirmed)
     return {.by = Evidence::none,
             .why = fmt::format("the record names {}, but refers to another database than the one on this node ({}), "
                                "which may lack acknowledged transactions",
                                promotion_facts.self, to_string(record)),
             .next = {}};
-  if (!primary && !replica && !promotion_facts.operator_word)
+  if (!primary && !replica && !promotion_facts.operator_confirmed)
     return {.by = Evidence::none,
             .why = fmt::format(
                 "{} has the authoritative data{}{} ({}); the one on this node may lack acknowledged transactions",
@@ -160,7 +160,7 @@ Permission may_promote(const PromotionFacts& promotion_facts) {
   const std::string other = other_node(promotion_facts);
   Record next = after_promotion_of(promotion_facts.self, record, promotion_facts.identity);
   if (other.empty() && primary) return {.by = Evidence::no_other_node, .why = {}, .next = next};
-  if (other.empty()) return {.by = Evidence::operator_word, .why = {}, .next = next};
+  if (other.empty()) return {.by = Evidence::operator_confirmed, .why = {}, .next = next};
   const Evidence by = evidence(promotion_facts);
   if (by == Evidence::none) return {.by = by, .why = waits_for(promotion_facts, other, primary), .next = {}};
   // A replica that is not a member loses its place at once: it may lack what this server committed during crash
@@ -171,7 +171,7 @@ Permission may_promote(const PromotionFacts& promotion_facts) {
 }
 
 Permission may_go_on(const PromotionFacts& before, PromotionFacts now) {
-  now.operator_word = now.operator_word || before.operator_word;
+  now.operator_confirmed = now.operator_confirmed || before.operator_confirmed;
   return may_promote(now);
 }
 
@@ -192,7 +192,7 @@ bool is_eligible(const PromotionFacts& promotion_facts) {
   if (!record.exists()) return may_promote(promotion_facts).granted();
   if (is_alone_in_the_dark(promotion_facts)) return false;
   return is_primary(record, promotion_facts.self, promotion_facts.identity) ||
-         is_in_sync(record, promotion_facts.self, promotion_facts.identity) || promotion_facts.operator_word;
+         is_in_sync(record, promotion_facts.self, promotion_facts.identity) || promotion_facts.operator_confirmed;
 }
 
 std::optional<int> promotion_score(const PromotionFacts& promotion_facts) {

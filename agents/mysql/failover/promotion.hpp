@@ -30,8 +30,8 @@ enum class Evidence {
                   // its copy of the record is not newer
   majority,       // a change of the record is valid only if a majority of three or more voters has stored it
   fenced,         // the other node was confirmed fenced, and this node has been up since the record was written
-  operator_word,  // the operator has confirmed it
-  silence,        // crash_safe only: the other node was a member since this node was started, but no longer is
+  operator_confirmed,  // the operator has confirmed it
+  silence,             // crash_safe only: the other node was a member since this node was started, but no longer is
 };
 std::string_view to_string(Evidence evidence);
 
@@ -55,11 +55,12 @@ struct PromotionFacts {
   Record own = {};                    // this node's copy on disk
   bool must_follow = false;           // acknowledged transactions may be missing here, so this node can only be a
                                       // replica
-  std::string lacks = {};             // why this database is not a whole copy of its primary's; "" if it is
+  std::string why_incomplete = {};    // why this database is not a whole copy of its primary's; "" if it is
   bool majority = false;              // see Evidence::majority
   OtherNode other = {};               // of other_node()
-  unsigned present = 0, wanted = 0;   // instances that are up and have published it; that the cluster wants (clone-max)
-  bool operator_word = false;
+  unsigned present = 0;               // members whose notice reports a running server
+  unsigned wanted = 0;                // instances that the cluster should run (clone-max)
+  bool operator_confirmed = false;
 };
 
 /// Returns the newer copy of the record, which is the valid one.
@@ -67,8 +68,8 @@ const Record& record_of(const PromotionFacts& promotion_facts);
 /// Returns the node that must be out before `self` may act alone: for the primary its in-sync replica, for that replica
 /// the primary; "" if there is none.
 std::string other_node(const Record& record, const std::string& self);
-/// The same by both copies of the record. If only the cluster's copy names this node as the primary, a promotion ended
-/// before the record was on the disk, and the node named by the copy on disk still counts.
+/// As above, but considers both copies of the record. If only the cluster's copy names this node as the primary, a
+/// promotion ended before the record was on the disk, and the node named by the copy on disk still counts.
 std::string other_node(const PromotionFacts& promotion_facts);
 
 struct Permission {
@@ -82,7 +83,7 @@ struct Permission {
 /// own.
 Permission may_promote(const PromotionFacts& promotion_facts);
 
-/// The second check. `before` is the standing at the first one. An operator's confirmation refers to the record of that
+/// The second check. `before` is what may_promote() was given. An operator's confirmation refers to the record of that
 /// time, and stays valid for the promotion that it allowed.
 Permission may_go_on(const PromotionFacts& before, PromotionFacts now);
 

@@ -43,8 +43,8 @@ std::string version_text(const Record& record);
 bool is_newer(const Record& one, const Record& than);
 const Record& newer(const Record& one, const Record& other);
 
-/// Returns whether the record names the node, but means another database than this identity's. False while one of both
-/// is unknown.
+/// Returns whether the record names the node, but with another database identity. Returns false if either identity is
+/// unknown.
 bool is_replaced(const Record& record, const std::string& node, const std::string& identity);
 /// Return whether the record names the node and means the database that it has now.
 bool is_primary(const Record& record, const std::string& node, const std::string& identity);

@@ -81,7 +81,7 @@ PromotionFacts SyncCoordinator::promotion_facts() const {
                                  .majority = cluster_.majority,
                                  .wanted = rules_.instances};
   promotion_facts.other = what_is_known_of(other_node(promotion_facts));
-  promotion_facts.operator_word = operator_word_ && *operator_word_ == record();
+  promotion_facts.operator_confirmed = operator_word_ && *operator_word_ == record();
   for (const auto& [node, notice] : cluster_.notices)
     if (notice.kind != Notice::Kind::down && is_member(node)) promotion_facts.present += 1;
   return promotion_facts;
@@ -155,7 +155,7 @@ void SyncCoordinator::on(Time now, const BarrierEnded& ended, Effects& out) {
 void SyncCoordinator::on(Time now, const Confirmed& confirmed, Effects& out) {
   if (joining_ != Joining::confirm) return;
   confirming_ = false;
-  if (!confirmed.so) {
+  if (!confirmed.in_sync) {
     if (now - barrier_at_ < rules_.join_lag) return;  // ask again
     // Such an attempt keeps no writer waiting, so the next one can follow soon, in case the cause was removed.
     if (!confirmed.why_not.empty()) back_off_ = std::min(back_off_, rules_.back_off_unasked);
@@ -171,7 +171,7 @@ void SyncCoordinator::on(Time now, const Confirmed& confirmed, Effects& out) {
   write(with_in_sync(before, invited_, identity_of(invited_)), true, out);
 }
 
-void SyncCoordinator::on(Time now, const OperatorWord& word, Effects&) {
+void SyncCoordinator::on(Time now, const OperatorConfirmation& word, Effects&) {
   operator_word_ = word.record;
   next_read_ = now;
 }
@@ -234,7 +234,7 @@ void SyncCoordinator::lead_alone(Time now, Effects& out) {
   // Exactly one replica may acknowledge, because an acknowledgement does not say which one sent it.
   if (now < next_attempt_ || server_.clients != 1) return;
   // The replica that was invited before may not know yet that it no longer is.
-  if (rules_.instances > 2 && now < right_left_at_ + 2 * rules_.right_valid) return;
+  if (rules_.instances > 2 && now < right_left_at_ + 2 * rules_.ack_permit_ttl) return;
   set_source(true, out);
   joining_ = Joining::barrier;
   out.push_back(CommitBarrier{});
@@ -276,7 +276,7 @@ bool SyncCoordinator::is_out(const std::string& node) const {
                       .shared = before,
                       .own = before,
                       .other = what_is_known_of(node),
-                      .operator_word = word}) != Evidence::none;
+                      .operator_confirmed = word}) != Evidence::none;
 }
 
 /// Notes when the cluster's record no longer names the replica that this node's copy still names. As soon as that
@@ -305,7 +305,7 @@ bool SyncCoordinator::invite(Time now, Effects& out) {
   if (invited_.empty()) return false;
   const bool too_many = server_.clients > (another ? 0U : 1U);
   if (rules_.instances < 3 || !too_many || now < next_ending_) return true;
-  next_ending_ = now + 2 * rules_.right_valid;
+  next_ending_ = now + 2 * rules_.ack_permit_ttl;
   out.push_back(EndStreams{});
   return false;
 }
@@ -394,7 +394,7 @@ void SyncCoordinator::follow(Time now, Effects& out) {
   // Permission to acknowledge is valid only for the present connection: after a reconnect, another replica may be in
   // sync. This node's copy of the record alone may be old. If two replicas acknowledge, writes can be lost.
   if (server_.answers && server_.will_acknowledge && (server_.acknowledges || !cluster_.shared))
-    out.push_back(BindRight{});
+    out.push_back(RevokeAckOnReconnect{});
   if (!now_true.exists() || now_true.primary == rules_.self || !cluster_.shared || !read_at_) return;
   const bool in_sync = is_in_sync(now_true, rules_.self, rules_.identity);
   if (rules_.flushes && server_.answers && server_.flushes != in_sync) out.push_back(Flush{in_sync});
@@ -413,14 +413,14 @@ void SyncCoordinator::acknowledge(Time now, bool wanted, Effects& out) {
   if (!server_.alive || !server_.answers || server_.acknowledges == wanted) return;
   if (!wanted) return out.push_back(Acknowledge{.on = false});
   // With two instances, no other replica can have been invited meanwhile, so a slow machine gets more time.
-  const Time until = asked_at_ + (rules_.instances > 2 ? 1 : 10) * rules_.right_valid;
+  const Time until = asked_at_ + (rules_.instances > 2 ? 1 : 10) * rules_.ack_permit_ttl;
   if (!reading_ && asked_at_ > without_right_at_ && now <= until)
     return out.push_back(Acknowledge{.on = true, .until = until});
   next_read_ = std::min(next_read_, now);
 }
 
 void SyncCoordinator::hold_place(Time now, const Notice* primary, Effects& out) {
-  if (!server_.lacks.empty()) return give_up_place(server_.lacks, out);
+  if (!server_.why_incomplete.empty()) return give_up_place(server_.why_incomplete, out);
   if (server_.streams) acknowledge(now, true, out);
   const bool primary_lives =
       primary != nullptr && primary->kind == Notice::Kind::primary && is_member(record().primary);
@@ -527,8 +527,9 @@ Notice SyncCoordinator::notice() const {
   Notice notice{.epoch = now_true.epoch, .sequence = now_true.sequence, .identity = rules_.identity};
   if (!server_.alive) return notice;
   notice.kind = leads() ? Notice::Kind::primary : Notice::Kind::replica;
-  notice.streams = !leads() && server_.answers && server_.streams && !server_.applier_failed && server_.lacks.empty();
-  if (!leads()) notice.lacks = words_for_notice(server_.lacks);
+  notice.streams =
+      !leads() && server_.answers && server_.streams && !server_.applier_failed && server_.why_incomplete.empty();
+  if (!leads()) notice.why_incomplete = words_for_notice(server_.why_incomplete);
   if (!leads()) notice.compared = server_.compared;
   if (!leads()) notice.omitted = words_for_notice(server_.omitted);
   notice.behind_s = leads() ? 0 : behind_in_steps();
@@ -536,11 +537,11 @@ Notice SyncCoordinator::notice() const {
   notice.invites = leads() ? invited_ : std::string{};
   notice.wants_copy = !leads() && server_.wants_copy;
   notice.receipts = server_.receipts;
-  notice.scarce = server_.scarce;
-  notice.refuses = leads() && server_.refuses;
+  notice.disk_nearly_full = server_.disk_nearly_full;
+  notice.at_max_connections = leads() && server_.at_max_connections;
   notice.locked = leads() && server_.locked;
   notice.blocked = leads() && server_.blocked;
-  notice.shut = server_.shut;
+  notice.closed_ports = server_.closed_ports;
   return notice;
 }
 

@@ -25,20 +25,20 @@ namespace systole::mysql {
 struct Notice {
   enum class Kind { down, replica, primary };
   Kind kind = Kind::down;
-  bool streams = false;       // replica: it receives, and applies without errors
-  unsigned behind_s = 0;      // replica: how far it is behind, in coarse steps; 0: not noticeably
-  bool stalled = false;       // primary: writers wait, and the in-sync replica should give up its place
-  std::string invites = {};   // primary: the replica that should acknowledge; "": none
-  bool wants_copy = false;    // replica: it waits for a copy of the database (copy_request.hpp)
-  std::string lacks = {};     // replica: why it is not a complete copy of its primary; "": it is
-  std::int64_t compared = 0;  // replica: when it was last equal to its primary, in seconds since 1970; 0: unknown
-  std::string omitted = {};   // replica: the tables that were not compared, with reasons
-  bool receipts = false;      // writes that the primary never had were removed here, and have not been reviewed yet
-  bool scarce = false;        // the disk with the database is nearly full
-  bool refuses = false;       // primary: it refuses clients, because max_connections are open
-  bool locked = false;        // primary: writers wait for a lock of all tables, such as that of a backup
-  bool blocked = false;       // primary: statements wait for a table that another one has locked
-  std::string shut = {};      // the nodes, separated by commas, whose port for clients is closed; also its own
+  bool streams = false;             // replica: it receives, and applies without errors
+  unsigned behind_s = 0;            // replica: how far it is behind, in coarse steps; 0: not noticeably
+  bool stalled = false;             // primary: writers wait, and the in-sync replica should give up its place
+  std::string invites = {};         // primary: the replica that should acknowledge; "": none
+  bool wants_copy = false;          // replica: it waits for a copy of the database (copy_request.hpp)
+  std::string why_incomplete = {};  // replica: why it is not a complete copy of its primary; "": it is
+  std::int64_t compared = 0;        // replica: when it was last equal to its primary, in seconds since 1970; 0: unknown
+  std::string omitted = {};         // replica: the tables that were not compared, with reasons
+  bool receipts = false;          // writes that the primary never had were removed here, and have not been reviewed yet
+  bool disk_nearly_full = false;  // the disk with the database is nearly full
+  bool at_max_connections = false;  // primary: it refuses clients, because max_connections are open
+  bool locked = false;              // primary: writers wait for a lock of all tables, such as that of a backup
+  bool blocked = false;             // primary: statements wait for a table that another one has locked
+  std::string closed_ports = {};    // the nodes, separated by commas, whose port for clients is closed; also its own
   std::uint64_t epoch = 0, sequence = 0;  // of the record that the node uses
   std::string identity = {};              // of its database; "": unknown, because the helper has an earlier version
   bool operator==(const Notice&) const = default;
@@ -54,24 +54,24 @@ bool agrees_with(const Notice& notice, const Record& record);
 
 /// The state of the server at one look. Unknown values are set to the worst case.
 struct SeenServer {
-  bool alive = true;              // its process exists
-  bool answers = false;           // if not, the values below do not count
-  bool writable = false;          // read_only=0
-  bool source_on = false;         // rpl_semi_sync_master_enabled
-  unsigned clients = 0;           // connected semi-synchronous replicas; may include one that is gone
-  Duration longest_wait = {};     // of a session for an acknowledgement; zero: none waits
-  std::uint64_t alone = 0;        // commits acknowledged without a replica while the source was on (no_tx)
-  bool streams = false;           // replication runs, and something has arrived recently
-  bool applier_failed = false;    // the applier stopped with an error
-  Duration behind = {};           // how far the applier is behind the primary
-  bool acknowledges = false;      // as a replica, on its present connection (rpl_semi_sync_slave_status)
-  bool flushes = false;           // it flushes its relay log before it acknowledges
-  bool will_acknowledge = false;  // also on its next connection (rpl_semi_sync_slave_enabled)
-  std::string lacks = {};         // as a replica: why it is not a complete copy of its primary; "": it is
+  bool alive = true;                // its process exists
+  bool answers = false;             // if not, the values below do not count
+  bool writable = false;            // read_only=0
+  bool source_on = false;           // rpl_semi_sync_master_enabled
+  unsigned clients = 0;             // connected semi-synchronous replicas; may include one that is gone
+  Duration longest_wait = {};       // of a session for an acknowledgement; zero: none waits
+  std::uint64_t alone = 0;          // commits acknowledged without a replica while the source was on (no_tx)
+  bool streams = false;             // replication runs, and something has arrived recently
+  bool applier_failed = false;      // the applier stopped with an error
+  Duration behind = {};             // how far the applier is behind the primary
+  bool acknowledges = false;        // as a replica, on its present connection (rpl_semi_sync_slave_status)
+  bool flushes = false;             // it flushes its relay log before it acknowledges
+  bool will_acknowledge = false;    // also on its next connection (rpl_semi_sync_slave_enabled)
+  std::string why_incomplete = {};  // as a replica: why it is not a complete copy of its primary; "": it is
   // These are only passed on in the notice.
   bool receipts = false;
-  bool scarce = false, refuses = false, locked = false, blocked = false;
-  std::string shut = {};
+  bool disk_nearly_full = false, at_max_connections = false, locked = false, blocked = false;
+  std::string closed_ports = {};
   bool wants_copy = false;
   std::int64_t compared = 0;
   std::string omitted = {};
@@ -96,18 +96,18 @@ struct WriteEnded {
 struct BarrierEnded {
   bool acknowledged = false;  // a replica has everything that was committed before it
 };
-/// The answer to Confirm. `so` is true if the invited replica says that it acknowledges and has the barrier, no other
-/// replica says that it acknowledges, and the server counts one semi-synchronous replica.
+/// The answer to Confirm. `in_sync` is true if the invited replica says that it acknowledges and has the barrier, no
+/// other replica says that it acknowledges, and the server counts one semi-synchronous replica.
 struct Confirmed {
-  bool so = false;
+  bool in_sync = false;
   std::string why_not = {};  // set if the replica could not be asked
 };
 /// An administrator confirms that the other node in the record is out. This is valid only for this version of the
 /// record.
-struct OperatorWord {
+struct OperatorConfirmation {
   Record record;
 };
-using SyncEvent = std::variant<SeenServer, SeenCluster, WriteEnded, BarrierEnded, Confirmed, OperatorWord>;
+using SyncEvent = std::variant<SeenServer, SeenCluster, WriteEnded, BarrierEnded, Confirmed, OperatorConfirmation>;
 
 struct ReadCluster {};  // answered by SeenCluster
 /// Sets rpl_semi_sync_master_enabled; if on, also AFTER_SYNC, the longest timeout, and wait_no_slave. `first` must be
@@ -150,7 +150,8 @@ struct Flush {
 struct AskStopped {
   std::string node;
 };
-struct BindRight {};  // withdraws permission to acknowledge on the next connection, but not on the present one
+struct RevokeAckOnReconnect {
+};  // withdraws permission to acknowledge on the next connection, but not on the present one
 struct KillServer {
   std::string why;
 };  // with SIGKILL, never SIGTERM: waiting commits must not be acknowledged
@@ -162,19 +163,19 @@ struct Say {
   std::string text;
 };
 using SyncEffect = std::variant<ReadCluster, SetSource, CommitBarrier, Confirm, WriteRecord, KeepOwn, Acknowledge,
-                                EndStreams, Flush, AskStopped, BindRight, KillServer, Publish, Say>;
+                                EndStreams, Flush, AskStopped, RevokeAckOnReconnect, KillServer, Publish, Say>;
 
 struct SyncRules {
   std::string self;
   std::string identity = {};  // of this node's database
   Durability durability = Durability::lossless;
-  Duration ack_timeout = 1s;      // if a commit waits longer, the primary tries to continue without the replica
-  Duration join_lag = 10s;        // a replica that has not applied the barrier by then is not brought in sync
-  Duration apply_lag_max = 10s;   // a replica that is further behind is reported and not invited; zero: no limit
-  Duration right_valid = 500ms;   // a replica starts to acknowledge only if it asked the cluster this recently; with
-                                  // three instances, a primary waits twice as long before it invites another one
-  Duration read_every = 1s;       // how often the cluster's state is read
-  Duration read_stalled = 200ms;  // the same while writers wait
+  Duration ack_timeout = 1s;        // if a commit waits longer, the primary tries to continue without the replica
+  Duration join_lag = 10s;          // a replica that has not applied the barrier by then is not brought in sync
+  Duration apply_lag_max = 10s;     // a replica that is further behind is reported and not invited; zero: no limit
+  Duration ack_permit_ttl = 500ms;  // a replica starts to acknowledge only if it asked the cluster this recently; with
+                                    // three instances, a primary waits twice as long before it invites another one
+  Duration read_every = 1s;         // how often the cluster's state is read
+  Duration read_stalled = 200ms;    // the same while writers wait
   Duration back_off_first = 1s, back_off_last = 5min;  // between attempts to bring a replica in sync
   Duration back_off_unasked = 8s;  // longest pause after attempts that failed because the replica could not be asked
   unsigned instances = 0;          // how many the cluster wants (clone-max)
@@ -206,7 +207,7 @@ class SyncCoordinator {
   void on(Time now, const WriteEnded& ended, Effects& out);
   void on(Time now, const BarrierEnded& ended, Effects& out);
   void on(Time now, const Confirmed& confirmed, Effects& out);
-  void on(Time now, const OperatorWord& word, Effects& out);
+  void on(Time now, const OperatorConfirmation& word, Effects& out);
 
   void decide(Time now, Effects& out);
   void lead(Time now, Effects& out);

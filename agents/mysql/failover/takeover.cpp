@@ -173,15 +173,15 @@ std::optional<Obstacle> obstacle_to_takeover(const DatabaseFacts& facts, std::st
   if (runs && own != nullptr && own->kind == Trouble::Kind::rejoin)
     return explain(*own, resource, node, record.primary);
   if (notice.wants_copy) return Obstacle{fmt::format("{} is receiving a new copy of the database", node), "", true};
-  if (notice.lacks.find(either_may_be_right) != std::string::npos)
+  if (notice.why_incomplete.find(either_may_be_right) != std::string::npos)
     return Obstacle{
-        fmt::format("{} does not have a complete copy of {}: {}", node, record.primary, notice.lacks),
+        fmt::format("{} does not have a complete copy of {}: {}", node, record.primary, notice.why_incomplete),
         fmt::format("compare the table on both (recovery.md, 'The two databases differ'), load what {} lacks "
                     "there, and only then run 'systole mysql reseed {}' on {}",
                     record.primary, resource, node)};
-  if (!notice.lacks.empty())
+  if (!notice.why_incomplete.empty())
     return Obstacle{
-        fmt::format("{} does not have a complete copy of {}: {}", node, record.primary, notice.lacks),
+        fmt::format("{} does not have a complete copy of {}: {}", node, record.primary, notice.why_incomplete),
         fmt::format("if it does not get a new copy by itself: on {}, run 'systole mysql reseed {}'", node, resource)};
   // The replica in sync has everything even if it has just lost the primary. But it must be able to apply and store it.
   const bool can_work = own == nullptr || concerns_connection(*own);
@@ -199,7 +199,8 @@ std::optional<Obstacle> obstacle_to_takeover(const DatabaseFacts& facts, std::st
 }
 
 bool is_closed_to_clients(const DatabaseFacts& facts, const std::string& node) {
-  return std::ranges::any_of(facts.notices, [&](const auto& told) { return has(split(told.second.shut, ','), node); });
+  return std::ranges::any_of(facts.notices,
+                             [&](const auto& told) { return has(split(told.second.closed_ports, ','), node); });
 }
 
 bool has_whole_copy_elsewhere(const DatabaseFacts& facts, const std::string& node) {
@@ -240,7 +241,7 @@ std::vector<std::string> warnings_of(const DatabaseFacts& facts, std::string_vie
           fmt::format("after a failover, clients could probably not connect to {0}: check that the firewall on "
                       "{0} lets them through, usually to TCP port 3306",
                       node));
-    if (notice.scarce && (trouble == nullptr || trouble->kind != Trouble::Kind::disk))
+    if (notice.disk_nearly_full && (trouble == nullptr || trouble->kind != Trouble::Kind::disk))
       all.push_back(fmt::format(
           "the disk with the database on {} is nearly full: make room or enlarge it before writes fail", node));
     if (notice.receipts)
@@ -274,7 +275,7 @@ std::optional<Obstacle> trouble_of_primary(const DatabaseFacts& facts) {
     return obstacle;
   }
   if (told == facts.notices.end()) return std::nullopt;
-  if (told->second.refuses)
+  if (told->second.at_max_connections)
     return Obstacle{fmt::format("the database on {} refuses clients, because max_connections are open", primary),
                     "'SHOW PROCESSLIST' shows the connections: end some of them, or raise max_connections"};
   if (told->second.locked)

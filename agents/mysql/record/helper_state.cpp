@@ -45,7 +45,7 @@ HelperState parse_helper_state(std::string_view text) {
   return state;
 }
 
-std::string local_time_of_day() {
+std::string local_timestamp() {
   const std::time_t now = std::time(nullptr);
   std::tm parts{};
   std::array<char, 32> text{};

@@ -30,7 +30,7 @@ std::string to_text(const HelperState& state);
 HelperState parse_helper_state(std::string_view text);
 
 /// Returns the local date and time for display, such as 2026-11-29 14:05:59.
-std::string local_time_of_day();
+std::string local_timestamp();
 
 /// Returns the path of a file of the helper. `kind` is the end of its name, such as "pid" or "state".
 std::string helper_file(const agents::Paths& paths, std::string_view resource, std::string_view kind);

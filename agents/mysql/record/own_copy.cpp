@@ -42,7 +42,7 @@ Result<void> OwnCopy::remove() const {
   return {};
 }
 
-std::optional<Record> OwnCopy::operator_word(const std::string& identity) const {
+std::optional<Record> OwnCopy::operator_confirmed(const std::string& identity) const {
   const auto text = agents::read_file(word_path_);
   if (!text) return std::nullopt;
   const auto lines = split(*text, '\n');

@@ -39,7 +39,7 @@ std::optional<RejoinState> rejoin_state(const agents::Paths& paths, std::string_
   const auto text = agents::read_file(rejoin_file(paths, resource, "state"));
   const bool running = agents::find_background(rejoin_file(paths, resource, "pid")).has_value();
   if (!text && !running) return std::nullopt;
-  RejoinState state = text ? parse_rejoin_state(*text) : RejoinState{.text = "begins", .since = local_time_of_day()};
+  RejoinState state = text ? parse_rejoin_state(*text) : RejoinState{.text = "begins", .since = local_timestamp()};
   state.running = running;
   return state;
 }

@@ -18,7 +18,7 @@ namespace systole::mysql {
 
 /// The set of cluster properties in which database agents, also the shell agents, publish the following ones.
 inline constexpr std::string_view replication_properties = "mysql_replication";
-/// The address of the primary, see Takeover.
+/// Returns the name of the property with the primary's address and log position (Takeover in binlog/coordinates.hpp).
 std::string primary_property(std::string_view resource);
 /// Whether scheduled events run on the primary: "on" or "off".
 std::string events_property(std::string_view resource);

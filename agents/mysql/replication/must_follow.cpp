@@ -6,7 +6,7 @@
 
 namespace systole::mysql {
 
-void MustFollow::aim(const GtidList& position) const {
+void MustFollow::set_target(const GtidList& position) const {
   if (is_set()) [[maybe_unused]]
     const auto kept = set(to_string(position) + "\n");
 }

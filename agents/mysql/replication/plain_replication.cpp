@@ -13,13 +13,13 @@ namespace systole::mysql {
 
 namespace {
 
-bool all_applied(const Replication& status, Track track, const Variables& variables) {
-  if (track == Track::mysql_gtid) return variables.executed.contains(status.received_set);
+bool all_applied(const Replication& status, PositionKind track, const Variables& variables) {
+  if (track == PositionKind::mysql_gtid) return variables.executed.contains(status.received_set);
   return status.applied_to == status.received_to;
 }
 
-std::string lag_in_words(const Replication& status, Track track, const Variables& variables) {
-  if (track == Track::mysql_gtid)
+std::string lag_in_words(const Replication& status, PositionKind track, const Variables& variables) {
+  if (track == PositionKind::mysql_gtid)
     return fmt::format("{} received transactions", status.received_set.without(variables.executed).count());
   return fmt::format("what was received between {} and {}", to_string(status.applied_to),
                      to_string(status.received_to));
@@ -125,11 +125,11 @@ Result<void> compare_sets(OtherServer& primary, const std::string& host, const V
 }
 
 /// Returns the position options for CHANGE MASTER; "" if the present position is right.
-Result<std::string> position_option(Server& server, Track track, const ClusterFacts& cluster,
+Result<std::string> position_option(Server& server, PositionKind track, const ClusterFacts& cluster,
                                     const PrimaryAddress& primary, const std::optional<Replication>& status,
                                     Deadline deadline) {
   const Dialect& dialect = server.dialect();
-  if (track == Track::mysql_gtid) return std::string(dialect[Phrase::by_gtid]);
+  if (track == PositionKind::mysql_gtid) return std::string(dialect[Phrase::by_gtid]);
   const auto published = parse_takeover(cluster.published);
   Follower follower{.self = cluster.self, .applied = {}, .surplus = {}};
   if (status && !status->applied_to.file.empty()) follower.applied = status->applied_to;
@@ -149,23 +149,23 @@ Result<std::string> position_option(Server& server, Track track, const ClusterFa
 
 }  // namespace
 
-Result<Track> track_of(const Settings& settings, const Server& server, const Variables& variables) {
-  if (settings.replicate_by == Settings::Positions::file) return Track::file;
-  if (!server.dialect().is_mysql()) return Track::mariadb_gtid;
-  if (variables.has_gtids) return Track::mysql_gtid;
-  if (settings.replicate_by == Settings::Positions::automatic) return Track::file;
+Result<PositionKind> position_kind_of(const Settings& settings, const Server& server, const Variables& variables) {
+  if (settings.replicate_by == Settings::Positions::file) return PositionKind::file;
+  if (!server.dialect().is_mysql()) return PositionKind::mariadb_gtid;
+  if (variables.has_gtids) return PositionKind::mysql_gtid;
+  if (settings.replicate_by == Settings::Positions::automatic) return PositionKind::file;
   return Error{Errc::invalid,
                "replicate_by is gtid, but the server's gtid_mode is not ON: set gtid-mode=ON and "
                "enforce-gtid-consistency=ON in its configuration, or replicate_by=file"};
 }
 
-Result<Track> track_now(Server& server, const Settings& settings, Deadline deadline) {
+Result<PositionKind> track_now(Server& server, const Settings& settings, Deadline deadline) {
   const auto variables = server.variables(deadline);
   if (!variables) return variables.error();
-  return track_of(settings, server, *variables);
+  return position_kind_of(settings, server, *variables);
 }
 
-Result<void> drain_plain(Server& server, const Settings& settings, Track track, Deadline deadline) {
+Result<void> drain_plain(Server& server, const Settings& settings, PositionKind track, Deadline deadline) {
   auto status = server.replication(deadline);
   if (!status) return status.error();
   if (!*status) return {};
@@ -201,18 +201,18 @@ Result<void> drain_plain(Server& server, const Settings& settings, Track track, 
   }
 }
 
-Result<void> follow_plain(Server& server, const Settings& settings, Track track, const ClusterFacts& cluster,
+Result<void> follow_plain(Server& server, const Settings& settings, PositionKind track, const ClusterFacts& cluster,
                           const PrimaryAddress& primary, Deadline deadline, Log& log) {
   auto other = ask_primary(server, settings, primary, deadline.within(3s));
   if (!other) return other.error();
   // First apply what was received from the old primary: CHANGE MASTER deletes it, and the new position depends on it.
   if (const auto drained = drain_plain(server, settings, track, deadline.within(deadline.left() / 2)); !drained) {
-    if (track == Track::file) return Error{Errc::not_connected, drained.error().what};
+    if (track == PositionKind::file) return Error{Errc::not_connected, drained.error().what};
     log.warning("{}; it will be fetched from the primary {} again, if it has it", drained.error().what, primary.host);
   }
   const auto variables = server.variables(deadline);
   if (!variables) return variables.error();
-  if (track == Track::mysql_gtid)
+  if (track == PositionKind::mysql_gtid)
     if (const auto related = compare_sets(*other, primary.host, *variables, deadline); !related) return related;
   const auto status = server.replication(deadline);
   if (!status) return status.error();
@@ -228,7 +228,7 @@ Result<void> follow_plain(Server& server, const Settings& settings, Track track,
   return {};
 }
 
-bool caught_up_plain(Server& server, Track track, Deadline deadline) {
+bool caught_up_plain(Server& server, PositionKind track, Deadline deadline) {
   do {
     const auto status = server.replication(deadline);
     const auto variables = server.variables(deadline);
@@ -239,10 +239,10 @@ bool caught_up_plain(Server& server, Track track, Deadline deadline) {
   return false;
 }
 
-Result<std::string> progress_here(Server& server, Track track, const ClusterFacts& cluster, Deadline deadline) {
+Result<std::string> progress_here(Server& server, PositionKind track, const ClusterFacts& cluster, Deadline deadline) {
   const auto status = server.replication(deadline);
   if (!status) return status.error();
-  if (track == Track::mysql_gtid) {
+  if (track == PositionKind::mysql_gtid) {
     const auto variables = server.variables(deadline);
     if (!variables) return variables.error();
     return to_string(*status ? variables->executed.with((*status)->received_set) : variables->executed);
@@ -253,9 +253,9 @@ Result<std::string> progress_here(Server& server, Track track, const ClusterFact
   return to_text(*end);
 }
 
-Result<std::string> who_has_more(Track track, const std::string& own,
+Result<std::string> who_has_more(PositionKind track, const std::string& own,
                                  const std::vector<std::pair<std::string, std::string>>& others) {
-  if (track == Track::file) {
+  if (track == PositionKind::file) {
     const auto self = parse_coordinates(own);
     if (!self) return Error{Errc::invalid, fmt::format("'{}' is not a valid log position", own)};
     std::vector<CoordinateCandidate> candidates;
@@ -288,9 +288,9 @@ Result<GtidSet> executed_by(const Settings& settings, const PrimaryAddress& peer
   return set_of(other->connection, "gtid_executed", deadline);
 }
 
-Result<std::string> lacks(Server& server, const Settings& settings, Track track, const ClusterFacts& cluster,
-                          const PrimaryAddress& peer, Deadline deadline) {
-  if (track == Track::mysql_gtid) {
+Result<std::string> backlog_of(Server& server, const Settings& settings, PositionKind track,
+                               const ClusterFacts& cluster, const PrimaryAddress& peer, Deadline deadline) {
+  if (track == PositionKind::mysql_gtid) {
     const auto mine = server.variables(deadline);
     if (!mine) return mine.error();
     const auto theirs = executed_by(settings, peer, deadline);

@@ -97,10 +97,10 @@ Result<Relation> relation_to(Server& server, const Settings& settings, const Pri
     return std::ranges::any_of(
         peer->state, [&](const Gtid& theirs) { return theirs.domain == gtid.domain && theirs.server == gtid.server; });
   };
-  if (history.empty()) return Relation::part;  // an empty history is part of any other
-  if (std::ranges::none_of(history, is_common)) return Relation::stranger;
+  if (history.empty()) return Relation::subset;  // an empty history is part of any other
+  if (std::ranges::none_of(history, is_common)) return Relation::unrelated;
   const bool whole = std::ranges::all_of(history, [&](const Gtid& own) { return has_transaction(peer->state, own); });
-  return whole ? Relation::part : Relation::ahead;
+  return whole ? Relation::subset : Relation::ahead;
 }
 
 Result<void> Rejoin::run_all(Server& server, std::initializer_list<std::string> statements, Deadline deadline) {

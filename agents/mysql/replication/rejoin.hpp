@@ -27,9 +27,9 @@ namespace systole::mysql {
 
 /// How this server's history relates to the primary's.
 enum class Relation {
-  stranger,  // nothing in common: another database, which only a person may give up
-  part,      // the primary has all of it
-  ahead,     // it has transactions that the primary does not have
+  unrelated,  // nothing in common: another database, which only an administrator may discard
+  subset,     // the primary has all of it
+  ahead,      // it has transactions that the primary does not have
 };
 Result<Relation> relation_to(Server& server, const Settings& settings, const PrimaryAddress& primary,
                              Deadline deadline);

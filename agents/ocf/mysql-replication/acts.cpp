@@ -137,13 +137,14 @@ Result<void> follow(Server& server, const Settings& settings, const PrimaryAddre
   if (!placed) return placed.error();
   const auto track = mysql::track_now(server, *placed, deadline);
   if (!track) return track.error();
-  if (*track == mysql::Track::file)
+  if (*track == mysql::PositionKind::file)
     return Error{Errc::io, "without GTIDs the position at which to start is unknown, so replication is not set up"};
-  if (*track == mysql::Track::mysql_gtid) return follow_plain(server, *placed, *track, {}, primary, deadline, log);
+  if (*track == mysql::PositionKind::mysql_gtid)
+    return follow_plain(server, *placed, *track, {}, primary, deadline, log);
   const auto position = mysql::follow(server, *placed, primary, receipts, std::nullopt, deadline, log);
   if (!position) return position.error();
   const mysql::MustFollow mark(*placed);
-  mark.aim(*position);
+  mark.set_target(*position);
   if (mysql::caught_up(server, *position, deadline.within(settling))) mark.clear_when_reached(*position);
   return {};
 }

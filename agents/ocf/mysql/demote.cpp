@@ -50,13 +50,13 @@ std::string wait_for_replicas(const std::set<std::string>& hosts, const Settings
 
 /// Does the same if replication does not use MariaDB's GTIDs.
 std::string wait_for_replicas_plain(Server& server, const std::set<std::string>& hosts, const Settings& settings,
-                                    Track track, Cluster& cluster, Deadline deadline) {
+                                    PositionKind track, Cluster& cluster, Deadline deadline) {
   std::string unsure;
   const ClusterFacts around = cluster.cluster_facts();
   for (const std::string& host : hosts) {
     for (;;) {
       const PrimaryAddress peer{.host = host, .port = settings.peer_port()};
-      const auto behind = lacks(server, settings, track, around, peer, Deadline::in(settings.sql_timeout));
+      const auto behind = backlog_of(server, settings, track, around, peer, Deadline::in(settings.sql_timeout));
       if (behind && behind->empty()) break;
       const bool wait_on = behind || behind.error().code == Errc::refused;
       if (wait_on && agents::pause_for(20ms, deadline.at())) continue;
@@ -139,9 +139,9 @@ OcfCode MysqlAgent::demote(Call& call) {
   cluster.note_role(*process, false);
   [[maybe_unused]] const auto ended = server->disconnect_clients(deadline.within(settings.sql_timeout), false);
   const Deadline patience = deadline.within(std::min<Duration>(5s, deadline.left() / 2));
-  const auto track = track_of(settings, *server, *before);
+  const auto track = position_kind_of(settings, *server, *before);
   std::string at, unsure;
-  if (track && *track != Track::mariadb_gtid) {
+  if (track && *track != PositionKind::mariadb_gtid) {
     unsure = wait_for_replicas_plain(*server, hosts, settings, *track, cluster, patience);
   } else {
     const auto last = server->applied(deadline.within(settings.sql_timeout));

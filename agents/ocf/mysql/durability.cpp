@@ -46,7 +46,7 @@ Result<PromotionFacts> promotion_facts_now(agents::Call& call, const Settings& s
                                  .shared = seen.shared,
                                  .own = *copy,
                                  .must_follow = MustFollow(settings).is_set(),
-                                 .lacks = IncompleteMark(settings).note(""),
+                                 .why_incomplete = IncompleteMark(settings).note(""),
                                  .majority = seen.majority,
                                  .wanted = static_cast<unsigned>(call.meta().clone_max())};
   const std::string other = other_node(promotion_facts);
@@ -59,7 +59,7 @@ Result<PromotionFacts> promotion_facts_now(agents::Call& call, const Settings& s
   for (const auto& [node, notice] : seen.notices)
     if (notice.kind != Notice::Kind::down && node != self && has(seen.members, node)) promotion_facts.present += 1;
   promotion_facts.present += 1;  // this node, whose notice may not be published yet
-  promotion_facts.operator_word = own.operator_word(promotion_facts.identity) == record_of(promotion_facts);
+  promotion_facts.operator_confirmed = own.operator_confirmed(promotion_facts.identity) == record_of(promotion_facts);
   return promotion_facts;
 }
 

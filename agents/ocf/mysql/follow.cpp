@@ -27,20 +27,20 @@ Result<void> follow_and_wait(Server& server, const Settings& settings, Cluster& 
     acknowledges = is_in_sync(cluster.own_copy(), cluster.self(), database_identity(settings));
   const auto track = track_now(server, settings, deadline);
   if (!track) return track.error();
-  if (*track != Track::mariadb_gtid) {
+  if (*track != PositionKind::mariadb_gtid) {
     const auto followed = follow_plain(server, settings, *track, cluster.cluster_facts(), primary, deadline, log);
     if (!followed) return followed;
     // On this track crash recovery never removes transactions. The mark belongs to a database that was created here and
     // is empty.
     const MustFollow empty(settings);
-    empty.aim({});
+    empty.set_target({});
     if (caught_up_plain(server, *track, deadline.within(patience))) empty.clear_when_reached({});
     return {};
   }
   const auto position = follow(server, settings, primary, cluster.receipts(), acknowledges, deadline, log);
   if (!position) return position.error();
   const MustFollow mark(settings);
-  mark.aim(*position);
+  mark.set_target(*position);
   if (caught_up(server, *position, deadline.within(patience))) mark.clear_when_reached(*position);
   return {};
 }

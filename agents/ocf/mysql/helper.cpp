@@ -85,9 +85,9 @@ class Helper {
       look_at_files(seen);
       seen.wants_copy = wants_copy_;
       seen.receipts = has_receipts_;
-      seen.scarce = troubles_.disk_is_scarce();
-      seen.shut = ports_.closed();
-      lacks_ = seen.lacks = seen.writable ? "" : IncompleteMark(settings_).note(seen.lacks);
+      seen.disk_nearly_full = troubles_.disk_is_scarce();
+      seen.closed_ports = ports_.closed();
+      lacks_ = seen.why_incomplete = seen.writable ? "" : IncompleteMark(settings_).note(seen.why_incomplete);
       undo_changes(seen.answers);
       see_to_equality(seen);
       tell_of_silence(seen);
@@ -142,7 +142,7 @@ class Helper {
     ports_.hear(seen.notices);
     for (const auto& [node, notice] : seen.notices)
       if (notice.wants_copy && node != cluster_.self()) donor_.see(node);
-    const auto word = own_.operator_word(identity_);
+    const auto word = own_.operator_confirmed(identity_);
     if (word && *word == sync_.record() && word != given_word_) {
       given_word_ = word;
       feed_word_ = true;
@@ -166,7 +166,7 @@ class Helper {
 
   Answer act(const Confirm& confirm) {
     const bool so = confirms(confirm.node);
-    return Confirmed{.so = so, .why_not = so || !not_asked_ ? std::string{} : not_asked_->text};
+    return Confirmed{.in_sync = so, .why_not = so || !not_asked_ ? std::string{} : not_asked_->text};
   }
 
   /// Asks another node's server as the replication account does, and notes why it cannot be asked.
@@ -223,7 +223,7 @@ class Helper {
     call_.log().notice("commits wait for {}, where the database was stopped: having the cluster probe it", ask.node);
     return done(shared_.have_probed(ask.node, patience(tool_patience)), "the probe");
   }
-  Answer act(const BindRight&) { return done(sampler_.bind_right(tool_patience), "semi-sync"); }
+  Answer act(const RevokeAckOnReconnect&) { return done(sampler_.bind_right(tool_patience), "semi-sync"); }
 
   Answer act(const KillServer& kill) {
     if (const auto process = ServerProcess::find(settings_.place())) {
@@ -286,7 +286,7 @@ class Helper {
   void see_to_apart(const SeenServer& seen) {
     const Time now = boot_time();
     const bool replica = seen.alive && seen.answers && !seen.writable && sync_.record().primary != cluster_.self();
-    const bool flows = seen.streams && !seen.applier_failed && seen.lacks.empty();
+    const bool flows = seen.streams && !seen.applier_failed && seen.why_incomplete.empty();
     if (!replica || flows) return stuck_since_.reset();
     if (!stuck_since_) stuck_since_ = now;
     if (now - *stuck_since_ < stuck_before_look || now < next_look_) return;
@@ -297,7 +297,7 @@ class Helper {
   /// Starts the comparison with the primary if this replica follows it and no comparison is running.
   void see_to_equality(SeenServer& seen) {
     const Time now = boot_time();
-    const bool follows = seen.answers && !seen.writable && seen.streams && seen.lacks.empty();
+    const bool follows = seen.answers && !seen.writable && seen.streams && seen.why_incomplete.empty();
     if (now >= next_comparison_ && !seen.writable) {
       next_comparison_ = now + comparison_looked_at;
       const ComparisonState state = ComparedMark(settings_).state();
@@ -330,7 +330,7 @@ class Helper {
   void report_undone(const std::string& text) {
     say(Level::warning, text);
     agents::report_event(call_, text, true);
-    state_.undone = fmt::format("{}: {}", local_time_of_day(), text);
+    state_.undone = fmt::format("{}: {}", local_timestamp(), text);
     written_ = false;
   }
 
@@ -484,12 +484,12 @@ class Helper {
   void tell() {
     if (feed_word_) {
       feed_word_ = false;
-      feed(OperatorWord{*given_word_});
+      feed(OperatorConfirmation{*given_word_});
     }
     PromotionFacts promotion_facts = sync_.promotion_facts();
     if (!promotion_facts.shared) return;  // the cluster's record is not known yet
     promotion_facts.must_follow = MustFollow(settings_).is_set();
-    promotion_facts.lacks = lacks_;
+    promotion_facts.why_incomplete = lacks_;
     if (const auto gives_way = troubles_.gives_way())
       publish_score(*gives_way ? std::nullopt : promotion_score(promotion_facts));
     if (written_ && state_.state == sync_.state() && state_.record == sync_.record()) return;
@@ -497,7 +497,7 @@ class Helper {
     state_.state = sync_.state();
     state_.record = sync_.record();
     state_.durability = promotion_facts.durability;
-    state_.since = local_time_of_day();
+    state_.since = local_timestamp();
     written_ = agents::write_file(file_of(call_, "state"), to_text(state_)).has_value();
   }
 

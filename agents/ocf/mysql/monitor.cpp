@@ -130,7 +130,7 @@ void see_to_rejoin(Call& call, const Settings& settings, Server& server, const F
   }
   // The applier may have stopped for another reason. Until the cause is known, the verdict stays as it is.
   const bool final = said.error().code == Errc::refused;
-  const bool perhaps = verdict.apart && verdict.code == static_cast<int>(OcfCode::ok);
+  const bool perhaps = verdict.may_have_diverged && verdict.code == static_cast<int>(OcfCode::ok);
   if ((perhaps && !final) || said.error().code == Errc::not_found) return;
   verdict = {.code = static_cast<int>(final ? OcfCode::error : OcfCode::degraded), .reason = said.error().what};
 }
@@ -160,16 +160,17 @@ void mend_plain(Server& server, const Settings& settings, Cluster& cluster, cons
 }
 
 /// Makes at most one repair and updates the verdict to its result.
-void repair(Call& call, const Settings& settings, Cluster& cluster, Server& server, Track track, const Facts& facts,
-            Verdict& verdict, Deadline deadline) {
+void repair(Call& call, const Settings& settings, Cluster& cluster, Server& server, PositionKind track,
+            const Facts& facts, Verdict& verdict, Deadline deadline) {
   if (facts.variables && !facts.variables->read_only && verdict.repair == Repair::none) return;
   if (agents::find_background(follow_pid_file(call))) return;  // it becomes a replica of a new primary right now
   if (auto busy = while_rejoining(call, verdict)) {
     verdict = std::move(*busy);
     return;
   }
-  if (track != Track::mariadb_gtid) return mend_plain(server, settings, cluster, facts, verdict, deadline, call.log());
-  if (verdict.apart) {
+  if (track != PositionKind::mariadb_gtid)
+    return mend_plain(server, settings, cluster, facts, verdict, deadline, call.log());
+  if (verdict.may_have_diverged) {
     const Error cause{Errc::refused, verdict.reason};
     see_to_rejoin(call, settings, server, facts, cause, verdict, deadline);
     return;
@@ -318,15 +319,16 @@ OcfCode MysqlAgent::monitor(Call& call) {
   const MustFollow mark(settings);
   if (facts.variables && mark.is_set()) mark.clear_when_reached(facts.variables->applied());
   facts.must_follow = mark.is_set();
-  facts.lacks = IncompleteMark(settings).note(facts.replication ? facts.replication->gap : "");
+  facts.why_incomplete = IncompleteMark(settings).note(facts.replication ? facts.replication->gap : "");
   facts.primary_host = cluster.memo().primary_host;
   facts.primary_port = cluster.memo().primary_port;
   find_primary(facts, call, cluster, settings);
-  const auto by = server && facts.variables ? track_of(settings, *server, *facts.variables) : Track::mariadb_gtid;
+  const auto by =
+      server && facts.variables ? position_kind_of(settings, *server, *facts.variables) : PositionKind::mariadb_gtid;
   if (!by) return call.explain(OcfCode::bad_arguments, by.error().what);
   Verdict verdict = judge(facts, {.max_slave_lag_s = settings.max_slave_lag_s,
                                   .semi_sync = settings.semi_sync && !settings.keeps_record(),
-                                  .by_file = *by == Track::file,
+                                  .by_file = *by == PositionKind::file,
                                   .evict_outdated = settings.evict_outdated});
   if (server) repair(call, settings, cluster, *server, *by, facts, verdict, deadline);
   if (verdict.readable && !facts.must_follow && !call.is_probe()) see_to_replaced(call, settings);
@@ -341,7 +343,7 @@ OcfCode MysqlAgent::monitor(Call& call) {
       call.log().warning("the other nodes do not know this server's certificate: {}", told.error().what);
   if (code == OcfCode::promoted) {
     cluster.publish_primary();
-    const bool gives = *by == Track::mariadb_gtid && !settings.keeps_record() && !call.is_probe();
+    const bool gives = *by == PositionKind::mariadb_gtid && !settings.keeps_record() && !call.is_probe();
     // A node that needs a copy does not follow, so a replica is missing. Replicas outside the cluster can hide that for
     // a while.
     if (gives && (due || misses_a_replica(call, *facts.variables)))

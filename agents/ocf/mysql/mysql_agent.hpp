@@ -43,7 +43,8 @@ class MysqlAgent : public agents::Agent {
   OcfCode copy(agents::Call& call);
   OcfCode promote_by_record(agents::Call& call, const Settings& settings, Server& server, Cluster& cluster);
   OcfCode promote_by_histories(agents::Call& call, const Settings& settings, Server& server, Cluster& cluster);
-  OcfCode promote_plain(agents::Call& call, const Settings& settings, Server& server, Cluster& cluster, Track track);
+  OcfCode promote_plain(agents::Call& call, const Settings& settings, Server& server, Cluster& cluster,
+                        PositionKind track);
 
   // Set by fallbacks(): all options of the server for actions that prepare one; for others perhaps only
   // additional_parameters.

@@ -19,7 +19,7 @@ constexpr Duration follow_patience = 60s;
 /// Publishes the history of this instance before a promotion, unless there is no other live instance to compare with.
 void before_promotion(Server& server, const Settings& settings, Call& call, Cluster& cluster, Deadline deadline) {
   if (cluster.live_others().empty()) return;
-  if (const auto track = track_now(server, settings, deadline); track && *track != Track::mariadb_gtid) {
+  if (const auto track = track_now(server, settings, deadline); track && *track != PositionKind::mariadb_gtid) {
     const auto progress = progress_here(server, *track, cluster.cluster_facts(), deadline);
     if (progress) return cluster.publish_progress(*progress);
     return call.log().warning("the position of the received transactions cannot be published: {}",
@@ -55,7 +55,7 @@ void follow_promoted(Server& server, const Settings& settings, Call& call, Clust
   const auto followed = follow_and_wait(server, settings, cluster, primary, deadline, patience, call.log());
   if (followed) return;
   const auto track = track_now(server, settings, deadline);
-  if (!track || *track != Track::mariadb_gtid)
+  if (!track || *track != PositionKind::mariadb_gtid)
     return call.log().error("cannot follow the new primary {}: {}", node, followed.error().what);
   const auto instead = rejoin_instead(call, settings, server, primary, followed.error(), deadline);
   if (instead) return call.log().notice("{}", *instead);

@@ -66,9 +66,9 @@ OcfCode MysqlAgent::preflight(Call& call) {
   const auto hosts = replica_hosts(*server, call, cluster, deadline.within(settings.sql_timeout));
   if (hosts.empty()) faults.emplace_back("no replica is connected");
   const Deadline patience = deadline.within(apply_patience);
-  const auto track = track_of(settings, *server, *variables);
+  const auto track = position_kind_of(settings, *server, *variables);
   if (!track) return call.explain(OcfCode::bad_arguments, track.error().what);
-  if (*track != Track::mariadb_gtid)
+  if (*track != PositionKind::mariadb_gtid)
     return call.fail(OcfCode::error,
                      "without MariaDB's GTIDs, a switchover cannot be checked in advance: let the replica catch up, "
                      "then move the promoted role with the cluster manager");

@@ -162,7 +162,7 @@ OcfCode MysqlAgent::promote_by_record(Call& call, const Settings& settings, Serv
   if (!promotion_facts) return call.explain(OcfCode::error, promotion_facts.error().what);
   Permission permission = may_promote(*promotion_facts);
   if (!permission.granted()) return call.fail(OcfCode::error, "not promoted: {}", permission.why);
-  if (permission.by == Evidence::founding || permission.by == Evidence::operator_word)
+  if (permission.by == Evidence::founding || permission.by == Evidence::operator_confirmed)
     if (const OcfCode compared = compare_histories(server, settings, call, cluster, deadline); compared != OcfCode::ok)
       return compared;
   const auto drained = drain(server, settings, deadline);
@@ -204,7 +204,8 @@ OcfCode MysqlAgent::promote_by_histories(Call& call, const Settings& settings, S
 
 /// Promotes a server that does not use MariaDB's GTIDs. With file and position, the takeover is published before the
 /// server becomes writable, because its position cannot be found afterwards.
-OcfCode MysqlAgent::promote_plain(Call& call, const Settings& settings, Server& server, Cluster& cluster, Track track) {
+OcfCode MysqlAgent::promote_plain(Call& call, const Settings& settings, Server& server, Cluster& cluster,
+                                  PositionKind track) {
   const Deadline deadline(call.deadline());
   const ClusterFacts around = cluster.cluster_facts();
   std::vector<std::pair<std::string, std::string>> others;
@@ -225,7 +226,7 @@ OcfCode MysqlAgent::promote_plain(Call& call, const Settings& settings, Server& 
   }
   if (const auto drained = drain_plain(server, settings, track, deadline); !drained)
     return call.fail(OcfCode::error, "not promoted, as data would be lost: {}", drained.error().what);
-  if (track == Track::file) {
+  if (track == PositionKind::file) {
     const auto takeover = takeover_here(server, around, deadline);
     if (!takeover) return call.fail(OcfCode::error, "not promoted: {}", takeover.error().what);
     cluster.publish_takeover(*takeover);
@@ -258,7 +259,7 @@ OcfCode MysqlAgent::promote(Call& call) {
     return call.fail(OcfCode::error,
                      "not promoted: the errant transactions of this database are being rolled back, and it must follow "
                      "a primary before it can be promoted");
-  const auto track = track_of(settings, *server, *before);
+  const auto track = position_kind_of(settings, *server, *before);
   if (!track) return call.explain(OcfCode::bad_arguments, track.error().what);
   if (const MustFollow mark(settings); mark.is_set() && !settings.keeps_record())
     return call.fail(OcfCode::error,
@@ -273,16 +274,17 @@ OcfCode MysqlAgent::promote(Call& call) {
                      "not promoted: this database is not a complete copy of the primary's: {}. To promote it "
                      "nevertheless, remove {}",
                      lacks, incomplete.path());
-  const OcfCode promoted = *track != Track::mariadb_gtid ? promote_plain(call, settings, *server, cluster, *track)
-                           : settings.keeps_record()     ? promote_by_record(call, settings, *server, cluster)
-                                                         : promote_by_histories(call, settings, *server, cluster);
+  const OcfCode promoted = *track != PositionKind::mariadb_gtid
+                               ? promote_plain(call, settings, *server, cluster, *track)
+                           : settings.keeps_record() ? promote_by_record(call, settings, *server, cluster)
+                                                     : promote_by_histories(call, settings, *server, cluster);
   if (promoted != OcfCode::ok) return promoted;
   if (const auto whole = incomplete.remove(); !whole)
     call.log().warning("{}", whole.error().what);  // the promoted database is whole by definition
   cluster.memo().primary_host.clear();
   cluster.memo().events.clear();
   // The cluster still has the address of another node. The monitor publishes ours.
-  if (*track != Track::file) cluster.memo().published.clear();
+  if (*track != PositionKind::file) cluster.memo().published.clear();
   cluster.save();
   cluster.note_role(*process, true);
   if (wants_events_ && !server->dialect().is_mysql()) start_events(*server, deadline, call.log());

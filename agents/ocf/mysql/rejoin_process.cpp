@@ -170,7 +170,7 @@ class Worker {
   std::string state_file() { return rejoin_file(call_.paths(), call_.meta().resource(), "state"); }
 
   void note(RejoinState state) {
-    state.since = local_time_of_day();
+    state.since = local_timestamp();
     state.obstacle = obstacle_;
     [[maybe_unused]] const auto written = agents::write_file(state_file(), to_text(state));
   }
@@ -208,8 +208,8 @@ Result<std::string> rejoin_instead(agents::Call& call, const Settings& settings,
       !IncompleteMark(settings).is_set()) {
     const auto relation = relation_to(server, settings, primary, deadline.within(3s));
     if (!relation) return relation.error();
-    if (*relation == Relation::stranger) return cause;
-    if (*relation == Relation::part) {
+    if (*relation == Relation::unrelated) return cause;
+    if (*relation == Relation::subset) {
       const auto status = server.replication(deadline);
       if (!status || !*status || !says_other_data((*status)->sql_errno)) return Error{Errc::not_found, cause.what};
       // Remember the difference: if the transaction is skipped, replication runs again and no longer shows it.
@@ -235,9 +235,9 @@ void look_whether_apart(agents::Call& call, const Settings& settings, bool writt
     const Deadline deadline = Deadline::in(settings.sql_timeout);
     std::optional<Server> server;
     Facts facts = gather(settings, deadline, true, &server);
-    facts.lacks = IncompleteMark(settings).note(facts.replication ? facts.replication->gap : "");
+    facts.why_incomplete = IncompleteMark(settings).note(facts.replication ? facts.replication->gap : "");
     const Verdict verdict = judge(facts, {});
-    if (!server || !(verdict.apart || written_to) || !facts.replication) return 0;
+    if (!server || !(verdict.may_have_diverged || written_to) || !facts.replication) return 0;
     const PrimaryAddress primary{.host = facts.replication->host, .port = facts.replication->port};
     const std::string why = verdict.reason.empty() ? "clients wrote to this replica" : verdict.reason;
     const auto said = rejoin_instead(own, settings, *server, primary, {Errc::refused, why}, deadline);

@@ -106,7 +106,7 @@ Result<void> Sampler::source_facts(Server& server, SeenServer& seen, Deadline de
   // Clients that were refused may try again much later.
   const bool is_full = number("connected").value_or(0) >= number("connections_max").value_or(0);
   if (refused_at_ && !is_full && now - *refused_at_ >= refusal_remembered) refused_at_.reset();
-  seen.refuses = refused_at_.has_value();
+  seen.at_max_connections = refused_at_.has_value();
   // A writer may give up soon, and the next one waits. A backup needs the lock for a moment.
   if (number("locked").value_or(0) > 0) {
     if (!locked_since_) locked_since_ = now;
@@ -119,7 +119,7 @@ Result<void> Sampler::source_facts(Server& server, SeenServer& seen, Deadline de
   has_clients_ = number("remote").value_or(0) > 0;
   const auto text = [&](std::string_view column) { return answer->text(0, column); };
   changes_ = changes_in(text);
-  if (!seen.writable) seen.lacks = gap_in(text);
+  if (!seen.writable) seen.why_incomplete = gap_in(text);
   waits_for_room_ = number("room").value_or(0);
   log_ = logs;
   return {};
@@ -134,8 +134,8 @@ Result<void> Sampler::replica_facts(Server& server, SeenServer& seen, Deadline d
                                     {text("Last_SQL_Errno"), text("Last_SQL_Error")});
   seen.applier_failed = parse_int<unsigned>(text("Last_SQL_Errno")).value_or(0) != 0;
   seen.behind = std::chrono::seconds(parse_int<std::uint32_t>(text("Seconds_Behind_Master")).value_or(0));
-  for (std::size_t row = 0; row < answer->rows.size() && seen.lacks.empty(); ++row)
-    seen.lacks = gap_in([&](std::string_view column) { return answer->text(row, column); });
+  for (std::size_t row = 0; row < answer->rows.size() && seen.why_incomplete.empty(); ++row)
+    seen.why_incomplete = gap_in([&](std::string_view column) { return answer->text(row, column); });
   const std::string progress =
       table_cells(*answer, {"Master_Log_File", "Read_Master_Log_Pos", "Slave_received_heartbeats", "Master_Host"});
   const Time now = boot_time();

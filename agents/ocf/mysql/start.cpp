@@ -187,7 +187,7 @@ OcfCode join_replication(Server& server, const Settings& settings, Call& call, C
     const PrimaryAddress primary{.host = host, .port = settings.peer_port()};
     const auto followed = follow_and_wait(server, settings, cluster, primary, deadline, 2s, call.log());
     if (!followed && followed.error().code == Errc::refused) {
-      if (*track != Track::mariadb_gtid) return call.explain(OcfCode::error, followed.error().what);
+      if (*track != PositionKind::mariadb_gtid) return call.explain(OcfCode::error, followed.error().what);
       const auto instead = rejoin_instead(call, settings, server, primary, followed.error(), deadline);
       if (!instead) return call.explain(OcfCode::error, instead.error().what);
       call.log().notice("{}", *instead);
@@ -199,8 +199,8 @@ OcfCode join_replication(Server& server, const Settings& settings, Call& call, C
   }
   if (RejoinMark(settings).is_set()) return OcfCode::ok;  // the rejoin continues when there is a primary
   // There is no primary. Apply what was received before this start now, before anything can delete it.
-  const auto saved = *track == Track::mariadb_gtid ? without_value(drain_received(server, settings, deadline))
-                                                   : drain_plain(server, settings, *track, deadline);
+  const auto saved = *track == PositionKind::mariadb_gtid ? without_value(drain_received(server, settings, deadline))
+                                                          : drain_plain(server, settings, *track, deadline);
   if (!saved)
     call.log().warning("the transactions that were received before the start could not be applied: {}",
                        saved.error().what);
@@ -256,12 +256,12 @@ OcfCode ready(Server& server, const Settings& settings, Call& call, Cluster& clu
     return joined;
   Facts facts = gather(settings, deadline, true);
   facts.must_follow = MustFollow(settings).is_set();
-  facts.lacks = IncompleteMark(settings).note("");
+  facts.why_incomplete = IncompleteMark(settings).note("");
   if (settings.keeps_record()) bring_helper_back(call, settings);
   const auto track = track_now(server, settings, deadline);
   cluster.publish(judge(facts, {.max_slave_lag_s = settings.max_slave_lag_s,
                                 .semi_sync = settings.semi_sync,
-                                .by_file = track && *track == Track::file}),
+                                .by_file = track && *track == PositionKind::file}),
                   true);
   warn_of_dialect(server, settings, *variables, call);
   warn_of_dangers(server, settings, call, deadline);

@@ -39,8 +39,8 @@ std::vector<std::string> messages() {
   Forward forward{7, wire::ipc::Request{wire::ipc::QueryCluster{}}, "root"};
   std::vector<std::string> found;
   for (const Message& message : {Message{JoinOffer{term, 3}}, Message{join}, Message{Welcome{}}, Message{updates},
-                                 Message{forward}, Message{Forwarded{}}, Message{RunOperation{}}, Message{ResultOf{}},
-                                 Message{Expelled{term, "silent"}}, Message{Leaving{}}})
+                                 Message{forward}, Message{ForwardReply{}}, Message{RunOperation{}},
+                                 Message{ResultOf{}}, Message{Expelled{term, "silent"}}, Message{Leaving{}}})
     found.push_back(wire::encode(message));
   return found;
 }

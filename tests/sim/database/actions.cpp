@@ -88,7 +88,8 @@ PromotionFacts World::fresh_promotion_facts(int n) {
   }
   for (int each = 0; each < databases_; ++each)
     promotion_facts.present += member(n, each) && (node(each).rsc == Rsc::started || node(each).rsc == Rsc::promoted);
-  promotion_facts.operator_word = here.operator_word && *here.operator_word == record_of(promotion_facts);
+  promotion_facts.operator_confirmed =
+      here.operator_confirmed && *here.operator_confirmed == record_of(promotion_facts);
   return promotion_facts;
 }
 

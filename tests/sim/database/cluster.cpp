@@ -220,7 +220,7 @@ void World::power_off(int n, bool comes_back) {
   lost.aside_until = {};
   lost.seen.clear();
   lost.fenced.clear();
-  lost.operator_word.reset();
+  lost.operator_confirmed.reset();
   lost.notice.reset();
   lost.notices.clear();
   lost.heard.clear();

@@ -141,7 +141,7 @@ void World::perform(int n, const SyncEffect& effect) {
             });
           },
           [&](const Flush&) {},  // in this simulation, received transactions survive a power failure
-          [&](const BindRight&) { server.slave_enabled = false; },
+          [&](const RevokeAckOnReconnect&) { server.slave_enabled = false; },
           [&](const KillServer& kill) {
             if (!server.alive) return;
             count(server.waiters.empty() ? "outdated primary killed" : "outdated primary killed while commits waited");

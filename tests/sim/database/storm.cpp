@@ -183,8 +183,8 @@ void World::administer() {
   if (!here.up || other < 0 || node(other).up || is_newer(node(other).own, record)) return;
   if (is_replaced(record, here.name, here.server.identity)) return;  // `systole mysql force` refuses this
   node(other).boots_at = std::max(node(other).boots_at, now_ + 15s);
-  here.operator_word = record;
-  if (here.helper.alive) feed(n, OperatorWord{record});
+  here.operator_confirmed = record;
+  if (here.helper.alive) feed(n, OperatorConfirmation{record});
 }
 
 /// Gives the node a new copy of the primary's database if it needs one.

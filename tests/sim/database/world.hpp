@@ -163,10 +163,10 @@ struct Node {
   Time next_start{}, next_promote{}, noticed_at = never;
   Time aside_until{};  // the instance does not run here until then, because the in-sync replica takes over
   std::set<int> seen, fenced;
-  std::optional<Record> operator_word;  // the operator's confirmation, valid only for this record
-  std::optional<Notice> notice;         // as published
-  std::map<int, Notice> notices;        // as seen on this node
-  std::map<int, Notice> heard;          // the last one since that node joined; kept when it leaves
+  std::optional<Record> operator_confirmed;  // the operator's confirmation, valid only for this record
+  std::optional<Notice> notice;              // as published
+  std::map<int, Notice> notices;             // as seen on this node
+  std::map<int, Notice> heard;               // the last one since that node joined; kept when it leaves
   int score = 0;
   Duration disk{};       // the longest delay of a write
   bool fencing = false;  // this node has requested the fencing of the other one

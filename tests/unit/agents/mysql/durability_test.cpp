@@ -72,9 +72,9 @@ TEST_F(Action, does_not_count_an_instance_being_demoted_as_promoted) {
 TEST_F(Action, honours_an_operators_override_only_for_its_record) {
   keep("e=3 q=7 p=n2 s=n1");
   ASSERT_TRUE(own().give_operator_word(parse_record("e=3 q=7 p=n2 s=n1").value(), ""));
-  EXPECT_TRUE(promotion_facts().value().operator_word);
+  EXPECT_TRUE(promotion_facts().value().operator_confirmed);
   cluster_says("e=3 q=8 p=n2 s=-");
-  EXPECT_FALSE(promotion_facts().value().operator_word);
+  EXPECT_FALSE(promotion_facts().value().operator_confirmed);
 }
 
 TEST_F(Action, stops_at_a_damaged_copy_of_the_record) {

@@ -141,8 +141,8 @@ std::vector<Case> suitability() {
       {"started as a replica, not caught up", changed(replica(), [](Facts& f) { f.must_follow = true; }), 0, no_score,
        true, Repair::none},
       {"a copy that is not whole",
-       changed(replica(), [](Facts& f) { f.lacks = "the replication filter replicate-do-db=demo"; }), 0, no_score,
-       false, Repair::none},
+       changed(replica(), [](Facts& f) { f.why_incomplete = "the replication filter replicate-do-db=demo"; }), 0,
+       no_score, false, Repair::none},
       {"histories that differ",
        changed(replica(),
                [](Facts& f) {
@@ -272,7 +272,7 @@ TEST(Judge, suspects_errant_transactions_after_certain_replication_errors) {
   const auto apart = [](const std::function<void(Replication&)>& change) {
     Facts facts = replica();
     change(*facts.replication);
-    return judge(facts, {}).apart;
+    return judge(facts, {}).may_have_diverged;
   };
   EXPECT_FALSE(apart([](Replication&) {}));
   EXPECT_TRUE(apart([](Replication& r) { r.sql_errno = 1062; }));

@@ -63,9 +63,9 @@ TEST(Promotion, a_node_started_alone_has_no_score_without_evidence) {
     now.majority = true;
     EXPECT_NE(promotion_score(now), std::nullopt) << record;
     now.majority = false;
-    now.operator_word = true;
+    now.operator_confirmed = true;
     EXPECT_NE(promotion_score(now), std::nullopt) << record;
-    now.operator_word = false;
+    now.operator_confirmed = false;
     now.other.member = true;  // it can still report what it knows
     EXPECT_NE(promotion_score(now), std::nullopt) << record;
     now.other = silent;  // a takeover must not wait for a score
@@ -75,7 +75,7 @@ TEST(Promotion, a_node_started_alone_has_no_score_without_evidence) {
 
 TEST(Promotion, an_operators_override_drops_the_replica_from_the_record) {
   PromotionFacts now = promotion_facts("e=3 q=1 p=n1 s=n2");
-  now.operator_word = true;
+  now.operator_confirmed = true;
   EXPECT_EQ(to_string(may_promote(now).next), "e=4 q=1 p=n1 s=-");
 }
 
@@ -101,8 +101,8 @@ TEST(Promotion, the_in_sync_replica_takes_over_on_any_evidence) {
   now.other.fenced = true;
   EXPECT_EQ(may_promote(now).by, Evidence::fenced);
   now.other.fenced = false;
-  now.operator_word = true;
-  EXPECT_EQ(may_promote(now).by, Evidence::operator_word);
+  now.operator_confirmed = true;
+  EXPECT_EQ(may_promote(now).by, Evidence::operator_confirmed);
 }
 
 TEST(Promotion, a_member_counts_only_after_confirming_the_record) {
@@ -128,8 +128,8 @@ TEST(Promotion, an_out_of_sync_replica_needs_an_operators_override) {
     now.other = member;
     EXPECT_FALSE(may_promote(now).granted()) << record;
     EXPECT_EQ(promotion_score(now), std::nullopt) << record;
-    now.operator_word = true;
-    EXPECT_EQ(may_promote(now).by, Evidence::operator_word) << record;
+    now.operator_confirmed = true;
+    EXPECT_EQ(may_promote(now).by, Evidence::operator_confirmed) << record;
   }
 }
 
@@ -138,12 +138,12 @@ TEST(Promotion, an_operators_override_lasts_until_its_promotion_is_done) {
     PromotionFacts before = promotion_facts(record);
     before.other = never_seen;
     EXPECT_FALSE(may_promote(before).granted()) << record;
-    before.operator_word = true;
+    before.operator_confirmed = true;
     const Permission permission = may_promote(before);
-    ASSERT_EQ(permission.by, Evidence::operator_word) << record;
+    ASSERT_EQ(permission.by, Evidence::operator_confirmed) << record;
     PromotionFacts now = before;
     now.shared = permission.next;  // the record is stored, and the operator's word was not for this one
-    now.operator_word = false;
+    now.operator_confirmed = false;
     EXPECT_TRUE(may_go_on(before, now).granted()) << record;
     now.other.promoted = true;
     EXPECT_FALSE(may_go_on(before, now).granted()) << record;
@@ -176,10 +176,10 @@ TEST(Promotion, a_server_that_must_follow_first_is_not_promoted) {
 TEST(Promotion, an_incomplete_copy_needs_an_operators_override) {
   PromotionFacts now = promotion_facts("e=3 q=1 p=n2 s=n1");
   now.majority = true;
-  now.lacks = "the replication filter replicate-do-db=demo leaves out writes of the primary";
+  now.why_incomplete = "the replication filter replicate-do-db=demo leaves out writes of the primary";
   EXPECT_NE(may_promote(now).why.find("replicate-do-db=demo"), std::string::npos) << may_promote(now).why;
   EXPECT_EQ(promotion_score(now), std::nullopt);
-  now.operator_word = true;
+  now.operator_confirmed = true;
   EXPECT_TRUE(may_promote(now).granted());
   EXPECT_NE(promotion_score(now), std::nullopt);
 }

@@ -68,7 +68,8 @@ TEST(Notice, reads_what_it_writes_and_nothing_else) {
       .kind = Notice::Kind::primary, .streams = false, .stalled = true, .invites = "n2", .epoch = 7, .sequence = 12};
   EXPECT_EQ(to_string(notice), "primary 7.12 stalled invites=n2");
   EXPECT_EQ(parse_notice(to_string(notice)), notice);
-  const Notice replica{.kind = Notice::Kind::replica, .streams = true, .scarce = true, .epoch = 7, .sequence = 12};
+  const Notice replica{
+      .kind = Notice::Kind::replica, .streams = true, .disk_nearly_full = true, .epoch = 7, .sequence = 12};
   EXPECT_EQ(parse_notice(to_string(replica)), replica);
   EXPECT_EQ(parse_notice(to_string(Notice{})), Notice{});
   for (const char* const text : {"", "primary", "primary 7", "king 7.12", "primary 7.x"})

@@ -198,7 +198,7 @@ class InSync : public ::testing::Test {
 
 TEST_F(InSync, a_replica_with_a_gap_leaves_sync_immediately) {
   EXPECT_EQ(written(look()), nullptr);
-  server_.lacks = "the replication filter replicate-do-db=demo leaves out writes of the primary";
+  server_.why_incomplete = "the replication filter replicate-do-db=demo leaves out writes of the primary";
   const auto effects = look();
   ASSERT_NE(written(effects), nullptr);
   EXPECT_EQ(to_string(written(effects)->wanted), "e=1 q=2 p=n1 s=-");
@@ -210,15 +210,15 @@ TEST_F(InSync, a_replica_with_a_gap_cannot_replace_a_lost_primary) {
   cluster_.members = {"n2"};
   cluster_.notices.clear();
   EXPECT_EQ(written(look()), nullptr);
-  server_.lacks = "table shop.orders differs";
+  server_.why_incomplete = "table shop.orders differs";
   EXPECT_NE(written(look()), nullptr);
   PromotionFacts promotion_facts = coordinator_.promotion_facts();
-  promotion_facts.lacks = server_.lacks;
+  promotion_facts.why_incomplete = server_.why_incomplete;
   EXPECT_EQ(promotion_score(promotion_facts), std::nullopt);
 }
 
 TEST_F(InSync, a_gap_is_told_to_the_other_nodes) {
-  server_.lacks = "streams & 'copy'\nof \xc3\xa4";
+  server_.why_incomplete = "streams & 'copy'\nof \xc3\xa4";
   std::optional<Notice> told;
   for (const SyncEffect& effect : look())
     if (const auto* const publish = std::get_if<Publish>(&effect)) told = publish->notice;
@@ -226,7 +226,7 @@ TEST_F(InSync, a_gap_is_told_to_the_other_nodes) {
   EXPECT_FALSE(told->streams);
   EXPECT_FALSE(told->wants_copy);
   EXPECT_EQ(parse_notice(to_string(*told)), *told);
-  EXPECT_EQ(told->lacks, "streams ? ?copy? of ??");
+  EXPECT_EQ(told->why_incomplete, "streams ? ?copy? of ??");
 }
 
 }  // namespace

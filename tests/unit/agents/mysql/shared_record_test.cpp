@@ -94,7 +94,7 @@ TEST_F(InTheCluster, of_a_removed_database_no_copy_of_the_record_remains) {
   ASSERT_TRUE(own.give_operator_word(old_one, "aa"));
   EXPECT_TRUE(own.remove());
   EXPECT_EQ(own.read().value(), Record{});
-  EXPECT_FALSE(own.operator_word("aa"));
+  EXPECT_FALSE(own.operator_confirmed("aa"));
   EXPECT_TRUE(own.remove()) << "twice";
 }
 

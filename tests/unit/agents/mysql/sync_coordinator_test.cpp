@@ -78,7 +78,7 @@ TEST_F(Story, a_slow_replica_is_polled_until_the_attempt_times_out) {
     EXPECT_EQ(find<SetSource>(tell(Confirmed{false})), nullptr);
   }
   look(2s);
-  const Effects out = tell(Confirmed{.so = false, .why_not = "access denied"});
+  const Effects out = tell(Confirmed{.in_sync = false, .why_not = "access denied"});
   EXPECT_NE(find<Say>(out)->text.find("access denied"), std::string::npos);
   ASSERT_NE(find<SetSource>(out), nullptr);
   EXPECT_FALSE(find<SetSource>(out)->on);
@@ -200,9 +200,10 @@ TEST_F(Story, the_right_to_acknowledge_is_bound_to_one_connection) {
   begin("e=1 q=1 p=n2 s=n1");
   make_replica();
   server_.will_acknowledge = true;
-  EXPECT_NE(find<BindRight>(look()), nullptr) << "a connection that the server makes by itself must not have it";
+  EXPECT_NE(find<RevokeAckOnReconnect>(look()), nullptr)
+      << "a connection that the server makes by itself must not have it";
   server_.will_acknowledge = false;
-  EXPECT_EQ(find<BindRight>(look()), nullptr);
+  EXPECT_EQ(find<RevokeAckOnReconnect>(look()), nullptr);
   EXPECT_EQ(find<Acknowledge>(look(1s)), nullptr);
   // The connection broke, and the server opened a new one.
   server_.acknowledges = false;
@@ -414,9 +415,9 @@ TEST_F(Story, an_operators_override_counts_only_for_its_record) {
   server_ = {.alive = true, .answers = true, .writable = true, .source_on = true, .longest_wait = 1100ms};
   cluster_.members = {"n1"};
   look(1s);
-  tell(OperatorWord{parse_record("e=1 q=0 p=n1 s=n2").value()});
+  tell(OperatorConfirmation{parse_record("e=1 q=0 p=n1 s=n2").value()});
   for (int i = 0; i < 30; ++i) EXPECT_EQ(find<WriteRecord>(look()), nullptr);
-  Effects out = tell(OperatorWord{coordinator_->record()});
+  Effects out = tell(OperatorConfirmation{coordinator_->record()});
   for (int i = 0; i < 30 && find<WriteRecord>(out) == nullptr; ++i) out = look();
   EXPECT_NE(find<WriteRecord>(out), nullptr);
 }

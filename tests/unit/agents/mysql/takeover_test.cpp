@@ -54,7 +54,7 @@ TEST(Takeover, does_not_follow_from_a_folder_without_permissions) {
 
 TEST(Takeover, is_not_for_a_partial_copy) {
   DatabaseFacts known = facts("n2");
-  known.notices["n2"].lacks = "replicate-do-db is set";
+  known.notices["n2"].why_incomplete = "replicate-do-db is set";
   EXPECT_TRUE(has_facts(why(known), {"n2", "n1", "replicate-do-db"}));
 }
 
@@ -99,11 +99,11 @@ TEST(Takeover, does_not_help_clients_that_are_refused_or_locked_out) {
 
 TEST(Takeover, is_asked_for_if_clients_probably_cannot_connect) {
   DatabaseFacts known = facts("n2");
-  known.notices["n1"].shut = "n2";
+  known.notices["n1"].closed_ports = "n2";
   EXPECT_FALSE(trouble_of_primary(known));
   ASSERT_EQ(warnings_of(known, "db").size(), 1U) << "they could not after a failover";
   EXPECT_TRUE(has_facts(warnings_of(known, "db")[0], {"failover", "connect to n2"}));
-  known.notices["n2"].shut = "n1,n3";
+  known.notices["n2"].closed_ports = "n1,n3";
   known.notices["n2"] = *parse_notice(to_string(known.notices["n2"]));
   ASSERT_TRUE(trouble_of_primary(known));
   EXPECT_TRUE(has_facts(trouble_of_primary(known)->why, {"clients", "database on n1"}));

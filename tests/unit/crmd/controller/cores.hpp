@@ -20,8 +20,8 @@ namespace systole::controller {
 class Cores {
  public:
   explicit Cores(std::uint32_t nodes, membership::Mode mode = membership::Mode::majority,
-                 const std::set<std::uint32_t>& witnesses = {}, bool decides_apart = false, bool fences = false)
-      : decides_apart_(decides_apart) {
+                 const std::set<std::uint32_t>& witnesses = {}, bool has_external_decider = false, bool fences = false)
+      : decides_apart_(has_external_decider) {
     membership_.cluster = "test";
     membership_.mode = mode;
     membership_.fences = membership_.wait_for_all = fences;
@@ -37,7 +37,7 @@ class Cores {
                   .run_directory = "/run/test",
                   .agent_environment = {},
                   .attributes = of_last_life,
-                  .decides_apart = decides_apart_};
+                  .has_external_decider = decides_apart_};
     config.membership.self = NodeId{id};
     const bool witness = config.membership.nodes[id - 1].witness;
     if (stolen.contains(id)) config.membership.nodes[id - 1].witness = false;

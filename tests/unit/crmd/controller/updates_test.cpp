@@ -87,7 +87,7 @@ TEST(Messages, every_kind_survives_the_wire) {
       AttributesWanted{{{n1, "a", "1", 5s, true}}},
       Forget{},
       Forward{7, wire::ipc::Why{"vip"}, "root"},
-      Forwarded{},
+      ForwardReply{},
       Leaving{},
       MayLeave{},
       Expelled{{}, "does not answer"},

@@ -29,7 +29,7 @@ struct NodeListTest : testing::Test {
     presence.quorate = true;
   }
   std::string hindrance(const std::vector<Member>& wanted) const {
-    return hinders_change(present, wanted, presence).value_or("");
+    return why_not_changeable(present, wanted, presence).value_or("");
   }
   Config present;
   Presence presence;
@@ -99,7 +99,7 @@ TEST(Reconfigure, a_third_node_joins_a_running_pair_and_votes) {
   cluster.votes.resize(4);
   cluster.documents.resize(4);
   for (std::uint32_t id = 1; id <= 2; ++id) {
-    EXPECT_EQ(cluster.node(id).hinders({cluster.now, 0}, list(3)), std::nullopt);
+    EXPECT_EQ(cluster.node(id).why_not_usable({cluster.now, 0}, list(3)), std::nullopt);
     cluster.step(id, Reconfigure{list(3)});
     cluster.run(500ms);
   }
@@ -121,7 +121,7 @@ TEST(Reconfigure, removing_an_offline_node_lowers_the_majority) {
   cluster.power_off(4);
   cluster.run(4s);
   for (std::uint32_t id = 1; id <= 3; ++id) {
-    ASSERT_EQ(cluster.node(id).hinders({cluster.now, 0}, list(3)), std::nullopt);
+    ASSERT_EQ(cluster.node(id).why_not_usable({cluster.now, 0}, list(3)), std::nullopt);
     cluster.step(id, Reconfigure{list(3)});
   }
   cluster.run(1s);
