@@ -56,8 +56,8 @@ class Daemon:
         link = f"interface {{\n linknumber: 0\n interface: {interface}\n}}\n" if interface else ""
         quorum = "quorum {\n mode: none\n}\n" if len(names) == 2 else ""
         self.conf = self.folder / "cluster.conf"
-        self.conf.write_text(f"totem {{\n version: 2\n cluster_name: bad\n keepalive: 100\n deadtime: 500\n"
-                             f" initdead: 500\n"
+        self.conf.write_text(f"totem {{\n version: 2\n cluster_name: bad\n keepalive: 300\n deadtime: 3000\n"
+                             f" initdead: 3000\n"
                              f" port: {self.port}\n key_file: {self.key}\n{link}}}\nnodelist {{\n{nodes}}}\n{quorum}"
                              f"logging {{\n to_syslog: no\n to_stderr: yes\n}}\n")
 

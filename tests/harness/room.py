@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """A private environment for tests that start resources: mounts and network are private, /run and /mnt are empty, and
 eth0 has the address 192.0.2.1/24. Everything disappears when the last process in it ends."""

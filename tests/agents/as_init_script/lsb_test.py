@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """OCF agents as init scripts and as resources in haresources, and `systole lsb-check` with init scripts that each break
 one rule.

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """All agents in a folder as others see them: meta-data, help, manual page, an unprivileged user, ocf-tester, Pacemaker.
 

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """ocf:systole:IPaddr with invalid input: invalid values of every parameter, and folders that cannot be written.
 

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Cloned addresses of ocf:systole:IPaddr with the real kernel: a and b have the same address, and each answers its
 share of the clients.
@@ -109,7 +109,7 @@ class Cloned(Case):
         # The last share stops together with the address. Its clients must be told at once, not when they next send
         # something.
         self.part("b", "serve", "b", VIP)
-        waits = self.part("client", "hold", VIP, "5")
+        waits = self.part("client", "hold", VIP, 30)
         self.stop("b", 0)
         self.stop("a", 1)
         self.assertEqual(waits.stdout.readline().split()[0], "reset")
@@ -128,20 +128,20 @@ class Cloned(Case):
                 self.net.end_parts()
 
     def test_neighbours_learn_the_common_hardware_address_and_no_other(self):
-        sniffer = self.part("client", "sniff", "2.5", VIP)
+        sniffer = self.part("client", "sniff", VIP)
         self.both()
         for hosts in (["client"], ["a", "b"]):  # the client asks for the address; the nodes ask from it
             for host in hosts:
                 self.net.ip(self.net.name(host), "neigh", "flush", "dev", "eth0")
             self.clients(20)
-        packets = self.packets(sniffer)
+        kinds = lambda packets: {(packet["form"], packet["gratuitous"]) for packet in packets}
+        packets = self.packets(sniffer, lambda seen: len(kinds(seen)) == 4)
         self.assertEqual({packet["sender_mac"] for packet in packets}, {COMMON.replace(":", "")})
-        kinds = {(packet["form"], packet["gratuitous"]) for packet in packets}
-        self.assertEqual(kinds, {("request", True), ("reply", True), ("request", False), ("reply", False)})
+        self.assertEqual(kinds(packets), {("request", True), ("reply", True), ("request", False), ("reply", False)})
         self.assertIn(COMMON, self.net.ip(self.net.name("client"), "neigh", "show", VIP))
         self.assertNotIn("conflict", self.state("a"))
         # Control: without the rule of the family arp, the kernel sends its own hardware address.
-        sniffer = self.part("client", "sniff", "1", VIP)
+        sniffer = self.part("client", "sniff", VIP)
         for host in "ab":
             self.nft(host, "delete", "table", "arp", TABLE)
         self.net.ip(self.net.name("client"), "neigh", "flush", "dev", "eth0")

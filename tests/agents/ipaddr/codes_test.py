@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The exit code in every situation: ocf:systole:IPaddr compared with ocf:heartbeat:IPaddr2, each on its own host.
 

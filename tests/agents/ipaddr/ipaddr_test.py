@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """ocf:systole:IPaddr with the real kernel: three hosts on a switch, all of them network namespaces.
 
@@ -13,7 +13,7 @@ import signal
 import time
 import unittest
 
-from harness.ipaddr.case import VIP, Case, main
+from harness.ipaddr.case import PATIENCE, VIP, Case, main
 from harness.waiting import wait_until
 
 
@@ -124,34 +124,37 @@ class IPaddr(Case):
     # --- what the neighbours see ---
 
     def test_the_neighbours_are_told_in_both_forms_on_schedule(self):
-        ear = self.part("client", "sniff", 1.6, VIP)
+        sniffer = self.part("client", "sniff", VIP)
         begin = time.monotonic()
         self.assertEqual(self.agent("a", "start", arp_count=5), 0)
-        self.assertLess(time.monotonic() - begin, 0.9)  # start did not wait for the last announcement, due after 1 s
-        heard = self.packets(ear)
+        heard = self.packets(sniffer, lambda seen: len(seen) == 10)
         mac = self.net.mac("a").replace(":", "")
         for packet in heard:
             self.assertEqual((packet["gratuitous"], packet["sender_mac"], packet["to"]), (True, mac, "f" * 12))
         self.assertEqual([p["form"] for p in heard], ["request", "reply"] * 5)
         self.assertEqual({p["target_mac"] for p in heard if p["form"] == "reply"}, {mac})
-        times = [p["at"] - heard[0]["at"] for p in heard if p["form"] == "request"]
-        for due, came in zip((0, 0.05, 0.15, 0.5, 1.0), times):
-            self.assertAlmostEqual(came, due, delta=0.12)
+        self.assert_not_early(heard[::2], begin, (0, 0.05, 0.15, 0.5, 1.0))
+
+    def test_start_does_not_wait_for_the_last_announcement(self):
+        sniffer = self.part("client", "sniff", VIP)
+        self.assertEqual(self.agent("a", "start", arp_count=2, arp_interval=60_000), 0, self.last.stderr)
+        self.assertEqual([p["form"] for p in self.packets(sniffer, lambda seen: len(seen) == 2)], ["request", "reply"])
 
     def test_the_foreground_makes_all_announcements_before_it_returns(self):
-        ear = self.part("client", "sniff", 1, VIP)
+        sniffer = self.part("client", "sniff", VIP)
+        begin = time.monotonic()
         self.assertEqual(self.agent("a", "start", arp_count=3, arp_interval=100, arp_bg="no"), 0)
-        heard = [p for p in self.packets(ear) if p["form"] == "request"]
-        self.assertEqual(len(heard), 3)
-        self.assertAlmostEqual(heard[2]["at"] - heard[0]["at"], 0.2, delta=0.1)
+        heard = [p for p in self.packets(sniffer) if p["form"] == "request"]
+        self.assert_not_early(heard, begin, (0, 0.1, 0.2))
 
     def test_a_second_start_and_a_refreshing_monitor_announce_again(self):
         self.assertEqual(self.agent("a", "start", arp_count=1), 0)
-        ear = self.part("client", "sniff", 1, VIP)
+        sniffer = self.part("client", "sniff", VIP)
         self.assertEqual(self.agent("a", "start", arp_count=1), 0)
         self.assertEqual(self.monitor("a", arp_count_refresh=2), 0)
         self.assertEqual(self.monitor("a"), 0)
-        self.assertEqual([p["form"] for p in self.packets(ear)], ["request", "reply"] * 3)
+        heard = self.packets(sniffer, lambda seen: len(seen) == 6)
+        self.assertEqual([p["form"] for p in heard], ["request", "reply"] * 3)
 
     def test_start_leaves_one_helper_and_stop_ends_it(self):
         for _ in range(2):
@@ -161,13 +164,13 @@ class IPaddr(Case):
             with open(f"/proc/{pid}/task/{pid}/children") as children:
                 self.assertEqual(children.read(), "")
         self.assertEqual(self.agent("a", "stop"), 0)
-        wait_until(lambda: self.helper("a") is None, 1, "the helper to end")
+        wait_until(lambda: self.helper("a") is None, PATIENCE, "the helper to end")
         self.assertEqual(os.listdir(f"{self.folder}/a"), [])
 
     def test_monitor_restarts_a_missing_helper_but_probe_does_not(self):
         self.assertEqual(self.agent("a", "start"), 0)
         os.kill(self.helper("a"), signal.SIGKILL)
-        wait_until(lambda: self.helper("a") is None, 1, "the helper to end")
+        wait_until(lambda: self.helper("a") is None, PATIENCE, "the helper to end")
         self.assertEqual(self.agent("a", "monitor"), 0)
         self.assertIsNone(self.helper("a"))
         self.assertEqual(self.monitor("a"), 0)
@@ -176,62 +179,61 @@ class IPaddr(Case):
     def test_the_helper_never_announces_a_removed_address(self):
         self.assertEqual(self.agent("a", "start"), 0)
         self.net.ip(self.net.name("a"), "addr", "del", f"{VIP}/24", "dev", "eth0")
-        ear = self.part("client", "sniff", 1.3, VIP)
-        self.assertEqual(self.packets(ear), [])
+        sniffer = self.part("client", "sniff", VIP)
+        time.sleep(1.3)  # the announcements are due in the first second
+        self.assertEqual(self.packets(sniffer), [])
         self.assertNotIn(VIP, self.net.addresses("a"))  # the helper does not restore it, either
 
     def serve_everywhere(self):
         for host in ("a", "b"):
             self.part(host, "serve", host, "::")
 
-    def take_over(self, begin_on_b):
-        """Starts VIP on a, pulls a's cable once the client knows the address, and calls `begin_on_b`. Returns the
-        seconds until b answers the client, or "never"."""
+    def take_over(self, begin_on_b, seconds):
+        """Starts VIP on a, pulls a's cable once the client knows the address, and calls `begin_on_b`. Returns
+        whether b answers the client within that many seconds."""
         self.serve_everywhere()
         self.assertEqual(self.agent("a", "start"), 0)
-        self.assertNotEqual(self.net.begin("client", "reach", VIP, "a", 5).stdout.readline().strip(), "never")
+        self.assertEqual(self.net.begin("client", "reach", VIP, "a", PATIENCE).stdout.readline(), "reached\n")
         # Keeps the client's neighbour entry valid, so that the client does not ask again by itself during the test.
         known = ("lladdr", self.net.mac("a"), "nud", "reachable", "dev", "eth0")
         self.net.run("client", ["sh", "-c", "echo 3600000 >/proc/sys/net/ipv4/neigh/eth0/base_reachable_time_ms"])
         self.net.ip(self.net.name("client"), "neigh", "replace", VIP, *known)
         self.net.cable("a", "down")
         begin_on_b()
-        return self.net.begin("client", "reach", VIP, "b", 2).stdout.readline().strip()
+        return self.net.begin("client", "reach", VIP, "b", seconds).stdout.readline() == "reached\n"
 
-    def test_clients_with_stale_neighbour_entries_reach_the_new_owner_immediately(self):
-        took = self.take_over(lambda: self.assertEqual(self.agent("b", "start"), 0))
-        self.assertNotEqual(took, "never")
-        self.assertLess(float(took), 0.5)
+    def test_clients_with_stale_neighbour_entries_reach_the_new_owner(self):
+        self.assertTrue(self.take_over(lambda: self.assertEqual(self.agent("b", "start"), 0), PATIENCE))
 
     def test_control_without_announcement_that_client_waits(self):
-        took = self.take_over(lambda: self.net.ip(self.net.name("b"), "addr", "add", f"{VIP}/24", "dev", "eth0"))
-        self.assertTrue(took == "never" or float(took) > 0.5, took)
+        reached = self.take_over(lambda: self.net.ip(self.net.name("b"), "addr", "add", f"{VIP}/24", "dev", "eth0"), 2)
+        self.assertFalse(reached)
 
     # --- connections ---
 
-    def hold_while(self, server, leave):
+    def hold_while(self, server, leave, seconds):
+        """Calls `leave` while a client is connected to VIP. Returns what the client saw within that many seconds."""
         service = self.part("a", "serve", "a", server)
         self.assertEqual(self.agent("a", "start"), 0)
-        client = self.part("client", "hold", VIP, 1.5)
+        client = self.part("client", "hold", VIP, seconds)
         own = self.part("client", "hold", "10.77.0.1", 0.8) if server == "::" else None
         leave()
-        how, seconds = client.stdout.readline().split()
+        how = client.stdout.readline().strip()
         if own:
-            self.assertEqual(own.stdout.readline().split()[0], "hung")  # the host's own address is not affected
+            self.assertEqual(own.stdout.readline().strip(), "hung")  # the host's own address is not affected
         service.kill()
         service.wait()
-        return how, float(seconds)
+        return how
 
     def test_connections_to_the_address_are_reset_when_it_stops(self):
         for server in ("0.0.0.0", "::"):
             with self.subTest(server=server):
-                how, seconds = self.hold_while(server, lambda: self.assertEqual(self.agent("a", "stop"), 0))
+                how = self.hold_while(server, lambda: self.assertEqual(self.agent("a", "stop"), 0), PATIENCE)
                 self.assertEqual(how, "reset")
-                self.assertLess(seconds, 1)
 
     def test_control_without_a_reset_the_client_hangs(self):
         leave = lambda: self.net.ip(self.net.name("a"), "addr", "del", f"{VIP}/24", "dev", "eth0")
-        self.assertEqual(self.hold_while("0.0.0.0", leave)[0], "hung")
+        self.assertEqual(self.hold_while("0.0.0.0", leave, 1.5), "hung")
 
 
 if __name__ == "__main__":

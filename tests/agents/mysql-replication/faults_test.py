@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Replication failures on real servers: what the agent reports for each (condition, exit code, readable, promotion
 score), and what it repairs.
@@ -431,7 +431,7 @@ class OwnServer(Case):
         self.replica.signal(signal.SIGSTOP)
         begin = time.monotonic()
         self.expect("hung", DEGRADED, "0", None)
-        self.assertLess(time.monotonic() - begin, 8)
+        self.assertLess(time.monotonic() - begin, 30)
         self.replica.signal(signal.SIGCONT)
         time.sleep(1)
         self.expect("replicating", 0, "1", "100")

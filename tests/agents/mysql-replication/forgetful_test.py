@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """After a crash, a replica may have forgotten what it had applied. It must not apply anything beyond that gap.
 

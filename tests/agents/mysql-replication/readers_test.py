@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The lag in milliseconds from the heartbeat, what the heartbeat must never do, and that one replica always keeps its
 readers.

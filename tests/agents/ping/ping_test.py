@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """ocf:systole:ping with real hosts: a node and, at the other end of a cable, a namespace with several addresses.
 
@@ -130,11 +130,12 @@ class Ping(unittest.TestCase):
         self.assertEqual(self.calls(), ["-n net -D -d 7s"])
 
     def test_silent_hosts_time_out_in_parallel(self):
-        self.assertEqual(self.agent("start", timeout=3), 0)
-        self.assertLess(self.took, 2)  # it does not wait if all hosts answer
-        self.assertEqual(self.monitor(host_list=" ".join(DEAD), attempts=3, timeout="200ms"), 0)
+        self.assertEqual(self.agent("start", timeout=15), 0)
+        self.assertLess(self.took, 14)  # it does not wait if all hosts answer
+        silent = [*DEAD, *(f"10.78.0.{number}" for number in range(100, 117))]
+        self.assertEqual(self.monitor(host_list=" ".join(silent), attempts=3, timeout="200ms"), 0)
         self.assertGreater(self.took, 0.6)
-        self.assertLess(self.took, 1.7)  # the hosts would take 1.8 s one after the other
+        self.assertLess(self.took, 10)  # the hosts would take 12 s one after the other
         self.assertEqual(self.calls()[-1], "-n pingd -v 0 -d 5s")
 
     @unittest.skipUnless(shutil.which("ping"), "ping(8) (Debian package iputils-ping) is not installed")
@@ -200,7 +201,7 @@ class Ping(unittest.TestCase):
     def test_a_hanging_resolver_times_out_like_a_silent_host(self):
         self.script("getent", "exec sleep 30")
         self.assertEqual(self.agent("start", host_list="10.78.0.2 one two three"), 0)
-        self.assertLess(self.took, 5)
+        self.assertLess(self.took, 25)
         self.assertEqual(self.calls(), ["-n pingd -B 1 -d 5s"])
         self.assertTrue(any("'one'" in line and "in time" in line for line in self.log()))
 

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """`systole agent` with real agents, both Systole's and others; and `systole agent test` with agents that each break one
 rule. It must detect each of them, or its "ok" would mean nothing.

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Tests the real guardian with a fake crmd, in separate network and mount namespaces, with addresses on a veth and
 processes in a cgroup. The fake crmd is a process that the tests kill or stop. The times at which addresses and

@@ -11,13 +11,14 @@ from harness.cluster import VIP
 from harness.programs import build_folder
 from harness.waiting import wait_until
 
+# Monitors are so rare that only the watch can notice a fault in time.
 CIB = """<primitive id="vip" class="ocf" provider="systole" type="IPaddr">
   <instance_attributes id="vip-params">
     <nvpair id="vip-ip" name="ip" value="10.77.0.100"/>
     <nvpair id="vip-mask" name="cidr_netmask" value="24"/>
     <nvpair id="vip-nic" name="nic" value="eth0"/>
   </instance_attributes>
-  <operations><op id="vip-monitor" name="monitor" interval="60s" timeout="20s"/></operations>
+  <operations><op id="vip-monitor" name="monitor" interval="1h" timeout="20s"/></operations>
 </primitive>"""
 
 
@@ -42,23 +43,19 @@ class Watching(ClusterTest):
         return int(lines[0]) if lines else None
 
     def test_an_address_that_is_deleted_is_restored_promptly(self):
-        begin = time.monotonic()
-        self.run_at(self.home, "ip", "addr", "del", f"{VIP}/24", "dev", "eth0")
         before = self.watch()
+        self.run_at(self.home, "ip", "addr", "del", f"{VIP}/24", "dev", "eth0")
         wait_until(self.owner, PATIENCE, "the address to return", state=lambda: self.log_tail(self.home))
-        self.assertLess(time.monotonic() - begin, 10)  # the monitor interval is 60 s
         self.home = self.owner()
         wait_until(lambda: self.watch() not in (None, before), PATIENCE, "a new watch process")
 
     def test_a_node_whose_link_is_dead_gives_the_address_away(self):
         # Only the link of the address; the heartbeats also use the other one.
-        begin = time.monotonic()
         self.rig.unplug(self.home, 0)
         self.addCleanup(self.rig.heal, self.home, 0)
         other = "n2" if self.home == "n1" else "n1"
         wait_until(lambda: self.owner() == other, PATIENCE, "the other node to have the address",
                    state=lambda: self.log_tail(self.home))
-        self.assertLess(time.monotonic() - begin, 15)
 
     def test_a_watch_ends_with_its_resource_and_with_its_daemon(self):
         code, said = self.run_at("n1", "cibadmin", "--delete", "--xml-text", '<primitive id="vip"/>')

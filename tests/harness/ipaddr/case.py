@@ -9,10 +9,12 @@ import signal
 import subprocess
 import sys
 import tempfile
+import threading
 import unittest
 
 from harness.ipaddr.net import Net
 
+PATIENCE = 30  # s
 VIP = "10.77.0.100"
 
 
@@ -72,8 +74,23 @@ class Case(unittest.TestCase):
         except FileNotFoundError:
             return {}
 
-    def packets(self, child):
-        return [json.loads(line) for line in child.stdout]
+    def packets(self, sniffer, until=lambda seen: True):
+        """Waits until the packets that the sniffer has seen fulfil the condition, or for PATIENCE. Then stops the
+        sniffer and returns all of them."""
+        seen, timer = [], threading.Timer(PATIENCE, sniffer.terminate)
+        timer.start()
+        while not until(seen) and (line := sniffer.stdout.readline()):
+            seen.append(json.loads(line))
+        timer.cancel()
+        sniffer.terminate()
+        return seen + [json.loads(line) for line in sniffer.stdout]
+
+    def assert_not_early(self, packets, begin, schedule):
+        """Checks that no packet came before its time, in seconds since `begin`. A busy machine can make them late, so
+        only the unit tests check the exact times."""
+        self.assertEqual(len(packets), len(schedule))
+        for packet, due in zip(packets, schedule):
+            self.assertGreaterEqual(packet["at"] - begin, due)
 
 
 def may_make_namespaces():

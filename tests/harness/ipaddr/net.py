@@ -3,15 +3,16 @@
 
 All names contain the id of this process, and everything is removed however the test ends. The machine's own network is
 not touched. As a program, this file is the part of a test that must run inside a namespace:
-    net.py sniff SECONDS IP        prints one JSON line per ARP packet from IP, or per neighbour advertisement of it
+    net.py sniff IP                prints one JSON line per ARP packet from IP, or per neighbour advertisement of it
     net.py forge WHAT MAC IP COUNT sends a packet (see packet_of) in the name of MAC, COUNT times, every 0.1 s
     net.py interrupt WHAT MAC IP   sends it once, as soon as another machine probes for IP
     net.py serve NAME ADDRESS      answers each TCP connection to port 7000 with NAME and keeps it open
-    net.py reach IP WANTED LIMIT   connects again and again until WANTED answers; prints the seconds it took
+    net.py reach IP WANTED LIMIT   connects again and again until WANTED answers; prints "reached" or "never"
     net.py hold IP LIMIT           connects, prints "ready", and then how the connection ended"""
 import atexit
 import json
 import os
+import signal
 import socket
 import struct
 import subprocess
@@ -105,17 +106,21 @@ def advertisement_of(frame):
     return socket.inet_ntop(socket.AF_INET6, frame[62:78]), said
 
 
-def sniff(seconds, ip):
+def sniff(ip):
+    """Prints the packets about the address that arrive before SIGTERM does."""
     protocol, about = (0x86dd, advertisement_of) if ":" in ip else (0x0806, arp_of)
     raw = socket.socket(socket.AF_PACKET, socket.SOCK_RAW, socket.htons(protocol))
+    raw.settimeout(0.05)
+    signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
     print("ready")
-    end = time.monotonic() + float(seconds)
-    while (left := end - time.monotonic()) > 0:
-        raw.settimeout(left)
+    while True:
+        is_stopped = signal.SIGTERM in signal.sigpending()
         try:
             frame, came = raw.recvfrom(2048)
         except TimeoutError:
-            return
+            if is_stopped:
+                return
+            continue
         of, packet = about(frame)
         if of == ip and came[2] != socket.PACKET_OUTGOING:
             print(json.dumps({"at": time.monotonic(), "to": frame[0:6].hex(), **packet}))
@@ -189,9 +194,9 @@ def reach(ip, wanted, limit):
     begin = time.monotonic()
     while time.monotonic() - begin < float(limit):
         try:
-            with socket.create_connection((ip, 7000), timeout=0.05) as connection:
+            with socket.create_connection((ip, 7000), timeout=0.5) as connection:
                 if connection.recv(100).decode().strip() == wanted:
-                    print(time.monotonic() - begin)
+                    print("reached")
                     return
         except OSError:
             pass
@@ -202,14 +207,13 @@ def hold(ip, limit):
     connection = socket.create_connection((ip, 7000), timeout=float(limit))
     connection.recv(100)
     print("ready")
-    begin = time.monotonic()
     try:
         how = "closed" if connection.recv(1) == b"" else "data"
     except ConnectionResetError:
         how = "reset"
     except TimeoutError:
         how = "hung"
-    print(how, time.monotonic() - begin)
+    print(how)
 
 
 if __name__ == "__main__":

@@ -273,11 +273,11 @@ TEST_F(AgentCalls, an_init_scripts_status_is_translated_to_an_ocf_code) {
 }
 
 TEST_F(AgentCalls, many_calls_run_side_by_side) {
-  agent("sleep 0.3; exit 0");
-  const Time begin = boot_time();
+  // No call ends before all have begun.
+  agent("cd \"${0%/*}\"; : >begun.$$; until set -- begun.*; [ $# = 20 ]; do sleep 0.05; done");
   for (int i = 0; i < 20; ++i) agents->run(call_of("monitor"));
   ASSERT_TRUE(test::run_until(context, [&] { return outcomes.size() == 20; }));
-  EXPECT_LT(boot_time() - begin, 4s);
+  for (const auto& [call, outcome] : outcomes) EXPECT_EQ(outcome.rc, 0);
 }
 
 /// An agent that lists its actions in its meta-data, and records each of its calls.

@@ -27,23 +27,24 @@ std::string hundred_resources() {
   return text;
 }
 
+/// The tests measure processor time, so that other programs have no influence.
+Duration processor_time() {
+  timespec spent{};
+  ::clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &spent);
+  return std::chrono::seconds(spent.tv_sec) + std::chrono::nanoseconds(spent.tv_nsec);
+}
+
 TEST(Speed, a_hundred_resources_on_ten_nodes_are_decided_at_once) {
   auto story = parse_story(hundred_resources());
   ASSERT_TRUE(story.has_value());
-  const auto begin = std::chrono::steady_clock::now();
+  const Duration before = processor_time();
   const Transition transition = schedule(story->view());
-  const auto took = std::chrono::steady_clock::now() - begin;
+  const Duration took = processor_time() - before;
   RecordProperty("microseconds", int(std::chrono::duration_cast<std::chrono::microseconds>(took).count()));
   fmt::print("schedule: {} actions in {} us\n", transition.actions.size(),
              std::chrono::duration_cast<std::chrono::microseconds>(took).count());
   EXPECT_GT(transition.actions.size(), 1000U);
   EXPECT_LT(took, std::chrono::seconds(2));
-}
-
-Duration processor_time() {
-  timespec spent{};
-  ::clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &spent);
-  return std::chrono::seconds(spent.tv_sec) + std::chrono::nanoseconds(spent.tv_nsec);
 }
 
 /// The number of paths between resources that all depend on each other grows exponentially.
@@ -58,8 +59,7 @@ TEST(Speed, forty_resources_that_keep_apart_are_decided_at_once) {
   EXPECT_EQ(schedule(story->view()).decisions.size(), 40u);
 }
 
-/// Measures processor time, so that other programs have no influence. Quadratic work would take much longer than the
-/// limit.
+/// Quadratic work would take much longer than the limit.
 TEST(Speed, thousands_of_constraints_on_two_resources_delay_nothing) {
   for (const char* const constraint :
        {"location l{} a n1 1\n", "location l{0} a n2 -{0}\n", "colocation c{} 1 a b\n", "colocation c{} INFINITY a b\n",

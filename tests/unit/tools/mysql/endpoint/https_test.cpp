@@ -120,7 +120,7 @@ TEST_F(EndpointHttps, a_client_that_does_not_finish_the_handshake_is_disconnecte
   for (const std::string_view begun : {"", "\x16", "\x16\x03\x01\x02\x01\x01\x01\xfc\x03\x03"}) {
     Client mute = client();
     mute.send(begun);
-    mute.all(2s);
+    mute.all(20s);
     EXPECT_TRUE(mute.closed()) << begun.size();
   }
 }

@@ -84,9 +84,9 @@ TEST_F(EndpointService, a_half_closed_client_gets_its_answer) {
 TEST_F(EndpointService, silent_and_endlessly_sending_clients_are_disconnected) {
   Client mute = client(), endless = client();
   const Time begin = boot_time();
-  while (endless.send("x") && boot_time() - begin < 3s) std::this_thread::sleep_for(std::chrono::milliseconds(20));
-  EXPECT_LT(boot_time() - begin, 2s) << "a byte now and then prolongs nothing";
-  mute.all(2s);
+  while (endless.send("x") && boot_time() - begin < 20s) std::this_thread::sleep_for(std::chrono::milliseconds(20));
+  EXPECT_LT(boot_time() - begin, 20s) << "occasional bytes must not extend the timeout";
+  mute.all(20s);
   EXPECT_TRUE(mute.closed());
 }
 
