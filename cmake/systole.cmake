@@ -18,6 +18,7 @@ target_link_libraries(house_rules INTERFACE $<IF:$<BOOL:$<TARGET_PROPERTY:SYSTOL
 add_library(house INTERFACE)
 target_link_libraries(house INTERFACE house_rules)
 option(SYSTOLE_SANITIZE "Address and undefined-behaviour sanitizers (preset dev)" OFF)
+option(SYSTOLE_ASSERTIONS "The checks for memory errors that cost no time to compile (preset quick)" OFF)
 if(SYSTOLE_SANITIZE)
   # Not checked: null and misaligned pointers, object sizes and vtables. The address sanitizer finds the same bugs, and
   # these checks at each access make compiling three times slower.
@@ -27,6 +28,10 @@ if(SYSTOLE_SANITIZE)
   target_compile_options(house INTERFACE $<$<CXX_COMPILER_ID:Clang>:-fsanitize-address-outline-instrumentation>)
   target_link_options(house INTERFACE -fsanitize=address,undefined)
 else()
+  if(SYSTOLE_ASSERTIONS)
+    # The standard library checks indices and optional values. With these checks, GCC 12 warns wrongly about std::string.
+    target_compile_options(house INTERFACE -D_GLIBCXX_ASSERTIONS -Wno-array-bounds -Wno-restrict -Wno-stringop-overflow -Wno-stringop-overread)
+  endif()
   # The linker drops unused functions, also those of the standard library in static programs.
   target_compile_options(house INTERFACE -ffunction-sections -fdata-sections)
   target_link_options(house INTERFACE -Wl,--gc-sections)
@@ -46,7 +51,7 @@ target_link_libraries(house INTERFACE hardening)
 #   outer      tools and agents. They spend most of their time waiting, so they are optimized for size. With sanitizers they are
 #              not optimized, because that would take longer than they ever run.
 #   shell      code that uses Asio: like outer
-#   test       code that uses GoogleTest
+#   test       code that uses GoogleTest: never optimized
 #   simulator  like core, but with sanitizers like outer, because only a few seeds run with them
 function(systole_compile_as target kind)
   if(kind STREQUAL simulator AND SYSTOLE_SANITIZE)
@@ -62,7 +67,7 @@ endfunction()
 
 set(SYSTOLE_OUTER_OPTIMIZATION -Os CACHE STRING "Optimization of tools and agents, without sanitizers")
 function(systole_optimize_as target kind)
-  if(SYSTOLE_SANITIZE AND NOT kind STREQUAL core)
+  if(kind STREQUAL test OR (SYSTOLE_SANITIZE AND NOT kind STREQUAL core))
     target_compile_options(${target} PRIVATE -O0)
   elseif(kind MATCHES outer|shell)
     target_compile_options(${target} PRIVATE ${SYSTOLE_OUTER_OPTIMIZATION})
@@ -75,6 +80,15 @@ function(systole_program name kind)
   add_executable(${name} ${arg_SOURCES})
   target_link_libraries(${name} PRIVATE house ${arg_USES})
   systole_compile_as(${name} ${kind})
+endfunction()
+
+# systole_check_heap(TARGET) links the run-time library of the address sanitizer to a test program that was compiled without it. It finds
+# leaks and double frees, and checks the memory that memcpy, memcmp and their relatives touch, which covers most uses of strings. The linker
+# gold takes half the time for these programs.
+function(systole_check_heap target)
+  if(SYSTOLE_ASSERTIONS)
+    target_link_options(${target} PRIVATE -fsanitize=address -fuse-ld=gold)
+  endif()
 endfunction()
 
 # systole_short_lived(TARGET): for programs that are started very often; see short_lived.cpp.
@@ -97,6 +111,11 @@ function(systole_link target how)
     return()
   elseif(how STREQUAL static)
     target_link_options(${target} PRIVATE -static-pie)
+    # These functions load modules of the name service, which crashes a static program. A call fails to link: "undefined reference to
+    # __wrap_getpwuid".
+    foreach(function getpwnam getpwuid getgrnam getgrgid getpwnam_r getpwuid_r getgrnam_r getgrgid_r getgrouplist initgroups gethostbyname)
+      target_link_options(${target} PRIVATE -Wl,--wrap=${function})
+    endforeach()
   else()
     target_link_options(${target} PRIVATE -pie -static-libstdc++ -static-libgcc -Wl,--as-needed)
   endif()
@@ -168,6 +187,7 @@ function(systole_test name)
     set(arg_TIMEOUT 900)
   endif()
   systole_program(${name} test SOURCES ${arg_SOURCES} USES test_places ${arg_USES} GTest::gtest_main)
+  systole_check_heap(${name})
   set(launcher)
   if(arg_CONTAINED)
     set(launcher ${contained})

@@ -6,10 +6,13 @@ set(ENV{SYSTOLE_RIG_IN_MEMORY} 1)
 ]] @ONLY)
 set_property(DIRECTORY PROPERTY TEST_INCLUDE_FILES ${CMAKE_CURRENT_BINARY_DIR}/environment.cmake)
 
-# What the tests of agents and clusters run. `./run test` lets most of them run a second build, in which each call of an agent takes a fifth
-# of the time; a few run the programs of this one, with its sanitizers.
+# What the tests of agents and clusters run. With the preset sanitized, most of them run the programs of a second build, in which each
+# call of an agent takes a fifth of the time.
 set(SYSTOLE_PRODUCT ${CMAKE_BINARY_DIR} CACHE PATH "Build folder of the programs that the tests of agents and clusters run")
 set(product ${SYSTOLE_PRODUCT})
+
+# Debian's Python, which has the modules that ./run installs.
+find_program(PYTHON3 NAMES python3 PATHS /usr/bin NO_DEFAULT_PATH REQUIRED)
 
 # A deadtime in ms that a busy machine does not exceed.
 set(patient --deadtime 3000)

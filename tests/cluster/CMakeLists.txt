@@ -1,6 +1,5 @@
 # Tests with nodes made of namespaces. They need root. Each has machines of its own, so that they can run at the
 # same time.
-find_program(PYTHON3 NAMES python3 PATHS /usr/bin NO_DEFAULT_PATH REQUIRED)
 add_test(NAME rig_test COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/rig/rig_test.py)
 set_tests_properties(rig_test PROPERTIES LABELS cluster TIMEOUT 900)
 

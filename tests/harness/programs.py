@@ -9,7 +9,7 @@ from harness.waiting import Failure
 SOURCES = pathlib.Path(__file__).resolve().parents[2]
 
 
-def build_folder(default="build/ci"):
+def build_folder(default="build/quick"):
     """Removes the build folder from the command line of a test program and returns it."""
     return pathlib.Path(sys.argv.pop(1)).resolve() if len(sys.argv) > 1 else SOURCES / default
 

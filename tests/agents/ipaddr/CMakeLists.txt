@@ -1,6 +1,5 @@
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
 foreach(test ipaddr owners codes bad_input cloned)
-  add_test(NAME agents_${test} COMMAND ${reachable} ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/${test}_test.py
+  add_test(NAME agents_${test} COMMAND ${reachable} ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/${test}_test.py
            ${product}/lib/ocf/resource.d/systole/IPaddr)
   set_tests_properties(agents_${test} PROPERTIES LABELS agents TIMEOUT 900 SKIP_RETURN_CODE 77)
 endforeach()

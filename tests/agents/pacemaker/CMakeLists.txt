@@ -1,23 +1,22 @@
 # Systole's agents under another manager: real Pacemaker and Corosync on the rig. Needs root.
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
 add_test(NAME pacemaker
-  COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/pacemaker_test.py ${product})
+  COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/pacemaker_test.py ${product})
 set_tests_properties(pacemaker PROPERTIES LABELS full TIMEOUT 900 SKIP_RETURN_CODE 77)
 add_test(NAME pacemaker_small_agents
-  COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/small_agents_test.py ${product}/lib/ocf/resource.d/systole)
+  COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/small_agents_test.py ${product}/lib/ocf/resource.d/systole)
 set_tests_properties(pacemaker_small_agents PROPERTIES LABELS full TIMEOUT 900 SKIP_RETURN_CODE 77)
 add_test(NAME pacemaker_address
-  COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/address_test.py ${product})
+  COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/address_test.py ${product})
 set_tests_properties(pacemaker_address PROPERTIES LABELS full TIMEOUT 900 SKIP_RETURN_CODE 77)
 add_test(NAME pacemaker_cloned
-  COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/cloned_test.py ${product})
+  COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/cloned_test.py ${product})
 set_tests_properties(pacemaker_cloned PROPERTIES LABELS full TIMEOUT 900 SKIP_RETURN_CODE 77)
 add_test(NAME pacemaker_create
-  COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/create_test.py ${product})
+  COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/create_test.py ${product})
 set_tests_properties(pacemaker_create PROPERTIES LABELS full TIMEOUT 900 SKIP_RETURN_CODE 77)
 add_test(NAME pacemaker_readers
-  COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/readers_test.py ${product})
+  COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/readers_test.py ${product})
 set_tests_properties(pacemaker_readers PROPERTIES LABELS full TIMEOUT 900 SKIP_RETURN_CODE 77)
 add_test(NAME pacemaker_watchers
-  COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/watchers_test.py ${product})
+  COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/watchers_test.py ${product})
 set_tests_properties(pacemaker_watchers PROPERTIES LABELS full TIMEOUT 900 SKIP_RETURN_CODE 77)

@@ -1,4 +1,3 @@
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
-add_test(NAME agents_ping COMMAND ${reachable} ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/ping_test.py
+add_test(NAME agents_ping COMMAND ${reachable} ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/ping_test.py
           ${product}/lib/ocf/resource.d/systole/ping)
 set_tests_properties(agents_ping PROPERTIES LABELS agents TIMEOUT 900 SKIP_RETURN_CODE 77)

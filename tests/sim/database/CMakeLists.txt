@@ -4,11 +4,11 @@ systole_program(sim_database simulator SOURCES ${database_sources} USES mysql_fa
 
 set(sim_tests)
 if(NOT SYSTOLE_SANITIZE OR NOT product STREQUAL CMAKE_BINARY_DIR)
-  add_test(NAME sim_database COMMAND ${product}/tests/sim/database/sim_database --seeds 1..2000)
+  sim_seeds(sim_database ${product}/tests/sim/database/sim_database 1000 2000)
   list(APPEND sim_tests sim_database)
 endif()
 if(SYSTOLE_SANITIZE)
-  sim_seeds(sim_database_checked sim_database 20 100 --no-rare)
+  add_test(NAME sim_database_checked COMMAND sim_database --seeds 1..100 --no-rare)
   list(APPEND sim_tests sim_database_checked)
 endif()
 set_tests_properties(${sim_tests} PROPERTIES LABELS sim TIMEOUT 900

@@ -1,1 +1,1 @@
-systole_test(base_test SOURCES checksum_test.cpp text_test.cpp duration_test.cpp score_test.cpp dice_test.cpp handles_test.cpp ip_test.cpp exit_codes_test.cpp lock_file_test.cpp nearest_test.cpp utf8_test.cpp USES base)
+systole_test(base_test SOURCES checksum_test.cpp text_test.cpp duration_test.cpp score_test.cpp dice_test.cpp handles_test.cpp ip_test.cpp exit_codes_test.cpp lock_file_test.cpp memory_checks_test.cpp nearest_test.cpp utf8_test.cpp USES base)
