@@ -62,7 +62,7 @@ Result<void> try_copy(const Settings& settings, const std::string& scratch) {
 Result<PeerHistory> ask_patiently(const Settings& settings, const PrimaryAddress& primary) {
   const Deadline patience = Deadline::in(peer_patience);
   for (;;) {
-    auto peer = ask_peer(settings, primary, patience.within(settings.sql_timeout));
+    auto peer = ask_peer(settings, primary, Deadline::in(settings.sql_timeout));
     if (peer || !agents::pause_for(1s, patience.at())) return peer;
   }
 }

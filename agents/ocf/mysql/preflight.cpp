@@ -26,7 +26,7 @@ std::string long_transactions(Server& server, Deadline deadline) {
   if (!found) return fmt::format("its transactions cannot be listed: {}", found.error().what);
   if (found->text(0, "n") == "0") return {};
   return fmt::format(
-      "{} transactions are running, the oldest for {} s, and a switchover would end them: wait until they are complete",
+      "a switchover would end long transactions ({} running, the oldest for {} s): wait until they are complete",
       found->text(0, "n"), found->text(0, "age"));
 }
 
@@ -34,13 +34,14 @@ std::string long_transactions(Server& server, Deadline deadline) {
 std::string behind(Server& server, const std::string& host, const Settings& settings, const GtidList& committed,
                    Deadline deadline) {
   for (;;) {
-    const auto peer = ask_peer(settings, {.host = host, .port = settings.peer_port()}, deadline.within(1s));
+    // The last query gets as much time as the others; otherwise a replica that lags would seem not to answer.
+    const auto peer = ask_peer(settings, {.host = host, .port = settings.peer_port()}, Deadline::in(1s));
     if (!peer) return fmt::format("{} does not answer: {}", host, peer.error().what);
     // Read after the replica's answer, so that this history includes everything that the replica can have.
     const auto now = server.variables(Deadline::in(settings.sql_timeout));
     if (!now) return now.error().what;
-    if (const auto stranger = diverged(peer->position, now->history()))
-      return fmt::format("{} has {}, which this server never had", host, to_string(*stranger));
+    if (const auto errant = diverged(peer->position, now->history()))
+      return fmt::format("{} has {}, which this server never had", host, to_string(*errant));
     if (contains(peer->position, committed)) return {};
     if (agents::pause_for(50ms, deadline.at())) continue;
     return fmt::format(

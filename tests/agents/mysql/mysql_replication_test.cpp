@@ -208,7 +208,7 @@ TEST(MysqlPreflight, names_long_transactions_and_a_replica_that_does_not_apply) 
   const Answer asked = rig.call("n1", "preflight", {{"CRM_meta_notify_active_uname", "n1 n2"}});
   reader.join();
   EXPECT_EQ(asked.code, 1);
-  EXPECT_TRUE(tests::has_facts(asked.err, {"1 transactions", "lacks 1"}));
+  EXPECT_TRUE(tests::has_facts(asked.err, {"1 running", "lacks 1"}));
   EXPECT_EQ(rig.sql("n1", "SELECT @@read_only"), "0") << "it was only a question";
 }
 
