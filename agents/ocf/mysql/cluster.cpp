@@ -3,12 +3,17 @@
 // operation of a healthy server must not fail because an attribute could not be set.
 #include "agents/ocf/mysql/cluster.hpp"
 
+#include <fcntl.h>
 #include <fmt/format.h>
+#include <sys/file.h>
+
+#include <cerrno>
 
 #include "agents/kit/process.hpp"
 #include "agents/mysql/record/own_copy.hpp"
 #include "agents/mysql/record/shared_record.hpp"
 #include "agents/mysql/server/own_address.hpp"
+#include "common/base/handles.hpp"
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
 
@@ -17,6 +22,7 @@ namespace systole::mysql {
 namespace {
 
 constexpr std::int64_t memo_is_old_s = 300;
+constexpr Duration lock_patience = 500ms;
 
 std::int64_t boot_seconds() {
   return std::chrono::duration_cast<std::chrono::seconds>(boot_time().time_since_epoch()).count();
@@ -60,8 +66,15 @@ Cluster::Cluster(agents::Call& call, const Settings& settings)
   if (const auto text = agents::read_file(memo_path_)) memo_ = parse_memo(*text);
 }
 
-void Cluster::save() {
+void Cluster::remember(const std::function<void(Memo&)>& change) {
   const Result<void> folder = agents::make_folder(call_.paths().state);
+  // A process that is frozen while it has the lock must not block the operations, so they continue without it.
+  const Fd lock(::open(call_.paths().state.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  const Time end = boot_time() + lock_patience;
+  while (lock && ::flock(lock.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK && agents::pause_for(1ms, end))
+    continue;
+  if (const auto text = agents::read_file(memo_path_)) memo_ = parse_memo(*text);
+  change(memo_);
   const Result<void> saved = folder ? agents::write_file(memo_path_, to_text(memo_)) : folder;
   if (!saved) call_.log().warning("the memo could not be kept: {}", saved.error().what);
 }
@@ -78,8 +91,7 @@ std::string identity_of(const ServerProcess& process) {
 void Cluster::note_role(const ServerProcess& process, bool promoted) {
   std::string writable = promoted ? identity_of(process) : std::string{};
   if (writable == memo_.writable) return;
-  memo_.writable = std::move(writable);
-  save();
+  remember([&](Memo& memo) { memo.writable = std::move(writable); });
 }
 
 bool Cluster::was_promoted(const ServerProcess& process) const {
@@ -96,11 +108,10 @@ void Cluster::publish_score(std::optional<int> score, bool insist) {
   const Result<void> sent =
       score ? attributes_.set_promotion(Score{*score}, tool_deadline()) : attributes_.delete_promotion(tool_deadline());
   if (sent) {
-    memo_.score = wanted;
+    remember([&](Memo& memo) { memo.score = wanted; });
   } else {
     call_.log().warning("the promotion score could not be set: {}", sent.error().what);
   }
-  save();
 }
 
 bool Cluster::is_time_to_repeat() const {
@@ -109,7 +120,7 @@ bool Cluster::is_time_to_repeat() const {
 
 void Cluster::publish(const Verdict& verdict, bool insist) {
   const bool again = insist || is_time_to_repeat();
-  if (again) memo_.sent_s = boot_seconds();
+  if (again) remember([](Memo& memo) { memo.sent_s = boot_seconds(); });
   if (!settings_.keeps_record()) publish_score(verdict.score, again);
   publish_readable(verdict.readable, again);
 }
@@ -118,11 +129,10 @@ void Cluster::publish_readable(bool may_read, bool insist) {
   const std::string readable = may_read ? "1" : "0";
   if (readable == memo_.readable && !insist) return;
   if (const auto sent = attributes_.set_transient(settings_.reader_attribute, readable, {}, tool_deadline()); sent) {
-    memo_.readable = readable;
+    remember([&](Memo& memo) { memo.readable = readable; });
   } else {
     call_.log().warning("{} could not be set: {}", settings_.reader_attribute, sent.error().what);
   }
-  save();
 }
 
 void Cluster::publish_primary() {
@@ -135,17 +145,17 @@ void Cluster::publish_primary() {
   if (const std::string there = published_text(); there.starts_with(address + "|") && text == address) text = there;
   if (const auto sent = attributes_.set_property(name, text, std::string(replication_properties), tool_deadline());
       sent) {
-    memo_.published = address;
-    save();
+    remember([&](Memo& memo) { memo.published = address; });
   } else {
     call_.log().warning("{} could not be set: {}", name, sent.error().what);
   }
 }
 
 void Cluster::publish_takeover(const Takeover& takeover) {
-  memo_.takeover = to_text(takeover);
-  memo_.published.clear();
-  save();
+  remember([&](Memo& memo) {
+    memo.takeover = to_text(takeover);
+    memo.published.clear();
+  });
   publish_primary();
 }
 
@@ -160,8 +170,7 @@ void Cluster::withdraw() {
   }
   if (memo_.readable == "1") publish_readable(false);
   if (to_text(memo_) == to_text(Memo{})) return;
-  memo_ = Memo{};
-  save();
+  remember([](Memo& memo) { memo = {}; });
 }
 
 void Cluster::set_score_of(const std::string& node, int score) {

@@ -5,6 +5,7 @@
 // this node has just joined).
 #pragma once
 
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -42,8 +43,11 @@ class Cluster {
  public:
   Cluster(agents::Call& call, const Settings& settings);
 
-  Memo& memo() { return memo_; }
-  void save();
+  /// Returns the memo as it was when this object was made, or when it last changed the memo.
+  const Memo& memo() const { return memo_; }
+  /// Applies the change to the current memo. Background processes, such as a rejoin, change it at the same time as
+  /// operations do, so it is read again under a lock.
+  void remember(const std::function<void(Memo&)>& change);
   /// Notes the role of this server process, for monitors whose account the server refuses.
   void note_role(const ServerProcess& process, bool promoted);
   /// Whether note_role() last noted this process as promoted. This is reliable, because only the agent changes a

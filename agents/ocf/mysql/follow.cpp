@@ -17,10 +17,11 @@ Result<void> follow_and_wait(Server& server, const Settings& settings, Cluster& 
     return Error{Errc::refused, "the errant transactions of this database are being rolled back"};
   if (const std::string why = why_a_copy_is_needed(settings); !why.empty())
     return Error{Errc::refused, fmt::format("this node needs a copy of the primary's database: {}", why)};
-  cluster.memo().primary_host = primary.host;
-  cluster.memo().primary_port = primary.port;
-  cluster.memo().published.clear();
-  cluster.save();
+  cluster.remember([&](Memo& memo) {
+    memo.primary_host = primary.host;
+    memo.primary_port = primary.port;
+    memo.published.clear();
+  });
   // Only the replica in sync may acknowledge: the primary cannot tell whose acknowledgement it receives.
   std::optional<bool> acknowledges;
   if (settings.keeps_record())

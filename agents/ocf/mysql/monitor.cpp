@@ -255,7 +255,7 @@ void end_events(Server& server, Deadline deadline, Log& log) {
 /// MariaDB's documentation turns events on with SET GLOBAL, which is not replicated. The cluster stores the last
 /// setting of a primary, so that events do not stop silently after a failover.
 Result<void> see_to_events(Server& server, Cluster& cluster, bool run, Deadline deadline, Log& log) {
-  std::string& known = cluster.memo().events;
+  std::string known = cluster.memo().events;
   if (known == (run ? "on" : "off")) return {};
   if (!run && known.empty()) {  // this server was just promoted
     const auto kept = cluster.kept_events();
@@ -268,7 +268,7 @@ Result<void> see_to_events(Server& server, Cluster& cluster, bool run, Deadline 
     log.notice("the event scheduler was turned {0} by hand; it will be {0} on each new primary", run ? "on" : "off");
     known = run ? "on" : "off";
   }
-  cluster.save();
+  cluster.remember([&](Memo& memo) { memo.events = known; });
   return {};
 }
 

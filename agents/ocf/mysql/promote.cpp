@@ -281,11 +281,12 @@ OcfCode MysqlAgent::promote(Call& call) {
   if (promoted != OcfCode::ok) return promoted;
   if (const auto whole = incomplete.remove(); !whole)
     call.log().warning("{}", whole.error().what);  // the promoted database is whole by definition
-  cluster.memo().primary_host.clear();
-  cluster.memo().events.clear();
-  // The cluster still has the address of another node. The monitor publishes ours.
-  if (*track != PositionKind::file) cluster.memo().published.clear();
-  cluster.save();
+  cluster.remember([&](Memo& memo) {
+    memo.primary_host.clear();
+    memo.events.clear();
+    // The cluster still has the address of another node. The monitor publishes ours.
+    if (*track != PositionKind::file) memo.published.clear();
+  });
   cluster.note_role(*process, true);
   if (wants_events_ && !server->dialect().is_mysql()) start_events(*server, deadline, call.log());
   return OcfCode::ok;

@@ -304,7 +304,13 @@ OcfCode MysqlAgent::start(Call& call) {
         "the copy replaces the database, which is kept beside it as .systole-old until the copy follows the primary");
   if (const OcfCode prepared = prepare(settings, call, cluster, plan->record, deadline); prepared != OcfCode::ok)
     return prepared;
-  cluster.memo() = Memo{};
+  // Keep what the stop after a failed start must withdraw. This start sends both values again.
+  cluster.remember([](Memo& memo) {
+    Memo fresh{};
+    fresh.score = memo.score;
+    fresh.readable = memo.readable;
+    memo = fresh;
+  });
   if (const auto ended = end_rejoin(call); !ended) return call.explain(OcfCode::error, ended.error().what);
   // Valid until the helper publishes a score. Without a score, an order to promote this node would demote a
   // healthy primary.

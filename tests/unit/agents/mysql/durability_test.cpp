@@ -8,6 +8,7 @@
 #include <filesystem>
 
 #include "agents/mysql/replication/must_follow.hpp"
+#include "agents/ocf/mysql/cluster.hpp"
 #include "agents/ocf/mysql/step_aside.hpp"
 #include "common/clock/clock.hpp"
 #include "tests/unit/agents/mysql/fake_cluster.hpp"
@@ -48,6 +49,18 @@ class Action : public InTheCluster {
     return plan_start(now, settings_of(now), "n1", soon());
   }
 };
+
+/// Otherwise the memo would claim that the cluster has the value, and monitors would not send it again.
+TEST_F(Action, keeps_its_memo_when_a_background_process_saves_later) {
+  agents::Call now = call();
+  const Settings settings = settings_of(now);
+  Cluster(now, settings).publish_readable(true);
+  Cluster rejoin(now, settings);
+  Cluster(now, settings).publish_readable(false);
+  rejoin.publish_takeover({});
+  EXPECT_EQ(Cluster(now, settings).memo().readable, "0");
+  EXPECT_EQ(Cluster(now, settings).memo().takeover, to_text(Takeover{}));
+}
 
 TEST_F(Action, learns_about_the_other_node_from_manager_and_helper) {
   keep("e=3 q=7 p=n2 s=n1");
