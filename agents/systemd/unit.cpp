@@ -69,7 +69,7 @@ class Scene {
   }
 
   /// Puts the unit under the cluster's control. The file comes first, so that systemd reads it when it loads the unit.
-  Result<Facts> hold() {
+  Result<Facts> take_over() {
     if (const auto written = drop_in_.write(unit_); !written) return written.error();
     auto facts = look();
     if (!facts) return facts;
@@ -155,7 +155,7 @@ OcfCode Unit::validate(Call& call) {
 
 OcfCode Unit::start(Call& call) {
   Scene scene(call);
-  const auto before = scene.hold();
+  const auto before = scene.take_over();
   if (!before) return scene.cannot_ask(before.error());
   if (const auto obstacle = obstacle_to(scene.unit(), *before)) {
     scene.release();
@@ -196,7 +196,7 @@ OcfCode Unit::monitor(Call& call) {
     case Phase::on:
       // Others have started the unit. systemd must not restart it when the cluster or its guardian stops it.
       if (!scene.drop_in().is_there())
-        if (const auto held = scene.hold(); !held) call.log().warning("{}", held.error().what);
+        if (const auto taken = scene.take_over(); !taken) call.log().warning("{}", taken.error().what);
       return OcfCode::ok;
     case Phase::off:
       // The lease had expired, and the unit is off: the withdrawn permit has served its purpose.

@@ -41,15 +41,15 @@ std::optional<Key> from_base64(std::string_view text) {
   if (text.size() != 44 || text.back() != '=' || text[42] == '=') return {};
   std::string bytes;
   std::uint32_t bits = 0;
-  int held = 0;
+  int bit_count = 0;
   for (const char c : text.substr(0, 43)) {
     const std::size_t digit = digits.find(c);
     if (digit == std::string_view::npos) return {};
     bits = (bits << 6) | static_cast<std::uint32_t>(digit);
-    held += 6;
-    if (held >= 8) {
-      held -= 8;
-      bytes.push_back(static_cast<char>((bits >> held) & 0xff));
+    bit_count += 6;
+    if (bit_count >= 8) {
+      bit_count -= 8;
+      bytes.push_back(static_cast<char>((bits >> bit_count) & 0xff));
     }
   }
   if (bytes.size() != key_bytes) return {};

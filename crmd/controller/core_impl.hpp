@@ -162,7 +162,7 @@ struct Core::Impl {
   struct Reexec {
     std::uint64_t client = 0;
     Time begun{};
-    // The members are asked to hold this node in the meantime. If any of them changes, they must be asked again.
+    // The members are asked to wait for this node in the meantime. If any of them changes, they must be asked again.
     std::uint64_t number = 0;
     std::optional<Time> asked;
     std::set<NodeId> missing;

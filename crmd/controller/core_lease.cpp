@@ -19,8 +19,8 @@ constexpr Duration departing_patience = 2s;
 constexpr Duration silent_target_after = 5s;
 /// How long a re-exec waits for another leader, and for a moment in which no agent runs.
 constexpr Duration successor_patience = 10s, pause_patience = 60s;
-/// The shortest lease that lasts until the new process has its own: if the other members hold this node, and if they do
-/// not.
+/// The shortest lease that lasts until the new process has its own: if the other members wait for this node, and if
+/// they do not.
 constexpr Duration reexec_lease_min = 100ms, unagreed_lease_min = 300ms;
 
 }  // namespace
@@ -198,7 +198,7 @@ void Core::Impl::begin_reexec(Now now, std::uint64_t client) {
 }
 
 /// First another node takes the lead, so that the cluster has a leader. Then no agent may run, because its result would
-/// be lost; that moment comes soon, unless an agent hangs. Then the other members hold this node.
+/// be lost; that moment comes soon, unless an agent hangs. Then the other members wait for this node.
 void Core::Impl::look_at_reexec(Now now) {
   if (!reexec) return;
   const Duration waited = now.at - reexec->begun;

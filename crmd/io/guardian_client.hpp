@@ -4,7 +4,7 @@
 // and does not die with crmd; the next crmd finds it by its socket. A guardian that exits, or that stops stamping the
 // page while resources are active, is replaced immediately, and the new one is told everything again.
 //
-// The order of calls matters. Call feed() before the first hold(); otherwise the resources are stopped immediately if
+// The order of calls matters. Call feed() before the first guard(); otherwise the resources are stopped immediately if
 // an earlier lease has expired. Start an agent only after on_accepted() was called for the list that contains its
 // resource.
 #pragma once

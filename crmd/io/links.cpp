@@ -192,13 +192,13 @@ void Links::refuse_strangers(const std::map<NodeId, std::vector<std::string>>& p
 Result<void> Links::reconfigure(const std::map<NodeId, std::vector<std::string>>& peers, Sealer sealer) {
   auto wanted = endpoints(peers);
   if (!wanted) return wanted.error();
-  auto holds = std::make_shared<const Sealer>(std::move(sealer));
+  auto shared = std::make_shared<const Sealer>(std::move(sealer));
   {
     const std::lock_guard lock(mutex_);
     for (const auto& [id, before] : peers_)
       if (!wanted->contains(id)) beats_.forget(id);
     peers_ = std::move(*wanted);
-    sealer_ = std::move(holds);
+    sealer_ = std::move(shared);
     witness_keys_.clear();
   }
   refuse_strangers(peers);

@@ -182,8 +182,8 @@ bool Election::refuses(Time now, const Ballot& ballot) const {
   return ballot.document < document_;
 }
 
-/// Returns true if the candidate does not hold a node that this one holds: as leader, it would count that node as lost
-/// before the node's lease is over.
+/// Returns true if the candidate does not wait for a node that this one waits for: as leader, it would count that node
+/// as lost before the node's lease is over.
 bool Election::ignores_a_restarting_one(Time now, const Ballot& ballot) const {
   return std::ranges::any_of(restarting_, [&](const auto& each) {
     const auto& [node, until] = each;

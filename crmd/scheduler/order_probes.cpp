@@ -33,13 +33,13 @@ class Restarts {
       open.pop_back();
       if (seen_for_[act.index] == probe_) continue;
       seen_for_[act.index] = probe_;
-      if (act.item->leaf() && act.item != probe_->item) hold(act);
+      if (act.item->leaf() && act.item != probe_->item) order_after_probe(act);
       for (const std::size_t at : out_[act.index])
         if (goes_on(plan_.edges[at])) open.push_back(plan_.edges[at].then);
     }
   }
 
-  void hold(const PlanAction& up) {
+  void order_after_probe(const PlanAction& up) {
     if (up.task != Task::start && up.task != Task::promote) return;
     for (PlanAction* down : find_actions(*up.item, opposite(up.task)))
       if (!down->pseudo) add_edge(plan_, *probe_, *down, edge::order);

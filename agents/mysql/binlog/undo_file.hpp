@@ -13,7 +13,7 @@
 namespace systole::mysql {
 
 /// Returns the next BINLOG statement without its delimiter; nullopt at the end. Errors: corrupt: the text ends within a
-/// statement, or holds something else than base64; invalid: a row change is too large for one statement.
+/// statement, or contains something other than base64; invalid: a row change is too large for one statement.
 Result<std::optional<std::string>> next_undo_statement(std::istream& text);
 
 }  // namespace systole::mysql
