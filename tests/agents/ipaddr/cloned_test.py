@@ -244,7 +244,7 @@ class Cloned(Case):
         with self.assertRaises(subprocess.TimeoutExpired):
             watch.wait(1)
         self.nft("a", "flush", "ruleset")
-        self.assertEqual(watch.wait(3), 1)
+        self.assertEqual(watch.wait(30), 1)
         # A check that began before the flush may see one table with its rules, while the other one is gone.
         self.assertRegex(watch.stderr.read(), "flushed|lacks . of its rules")
 

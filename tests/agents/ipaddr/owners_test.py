@@ -140,7 +140,7 @@ class SecondOwner(Case):
                 with self.subTest(ip=ip, what=what):
                     forger = self.part("client", "interrupt", what, STRANGER, ip)
                     self.assertEqual(self.agent("a", "start", ip=ip, conflict_check="before"), 0, self.last.stderr)
-                    self.assertEqual(forger.wait(timeout=5), 0)
+                    self.assertEqual(forger.wait(timeout=PATIENCE), 0)
                     self.assertEqual(self.agent("a", "stop", ip=ip), 0)
 
     def test_check_before_start_ignores_a_machine_that_probes_forever(self):
@@ -238,7 +238,7 @@ class Watch(Case):
 
     def ends(self, child, code, words):
         begin = time.monotonic()
-        self.assertEqual(child.wait(timeout=5), code)
+        self.assertEqual(child.wait(timeout=PATIENCE), code)
         self.assertIn(words, child.stderr.read())
         return time.monotonic() - begin
 

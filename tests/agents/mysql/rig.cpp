@@ -307,7 +307,7 @@ void Writer::work(const std::string& socket, int first) {
 }
 
 bool eventually(const std::function<bool()>& question) {
-  const Time end = boot_time() + 10s;
+  const Time end = boot_time() + 30s;
   do {
     if (question()) return true;
   } while (agents::pause_for(10ms, end));

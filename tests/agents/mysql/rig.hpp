@@ -99,7 +99,7 @@ class Writer {
 /// Gives the file, or the folder with all its contents, to the user who runs the servers.
 void give_to_server(const std::string& path);
 
-/// Waits up to 10 s until `question` returns true.
+/// Waits up to 30 s until `question` returns true.
 bool eventually(const std::function<bool()>& question);
 
 }  // namespace systole::mysql

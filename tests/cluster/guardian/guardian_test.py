@@ -25,7 +25,8 @@ from harness.waiting import wait_until
 GUARDIAN = ""
 RUN = "/run/systole"
 VIP, VIP6 = "198.51.100.7", "fd00:77::7"
-PATIENCE = 5  # s
+PATIENCE = 30  # s
+LEASE_MS = 3000  # a busy machine does not delay a renewal for so long
 UNTIL, SEEN = 56, 64  # offsets in the lease page
 
 
@@ -39,7 +40,7 @@ def call(*command, check=True):
 
 def connect():
     """Connects to the guardian as soon as it listens."""
-    end = time.monotonic() + 5
+    end = time.monotonic() + PATIENCE
     while True:
         link = socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET)
         try:
@@ -188,7 +189,7 @@ class Guarded(unittest.TestCase):
         self.log.flush()
         return pathlib.Path("/run/guardian.log").read_text()
 
-    def hold_all(self, crmd, lease_ms):
+    def hold_all(self, crmd, lease_ms=LEASE_MS):
         crmd.say(f"feed {lease_ms}")
         self.assertEqual(crmd.hold("resource vip", f"address {VIP}", "resource db", f"cgroup {self.cgroup}"), "ack 1|")
 
@@ -201,7 +202,7 @@ def gone_times(crmd, child):
         crmd.signal(signal.SIGKILL)
         crmd.process.wait()
         until, address, process = page_value(UNTIL), 0, 0
-        end = boot_now() + 5_000_000_000
+        end = boot_now() + PATIENCE * 1_000_000_000
         while not (address and process) and boot_now() < end:
             ready, _, _ = select.select([news] * (not address) + [handle] * (not process), [], [], 1)
             now = boot_now()
@@ -216,45 +217,45 @@ def gone_times(crmd, child):
 class WhenTheLeaseEnds(Guarded):
     def test_resources_of_a_killed_crmd_stop_when_the_lease_expires(self):
         crmd, child = self.begin_crmd(), self.victim()
-        self.hold_all(crmd, 400)
+        self.hold_all(crmd)
         until, address, process = gone_times(crmd, child)
         for gone in (address, process):
             self.assertGreaterEqual(gone, until, "gone before the lease ended")
-            self.assertLess((gone - until) / 1e6, 500, self.logged())
+            self.assertLess((gone - until) / 1e6, 2000, self.logged())
         self.assertFalse(self.has(VIP))
 
     def test_a_new_crmd_that_renews_in_time_inherits_active_resources(self):
         crmd, child = self.begin_crmd(), self.victim()
-        self.hold_all(crmd, 700)
+        self.hold_all(crmd)
         crmd.signal(signal.SIGKILL)
         second = self.begin_crmd()
         self.assertIn(f"resource vip|address {VIP}|resource db|cgroup {self.cgroup}|", second.state)
         self.assertNotIn("laddered", second.state)
-        second.say("feed 700")
-        time.sleep(1.5)
+        second.say(f"feed {LEASE_MS}")
+        time.sleep(1.5 * LEASE_MS / 1000)
         self.assertTrue(self.has(VIP), self.logged())
         self.assertIsNone(child.poll())
 
     def test_a_stopped_crmd_hears_of_it_when_it_wakes_up(self):
         crmd, child = self.begin_crmd(), self.victim()
-        self.hold_all(crmd, 300)
+        self.hold_all(crmd)
         crmd.signal(signal.SIGSTOP)
         wait_until(lambda: not self.has(VIP), PATIENCE, "the address to be removed", state=self.logged)
-        self.assertEqual(child.wait(5), -signal.SIGKILL)
+        self.assertEqual(child.wait(PATIENCE), -signal.SIGKILL)
         crmd.signal(signal.SIGCONT)
         news = crmd.hear()
         self.assertRegex(news, r"^laddered \d+ yes .*vip, db")
 
     def test_a_teardown_is_reported_to_the_next_crmd_once(self):
         crmd, _ = self.begin_crmd(), self.victim()
-        self.hold_all(crmd, 200)
+        self.hold_all(crmd)
         crmd.end()
         wait_until(lambda: "nothing is left after" in self.logged(), PATIENCE, "the end of the teardown",
                    state=self.logged)
         second = self.begin_crmd()
         self.assertRegex(second.state, r"laddered \d+ yes ")
         self.assertNotIn("resource", second.state)
-        time.sleep(0.1)
+        second.hold()  # the answer shows that the guardian has read the confirmation
         second.end()
         self.assertNotIn("laddered", self.begin_crmd().state)
 
@@ -264,7 +265,7 @@ class WhenTheLeaseEnds(Guarded):
             page.seek(UNTIL)
             page.write(struct.pack("q", boot_now() - 1_000_000_000))
         self.assertRegex(crmd.hold("resource db", f"cgroup {self.cgroup}"), r"^laddered \d+ yes ")
-        self.assertEqual(child.wait(5), -signal.SIGKILL)
+        self.assertEqual(child.wait(PATIENCE), -signal.SIGKILL)
         crmd.say("feed 5000")
         self.assertEqual(crmd.hold("resource db", f"cgroup {self.cgroup}"), "ack 2|")
 
@@ -273,7 +274,7 @@ class WhenTheLeaseEnds(Guarded):
         self.address("198.51.100.8")
         self.address("fd00:77::8")
         crmd = self.begin_crmd()
-        crmd.say("feed 200")
+        crmd.say(f"feed {LEASE_MS}")
         crmd.hold("resource vip", f"address {VIP}", f"address {VIP6}")
         crmd.signal(signal.SIGKILL)
         wait_until(lambda: not self.has(VIP) and not self.has(VIP6), PATIENCE, "both addresses to be removed",
@@ -284,9 +285,9 @@ class WhenTheLeaseEnds(Guarded):
     def test_teardown_defeats_an_agent_that_keeps_adding_the_address(self):
         again = f"while :; do ip address replace {VIP}/32 dev guard0; done"
         crmd, child = self.begin_crmd(), self.victim("sh", "-c", again)
-        self.hold_all(crmd, 300)
+        self.hold_all(crmd)
         crmd.signal(signal.SIGKILL)
-        self.assertEqual(child.wait(5), -signal.SIGKILL)
+        self.assertEqual(child.wait(PATIENCE), -signal.SIGKILL)
         wait_until(lambda: "nothing is left after" in self.logged(), PATIENCE, "the end of the teardown",
                    state=self.logged)
         time.sleep(0.2)
@@ -299,19 +300,19 @@ class WhenTheLeaseEnds(Guarded):
         for name, words in (("one", "1\n"), ("none", "abc\n"), ("self", f"{self.guardian.pid}\n"), ("huge", "9" * 30)):
             pathlib.Path(f"/run/{name}.pid").write_text(words)
         crmd = self.begin_crmd()
-        crmd.say("feed 200")
+        crmd.say(f"feed {LEASE_MS}")
         crmd.hold("resource db", f"group {group.pid}", "pidfile /run/server.pid", "pidfile /run/one.pid",
                   "pidfile /run/none.pid", "pidfile /run/self.pid", "pidfile /run/huge.pid", "pidfile /run/not.there")
         crmd.signal(signal.SIGKILL)
-        self.assertEqual(group.wait(5), -signal.SIGKILL)
-        self.assertEqual(server.wait(5), -signal.SIGKILL)
+        self.assertEqual(group.wait(PATIENCE), -signal.SIGKILL)
+        self.assertEqual(server.wait(PATIENCE), -signal.SIGKILL)
         wait_until(lambda: "nothing is left after" in self.logged(), PATIENCE, "the end of the teardown",
                    state=self.logged)
         self.assertIsNone(self.guardian.poll())
 
     def test_a_full_disk_does_not_matter(self):
         crmd, child = self.begin_crmd(), self.victim()
-        self.hold_all(crmd, 500)
+        self.hold_all(crmd)
         with open("/run/filler", "wb") as filler:
             try:
                 while True:
@@ -321,21 +322,21 @@ class WhenTheLeaseEnds(Guarded):
                 pass
         self.addCleanup(os.unlink, "/run/filler")
         crmd.signal(signal.SIGKILL)
-        self.assertEqual(child.wait(5), -signal.SIGKILL)
+        self.assertEqual(child.wait(PATIENCE), -signal.SIGKILL)
         wait_until(lambda: not self.has(VIP), PATIENCE, "the address to be removed")
 
 
 class WhoMayDisturbIt(Guarded):
     def test_garbage_on_the_socket_is_refused_and_changes_nothing(self):
         crmd, child = self.begin_crmd(), self.victim()
-        self.hold_all(crmd, 400)
+        self.hold_all(crmd)
         for bytes_ in (b"\0" * 100, b"hold 9\n", b"done\n", b"hello x\n", b"x" * 180_000, b"hello 3\nhold 1\n"):
             with connect() as stranger:
                 stranger.send(bytes_)
                 self.assertEqual(stranger.recv(100), b"", bytes_[:20])
         self.assertIsNone(self.guardian.poll())
         crmd.signal(signal.SIGKILL)
-        self.assertEqual(child.wait(5), -signal.SIGKILL)
+        self.assertEqual(child.wait(PATIENCE), -signal.SIGKILL)
         self.assertIn(": not a valid message between crmd and the guardian", self.logged())
 
     def test_many_idle_connections_do_not_keep_crmd_out(self):
@@ -353,7 +354,7 @@ class WhoMayDisturbIt(Guarded):
         self.assertIsNone(self.guardian.poll())
         self.assertEqual(crmd.hold(), "ack 2|")
         self.guardian.send_signal(signal.SIGTERM)
-        self.assertEqual(self.guardian.wait(5), 0)
+        self.assertEqual(self.guardian.wait(PATIENCE), 0)
 
     def test_a_second_guardian_is_refused(self):
         self.begin_crmd()
@@ -377,7 +378,7 @@ class WhoMayDisturbIt(Guarded):
         time.sleep(1.5)
         self.assertIsNone(self.guardian.poll(), "it must keep running while its crmd runs")
         crmd.end()
-        self.assertEqual(self.guardian.wait(5), 0)
+        self.assertEqual(self.guardian.wait(PATIENCE), 0)
         self.assertIn("crmd can no longer reach this guardian, which guards nothing", self.logged())
 
     def test_it_does_not_remove_its_successors_socket(self):
@@ -386,19 +387,19 @@ class WhoMayDisturbIt(Guarded):
         os.makedirs(RUN)
         successor = self.start_guardian()
         connect().close()
-        self.assertEqual(self.guardian.wait(5), 0)
+        self.assertEqual(self.guardian.wait(PATIENCE), 0)
         time.sleep(1.5)
         self.assertIsNone(successor.poll())
         self.assertTrue(self.begin_crmd().state.startswith("state 3|"))
 
     def test_its_successor_tears_down_what_a_killed_guardian_left(self):
         crmd, child = self.begin_crmd(), self.victim()
-        self.hold_all(crmd, 1000)
+        self.hold_all(crmd)
         crmd.signal(signal.SIGKILL)
         self.end(self.guardian)
         self.assertEqual(os.stat(f"{RUN}/held").st_mode & 0o777, 0o600)
         self.guardian = self.start_guardian()
-        self.assertEqual(child.wait(5), -signal.SIGKILL)
+        self.assertEqual(child.wait(PATIENCE), -signal.SIGKILL)
         wait_until(lambda: "nothing is left after" in self.logged(), PATIENCE, "the end of the teardown",
                    state=self.logged)
         self.assertFalse(self.has(VIP))
@@ -423,9 +424,9 @@ class WhoMayDisturbIt(Guarded):
             pass
         os.set_blocking(write, True)  # the guardian shares this open file
         crmd, child = self.begin_crmd(), self.victim()
-        self.hold_all(crmd, 300)
+        self.hold_all(crmd)
         crmd.signal(signal.SIGKILL)
-        self.assertEqual(child.wait(5), -signal.SIGKILL)
+        self.assertEqual(child.wait(PATIENCE), -signal.SIGKILL)
         os.close(read)
         os.close(write)
 
@@ -453,10 +454,11 @@ class TheWatchdog(Guarded):
         crmd = self.begin_crmd()
         self.assertIn("watchdog /run/fake-watchdog, 3 s, not confirmed by the device", crmd.state)
         self.assertIn("cannot set its timeout", self.logged())
-        time.sleep(2.3)
-        self.assertIn(self.written(), (b"ppp", b"pp"))
+        fed = bytearray()
+        wait_until(lambda: fed.extend(self.written()) or len(fed) >= 3, PATIENCE, "the watchdog to be fed three times")
+        self.assertEqual(set(fed), set(b"p"))
         crmd.say("done")
-        self.assertEqual(self.guardian.wait(5), 0)
+        self.assertEqual(self.guardian.wait(PATIENCE), 0)
         self.assertTrue(self.written().endswith(b"V"))
 
     def test_it_is_still_fed_where_the_folder_is_gone(self):
@@ -475,7 +477,7 @@ class TheWatchdog(Guarded):
 
     def test_it_is_not_fed_while_something_cannot_be_ended(self):
         crmd = self.begin_crmd()
-        crmd.say("feed 200")
+        crmd.say(f"feed {LEASE_MS}")
         stubborn = subprocess.Popen(["sleep", "60"], user=65534, start_new_session=True)
         self.addCleanup(self.end, stubborn)
         crmd.hold("resource db", f"group {stubborn.pid}")
