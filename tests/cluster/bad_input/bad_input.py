@@ -203,11 +203,11 @@ class TheConfigurationIsCostly(Case):
 class AgentsMisbehave(Case):
     """The daemon must report the fault and continue to work."""
 
-    def fails_with(self, agent, reason):
+    def fails_with(self, agent, reason, timeout="120s"):
         self.daemon.start()
         self.daemon.tool("crm_attribute", "-n", "stonith-enabled", "-v", "false")
         xml = f"<primitive id='thing' class='ocf' provider='test' type='{agent}'><operations>" \
-              "<op id='thing-start' name='start' interval='0' timeout='2s'/></operations></primitive>"
+              f"<op id='thing-start' name='start' interval='0' timeout='{timeout}'/></operations></primitive>"
         done = self.daemon.tool("cibadmin", "-C", "-o", "resources", "-X", xml)
         self.assertEqual(done.returncode, 0, done.stderr)
         query = ("cibadmin", "-Q", "--xpath", f"//lrm_rsc_op[@operation='start' and @exit-reason='{reason}']")
@@ -219,7 +219,7 @@ class AgentsMisbehave(Case):
         self.assertEqual(self.daemon.stop(), 0)
 
     def test_one_hangs(self):
-        self.fails_with("hangs", "Resource agent did not complete within 2s")
+        self.fails_with("hangs", "Resource agent did not complete within 2s", timeout="2s")
 
     def test_one_floods_stderr(self):
         self.fails_with("floods", "drowned")

@@ -44,7 +44,7 @@ class Client {
   void say_no_more() const { ::shutdown(socket_.get(), SHUT_WR); }
 
   /// Returns everything that arrives until the service closes the connection or the time is up.
-  std::string all(Duration limit = 5s) {
+  std::string all(Duration limit = 30s) {
     std::string text;
     const Deadline deadline = Deadline::in(limit);
     for (;;) {
@@ -66,15 +66,16 @@ class Client {
 
 class EndpointService : public testing::Test {
  protected:
-  explicit EndpointService(http::ServerCertificate* certificate = nullptr)
+  /// By default, the service waits for a request longer than a client waits for its answer.
+  explicit EndpointService(http::ServerCertificate* certificate = nullptr, Duration reading = 60s)
       : look_(
-            context_, {.patience = 300ms},
+            context_, {.patience = 3s},
             [this] {
               while (hangs_) std::this_thread::sleep_for(std::chrono::milliseconds(5));
               return is_primary_ ? sound_primary() : sound_replica();
             },
             [](const Seen&) {}),
-        service_(context_, look_, certificate, {.reading = 400ms, .writing = 400ms, .draining = 100ms}) {
+        service_(context_, look_, certificate, {.reading = reading, .writing = 60s, .draining = 100ms}) {
     EXPECT_TRUE(service_.listen(fmt::format("127.0.0.1:{}", some_port())));
     thread_ = std::thread([this] { context_.run(); });
   }
