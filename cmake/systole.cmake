@@ -83,8 +83,8 @@ function(systole_program name kind)
 endfunction()
 
 # systole_check_heap(TARGET) links the run-time library of the address sanitizer to a test program that was compiled without it. It finds
-# leaks and double frees, and checks the memory that memcpy, memcmp and their relatives touch, which covers most uses of strings. The linker
-# gold takes half the time for these programs.
+# leaks and double frees, and checks the memory that memcpy, memcmp and their relatives touch, which covers most uses of strings.
+# It also selects gold, the faster linker of binutils.
 function(systole_check_heap target)
   if(SYSTOLE_ASSERTIONS)
     target_link_options(${target} PRIVATE -fsanitize=address -fuse-ld=gold)

@@ -235,7 +235,9 @@ class Living(PairTest):
                 harm()
                 self.pair.at("n1", "systole", "cleanup")  # else a third failure would keep the server off for a minute
                 self.pair.at("n1", "sh", "-c", "kill -9 $(pgrep -x mariadbd)")
-                self.wait_for_cluster(1, name, 30)
+                # The exit code depends on whether n1 has lost its place in sync, which takes a write.
+                status = lambda: self.pair.at("n2", "systole", "status", check=False).stdout
+                wait_until(lambda: name in status(), 60, f"'{name}'", 0.3, status)
                 cure()
                 self.wait_for_cluster(0, "All is well.", 30)
 
