@@ -49,7 +49,7 @@ foreach(folder
         cib/model cib/xml cib/store
         crmd/membership crmd/replica crmd/attributes crmd/chronicle crmd/executor crmd/fencer crmd/scheduler crmd/controller
         guardian/core guardian/process crmd/io crmd/main pacemaker/protocol pacemaker/server
-        agents/kit agents/mysql agents/ocf agents/as_init_script agents/systemd tools docs)
+        agents/kit agents/mysql agents/ocf agents/lsb agents/systemd tools docs)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)
     add_subdirectory(${folder})
   endif()

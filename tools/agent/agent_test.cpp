@@ -10,8 +10,8 @@
 #include <algorithm>
 #include <optional>
 
-#include "agents/as_init_script/codes.hpp"
-#include "agents/as_init_script/positional.hpp"
+#include "agents/lsb/codes.hpp"
+#include "agents/lsb/positional.hpp"
 #include "common/base/text.hpp"
 #include "tools/agent/about_agent.hpp"
 #include "tools/agent/interrupt.hpp"

@@ -8,7 +8,7 @@
 #include <cstdio>
 #include <filesystem>
 
-#include "agents/as_init_script/header.hpp"
+#include "agents/lsb/header.hpp"
 #include "agents/kit/agent.hpp"
 #include "agents/kit/paths.hpp"
 #include "agents/kit/process.hpp"

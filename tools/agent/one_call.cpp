@@ -11,7 +11,7 @@
 #include <functional>
 #include <map>
 
-#include "agents/as_init_script/codes.hpp"
+#include "agents/lsb/codes.hpp"
 #include "crmd/io/agent_call.hpp"
 
 namespace systole::tools {

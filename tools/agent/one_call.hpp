@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "agents/as_init_script/agent_name.hpp"
+#include "agents/lsb/agent_name.hpp"
 #include "cib/model/configuration.hpp"
 #include "crmd/executor/executor.hpp"
 

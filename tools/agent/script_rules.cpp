@@ -9,7 +9,7 @@
 #include <regex>
 #include <set>
 
-#include "agents/as_init_script/header.hpp"
+#include "agents/lsb/header.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::tools {

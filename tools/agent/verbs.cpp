@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <filesystem>
 
-#include "agents/as_init_script/positional.hpp"
+#include "agents/lsb/positional.hpp"
 #include "agents/kit/attributes.hpp"
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "agents/as_init_script/agent_name.hpp"
+#include "agents/lsb/agent_name.hpp"
 #include "tools/agent/one_call.hpp"
 #include "tools/program.hpp"
 

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "agents/as_init_script/positional.hpp"
+#include "agents/lsb/positional.hpp"
 
 namespace systole::tools {
 

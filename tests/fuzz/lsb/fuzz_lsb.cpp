@@ -3,10 +3,10 @@
 // refused with its position, and the assignments that we write are read back unchanged.
 #include <cstdlib>
 
-#include "agents/as_init_script/assignments.hpp"
-#include "agents/as_init_script/header.hpp"
-#include "agents/as_init_script/positional.hpp"
-#include "agents/as_init_script/settings.hpp"
+#include "agents/lsb/assignments.hpp"
+#include "agents/lsb/header.hpp"
+#include "agents/lsb/positional.hpp"
+#include "agents/lsb/settings.hpp"
 #include "cib/xml/agent_meta_data.hpp"
 #include "common/base/text.hpp"
 #include "tests/fuzz/hammer.hpp"

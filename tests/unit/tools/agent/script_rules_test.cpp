@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-#include "agents/as_init_script/header.hpp"
+#include "agents/lsb/header.hpp"
 
 namespace systole::tools {
 namespace {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // See header.hpp.
-#include "agents/as_init_script/header.hpp"
+#include "agents/lsb/header.hpp"
 
 #include <fmt/format.h>
 

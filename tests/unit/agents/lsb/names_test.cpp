@@ -7,8 +7,8 @@
 #include <filesystem>
 #include <fstream>
 
-#include "agents/as_init_script/agent_name.hpp"
-#include "agents/as_init_script/link_name.hpp"
+#include "agents/lsb/agent_name.hpp"
+#include "agents/lsb/link_name.hpp"
 
 namespace systole::lsb {
 namespace {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Tests the arguments in haresources, which have the same meaning as for Heartbeat's own scripts.
-#include "agents/as_init_script/positional.hpp"
+#include "agents/lsb/positional.hpp"
 
 #include <gtest/gtest.h>
 

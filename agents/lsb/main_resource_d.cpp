@@ -6,10 +6,10 @@
 
 #include <vector>
 
-#include "agents/as_init_script/call.hpp"
-#include "agents/as_init_script/codes.hpp"
-#include "agents/as_init_script/link_name.hpp"
-#include "agents/as_init_script/positional.hpp"
+#include "agents/lsb/call.hpp"
+#include "agents/lsb/codes.hpp"
+#include "agents/lsb/link_name.hpp"
+#include "agents/lsb/positional.hpp"
 
 namespace {
 

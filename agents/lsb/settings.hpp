@@ -6,8 +6,8 @@
 #include <string>
 #include <string_view>
 
-#include "agents/as_init_script/agent_name.hpp"
-#include "agents/as_init_script/positional.hpp"
+#include "agents/lsb/agent_name.hpp"
+#include "agents/lsb/positional.hpp"
 #include "common/base/time.hpp"
 
 namespace systole::lsb {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // See positional.hpp.
-#include "agents/as_init_script/positional.hpp"
+#include "agents/lsb/positional.hpp"
 
 #include <fmt/format.h>
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // See codes.hpp.
-#include "agents/as_init_script/codes.hpp"
+#include "agents/lsb/codes.hpp"
 
 #include <algorithm>
 #include <array>

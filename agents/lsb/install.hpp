@@ -5,7 +5,7 @@
 
 #include <string>
 
-#include "agents/as_init_script/positional.hpp"
+#include "agents/lsb/positional.hpp"
 #include "common/base/result.hpp"
 
 namespace systole::lsb {

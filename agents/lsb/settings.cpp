@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // See settings.hpp.
-#include "agents/as_init_script/settings.hpp"
+#include "agents/lsb/settings.hpp"
 
 #include <fmt/format.h>
 
-#include "agents/as_init_script/assignments.hpp"
+#include "agents/lsb/assignments.hpp"
 
 namespace systole::lsb {
 

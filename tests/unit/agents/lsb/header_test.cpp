@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Tests how the comment block of an init script is read and written, and which errors in it are found.
-#include "agents/as_init_script/header.hpp"
+#include "agents/lsb/header.hpp"
 
 #include <gtest/gtest.h>
 
-#include "agents/as_init_script/install.hpp"
+#include "agents/lsb/install.hpp"
 
 namespace systole::lsb {
 namespace {

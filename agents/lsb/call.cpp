@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // See call.hpp.
-#include "agents/as_init_script/call.hpp"
+#include "agents/lsb/call.hpp"
 
 #include <fmt/format.h>
 
 #include <cstdio>
 
-#include "agents/as_init_script/codes.hpp"
+#include "agents/lsb/codes.hpp"
 #include "agents/kit/agent.hpp"
 #include "agents/kit/process.hpp"
 #include "common/clock/clock.hpp"

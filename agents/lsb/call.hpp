@@ -6,8 +6,8 @@
 #include <optional>
 #include <string>
 
-#include "agents/as_init_script/agent_name.hpp"
-#include "agents/as_init_script/positional.hpp"
+#include "agents/lsb/agent_name.hpp"
+#include "agents/lsb/positional.hpp"
 #include "agents/kit/values.hpp"
 #include "common/base/time.hpp"
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // See link_name.hpp.
-#include "agents/as_init_script/link_name.hpp"
+#include "agents/lsb/link_name.hpp"
 
 #include <cctype>
 

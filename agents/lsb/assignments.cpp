@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // See assignments.hpp. The rules are those of POSIX, "Shell Command Language", 2.2 Quoting.
-#include "agents/as_init_script/assignments.hpp"
+#include "agents/lsb/assignments.hpp"
 
 #include <fmt/format.h>
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // See install.hpp.
-#include "agents/as_init_script/install.hpp"
+#include "agents/lsb/install.hpp"
 
 #include <fmt/format.h>
 #include <sys/stat.h>
@@ -8,9 +8,9 @@
 
 #include <cerrno>
 
-#include "agents/as_init_script/assignments.hpp"
-#include "agents/as_init_script/header.hpp"
-#include "agents/as_init_script/settings.hpp"
+#include "agents/lsb/assignments.hpp"
+#include "agents/lsb/header.hpp"
+#include "agents/lsb/settings.hpp"
 #include "agents/kit/paths.hpp"
 
 namespace systole::lsb {

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Tests how files in /etc/default are read without a shell, but with the same result. What a shell would have to
 // compute is refused.
-#include "agents/as_init_script/assignments.hpp"
+#include "agents/lsb/assignments.hpp"
 
 #include <gtest/gtest.h>
 
-#include "agents/as_init_script/settings.hpp"
+#include "agents/lsb/settings.hpp"
 
 namespace systole::lsb {
 namespace {

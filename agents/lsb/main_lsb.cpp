@@ -9,13 +9,13 @@
 #include <optional>
 #include <vector>
 
-#include "agents/as_init_script/call.hpp"
-#include "agents/as_init_script/codes.hpp"
-#include "agents/as_init_script/header.hpp"
-#include "agents/as_init_script/install.hpp"
-#include "agents/as_init_script/link_name.hpp"
-#include "agents/as_init_script/service.hpp"
-#include "agents/as_init_script/settings.hpp"
+#include "agents/lsb/call.hpp"
+#include "agents/lsb/codes.hpp"
+#include "agents/lsb/header.hpp"
+#include "agents/lsb/install.hpp"
+#include "agents/lsb/link_name.hpp"
+#include "agents/lsb/service.hpp"
+#include "agents/lsb/settings.hpp"
 #include "agents/kit/paths.hpp"
 
 namespace {

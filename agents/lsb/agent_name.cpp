@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // See agent_name.hpp.
-#include "agents/as_init_script/agent_name.hpp"
+#include "agents/lsb/agent_name.hpp"
 
 #include <dirent.h>
 #include <fmt/format.h>

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Tests how OCF's exit codes are translated for init scripts and for Heartbeat.
-#include "agents/as_init_script/codes.hpp"
+#include "agents/lsb/codes.hpp"
 
 #include <gtest/gtest.h>
 
 #include <map>
 
-#include "agents/as_init_script/service.hpp"
+#include "agents/lsb/service.hpp"
 
 namespace systole::lsb {
 namespace {
