@@ -17,6 +17,7 @@ systole_library(people_tools KIND outer
   USES agent_tools bzip2 cib_xml fencer scheduler config invite mysql_failover process)
 add_subdirectory(agent)
 add_subdirectory(alerts)
+add_subdirectory(child)
 add_subdirectory(crmsh_pcs_support)
 add_subdirectory(pacemaker_migration)
 add_subdirectory(heartbeat)

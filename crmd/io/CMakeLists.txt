@@ -2,5 +2,5 @@ systole_library(io KIND shell
   SOURCES clock.cpp seal.cpp beats.cpp replays.cpp source_filter.cpp groups.cpp kept_sockets.cpp links.cpp worker.cpp agent_rules.cpp agent_call.cpp
           agents.cpp ipc_server.cpp peer_identity.cpp
           run_directory.cpp privileges.cpp service_manager.cpp pinger.cpp cgroups.cpp guardian_client.cpp
-          spawn.cpp confined.cpp confinement.cpp
-  USES process wire config icmp log executor guardian Boost::headers PkgConfig::sodium Threads::Threads)
+          confined.cpp confinement.cpp
+  USES subprocess wire config icmp log executor guardian Boost::headers PkgConfig::sodium Threads::Threads)

@@ -6,7 +6,6 @@
 #include <fmt/format.h>
 #include <signal.h>
 #include <sys/mman.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <boost/asio/post.hpp>
@@ -14,7 +13,6 @@
 #include "common/base/handles.hpp"
 #include "common/base/result.hpp"
 #include "common/clock/clock.hpp"
-#include "common/process/launch.hpp"
 #include "common/process/process.hpp"
 #include "crmd/io/cgroups.hpp"
 #include "crmd/io/privileges.hpp"
@@ -45,7 +43,7 @@ AgentCall::AgentCall(asio::io_context& context, executor::RunAgent run, OnEnd on
       timeout_(run_.timeout > Duration{} ? run_.timeout : default_timeout),
       output_{asio::posix::stream_descriptor(context), {}, {}},
       errors_{asio::posix::stream_descriptor(context), {}, {}},
-      exited_(context),
+      process_(context),
       timer_(context) {}
 
 AgentCall::~AgentCall() = default;
@@ -62,42 +60,25 @@ void AgentCall::begin(AgentCommand command) {
   std::vector<std::string> words{command.program};
   words.insert(words.end(), command.arguments.begin(), command.arguments.end());
   // The agent dies with the daemon: it must not start what the daemon's successor has just found stopped.
-  Launched agent = launch({.program = command.program.c_str(),
-                           .arguments = c_strings(words).data(),
-                           .environment = c_strings(command.environment).data(),
-                           .standard = {input.get(), output->write.get(), errors->write.get()},
-                           .cgroup = cgroup.get(),
-                           .dies_with_caller = true,
-                           .prepare = &restore_limits_for_child});
-  if (agent.error != 0) return post_ending(cannot_run(command.program, agent.error));
+  const int error =
+      process_.start({.program = command.program.c_str(),
+                      .arguments = c_strings(words).data(),
+                      .environment = c_strings(command.environment).data(),
+                      .standard = {input.get(), output->write.get(), errors->write.get()},
+                      .cgroup = cgroup.get(),
+                      .dies_with_caller = true,
+                      .prepare = &restore_limits_for_child},
+                     [self = shared_from_this()](const Subprocess::Exit& exit) { self->child_ended(exit); });
+  if (error != 0) return post_ending(cannot_run(command.program, error));
   output_.end.assign(output->read.release());
   errors_.end.assign(errors->read.release());
   read(output_);
   read(errors_);
-  pid_ = agent.pid;
   program_ = command.program;
-  exited_.assign(agent.handle.release());
-  launched_ = std::move(agent);
-  await_exit();
   timer_.expires_after(timeout_);
   timer_.async_wait([self = shared_from_this()](const boost::system::error_code& stopped) {
     if (!stopped) self->force(Forced::timed_out);
   });
-}
-
-/// Waits without blocking: the descriptor may be ready too early (observed after forks), and a blocking waitpid would
-/// let one agent stop the whole daemon. If the process is still running, this waits again.
-void AgentCall::await_exit() {
-  exited_.async_wait(asio::posix::stream_descriptor::wait_read,
-                     [self = shared_from_this()](const boost::system::error_code& failed) {
-                       if (failed) return;
-                       int status = 0;
-                       const pid_t ended = ::waitpid(self->pid_, &status, WNOHANG);
-                       if (ended == 0) return self->await_exit();
-                       self->reaped_ = true;
-                       // Reaped elsewhere, so the exit status is unknown: count it as killed, not as successful.
-                       self->child_ended(ended > 0 ? status : SIGKILL);
-                     });
 }
 
 /// Waits with Asio but reads directly: Asio's reads could be queued behind the exit and lose the last lines.
@@ -127,24 +108,25 @@ void AgentCall::kill() {
 }
 
 void AgentCall::force(Forced why) {
-  if (finished_ || reaped_ || pid_ <= 0 || forced_ != Forced::no) return;
+  if (finished_ || process_.pid() == 0 || forced_ != Forced::no) return;
   forced_ = why;
-  ::kill(-pid_, SIGKILL);
+  process_.kill();
   timer_.expires_after(patience_after_kill);
   timer_.async_wait([self = shared_from_this()](const boost::system::error_code& stopped) {
-    if (!stopped) self->child_ended(SIGKILL);  // report it as killed: it dies as soon as the kernel lets it
+    if (!stopped) self->child_ended({.status = SIGKILL});  // report it as killed: it dies as soon as the kernel lets it
   });
 }
 
-void AgentCall::child_ended(int status) {
+void AgentCall::child_ended(const Subprocess::Exit& exit) {
   if (finished_) return;
   drain(output_);
   drain(errors_);
   switch (forced_) {
     case Forced::no:
-      if (const int error = why_not_executed(launched_); error != 0) return finish(cannot_run(program_, error));
-      wait_status_ = status;
-      return finish(judge_ending(run_.standard, run_.action, {status, output_.output.text(), errors_.output.text()}));
+      if (exit.not_executed != 0) return finish(cannot_run(program_, exit.not_executed));
+      wait_status_ = exit.status;
+      return finish(
+          judge_ending(run_.standard, run_.action, {exit.status, output_.output.text(), errors_.output.text()}));
     case Forced::timed_out:
       return finish(judge_timeout(timeout_));
     case Forced::cancelled: {
@@ -157,8 +139,7 @@ void AgentCall::child_ended(int status) {
 }
 
 void AgentCall::finish(executor::Outcome outcome) {
-  finished_ = true;
-  timer_.cancel();
+  abandon();
   outcome.ran = boot_time() - started_;
   on_end_({std::move(outcome), output_.output.text(), errors_.output.text(),
            output_.output.dropped() + errors_.output.dropped(), wait_status_});
@@ -172,6 +153,7 @@ void AgentCall::post_ending(executor::Outcome outcome) {
 void AgentCall::abandon() {
   finished_ = true;
   timer_.cancel();
+  process_.forget();
 }
 
 }  // namespace systole::io

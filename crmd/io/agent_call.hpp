@@ -14,7 +14,7 @@
 #include <optional>
 #include <string>
 
-#include "common/process/launch.hpp"
+#include "common/subprocess/subprocess.hpp"
 #include "crmd/io/agent_rules.hpp"
 
 namespace systole::io {
@@ -35,9 +35,9 @@ class AgentCall : public std::enable_shared_from_this<AgentCall> {
   void begin(AgentCommand command);
   /// Sends SIGKILL to the process group. The call ends as cancelled.
   void kill();
-  /// Returns 0 if no process was started.
-  pid_t pid() const { return pid_; }
-  /// Detaches the call when the daemon exits: no `on_end`, and the kernel kills the process .
+  /// Returns 0 if there is no process.
+  pid_t pid() const { return process_.pid(); }
+  /// Detaches the call when the daemon exits: no `on_end`, and the kernel kills the process.
   void abandon();
 
  private:
@@ -51,8 +51,7 @@ class AgentCall : public std::enable_shared_from_this<AgentCall> {
   void read(Pipe& pipe);
   void drain(Pipe& pipe);
   void force(Forced why);
-  void await_exit();
-  void child_ended(int status);
+  void child_ended(const Subprocess::Exit& exit);
   void finish(executor::Outcome outcome);
   void post_ending(executor::Outcome outcome);
 
@@ -60,15 +59,13 @@ class AgentCall : public std::enable_shared_from_this<AgentCall> {
   executor::RunAgent run_;
   OnEnd on_end_;
   Duration timeout_;
-  pid_t pid_ = 0;
-  Launched launched_;
   std::string program_;
   Pipe output_, errors_;
-  boost::asio::posix::stream_descriptor exited_;  // pidfd: readable when the process has exited
+  Subprocess process_;
   boost::asio::steady_timer timer_;
   Time started_{};
   Forced forced_ = Forced::no;
-  bool reaped_ = false, finished_ = false;
+  bool finished_ = false;
   std::optional<int> wait_status_;
 };
 

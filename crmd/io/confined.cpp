@@ -14,7 +14,6 @@
 
 #include "common/base/handles.hpp"
 #include "common/base/limits.hpp"
-#include "crmd/io/spawn.hpp"
 
 namespace systole::io {
 namespace {
@@ -50,10 +49,11 @@ struct Confined::Exchange {
   std::string question, answer;
   std::uint64_t size = 0;
   bool again = false;
+  bool awaits_exit = false;  // the connection is closed
 };
 
 Confined::Confined(asio::io_context& context, Urgency urgency)
-    : socket_(context), patience_(context), urgency_(urgency) {}
+    : socket_(context), patience_(context), urgency_(urgency), process_(context) {}
 
 Confined::~Confined() {
   end();
@@ -66,17 +66,20 @@ void Confined::end() {
 }
 
 Result<void> Confined::start() {
-  std::erase_if(killed_, [](pid_t process) { return ::waitpid(process, nullptr, WNOHANG) != 0; });
-  if (process_ != 0) return {};
+  if (socket_.is_open()) return {};
   int ends[2];
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
     return errno_error("cannot create a socket pair");
   Fd ours(ends[0]);
   const Fd its(ends[1]);
-  const auto started = spawn_apart("/proc/self/exe", {"crmd", std::string(confined_option)}, its.get());
+  const auto exited = [this](const Subprocess::Exit& exit) {
+    exit_status_ = exit.status;
+    if (exchange_ && exchange_->awaits_exit) broken();
+  };
+  const auto started =
+      process_.start_apart("/proc/self/exe", {"crmd", std::string(confined_option)}, exited, its.get());
   if (!started) return started.error();
-  process_ = *started;
-  ::setpriority(PRIO_PROCESS, static_cast<id_t>(process_), nice_value(urgency_));
+  ::setpriority(PRIO_PROCESS, static_cast<id_t>(process_.pid()), nice_value(urgency_));
   socket_.assign(asio::local::stream_protocol(), ours.release());
   return {};
 }
@@ -117,8 +120,9 @@ void Confined::converse(const std::shared_ptr<Exchange>& exchange) {
 
 /// Handles a closed connection. The process may have exited before it got the question, so a new one gets it again.
 void Confined::broken() {
-  int status = 0;
-  ::waitpid(std::exchange(process_, 0), &status, 0);
+  exchange_->awaits_exit = process_.pid() != 0;
+  if (exchange_->awaits_exit) return;
+  const int status = exit_status_;
   kill_process();
   const bool too_long = WIFSIGNALED(status) && WTERMSIG(status) == SIGPROF;
   if (!too_long && !std::exchange(exchange_->again, true) && start()) return converse(exchange_);
@@ -131,13 +135,11 @@ void Confined::answered(Result<std::string> answer) {
   exchange->on_answer(std::move(answer));
 }
 
-/// The process is reaped later, because it may hang in the kernel.
 void Confined::kill_process() {
   error_code ignored;
   socket_.close(ignored);
-  if (process_ == 0) return;
-  ::kill(process_, SIGKILL);
-  killed_.push_back(std::exchange(process_, 0));
+  process_.kill();
+  process_.forget();
 }
 
 }  // namespace systole::io

@@ -11,10 +11,10 @@
 #include <memory>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "common/base/result.hpp"
 #include "common/base/time.hpp"
+#include "common/subprocess/subprocess.hpp"
 
 namespace systole::io {
 
@@ -55,8 +55,8 @@ class Confined {
   boost::asio::local::stream_protocol::socket socket_;
   boost::asio::steady_timer patience_;
   const Urgency urgency_;
-  pid_t process_ = 0;  // 0: none
-  std::vector<pid_t> killed_;
+  Subprocess process_;
+  int exit_status_ = 0;                 // of the last process
   std::shared_ptr<Exchange> exchange_;  // the pending question
 };
 

@@ -25,7 +25,6 @@
 #include "common/clock/timer.hpp"
 #include "common/process/process.hpp"
 #include "crmd/io/clock.hpp"
-#include "crmd/io/spawn.hpp"
 
 namespace systole::io {
 namespace {
@@ -69,6 +68,7 @@ GuardianClient::GuardianClient(boost::asio::io_context& context, GuardianSetting
       socket_(context),
       retry_(context),
       check_(context),
+      child_(context),
       trying_since_(boot_time()),
       buffer_(guardian::message_bytes_max + 1, '\0') {
   if (settings_.program.empty()) settings_.program = find_guardian();
@@ -122,9 +122,8 @@ void GuardianClient::done() {
 void GuardianClient::connect() {
   if (ending_ || socket_.is_open()) return;
   if (try_to_connect()) return;
-  look_after_child();
   const Time now = boot_time();
-  if (child_ == 0 && now >= spawn_at_) spawn();
+  if (child_.pid() == 0 && now >= spawn_at_) spawn();
   const bool long_time = now - trying_since_ > patience_without;
   if (long_time && !std::exchange(complained_, true))
     log_.error(
@@ -175,25 +174,23 @@ void GuardianClient::spawn() {
     words.insert(words.end(), {"--watchdog", settings_.watchdog, "--watchdog-timeout",
                                std::to_string(settings_.watchdog_timeout.count())});
   if (settings_.watchdog_fences) words.emplace_back("--watchdog-fencing");
-  const auto started = settings_.program.empty()
-                           ? Error{Errc::not_found, "systole-guardian is missing beside crmd: reinstall the package"}
-                           : spawn_apart(settings_.program, words);
-  child_ = started ? *started : 0;
+  const auto started =
+      settings_.program.empty()
+          ? Error{Errc::not_found, "systole-guardian is missing beside crmd: reinstall the package"}
+          : child_.start_apart(settings_.program, words, [this](const Subprocess::Exit& exit) { child_exited(exit); });
   if (started) return;
   spawn_at_ = boot_time() + patience_without;
   log_.error("{}; if crmd dies now, this node's resources keep running", started.error().what);
 }
 
-/// Reaps a guardian that has exited. The guardian itself logs why it exits.
-void GuardianClient::look_after_child() {
-  int status = 0;
-  if (child_ == 0 || ::waitpid(child_, &status, WNOHANG) == 0) return;
-  const pid_t ended = std::exchange(child_, 0);
+/// The guardian itself logs why it exits.
+void GuardianClient::child_exited(const Subprocess::Exit& exit) {
+  const int status = exit.status;
   if (ending_ || (WIFEXITED(status) && WEXITSTATUS(status) == exit_code::ok)) return;
   if (WIFEXITED(status))
-    log_.warning("the guardian (process {}) exited with code {}", ended, WEXITSTATUS(status));
+    log_.warning("the guardian (process {}) exited with code {}", exit.pid, WEXITSTATUS(status));
   else
-    log_.warning("the guardian (process {}) was killed by signal {}", ended, WTERMSIG(status));
+    log_.warning("the guardian (process {}) was killed by signal {}", exit.pid, WTERMSIG(status));
 }
 
 void GuardianClient::map_page() {
@@ -254,7 +251,7 @@ void GuardianClient::take(const guardian::State& state) {
   if (state.version != guardian::protocol_version)
     kill_it(fmt::format("it belongs to another release (protocol version {}, expected {})", state.version,
                         guardian::protocol_version));
-  else if (settings_.watchdog_fences && !state.fences && state.pid != child_)
+  else if (settings_.watchdog_fences && !state.fences && state.pid != child_.pid())
     kill_it("it was started without watchdog_fencing; a new one takes over");
   else
     map_page();
@@ -325,7 +322,6 @@ void GuardianClient::check_soon() {
 }
 
 void GuardianClient::check() {
-  look_after_child();
   if (!socket_.is_open() || ending_) return;
   const bool expects_stamps = ready() && page_ && talk_.has_active();
   if (ready() && !expects_stamps) return;

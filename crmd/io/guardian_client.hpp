@@ -21,6 +21,7 @@
 
 #include "common/base/handles.hpp"
 #include "common/log/log.hpp"
+#include "common/subprocess/subprocess.hpp"
 #include "guardian/core/conversation.hpp"
 #include "guardian/core/lease_page.hpp"
 
@@ -82,7 +83,7 @@ class GuardianClient {
   void connect_after(std::chrono::milliseconds delay);
   bool try_to_connect();
   void spawn();
-  void look_after_child();
+  void child_exited(const Subprocess::Exit& exit);
   void map_page();
   void listen();
   void receive();
@@ -103,10 +104,10 @@ class GuardianClient {
   Callbacks callbacks_;
   boost::asio::posix::stream_descriptor socket_;
   boost::asio::steady_timer retry_, check_;
+  Subprocess child_;   // the guardian, if this daemon has started it
   Fd process_;         // pidfd of the connected guardian
   Fd lease_end_;       // the guardian's timer; empty if its release does not send one
   pid_t pid_ = 0;      // of the connected guardian
-  pid_t child_ = 0;    // the guardian that we started and have not reaped
   Time spawn_at_{};    // the earliest time for the next start
   Time trying_since_;  // since when there is no guardian
   Time fresh_at_{};    // the time from which on stamps can be expected

@@ -3,18 +3,15 @@
 #include "crmd/main/companion.hpp"
 
 #include <fmt/format.h>
-#include <signal.h>
-#include <sys/wait.h>
 
 #include <utility>
 
 #include "common/process/beside.hpp"
-#include "crmd/io/spawn.hpp"
 
 namespace systole {
 namespace {
 
-constexpr auto look_every = std::chrono::seconds(10), reap_every = std::chrono::seconds(1);
+constexpr auto restart_interval = std::chrono::seconds(10);
 
 }  // namespace
 
@@ -23,7 +20,7 @@ Companion::Companion(boost::asio::io_context& context, std::string name, Log& lo
       program_(find_beside(name_, {".", "../../lib/systole"})),
       log_(log),
       timer_(context),
-      reaping_(context) {}
+      process_(context) {}
 
 Companion::~Companion() {
   end();
@@ -44,42 +41,24 @@ void Companion::start() {
   }
   std::vector<std::string> words{name_};
   words.insert(words.end(), arguments_.begin(), arguments_.end());
-  const auto started = io::spawn_apart(program_, words);
-  if (started)
-    process_ = *started;
-  else
-    log_.warning("{}", started.error().what);
-  look();
+  timer_.expires_after(restart_interval);
+  const auto started = process_.start_apart(program_, words, [this](const Subprocess::Exit&) { restart(); });
+  if (started) return;
+  log_.warning("{}", started.error().what);
+  restart();
 }
 
-/// Starts it again after it has ended.
-void Companion::look() {
-  timer_.expires_after(look_every);
+void Companion::restart() {
   timer_.async_wait([this](const boost::system::error_code& stopped) {
-    if (stopped) return;
-    if (process_ != 0 && ::waitpid(process_, nullptr, WNOHANG) == 0) return look();
-    process_ = 0;
-    start();
+    if (!stopped && wanted_ && process_.pid() == 0) start();
   });
 }
 
 void Companion::end() {
   wanted_ = false;
   timer_.cancel();
-  if (process_ == 0) return;
-  ::kill(process_, SIGKILL);
-  killed_.push_back(std::exchange(process_, 0));
-  reap();
-}
-
-/// Never waits for a process, because it may hang in the kernel.
-void Companion::reap() {
-  std::erase_if(killed_, [](pid_t process) { return ::waitpid(process, nullptr, WNOHANG) != 0; });
-  if (killed_.empty()) return;
-  reaping_.expires_after(reap_every);
-  reaping_.async_wait([this](const boost::system::error_code& stopped) {
-    if (!stopped) reap();
-  });
+  process_.kill();
+  process_.forget();
 }
 
 std::optional<std::vector<std::string>> web_arguments(const std::string& document) {

@@ -3,8 +3,6 @@
 // and other people's programs are its concern; crmd never waits for it.
 #pragma once
 
-#include <sys/types.h>
-
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <optional>
@@ -12,6 +10,7 @@
 #include <vector>
 
 #include "common/log/log.hpp"
+#include "common/subprocess/subprocess.hpp"
 
 namespace systole {
 
@@ -29,16 +28,14 @@ class Companion {
 
  private:
   void start();
-  void look();
-  void reap();
+  void restart();
 
   const std::string name_, program_;
   Log& log_;
-  boost::asio::steady_timer timer_, reaping_;
+  boost::asio::steady_timer timer_;  // expires when the program may be started again
   std::vector<std::string> arguments_;
   bool wanted_ = false;
-  pid_t process_ = 0;  // 0: none
-  std::vector<pid_t> killed_;
+  Subprocess process_;
   bool complained_ = false;
 };
 

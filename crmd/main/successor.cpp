@@ -2,20 +2,27 @@
 // See successor.hpp. All descriptors except the sockets of the links are closed on exec; the successor opens its own.
 #include "crmd/main/successor.hpp"
 
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <linux/close_range.h>
 #include <unistd.h>
 
-#include "agents/kit/process.hpp"
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
+#include "common/process/process.hpp"
+#include "common/subprocess/subprocess.hpp"
 #include "crmd/io/kept_sockets.hpp"
 
 namespace systole {
 
 Result<void> try_successor(std::vector<std::string> command_line) {
   command_line.emplace_back("--check");
-  const auto ran = agents::run_program(command_line, agents::process_environment(), boot_time() + 10s);
+  const Fd null(::open("/dev/null", O_RDONLY | O_CLOEXEC));
+  const auto ran = run_to_end({.program = command_line.front().c_str(),
+                               .arguments = c_strings(command_line).data(),
+                               .environment = environ,
+                               .standard = {null.get(), -1, -1}},
+                              boot_time() + 10s);
   if (!ran) return ran.error();
   const std::string output = ran->err + ran->out;
   if (ran->code != 0)

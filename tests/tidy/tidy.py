@@ -20,6 +20,29 @@ LIBRARIES = {  # first part of an <include> → the name that the table uses
     "mysql": "libmariadb", "mariadb": "libmariadb", "openssl": "openssl", "libmnl": "libmnl", "CLI": "cli11",
     "gtest": "gtest", "gmock": "gtest", "systemd": "libsystemd",
 }
+# What the project's specification fixes: names, and the libraries that a folder must use.
+FIXED_PATHS = ("CMakeLists.txt", "crmd", "agents/ocf", "agents/lsb", "cib", "tests", "rpm", "debian",
+               "agents/ocf/IPaddr", "agents/ocf/mysql", "agents/ocf/mysql-replication")
+FIXED_USES = [  # what, in which folder, and how its use is recognized
+    ("libxml2", "cib", r"#include <libxml/"),
+    ("Boost.Asio", "crmd", r"#include <boost/asio"),
+    ("Boost.Process", "common/subprocess", r"#include <boost/process/v2"),
+    ("Boost.Process", "crmd", r'#include "common/subprocess/'),
+    ("Boost.Process", "tools", r'#include "common/subprocess/'),
+    ("sd-bus", "agents", r"#include <systemd/sd-bus\.h>"),
+    ("GoogleTest", "tests", r"#include <gtest/"),
+]
+PROCESS_ADR = "docs/adr/0050-boost-process-runs-the-children.md"
+STARTS_PROCESS = {  # the name that the ADR uses → the calls
+    "fork": r"(?<![\w.>])(?:v?fork|_Fork|forkpty)\s*\(|\b(?:SYS|__NR)_v?fork\b|(?<!\w)::daemon\s*\(",
+    "clone3": r"(?<!\w)::clone\s*\(|\b(?:SYS|__NR)_clone3?\b|\bCLONE_(?:VM|VFORK|PIDFD)\b|\bclone3\s*\(",
+    "posix_spawn": r"\bposix_spawnp?\s*\(",
+    "system": r"(?<![\w.>])(?:system|popen)\s*\(",
+    "launch": r"(?<![\w.>])launch(?:_and_wait|_by_fork)?\s*\(",
+    "run_program": r"\bagents::run_program\b",
+    "run_with_input": r"\brun_with_input\b",
+    "Child": r"\bagents::Child\b",
+}
 IMPURE = [
     (re.compile(r"\b(?:sleep|usleep|nanosleep|sleep_for|sleep_until)\s*\("), "sleeps"),
     (re.compile(r"\bsystem\s*\("), "starts a shell"),
@@ -238,6 +261,39 @@ def check_skips(name, text):
             yield f"{name}:{text.count(chr(10), 0, match.start()) + 1}: GTEST_SKIP without a reason"
 
 
+def process_exceptions(root):
+    """Returns [(file or folder, the names of what it may call)] from the table in the ADR."""
+    rows = re.findall(r"^\| `([^`]+)` \|([^|]*)\|", text_of(root / PROCESS_ADR), re.MULTILINE)
+    return [(place, re.findall(r"`([^`]+)`", calls)) for place, calls in rows]
+
+
+def check_processes(name, raw, exceptions):
+    allowed_here = [call for place, calls in exceptions if (name + "/").startswith(place + "/") for call in calls]
+    text = "" if name.startswith("tests/") else blank(raw)
+    for call, pattern in STARTS_PROCESS.items():
+        for match in re.finditer(pattern, text) if call not in allowed_here else ():
+            yield (f"{name}:{text.count(chr(10), 0, match.start()) + 1}: {call} bypasses Boost.Process: "
+                   f"use Subprocess or run_child() ({PROCESS_ADR})")
+
+
+def text_of(path):
+    return path.read_text() if path.is_file() else ""
+
+
+def check_specification(root):
+    for path in FIXED_PATHS:
+        if not (root / path).exists():
+            yield f"{path}:1: it is missing, but the specification fixes this name"
+    built = re.findall(r"^set\(\w*agents ([^)]*)\)", text_of(root / "agents/ocf/CMakeLists.txt"), re.MULTILINE)
+    for agent in (path.split("/")[2] for path in FIXED_PATHS if path.startswith("agents/ocf/")):
+        if agent not in " ".join(built).split():
+            yield f"agents/ocf/CMakeLists.txt:1: {agent} is not built, but the specification requires it"
+    for library, folder, pattern in FIXED_USES:
+        code = (path.read_text() for path in sources(root / folder) if path.suffix in (".cpp", ".hpp"))
+        if not any(re.search("^" + pattern, text, re.MULTILINE) for text in code):
+            yield f"{folder}:1: it does not use {library}, but the specification requires it"
+
+
 def check_source(name, raw, table):
     """Yields all findings in a C++ file. name: its path from the source root."""
     text = blank(raw)
@@ -293,6 +349,7 @@ def check_tree(root):
     if not table:
         yield "docs/ARCHITECTURE.md:1: the table of folders is missing"
     files = [f"/{path.relative_to(root)}" for path in sources(root)]
+    exceptions = process_exceptions(root)
     for path in sources(root):
         name = str(path.relative_to(root))
         if path.suffix in (".cpp", ".hpp", ".md"):
@@ -301,6 +358,7 @@ def check_tree(root):
             yield from check_language(name, path.read_text())
         if path.suffix in (".cpp", ".hpp"):
             yield from check_source(name, path.read_text(), table)
+            yield from check_processes(name, path.read_text(), exceptions)
         elif is_python(path):
             raw = path.read_text()
             yield from check_lines(name, raw)
@@ -309,7 +367,7 @@ def check_tree(root):
 
 def main():
     root = pathlib.Path(sys.argv[1] if len(sys.argv) > 1 else pathlib.Path(__file__).resolve().parents[2])
-    findings = list(check_tree(root))
+    findings = [*check_specification(root), *check_tree(root)]
     print("\n".join(findings) or "tidy: no findings")
     sys.exit(1 if findings else 0)
 

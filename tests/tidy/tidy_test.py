@@ -140,6 +140,53 @@ class Language(unittest.TestCase):
             self.assertEqual(list(tidy.check_language("docs/a.md", line)), [])
 
 
+class Specification(unittest.TestCase):
+    FILES = {
+        "CMakeLists.txt": "", "rpm/a": "", "debian/a": "", "agents/lsb/a": "", "agents/ocf/IPaddr/a": "",
+        "agents/ocf/mysql/a": "", "agents/ocf/mysql-replication/a": "",
+        "agents/ocf/CMakeLists.txt": "set(agents Dummy IPaddr)\nset(database_agents mysql mysql-replication)\n",
+        "cib/a.cpp": "#include <libxml/tree.h>", "crmd/a.cpp": "#include <boost/asio/post.hpp>",
+        "common/subprocess/a.cpp": "#include <boost/process/v2/process.hpp>",
+        "crmd/b.cpp": '#include "common/subprocess/a.hpp"', "tools/a.cpp": '#include "common/subprocess/a.hpp"',
+        "agents/systemd/a.cpp": "#include <systemd/sd-bus.h>", "tests/a.cpp": "#include <gtest/gtest.h>",
+    }
+
+    def findings(self, files):
+        with tempfile.TemporaryDirectory() as folder:
+            for name, text in files.items():
+                pathlib.Path(folder, name).parent.mkdir(parents=True, exist_ok=True)
+                pathlib.Path(folder, name).write_text(text)
+            return list(tidy.check_specification(pathlib.Path(folder)))
+
+    def test_each_missing_name_library_and_agent_is_found(self):
+        self.assertEqual(self.findings(self.FILES), [])
+        for missing in self.FILES:
+            with self.subTest(missing):
+                self.assertTrue(self.findings({name: text for name, text in self.FILES.items() if name != missing}))
+
+    def test_a_comment_is_not_a_use(self):
+        found = self.findings({**self.FILES, "common/subprocess/a.cpp": "// #include <boost/process/v2/process.hpp>"})
+        self.assertEqual(len(found), 1)
+        self.assertIn("Boost.Process", found[0])
+
+    def test_processes_are_started_only_where_the_adr_allows(self):
+        exceptions = tidy.process_exceptions(pathlib.Path(__file__).resolve().parents[2])
+
+        def found(name, code):
+            return len(list(tidy.check_processes(name, code, exceptions)))
+
+        for code in ("::fork();", "vfork();", "posix_spawnp(&p);", "::syscall(SYS_clone3, &a);", "::clone(f, s);",
+                     'popen("x");', 'std::system("x");', "launch_and_wait({});", "agents::run_program({});",
+                     "run_with_input(c);", "agents::Child c;", "::daemon(0, 0);"):
+            for name in ("crmd/io/a.cpp", "tools/a.cpp", "guardian/process/a.cpp", "tools/website/a.cpp"):
+                self.assertEqual(found(name, code), 1, (name, code))
+            self.assertEqual(found("tests/a.cpp", code), 0)
+        self.assertEqual(found("agents/kit/resident.cpp", "::fork();"), 0)
+        self.assertEqual(found("agents/kit/a.cpp", "::fork();"), 1)
+        self.assertEqual(found("tools/web/a.cpp", "::fork(); posix_spawn(&p);"), 1)
+        self.assertEqual(found("tools/a.cpp", "names.clone(); SocketLink daemon(folder);  // fork()"), 0)
+
+
 class Tree(unittest.TestCase):
     def test_the_table_is_read_from_the_document(self):
         table = tidy.architecture(pathlib.Path(__file__).resolve().parents[2])

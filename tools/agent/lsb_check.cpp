@@ -8,10 +8,10 @@
 #include <cstdio>
 #include <filesystem>
 
-#include "agents/lsb/header.hpp"
 #include "agents/kit/agent.hpp"
 #include "agents/kit/paths.hpp"
 #include "agents/kit/process.hpp"
+#include "agents/lsb/header.hpp"
 #include "common/clock/clock.hpp"
 #include "tools/agent/interrupt.hpp"
 #include "tools/agent/leaks.hpp"
@@ -19,6 +19,7 @@
 #include "tools/agent/rule_report.hpp"
 #include "tools/agent/script_rules.hpp"
 #include "tools/agent/verbs.hpp"
+#include "tools/child/child.hpp"
 
 namespace systole::tools {
 namespace {
@@ -49,7 +50,7 @@ void check_syntax(const std::string& path, const std::string& interpreter, RuleR
   report.rule(there, "the interpreter exists", fmt::format("'{}' is not on this machine", interpreter));
   const std::string shell = agents::last_part(interpreter);
   if (!there || (shell != "sh" && shell != "bash" && shell != "dash")) return;
-  const auto ran = agents::run_program({interpreter, "-n", path}, {}, boot_time() + 10s);
+  const auto ran = run_child({interpreter, "-n", path}, {}, boot_time() + 10s);
   report.rule(ran && ran->code == 0, "the shell accepts the syntax", ran ? ran->err : ran.error().what);
 }
 

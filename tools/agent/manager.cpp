@@ -13,6 +13,7 @@
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
 #include "tools/agent/verbs.hpp"
+#include "tools/child/child.hpp"
 #include "tools/commands.hpp"
 #include "tools/daemon_link.hpp"
 
@@ -35,7 +36,7 @@ void put_own_tools_into_path() {
 }
 
 Result<std::string> run_tool(const std::vector<std::string>& argv, Duration limit) {
-  const auto ran = agents::run_program(argv, agents::process_environment(), boot_time() + limit);
+  const auto ran = run_child(argv, agents::process_environment(), boot_time() + limit);
   if (!ran) return ran.error();
   if (ran->code == 0) return ran->out;
   return Error{ran->code == exit_code::no_such ? Errc::not_found : Errc::io,

@@ -9,6 +9,7 @@
 #include "cib/model/status.hpp"
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
+#include "tools/child/child.hpp"
 #include "tools/local_time.hpp"
 #include "tools/story.hpp"
 
@@ -107,11 +108,9 @@ void run_programs(const std::vector<Occasion>& occasions, const std::vector<cib:
           calls.push_back({alert.path, std::move(*environment),
                            parse_duration(meta(recipient, "timeout", "")).value_or(default_timeout)});
         }
-  if (calls.empty() || ::fork() != 0) return;
   for (const Call& call : calls)
-    if (const auto ran = agents::run_program({call.program}, call.environment, boot_time() + call.patience); !ran)
+    if (const auto ran = run_child({call.program}, call.environment, boot_time() + call.patience); !ran)
       fmt::print(stderr, "systole-alerts: {}\n", ran.error().what);
-  ::_exit(0);
 }
 
 }  // namespace systole::tools

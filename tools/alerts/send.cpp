@@ -9,10 +9,10 @@
 #include <array>
 #include <memory>
 
-#include "agents/kit/child.hpp"
 #include "common/base/handles.hpp"
 #include "common/clock/clock.hpp"
 #include "tools/alert_commands.hpp"
+#include "tools/child/child.hpp"
 #include "tools/founding.hpp"
 
 namespace systole::tools {
@@ -92,7 +92,7 @@ Result<void> send_by_smtp(const std::string& mail, const std::string& server, co
 
 Result<void> send_by_sendmail(const std::string& mail, const std::string& from, const std::string& to) {
   const agents::Command command{.argv = {sendmail, "-i", "-f", from, "--", to}};
-  const auto ran = agents::run_with_input(command, mail, boot_time() + patience);
+  const auto ran = run_child(command, boot_time() + patience, mail);
   if (!ran)
     return Error{Errc::io, fmt::format("{}; name a mail server instead: systole alert add {} --smtp smtp://SERVER",
                                        ran.error().what, to)};

@@ -73,7 +73,7 @@ Result<Rows> MysqlClient::ask(std::string_view statements, Duration patience) co
                                  "--connect-timeout=10"},
                         .inherits = {options->fd()},
                         .as = login_.as};
-  const auto ran = run_with_input(command, statements, boot_time() + patience);
+  const auto ran = run_child(command, boot_time() + patience, statements);
   if (!ran) return Error{ran.error().code, fmt::format("asking the server at {}: {}", where, ran.error().what)};
   if (ran->code != 0)
     return Error{code_of(ran->err),

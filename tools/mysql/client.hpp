@@ -10,7 +10,7 @@
 
 #include "agents/mysql/sql/connection.hpp"
 #include "common/process/launch.hpp"
-#include "tools/agent/piped.hpp"
+#include "tools/child/child.hpp"
 
 namespace systole::tools {
 

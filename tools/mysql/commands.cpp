@@ -14,6 +14,7 @@
 #include "agents/mysql/record/shared_record.hpp"
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
+#include "tools/child/child.hpp"
 #include "tools/mysql/endpoint.hpp"
 #include "tools/mysql/receipts.hpp"
 #include "tools/mysql/reseed.hpp"
@@ -28,9 +29,8 @@ constexpr Duration stall_patience = 3s;
 
 /// Returns the databases with a primary record.
 Result<std::vector<std::string>> recorded(const agents::Environment& env) {
-  const auto ran =
-      agents::run_program({"cibadmin", "--query", "--xpath", "//cluster_property_set[@id='systole-lineage']/nvpair"},
-                          env, boot_time() + tool_patience);
+  const auto ran = run_child({"cibadmin", "--query", "--xpath", "//cluster_property_set[@id='systole-lineage']/nvpair"},
+                             env, boot_time() + tool_patience);
   if (!ran) return ran.error();
   std::vector<std::string> names;
   if (ran->code == 105) return names;

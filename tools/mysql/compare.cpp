@@ -10,6 +10,7 @@
 #include "agents/kit/process.hpp"
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
+#include "tools/child/child.hpp"
 #include "tools/mysql/commands.hpp"
 
 namespace systole::tools {
@@ -61,8 +62,8 @@ std::vector<std::string> compare_settings(const OwnServer& server, const MysqlCl
                   join(names, ", ")),
       tool_patience);
   const auto printed =
-      agents::run_program({server.settings.binary, "--defaults-file=" + server.settings.config, "--verbose", "--help"},
-                          agents::process_environment(), boot_time() + tool_patience);
+      run_child({server.settings.binary, "--defaults-file=" + server.settings.config, "--verbose", "--help"},
+                agents::process_environment(), boot_time() + tool_patience);
   if (!rows || !printed) return {};
   ServerSettings there;
   for (const auto& row : *rows)

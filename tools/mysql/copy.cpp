@@ -9,8 +9,8 @@
 #include "crmd/io/agent_rules.hpp"
 #include "tools/agent/interrupt.hpp"
 #include "tools/agent/one_call.hpp"
-#include "tools/agent/piped.hpp"
 #include "tools/agent/verbs.hpp"
+#include "tools/child/child.hpp"
 #include "tools/mysql/setup.hpp"
 
 namespace systole::tools {

@@ -15,6 +15,7 @@
 #include "agents/mysql/server/server_config.hpp"
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
+#include "tools/child/child.hpp"
 #include "tools/mysql/commands.hpp"
 #include "tools/mysql/dropin.hpp"
 
@@ -85,7 +86,7 @@ OwnServer look_at_server(const std::string& credentials) {
     return server;
   }
   if (const auto ran =
-          agents::run_program({server.settings.binary, "--no-defaults", "--version"}, env, boot_time() + tool_patience))
+          run_child({server.settings.binary, "--no-defaults", "--version"}, env, boot_time() + tool_patience))
     take_version(server, ran->out);
   find_layout(server, env);
   find_include_folder(server);
@@ -93,7 +94,7 @@ OwnServer look_at_server(const std::string& credentials) {
     server.faults.push_back(
         fmt::format("the user '{}', as which the server would run, does not exist", server.settings.user));
   for (const char* const program : {"mariadb", "mariadb-dump"})
-    if (const auto ran = agents::run_program({program, "--version"}, env, boot_time() + tool_patience); !ran)
+    if (const auto ran = run_child({program, "--version"}, env, boot_time() + tool_patience); !ran)
       server.faults.push_back(fmt::format("{}: install the package mariadb-client", ran.error().what));
   for (std::string& fault : mysql::unsafe_options(server.options)) server.faults.push_back(std::move(fault));
   if (mysql::sets_option(server.options, "wsrep-on") && !mysql::is_switched_off(server.options, "wsrep-on"))

@@ -12,6 +12,7 @@
 #include "agents/kit/process.hpp"
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
+#include "tools/child/child.hpp"
 
 namespace systole::tools {
 namespace {
@@ -30,8 +31,8 @@ bool systemd_runs() {
   return ::access("/run/systemd/system", F_OK) == 0;
 }
 
-Result<agents::Ran> run(const std::vector<std::string>& argv) {
-  return agents::run_program(argv, agents::process_environment(), boot_time() + service_patience);
+Result<Finished> run(const std::vector<std::string>& argv) {
+  return run_child(argv, agents::process_environment(), boot_time() + service_patience);
 }
 
 Result<void> must_run(const std::vector<std::string>& argv) {

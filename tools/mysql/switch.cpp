@@ -13,6 +13,7 @@
 #include "tools/agent/manager.hpp"
 #include "tools/agent/one_call.hpp"
 #include "tools/agent/verbs.hpp"
+#include "tools/child/child.hpp"
 #include "tools/commands.hpp"
 #include "tools/mysql/commands.hpp"
 #include "tools/mysql/setup_cib.hpp"
@@ -101,8 +102,7 @@ bool await(const std::function<MysqlView()>& look, Time deadline,
 bool is_cut_off(const ToolContext& here) {
   const auto reply = here.daemon == nullptr ? Error{} : here.daemon->ask(wire::ipc::QueryCluster{});
   if (!reply || !reply->cluster) {
-    const auto quorum =
-        agents::run_program({"crm_node", "--quorum"}, agents::process_environment(), boot_time() + tool_patience);
+    const auto quorum = run_child({"crm_node", "--quorum"}, agents::process_environment(), boot_time() + tool_patience);
     return quorum && trim(quorum->out) == "0";
   }
   const auto& nodes = reply->cluster->nodes;

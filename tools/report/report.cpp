@@ -16,6 +16,7 @@
 #include "cib/xml/cib_xml.hpp"
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
+#include "tools/child/child.hpp"
 #include "tools/cib_file.hpp"
 #include "tools/commands.hpp"
 #include "tools/events.hpp"
@@ -59,7 +60,7 @@ Result<std::string> read_database_log(const cib::Primitive& database) {
 }
 
 Result<std::string> output_of(const std::vector<std::string>& command) {
-  auto ran = agents::run_program(command, agents::process_environment(), boot_time() + 60s);
+  auto ran = run_child(command, agents::process_environment(), boot_time() + 60s);
   if (!ran) return ran.error();
   if (ran->code != 0)
     return Error{Errc::io, fmt::format("{} exited with code {}: {}", command[0], ran->code, trim(ran->err))};

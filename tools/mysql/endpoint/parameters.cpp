@@ -12,6 +12,7 @@
 #include "common/base/limits.hpp"
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
+#include "tools/child/child.hpp"
 
 namespace systole::endpoint {
 namespace {
@@ -22,7 +23,7 @@ constexpr Duration read_again_after = 5s;  // after an error
 constexpr std::string_view agent_type = "mysql";
 
 Result<std::string> ask_tool(const std::vector<std::string>& argv, const agents::Environment& env) {
-  const auto ran = agents::run_program(argv, env, boot_time() + tool_patience);
+  const auto ran = tools::run_child(argv, env, boot_time() + tool_patience);
   if (!ran) return ran.error();
   if (ran->code == 0) return ran->out;
   return Error{Errc::not_connected,

@@ -51,7 +51,7 @@ std::string ask(Confined& process, boost::asio::io_context& context, std::string
       question, [&](const Result<std::string>& said) { answer = said ? *said : "error: " + said.error().what; });
   if (!asked) return asked.error().what;
   context.restart();
-  context.run();
+  while (answer == "none" && context.run_one() > 0) continue;
   return answer;
 }
 
