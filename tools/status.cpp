@@ -236,11 +236,13 @@ void judge_disk(const NodeView& node, StatusView& view) {
 
 void judge_cut_off(StatusView& view) {
   if (view.cluster.configuration == Stamp{}) {  // it never had one: it has not been in the cluster
-    view.is_new = true;
-    view.missing.push_back(fmt::format("{} is not in the cluster yet", view.cluster.self));
-    view.advice.push_back(fmt::format(
-        "copy the cluster.conf of {} to the other nodes, and restart systole there, one node after the other",
-        view.cluster.self));
+    view.others_may_serve = !silent_nodes(view.cluster).empty();
+    view.outages.push_back(fmt::format("{} is not in the cluster yet, and runs nothing", view.cluster.self));
+    view.advice.emplace_back("start systole on all nodes");
+    view.advice.push_back(
+        fmt::format("if {0} is new to a running cluster, copy its cluster.conf to the other nodes, and restart systole "
+                    "there, one node after the other",
+                    view.cluster.self));
     view.advice.emplace_back("if they know it already, check the network between them");
     return;
   }
@@ -322,8 +324,11 @@ void judge_quorum(StatusView& view) {
                                     join(voters, " and ")));
 }
 
-/// Until there is a leader for the first time, running resources keep running, but are in no history.
+/// Until there is a leader for the first time, running resources keep running, but are in no history. In mode fencing,
+/// a node that is alone and does not lead is waiting, too: it lost the other one before it was up to date.
 bool is_starting(const Situation& situation) {
+  const ipc::ClusterInfo& cluster = situation.cluster;
+  if (cluster.mode == "fencing" && cluster.leader.empty() && !silent_nodes(cluster).empty()) return true;
   return situation.cluster.leader.empty() && !situation.configuration.resources.empty() &&
          std::ranges::all_of(situation.status.nodes, [](const auto& node) { return node.second.history.empty(); });
 }
@@ -349,7 +354,8 @@ void judge(const Situation& situation, StatusView& view) {
     return;
   }
   if (view.is_joining) {
-    view.healing.push_back(view.missing.emplace_back(fmt::format("{} is joining the cluster", view.cluster.self)));
+    view.is_starting = true;
+    view.outages.push_back(fmt::format("{} is joining the cluster, and knows no leader yet", view.cluster.self));
     return;
   }
   if (view.cluster.leader.empty())  // the lease is still valid, so that all resources continue
@@ -478,9 +484,10 @@ StatusView make_status(const Situation& situation) {
   view.moves = standing_moves(situation.configuration);
   const bool runs_nothing = cluster.leader.empty() && cluster.lease_ms == 0;
   const bool connects = is_just_connected(cluster);
-  // With quorum, a leader is elected in a moment, unless this node does not hear the leader that the others have.
-  view.cut_off = runs_nothing && (!cluster.quorate || (!silent_nodes(cluster).empty() && !connects));
-  view.is_joining = runs_nothing && !view.cut_off && connects;
+  // In the modes none and fencing, a node has a lease without a leader.
+  const bool is_new = cluster.leader.empty() && cluster.configuration == Stamp{};
+  view.is_joining = (runs_nothing || is_new) && (cluster.quorate || !runs_nothing) && connects;
+  view.cut_off = (runs_nothing || is_new) && !view.is_joining;
   if (runs_nothing) forget_own_instances(view);
   judge(situation, view);
   if (view.knows_only_itself()) return view;

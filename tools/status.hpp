@@ -67,7 +67,6 @@ struct StatusView {
   bool cut_off = false;            // this node runs nothing, and knows only old facts about the others
   bool is_joining = false;         // likewise, but it hears the others again
   bool is_starting = false;        // there was no leader since the start, so that it is not yet known what runs
-  bool is_new = false;             // this node has never been in the cluster
   bool others_may_serve = false;   // it is cut off, but the clients may not notice
   bool knows_only_itself() const { return cut_off || is_joining || is_starting; }
   Health health() const;

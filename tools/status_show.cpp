@@ -121,10 +121,8 @@ std::string verdict(const StatusView& view, const Paint& paint) {
                                   join(view.outages, "; "))) +
             "\n";
   const std::string missing = join(view.missing, "; ");
-  if (view.is_new)
-    text += paint.yellow(missing) + "\n";
-  else if (!missing.empty() && view.advice.empty() &&
-           (view.healing.size() == view.missing.size() || (!view.healing.empty() && !view.cluster.settled)))
+  if (!missing.empty() && view.advice.empty() &&
+      (view.healing.size() == view.missing.size() || (!view.healing.empty() && !view.cluster.settled)))
     text += paint.yellow(fmt::format("Redundancy is being restored: {}", missing)) + "\n";
   else if (!missing.empty())
     text += paint.red(fmt::format(

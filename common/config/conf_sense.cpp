@@ -147,8 +147,9 @@ Result<void> check_ping(const Draft& draft, std::string_view file) {
   if (draft.mode == QuorumMode::ping && conf.ping_targets.empty())
     return error_at(file, draft.quorum_line,
                     "mode ping needs a ping_target: the address of a machine, such as the router, that answers pings");
-  if (draft.mode != QuorumMode::ping && !conf.ping_targets.empty())
-    return error_at(file, draft.quorum_line, "ping_target is used only in mode ping; remove it or set 'mode: ping'");
+  if (draft.mode != QuorumMode::ping && !conf.fences && !conf.ping_targets.empty())
+    return error_at(file, draft.quorum_line,
+                    "ping_target is used only in the modes ping and fencing; remove it or set 'mode: ping'");
   for (const NodeConf& node : conf.nodes)
     for (const std::string& address : node.addresses)
       if (std::ranges::find(conf.ping_targets, address) != conf.ping_targets.end())

@@ -33,6 +33,8 @@ void compare_cluster(const ClusterConf& present, const ClusterConf& wanted, std:
   differs(present.takeover_delay != wanted.takeover_delay, "takeover_delay");
   differs(present.mode != wanted.mode || present.fences != wanted.fences,
           fmt::format("mode ({} becomes {})", mode_of(present), mode_of(wanted)));
+  differs(wanted.fences && present.ping_targets.empty() != wanted.ping_targets.empty(),
+          "whether there is a ping_target");
   differs(present.wait_for_all != wanted.wait_for_all, "wait_for_all");
   differs(present.guardian.watchdog_device != wanted.guardian.watchdog_device, "watchdog_device");
   differs(present.guardian.watchdog_timeout != wanted.guardian.watchdog_timeout, "watchdog_timeout");

@@ -10,7 +10,9 @@ namespace systole::wire {
 
 namespace {
 
-constexpr std::uint64_t term_number_max = std::uint64_t{1} << 62;  // leaves room, so that counting never overflows
+/// Counting never overflows from here, and never gets here: a witness raises the term only slowly, and earlier versions
+/// accepted at most half as much.
+constexpr std::uint64_t term_number_max = std::uint64_t{1} << 63;
 
 Error bad(std::string why) {
   return Error{Errc::invalid, "packet refused: " + std::move(why)};

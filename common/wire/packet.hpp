@@ -36,7 +36,7 @@ struct Ballot {
   Kind kind = Kind::pre_vote;
   std::uint64_t number = 0;  // the term for which the election is held
   NodeId candidate;
-  Stamp document;        // the newest one on the candidate's disk; in a reply, on the voter's
+  Stamp document;        // the newest one on the candidate's disk; in a reply, on the voter's, or zero if it lost files
   bool granted = false;  // only in replies
   /// Only in replies: all promises that the voter made to an earlier leader have expired. False if that leader resigned
   /// or its daemon was restarted: leases that depend on them may still run.

@@ -67,6 +67,7 @@ void Core::Impl::take(Now now, std::vector<membership::Effect> effects) {
                      lead(now, lost);
                    },
                    [&](const membership::Deliver& delivered) {
+                     if (!admits(now, delivered)) return;
                      if (const auto message = wire::decode<Message>(delivered.message)) {
                        handle(now, delivered.from, *message);
                      } else {
@@ -87,7 +88,10 @@ void Core::Impl::take(Now now, std::vector<replica::Effect> effects) {
                    [&](replica::Store& store) { out.push_back(StoreDocument{std::move(store.document)}); },
                    [&](replica::Send& message) { send_document(message.to, std::move(message.message)); },
                    [&](const replica::Ready& ready) { lead(now, ready); },
-                   [&](const replica::Committed& committed) { lead(now, committed); },
+                   [&](const replica::Committed& committed) {
+                     members.set_up_to_date(true);
+                     lead(now, committed);
+                   },
                    [&](const replica::Adopted&) { known.num_updates = 0; },
                    [&](replica::Aside& aside) {
                      out.push_back(KeepAside{std::move(aside.document), std::move(aside.reason)});
@@ -129,6 +133,7 @@ void Core::Impl::leader_changed(Now now, const membership::LeaderChanged& change
   leader.reset();
   known.progress = {};
   offer.reset();
+  is_welcomed = false;
   if (reexec) reexec->asked.reset();
   expect(changed.leader, true);
   const bool elected = changed.leader == config.membership.self;
@@ -157,6 +162,7 @@ void Core::Impl::handle(Now now, NodeId from, const Message& message) {
                  },
                  [&](const Welcome& welcome) {
                    if (!from_leader(from, welcome.term)) return;
+                   is_welcomed = true;
                    known.status = welcome.status;
                    known.attributes.replace(welcome.memory);
                    known.num_updates = welcome.num_updates;
@@ -183,6 +189,8 @@ void Core::Impl::handle(Now now, NodeId from, const Message& message) {
                    if (!from_leader(from, expelled.term)) return;
                    probe("expelled by the leader");
                    expelled_in = expelled.term;
+                   is_welcomed = false;
+                   if (!leader) members.set_up_to_date(false);
                    lapse(now, "expelled by the leader: it " + expelled.reason);
                  },
                  [&](const Restarting& wish) {
@@ -307,7 +315,7 @@ void Core::Impl::step(Now now, const Event& event) {
                  [&](const membership::PacketIn& packet) { take(now, members.step(now, packet)); },
                  [&](const membership::VoteStored& vote) { take(now, members.step(now, vote)); },
                  [&](const membership::PingAnswered& answer) {
-                   if (!answer.of_peer) target_answered_at = now.at;
+                   if (!answer.of_peer) known.target_answered_at = now.at;
                    take(now, members.step(now, answer));
                  },
                  [&](const DocumentStored& stored) {
@@ -332,6 +340,7 @@ void Core::Impl::step(Now now, const Event& event) {
                  },
                  [&](const ClientRequest& request) { ask(now, request); },
                  [&](const Reconfigure& wanted) { reconfigure(now, wanted.nodes); },
+                 [&](const CarrierChecked& checked) { known.has_carrier = checked.has_carrier; },
                  [&](const Shutdown&) { shut_down(now); },
                  [&](const Decided& decided) { lead(now, decided); },
                  [&](const Tried& tried) { lead(now, tried); },
@@ -340,6 +349,7 @@ void Core::Impl::step(Now now, const Event& event) {
   end_lapse(now);
   lead(now, Confirmed{members.confirmed_at()});
   settle(now);
+  check_up_to_date();
   look_at_release(now);
   look_at_departure(now);
   look_at_ping_targets(now);

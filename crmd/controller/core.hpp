@@ -38,6 +38,7 @@ struct Config {
   // true: the shell answers each Decide and each Try; false: the core does.
   bool has_external_decider = false;
   bool watchdog_fences = false;  // a watchdog resets this machine if its lease ends while it has active resources
+  bool pings = false;            // the shell pings a ping_target
 };
 
 // ---- events, besides those of membership, Decided and Tried
@@ -76,9 +77,13 @@ struct WatchEnded {
   std::uint64_t call = 0;
   bool offered = true;
 };
+/// Two nodes, while the other one is late: whether any link of this node has a carrier.
+struct CarrierChecked {
+  bool has_carrier = true;
+};
 using Event = std::variant<membership::Tick, membership::PacketIn, membership::VoteStored, membership::PingAnswered,
                            DocumentStored, DocumentStoreFailed, AgentDone, WatchEnded, ClientRequest, Inherited,
-                           Dropped, Reconfigure, Shutdown, Decided, Tried>;
+                           Dropped, Reconfigure, Shutdown, Decided, Tried, CarrierChecked>;
 
 // ---- effects, besides those of membership and of the executor (except Report), Decide and Try
 /// Write the document durably, then report DocumentStored or DocumentStoreFailed.

@@ -42,6 +42,12 @@ void Core::Impl::expect(NodeId id, bool may_be_active) {
   if (known.attributes.find(name, fenced_attribute) != nullptr) known.attributes.forget(name);
 }
 
+/// The leader has sent its document before the Welcome, and has committed nothing without this node since then.
+void Core::Impl::check_up_to_date() {
+  if (is_welcomed && documents.is_restamped() && documents.stored_stamp() == documents.head().stamp)
+    members.set_up_to_date(true);
+}
+
 /// The peer may have restarted with another cluster.conf, so what it said before no longer counts.
 void Core::Impl::announce_watchdog(NodeId peer) {
   known.reset_themselves.erase(peer);

@@ -12,6 +12,7 @@
 #include "crmd/controller/core.hpp"
 #include "crmd/controller/leader.hpp"
 #include "crmd/controller/messages.hpp"
+#include "crmd/membership/budget.hpp"
 
 namespace systole::controller {
 
@@ -23,13 +24,14 @@ struct Core::Impl {
         dice(d),
         members(config.membership, boot, vote, stored.stamp, Dice(dice.next()), now),
         documents(config.membership.self, config.membership.nodes.size(), config.membership.mode,
-                  stored.document.empty() ? Stamped{stored.stamp, std::move(first_document), {}} : std::move(stored)),
+                  stored.document.empty() ? Stamped{stored.stamp, std::move(first_document), {}} : std::move(stored),
+                  config.membership.fences),
         runner(config.agent_environment),
         own_decider(rules),
         kept_attributes(config.attributes),
         next_ask(boot),
-        target_answered_at(now.at),
         past(boot, self_name().value, std::move(config.chronicle)) {
+    known.target_answered_at = now.at;
     tell(now, {.what = wire::Happened::started,
                .node = self_name().value,
                .lasted_ms = to_ms(now.at - Time{}),
@@ -63,6 +65,8 @@ struct Core::Impl {
   // ---- what a witness may do
   bool is_witness(NodeId id) const;
   NodeId decider() const;
+  bool admits(Now now, const membership::Deliver& delivered);
+  bool is_plausible(const Stamped& of_witness) const;
   bool may_say(NodeId from, const Message& message) const;
   std::optional<wire::ipc::Reply> refusal_of(NodeId asking, const wire::ipc::Request& request) const;
   void add_proof(Stamped& stamped) const;
@@ -85,6 +89,7 @@ struct Core::Impl {
   void set_attribute(std::uint64_t client, const wire::ipc::SetAttribute& wanted);
   void get_attribute(std::uint64_t client, const wire::ipc::QueryAttribute& wanted);
   wire::ipc::ClusterInfo cluster_info(Now now) const;
+  void add_voter_problems(Now now, std::vector<std::string>& problems) const;
   void reply(std::uint64_t client, int code, std::string text) {
     out.push_back(Reply{client, wire::ipc::Reply{code, std::move(text), {}, {}}});
   }
@@ -113,6 +118,7 @@ struct Core::Impl {
   // ---- fencing
   void call_device(NodeId from, const CallDevice& asked_for);
   bool device_answered(const AgentDone& done);
+  void check_up_to_date();
   void announce_watchdog(NodeId peer);
   void say_farewell();
   void expect(NodeId id, bool may_be_active);
@@ -175,7 +181,8 @@ struct Core::Impl {
   Time fed{};                      // what the guardian was last told by RenewLease
   Time inherited_until{};          // the lease of the previous process of this daemon
   Time lease_until() const { return std::max(members.lease_until(), inherited_until); }
-  Time target_answered_at{};  // mode ping; the start counts as an answer
+  bool is_welcomed = false;  // by the present leader, and not expelled since
+  std::map<NodeId, membership::Budget> witness_messages;
   chronicle::Chronicle past;
   std::uint64_t shared = 0;                       // the version of the chronicle that was last saved and sent
   std::map<NodeId, wire::EntryNumbers> in_their;  // by node that is up: what its chronicle has

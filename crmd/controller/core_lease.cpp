@@ -82,10 +82,10 @@ void Core::Impl::tell_guardian() {
   }
 }
 
-/// Tells all nodes when this one could not continue alone: nothing is wrong until the other node fails.
+/// Tells all nodes when no ping target answers this one: nothing else shows it until the other node fails.
 void Core::Impl::look_at_ping_targets(Now now) {
-  if (config.membership.mode != membership::Mode::ping) return;
-  const bool silent = now.at > target_answered_at + silent_target_after + config.membership.deadtime;
+  if (config.membership.mode != membership::Mode::ping && !config.pings) return;
+  const bool silent = now.at > known.target_answered_at + silent_target_after + config.membership.deadtime;
   if (silent == (known.attributes.find(self_name(), ping_attribute) != nullptr)) return;
   const attributes::Change change{self_name(), ping_attribute,
                                   silent ? std::optional<std::string>("silent") : std::nullopt, Duration{}, true};

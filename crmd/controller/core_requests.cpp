@@ -172,6 +172,12 @@ void Core::Impl::confirm_lost(Now now, const ClientRequest& request, const std::
                  fmt::format("in mode {}, more than half of the {} nodes must agree, and a confirmation cannot replace "
                              "a vote. Start one of the nodes that are down",
                              mode_name(config.membership), nodes.size()));
+  if (members.store_damaged() || (!members.leader() && members.blank_nodes().contains(config.membership.self)))
+    return reply(
+        client, exit_code::error,
+        fmt::format("this node has no complete configuration of its own, and could replace that of {0}. If {0} "
+                    "is gone for good, first stop systole here, run 'crmd --accept-loss', and start it again",
+                    name));
   note(membership::Note::Level::warning, fmt::format("an administrator confirmed that node {} is lost", name));
   members.confirm_lost();
   take(now, members.step(now, membership::Tick{}));
@@ -225,6 +231,33 @@ void Core::Impl::get_attribute(std::uint64_t client, const wire::ipc::QueryAttri
   out.push_back(Reply{client, std::move(answer)});
 }
 
+/// Explains which votes do not count, and what the administrator can do about it.
+void Core::Impl::add_voter_problems(Now now, std::vector<std::string>& problems) const {
+  if (members.store_damaged())
+    problems.push_back(
+        fmt::format("the stored configuration of {} was damaged: this node neither votes nor leads until a leader has "
+                    "sent it the current one. If no undamaged node can be started, run crmd --accept-loss",
+                    self_name().value));
+  const std::set<NodeId> blank_ids = members.blank_nodes();
+  std::vector<std::string> blank, absent;
+  if (blank_ids.contains(config.membership.self)) blank.push_back(self_name().value);
+  for (const membership::PeerView& peer : members.peers(now.at)) {
+    if (blank_ids.contains(peer.id)) blank.push_back(peer.name);
+    if (!peer.up) absent.push_back(peer.name);
+    if (peer.is_ignored)
+      problems.push_back(fmt::format(
+          "witness {0} is ignored, because its term is implausible. Check whether {0} was compromised. Then "
+          "stop systole-witness there, empty /var/lib/systole, and start it again",
+          peer.name));
+  }
+  if (members.leader() || members.store_damaged() || blank.empty() || absent.empty()) return;
+  problems.push_back(fmt::format(
+      "the election waits for {1}, because the stored configuration is missing on {0} (a new machine, or a lost disk). "
+      "Start {1}. Only if that is impossible: stop systole on {0}, run 'crmd --accept-loss' there, and start it again; "
+      "the newest changes and database writes may be lost",
+      systole::join(blank, " and "), systole::join(absent, " and ")));
+}
+
 wire::ipc::ClusterInfo Core::Impl::cluster_info(Now now) const {
   wire::ipc::ClusterInfo info;
   info.cluster = config.membership.cluster;
@@ -236,11 +269,7 @@ wire::ipc::ClusterInfo Core::Impl::cluster_info(Now now) const {
   info.configuration = documents.head().stamp;
   info.under_way = known.progress.under_way;
   info.problems = known.progress.problems;
-  if (members.store_damaged())
-    info.problems.push_back(
-        fmt::format("the stored configuration of {} was damaged: this node neither votes nor leads until a leader has "
-                    "sent it the current one. If no undamaged node can be started, run crmd --accept-loss",
-                    info.self));
+  add_voter_problems(now, info.problems);
   if (lapsed)
     info.problems.push_back(fmt::format(
         "{} has lost its lease and is stopping its resources; it will rejoin when all of them are stopped", info.self));
@@ -253,9 +282,9 @@ wire::ipc::ClusterInfo Core::Impl::cluster_info(Now now) const {
   for (const auto& [node, values] : known.attributes.memory())
     if (values.contains(ping_attribute))
       info.problems.push_back(
-          fmt::format("{0} cannot reach any ping_target: it would not take over now, and clients may be "
+          fmt::format("{0} cannot reach any ping_target: it would {1} now, and clients may be "
                       "cut off, too. Check the router, and ping_target in cluster.conf",
-                      node.value));
+                      node.value, config.membership.fences ? "lose a fencing race" : "not take over"));
   const auto& nodes = config.membership.nodes;
   if (const auto lead = std::ranges::find(nodes, members.leader(), &membership::Member::id); lead != nodes.end())
     info.leader = lead->name;

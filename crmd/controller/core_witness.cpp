@@ -11,6 +11,7 @@
 #include <algorithm>
 
 #include "common/base/exit_codes.hpp"
+#include "common/base/limits.hpp"
 #include "common/base/overloaded.hpp"
 #include "common/base/text.hpp"
 #include "crmd/controller/core_impl.hpp"
@@ -19,6 +20,11 @@ namespace systole::controller {
 namespace {
 
 constexpr std::string_view proof_opening = "<!-- made by a node: ", proof_closing = " -->";
+
+/// What a witness may send besides documents and acknowledgements: it only joins, leaves and asks questions.
+constexpr std::size_t witness_message_bytes_max = 2 * limits::other_request_bytes_max;
+constexpr std::int64_t witness_messages_max = 64;
+constexpr Duration witness_message_interval = 100ms;
 
 bool is_change(const wire::ipc::Request& request) {
   return std::visit(Overloaded{
@@ -49,6 +55,20 @@ NodeId Core::Impl::decider() const {
   return is_witness(members.leader()) && !is_witness(config.membership.self) ? NodeId{} : members.leader();
 }
 
+/// Limits the size and the rate of a witness's messages before they are decoded, which can take a hundred times their
+/// size. Acknowledgements are as frequent as changes, and cost nothing.
+bool Core::Impl::admits(Now now, const membership::Deliver& delivered) {
+  if (!is_witness(delivered.from) || is_witness(config.membership.self)) return true;
+  static const std::string kept = wire::encode(Message{replica::Message{replica::Kept{}}});
+  const std::string& bytes = delivered.message;
+  // The first byte is the type of the message, the second one that of a replica's message.
+  if (bytes.size() == kept.size() && bytes.starts_with(kept.substr(0, 2))) return true;
+  const bool is_document = delivered.from == members.leader() && bytes.starts_with(kept.front());
+  if (bytes.size() > witness_message_bytes_max + (is_document ? limits::document_bytes_max : 0)) return false;
+  return witness_messages.try_emplace(delivered.from, witness_messages_max, witness_message_interval)
+      .first->second.take(now.at);
+}
+
 /// Nodes drop what a witness has no right to say. Witnesses run no resources, so they accept everything from each
 /// other.
 bool Core::Impl::may_say(NodeId from, const Message& message) const {
@@ -58,7 +78,6 @@ bool Core::Impl::may_say(NodeId from, const Message& message) const {
                         [](const Leaving&) { return true; },
                         [](const Forgotten&) { return true; },
                         [](const Forward&) { return true; },  // refusal_of() refuses changes with a reason
-                        [](const Restarting&) { return true; },
                         [](const RestartAgreed&) { return true; },
                         [](const replica::Message&) { return true; },
                         [](const auto&) { return false; },
@@ -101,6 +120,15 @@ Stamp Core::Impl::made_at(const Stamped& stamped) const {
   return last == history.rend() ? Stamp{} : *last;
 }
 
+/// The proof covers only the stamp that a node gave. A witness adds one to the index for each term that it leads.
+bool Core::Impl::is_plausible(const Stamped& of_witness) const {
+  const Stamp made = made_at(of_witness), stamp = of_witness.stamp;
+  const auto& history = of_witness.history;
+  return stamp.index > made.index && stamp.index - made.index <= replica::history_terms_max &&
+         history.size() <= replica::history_terms_max && std::ranges::is_sorted(history) &&
+         (history.empty() || history.back() < stamp);
+}
+
 /// Removes the proof from a witness's document. Returns false if no node has made it, or if it is older than this
 /// node's.
 bool Core::Impl::take_proof_off(Stamped& stamped) const {
@@ -126,12 +154,17 @@ void Core::Impl::send_document(NodeId to, replica::Message message) {
 
 void Core::Impl::take_document(Now now, NodeId from, replica::Message message) {
   auto* const keep = std::get_if<replica::Keep>(&message);
-  if (keep != nullptr && is_witness(from) && !is_witness(config.membership.self) && !take_proof_off(keep->document))
-    return note(
-        membership::Note::Level::warning,
-        fmt::format("ignoring the configuration that witness node {} sent: no node has created it", from.value));
+  if (keep != nullptr && !from_leader(from, keep->term)) return;
+  if (keep != nullptr && is_witness(from) && !is_witness(config.membership.self)) {
+    const Stamp head = documents.head().stamp;
+    if (is_witness(head.term.node) && head != documents.stored_stamp()) return;  // its writes must not pile up
+    if (!is_plausible(keep->document) || !take_proof_off(keep->document))
+      return note(
+          membership::Note::Level::warning,
+          fmt::format("ignoring the configuration that witness node {} sent: no node has created it", from.value));
+  }
   take(now, documents.message(from, message));
-  members.set_document(documents.stored_stamp());  // the document may already be on disk
+  if (keep != nullptr && keep->document.stamp == documents.stored_stamp()) members.set_document(keep->document.stamp);
 }
 
 /// No node accepts the document of a witness without a proof, so such a witness gives up the lead at once.

@@ -61,6 +61,7 @@ Leader::Leader(const Config& config, Term term, Known& known, replica::Replica& 
 
 std::vector<LeaderEffect> Leader::step(Now now, LeaderEvent event) {
   std::visit([&](auto& which) { on(now, std::move(which)); }, event);
+  if (config_.membership.fences) pass_on(replica_.set_other_down(is_other_node_down()));
   return std::exchange(out_, {});
 }
 
@@ -195,7 +196,8 @@ void Leader::look_at_joins(Now now) {
       continue;
     }
     if (now.at < peer.released) continue;
-    if (!std::exchange(peer.empty, true)) changed(fmt::format("node {} was expelled", name_of(id).value));
+    if (!std::exchange(peer.empty, true) && !runs_nothing(id))
+      changed(fmt::format("node {} was expelled", name_of(id).value));
     if (ready_ && !peer.store_timed_out && (peer.offered == never || peer.offered < peer.released)) offer(now, id);
   }
 }
@@ -277,6 +279,7 @@ void Leader::join(Now now, NodeId from, const JoinRequest& request) {
   if (request.term != term_ || known == peers_.end() || request.offer != known->second.offer) return;
   const NodeName name = name_of(from);
   Peer& peer = known->second;
+  if (peer.joined && runs_nothing(from)) return;
   if (peer.joined) forget_orders(name);  // it had to drop everything, so earlier orders will not be answered
   if (peer.released != never) out_.push_back(Grant{from, true});
   peer.joined = true;
@@ -289,6 +292,7 @@ void Leader::join(Now now, NodeId from, const JoinRequest& request) {
     forget_again(from, [](const ResourceId&) { return true; });
   }
   if (from != config_.membership.self) {
+    pass_on(replica_.restamp());
     send(from, Welcome{term_, known_.status, known_.attributes.memory(), known_.num_updates});
     send(from, Updates{term_, {known_.progress}});
   }
@@ -296,9 +300,14 @@ void Leader::join(Now now, NodeId from, const JoinRequest& request) {
        fmt::format("{} {} joined", runs_nothing(from) ? "witness" : "node", name.value));
   if (from != config_.membership.self) tell({.what = wire::Happened::joined, .node = name.value});
   tell_services(services_.observe(known_.status), fmt::format("it was not active on {} any more", name.value));
-  if (runs_nothing(from) && !peer.leaving) return;  // nothing to decide
+  if (runs_nothing(from)) return let_witness_go(now, from);
   changed(fmt::format("node {} joined", name.value));
   proceed(now);
+}
+
+/// A witness causes no decision, or it could abort every transition. One that leaves waits for a decision that is due.
+void Leader::let_witness_go(Now now, NodeId id) {
+  if (peers_.at(id).leaving && settled_) let_empty_nodes_go(now);
 }
 
 void Leader::on(Now now, const FromMember& said) {
@@ -321,6 +330,7 @@ void Leader::on(Now now, const FromMember& said) {
     fruitless_ = 0;
   if (std::holds_alternative<Leaving>(message)) {
     peers_.at(from).leaving = true;
+    if (runs_nothing(from)) return let_witness_go(now, from);
     changed(fmt::format("node {} is shutting down", name_of(from).value));
   }
   proceed(now);
@@ -513,7 +523,9 @@ void Leader::ensure_nodes_are_configured(Now now) {
 
 /// Called only when nothing else is left to do, because a changed configuration interrupts the current transition.
 void Leader::tell_version(Now now) {
-  if (config_.version.empty() || cib::property(*configuration_, "dc-version") == config_.version) return;
+  if (config_.version.empty() || !replica_.is_restamped() ||
+      cib::property(*configuration_, "dc-version") == config_.version)
+    return;
   const auto pair = [](std::string_view name, std::string_view value) {
     return fmt::format(R"(<nvpair id="cib-bootstrap-options-{0}" name="{0}" value="{1}"/>)", name, value);
   };

@@ -126,6 +126,7 @@ class Leader {
   void offer(Now now, NodeId peer);
   void forget_removed();
   void join(Now now, NodeId from, const JoinRequest& request);
+  void let_witness_go(Now now, NodeId id);
   void result(Now now, NodeId from, const executor::Report& report);
   void forget(const NodeName& node, const ResourceId& resource, bool failures_only);
   void forget_again(NodeId id, const std::function<bool(const ResourceId&)>& which);
@@ -196,6 +197,8 @@ class Leader {
   bool resets_itself(NodeId node) const;
   fencer::Request fencing_request(Now now, const std::string& action, const std::string& target) const;
   Duration race_delay(const scheduler::Action& action) const;
+  Duration handicap(Now now, const std::string& target) const;
+  bool is_other_node_down() const;
   void unfence(Now now);
   void fence_for_tool(Now now, const Origin& origin, const wire::ipc::Fence& request);
   void tell_fencer(Now now, fencer::Event event);

@@ -10,6 +10,7 @@ namespace systole::controller {
 
 /// A member that must store the configuration and does not would block all changes.
 void Leader::look_at_stores(Now now) {
+  if (!replica_.is_restamped()) return;  // nothing was to be stored in this term
   for (auto& [id, peer] : peers_) {
     if (replica_.kept_by(id) >= peer.behind) peer.behind_since = never;
     if (replica_.holds_head(id)) {

@@ -66,6 +66,15 @@ std::vector<std::string> Leader::unaccounted() const {
   return nodes;
 }
 
+/// Two nodes that have both been allowed to leave count each other as down, and neither may continue alone.
+bool Leader::is_other_node_down() const {
+  return std::ranges::all_of(config_.membership.nodes, [this](const membership::Member& node) {
+    const auto state = known_.status.nodes.find(NodeName{node.name});
+    const bool is_down = state != known_.status.nodes.end() && state->second.expected == "down";
+    return is_down == (node.id != config_.membership.self);
+  });
+}
+
 void Leader::plan_fencing(Now now, scheduler::Transition& transition) {
   const std::vector<std::string> unknown = unaccounted();
   auto before = std::exchange(to_fence_, {});
@@ -96,7 +105,7 @@ void Leader::fence(Now now, const scheduler::Action& action) {
   if (peers_.at(self).leaving && cib::shows_inactive(known_.status.nodes[name_of(self)])) return;
   note(membership::Note::Level::warning, fmt::format("fencing {} ({}): {}", target, action.operation, action.reason));
   fencer::Request request = fencing_request(now, action.operation, target);
-  if (!peers_.contains(id_of(action.node))) request.delay = race_delay(action);
+  if (!peers_.contains(id_of(action.node))) request.delay = race_delay(action) + handicap(now, target);
   tell_fencer(now, std::move(request));
 }
 
@@ -140,6 +149,22 @@ Duration Leader::race_delay(const scheduler::Action& action) const {
     return std::clamp<Duration>(parse_duration(by_priority->second).value_or(Duration{}), {}, 1h);
   if (fencer::delays_differ(*configuration_, action.node.value, name_of(config_.membership.self).value)) return {};
   return id_of(action.node) < config_.membership.self ? default_race_delay : Duration{};
+}
+
+/// A node that knows that its own network has failed must lose the race, whatever delays are configured. Each sign adds
+/// more than the longest of them. Both nodes add the same for the same sign, so that the usual order applies if both
+/// see it, as with a cable between them.
+Duration Leader::handicap(Now now, const std::string& target) const {
+  const membership::Config& cluster = config_.membership;
+  if (cluster.mode == membership::Mode::majority) return {};
+  const Duration patience = std::max(cluster.deadtime / 2, cluster.keepalive * 3 / 2);
+  const bool misses_target = config_.pings && now.at > known_.target_answered_at + patience;
+  const int signs = (known_.has_carrier ? 0 : 1) + (misses_target ? 1 : 0);
+  if (signs > 0) probe("fencing: a node without a network waits");
+  const auto by_priority = parse_duration(cib::property(*configuration_, "priority-fencing-delay").value_or(""));
+  const Duration longest = std::clamp<Duration>(by_priority.value_or(Duration{}), default_race_delay, 1h) +
+                           fencer::longest_delay(*configuration_, target, name_of(cluster.self).value);
+  return signs * (longest + default_race_delay);
 }
 
 /// Devices that cut a node off from its disks must let it in again before it runs resources.
@@ -240,7 +265,9 @@ void Leader::fencing_ended(Now now, const fencer::Done& done) {
   const NodeName node{done.target};
   if (const auto peer = peers_.find(id_of(node)); unfences && !failed && peer != peers_.end())
     peer->second.was_unfenced = true;
-  if (done.is_down) mark_down(node);
+  if (!done.is_down) return;
+  mark_down(node);
+  ensure_nodes_are_configured(now);  // a first leader that is alone could not do it earlier
 }
 
 void Leader::mark_down(const NodeName& node) {

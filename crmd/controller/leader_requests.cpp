@@ -86,6 +86,10 @@ void Leader::on(Now now, Tried answer) {
 void Leader::carry_out(const Origin& origin, cib::Changed changed) {
   if (!replica_.ready())
     return reply(origin, exit_code::no_quorum, "this node lost the lead before the change was stored; try again");
+  if (!replica_.may_change() && (changed.configuration || !changed.status))
+    return reply(origin, exit_code::no_quorum,
+                 "nothing was changed, because the other node has neither joined nor been fenced; try again. If it "
+                 "cannot be fenced, switch it off and run 'systole confirm-lost'");
   if (changed.status) status_replaced(tried_on_, *changed.status);
   if (!changed.configuration) {
     // This reply says that the configuration is as requested, which must be true of the committed one, too.

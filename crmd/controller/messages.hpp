@@ -323,6 +323,9 @@ struct Known {
   std::int64_t num_updates = 0;
   Progress progress;
   std::set<NodeId> reset_themselves;  // these nodes have sent ResetsItself since they last came up
+  // What this node knows about its own network.
+  bool has_carrier = true;
+  Time target_answered_at{};  // the start counts as an answer
 };
 void learn(Known& known, const Update& update);
 

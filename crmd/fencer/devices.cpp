@@ -176,7 +176,8 @@ std::vector<Level> levels_for(const cib::Configuration& configuration, const std
   return levels;
 }
 
-bool delays_differ(const cib::Configuration& configuration, const std::string& node, const std::string& other) {
+static std::set<Duration> possible_delays(const cib::Configuration& configuration, const std::string& node,
+                                          const std::string& other) {
   std::set<Duration> possible;
   for (const std::string& target : {node, other}) {
     const std::vector<Level> levels = levels_for(configuration, target);
@@ -186,7 +187,16 @@ bool delays_differ(const cib::Configuration& configuration, const std::string& n
     const Duration own = duration_of(parameter(first, "delay"));
     possible.insert({least + own, most + own});
   }
-  return possible.size() > 1;
+  return possible;
+}
+
+bool delays_differ(const cib::Configuration& configuration, const std::string& node, const std::string& other) {
+  return possible_delays(configuration, node, other).size() > 1;
+}
+
+Duration longest_delay(const cib::Configuration& configuration, const std::string& node, const std::string& other) {
+  const std::set<Duration> possible = possible_delays(configuration, node, other);
+  return possible.empty() ? Duration{} : *possible.rbegin();
 }
 
 }  // namespace systole::fencer

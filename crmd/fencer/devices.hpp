@@ -55,5 +55,7 @@ std::vector<Level> levels_for(const cib::Configuration& configuration, const std
 /// Returns whether the delays of their first devices keep two nodes from fencing each other at the same moment: they
 /// are different or random. The agent's own option `delay` counts, too.
 bool delays_differ(const cib::Configuration& configuration, const std::string& node, const std::string& other);
+/// Returns the longest of these delays.
+Duration longest_delay(const cib::Configuration& configuration, const std::string& node, const std::string& other);
 
 }  // namespace systole::fencer

@@ -32,6 +32,7 @@ std::optional<asio::ip::address> address_in(const sockaddr* from) {
 struct Interface {
   std::uint32_t index = 0;
   std::optional<asio::ip::address> broadcast;
+  bool has_carrier = false;
 };
 
 Result<Interface> interface_with(const std::string& address) {
@@ -45,6 +46,7 @@ Result<Interface> interface_with(const std::string& address) {
     if (address_in(at->ifa_addr) != wanted) continue;
     Interface found;
     found.index = ::if_nametoindex(at->ifa_name);
+    found.has_carrier = (at->ifa_flags & IFF_RUNNING) != 0;
     if ((at->ifa_flags & IFF_BROADCAST) != 0) found.broadcast = address_in(at->ifa_broadaddr);
     return found;
   }
@@ -55,6 +57,16 @@ Result<Interface> interface_with(const std::string& address) {
 }
 
 }  // namespace
+
+Result<bool> has_carrier(const std::vector<std::string>& addresses) {
+  for (const std::string& address : addresses) {
+    const auto interface = interface_with(address);
+    // Some network managers remove the address when the carrier is lost.
+    if (!interface && interface.error().code != Errc::refused) return interface.error();
+    if (interface && interface->has_carrier) return true;
+  }
+  return false;
+}
 
 Result<std::optional<asio::ip::address>> group_of(const LinkSetup& setup) {
   using Group = std::optional<asio::ip::address>;

@@ -23,6 +23,9 @@ Result<std::optional<boost::asio::ip::address>> group_of(const LinkSetup& setup)
 Result<void> join_group(boost::asio::ip::udp::socket& socket, const LinkSetup& setup,
                         const boost::asio::ip::address& group);
 
+/// Returns true if any of these addresses is on an interface that is up and has a carrier.
+Result<bool> has_carrier(const std::vector<std::string>& addresses);
+
 /// Returns the interface index of a link-local address; 0 if it names no interface, and for other addresses.
 std::uint32_t scope_of(const std::string& address);
 /// Returns an error for a link-local address without an interface, or with one that does not exist.

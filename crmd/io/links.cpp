@@ -379,7 +379,8 @@ void Links::receive(std::size_t link, std::string_view datagram) {
       ++refused_.replayed;
       return;
     }
-    if (received_.size() >= packets_waiting_max) return;
+    // A flood from a witness must leave room for the packets of the nodes, and must not delay them for long.
+    if (received_.size() >= packets_waiting_max / (opener_->is_witness(packet->from) ? 16 : 1)) return;
     answer_with(opened.key, packet->from);
     // One lock for both: a thread that reads the clock and then takes the queue must get every older packet.
     beats_.heard(now, *packet);

@@ -18,6 +18,7 @@
 #include "common/config/derived_secret.hpp"
 #include "common/process/beside.hpp"
 #include "crmd/controller/mode.hpp"
+#include "crmd/io/groups.hpp"
 #include "crmd/io/service_manager.hpp"
 #include "crmd/main/successor.hpp"
 
@@ -182,10 +183,10 @@ void Daemon::open_agents() {
       });
 }
 
-// ---- mode ping
+// ---- what a node knows about its own network
 
 Started<void> Daemon::open_pinger() {
-  if (setting_.conf.mode != config::QuorumMode::ping) return {};
+  if (setting_.conf.ping_targets.empty()) return {};
   auto pinger =
       io::Pinger::open(context_, setting_.conf.ping_targets, random_number(), log_, [this](Time sent, bool of_peer) {
         put(membership::PingAnswered{sent, of_peer});
@@ -212,6 +213,19 @@ void Daemon::ping() {
   ping_timer_.expires_after(setting_.conf.keepalive);
   ping_timer_.async_wait([this](const boost::system::error_code& stopped) {
     if (!stopped) ping();
+  });
+}
+
+/// The carrier matters only in a fencing race between two nodes. A failed check leaves the last result in place.
+void Daemon::check_carrier(Time now) {
+  if (setting_.conf.mode == config::QuorumMode::majority || now < check_carrier_at_) return;
+  if (!core_->membership().any_peer_late(now)) return;
+  check_carrier_at_ = never;
+  answers_.run([this, now, addresses = setting_.conf.nodes[setting_.self].addresses]() -> io::Worker::AtHome {
+    return [this, now, found = io::has_carrier(addresses)] {
+      check_carrier_at_ = now + setting_.conf.keepalive / 2;
+      if (found) put(controller::CarrierChecked{*found});
+    };
   });
 }
 
@@ -289,6 +303,7 @@ void Daemon::pump() {
   } while (!inbox_.empty() && !starting_again_);
   pump_is_due_ = false;
   links_->fed(now.at);
+  check_carrier(now.at);
   alarm_.set(core_->next_deadline());
 }
 

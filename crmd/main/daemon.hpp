@@ -77,6 +77,7 @@ class Daemon {
   Started<void> open_pinger();
   void open_agents();
   void ping();
+  void check_carrier(Time now);
   void say_alive();
   /// A witness does not know what happens on the nodes.
   void follow_companions(const std::string& document);
@@ -111,7 +112,7 @@ class Daemon {
   std::unique_ptr<io::IpcServer> tools_;
   std::unique_ptr<io::Agents> agents_;
   std::unique_ptr<io::GuardianClient> guardian_;
-  std::unique_ptr<io::Pinger> pinger_;  // mode ping only
+  std::unique_ptr<io::Pinger> pinger_;  // only with a ping_target
   std::optional<Deciders> deciders_;
   std::unique_ptr<controller::Core> core_;
   std::deque<controller::Event> inbox_;
@@ -123,6 +124,7 @@ class Daemon {
   std::vector<std::string> lost_configurations_;  // overruled configurations, kept in files for the administrator
   std::vector<std::string> service_addresses_;    // from the configuration: a node that answers there is alive
   Time last_step_{};                              // the core's time must never go back
+  Time check_carrier_at_{};                       // never: a check is running
   bool pump_is_due_ = false, leaving_ = false;
   bool starting_again_ = false;    // the core receives no further events
   std::uint64_t newest_vote_ = 0;  // counts StoreVote effects

@@ -49,7 +49,7 @@ int run(const Options& options) {
   if (!memory) return say(memory.error());
   if (options.accept_loss) {
     for (const std::string& note : memory->notes) fmt::print("{}\n", note);
-    const auto done = accept_loss(*memory, options.state_directory);
+    const auto done = accept_loss(*memory, options.state_directory, setting->first_document);
     if (!done) return say(done.error());
     fmt::print("{}", *done);
     return exit_code::ok;

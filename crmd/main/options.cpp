@@ -39,7 +39,8 @@ std::optional<Options> read_options(int argc, char** argv, int* exit_code) {
                "but runs no resources");
   app.add_flag("--check", options.check, "check the configuration, print a summary, and exit");
   app.add_flag("--accept-loss", options.accept_loss,
-               "after damage to the state directory: let this node vote and lead with the newest configuration that is "
+               "after damage to the state directory, or its loss: let this node vote and lead with the newest "
+               "configuration that is "
                "left, even if newer changes are lost, and exit. Use this only if no undamaged node can be started");
   app.footer(
       "Exit codes: 0 success, 64 usage, 65 invalid CIB, 66 file missing, 69 port or address unavailable,\n74 directory "

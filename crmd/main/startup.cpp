@@ -182,17 +182,20 @@ Started<Memory> open_memory(const std::string& directory) {
   return memory;
 }
 
-Started<std::string> accept_loss(const Memory& memory, const std::string& directory) {
-  if (!memory.may_have_forgotten) return fmt::format("{} is not damaged; nothing was changed\n", directory);
-  if (memory.document.document.empty())
-    return Failure{exit_code::no_input,
-                   fmt::format("there is no undamaged configuration in {}: move its files cib-*.xml away. This node "
-                               "then starts with an empty configuration, or with that of --first-cib",
-                               directory)};
-  if (const auto saved = memory.store->save(memory.document); !saved) return failed(saved.error(), exit_code::io);
-  const Stamp& stamp = memory.document.stamp;
+Started<std::string> accept_loss(const Memory& memory, const std::string& directory,
+                                 const std::string& first_document) {
+  if (!memory.may_have_forgotten && !membership::is_blank_store(memory.vote, memory.document.stamp))
+    return fmt::format("{} is not damaged; nothing was changed\n", directory);
+  const bool is_empty = memory.document.document.empty();
+  // This stamp is older than any that a leader gives.
+  const Stamped left = is_empty ? Stamped{{Term{}, 1}, first_document} : memory.document;
+  const Vote vote = std::max(memory.vote, Vote{left.stamp.term.number, {}});
+  if (const auto saved = memory.store->save_vote(vote); !saved) return failed(saved.error(), exit_code::io);
+  if (const auto saved = memory.store->save(left); !saved) return failed(saved.error(), exit_code::io);
+  if (is_empty)
+    return fmt::format("no configuration was left, so {}/cib.xml is now the initial one. Start crmd\n", directory);
   return fmt::format("{}/cib.xml is now the configuration of term {}, write {}. Start crmd\n", directory,
-                     stamp.term.number, stamp.index);
+                     left.stamp.term.number, left.stamp.index);
 }
 
 Started<LockFile> take_run_directory(const std::string& directory) {
@@ -270,6 +273,7 @@ controller::Config core_config(const Setting& setting, const Options& options) {
   core.membership.lease = setting.timing.lease;
   core.membership.fences = conf.fences;
   core.watchdog_fences = conf.guardian.watchdog_fencing;
+  core.pings = !conf.ping_targets.empty();
   core.run_directory = options.run_directory;
   core.version = "2.1.5 (Systole " SYSTOLE_VERSION ")";  // as cibadmin prints it
   if (conf.logging.to_syslog) core.agent_environment["HA_LOGFACILITY"] = conf.logging.facility;

@@ -71,8 +71,9 @@ struct Memory {
 };
 Started<Memory> open_memory(const std::string& directory);
 
-/// Makes what is left the stored configuration, for --accept-loss. Returns a message that says what was done.
-Started<std::string> accept_loss(const Memory& memory, const std::string& directory);
+/// For --accept-loss: makes what is left, or else `first_document`, the stored configuration. Returns a message that
+/// says what was done.
+Started<std::string> accept_loss(const Memory& memory, const std::string& directory, const std::string& first_document);
 
 Started<LockFile> take_run_directory(const std::string& directory);
 

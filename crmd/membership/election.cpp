@@ -33,6 +33,7 @@ Election::Election(const Config& config, Vote stored, Stamp document, Dice dice,
       lost_after_(config.deadtime + config.takeover_delay),
       lease_(config.lease),
       wait_for_all_(config.wait_for_all),
+      fences_(config.fences),
       witness_(std::ranges::any_of(config.nodes,
                                    [&](const Member& node) { return node.id == config.self && node.witness; })),
       nodes_(config.nodes.size()),
@@ -45,6 +46,8 @@ Election::Election(const Config& config, Vote stored, Stamp document, Dice dice,
       store_damaged_(config.may_have_forgotten),
       ask_for_help_at_(now + config.initdead),
       promised_until_(now + lost_after_) {
+  reconfigure(config);
+  if (is_blank_store(stored, document)) blank_.insert(self_);
   // A stored document of a later term than the stored vote: this node learned of that term, but did not vote in it.
   if (document.term.number > vote_.number) set_vote({document.term.number, {}});
   if (store_damaged_)
@@ -63,6 +66,9 @@ void Election::reconfigure(const Config& config) {
   nodes_ = config.nodes.size();
   majority_ = nodes_ / 2 + 1;
   const auto gone = [&](NodeId id) { return std::ranges::find(config.nodes, id, &Member::id) == config.nodes.end(); };
+  for (const Member& node : config.nodes)
+    if (node.witness) witnesses_.insert(node.id);
+  std::erase_if(witnesses_, gone);
   std::erase_if(granted_, gone);
   std::erase_if(ballots_, [&](const auto& entry) { return gone(entry.first); });
 }
@@ -71,12 +77,15 @@ void Election::peer_up(NodeId peer) {
   up_.insert(peer);
   met_anyone_ = true;
   confirmed_ = false;
+  if (fences_ && !up_to_date_ && phase_ == Phase::leading) leaderless();  // the peer may have the newer document
 }
 
 void Election::peer_lost(NodeId peer) {
   up_.erase(peer);
   ballots_.erase(peer);
   granted_.erase(peer);
+  not_ahead_.erase(peer);
+  blank_.erase(peer);
   deserters_.erase(peer);
   peer_store_intact_ = false;
   if (leader_ == peer) leaderless();
@@ -87,12 +96,17 @@ void Election::document(Stamp stored) {
   // the present leader has just sent it.
   const bool of_a_leader = stored != document_ || (leader_ && stored.term == term());
   document_ = stored;
-  if (!store_damaged_ || !of_a_leader) return;
-  store_damaged_ = false;
+  if (!of_a_leader) return;
+  blank_.erase(self_);
+  if (!std::exchange(store_damaged_, false)) return;
   say(Note::Level::notice, "has stored a leader's configuration and takes part in elections again");
 }
 
 void Election::heard(Time now, NodeId peer, Term term, Role role) {
+  if (witnesses_.contains(peer)) {
+    if (!believes(now, term.number)) return catch_up(now, term.number);
+    if (term.number == vote_.number && leader_ && leader_ != peer) return;
+  }
   if (role == Role::leader) {
     if (term.number < vote_.number) return;  // it learns from our packets that its term is over
     if (term.number > vote_.number) {
@@ -149,7 +163,8 @@ bool Election::yields_to(Term theirs) {
 void Election::ballot(Time now, NodeId from, const Ballot& ballot) {
   const bool request = ballot.kind == Ballot::Kind::pre_vote || ballot.kind == Ballot::Kind::vote;
   if (request ? ballot.candidate != from : ballot.candidate != self_) return;
-  if (request && two_nodes()) peer_store_intact_ = true;
+  if (request && witnesses_.contains(from) && !believes(now, ballot.number)) return;
+  if (request && two_nodes() && ballot.document != Stamp{}) peer_store_intact_ = true;
   switch (ballot.kind) {
     case Ballot::Kind::pre_vote:
       pre_vote_request(now, from, ballot);
@@ -158,16 +173,36 @@ void Election::ballot(Time now, NodeId from, const Ballot& ballot) {
       vote_request(now, from, ballot);
       break;
     case Ballot::Kind::pre_vote_reply:
-      if (phase_ != Phase::asking || ballot.number != vote_.number + 1 || !ballot.granted) break;
-      granted_.insert(from);
-      if (enough(granted_.size() + 1)) request_votes(now);
+      if (phase_ == Phase::asking && ballot.number == vote_.number + 1) answered(now, from, ballot);
       break;
     case Ballot::Kind::vote_reply:
-      if (phase_ != Phase::voting || ballot.number != vote_.number || !ballot.granted) break;
-      granted_.insert(from);
-      all_waited_ = all_waited_ && ballot.waited;
+      if (phase_ == Phase::voting && ballot.number == vote_.number) answered(now, from, ballot);
       break;
   }
+}
+
+void Election::answered(Time now, NodeId from, const Ballot& reply) {
+  if (reply.document == Stamp{})
+    blank_.insert(from);
+  else
+    blank_.erase(from);
+  if (reply.granted) granted_.insert(from);
+  if (phase_ == Phase::voting) {
+    all_waited_ = all_waited_ && (reply.waited || !reply.granted);
+    return;
+  }
+  // The vote of a lying witness must not outweigh a node that is heard and has a newer document.
+  if (reply.document <= document_) not_ahead_.insert(from);
+  if (is_elected() && (witnesses_.empty() || heeds_witnesses(now) || nodes_suffice(not_ahead_))) request_votes(now);
+}
+
+/// Counts the votes that were granted, and this node's own. The blank voters and the nodes that have not voted must be
+/// too few to have committed a change among themselves.
+bool Election::is_elected() const {
+  const auto blank = std::ranges::count_if(blank_, [&](NodeId id) { return id == self_ || granted_.contains(id); });
+  const std::size_t votes = granted_.size() + 1;
+  const std::size_t unknown = nodes_ - votes + static_cast<std::size_t>(blank);
+  return votes == nodes_ || (enough(votes) && !enough(unknown));
 }
 
 bool Election::holds_back() const {
@@ -233,7 +268,7 @@ void Election::vote_request(Time now, NodeId from, Ballot request) {
 void Election::answer(NodeId from, const Ballot& request, bool granted) {
   Ballot reply = request;
   reply.kind = request.kind == Ballot::Kind::vote ? Ballot::Kind::vote_reply : Ballot::Kind::pre_vote_reply;
-  reply.document = document_;
+  reply.document = is_blank() || store_damaged_ ? Stamp{} : document_;
   reply.granted = granted;
   ballots_[from].push_back(reply);
 }
@@ -258,8 +293,11 @@ void Election::resign() {
 void Election::set_vote(Vote vote) {
   ensure(vote > vote_);
   vote_ = vote;
-  to_store_ = vote;
   granted_request_.reset();
+  if (is_blank() && !vote.voted_for)
+    durable_ = vote;  // it promises nothing, and on the disk it would pass for the vote that was lost
+  else
+    to_store_ = vote;
 }
 
 void Election::leaderless() {
@@ -276,13 +314,16 @@ void Election::adopt(std::uint64_t number) {
 
 void Election::follow(NodeId leader) {
   leaderless();
+  std::erase_if(blank_, [this](NodeId id) { return id != self_; });
   leader_ = leader;
   served_ = term();
+  if (is_blank() && !vote_.voted_for) set_vote({vote_.number, leader});  // it may have voted in this term before
 }
 
 void Election::ask(Time now) {
   phase_ = Phase::asking;
   granted_.clear();
+  not_ahead_.clear();
   campaign_at_ = now + random_between(keepalive_ / 4, keepalive_ / 2);
   if (enough(1)) return request_votes(now);
   for (const NodeId peer : up_) ballots_[peer].push_back(request(now, Ballot::Kind::pre_vote, vote_.number + 1));
@@ -318,6 +359,7 @@ void Election::lead(Time now) {
   const bool next_of_its_leader = phase_ == Phase::solo || (all_waited_ && served_.number + 1 == vote_.number);
   outlasted_ = next_of_its_leader ? served_.node : NodeId{};
   deserters_.clear();
+  std::erase_if(blank_, [this](NodeId id) { return id != self_; });
   phase_ = Phase::leading;
   leader_ = self_;
   served_ = term();
@@ -334,16 +376,17 @@ Time Election::alone_at() const {
   return std::max(waited, quiet_until_);
 }
 
-/// Returns true if the peer is known to be dead, not just unreachable. Mode none requires no evidence, and an
-/// administrator's word is enough in every mode. A node that reaches the ping target again may soon reach the peer
-/// again, too, so it gives the peer time to be heard.
+/// Returns true if this node may lead while its peer is silent. Mode none requires no evidence, and an administrator's
+/// word is enough in every mode. A node that reaches the ping target again may soon reach the peer again, too, so it
+/// gives the peer time to be heard.
 bool Election::has_evidence(Time now) const {
-  if (mode_ == Mode::none || confirmed_) return true;
+  if (confirmed_) return true;
+  if (mode_ == Mode::none) return !fences_ || up_to_date_;
   return now < target_answered_ + lease_ && now >= target_since_ + lost_after_ && now > peer_answered_ + 2 * keepalive_;
 }
 
 bool Election::alone_allowed(Time now) const {
-  return two_nodes() && !store_damaged_ && up_.empty() && now >= alone_at() && has_evidence(now);
+  return two_nodes() && !store_damaged_ && !is_blank() && up_.empty() && now >= alone_at() && has_evidence(now);
 }
 
 void Election::ping_answered(const PingAnswered& answer) {
@@ -389,6 +432,7 @@ void Election::check_authority(Time now) {
 void Election::tick(Time now) {
   if (std::exchange(resigned_, false)) quiet_until_ = now + 3 * deadtime_;
   check_authority(now);
+  check_witnesses(now);
   if (leader_) return;
   ask_for_help(now);
   if (phase_ == Phase::solo) {
@@ -399,7 +443,7 @@ void Election::tick(Time now) {
     else
       return;
   }
-  if (phase_ == Phase::voting && durable_ >= vote_ && enough(granted_.size() + 1)) return lead(now);
+  if (phase_ == Phase::voting && durable_ >= vote_ && is_elected()) return lead(now);
   if (alone_allowed(now)) return take_solo();
   campaign(now);
 }
@@ -434,8 +478,9 @@ Time Election::next_deadline() const {
   if (phase_ == Phase::leading && !two_nodes() && nodes_ > 1) return std::max(authority_, led_since_ + lease_);
   if (leader_ || phase_ == Phase::solo) return never;
   const Time help = store_damaged_ ? ask_for_help_at_ : never;
-  // In mode ping, missing evidence arrives as an event.
-  if (two_nodes() && up_.empty()) return store_damaged_ || mode_ == Mode::ping ? help : alone_at();
+  // What else keeps this node from leading alone ends with an event.
+  const bool needs_only_time = !store_damaged_ && !is_blank() && mode_ == Mode::none && has_evidence(started_);
+  if (two_nodes() && up_.empty()) return needs_only_time ? alone_at() : help;
   if (holds_back() || !enough(up_.size() + 1)) return help;
   const Time campaign = std::min(help, std::max(campaign_at_, quiet_until_));
   return phase_ == Phase::voting ? std::min(campaign, ask_again_at_) : campaign;

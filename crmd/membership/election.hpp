@@ -12,6 +12,13 @@
 // The node takes no part in elections until a leader's document is on its disk again, so that an elected leader has at
 // least what the others stored. With two nodes and no tie-breaker there are no others: the damaged node must not lead
 // alone, but once the intact one asks for votes, both documents are at hand, and the newer one wins as usual.
+//
+// A store without a document, or without the vote that belongs to it, is blank. The node cannot tell whether it is new
+// or has lost its disk, so its vote does not vouch for any document. If the other votes do not suffice for that, every
+// node must vote for the same candidate: then no document is out of sight. That founds a cluster, too.
+//
+// In mode fencing, a node may have been fenced before each start, and the other one may have continued. So it leads
+// alone only after it was up to date with the other one, or if an administrator says so.
 #pragma once
 
 #include <map>
@@ -51,6 +58,7 @@ class Election {
   /// The peer's daemon restarts: until then, this node votes only for candidates that also wait for it.
   void set_restarting(NodeId peer, Time until) { restarting_[peer] = until; }
   void confirm_lost() { confirmed_ = true; }
+  void set_up_to_date(bool yes) { up_to_date_ = yes; }
   /// Leader: this follower has deserted us, or not (see lease.hpp).
   void deserted_by(NodeId peer, bool yes) {
     if (yes)
@@ -72,6 +80,8 @@ class Election {
   bool followed_in_term() const;
   /// Returns true if the store was damaged and no leader's document has come since.
   bool store_damaged() const { return store_damaged_; }
+  /// Returns this node and the peers that have answered it, if their stores are blank or damaged.
+  std::set<NodeId> blank_nodes() const { return blank_; }
   /// Returns the leader of the previous term if all voters had waited until its lease was over, otherwise none.
   NodeId outlasted() const { return outlasted_; }
   std::optional<wire::Ballot> take_ballot(NodeId peer);
@@ -85,6 +95,8 @@ class Election {
   enum class Phase { following, asking, voting, solo, leading };
 
   bool enough(std::size_t votes) const { return votes >= majority_; }
+  bool is_elected() const;
+  bool is_blank() const { return blank_.contains(self_); }
   bool holds_back() const;
   void ask_for_help(Time now);
   bool two_nodes() const { return mode_ != Mode::majority; }
@@ -95,6 +107,7 @@ class Election {
   bool refuses(Time now, const wire::Ballot& ballot) const;
   bool ignores_a_restarting_one(Time now, const wire::Ballot& ballot) const;
   wire::Ballot request(Time now, wire::Ballot::Kind kind, std::uint64_t number) const;
+  void answered(Time now, NodeId from, const wire::Ballot& reply);
   void answer(NodeId from, const wire::Ballot& request, bool granted);
   void pre_vote_request(Time now, NodeId from, const wire::Ballot& request);
   void vote_request(Time now, NodeId from, wire::Ballot request);
@@ -112,12 +125,20 @@ class Election {
   Duration random_between(Duration low, Duration high);
   void say(Note::Level level, std::string text) { notes_.push_back({level, std::move(text)}); }
 
+  // election_witness.cpp
+  bool nodes_suffice(const std::set<NodeId>& peers) const;
+  bool is_led_by_a_node() const;
+  bool heeds_witnesses(Time now) const;
+  bool believes(Time now, std::uint64_t number) const;
+  void catch_up(Time now, std::uint64_t number);
+  void check_witnesses(Time now);
+
   NodeId self_;
   Mode mode_;
   Duration keepalive_, deadtime_, initdead_;
   Duration lost_after_;  // deadtime + takeover_delay
   Duration lease_;
-  bool wait_for_all_, witness_;
+  bool wait_for_all_, fences_, witness_;
   std::size_t nodes_, majority_;
   Vote vote_, durable_;  // the current vote, and the newest one on disk
   Stamp document_;
@@ -126,7 +147,13 @@ class Election {
   NodeId leader_;
   Term served_;  // the latest term in which this node led or followed
   Phase phase_ = Phase::following;
-  std::set<NodeId> up_, granted_, deserters_;
+  std::set<NodeId> up_, granted_, deserters_, witnesses_;
+  std::set<NodeId> blank_;      // see blank_nodes()
+  std::set<NodeId> not_ahead_;  // have answered the pre-vote, and have no newer document
+  Time unled_since_{};          // since when the nodes suffice, but none of them leads
+  Time catch_up_at_{};          // until then, a witness's later term causes no election
+  Duration catch_up_pause_{};
+  bool up_to_date_ = false;  // mode fencing: the other node has committed nothing without this one
   bool met_anyone_ = false;
   bool store_damaged_;              // see store_damaged()
   bool peer_store_intact_ = false;  // two nodes: the other one asked for votes, so its store is intact

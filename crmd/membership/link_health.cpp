@@ -93,7 +93,7 @@ void LinkHealth::came_back(Time now, Duration had_been_up) {
 // ---- round trips and reports
 
 void LinkHealth::round_trip(Duration took) {
-  if (took < Duration::zero()) return;
+  if (took < Duration::zero() || took > 1h) return;  // the sum of the samples must not overflow
   trips_[trips_taken_++ % samples] = took;
 }
 

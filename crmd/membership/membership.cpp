@@ -21,6 +21,12 @@ namespace {
 
 constexpr Duration complaint_every = 60s;  // each kind of bad packet is logged at most once in this time
 
+/// A witness is ahead of a node by the elections that this node has missed. The limit leaves room for very many of
+/// them, and a lying witness needs years to raise the term to 2^32.
+constexpr std::int64_t witness_terms_max = 1 << 16;
+constexpr Duration witness_term_interval = 100ms;
+constexpr std::int64_t witness_sessions_max = 16;
+
 std::string seconds(Duration duration) {
   return fmt::format("{:.1f} s", std::chrono::duration<double>(duration).count());
 }
@@ -55,7 +61,10 @@ Membership::Impl::Impl(Config&& configuration, std::uint64_t boot_id, Vote store
 }
 
 Peer Membership::Impl::unheard(const Member& member) {
-  return {member.id, member.name, member.links, LinkHealth(config.keepalive, config.deadtime), fresh_number()};
+  Peer peer{member.id, member.name, member.links, LinkHealth(config.keepalive, config.deadtime), fresh_number()};
+  if (member.witness)
+    peer.witness = Allowance{{witness_terms_max, witness_term_interval}, {witness_sessions_max, 2 * lost_after}};
+  return peer;
 }
 
 std::uint64_t Membership::Impl::fresh_number() {
@@ -134,9 +143,23 @@ bool Membership::Impl::ours(Time now, const PacketIn& in) {
   return true;
 }
 
+bool Membership::Impl::is_plausible(Time now, Peer& witness, const wire::Packet& packet) {
+  const std::uint64_t ours = election.term().number;
+  const std::uint64_t theirs = std::max(packet.term.number, packet.ballot ? packet.ballot->number : 0);
+  if (theirs <= ours || witness.witness->terms.allows(now, theirs - ours)) return true;
+  probe("witness sends an implausible term");
+  witness.witness->ignored_until = now + lost_after;
+  complain(now, "implausible term",
+           fmt::format("ignoring witness {}: its term {} is too far ahead of this node's term {}", witness.name, theirs,
+                       ours));
+  return false;
+}
+
 void Membership::Impl::packet_in(Time now, const PacketIn& in) {
   if (!ours(now, in)) return;
   Peer& peer = *find(in.packet.from);
+  if (peer.witness && !is_plausible(now, peer, in.packet)) return;
+  const std::uint64_t term_before = election.term().number;
   switch (peer.judge(now, in.packet, in.link)) {
     case Kind::hello:
     case Kind::copy:
@@ -148,6 +171,7 @@ void Membership::Impl::packet_in(Time now, const PacketIn& in) {
       of_session(now, peer, in.packet, false);
       break;
     case Kind::begins:
+      if (peer.witness && !peer.witness->sessions.take(now)) break;
       begin(now, peer, in);
       of_session(now, peer, in.packet, true);
       break;
@@ -164,6 +188,7 @@ void Membership::Impl::packet_in(Time now, const PacketIn& in) {
                            peer.id.value, peer.name));
       break;
   }
+  if (peer.witness) peer.witness->terms.spend(now, election.term().number - term_before);
 }
 
 void Membership::Impl::begin(Time now, Peer& peer, const PacketIn& in) {
@@ -464,6 +489,14 @@ void Membership::confirm_lost() {
   impl_->election.confirm_lost();
 }
 
+void Membership::set_up_to_date(bool yes) {
+  impl_->election.set_up_to_date(yes);
+}
+
+std::set<NodeId> Membership::blank_nodes() const {
+  return impl_->election.blank_nodes();
+}
+
 std::optional<std::string> Membership::why_not_usable(Now now, const std::vector<Member>& nodes) const {
   Presence presence{up(), {}, quorate()};
   for (const Peer& peer : impl_->peers)
@@ -528,6 +561,7 @@ std::vector<PeerView> Membership::peers(Time now) const {
     PeerView view{peer.id, peer.name, peer.session.has_value(), now < peer.restarting_until, {}};
     for (std::size_t i = 0; i < peer.links.size(); ++i)
       view.links.push_back(peer.links[i].health.view(now, impl_->started, peer.arrivals.loss(i)));
+    view.is_ignored = peer.witness && now < peer.witness->ignored_until;
     views.push_back(std::move(view));
   }
   return views;

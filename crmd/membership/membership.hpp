@@ -15,6 +15,8 @@
 //   than its own, not while it has another leader, and not within deadtime + takeover_delay after its start.
 // * A node whose store may have lost a document that it acknowledged neither votes nor campaigns until it has stored
 //   one from a leader: its vote would vouch for less than it promised.
+// * The vote of a node with a blank store counts only if all nodes vote for the same candidate.
+// * What a witness sends is bounded, and nodes that are a majority among themselves do not follow it.
 // * Two nodes without a majority: when its peer is lost, the remaining node starts a solo term (number + 1, its own
 //   id); after a cold start only when initdead has passed, and with wait_for_all only if an administrator confirms the
 //   loss. Mode ping also requires evidence: the ping target answers, and no address of the peer does.
@@ -65,6 +67,11 @@ struct Config {
   bool may_have_forgotten = false;  // the stored document replaces a damaged one that may have been newer
   bool fences = false;  // mode none: nothing is taken over from a node until it is fenced; users call this mode fencing
 };
+
+/// Returns true if a node with these files is new, or has lost its document or its vote.
+inline bool is_blank_store(Vote vote, Stamp document) {
+  return document == Stamp{} || (vote.number == 0 && document.term.number > 0);
+}
 
 // ---- events
 struct Tick {};
@@ -151,6 +158,7 @@ struct PeerView {
   bool up = false;
   bool active = false;  // its daemon announced a restart, so its silence means nothing for a while
   std::vector<LinkView> links;
+  bool is_ignored = false;  // a witness whose term is implausible
 };
 /// Dropped packets by kind.
 struct Counters {
@@ -183,6 +191,9 @@ class Membership {
   void agreed_restart(Time asked);
   /// Modes ping and none: an administrator says that the peer is off. Ends all waiting until the peer is heard.
   void confirm_lost();
+  /// Mode fencing: sets whether this node has every committed change, and the other one knows that it must not commit
+  /// without this one. Only then does this node continue alone.
+  void set_up_to_date(bool yes);
   /// Gives up leadership, to shut down or because the document cannot be stored. The peers may elect a new leader at
   /// once.
   void resign();
@@ -197,6 +208,8 @@ class Membership {
   bool quorate() const;            // enough nodes for decisions: a majority, or with two nodes any leader
   Time lease_until() const;        // until when this node may run its resources
   Duration restart_lease() const;  // how long agreed_restart() extends the lease, counted from `asked`
+  /// Returns the nodes, as far as they are known, whose votes count only if all nodes vote.
+  std::set<NodeId> blank_nodes() const;
   /// Leader: returns the time after which a lost node is certain to run no resources.
   Time released_at(NodeId peer) const;
   std::set<NodeId> up() const;  // including this node

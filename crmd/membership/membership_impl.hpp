@@ -23,6 +23,7 @@ struct Membership::Impl {
   void packet_in(Time now, const PacketIn& in);
   void complain(Time now, const char* kind, std::string text);
   bool ours(Time now, const PacketIn& in);
+  bool is_plausible(Time now, Peer& witness, const wire::Packet& packet);
   void of_session(Time now, Peer& peer, const wire::Packet& packet, bool newest);
   void echoed(Time now, Peer& peer, const wire::Packet& packet);
   void begin(Time now, Peer& peer, const PacketIn& in);

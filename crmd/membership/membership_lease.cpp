@@ -18,13 +18,15 @@ void Membership::Impl::echoed(Time now, Peer& peer, const wire::Packet& packet) 
   if (packet.echo <= Duration::zero() || sent > now) return;
   peer.session->echoed = std::max(peer.session->echoed, sent);
   const Term term = election.term();
+  // A witness that leads speaks for a majority only if it is one together with this node.
+  const bool grants = packet.grants && (!peer.witness || config.nodes.size() <= 3);
   if (config.mode == Mode::ping)
     lease.granted(sent);
   else if (packet.term == term && term.node == config.self && !packet.deserts)
     follower_confirms(now, peer, sent);
   else if (packet.term.number == term.number && packet.deserts && deserted() && election.followed_in_term())
     lease.deserter_heard(peer.id, sent);
-  else if (packet.term == term && term.node == peer.id && packet.role == wire::Role::leader && packet.grants)
+  else if (packet.term == term && term.node == peer.id && packet.role == wire::Role::leader && grants)
     lease.granted(sent);
 }
 

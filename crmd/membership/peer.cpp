@@ -6,6 +6,8 @@
 
 namespace systole::membership {
 
+constexpr std::size_t earlier_boots_max = 64;
+
 Kind Peer::judge(Time now, const wire::Packet& packet, std::size_t link) {
   if (session && packet.to_session == session->mine && packet.session == session->theirs) {
     const Window::Verdict on_link = links[link].window.take(packet.seq);
@@ -39,11 +41,14 @@ void Peer::heard(Time now, const wire::Packet& packet, std::size_t link, bool ne
   LinkHealth& health = links[link].health;
   if (newest) health.heard(now);
   arrivals.came(packet.seq, link, !packet.fragments.empty());
-  if (packet.echo > Duration::zero()) health.round_trip(now.time_since_epoch() - packet.echo - packet.echo_age);
+  const Duration clock = now.time_since_epoch();
+  if (packet.echo > Duration::zero() && packet.echo <= clock && packet.echo_age >= Duration::zero())
+    health.round_trip(clock - packet.echo - packet.echo_age);
 }
 
 void Peer::begin(Time now, const wire::Packet& packet, std::size_t link, Session next, std::uint64_t next_offer) {
   const bool same_daemon = last_boot_ == packet.boot;
+  if (earlier_boots_.size() >= earlier_boots_max) earlier_boots_.erase(earlier_boots_.begin());
   if (last_boot_ != 0 && last_boot_ != packet.boot) earlier_boots_.insert(last_boot_);
   earlier_boots_.erase(packet.boot);
   last_boot_ = packet.boot;

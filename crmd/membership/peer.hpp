@@ -18,6 +18,7 @@
 #include "common/base/time.hpp"
 #include "common/base/window.hpp"
 #include "common/wire/packet.hpp"
+#include "crmd/membership/budget.hpp"
 #include "crmd/membership/link_health.hpp"
 #include "crmd/membership/stream.hpp"
 
@@ -61,6 +62,13 @@ enum class Kind {
   impostor,     // two daemons use this node id
 };
 
+/// What a witness may still cause.
+struct Allowance {
+  Budget terms;     // by which it raises this node's term
+  Budget sessions;  // each one is logged, and makes the leader send the whole document
+  Time ignored_until{};
+};
+
 class Peer {
  public:
   Peer(NodeId node, std::string node_name, std::size_t link_count, const LinkHealth& unheard, std::uint64_t first_offer)
@@ -81,6 +89,7 @@ class Peer {
   std::vector<Link> links;
   Arrivals arrivals;  // in the current session
   std::optional<Session> session;
+  std::optional<Allowance> witness;
   bool hello_answer_due = false;
   std::optional<std::string> doomed;  // why the session must end at the next step
   Time released{};                    // without a session: when its resources count as stopped

@@ -29,8 +29,13 @@ bool descends(const Stamped& newer, Stamp older) {
   return newer.history.size() >= history_terms_max && older < newer.history.front();
 }
 
-Replica::Replica(NodeId self, std::size_t configured_nodes, membership::Mode mode, Stamped stored)
-    : self_(self), configured_(configured_nodes), mode_(mode), head_(std::move(stored)), stored_(head_.stamp) {}
+Replica::Replica(NodeId self, std::size_t configured_nodes, membership::Mode mode, Stamped stored, bool fences)
+    : self_(self),
+      configured_(configured_nodes),
+      mode_(mode),
+      fences_(fences),
+      head_(std::move(stored)),
+      stored_(head_.stamp) {}
 
 // ---- roles
 
@@ -45,10 +50,18 @@ std::vector<Effect> Replica::lead(Term term, const std::set<NodeId>& members) {
   forsaken_.clear();
   doubted_.clear();
   kept_.clear();
-  // This document may or may not be committed. With a new stamp, and stored by enough nodes, it is.
+  if (!fences_ || members.size() == configured_) return restamp();
+  ready_ = true;
+  committed_ = head_.stamp.index;
+  return {Ready{}};
+}
+
+/// The document may or may not be committed. With a new stamp, and stored by enough nodes, it is.
+std::vector<Effect> Replica::restamp() {
+  if (!leading_ || is_restamped()) return {};
   if (head_.stamp != Stamp{}) head_.history.push_back(head_.stamp);
   if (head_.history.size() > history_terms_max) head_.history.erase(head_.history.begin());
-  head_.stamp = {term, head_.stamp.index + 1};
+  head_.stamp = {term_, head_.stamp.index + 1};
   first_of_term_ = head_.stamp.index;
   committed_ = head_.stamp.index - 1;
   std::vector<Effect> effects;
@@ -61,7 +74,7 @@ std::vector<Effect> Replica::follow(Term term, NodeId leader) {
   if (leading_) effects.push_back(Dropped{committed_});
   term_ = term;
   leader_ = leader;
-  leading_ = ready_ = false;
+  leading_ = ready_ = other_down_ = false;
   kept_.clear();
   confirmed_ = {};
   return effects;
@@ -74,7 +87,7 @@ std::vector<Effect> Replica::members(const std::set<NodeId>& members) {
     std::erase_if(*nodes, [&](NodeId node) { return !members_.contains(node); });
   std::vector<Effect> effects;
   for (const NodeId node : members_)
-    if (!before.contains(node)) effects.push_back(Send{node, Keep{term_, head_}});
+    if (!before.contains(node) && is_restamped()) effects.push_back(Send{node, Keep{term_, head_}});
   std::vector<Effect> safer = advance();  // with two nodes, no commit waits for one that is gone
   std::move(safer.begin(), safer.end(), std::back_inserter(effects));
   return effects;
@@ -89,15 +102,31 @@ void Replica::put_head(std::vector<Effect>& effects) {
 }
 
 Replica::Proposed Replica::propose(std::string document) {
-  ensure(ready());
+  ensure(ready() && may_change());
+  std::vector<Effect> effects = restamp();
   head_.document = std::move(document);
   ++head_.stamp.index;
-  Proposed proposed{head_.stamp.index, {}};
+  Proposed proposed{head_.stamp.index, std::move(effects)};
   put_head(proposed.effects);
   return proposed;
 }
 
+std::vector<Effect> Replica::set_other_down(bool down) {
+  if (std::exchange(other_down_, down) == down) return {};
+  return advance();
+}
+
+bool Replica::may_change() const {
+  return !fences_ || other_down_ || (is_restamped() && members_.size() == configured_);
+}
+
 bool Replica::safe(std::uint64_t index) const {
+  const bool all_have_it =
+      kept_.size() == configured_ && std::ranges::all_of(kept_, [&](const auto& kept) { return kept.second >= index; });
+  return has_enough_copies(index) && (!fences_ || other_down_ || all_have_it);
+}
+
+bool Replica::has_enough_copies(std::uint64_t index) const {
   const auto has = [&](NodeId node) {
     const auto found = kept_.find(node);
     return found != kept_.end() && found->second >= index;
@@ -120,14 +149,13 @@ std::vector<Effect> Replica::advance() {
   std::uint64_t reached = committed_;
   for (const auto& [node, index] : kept_)
     if (index > reached && safe(index)) reached = index;
-  if (reached == committed_) return {};
-  committed_ = reached;
   std::vector<Effect> effects;
-  if (!ready_) {
+  // In mode fencing, the leader must be ready before a commit: it has to fence the node that prevents the commit.
+  if (!ready_ && has_enough_copies(first_of_term_)) {
     ready_ = true;
     effects.push_back(Ready{});
   }
-  effects.push_back(Committed{committed_});
+  if (std::exchange(committed_, reached) != reached) effects.push_back(Committed{committed_});
   return effects;
 }
 

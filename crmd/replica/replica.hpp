@@ -8,6 +8,10 @@
 // that is up. A new leader first restamps its document under its own term; it is ready when that is committed.
 // Follower: stores what the leader of its current term sends, then acknowledges it. It refuses older stamps and other
 // terms.
+//
+// Mode fencing: a document is committed when both nodes have it, or when the other one is down. A node that leads alone
+// may be about to be fenced, or may have been confirmed with an outdated document. A new stamp would make that document
+// win the next election, so it is restamped only for a change, or when the other node has joined.
 #pragma once
 
 #include <cstdint>
@@ -86,7 +90,7 @@ using Effect = std::variant<Store, Send, Ready, Committed, Adopted, Aside, Dropp
 class Replica {
  public:
   /// stored: the document on disk, or a zero stamp and an empty text if there is none.
-  Replica(NodeId self, std::size_t configured_nodes, membership::Mode mode, Stamped stored);
+  Replica(NodeId self, std::size_t configured_nodes, membership::Mode mode, Stamped stored, bool fences = false);
 
   /// Begins to lead in `term`. members: the nodes that are up, including this one.
   std::vector<Effect> lead(Term term, const std::set<NodeId>& members);
@@ -99,7 +103,15 @@ class Replica {
   /// gone, then as back: only new members are sent the document again.
   std::vector<Effect> members(const std::set<NodeId>& members);
 
-  /// Leader: proposes the next document and returns its index with the effects. Requires ready().
+  /// Mode fencing, leader: sets whether the other node was fenced, has left, or knows that it must not lead alone.
+  std::vector<Effect> set_other_down(bool down);
+  /// Leader: restamps the document, unless it has the stamp of this term.
+  std::vector<Effect> restamp();
+  bool is_restamped() const { return head_.stamp.term == term_; }
+  /// Leader: returns false while a change could be lost to a node that is neither heard nor down.
+  bool may_change() const;
+
+  /// Leader: proposes the next document and returns its index with the effects. Requires ready() and may_change().
   struct Proposed {
     std::uint64_t index = 0;
     std::vector<Effect> effects;
@@ -139,11 +151,13 @@ class Replica {
   std::vector<Effect> kept(NodeId from, const Kept& kept);
   std::vector<Effect> advance();
   void put_head(std::vector<Effect>& effects);
+  bool has_enough_copies(std::uint64_t index) const;
   bool safe(std::uint64_t index) const;
 
   NodeId self_;
   std::size_t configured_;
   membership::Mode mode_;
+  bool fences_, other_down_ = false;
   Stamped head_;
   Stamp stored_;
   Term term_;

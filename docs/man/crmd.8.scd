@@ -49,6 +49,9 @@ this node. Two unprivileged child processes, which *ps* shows as _crmd-confined_
 	has sent it the current configuration. Use this option only if no intact node can be started: the node then uses the latest configuration
 	that is left on its disk, and later changes may be lost. *crmd* exits immediately with this option. Start it normally afterwards.
 
+	The same applies if the state directory is empty, or lacks _cib.xml_ or _term_. The vote of such a node counts only while all nodes are
+	online, unless you use this option.
+
 *--foreground*
 	Accepted for compatibility; *crmd* always runs in the foreground.
 

@@ -131,7 +131,7 @@ A section inside *nodelist* that describes one node.
 	stops its resources.
 
 	*fencing*: for two nodes. The remaining node takes over when it has fenced the other one; see *systole fence add* in *systole*(8).
-	After a start, a node always waits for the other one.
+	Until then, it refuses changes of the configuration. After a start, a node always waits for the other one.
 
 	*ping*: for two nodes. The remaining node continues if it can reach a *ping_target*.
 
@@ -139,8 +139,9 @@ A section inside *nodelist* that describes one node.
 	split-brain.
 
 *ping_target:* _ADDRESS_, _ADDRESS_...
-	Machines that answer pings, for example the router. Required with *mode: ping*, and valid only there. The addresses of the nodes are not
-	allowed.
+	Machines that answer pings, for example the router. Required with *mode: ping*. With *mode: fencing*, a node that reaches none of them
+	loses the race if both nodes try to fence each other; adding the first or removing the last one needs a restart there. Not valid in other
+	modes. The addresses of the nodes are not allowed.
 
 *wait_for_all:* *yes* | *no*
 	With *mode: ping* and *mode: none*: after its start, a node waits for the other node until that node is online or you run *systole

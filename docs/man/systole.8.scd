@@ -300,7 +300,8 @@ configuration while it could not be stopped, the cluster tries to stop it again.
 ## systole confirm-lost NODE
 
 Confirms that _NODE_ is powered off, so that this node stops waiting for it. *Make sure that this is true.* Otherwise, both nodes may use
-the same address, and writes are lost.
+the same address, and writes are lost. The command is refused on a node that has lost its stored configuration; see *--accept-loss* in
+*crmd*(8).
 
 # FENCING COMMANDS
 

@@ -242,7 +242,7 @@ inline const std::vector<Scenario>& scenarios_of_resources() {
          shop.daemon.cluster.quorate = false;
          shop.daemon.cluster.nodes[0].stores = false;
        }},
-      {"this node is new, and the others do not know it yet", 1,
+      {"this node is new, and the others do not know it yet", 2,
        [](Shop& shop) {
          shop.lose("n2");
          shop.daemon.cluster.leader.clear();
@@ -266,7 +266,12 @@ inline const std::vector<Scenario>& scenarios_of_membership() {
          kill_primary(shop);
          shop.daemon.cluster.under_way = {"promote db on n2 (3.0 s)"};
        }},
-      {"this node was cut off, and hears one of the others again", 1,
+      {"the nodes hear each other, but elect no leader", 2,
+       [](Shop& shop) {
+         shop.daemon.cluster.leader.clear();
+         shop.daemon.cluster.lease_ms = 0;
+       }},
+      {"this node was cut off, and hears one of the others again", 2,
        [](Shop& shop) {
          shop.record("n2");
          shop.daemon.cluster.leader.clear();

@@ -37,7 +37,8 @@ class Cores {
                   .run_directory = "/run/test",
                   .agent_environment = {},
                   .attributes = of_last_life,
-                  .has_external_decider = decides_apart_};
+                  .has_external_decider = decides_apart_,
+                  .pings = pings};
     config.membership.self = NodeId{id};
     const bool witness = config.membership.nodes[id - 1].witness;
     if (stolen.contains(id)) config.membership.nodes[id - 1].witness = false;
@@ -58,6 +59,14 @@ class Cores {
     cores_.erase(id);
     restarting_.erase(id);
   }
+  /// Kills the daemon, and removes its vote, its document or both.
+  void lose_files(std::uint32_t id, bool vote = true, bool document = true) {
+    kill(id);
+    if (vote) votes_.erase(id);
+    if (document) stored_.erase(id);
+  }
+  void set_stored_term(std::uint32_t id, std::uint64_t number) { votes_[id] = {number, {}}; }
+  Stamped stored(std::uint32_t id) { return stored_[id]; }
   /// Makes all disks hang. They store the waiting documents when they are released.
   void hold_disks() {
     for (const auto& [id, core] : cores_) holding_.insert(id);
@@ -178,6 +187,7 @@ class Cores {
   std::set<std::uint32_t> reexecuted;
   Duration decision_time = 1ms;
   bool is_split = false;                          // all packets are lost
+  bool pings = false;                             // daemons that start have a ping_target
   bool no_decisions = false, no_changes = false;  // the process that makes them always crashes
   std::set<std::uint32_t>
       stolen;  // witnesses that an attacker controls: after their next start, their cluster.conf calls them nodes

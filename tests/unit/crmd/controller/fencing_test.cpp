@@ -200,6 +200,134 @@ TEST_F(ModeFencing, gives_databases_no_evidence_after_a_cold_start) {
   EXPECT_FALSE(cores.core(2).has_private(fenced_attribute));
 }
 
+/// Either node may lead when the network fails, and n1 wins the race.
+struct Survivor : ModeFencing, testing::WithParamInterface<std::uint32_t> {
+  void fence_n2_and_change() {
+    begin();
+    if (cores.leader() != GetParam()) cores.step(cores.leader(), ClientRequest{9, wire::ipc::Reexec{}, "root"});
+    cores.run(5s);
+    ASSERT_EQ(cores.leader(), GetParam());
+    cores.is_split = true;
+    cores.run(2s);
+    const Stamp before = cores.stored(2).stamp;
+    cores.change(2, 2, "[doomed]");
+    cores.change(1, 3, "[kept]");
+    cores.run(1s);
+    EXPECT_NE(cores.replies.at(2).exit_code, 0);
+    EXPECT_EQ(cores.replies.at(3).exit_code, 0);
+    EXPECT_EQ(cores.stored(2).stamp, before);
+    EXPECT_EQ(std::exchange(calls, {}), Calls{"reboot by n1"});
+    cores.kill(2);
+    cores.is_split = false;
+  }
+  void expect_the_change() {
+    cores.run(10s);
+    for (const std::uint32_t id : {1, 2}) EXPECT_EQ(cores.stored(id).document, "[kept]") << id;
+  }
+};
+INSTANTIATE_TEST_SUITE_P(ModeFencing, Survivor, testing::Values(1, 2));
+
+TEST_P(Survivor, keeps_its_changes_when_the_fenced_node_returns) {
+  fence_n2_and_change();
+  cores.start(2);
+  expect_the_change();
+}
+
+TEST_P(Survivor, keeps_its_changes_if_it_dies_while_the_other_joins) {
+  fence_n2_and_change();
+  cores.start(2);
+  while (cores.core(2).membership().up().size() == 1) cores.run(1ms);
+  cores.kill(1);
+  cores.run(60s);
+  EXPECT_EQ(cores.leader(), 0U);
+  EXPECT_EQ(calls, Calls{});
+  cores.start(1);
+  expect_the_change();
+}
+
+TEST_P(Survivor, keeps_its_changes_if_the_other_was_started_alone) {
+  fence_n2_and_change();
+  cores.kill(1);
+  cores.start(2);
+  confirm_n1();
+  EXPECT_EQ(calls, Calls{"start by n2"});
+  cores.start(1);
+  expect_the_change();
+}
+
+TEST_F(ModeFencing, acknowledges_no_change_that_the_unfenced_node_lacks) {
+  begin();
+  failing = {"reboot", "off"};
+  const std::uint32_t leader = cores.leader();
+  cores.is_split = true;
+  cores.change(leader, 2, "[pending]");
+  cores.run(30s);
+  EXPECT_FALSE(cores.replies.contains(2));
+  failing = {};
+  cores.run(25s);
+  EXPECT_EQ(cores.replies.at(2).exit_code, 0);
+}
+
+TEST_F(ModeFencing, a_node_that_missed_changes_never_continues_alone) {
+  begin();
+  if (cores.leader() == 2) cores.step(2, ClientRequest{9, wire::ipc::Reexec{}, "root"});
+  cores.run(5s);
+  cores.step(2, ClientRequest{1, wire::ipc::SetAttribute{"standby", "n2", "on", {}}, "root"});  // it needs no fencing
+  cores.run(5s);
+  ASSERT_EQ(cores.leader(), 1U);
+  cores.hold_disk(2);
+  cores.change(1, 2, "[first]");
+  cores.run(10s);
+  ASSERT_EQ(cores.replies.at(2).exit_code, 0);
+  cores.is_split = true;
+  cores.change(1, 3, "[second]");
+  cores.release_disks();
+  cores.run(10s);
+  EXPECT_EQ(cores.replies.at(3).exit_code, 0);
+  EXPECT_FALSE(cores.core(2).membership().leads());
+}
+
+struct WithoutNetwork : ModeFencing, testing::WithParamInterface<std::pair<cib::Pairs, cib::Pairs>> {
+  /// Returns the first call, which must have a head start of four seconds.
+  std::string race(std::uint32_t reaches_target = 0) {
+    cores.is_split = true;
+    const auto run = [&] {
+      cores.run(100ms);
+      if (reaches_target != 0) cores.step(reaches_target, membership::PingAnswered{cores.now, false});
+    };
+    for (int i = 0; calls.empty() && i < 2000; ++i) run();
+    for (int i = 0; i < 40; ++i) run();
+    return std::ranges::count_if(calls, [](const std::string& call) { return call.starts_with("reboot"); }) == 1
+               ? calls.front()
+               : "";
+  }
+};
+/// Each of these gives n1 the head start.
+INSTANTIATE_TEST_SUITE_P(ModeFencing, WithoutNetwork,
+                         testing::Values(std::pair(cib::Pairs{}, cib::Pairs{}),
+                                         std::pair(cib::Pairs{}, cib::Pairs{{"pcmk_delay_base", "n1:30s"}}),
+                                         std::pair(cib::Pairs{{"priority-fencing-delay", "20s"}},
+                                                   cib::Pairs{{"pcmk_delay_base", "n1:15s"}})));
+
+TEST_P(WithoutNetwork, the_node_without_a_carrier_loses) {
+  begin(GetParam().first, GetParam().second);
+  cores.step(1, CarrierChecked{false});
+  EXPECT_EQ(race(), "reboot by n2");
+}
+
+TEST_P(WithoutNetwork, the_usual_order_applies_if_both_lack_a_carrier) {
+  begin(GetParam().first, GetParam().second);
+  for (const std::uint32_t id : {1, 2}) cores.step(id, CarrierChecked{false});
+  EXPECT_EQ(race(), "reboot by n1");
+}
+
+TEST_P(WithoutNetwork, the_node_that_misses_its_ping_target_loses) {
+  cores.pings = true;
+  for (const std::uint32_t id : {1, 2}) cores.start(id);
+  begin(GetParam().first, GetParam().second);
+  EXPECT_EQ(race(2), "reboot by n2");
+}
+
 TEST_F(ModeFencing, unfences_each_node_before_anything_starts) {
   begin({}, {{"provides", "unfencing"}});
   EXPECT_EQ(at_start, (Calls{"on by n1", "on by n2", "start by n1"}));

@@ -32,13 +32,14 @@ class Cluster {
     config_.lease = deadtime * 9 / 10;
     for (std::uint32_t id = 1; id <= nodes; ++id) config_.nodes.push_back({NodeId{id}, fmt::format("n{}", id), links});
     votes.resize(nodes + 1);
-    documents.resize(nodes + 1);
+    documents.resize(nodes + 1, Stamp{Term{}, 1});
   }
 
   void start(std::uint32_t id) {
     Config config = config_;
     config.self = NodeId{id};
     config.may_have_forgotten = damaged.contains(id);
+    votes[id] = std::max(votes[id], Vote{documents[id].term.number, {}});
     ++boots_;
     nodes_[id] = std::make_unique<Membership>(config, boots_ * 1000 + id, votes[id], documents[id],
                                               Dice(boots_ * 7919 + id), Now{now, 0});

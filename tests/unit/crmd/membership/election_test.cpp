@@ -60,7 +60,7 @@ TEST(Election, a_node_votes_once_per_term_even_after_a_restart) {
     packet.to_session = alone.on_wire.back().packet.session;
     packet.seq = 2;
     packet.term = {7, {}};
-    packet.ballot = wire::Ballot{wire::Ballot::Kind::vote, 7, NodeId{candidate}, {}, false};
+    packet.ballot = wire::Ballot{wire::Ballot::Kind::vote, 7, NodeId{candidate}, alone.documents[1], false};
     alone.step(1, PacketIn{0, packet});
     alone.run(5ms);
     const auto reply = std::ranges::find_if(alone.on_wire, [&](const Transmit& transmit) {

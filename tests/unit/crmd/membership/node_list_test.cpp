@@ -97,7 +97,7 @@ TEST(Reconfigure, a_third_node_joins_a_running_pair_and_votes) {
   cluster.told.clear();
   cluster.config().nodes = list(3);
   cluster.votes.resize(4);
-  cluster.documents.resize(4);
+  cluster.documents.resize(4, cluster.documents[1]);
   for (std::uint32_t id = 1; id <= 2; ++id) {
     EXPECT_EQ(cluster.node(id).why_not_usable({cluster.now, 0}, list(3)), std::nullopt);
     cluster.step(id, Reconfigure{list(3)});
