@@ -201,7 +201,7 @@ bool World::resources_in_place() const {
       active += found->second > 0 ? 1 : 0;
       promoted += found->second == 2 ? 1 : 0;
     }
-    const std::size_t all = in_service() - (plan_.witness ? 1 : 0);
+    const std::size_t all = in_service() - (plan_.witness && nodes_[plan_.witness->value - 1].in_service ? 1 : 0);
     return active == (wanted.everywhere ? all : 1) && promoted == (wanted.promoted_once ? 1 : 0);
   });
 }

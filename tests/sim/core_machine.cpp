@@ -95,6 +95,7 @@ class WholeCore final : public Machine {
             [&](const FenceByHand& fence) {
               request(now, 0, wire::ipc::Fence{"reboot", name_of(fence.target)});
             },
+            [&](const Carrier& carrier) { take(core_.step(now, controller::CarrierChecked{carrier.is_there})); },
             [&](const Answered& answered) { answer(now, answered); },
         },
         input);
@@ -173,7 +174,8 @@ class WholeCore final : public Machine {
                              .agent_environment = {},
                              .disk_check_interval = 2 * deadtime,  // the faults last only seconds
                              .attributes = disk.attributes,
-                             .has_external_decider = true};
+                             .has_external_decider = true,
+                             .watchdog_fences = first.find("have-watchdog") != std::string::npos};
     return {std::move(whole), boot, disk.vote, disk.document, std::move(first), rules, dice, now};
   }
 
@@ -306,6 +308,16 @@ std::unique_ptr<Machine> fenced_core_machine(membership::Config config, std::uin
                   R"(<nvpair id="p3" name="pcmk_reboot_timeout" value="{0}ms"/>)"
                   R"(<nvpair id="p4" name="pcmk_off_timeout" value="{0}ms"/></instance_attributes></primitive>)",
                   to_ms(config.deadtime)));
+  return std::make_unique<WholeCore>(std::move(config), boot, disk, dice, now, std::move(first));
+}
+
+std::unique_ptr<Machine> self_fenced_core_machine(membership::Config config, std::uint64_t boot, const Disk& disk,
+                                                  Dice dice, Now now) {
+  std::string first = first_document;
+  first.replace(first.find("false"), 5, "true");  // stonith-enabled
+  first.insert(first.find("</cluster_property_set>"),
+               R"(<nvpair id="opts-have" name="have-watchdog" value="true"/>)"
+               R"(<nvpair id="opts-wait" name="stonith-watchdog-timeout" value="1ms"/>)");
   return std::make_unique<WholeCore>(std::move(config), boot, disk, dice, now, std::move(first));
 }
 

@@ -26,10 +26,14 @@ void World::call_device(Node& node, const executor::RunAgent& run) {
   if (run.action == "status") return answer(some(1ms, 50ms), target.clock == Time{} ? 2 : 0);
   if (storming_ && plan_.seed % 7 == 0 && dice_.chance(1, 2)) {
     device_lied_ = true;
+    judge_.device_lied();
     return answer(1ms, 0);
   }
-  later(some(1ms, 50ms), [this, &node, &target, answer] {
+  // The device completes its work even if the caller is switched off meanwhile.
+  const Duration takes = storming_ && dice_.chance(1, 3) ? some({}, plan_.deadtime * 3 / 2) : some(1ms, 50ms);
+  at(now_ + takes, [this, &node, &target, answer, power = node.power] {
     tell(fmt::format("node {} cuts the power of node {}", node.id.value, target.id.value));
+    if (node.power != power) count("fencing: both nodes are switched off");
     cut_power(target);
     answer(storming_ && dice_.chance(1, 4) ? some({}, plan_.deadtime * 5) : 1ms, 0);
   });
@@ -38,6 +42,20 @@ void World::call_device(Node& node, const executor::RunAgent& run) {
 void World::cut_power(Node& target) {
   crash(target, true);
   at(now_ + some(1ms, plan_.deadtime * 2), [this, &target] { start(target); });
+}
+
+/// Mode fencing: one node's cable is pulled. The other one must win, whichever has the head start.
+void World::race_without_cable() {
+  Node& loser = any_node();
+  Node& winner = nodes_[loser.id.value % 2];
+  const std::uint64_t power = winner.power;
+  const Duration how_long = plan_.deadtime * 6;
+  isolate(loser, how_long);
+  feed(loser, Carrier{false});
+  for (const Time end = now_ + how_long; now_ < end && !judge_.verdict(); run_until(now_ + plan_.deadtime / 2))
+    for (Node* const node : {&loser, &winner}) feed(*node, Write{next_write_++});
+  if (winner.power != power) judge_.broken(fmt::format("node {} has no cable, and won the race", loser.id.value));
+  wait_for_rest();
 }
 
 void World::fence_by_hand() {

@@ -20,7 +20,7 @@ void World::process_of(Node& node, std::function<void()> what) {
 // ---- start and end
 
 void World::begin_guardian(Node& node) {
-  node.guardian.machine.emplace();
+  node.guardian.machine.emplace(guardian::Settings{.watchdog_fences = plan_.watchdog_fencing});
   node.guardian.crmd = 0;
   node.guardian.armed = false;
   ++node.guardian.life;

@@ -65,7 +65,7 @@ std::optional<std::uint64_t> Judge::missing(const std::set<std::uint64_t>& write
 }
 
 void Judge::ready(NodeId node, Term term, const std::set<std::uint64_t>& writes) {
-  if (mode_ != membership::Mode::majority) return;
+  if (!keeps_writes_) return;
   if (const auto lost = missing(writes, term))
     broken(fmt::format("node {} serves as leader of term {} without write {}, which was acknowledged", node.value,
                        term.number, *lost));
@@ -92,7 +92,7 @@ void Judge::acknowledged(NodeId node, std::uint64_t write, Stamp oldest) {
 }
 
 void Judge::finally(NodeId node, const std::set<std::uint64_t>& writes) {
-  if (mode_ != membership::Mode::majority) return;
+  if (!keeps_writes_) return;
   if (const auto lost = missing(writes, Term{~std::uint64_t{0}, {}}))
     broken(fmt::format("write {} was acknowledged, and node {} does not have it in the end", *lost, node.value));
 }

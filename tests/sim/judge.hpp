@@ -16,7 +16,18 @@ namespace systole::sim {
 
 class Judge {
  public:
-  explicit Judge(membership::Mode mode) : mode_(mode) {}
+  Judge(membership::Mode mode, bool fencing)
+      : mode_(mode), keeps_writes_(mode == membership::Mode::majority || (mode == membership::Mode::none && fencing)) {}
+
+  void device_lied() { keeps_writes_ = mode_ == membership::Mode::majority; }
+  void disk_lost(NodeId node) {
+    std::erase_if(granted_, [&](const auto& vote) { return vote.first.first == node; });
+  }
+  /// While the judge looks away, nothing is a violation, and no write counts as acknowledged.
+  void look_away(bool yes) {
+    looks_away_ = yes;
+    acknowledged_.clear();
+  }
 
   void vote_written(NodeId node, const Vote& before, const Vote& after);
   /// `writes` are the client writes in the document that is now on the node's disk.
@@ -36,7 +47,7 @@ class Judge {
   void acknowledged(NodeId node, std::uint64_t write, Stamp oldest);
   void finally(NodeId node, const std::set<std::uint64_t>& writes);
   void broken(std::string what) {
-    if (!verdict_) verdict_ = std::move(what);
+    if (!verdict_ && !looks_away_) verdict_ = std::move(what);
   }
 
   /// Returns the first violation.
@@ -48,6 +59,8 @@ class Judge {
   std::optional<std::uint64_t> missing(const std::set<std::uint64_t>& writes, Term up_to) const;
 
   membership::Mode mode_;
+  bool keeps_writes_;  // the mode promises that no acknowledged write is lost
+  bool looks_away_ = false;
   std::map<std::uint64_t, NodeId> leader_of_;                   // by term number
   std::map<std::pair<NodeId, std::uint64_t>, NodeId> granted_;  // (voter, term number) → candidate
   // By write: the oldest document on any disk that contained it when it was acknowledged.

@@ -64,9 +64,12 @@ struct Answered {  // the process that decides has answered this question, or di
 struct FenceByHand {
   NodeId target;
 };
+struct Carrier {  // the node's cable was pulled or plugged in
+  bool is_there = true;
+};
 using Input = std::variant<membership::Tick, membership::PacketIn, membership::VoteStored, membership::PingAnswered,
                            DocumentStored, DocumentFailed, AgentDone, WatchEnded, Write, Resign, Reexec, Leave,
-                           AgentSays, Inherited, Dropped, Reload, Edit, CleanUp, Answered, FenceByHand>;
+                           AgentSays, Inherited, Dropped, Reload, Edit, CleanUp, Answered, FenceByHand, Carrier>;
 
 // ---- outputs
 struct StoreDocument {
@@ -150,6 +153,9 @@ std::unique_ptr<Machine> edited_core_machine(membership::Config config, std::uin
 /// The same as core_machine, with a fencing device for all nodes.
 std::unique_ptr<Machine> fenced_core_machine(membership::Config config, std::uint64_t boot, const Disk& disk, Dice dice,
                                              Now now);
+/// The same as core_machine, with watchdog_fencing as the only way to fence.
+std::unique_ptr<Machine> self_fenced_core_machine(membership::Config config, std::uint64_t boot, const Disk& disk,
+                                                  Dice dice, Now now);
 /// The resources in core_machine's first document.
 const std::vector<Expected>& core_resources();
 

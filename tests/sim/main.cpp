@@ -21,17 +21,18 @@ using namespace systole;
 using namespace systole::sim;
 
 constexpr const char* usage =
-    "usage: sim [--core|--edits|--fencing] [--seeds A..B] [--nodes N] [--mode majority|ping|none] [--jobs N] "
+    "usage: sim [--core|--edits|--fencing|--liar] [--seeds A..B] [--nodes N] [--mode majority|ping|none] [--jobs N] "
     "[--no-rare]\n"
     "           [--until-failure]\n"
-    "       sim [--core|--edits|--fencing] --seed N [--trace] [--nodes N] [--mode majority|ping|none]\n"
+    "       sim [--core|--edits|--fencing|--liar] --seed N [--trace] [--nodes N] [--mode majority|ping|none]\n"
     "--core: nodes run the whole core of crmd with agents; without it membership and replica under a toy controller\n"
     "--edits: the same, and resources are edited while they run\n"
-    "--fencing: the same as --core, with fencing devices\n";
+    "--fencing: the same as --core, with fencing devices or watchdog_fencing\n"
+    "--liar: the same as --core, with a witness that lies\n";
 
 struct Options {
   std::uint64_t first = 1, last = 1000;
-  bool trace = false, rare = true, core = false, edits = false, fencing = false, until_failure = false;
+  bool trace = false, rare = true, core = false, edits = false, fencing = false, liar = false, until_failure = false;
   std::optional<std::size_t> nodes;
   std::optional<membership::Mode> mode;
   unsigned jobs = std::max(1U, std::thread::hardware_concurrency());
@@ -78,8 +79,16 @@ constexpr const char* rare_branches_of_fencing[] = {
     "fencing: the node returned before the result",
     "fencing: the leader steps aside",
     "fencing: no delay for a node that is off",
+    "fencing: a node without a network waits",
+    "fencing: both nodes are switched off",
+    "lost: the disk",
     "re-exec",
     "two owners: a device lied",
+};
+constexpr const char* rare_branches_of_liar[] = {
+    "witness sends an implausible term",
+    "witness is ahead of the nodes",
+    "node stops following a witness",
 };
 constexpr const char* rare_branches_of_core[] = {
     "leader hears too few nodes",
@@ -157,6 +166,9 @@ constexpr const char* rare_branches[] = {
     "packet of an old session",
     "replayed packet",
     "leader ready",
+    "lost: the vote",
+    "lost: the document",
+    "lost: the disk",
 };
 
 std::optional<std::pair<std::uint64_t, std::uint64_t>> parse_range(std::string_view text) {
@@ -214,6 +226,8 @@ std::optional<Options> parse_options(int argc, char** argv) {
       options.core = true;
     } else if (name == "--fencing") {
       options.core = options.fencing = true;
+    } else if (name == "--liar") {
+      options.core = options.liar = true;
     } else if (name == "--edits") {
       options.core = options.edits = true;
     } else {
@@ -238,7 +252,10 @@ struct Total {
 };
 
 Plan plan_of(const Options& options, std::uint64_t seed) {
-  Plan plan = draw_plan(seed, options.nodes, options.mode);
+  Plan plan = options.liar ? draw_plan(seed, options.nodes.value_or(seed % 5 == 0 ? 5 : 3), membership::Mode::majority)
+                           : draw_plan(seed, options.nodes, options.mode);
+  plan.witness_lies = options.liar;
+  if (options.liar) plan.witness = NodeId{static_cast<std::uint32_t>(1 + seed % 3)};
   if (!options.core) return plan;
   plan.resources = core_resources();
   plan.extra_time = 20s;
@@ -249,14 +266,15 @@ Plan plan_of(const Options& options, std::uint64_t seed) {
   return plan;
 }
 
-Factory factory_of(const Options& options) {
+Factory factory_of(const Options& options, const Plan& plan) {
+  if (plan.watchdog_fencing) return self_fenced_core_machine;
   if (options.fencing) return fenced_core_machine;
   return options.edits ? edited_core_machine : options.core ? core_machine : small_machine;
 }
 
 void story_of(const Options& options, const Plan& plan, std::size_t lines) {
   std::deque<std::string> end;
-  World world(plan, factory_of(options), [&](const std::string& line) {
+  World world(plan, factory_of(options, plan), [&](const std::string& line) {
     end.push_back(line);
     if (end.size() > lines) end.pop_front();
   });
@@ -268,7 +286,7 @@ void run_one(const Options& options, std::uint64_t seed, Total& total) {
   const Plan plan = plan_of(options, seed);
   std::function<void(const std::string&)> trace;
   if (options.trace) trace = [](const std::string& line) { fmt::print("{}\n", line); };
-  const Report report = World(plan, factory_of(options), trace).run();
+  const Report report = World(plan, factory_of(options, plan), trace).run();
   const std::lock_guard lock(total.mutex);
   for (const auto& [what, times] : report.rare) total.rare[what] += times;
   total.steps += report.steps;
@@ -284,6 +302,7 @@ void run_one(const Options& options, std::uint64_t seed, Total& total) {
   fmt::print("FAILED at {:.4f} s: {}\n  {}\n  replay: sim{} --seed {} --trace{}{}\n",
              std::chrono::duration<double>(report.at.time_since_epoch()).count(), *report.verdict, plan.text(),
              options.fencing ? " --fencing"
+             : options.liar  ? " --liar"
              : options.edits ? " --edits"
              : options.core  ? " --core"
                              : "",
@@ -326,6 +345,7 @@ int main(int argc, char** argv) {
   for (std::thread& thread : threads) thread.join();
   const std::chrono::duration<double> took = std::chrono::steady_clock::now() - begun;
   const std::span<const char* const> names = options->fencing ? std::span<const char* const>(rare_branches_of_fencing)
+                                             : options->liar  ? std::span<const char* const>(rare_branches_of_liar)
                                              : options->edits ? std::span<const char* const>(rare_branches_of_edits)
                                              : options->core  ? std::span<const char* const>(rare_branches_of_core)
                                                               : std::span<const char* const>(rare_branches);

@@ -14,6 +14,18 @@ constexpr std::size_t inbox_max = 400;  // packets in the socket buffer of a pau
 
 }  // namespace
 
+membership::Config World::config_of(const Node& node) const {
+  return {.cluster = "sim",
+          .self = node.id,
+          .nodes = members_of(node.listed),
+          .mode = plan_.mode,
+          .keepalive = plan_.keepalive,
+          .deadtime = plan_.deadtime,
+          .initdead = plan_.initdead,
+          .takeover_delay = plan_.takeover_delay,
+          .lease = plan_.lease};
+}
+
 void World::start(Node& node) {
   if (node.machine || !node.in_service || switching_off_) return;
   if (node.frozen != Frozen::no) return node.when_thawed.push_back([this, &node] { start(node); });
@@ -23,17 +35,8 @@ void World::start(Node& node) {
     node.clock = Time{some(1s, 1h)};
     node.drift_ppm = static_cast<int>(dice_.between(-9'000, 9'000));
   }
-  membership::Config config;
-  config.cluster = "sim";
-  config.self = node.id;
-  config.mode = plan_.mode;
-  config.keepalive = plan_.keepalive;
-  config.deadtime = plan_.deadtime;
-  config.initdead = plan_.initdead;
-  config.takeover_delay = plan_.takeover_delay;
-  config.lease = plan_.lease;
+  const membership::Config config = config_of(node);
   node.list = node.listed;
-  config.nodes = members_of(node.list);
   tell(fmt::format("node {} starts; its disk knows term {} and document ({}, {})", node.id.value, node.disk.vote.number,
                    node.disk.document.stamp.term.number, node.disk.document.stamp.index));
   if (node.page <= local(node)) node.disk.attributes.clear();
@@ -87,6 +90,26 @@ void World::lose_power(Node& node) {
   node.page = node.spawn_at = node.resets_at = node.stuck_until = {};
   node.remembered.clear();
   node.disk.attributes.clear();
+}
+
+/// Loses the vote, the document or both, unless that would destroy the last copy of something.
+void World::lose_disk(Node& node) {
+  crash(node, true);
+  at(now_ + some(1ms, plan_.deadtime * 2), [this, &node] { start(node); });
+  const Stamp own = node.disk.document.stamp;
+  for (const Node& other : nodes_) {
+    const Stamp theirs = other.disk.document.stamp;
+    if (&other != &node && membership::is_blank_store(other.disk.vote, theirs)) return;
+    if (plan_.mode != membership::Mode::majority && theirs < own) return;
+  }
+  const std::uint64_t kind = dice_.below(4);
+  const char* const what = kind == 0 ? "lost: the vote" : kind == 1 ? "lost: the document" : "lost: the disk";
+  tell(fmt::format("node {} has {}", node.id.value, what));
+  count(what);
+  if (kind != 1) node.disk.vote = {};
+  if (kind != 0) node.disk.document = {};
+  node.lost_document = std::max(node.lost_document, own);
+  judge_.disk_lost(node.id);
 }
 
 /// Re-execs the daemon: nothing else on the node changes.

@@ -75,6 +75,7 @@ class Small final : public Machine {
                    [&](const CleanUp&) {},
                    [&](const Answered&) {},
                    [&](const FenceByHand&) {},
+                   [&](const Carrier&) {},
                },
                input);
     if (now.at >= retry_at_) {

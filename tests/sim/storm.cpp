@@ -34,6 +34,7 @@ void World::storm(Time end) {
 
 void World::misfortune() {
   Node& node = any_node();
+  if (plan_.loses_disks && dice_.chance(1, 5)) return lose_disk(node);
   switch (dice_.below(whole_core() ? 22 : 18)) {
     case 0:
     case 1:
@@ -152,8 +153,7 @@ void World::cut_some() {
   });
 }
 
-void World::isolate(Node& node) {
-  const Duration how_long = some(plan_.deadtime / 2, plan_.deadtime * 4);
+void World::isolate(Node& node, Duration how_long) {
   tell(fmt::format("node {} is cut off for {:.3f} s", node.id.value, std::chrono::duration<double>(how_long).count()));
   for (const Node& other : nodes_) {
     if (other.id == node.id) continue;

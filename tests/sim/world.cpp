@@ -31,6 +31,8 @@ std::string Plan::text() const {
   if (watchdog != WatchdogKind::none)
     rest = fmt::format(", {} watchdog {}", watchdog == WatchdogKind::soft ? "soft" : "hardware",
                        to_text(watchdog_timeout));
+  if (watchdog_fencing) rest += " that fences";
+  if (loses_disks) rest += ", disks are lost";
   if (changes_nodes) rest += ", a node comes and one goes";
   return fmt::format("seed {}: {} nodes{}, {} link{}, mode {}, keepalive {}, deadtime {}, lease {}{}", seed, nodes,
                      witness ? fmt::format(" (node {} is a witness)", witness->value) : "", links,
@@ -46,7 +48,10 @@ void draw_rest(Plan& plan) {
     if (plan.mode != membership::Mode::none) plan.takeover_delay += plan.watchdog_timeout;
     if (plan.mode != membership::Mode::none) plan.lease += plan.watchdog_timeout * 98 / 100 - plan.watchdog_timeout;
   }
-  plan.changes_nodes = plan.mode == membership::Mode::majority && dice.chance(1, 4);
+  plan.changes_nodes = plan.mode == membership::Mode::majority && dice.chance(1, 4) && !plan.witness_lies;
+  plan.loses_disks = plan.loses_disks && !plan.changes_nodes;
+  plan.watchdog_fencing =
+      plan.fencing && plan.mode == membership::Mode::majority && plan.watchdog == WatchdogKind::hardware;
 }
 
 Plan draw_plan(std::uint64_t seed, std::optional<std::size_t> nodes, std::optional<membership::Mode> mode) {
@@ -71,6 +76,8 @@ Plan draw_plan(std::uint64_t seed, std::optional<std::size_t> nodes, std::option
   if (dice.chance(1, 4)) plan.takeover_delay = plan.deadtime / 4;
   plan.lease = plan.lost_after() * 98 / 100 - guard - teardown;
   if (plan.mode == membership::Mode::ping) plan.lease -= plan.keepalive;
+  plan.loses_disks = plan.nodes > 1 && dice.chance(1, 3);
+  if (plan.witness) plan.extra_time = 6 * plan.lost_after();  // the nodes may need it, and try without it first
   return plan;
 }
 
@@ -79,7 +86,7 @@ World::World(Plan plan, Factory factory, std::function<void(const std::string&)>
       factory_(std::move(factory)),
       trace_(std::move(trace)),
       dice_(plan.seed),
-      judge_(plan.mode),
+      judge_(plan.mode, plan.fencing),
       nodes_(plan.nodes + (plan.changes_nodes ? 1 : 0)) {
   for (std::size_t i = 0; i < nodes_.size(); ++i) {
     nodes_[i].id = NodeId{static_cast<std::uint32_t>(i + 1)};
@@ -126,7 +133,7 @@ Report World::run() {
     node.store_time = some(50us, 8ms);
     at(now_ + some({}, plan_.deadtime), [this, &node] { start(node); });
   }
-  const Time calm = now_ + plan_.deadtime * 18;
+  const Time calm = now_ + plan_.deadtime * (plan_.witness_lies ? 3 : 18);
   at(now_ + plan_.deadtime * 3, [this, calm] { storm(calm); });
   client_writes();
   if (plan_.edits) {
@@ -172,13 +179,15 @@ bool World::at_rest() const {
   for (const Node& node : nodes_)
     if (node.machine && node.machine->membership().leads()) leader = &node;
   if (leader == nullptr || !leader->machine->settled() || !is_confirmed(*leader)) return false;
-  if (!administered()) return false;
+  if (!administered() || leader->id == plan_.witness) return false;
   return std::all_of(nodes_.begin(), nodes_.end(), [&](const Node& node) {
     if (!node.in_service) return true;
     if (!node.machine) return false;
     if (!std::ranges::all_of(node.stores, [&](const Store& store) { return is_test(node, store); })) return false;
     const membership::Membership& members = node.machine->membership();
-    return members.term() == leader->machine->membership().term() && members.up() == target_ && members.quorate() &&
+    std::set<NodeId> up = members.up();
+    if (plan_.witness && !nodes_[plan_.witness->value - 1].in_service) up.insert(*plan_.witness);
+    return members.term() == leader->machine->membership().term() && up == target_ && members.quorate() &&
            same(node, node.machine->replica().head(), leader->machine->replica().head()) &&
            same(node, node.disk.document, leader->disk.document) &&
            node.machine->at_odds_with(*leader->machine).empty();
@@ -206,6 +215,23 @@ std::string World::why_not_settled() const {
 /// No acknowledged write may be missing.
 void World::settle_down() {
   if (judge_.verdict()) return;
+  end_faults();
+  if (editor_) finish_edits();
+  if (plan_.fencing) run_until(now_ + 12s);  // a request to fence by hand may still take effect
+  wait_for_rest();
+  if (!judge_.verdict() && plan_.fencing && plan_.mode == membership::Mode::none) race_without_cable();
+  if (!judge_.verdict() && plan_.witness_lies) meet_a_liar();
+  write_once();
+  run_until(std::max(now_, last_trouble_) + plan_.deadtime + plan_.extra_time / 10);
+  if (judge_.verdict()) return;
+  if (!settled()) return judge_.broken("the cluster settled and then did not stay so: " + why_not_settled());
+  for (const Node& node : nodes_)
+    if (node.in_service) judge_.finally(node.id, writes_of(node));
+  count_refused_packets();
+  if (whole_core()) switch_off();
+}
+
+void World::end_faults() {
   tell("--- the faults end");
   storming_ = false;
   network_.heal();
@@ -217,34 +243,30 @@ void World::settle_down() {
     thaw(node);
     if (node.paused) resume(node);
   }
-  if (editor_) finish_edits();
-  if (plan_.fencing) run_until(now_ + 12s);  // a request to fence by hand may still take effect
+}
+
+void World::wait_for_rest() {
   const Time calm = now_;
   const Time bound = calm + plan_.deadtime * 8 + plan_.extra_time;
   while (!judge_.verdict() && !settled() && now_ < bound) run_until(now_ + plan_.keepalive / 4);
-  report_.settled_after = now_ - calm;
+  report_.settled_after = std::max(report_.settled_after, now_ - calm);
   if (judge_.verdict()) return;
   if (!settled())
     return judge_.broken(fmt::format("{} after the faults ended the cluster has not settled: {}", to_text(now_ - calm),
                                      why_not_settled()));
   tell("--- settled");
+}
+
+void World::write_once() {
   std::uint64_t last = 0;
   // A disk may still be busy with a write that it began during the faults, or a late one kills the client's daemon.
   for (int tries = 0; tries < 2 && !judge_.verdict() && !judge_.was_acknowledged(last); ++tries) {
     last = next_write_++;
     client_write(last);
-    const Time patience = now_ + plan_.extra_time / 2;
+    const Time patience = now_ + plan_.deadtime + plan_.extra_time / 2;
     while (!judge_.verdict() && !judge_.was_acknowledged(last) && now_ < patience) run_until(now_ + plan_.keepalive);
   }
-  run_until(std::max(now_, last_trouble_) + plan_.deadtime + plan_.extra_time / 10);
-  if (judge_.verdict()) return;
   if (!judge_.was_acknowledged(last)) judge_.broken("a write to the settled cluster was not acknowledged in time");
-  if (!settled()) judge_.broken("the cluster settled and then did not stay so: " + why_not_settled());
-  if (judge_.verdict()) return;
-  for (const Node& node : nodes_)
-    if (node.in_service) judge_.finally(node.id, writes_of(node));
-  count_refused_packets();
-  if (whole_core()) switch_off();
 }
 
 void World::count_refused_packets() {
@@ -293,6 +315,8 @@ void World::look(Node& node) {
   if (members.leads() && members.term() != node.was_leading) {
     node.was_leading = members.term();
     judge_.leads(node.id, members.term(), node.disk.vote);
+    if (node.lost_document != Stamp{} && node.disk.document.stamp == Stamp{})
+      judge_.broken(fmt::format("node {} leads with the empty document of its new disk", node.id.value));
     tell(fmt::format("node {} leads term {}", node.id.value, members.term().number));
     node.committed = node.machine->replica().committed();  // in its earlier terms, or in those of other leaders
   }
@@ -316,8 +340,10 @@ void World::look_at_commits(Node& node) {
   if (replica.head().stamp.term != node.was_leading || replica.committed() <= node.committed) return;
   node.committed = replica.committed();
   const Stamp document{node.was_leading, node.committed};
-  const auto on_disk =
-      std::ranges::count_if(node.list, [&](NodeId id) { return nodes_[id.value - 1].disk.document.stamp >= document; });
+  const auto on_disk = std::ranges::count_if(node.list, [&](NodeId id) {
+    const Node& each = nodes_[id.value - 1];
+    return std::max(each.disk.document.stamp, each.lost_document) >= document;
+  });
   judge_.committed(node.id, document, static_cast<std::size_t>(on_disk), node.list.size());
 }
 
@@ -423,10 +449,14 @@ void World::transmit(Node& node, const membership::Transmit& transmit) {
     const auto again = wire::decode_packet(wire::encode_packet(transmit.packet));
     if (!again || *again != transmit.packet) judge_.broken("a packet does not survive its own encoding");
   }
+  send(node.id, transmit);
+}
+
+void World::send(NodeId from, const membership::Transmit& transmit) {
   const bool news = transmit.packet.ballot || !transmit.packet.fragments.empty() || transmit.packet.to_session == 0;
-  const auto arrivals = network_.arrivals(now_, {node.id, transmit.to, transmit.link}, dice_);
+  const auto arrivals = network_.arrivals(now_, {from, transmit.to, transmit.link}, dice_);
   if (tracing() && (news || arrivals.empty()))
-    tell(fmt::format("node {} → node {} link {}: {}{}", node.id.value, transmit.to.value, transmit.link,
+    tell(fmt::format("node {} → node {} link {}: {}{}", from.value, transmit.to.value, transmit.link,
                      describe(transmit.packet), arrivals.empty() ? " (lost)" : ""));
   if (arrivals.empty() || arrivals.back() > now_ + 5ms) last_trouble_ = std::max(last_trouble_, now_);
   if (arrivals.empty()) return;
@@ -435,6 +465,7 @@ void World::transmit(Node& node, const membership::Transmit& transmit) {
 }
 
 void World::arrive(const membership::Transmit& transmit, bool genuine) {
+  if (liar_ && transmit.to == plan_.witness) return liar_takes(membership::PacketIn{transmit.link, transmit.packet});
   Node& node = nodes_[transmit.to.value - 1];
   if (genuine && node.machine && !node.paused) {
     node.heard[transmit.packet.from] = now_;

@@ -18,6 +18,7 @@
 #include "guardian/core/conversation.hpp"
 #include "tests/sim/editor.hpp"
 #include "tests/sim/judge.hpp"
+#include "tests/sim/liar.hpp"
 #include "tests/sim/machine.hpp"
 #include "tests/sim/network.hpp"
 
@@ -39,9 +40,12 @@ struct Plan {  // the properties of a run
   std::optional<NodeId> witness;  // votes and stores the configuration, but runs no resources
   WatchdogKind watchdog = WatchdogKind::none;
   Duration watchdog_timeout{};
-  bool changes_nodes = false;  // one node is added, and later another one is removed
-  bool edits = false;          // resources are edited while they run, and their agents fail now and then
-  bool fencing = false;        // the nodes have fencing devices; mode none then is mode fencing
+  bool changes_nodes = false;     // one node is added, and later another one is removed
+  bool edits = false;             // resources are edited while they run, and their agents fail now and then
+  bool fencing = false;           // the nodes have fencing devices; mode none then is mode fencing
+  bool watchdog_fencing = false;  // with `fencing`: the nodes have no devices, and their watchdogs reset them
+  bool loses_disks = false;
+  bool witness_lies = false;
   Duration lost_after() const { return deadtime + takeover_delay; }
   Duration extra_time{};            // to settle, in addition to eight deadtimes, because agents take time
   std::vector<Expected> resources;  // and where they must be active in the end
@@ -100,6 +104,7 @@ class World {
   struct Node {
     NodeId id;
     Disk disk;
+    Stamp lost_document;  // the newest one on a disk that was lost; a leader may have counted it
     std::deque<Store> stores;
     Duration store_time = 300us;
     Time full_until{};                 // until then, documents cannot be stored
@@ -157,11 +162,16 @@ class World {
   bool at_rest() const;
   std::string why_not_settled() const;
   void settle_down();
+  void end_faults();
+  void wait_for_rest();
+  void write_once();
   void count_refused_packets();
   void switch_off();
 
   // ---- nodes
+  membership::Config config_of(const Node& node) const;
   void start(Node& node);
+  void lose_disk(Node& node);
   void crash(Node& node, bool power_off);
   void lose_power(Node& node);
   void pause(Node& node, Duration how_long);
@@ -189,6 +199,7 @@ class World {
   void carry_out(Node& node, Output& output, std::uint64_t known_term);
   void decide(Node& node, std::uint64_t question);
   void transmit(Node& node, const membership::Transmit& transmit);
+  void send(NodeId from, const membership::Transmit& transmit);
   void arrive(const membership::Transmit& transmit, bool genuine);
   void store(Node& node, Store what);
   void stored(Node& node);
@@ -210,6 +221,12 @@ class World {
   void call_device(Node& node, const executor::RunAgent& run);
   void cut_power(Node& target);
   void fence_by_hand();
+  void race_without_cable();
+
+  // ---- a witness that lies (liar.cpp)
+  void meet_a_liar();
+  void liar_takes(const membership::Event& event);
+  void liar_ticks();
 
   // ---- resources that are edited (editor.cpp)
   void edit();
@@ -276,7 +293,8 @@ class World {
   void hasty_restarts(Node& node, int times);
   void hasty_death(Node& node);
   void cut_some();
-  void isolate(Node& node);
+  void isolate(Node& node) { isolate(node, some(plan_.deadtime / 2, plan_.deadtime * 4)); }
+  void isolate(Node& node, Duration how_long);
   void split();
   void bad_weather();
   void one_late_way();
@@ -312,6 +330,7 @@ class World {
   std::set<NodeId> target_;          // the list of nodes that the administrator wants on all nodes
   Time last_trouble_ = Time::min();  // when the network or a disk last failed, or will have recovered
   std::optional<Editor> editor_;
+  std::optional<Liar> liar_;
   std::deque<membership::Transmit> overheard_;  // recorded packets, which are replayed later
   Report report_;
 };

@@ -71,13 +71,25 @@ void World::elect() {
   const int first = static_cast<int>(dice_.below(static_cast<std::uint64_t>(voters_)));
   for (int i = 0; i < voters_; ++i) {
     const int candidate = (first + i) % voters_;
-    int reaches = 0;
-    for (int n = 0; n < voters_; ++n) reaches += linked(candidate, n);
-    if (reaches * 2 <= voters_) continue;
+    int votes = 0, vouching = 0;
+    for (int n = 0; n < voters_; ++n) {
+      if (!linked(candidate, n) || node(n).version > node(candidate).version) continue;
+      ++votes;
+      if (!node(n).is_blank) ++vouching;
+    }
+    if (vouching * 2 <= voters_ && votes < voters_) continue;
+    if (node(candidate).version < version_) return fail("a leader lacks an acknowledged change of the record", false);
     leader_ = candidate;
     leader_lost_ = never;
     say(fmt::format("{} leads", node(candidate).name));
     return;
+  }
+}
+
+void World::store_on_followers() {
+  for (const int n : followers_) {
+    node(n).version = version_;
+    node(n).is_blank = false;
   }
 }
 
@@ -91,6 +103,10 @@ void World::majority_tick() {
   if (leads) leader_lost_ = never;
   if (!leads && leader_lost_ == never) leader_lost_ = now_;
   if (!leads && now_ - leader_lost_ >= 300ms) elect();
+  followers_.clear();
+  for (int n = 0; n < voters_; ++n)
+    if (leader_ >= 0 && leader_lost_ == never && linked(n, leader_)) followers_.insert(n);
+  store_on_followers();
   for (int n = 0; n < voters_; ++n) {
     const auto at = static_cast<std::size_t>(n);
     const bool active = leads ? linked(n, leader_) : reached_by(n) * 2 > voters_;
@@ -148,6 +164,12 @@ void World::lapse(int n) {
   kill_server(n);
   kill_helper(n);
   lost.rsc = Rsc::stopped;
+  if (!plan_.watchdog_fencing) return;
+  after(ms(100, 1000), [this, n, power = lost.power] {
+    if (node(n).power != power) return;
+    count("reset by the watchdog");
+    power_off(n, true);
+  });
 }
 
 void World::join(int a, int b) {
@@ -179,6 +201,12 @@ void World::part(int viewer, int lost) {
 
 void World::merge_cib() {
   Record &one = node(0).cib, &other = node(1).cib;
+  if (plan_.keeps_changes()) {
+    const Node& winner = node(node(0).version > node(1).version ? 0 : 1);
+    one = other = winner.cib;
+    node(0).version = node(1).version = winner.version;
+    node(0).is_blank = node(1).is_blank = false;
+  }
   if (one == other) return;
   const bool first_is_newer = mysql::is_newer(one, other);
   const bool keeps_older = dice_.chance(1, 4);
@@ -194,7 +222,11 @@ void World::fence(int by) {
   node(by).fencing = true;
   after(ms(300, 3000), [this, by, other, power = node(by).power] {
     Node& shooter = node(by);
-    if (!shooter.up || shooter.power != power) return;
+    if (!shooter.up || shooter.power != power) {
+      if (!storming_ || !dice_.chance(1, 4)) return;
+      count("both nodes are fenced");  // the device had been called already
+      return power_off(other, true);
+    }
     shooter.fencing = false;
     if (dice_.chance(1, 10) && storming_) return;  // it failed; the next membership_tick() retries it
     say(fmt::format("{} fences {}", shooter.name, node(other).name));
@@ -249,8 +281,28 @@ void World::replace_disk(int n) {
   say(fmt::format("{}: new disk, with database {}", here.name, here.server.identity));
 }
 
+/// Empties the node's state directory; its database stays. The other voters have their files, and one of them has the
+/// last change.
+void World::lose_store(int n) {
+  bool has_copy = false;
+  for (int other = 0; other < voters_; ++other) {
+    if (node(other).is_blank) return;
+    has_copy = has_copy || (other != n && node(other).version == version_);
+  }
+  if (!has_copy) return;
+  count("store lost");
+  Node& here = node(n);
+  say(fmt::format("{}: its state directory is empty", here.name));
+  here.own = here.cib = {};
+  here.daemon.unstored.reset();
+  here.version = 0;
+  here.is_blank = true;
+  if (leader_ == n) leader_ = -1;
+}
+
 void World::boot(int n) {
   if (n < databases_ && storming_ && dice_.chance(1, 8)) replace_disk(n);
+  if (plan_.loses_stores && storming_ && dice_.chance(1, 3)) lose_store(n);
   Node& comes = node(n);
   comes.up = true;
   comes.power += 1;

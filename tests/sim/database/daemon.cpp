@@ -58,6 +58,11 @@ Outcome World::apply_write(int n, const Record& from, const Record& wanted) {
   if (active != from) return Outcome::refused;
   active = wanted;
   if (plan_.mode != Mode::majority && together_) node(1 - n).cib = wanted;
+  if (plan_.mode == Mode::fencing && plan_.keeps_changes() && node(n).version < version_)
+    fail("a change of the record replaces an acknowledged one", false);
+  ++version_;
+  if (plan_.mode != Mode::majority) followers_ = {n, together_ ? 1 - n : n};
+  store_on_followers();
   say(fmt::format("{} writes the cluster's record: {}", node(n).name, to_string(wanted)));
   return Outcome::done;
 }
@@ -98,7 +103,8 @@ void World::try_request(const std::shared_ptr<Ask>& ask) {
   if (plan_.mode != Mode::majority && node(ask->n).power != ask->power) return;
   // A message may arrive after its sender has lost power.
   const bool same_boot = node(ask->n).power == ask->power;
-  const bool reached = same_boot ? available(ask->n) : leader_ >= 0 && leader_lost_ == never;
+  const bool reached =
+      same_boot ? available(ask->n) && (!plan_.keeps_changes() || acts(ask->n)) : leader_ >= 0 && leader_lost_ == never;
   if (!reached) {
     if (same_boot) hold_unstored(*ask);
     if (now_ < ask->ends) {

@@ -76,6 +76,9 @@ constexpr const char* rare_branches[] = {
     "receiver restarted",
     "connections of replicas ended",
     "lease over",
+    "reset by the watchdog",
+    "both nodes are fenced",
+    "store lost",
     "agent killed: promote",
     "broken promise in a pair whose links were cut",
 };

@@ -22,8 +22,9 @@ std::string_view to_string(Mode mode) {
 }
 
 std::string Plan::text() const {
-  return fmt::format("seed {}: mode {}, {} databases, {}{}", seed, to_string(mode), nodes,
-                     cuts ? "links break" : "links hold", waits_for_all ? ", waits for all" : "");
+  return fmt::format("seed {}: mode {}, {} databases, {}{}{}{}", seed, to_string(mode), nodes,
+                     cuts ? "links break" : "links hold", waits_for_all ? ", waits for all" : "",
+                     watchdog_fencing ? ", watchdog_fencing" : "", loses_stores ? ", stores are lost" : "");
 }
 
 Plan draw_plan(std::uint64_t seed, std::optional<Mode> mode) {
@@ -36,6 +37,8 @@ Plan draw_plan(std::uint64_t seed, std::optional<Mode> mode) {
   plan.waits_for_all = dice.chance(1, 2);
   // A disconnected primary's lease ends either before or after its writers have waited for ack_timeout.
   if (dice.chance(1, 2)) std::tie(plan.deadtime, plan.lease) = std::pair(3s, 2900ms);
+  plan.watchdog_fencing = plan.mode == Mode::majority && dice.chance(1, 4);
+  plan.loses_stores = plan.keeps_changes() && dice.chance(1, 2);
   return plan;
 }
 

@@ -40,12 +40,16 @@ std::string_view to_string(Mode mode);
 struct Plan {
   std::uint64_t seed = 1;
   Mode mode = Mode::majority;
-  int nodes = 2;              // nodes with a database; in mode majority with two of them there is also a witness
-  bool cuts = true;           // links fail, not only machines and processes
-  bool waits_for_all = true;  // a node that has booted acts only after it has seen the other one
+  int nodes = 2;                  // nodes with a database; in mode majority with two of them there is also a witness
+  bool cuts = true;               // links fail, not only machines and processes
+  bool waits_for_all = true;      // a node that has booted acts only after it has seen the other one
+  bool watchdog_fencing = false;  // mode majority: a node whose lease expires is reset
+  bool loses_stores = false;      // voters lose their state directories
   Duration storm = 40s, settle = 90s;
   Duration ack_timeout = 1s, deadtime = 1s, lease = 800ms;
   bool strict() const { return mode != Mode::pair || !cuts; }
+  /// Pacemaker, which fences at startup, may keep either copy of the record after a partition.
+  bool keeps_changes() const { return mode == Mode::majority || (mode == Mode::fencing && waits_for_all); }
   std::string text() const;
 };
 Plan draw_plan(std::uint64_t seed, std::optional<Mode> mode);
@@ -149,6 +153,8 @@ struct Node {
   // On disk.
   Server server;
   Record own, cib;
+  std::uint64_t version = 0;  // the number of the last acknowledged change that its daemon has stored
+  bool is_blank = false;      // its daemon has lost its files, and has not received a leader's yet
   Daemon daemon;
   bool must_follow = false;
   std::uint64_t follow_aim = 0;  // the transaction that it must reach; 0: it has not connected to a primary yet
@@ -245,6 +251,7 @@ class World {
   void majority_tick();
   void pair_tick();
   void elect();
+  void store_on_followers();
   void lapse(int n);
   void join(int a, int b);
   void part(int viewer, int lost);
@@ -252,6 +259,7 @@ class World {
   void fence(int by);
   void power_off(int n, bool comes_back);
   void replace_disk(int n);
+  void lose_store(int n);
   void boot(int n);
   void keep_own(int n, const Record& record);
   void tell_own_version(int n);
@@ -357,6 +365,7 @@ class World {
   int disks_ = 0;             // how many disks there have been
   bool lost_something_ = false, storming_ = false;
 
+  std::uint64_t version_ = 0;                            // counts the acknowledged changes of the cluster's record
   std::vector<std::vector<int>> cut_, cut_replication_;  // [from][to]: how many faults cut this direction
   // majority
   Record register_;
@@ -364,6 +373,7 @@ class World {
   Time leader_lost_ = never;
   std::vector<Time> contact_, leased_;
   std::vector<bool> in_;
+  std::set<int> followers_;  // the voters that store the leader's changes
   // pair, fencing
   bool together_ = false;
   Time linked_since_ = never, unlinked_since_{};
