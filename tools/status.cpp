@@ -190,6 +190,7 @@ void count_copies(const Situation& situation, const std::vector<Ending>& endings
                                 !has_second ? "the service stops, and newer writes exist only on its disk"
                                 : stops     ? "the service stops, but no acknowledged write is lost"
                                             : next + " takes over with every acknowledged write");
+    if (has_second && !mysql::uncovered_tables(facts).empty()) database.risk += " (InnoDB tables only)";
     view.databases.push_back(std::move(database));
   }
 }

@@ -153,7 +153,8 @@ std::string sentence(const MysqlView& view) {
     return fmt::format("Every acknowledged write is on {} and on {}, but {} cannot take over:{}", record.primary,
                        record.in_sync, record.in_sync, obstacles(view));
   return fmt::format(
-      "Every acknowledged write is on {} and on {}{}.", record.primary, record.in_sync,
+      "Every acknowledged write is on {} and on {}{}{}.", record.primary, record.in_sync,
+      mysql::uncovered_tables(facts_of(view)).empty() ? "" : " (InnoDB tables only)",
       behind == 0 ? ""
                   : fmt::format(", but {0} still has to apply {1} s or more of them: a failover takes that much longer",
                                 record.in_sync, behind));

@@ -95,6 +95,19 @@ std::optional<Gtid> diverged(const GtidList& position, const GtidList& primary) 
   return std::nullopt;
 }
 
+std::optional<Gtid> first_lost(const GtidList& before, const GtidList& now) {
+  const auto lost = std::ranges::find_if(before, [&](const Gtid& gtid) { return !has_transaction(now, gtid); });
+  return lost == before.end() ? std::nullopt : std::optional(*lost);
+}
+
+std::optional<Gtid> first_after_gap(GtidList position, const GtidList& transactions) {
+  for (const Gtid& gtid : transactions) {
+    if (in_domain(position, gtid.domain) != nullptr && missing(position, {gtid}) > 1) return gtid;
+    position = merged(position, {gtid});
+  }
+  return std::nullopt;
+}
+
 GtidList state_up_to(const GtidList& position, const GtidList& known) {
   GtidList state;
   for (const Gtid& theirs : known) {

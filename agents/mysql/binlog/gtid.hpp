@@ -52,6 +52,13 @@ std::optional<Gtid> diverged(const GtidList& position, const GtidList& primary);
 /// its last transactions seems to have fewer than it has.
 bool has_transaction(const GtidList& state, const Gtid& gtid);
 
+/// Returns the first transaction of an earlier gtid_binlog_state that the present one no longer has.
+std::optional<Gtid> first_lost(const GtidList& before, const GtidList& now);
+
+/// Returns the first of the transactions that does not directly follow its predecessor in its domain. `position` is
+/// what came before them; transactions that it contains are ignored.
+std::optional<Gtid> first_after_gap(GtidList position, const GtidList& transactions);
+
 /// Returns the gtid_binlog_state for a server whose history ends at `position`. `known` is the state of a server that
 /// continued from there; it tells which server wrote the earlier transactions. `position` itself comes last in each
 /// domain.

@@ -376,7 +376,7 @@ Result<void> prepare_copy(const Settings& settings, const std::string& folder, T
                                      said.substr(said.size() - std::min(said.size(), words_bytes_max)))};
 }
 
-Result<BackupPlace> place_of_backup(const Settings& settings, const std::string& folder) {
+Result<Coordinates> place_of_backup(const Settings& settings, const std::string& folder) {
   // MariaDB 11.1 renamed this file.
   for (const char* const name : {"mariadb_backup_binlog_info", "xtrabackup_binlog_info"})
     if (const auto text = Owner(settings).read_file(fmt::format("{}/{}", folder, name)))
@@ -386,16 +386,11 @@ Result<BackupPlace> place_of_backup(const Settings& settings, const std::string&
       "the copy does not say at which position of the binary log it was made: does the donor write a binary log?"};
 }
 
-std::optional<BackupPlace> parse_backup_place(std::string_view text) {
+std::optional<Coordinates> parse_backup_place(std::string_view text) {
   const auto parts = words(text);
   const auto offset = parts.size() < 2 ? std::nullopt : parse_int<std::uint64_t>(parts[1]);
   if (!offset) return std::nullopt;
-  // The list of GTIDs may contain line breaks.
-  std::string list;
-  for (std::size_t i = 2; i < parts.size(); ++i) list += parts[i];
-  auto noted = parse_gtids(list);
-  if (!noted) return std::nullopt;
-  return BackupPlace{.log = {.file = parts[0], .position = *offset}, .noted = std::move(*noted)};
+  return Coordinates{.file = parts[0], .position = *offset};
 }
 
 std::uint64_t size_of_database(const Settings& settings) {

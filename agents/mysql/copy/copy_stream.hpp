@@ -57,18 +57,11 @@ Result<Taken> take_copy(CopyChannel& channel, const CopyWatch& watch);
 /// It runs as this user, like prepare_copy(), because the files could come from anyone who knows the key.
 Result<agents::Command> unpack_command(const Settings& settings, const std::string& folder);
 
-/// Where in the donor's binary log a backup was made.
-struct BackupPlace {
-  Coordinates log;
-  /// The donor's gtid_current_pos. It omits what the donor wrote under the server_id that it had before its last
-  /// promotion, so it can be too old, or empty. Only the log has the exact position, see ask_position_at().
-  GtidList noted = {};
-  bool operator==(const BackupPlace&) const = default;
-};
-/// Reads the position from the received files, before prepare_copy().
-Result<BackupPlace> place_of_backup(const Settings& settings, const std::string& folder);
+/// Reads from the received files, before prepare_copy(), where in the donor's binary log the backup was made. The GTIDs
+/// in these files are gtid_current_pos, which can be older or newer than the data. See ask_position_at().
+Result<Coordinates> place_of_backup(const Settings& settings, const std::string& folder);
 /// Parses the tool's file about the binary log; nullopt if it names no log.
-std::optional<BackupPlace> parse_backup_place(std::string_view text);
+std::optional<Coordinates> parse_backup_place(std::string_view text);
 /// Returns the options of a backup without those that load libraries from another folder, or lead to files outside of
 /// the copy.
 std::string safe_backup_options(std::string_view text);

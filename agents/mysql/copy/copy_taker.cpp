@@ -129,12 +129,12 @@ Result<GtidList> CopyTaker::finish(const Taken& taken, const std::string& folder
   if (!place) return place.error();
   // Ask before prepare_copy(), which may take long: the donor deletes old logs.
   const Deadline patience = deadline.within(position_patience);
-  auto position = ask_position_at(settings_, from_.primary, place->log, deadline.within(settings_.sql_timeout));
+  auto position = ask_position_at(settings_, from_.primary, *place, deadline.within(settings_.sql_timeout));
   while (!position && position.error().code != Errc::invalid && agents::pause_for(1s, patience.at()))
-    position = ask_position_at(settings_, from_.primary, place->log, deadline.within(settings_.sql_timeout));
+    position = ask_position_at(settings_, from_.primary, *place, deadline.within(settings_.sql_timeout));
   if (!position) return position.error();
   if (const auto ready = prepare_copy(settings_, folder, deadline.at()); !ready) return ready.error();
-  return merged(*position, place->noted);
+  return position;
 }
 
 Result<Copied> CopyTaker::take_into(const std::string& folder, Deadline deadline) {

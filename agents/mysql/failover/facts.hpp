@@ -29,6 +29,7 @@ struct Replication {
   // Positions in the primary's log, also when GTIDs are used. An empty file name: nothing yet.
   Coordinates received_to = {}, applied_to = {};
   std::string gap = {};  // see gap_in()
+  bool delays = false;   // MASTER_DELAY is set
 };
 
 /// The variables that are read with one statement.

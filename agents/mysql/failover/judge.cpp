@@ -30,7 +30,7 @@ Repair repair_of(const Facts& facts, const Replication& replication, const Limit
   if (wrong_primary(facts, replication)) return Repair::follow;
   // The password of the replication account was changed, but the receiver still uses the old one.
   const bool denied = replication.io != IoThread::running && replication.io_errno == er_access_denied;
-  if (denied && !facts.primary_host.empty()) return Repair::follow;
+  if ((denied || (replication.delays && limits.no_delay)) && !facts.primary_host.empty()) return Repair::follow;
   const bool io_stopped = replication.io == IoThread::stopped;
   // Replication must be set up again if it uses another kind of position than configured, or if both threads are
   // stopped: a plain start would continue at a wrong position, or delete what was received.
@@ -90,10 +90,15 @@ Verdict judge_replica(const Facts& facts, const Replication& replication, const 
                                  replication.io_errno, replication.io_error);
   }
   verdict.readable = flows && !late;
+  verdict.may_have_diverged = cannot_be_served(replication) && verdict.repair == Repair::start_io;
   return verdict;
 }
 
 }  // namespace
+
+bool cannot_be_served(const Replication& replication) {
+  return replication.io == IoThread::stopped && replication.io_errno == er_master_fatal;
+}
 
 bool says_diverged(const Replication& replication) {
   const auto says = [&](std::string_view words) { return replication.io_error.find(words) != std::string::npos; };

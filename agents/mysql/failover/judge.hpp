@@ -37,10 +37,13 @@ struct Limits {
   bool semi_sync = true;
   bool by_file = false;         // replication should use file and position
   bool evict_outdated = false;  // a replica behind max_slave_lag_s, or stopped by an error, gets exit code 5
+  bool no_delay = false;        // MASTER_DELAY must be removed
 };
 
 Verdict judge(const Facts& facts, const Limits& limits);
 
+/// Whether the primary has refused to send its log from this replica's position, for example because it was purged.
+bool cannot_be_served(const Replication& replication);
 /// Whether the server reports that its history differs from the primary's (error 1236, or 13114 on MySQL 8).
 bool says_diverged(const Replication& replication);
 

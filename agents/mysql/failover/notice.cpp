@@ -16,6 +16,17 @@ constexpr std::string_view lacks_mark = " lacks: ";  // must come last: the rest
 constexpr std::size_t lacks_bytes_max = 256;
 constexpr char blank = '~';  // stands for ' ' in a text that must be one word
 
+std::string as_word(std::string text) {
+  std::ranges::replace(text, ' ', blank);
+  return text;
+}
+
+void take_text(std::string& text, std::string_view word, std::string_view key) {
+  if (!word.starts_with(key)) return;
+  text = word.substr(key.size());
+  std::ranges::replace(text, blank, ' ');
+}
+
 std::string_view word_of(Notice::Kind kind) {
   switch (kind) {
     case Notice::Kind::down:
@@ -54,6 +65,8 @@ std::string to_string(const Notice& notice) {
   if (notice.streams) text += " streams";
   if (notice.behind_s > 0) text += fmt::format(" behind={}", notice.behind_s);
   if (notice.stalled) text += " stalled";
+  if (notice.doubts) text += " doubts";
+  if (!notice.outsiders.empty()) text += " outsiders=" + as_word(notice.outsiders);
   if (!notice.invites.empty()) text += " invites=" + notice.invites;
   if (notice.wants_copy) text += " copy";
   if (notice.receipts) text += " receipts";
@@ -64,10 +77,8 @@ std::string to_string(const Notice& notice) {
   if (!notice.closed_ports.empty()) text += " shut=" + notice.closed_ports;
   if (!notice.identity.empty()) text += " id=" + notice.identity;
   if (notice.compared > 0) text += fmt::format(" compared={}", notice.compared);
-  if (!notice.omitted.empty()) {
-    text += " omits=" + notice.omitted;
-    std::replace(text.end() - static_cast<std::ptrdiff_t>(notice.omitted.size()), text.end(), ' ', blank);
-  }
+  if (!notice.omitted.empty()) text += " omits=" + as_word(notice.omitted);
+  if (!notice.uncovered.empty()) text += " uncovered=" + as_word(notice.uncovered);
   if (!notice.why_incomplete.empty()) text += fmt::format("{}{}", lacks_mark, notice.why_incomplete);
   return text;
 }
@@ -92,6 +103,7 @@ std::optional<Notice> parse_notice(std::string_view text) {
   for (std::size_t i = 2; i < all.size(); ++i) {
     if (all[i] == "streams") notice.streams = true;
     if (all[i] == "stalled") notice.stalled = true;
+    if (all[i] == "doubts") notice.doubts = true;
     if (all[i] == "copy") notice.wants_copy = true;
     if (all[i] == "receipts") notice.receipts = true;
     if (all[i] == "scarce") notice.disk_nearly_full = true;
@@ -101,10 +113,9 @@ std::optional<Notice> parse_notice(std::string_view text) {
     if (all[i].starts_with(shut)) notice.closed_ports = all[i].substr(shut.size());
     if (all[i].starts_with(compared))
       notice.compared = parse_int<std::int64_t>(all[i].substr(compared.size())).value_or(0);
-    if (all[i].starts_with(omits)) {
-      notice.omitted = all[i].substr(omits.size());
-      std::ranges::replace(notice.omitted, blank, ' ');
-    }
+    take_text(notice.omitted, all[i], omits);
+    take_text(notice.uncovered, all[i], "uncovered=");
+    take_text(notice.outsiders, all[i], "outsiders=");
     if (all[i].starts_with(behind)) notice.behind_s = parse_int<unsigned>(all[i].substr(behind.size())).value_or(0);
     if (all[i].starts_with(id)) notice.identity = all[i].substr(id.size());
     if (all[i].starts_with(invites)) notice.invites = all[i].substr(invites.size());
@@ -114,6 +125,10 @@ std::optional<Notice> parse_notice(std::string_view text) {
 
 Notice down_notice(const Record& own, const std::string& identity) {
   return {.kind = Notice::Kind::down, .epoch = own.epoch, .sequence = own.sequence, .identity = identity};
+}
+
+bool casts_doubt(const Notice& notice, const Record& record) {
+  return notice.doubts && notice.epoch == record.epoch && notice.sequence == record.sequence;
 }
 
 bool agrees_with(const Notice& notice, const Record& record) {

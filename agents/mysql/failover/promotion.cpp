@@ -52,9 +52,21 @@ bool is_alone_in_the_dark(const PromotionFacts& promotion_facts) {
          evidence(promotion_facts) == Evidence::none;
 }
 
-/// The operator can overrule this, and thereby gives up the missing data.
-bool is_incomplete(const PromotionFacts& promotion_facts) {
-  return !promotion_facts.why_incomplete.empty() && !promotion_facts.operator_confirmed;
+/// Returns whether this node was the last primary, and a crash may have changed tables that its binary log does not
+/// restore. No other database is known to be better, so it may resume, and its data is then the true one.
+bool is_damaged_primary(const PromotionFacts& promotion_facts) {
+  return !promotion_facts.why_incomplete.empty() && promotion_facts.own.primary == promotion_facts.self &&
+         record_of(promotion_facts).primary == promotion_facts.self;
+}
+
+/// Returns why this database may lack data; "" if it does not. The operator can overrule this, and thereby gives up the
+/// missing data.
+std::string why_incomplete(const PromotionFacts& promotion_facts) {
+  if (promotion_facts.operator_confirmed || is_damaged_primary(promotion_facts)) return {};
+  const Record& record = record_of(promotion_facts);
+  if (missed_rewind(promotion_facts.own, record, promotion_facts.self)) return std::string(history_rewound);
+  if (promotion_facts.other.doubts && record.in_sync == promotion_facts.self) return std::string(doubted_by_primary);
+  return promotion_facts.why_incomplete;
 }
 
 std::string waits_for(const PromotionFacts& promotion_facts, const std::string& other, bool we_are_primary) {
@@ -135,11 +147,11 @@ Permission may_promote(const PromotionFacts& promotion_facts) {
                 "this server was started as a replica and has not caught up with a primary since, so it may lack "
                 "acknowledged transactions",
             .next = {}};
-  if (is_incomplete(promotion_facts))
+  if (const std::string why = why_incomplete(promotion_facts); !why.empty())
     return {.by = Evidence::none,
             .why = fmt::format("this database is not a complete copy of the primary's: {}. Give it a new copy, or run "
                                "'systole mysql force' here if the primary is gone for good",
-                               promotion_facts.why_incomplete),
+                               why),
             .next = {}};
   if (!record.exists() || is_half_founded(promotion_facts)) return found(promotion_facts);
   const bool primary = is_primary(record, promotion_facts.self, promotion_facts.identity);
@@ -159,6 +171,7 @@ Permission may_promote(const PromotionFacts& promotion_facts) {
             .next = {}};
   const std::string other = other_node(promotion_facts);
   Record next = after_promotion_of(promotion_facts.self, record, promotion_facts.identity);
+  if (is_damaged_primary(promotion_facts)) next.rewinds += 1;
   if (other.empty() && primary) return {.by = Evidence::no_other_node, .why = {}, .next = next};
   if (other.empty()) return {.by = Evidence::operator_confirmed, .why = {}, .next = next};
   const Evidence by = evidence(promotion_facts);
@@ -188,7 +201,7 @@ Evidence may_release(const PromotionFacts& promotion_facts) {
 
 bool is_eligible(const PromotionFacts& promotion_facts) {
   const Record& record = record_of(promotion_facts);
-  if (promotion_facts.must_follow || is_incomplete(promotion_facts) || !promotion_facts.shared) return false;
+  if (promotion_facts.must_follow || !why_incomplete(promotion_facts).empty() || !promotion_facts.shared) return false;
   if (!record.exists()) return may_promote(promotion_facts).granted();
   if (is_alone_in_the_dark(promotion_facts)) return false;
   return is_primary(record, promotion_facts.self, promotion_facts.identity) ||
@@ -199,6 +212,7 @@ std::optional<int> promotion_score(const PromotionFacts& promotion_facts) {
   if (!is_eligible(promotion_facts)) return std::nullopt;
   const Record& record = record_of(promotion_facts);
   if (!record.exists()) return score_unrelated;
+  if (is_damaged_primary(promotion_facts)) return score_lagging;  // the in-sync replica is better, if it can take over
   return record.primary == promotion_facts.self ? score_promoted : score_replica;
 }
 

@@ -44,8 +44,15 @@ struct OtherNode {
                           // node's disk
   bool fenced = false;    // confirmed after it was lost, and this node has been up since the record was written
   bool seen = false;      // it was a member since this node booted, with the present record
+  bool doubts = false;    // see Notice::doubts
   bool operator==(const OtherNode&) const = default;
 };
+
+/// Reasons for which a replica is not a complete copy, although nothing on its own server shows that.
+inline constexpr std::string_view
+    history_rewound =
+        "the history of the primary went backwards (RESET MASTER, or a crash with tables that are not InnoDB)",
+    doubted_by_primary = "the primary may have acknowledged writes without this replica";
 
 struct PromotionFacts {
   std::string self;

@@ -15,9 +15,9 @@ namespace systole::mysql {
 namespace {
 
 bool take_field(Record& record, std::string_view key, const std::string& value) {
-  if (key == "e" || key == "q") {
+  if (key == "e" || key == "q" || key == "r") {
     const auto number = parse_int<std::uint64_t>(value);
-    (key == "e" ? record.epoch : record.sequence) = number.value_or(0);
+    (key == "e" ? record.epoch : key == "q" ? record.sequence : record.rewinds) = number.value_or(0);
     return number.has_value();
   }
   if (value.empty()) return false;
@@ -51,6 +51,7 @@ std::string to_string(const Record& record) {
                                  record.in_sync.empty() ? "-" : record.in_sync);
   if (!record.primary_id.empty()) text += " i=" + record.primary_id;
   if (!record.in_sync_id.empty()) text += " j=" + record.in_sync_id;
+  if (record.rewinds > 0) text += fmt::format(" r={}", record.rewinds);
   return text;
 }
 
@@ -68,7 +69,7 @@ bool is_newer(const Record& one, const Record& than) {
   const auto order = [](const Record& record) {
     return std::tuple(record.epoch, record.sequence, record.in_sync.empty(), std::string_view(record.primary),
                       std::string_view(record.in_sync), std::string_view(record.primary_id),
-                      std::string_view(record.in_sync_id));
+                      std::string_view(record.in_sync_id), record.rewinds);
   };
   return order(one) > order(than);
 }
@@ -99,7 +100,8 @@ Record after_promotion_of(const std::string& node, const Record& before, const s
           .in_sync = resumes ? before.in_sync : std::string{},
           // Only if the record had one before: helpers of an earlier version cannot read it.
           .primary_id = before.primary_id.empty() ? std::string{} : identity,
-          .in_sync_id = resumes ? before.in_sync_id : std::string{}};
+          .in_sync_id = resumes ? before.in_sync_id : std::string{},
+          .rewinds = before.rewinds};
 }
 
 Record with_in_sync(const Record& before, const std::string& node, const std::string& identity) {
@@ -107,6 +109,16 @@ Record with_in_sync(const Record& before, const std::string& node, const std::st
   after.in_sync = node;
   after.in_sync_id = before.primary_id.empty() ? std::string{} : identity;
   return after;
+}
+
+Record with_rewind(const Record& before) {
+  Record after = written_again(before);
+  after.rewinds += 1;
+  return after;
+}
+
+bool missed_rewind(const Record& own, const Record& record, const std::string& node) {
+  return own.exists() && record.rewinds > own.rewinds && record.primary != node;
 }
 
 Record written_again(const Record& before) {

@@ -25,14 +25,17 @@ struct Record {
   std::string in_sync = {};     // "": none
   std::string primary_id = {};  // the identity of the primary's database (database_identity.hpp); "": not recorded
   std::string in_sync_id = {};
+  /// How often the primary's binary log has ceased to describe its data, for example by RESET MASTER. A replica from
+  /// before the last time cannot continue, whatever its position says.
+  std::uint64_t rewinds = 0;
 
   bool exists() const { return epoch != 0; }
   bool operator==(const Record&) const = default;
 };
 
 /// The text is "e=7 q=12 p=n1 s=n2", with s=- if no replica is in sync, and i=… and j=… for the identities of the
-/// databases. The fields may have any order, but each may occur only once. "" is the record that does not exist.
-/// Returns nullopt for any other text.
+/// databases, and r=… for the rewinds, if any. The fields may have any order, but each may occur only once. "" is the
+/// record that does not exist. Returns nullopt for any other text.
 std::optional<Record> parse_record(std::string_view text);
 std::string to_string(const Record& record);
 /// Returns the record for people: "primary n1, in-sync replica n2 (version 7.12)".
@@ -55,6 +58,10 @@ bool is_in_sync(const Record& record, const std::string& node, const std::string
 Record after_promotion_of(const std::string& node, const Record& before, const std::string& identity = {});
 /// Returns the next record of the same epoch with another in-sync replica; "" for none.
 Record with_in_sync(const Record& before, const std::string& node, const std::string& identity = {});
+/// Returns the next record of the same epoch with one more rewind.
+Record with_rewind(const Record& before);
+/// Returns whether the database of a node whose own copy is `own` belongs to a history that `record` has given up.
+bool missed_rewind(const Record& own, const Record& record, const std::string& node);
 /// Returns the same record with the next sequence number.
 Record written_again(const Record& before);
 

@@ -92,18 +92,20 @@ OtherNode SyncCoordinator::what_is_known_of(const std::string& node) const {
   return {.member = is_member(node),
           .agrees = told != nullptr && agrees_with(*told, record()),
           .fenced = has(cluster_.fenced, node),
-          .seen = has(cluster_.seen, node)};
+          .seen = has(cluster_.seen, node),
+          .doubts = told != nullptr && casts_doubt(*told, record())};
 }
 
 // ---- Events ---------------------------------------------------------------------------------------------------------
 
 void SyncCoordinator::on(Time now, const SeenServer& seen, Effects& out) {
-  if (seen.answers && seen.source_on != server_.source_on) alone_before_.reset();
+  if (seen.answers && seen.source_on != server_.source_on) counted_.reset();
   if (seen.answers && !seen.acknowledges && server_.acknowledges) without_right_at_ = now;
   server_ = seen;
   confirm_due_ = true;
   if (seen.answers || !seen.alive) note_role(now, seen.alive && seen.writable);
-  watch_for_lone_commits(out);
+  prove(now, out);
+  note_received();
   const bool flows = seen.alive && seen.answers && seen.streams && !seen.applier_failed;
   if (flows) broken_since_.reset();
   if (!flows && !broken_since_) broken_since_ = now;
@@ -166,6 +168,8 @@ void SyncCoordinator::on(Time now, const Confirmed& confirmed, Effects& out) {
   }
   joining_ = Joining::no;
   back_off_ = rules_.back_off_first;
+  acknowledgers_.vouch();
+  outsiders_.clear();
   const Record& before = record();
   if (before.primary != rules_.self || !before.in_sync.empty()) return;  // the record has changed meanwhile
   write(with_in_sync(before, invited_, identity_of(invited_)), true, out);
@@ -186,11 +190,14 @@ void SyncCoordinator::decide(Time now, Effects& out) {
     joining_ = Joining::no;
     invited_.clear();
     stalled_since_.reset();
+    doubts_ = doubts_ && record().primary == rules_.self && !record().in_sync.empty();
+    hold_writes(false, out);
     follow(now, out);
   }
 }
 
 void SyncCoordinator::lead(Time now, Effects& out) {
+  if (doubts_) hold_writes(true, out);
   if (!read_at_ || *read_at_ < *led_since_) {
     next_read_ = now;  // read the record that the promotion has just written
     return;
@@ -207,7 +214,8 @@ void SyncCoordinator::lead(Time now, Effects& out) {
     if (cluster_.shared) write(after_promotion_of(rules_.self, Record{}), false, out);
     return;
   }
-  if (now_true.in_sync.empty()) return lead_alone(now, out);
+  if (now_true.rewinds < rewinds_ && leaving_.empty()) write(with_rewind(now_true), true, out);
+  if (record().in_sync.empty()) return lead_alone(now, out);
   lead_in_sync(now, out);
 }
 
@@ -227,9 +235,10 @@ bool SyncCoordinator::name_databases(Effects& out) {
 
 void SyncCoordinator::lead_alone(Time now, Effects& out) {
   stalled_since_.reset();
+  if (!doubts_) hold_writes(false, out);
   if (joining_ == Joining::confirm && !writing_) return confirm(now, out);
   if (joining_ != Joining::no || writing_) return;
-  if (!go_alone(now, out) || name_databases(out)) return;
+  if (!go_alone(now, out) || repair_history(out) || name_databases(out)) return;
   if (!invite(now, out)) return;
   // Exactly one replica may acknowledge, because an acknowledgement does not say which one sent it.
   if (now < next_attempt_ || server_.clients != 1) return;
@@ -262,6 +271,8 @@ bool SyncCoordinator::go_alone(Time now, Effects& out) {
   }
   if (server_.source_on) set_source(false, out);
   stored_ = record();  // the source is off because of this record, even if an earlier helper did it
+  doubts_ = false;
+  hold_writes(false, out);
   return true;
 }
 
@@ -298,12 +309,12 @@ void SyncCoordinator::note_release() {
 /// the former in-sync replica beside the invited one, so all connections are closed first. No writer waits for any of
 /// them.
 bool SyncCoordinator::invite(Time now, Effects& out) {
-  const std::string chosen = candidate();
+  const std::string chosen = candidate(now);
   const bool another = chosen != invited_;
   if (another) right_left_at_ = now;
   invited_ = chosen;
-  if (invited_.empty()) return false;
-  const bool too_many = server_.clients > (another ? 0U : 1U);
+  if (!is_fit(invited_)) return false;
+  const bool too_many = outsiders_.empty() && server_.clients > (another ? 0U : 1U);
   if (rules_.instances < 3 || !too_many || now < next_ending_) return true;
   next_ending_ = now + 2 * rules_.ack_permit_ttl;
   out.push_back(EndStreams{});
@@ -323,10 +334,14 @@ void SyncCoordinator::confirm(Time now, Effects& out) {
 void SyncCoordinator::lead_in_sync(Time now, Effects& out) {
   invited_ = record().in_sync;
   joining_ = Joining::no;
-  if (!server_.source_on) set_source(true, out);
-  const bool stalled = server_.clients == 0 || server_.longest_wait >= rules_.ack_timeout;
-  if (!stalled) {
+  if (!server_.source_on) {
+    set_source(true, out);
+    doubt(now, "rpl_semi_sync_master_enabled was off, and is on again", out);
+  }
+  const bool is_late = doubts_ || server_.longest_wait >= rules_.ack_timeout;
+  if (!is_late && server_.clients > 0) {
     stalled_since_.reset();
+    hold_writes(false, out);
     if (!writing_) name_databases(out);
     return;
   }
@@ -335,7 +350,8 @@ void SyncCoordinator::lead_in_sync(Time now, Effects& out) {
     next_complaint_ = now + complaint_every;
     next_read_ = now;
   }
-  if (server_.longest_wait < rules_.ack_timeout && now - *stalled_since_ < rules_.ack_timeout) return;
+  if (!is_late && now - *stalled_since_ < rules_.ack_timeout) return;
+  hold_writes(true, out);  // writers wait anyway, and no sample is taken while the record is being stored
   release(now, out);
 }
 
@@ -374,88 +390,6 @@ void SyncCoordinator::complain(Time now, Effects& out) {
                               record().in_sync)});
 }
 
-/// Reports commits that were acknowledged although no replica has them, for example after KILL QUERY of a waiting
-/// session.
-void SyncCoordinator::watch_for_lone_commits(Effects& out) {
-  const bool counts = server_.answers && leads() && server_.source_on && !record().in_sync.empty();
-  if (!counts) return alone_before_.reset();
-  if (alone_before_ && server_.alone > *alone_before_) {
-    probe("lone commits noticed");
-    out.push_back(Say{.level = Say::Level::error,
-                      .text = fmt::format("{} commits were acknowledged that no replica has: a client killed the query "
-                                          "of a waiting session, or an administrator switched semi-sync off",
-                                          server_.alone - *alone_before_)});
-  }
-  alone_before_ = server_.alone;
-}
-
-void SyncCoordinator::follow(Time now, Effects& out) {
-  const Record& now_true = record();
-  // Permission to acknowledge is valid only for the present connection: after a reconnect, another replica may be in
-  // sync. This node's copy of the record alone may be old. If two replicas acknowledge, writes can be lost.
-  if (server_.answers && server_.will_acknowledge && (server_.acknowledges || !cluster_.shared))
-    out.push_back(RevokeAckOnReconnect{});
-  if (!now_true.exists() || now_true.primary == rules_.self || !cluster_.shared || !read_at_) return;
-  const bool in_sync = is_in_sync(now_true, rules_.self, rules_.identity);
-  if (rules_.flushes && server_.answers && server_.flushes != in_sync) out.push_back(Flush{in_sync});
-  const Notice* const primary = notice_of(now_true.primary);
-  if (in_sync) return hold_place(now, primary, out);
-  const bool replaced = now_true.in_sync == rules_.self;
-  if (replaced && primary != nullptr && primary->kind == Notice::Kind::primary && is_member(now_true.primary))
-    return give_up_place("the primary record refers to another database than the one on this node", out);
-  const bool wanted = primary != nullptr && primary->kind == Notice::Kind::primary &&
-                      primary->epoch == now_true.epoch && primary->invites == rules_.self;
-  acknowledge(now, wanted, out);
-}
-
-/// A replica starts to acknowledge only if the cluster was asked after the replica last stopped doing so.
-void SyncCoordinator::acknowledge(Time now, bool wanted, Effects& out) {
-  if (!server_.alive || !server_.answers || server_.acknowledges == wanted) return;
-  if (!wanted) return out.push_back(Acknowledge{.on = false});
-  // With two instances, no other replica can have been invited meanwhile, so a slow machine gets more time.
-  const Time until = asked_at_ + (rules_.instances > 2 ? 1 : 10) * rules_.ack_permit_ttl;
-  if (!reading_ && asked_at_ > without_right_at_ && now <= until)
-    return out.push_back(Acknowledge{.on = true, .until = until});
-  next_read_ = std::min(next_read_, now);
-}
-
-void SyncCoordinator::hold_place(Time now, const Notice* primary, Effects& out) {
-  if (!server_.why_incomplete.empty()) return give_up_place(server_.why_incomplete, out);
-  if (server_.streams) acknowledge(now, true, out);
-  const bool primary_lives =
-      primary != nullptr && primary->kind == Notice::Kind::primary && is_member(record().primary);
-  const bool waits =
-      primary_lives && primary->stalled && primary->epoch == record().epoch && primary->sequence == record().sequence;
-  look_whether_heard(waits && !broken_since_ && server_.acknowledges, out);
-  if (!primary_lives || !broken_since_) return restarted_at_.reset();
-  // A replica keeps its place if its primary is gone, because it is the one to be promoted.
-  if (!server_.alive) return give_up_place("its server has exited", out);
-  if (server_.applier_failed) return give_up_place("its applier stopped with an error", out);
-  if (!waits || now - *broken_since_ < rules_.ack_timeout) return;
-  if (!restarted_at_) {
-    restarted_at_ = now;
-    if (!server_.answers) return;
-    out.push_back(Say{.text = "the primary is waiting for this replica: restarting the receiver"});
-    return out.push_back(Acknowledge{.on = true});
-  }
-  if (now - *restarted_at_ >= rules_.ack_timeout) give_up_place("it receives no transactions", out);
-}
-
-/// Detects acknowledgements that were lost with their connection. They are not sent again, and two commits that wait
-/// for them block all others. Only a change of the record can release these.
-void SyncCoordinator::look_whether_heard(bool waits_in_vain, Effects& out) {
-  if (!waits_in_vain || !read_at_) return unheard_since_.reset();
-  if (!unheard_since_) unheard_since_ = *read_at_;
-  if (*read_at_ - *unheard_since_ >= 2 * rules_.ack_timeout)
-    give_up_place("the primary is waiting for acknowledgements that were lost with their connection", out);
-}
-
-void SyncCoordinator::give_up_place(std::string_view why, Effects& out) {
-  if (writing_ || !cluster_.shared || !read_at_) return;
-  out.push_back(Say{.level = Say::Level::warning, .text = fmt::format("this replica is no longer in sync: {}", why)});
-  write(with_in_sync(record(), ""), true, out);
-}
-
 void SyncCoordinator::give_up_joining(Time now, std::string_view why, Effects& out) {
   probe("joining given up");
   joining_ = Joining::no;
@@ -470,7 +404,7 @@ void SyncCoordinator::give_up_joining(Time now, std::string_view why, Effects& o
 
 void SyncCoordinator::set_source(bool on, Effects& out) {
   server_.source_on = on;
-  alone_before_.reset();
+  counted_.reset();
   if (on) return out.push_back(SetSource{.on = true});
   published_ = notice();
   out.push_back(SetSource{.on = false, .first = published_});
@@ -525,10 +459,13 @@ unsigned SyncCoordinator::behind_in_steps() const {
 Notice SyncCoordinator::notice() const {
   const Record& now_true = record();
   Notice notice{.epoch = now_true.epoch, .sequence = now_true.sequence, .identity = rules_.identity};
+  notice.doubts = doubts_;
   if (!server_.alive) return notice;
+  notice.outsiders = leads() ? words_for_notice(outsiders_) : std::string{};
+  if (!leads()) notice.uncovered = words_for_notice(server_.uncovered);
   notice.kind = leads() ? Notice::Kind::primary : Notice::Kind::replica;
-  notice.streams =
-      !leads() && server_.answers && server_.streams && !server_.applier_failed && server_.why_incomplete.empty();
+  notice.streams = !leads() && server_.answers && server_.streams && !server_.applier_failed && !server_.delays &&
+                   server_.why_incomplete.empty();
   if (!leads()) notice.why_incomplete = words_for_notice(server_.why_incomplete);
   if (!leads()) notice.compared = server_.compared;
   if (!leads()) notice.omitted = words_for_notice(server_.omitted);
@@ -578,17 +515,23 @@ bool SyncCoordinator::is_member(const std::string& node) const {
   return has(cluster_.members, node);
 }
 
-/// Returns the replica to invite: the last one if it still streams, or else the first by name.
-std::string SyncCoordinator::candidate() const {
-  std::string first;
-  for (const auto& [node, notice] : cluster_.notices) {
-    const bool fit = notice.kind == Notice::Kind::replica && notice.streams && notice.behind_s == 0 &&
-                     notice.epoch == record().epoch && node != rules_.self && is_member(node);
-    if (!fit) continue;
-    if (node == invited_) return node;
-    if (first.empty()) first = node;
-  }
-  return first;
+bool SyncCoordinator::is_fit(const std::string& node) const {
+  const Notice* const told = notice_of(node);
+  return told != nullptr && told->kind == Notice::Kind::replica && told->streams && told->behind_s == 0 &&
+         told->epoch == record().epoch && node != rules_.self && is_member(node);
+}
+
+/// Returns the replica to invite: the last one if it is still fit, or else the first by name. To accept an invitation,
+/// a replica restarts its receiver, and does not stream meanwhile. So that alone does not end the invitation.
+std::string SyncCoordinator::candidate(Time now) const {
+  if (is_fit(invited_)) return invited_;
+  const Notice* const told = notice_of(invited_);
+  const bool reconnects = told != nullptr && told->kind == Notice::Kind::replica && !told->streams &&
+                          told->why_incomplete.empty() && is_member(invited_);
+  if (reconnects && now < right_left_at_ + rules_.join_lag) return invited_;
+  for (const auto& [node, notice] : cluster_.notices)
+    if (is_fit(node)) return node;
+  return reconnects ? invited_ : std::string{};
 }
 
 }  // namespace systole::mysql

@@ -15,6 +15,8 @@
 #include <variant>
 #include <vector>
 
+#include "agents/mysql/binlog/gtid.hpp"
+#include "agents/mysql/failover/acknowledgers.hpp"
 #include "agents/mysql/failover/promotion.hpp"
 #include "agents/mysql/failover/record.hpp"
 #include "common/base/time.hpp"
@@ -41,6 +43,10 @@ struct Notice {
   std::string closed_ports = {};    // the nodes, separated by commas, whose port for clients is closed; also its own
   std::uint64_t epoch = 0, sequence = 0;  // of the record that the node uses
   std::string identity = {};              // of its database; "": unknown, because the helper has an earlier version
+  bool doubts =
+      false;  // primary: it may have acknowledged writes without the in-sync replica, which must not take over
+  std::string outsiders = {};  // primary: the hosts of readers outside the cluster, of which at least one acknowledges
+  std::string uncovered = {};  // replica: the tables that crash recovery does not restore, with their engines
   bool operator==(const Notice&) const = default;
 };
 std::string to_string(const Notice& notice);
@@ -49,26 +55,35 @@ std::optional<Notice> parse_notice(std::string_view text);
 std::string words_for_notice(std::string_view text);
 /// Returns the notice of a node on which no server runs.
 Notice down_notice(const Record& own, const std::string& identity);
+/// Returns whether the notice doubts the in-sync replica of this version of the record.
+bool casts_doubt(const Notice& notice, const Record& record);
 /// Returns the value of OtherNode::agrees.
 bool agrees_with(const Notice& notice, const Record& record);
 
 /// The state of the server at one look. Unknown values are set to the worst case.
 struct SeenServer {
-  bool alive = true;                // its process exists
-  bool answers = false;             // if not, the values below do not count
-  bool writable = false;            // read_only=0
-  bool source_on = false;           // rpl_semi_sync_master_enabled
-  unsigned clients = 0;             // connected semi-synchronous replicas; may include one that is gone
-  Duration longest_wait = {};       // of a session for an acknowledgement; zero: none waits
-  std::uint64_t alone = 0;          // commits acknowledged without a replica while the source was on (no_tx)
-  bool streams = false;             // replication runs, and something has arrived recently
-  bool applier_failed = false;      // the applier stopped with an error
-  Duration behind = {};             // how far the applier is behind the primary
-  bool acknowledges = false;        // as a replica, on its present connection (rpl_semi_sync_slave_status)
-  bool flushes = false;             // it flushes its relay log before it acknowledges
-  bool will_acknowledge = false;    // also on its next connection (rpl_semi_sync_slave_enabled)
-  std::string why_incomplete = {};  // as a replica: why it is not a complete copy of its primary; "": it is
+  bool alive = true;                      // its process exists
+  bool answers = false;                   // if not, the values below do not count
+  bool writable = false;                  // read_only=0
+  bool source_on = false;                 // rpl_semi_sync_master_enabled
+  unsigned clients = 0;                   // connected semi-synchronous replicas; may include one that is gone
+  Duration longest_wait = {};             // of a session for an acknowledgement; zero: none waits
+  std::uint64_t alone = 0;                // commits acknowledged without a replica while the source was on (no_tx)
+  bool streams = false;                   // replication runs, and something has arrived recently
+  bool applier_failed = false;            // the applier stopped with an error
+  Duration behind = {};                   // how far the applier is behind the primary
+  bool acknowledges = false;              // as a replica, on its present connection (rpl_semi_sync_slave_status)
+  bool flushes = false;                   // it flushes its relay log before it acknowledges
+  bool will_acknowledge = false;          // also on its next connection (rpl_semi_sync_slave_enabled)
+  std::string why_incomplete = {};        // as a replica: why it is not a complete copy of its primary; "": it is
+  std::uint64_t lapses = 0;               // how often the source has stopped waiting for replicas (no_times)
+  std::vector<Reader> readers = {};       // of the binary log
+  bool holds_writes = false;              // see HoldWrites
+  GtidList logged = {}, replicated = {};  // gtid_binlog_state, gtid_slave_pos
+  GtidList received = {};                 // as a replica: what it has applied or can apply from its relay log
+  bool delays = false;                    // as a replica: MASTER_DELAY is set
   // These are only passed on in the notice.
+  std::string uncovered = {};
   bool receipts = false;
   bool disk_nearly_full = false, at_max_connections = false, locked = false, blocked = false;
   std::string closed_ports = {};
@@ -117,6 +132,21 @@ struct SetSource {
   bool on;
   std::optional<Notice> first = {};
 };
+/// Keeps clients from beginning or committing further writes, so that no reader outside the cluster can acknowledge
+/// them while the record still names a replica. It ends with the helper.
+struct HoldWrites {
+  bool on;
+};
+/// Sets gtid_slave_pos of the primary. If `rewound`, it also continues under a new server_id, so that no GTID of the
+/// lost history is used again, and closes the connections of all readers, which would wait in a deleted file.
+struct RepairHistory {
+  GtidList replicated;
+  bool rewound = false;
+  std::string_view words() const {
+    return rewound ? "the history went backwards, as by RESET MASTER: all replicas need a new copy"
+                   : "gtid_slave_pos was set on the primary, as by loading a dump, and is set back";
+  }
+};
 struct CommitBarrier {};  // answered by BarrierEnded, after ack_timeout at the latest
 struct Confirm {
   std::string node;
@@ -162,8 +192,9 @@ struct Say {
   enum class Level { notice, warning, error } level = Level::notice;
   std::string text;
 };
-using SyncEffect = std::variant<ReadCluster, SetSource, CommitBarrier, Confirm, WriteRecord, KeepOwn, Acknowledge,
-                                EndStreams, Flush, AskStopped, RevokeAckOnReconnect, KillServer, Publish, Say>;
+using SyncEffect =
+    std::variant<ReadCluster, SetSource, CommitBarrier, Confirm, WriteRecord, KeepOwn, Acknowledge, EndStreams, Flush,
+                 AskStopped, RevokeAckOnReconnect, KillServer, Publish, Say, HoldWrites, RepairHistory>;
 
 struct SyncRules {
   std::string self;
@@ -223,12 +254,22 @@ class SyncCoordinator {
   void release(Time now, Effects& out);
   void ask_stopped(Time now, Effects& out);
   void complain(Time now, Effects& out);
-  void watch_for_lone_commits(Effects& out);
+  // sync_proof.cpp
+  void prove(Time now, Effects& out);
+  void check_readers(Time now, Effects& out);
+  void watch_for_lone_commits(Time now, Effects& out);
+  void check_history(Time now, Effects& out);
+  bool repair_history(Effects& out);
+  void doubt(Time now, std::string_view why, Effects& out);
+  void hold_writes(bool on, Effects& out);
+  // sync_replica.cpp
   void follow(Time now, Effects& out);
   void acknowledge(Time now, bool wanted, Effects& out);
   void hold_place(Time now, const Notice* primary, Effects& out);
   void look_whether_heard(bool waits_in_vain, Effects& out);
   void give_up_place(std::string_view why, Effects& out);
+  void note_received();
+
   void give_up_joining(Time now, std::string_view why, Effects& out);
   void set_source(bool on, Effects& out);
   void write(const Record& wanted, bool own_first, Effects& out);
@@ -243,7 +284,8 @@ class SyncCoordinator {
   std::string identity_of(const std::string& node) const;
   bool is_member(const std::string& node) const;
   bool leads() const { return led_since_.has_value(); }
-  std::string candidate() const;
+  bool is_fit(const std::string& node) const;
+  std::string candidate(Time now) const;
 
   SyncRules rules_;
   Record own_;
@@ -277,9 +319,26 @@ class SyncCoordinator {
   std::optional<Time> stalled_since_;
   Time next_question_{};
   Time next_complaint_;
-  std::optional<std::uint64_t> alone_before_;
+  struct Counters {
+    std::uint64_t alone, lapses;
+  };
+  std::optional<Counters> counted_;  // at the last sample, if commits had to wait for a replica
+  bool doubts_ = false;              // see Notice::doubts; lasts until commits no longer depend on that replica
+  Acknowledgers acknowledgers_;
+  std::optional<Time> unproven_since_;
+  std::string outsiders_;
+  Time outsiders_seen_at_{};
+  struct History {
+    GtidList logged, replicated;  // at the last sample; as it must stay
+    bool rewound = false;         // and not repaired yet
+  };
+  std::optional<History> history_;
+  std::uint64_t rewinds_ = 0;  // the record must count at least so many
 
   // State of a replica.
+  GtidList received_;  // the most that it had while in sync with the primary of received_epoch_
+  std::uint64_t received_epoch_ = 0;
+  bool has_flushed_ = false;  // since it is in sync
   std::optional<Time> broken_since_;
   std::optional<Time> unheard_since_;  // it receives and acknowledges, but the primary still waits for it
   std::optional<Time> restarted_at_;   // the receiver, because the primary asked for it

@@ -82,6 +82,22 @@ const Trouble* find(const DatabaseFacts& facts, const std::string& node) {
   return found == facts.troubles.end() ? nullptr : &found->second;
 }
 
+/// Returns why the primary relies on no replica now, whatever the replicas say.
+std::optional<Obstacle> objection_of_primary(const DatabaseFacts& facts) {
+  const auto told = facts.notices.find(facts.record.primary);
+  if (told == facts.notices.end()) return std::nullopt;
+  const auto& [primary, notice] = *told;
+  if (!notice.outsiders.empty())
+    return Obstacle{
+        fmt::format("a replica outside the cluster, at {}, can acknowledge the writes of {}, so no node is in sync",
+                    notice.outsiders, primary),
+        fmt::format("on {}, run 'STOP SLAVE; SET GLOBAL rpl_semi_sync_slave_enabled=OFF; START SLAVE' and remove that "
+                    "option from my.cnf. Any other reader of the binary log must not ask for semi-sync either",
+                    notice.outsiders)};
+  if (!notice.doubts) return std::nullopt;
+  return Obstacle{fmt::format("{} may have acknowledged writes without its replica", primary), "", true};
+}
+
 }  // namespace
 
 std::string to_string(const std::optional<Trouble>& trouble) {
@@ -158,6 +174,9 @@ std::vector<std::string> holders(const DatabaseFacts& facts) {
   std::vector<std::string> all;
   for (const std::string& node : {facts.record.primary, facts.record.in_sync})
     if (!node.empty() && !is_replaced(facts.record, node, identity_of(facts, node))) all.push_back(node);
+  const auto primary = facts.notices.find(facts.record.primary);
+  if (primary != facts.notices.end() && casts_doubt(primary->second, facts.record))
+    std::erase(all, facts.record.in_sync);
   return all;
 }
 
@@ -169,6 +188,7 @@ std::optional<Obstacle> obstacle_to_takeover(const DatabaseFacts& facts, std::st
   const bool runs = notice.kind != Notice::Kind::down;
   if (!runs && !notice.wants_copy)
     return Obstacle{fmt::format("no database runs on {}", node), fmt::format("'systole why {}' says why", resource)};
+  if (auto objection = objection_of_primary(facts); objection && node != record.primary) return objection;
   const Trouble* const own = find(facts, node);
   if (runs && own != nullptr && own->kind == Trouble::Kind::rejoin)
     return explain(*own, resource, node, record.primary);
@@ -229,6 +249,16 @@ std::vector<std::string> warnings_of(const DatabaseFacts& facts, std::string_vie
     const Obstacle obstacle = explain(*own, resource, facts.record.primary, "");
     all.push_back(fmt::format("{}: {}", obstacle.why, obstacle.advice));
   }
+  const auto is_replica = [](const auto& each) { return each.second.kind == Notice::Kind::replica; };
+  if (leads && !primary->second.outsiders.empty() && std::ranges::none_of(facts.notices, is_replica)) {
+    const Obstacle obstacle = *objection_of_primary(facts);  // a replica would have it as its obstacle
+    all.push_back(fmt::format("{}: {}", obstacle.why, obstacle.advice));
+  }
+  if (const std::string tables = uncovered_tables(facts); !tables.empty())
+    all.push_back(fmt::format(
+        "these tables are not covered, so a crash can lose acknowledged writes to them: {}. For each, run ALTER TABLE "
+        "… ENGINE=InnoDB",
+        tables));
   if (leads && primary->second.blocked)
     all.push_back(fmt::format(
         "statements on {} have been waiting for a table for seconds, such as behind an ALTER TABLE that waits "
@@ -253,14 +283,18 @@ std::vector<std::string> warnings_of(const DatabaseFacts& facts, std::string_vie
   return all;
 }
 
+std::string uncovered_tables(const DatabaseFacts& facts) {
+  for (const auto& [node, notice] : facts.notices)
+    if (!notice.uncovered.empty()) return notice.uncovered;
+  return {};
+}
+
 std::vector<std::string> uncompared_tables(const DatabaseFacts& facts) {
   std::vector<std::string> all;
   for (const auto& [node, notice] : facts.notices)
     if (!notice.omitted.empty())
-      all.push_back(
-          fmt::format("Some tables on {} are not compared with those of the primary and may differ: {}. Tables that "
-                      "are not InnoDB can also lose writes in a failover: ALTER TABLE … ENGINE=InnoDB",
-                      node, notice.omitted));
+      all.push_back(fmt::format("Some tables on {} are not compared with those of the primary and may differ: {}.",
+                                node, notice.omitted));
   return all;
 }
 

@@ -85,6 +85,8 @@ bool has_whole_copy_elsewhere(const DatabaseFacts& facts, const std::string& nod
 /// Returns a sentence for whatever needs a person's attention although every database works: writes that were removed
 /// from a node, until they were listed there, disks that are nearly full, and an in-sync replica without a connection.
 std::vector<std::string> warnings_of(const DatabaseFacts& facts, std::string_view resource);
+/// Returns the tables to which the guarantee for acknowledged writes does not apply; "" if none is known.
+std::string uncovered_tables(const DatabaseFacts& facts);
 /// Returns a sentence for each replica with tables that are not compared with the primary's.
 std::vector<std::string> uncompared_tables(const DatabaseFacts& facts);
 /// Returns why the primary cannot do its work now, although it runs; nullopt if it can.

@@ -5,12 +5,16 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <filesystem>
+#include <map>
 #include <span>
 
 #include "agents/mysql/binlog/created_tables.hpp"
 #include "agents/mysql/replication/mapped_file.hpp"
 #include "agents/mysql/replication/must_follow.hpp"
 #include "agents/mysql/replication/rejoin_mark.hpp"
+#include "agents/mysql/server/copied_mark.hpp"
+#include "agents/mysql/server/danger_words.hpp"
 #include "common/base/sql_identifier.hpp"
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
@@ -49,6 +53,49 @@ Result<void> drop_lost_tables(Server& server, const Settings& settings, Deadline
   if (!names) return names.error();
   if (const auto dropped = server.run("DROP TABLE IF EXISTS " + *names, deadline); !dropped) return dropped;
   return mark.remove();
+}
+
+Result<std::vector<std::string>> unrecovered_tables(const Settings& settings) {
+  namespace fs = std::filesystem;
+  static const std::map<std::string, std::string_view> engines{
+      {".MYD", "MyISAM"}, {".MAD", "Aria"}, {".CSV", "CSV"}, {".ARZ", "ARCHIVE"}};
+  const auto rights = Owner(settings).rights();
+  if (!rights) return rights.error();
+  std::vector<std::string> all;
+  std::error_code failed;
+  const auto options = fs::directory_options::skip_permission_denied | fs::directory_options::follow_directory_symlink;
+  for (fs::recursive_directory_iterator it(settings.datadir, options, failed), end; !failed && it != end;
+       it.increment(failed)) {
+    const std::string name = it->path().filename();
+    const bool is_own = name == "mysql" || name == "sys" || name.starts_with('.') || name == "lost+found";
+    if (it.depth() > 0 || is_own) it.disable_recursion_pending();
+    const auto engine = engines.find(it->path().extension());
+    if (it.depth() == 1 && engine != engines.end() && !name.starts_with("#sql"))
+      all.push_back(fmt::format("{}.{} ({})", it->path().parent_path().filename().string(), it->path().stem().string(),
+                                engine->second));
+  }
+  if (failed) return Error{Errc::io, fmt::format("listing '{}': {}", settings.datadir, failed.message())};
+  std::ranges::sort(all);
+  return all;
+}
+
+Result<std::string> mark_unrecovered_tables(const Settings& settings) {
+  // The server removes these files when it shuts down. The first exists since 10.6, and the second can be elsewhere.
+  const auto is_left = [&](const char* name) {
+    std::error_code failed;
+    return std::filesystem::exists(settings.datadir + name, failed) || failed;
+  };
+  if (!is_left("/ddl_recovery.log") && !is_left("/ibtmp1")) return std::string{};
+  const auto copied = copied_at(settings);
+  if (!copied) return copied.error();
+  if (*copied) return std::string{};
+  const auto tables = unrecovered_tables(settings);
+  if (!tables) return tables.error();
+  if (tables->empty()) return std::string{};
+  const std::string why = "its server crashed, and crash recovery does not restore " + named(*tables);
+  if (const IncompleteMark mark(settings); !mark.is_set())
+    if (const auto set = mark.set(why + "\n"); !set) return set.error();
+  return why;
 }
 
 std::string why_a_copy_is_needed(const Settings& settings) {

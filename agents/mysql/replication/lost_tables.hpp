@@ -6,6 +6,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "agents/mysql/replication/server.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
@@ -25,6 +26,13 @@ class LostTables : public DatadirMark {
 Result<void> look_for_lost_tables(Server& server, const Settings& settings, bool replica, Deadline deadline);
 /// Call this on a new primary before clients can write.
 Result<void> drop_lost_tables(Server& server, const Settings& settings, Deadline deadline);
+
+/// Returns the tables whose files no crash recovery makes agree with the binary log, such as MyISAM and Aria tables, by
+/// the names of these files. The server's own tables are left out: Aria flushes each change of an account.
+Result<std::vector<std::string>> unrecovered_tables(const Settings& settings);
+/// Call this before each launch of the server. Marks the database as incomplete if it has such tables and the last
+/// server did not shut down cleanly. Returns the reason; "" if there is none.
+Result<std::string> mark_unrecovered_tables(const Settings& settings);
 
 /// Returns why this database cannot follow a primary as it is, whatever its position; "": it can.
 std::string why_a_copy_is_needed(const Settings& settings);

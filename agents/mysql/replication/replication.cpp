@@ -125,7 +125,8 @@ Result<PeerHistory> ask_peer(const Settings& settings, const PrimaryAddress& pee
   const auto list = [&](std::string_view column) { return parse_gtids(answer->text(0, column)).value_or(GtidList{}); };
   PeerHistory history{.state = list("state"),
                       .position = merged(list("slave_pos"), list("pos")),
-                      .writable = answer->text(0, "read_only") == "0"};
+                      .writable = answer->text(0, "read_only") == "0",
+                      .logged = list("pos")};
   for (const Gtid& gtid : list("slave_pos")) history.state.push_back(gtid);
   return history;
 }
@@ -274,7 +275,8 @@ Result<GtidList> follow(Server& server, const Settings& settings, const PrimaryA
     const auto set = server.run(fmt::format("SET GLOBAL gtid_slave_pos={}", server.quoted(position)), deadline);
     if (!set) return set.error();
   }
-  const std::string change = change_primary(server, settings, primary, server.dialect()[Phrase::by_gtid]);
+  std::string change = change_primary(server, settings, primary, server.dialect()[Phrase::by_gtid]);
+  if (settings.keeps_record()) change += ", MASTER_DELAY=0";
   auto changed = server.run(change, deadline);
   // After a power failure, the files with the old replication settings can be empty. They are not needed any more.
   if (!changed && changed.error().what.find("error 1201:") != std::string::npos) {
@@ -292,7 +294,7 @@ Result<GtidList> follow(Server& server, const Settings& settings, const PrimaryA
   const std::string position = to_string(settled->applied());
   log.info("replicating from {}:{}, starting {}", primary.host, primary.port,
            position.empty() ? "at the beginning" : "after GTID " + position);
-  return peer->position;
+  return peer->logged;
 }
 
 std::string change_primary(Server& server, const Settings& settings, const PrimaryAddress& primary,

@@ -28,6 +28,7 @@ struct PeerHistory {
   GtidList state = {};     // gtid_binlog_state with gtid_slave_pos appended: for diverged()
   GtidList position = {};  // everything that it has applied or written
   bool writable = false;   // it is a primary, and not just a server that answers
+  GtidList logged = {};    // gtid_binlog_pos: what it can send to a replica
 };
 
 /// Asks the other server over TCP, as replication_user.

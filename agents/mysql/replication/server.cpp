@@ -208,6 +208,7 @@ std::optional<Replication> replication_in(const sql::Table& answer, const Dialec
       .received_to = coordinates(host, said(Phrase::primary_log), said(Phrase::received_to)),
       .applied_to = coordinates(host, said(Phrase::applied_log), said(Phrase::applied_to)),
       .gap = gap_in(text),
+      .delays = number(text("SQL_Delay")) > 0,
   };
 }
 

@@ -35,6 +35,7 @@ class Server {
   Result<void> run(const std::string& statement, Deadline deadline);
   Result<void> run(Phrase phrase, Deadline deadline) { return run(std::string(dialect_[phrase]), deadline); }
   Result<sql::Table> ask(const std::string& statement, Deadline deadline);
+  sql::Connection& connection() { return connection_; }
   const Dialect& dialect() const { return dialect_; }
   std::string quoted(std::string_view text) { return connection_.quoted(text); }
 

@@ -107,24 +107,6 @@ bool drive(MYSQL* mysql, int status, const Waiting& waiting, Continue go_on) {
   return true;
 }
 
-/// Checks within the deadline that the name can be resolved. The resolver has no deadline and may ask dead name servers
-/// for many seconds, so it runs in a thread that is left behind if it is late. The library then resolves the name
-/// again, and tries all of its addresses.
-Result<void> resolves(const std::string& host, Deadline deadline) {
-  const auto answer = std::make_shared<std::promise<int>>();
-  std::future<int> code = answer->get_future();
-  std::thread([answer, host] {
-    addrinfo* found = nullptr;
-    answer->set_value(::getaddrinfo(host.c_str(), nullptr, nullptr, &found));
-    if (found != nullptr) ::freeaddrinfo(found);
-  }).detach();
-  if (code.wait_for(deadline.left()) != std::future_status::ready)
-    return Error{Errc::timeout, fmt::format("the name '{}' was not resolved in time", host)};
-  if (code.get() == 0) return {};
-  return Error{Errc::not_connected,
-               fmt::format("the name '{}' does not resolve: add it to /etc/hosts or give an address", host)};
-}
-
 bool is_address(const std::string& host) {
   std::array<unsigned char, sizeof(in6_addr)> digits{};
   return ::inet_pton(AF_INET, host.c_str(), digits.data()) == 1 ||
@@ -157,6 +139,30 @@ std::string opening(const std::string& statement) {
 }
 
 }  // namespace
+
+/// The resolver has no deadline and may ask dead name servers for many seconds, so it runs in a thread that is left
+/// behind if it is late.
+Result<std::vector<std::string>> resolve(const std::string& host, Deadline deadline) {
+  if (is_address(host)) return std::vector{host};
+  const auto answer = std::make_shared<std::promise<std::vector<std::string>>>();
+  auto addresses = answer->get_future();
+  std::thread([answer, host] {
+    std::vector<std::string> all;
+    addrinfo* found = nullptr;
+    if (::getaddrinfo(host.c_str(), nullptr, nullptr, &found) != 0) return answer->set_value({});
+    std::array<char, NI_MAXHOST> text{};
+    for (const addrinfo* each = found; each != nullptr; each = each->ai_next)
+      if (::getnameinfo(each->ai_addr, each->ai_addrlen, text.data(), text.size(), nullptr, 0, NI_NUMERICHOST) == 0)
+        all.emplace_back(text.data());
+    ::freeaddrinfo(found);
+    answer->set_value(std::move(all));
+  }).detach();
+  if (addresses.wait_for(deadline.left()) != std::future_status::ready)
+    return Error{Errc::timeout, fmt::format("the name '{}' was not resolved in time", host)};
+  if (auto all = addresses.get(); !all.empty()) return all;
+  return Error{Errc::not_connected,
+               fmt::format("the name '{}' does not resolve: add it to /etc/hosts or give an address", host)};
+}
 
 std::string Table::text(std::size_t row, std::string_view column) const {
   if (row >= rows.size()) return {};
@@ -246,8 +252,8 @@ Result<Connection> Connection::open(const Endpoint& endpoint, const Account& acc
     if (endpoint.tls.verifies_host) mysql_options(mysql, MYSQL_OPT_SSL_VERIFY_SERVER_CERT, &on);
   }
   const bool local = !endpoint.socket.empty();
-  if (!local && !is_address(endpoint.host))
-    if (const auto known = resolves(endpoint.host, deadline); !known) return known.error();
+  if (!local)  // the library resolves the name again, without a deadline, and tries all of its addresses
+    if (const auto known = resolve(endpoint.host, deadline); !known) return known.error();
   MYSQL* connected = nullptr;
   const auto start = [&] {
     // The kernel tells the server which user connects to a unix socket. If the change of the user fails, the server
@@ -301,6 +307,17 @@ Result<Table> Connection::query(const std::string& statement, Deadline deadline,
     return Table{};
   }
   return read_table(result.get());
+}
+
+Result<void> Connection::send(const std::string& statement, Deadline deadline) {
+  MYSQL* const mysql = mysql_.get();
+  int failed = 0;
+  const int status = mysql_send_query_start(&failed, mysql, statement.c_str(), statement.size());
+  if (!drive(mysql, status, {.deadline = deadline},
+             [&](int ready) { return mysql_send_query_cont(&failed, mysql, ready); }))
+    return Error{Errc::timeout, fmt::format("'{}' was not sent in time", opening(statement))};
+  if (failed != 0) return error_of(mysql, fmt::format("'{}'", opening(statement)));
+  return {};
 }
 
 std::string Connection::quoted(std::string_view text) {

@@ -74,6 +74,9 @@ struct Table {
   std::string value() const;
 };
 
+/// Returns the numeric addresses of a host.
+Result<std::vector<std::string>> resolve(const std::string& host, Deadline deadline);
+
 class Connection {
  public:
   static Result<Connection> open(const Endpoint& endpoint, const Account& account, Deadline deadline);
@@ -84,6 +87,8 @@ class Connection {
   /// The same, but calls `meanwhile` every `pause` until the server has answered.
   Result<Table> query(const std::string& statement, Deadline deadline, Duration pause,
                       const std::function<void()>& meanwhile);
+  /// Sends the statement and does not wait for its answer. Afterwards the connection can only be closed.
+  Result<void> send(const std::string& statement, Deadline deadline);
   /// Returns the text as an SQL string literal, including the quotes.
   std::string quoted(std::string_view text);
   /// Returns the server's id of this connection, as in SHOW PROCESSLIST.

@@ -6,6 +6,7 @@
 
 #include "agents/mysql/replication/must_follow.hpp"
 #include "agents/mysql/replication/rejoin_mark.hpp"
+#include "agents/mysql/server/copied_mark.hpp"
 #include "agents/mysql/server/database_identity.hpp"
 #include "agents/ocf/mysql/helper.hpp"
 #include "common/base/text.hpp"
@@ -54,8 +55,10 @@ Result<PromotionFacts> promotion_facts_now(agents::Call& call, const Settings& s
                            .promoted = is_promoted(call.meta(), other),
                            .fenced = has(seen.fenced, other),
                            .seen = has(seen.seen, other)};
-  if (const auto told = seen.notices.find(other); told != seen.notices.end())
+  if (const auto told = seen.notices.find(other); told != seen.notices.end()) {
     promotion_facts.other.agrees = agrees_with(told->second, record_of(promotion_facts));
+    promotion_facts.other.doubts = casts_doubt(told->second, record_of(promotion_facts));
+  }
   for (const auto& [node, notice] : seen.notices)
     if (notice.kind != Notice::Kind::down && node != self && has(seen.members, node)) promotion_facts.present += 1;
   promotion_facts.present += 1;  // this node, whose notice may not be published yet
@@ -74,6 +77,16 @@ Result<void> share_record(const SharedRecord& shared, const Record& from, const 
       break;
   }
   return Error{Errc::timeout, "the cluster did not confirm that it stored the record"};
+}
+
+Result<void> keep_own(const OwnCopy& own, const Settings& settings, const std::string& self, const Record& record) {
+  const IncompleteMark mark(settings);
+  if (record.rewinds == 0 || mark.is_set() || !agents::is_folder(settings.datadir + "/mysql")) return own.keep(record);
+  const auto before = own.read();
+  const auto copied = copied_at(settings);  // a copy that was never used is not older than the record
+  if ((!before || missed_rewind(*before, record, self)) && (!copied || !*copied))
+    if (const auto set = mark.set(fmt::format("{}\n", history_rewound)); !set) return set;
+  return own.keep(record);
 }
 
 Result<StartPlan> plan_start(agents::Call& call, const Settings& settings, const std::string& self, Time deadline) {
@@ -126,7 +139,8 @@ void give_up_place(agents::Call& call, const Settings& settings, const SharedRec
   const OwnCopy own(call.paths(), call.meta().resource());
   const Record without = with_in_sync(record, "");
   // Write the own copy first: from now on this node must not be promoted, even if the rest fails.
-  if (const auto kept = own.keep(without); !kept) return call.log().error("{}", kept.error().what);
+  if (const auto kept = keep_own(own, settings, record.in_sync, without); !kept)
+    return call.log().error("{}", kept.error().what);
   if (const auto told = shared.publish(down_notice(without, database_identity(settings)), deadline); !told)
     call.log().info("{}", told.error().what);
   if (shared.swap(record, without, deadline) != Outcome::done) return;

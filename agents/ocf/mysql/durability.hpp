@@ -26,6 +26,10 @@ Result<PromotionFacts> promotion_facts_now(agents::Call& call, const Settings& s
 /// result is unknown. To resolve it, write `wanted` again; reading is not enough.
 Result<void> share_record(const SharedRecord& shared, const Record& from, const Record& wanted, Time deadline);
 
+/// Writes this node's copy of the record. If the history was rewound since the last copy, it first marks the database
+/// as incomplete, because afterwards nothing shows that.
+Result<void> keep_own(const OwnCopy& own, const Settings& settings, const std::string& self, const Record& record);
+
 /// What the operation start must know.
 struct StartPlan {
   Record record = {};           // the newest known record

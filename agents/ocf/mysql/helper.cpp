@@ -27,6 +27,7 @@
 #include "agents/ocf/mysql/donor.hpp"
 #include "agents/ocf/mysql/durability.hpp"
 #include "agents/ocf/mysql/full_disk.hpp"
+#include "agents/ocf/mysql/node_readers.hpp"
 #include "agents/ocf/mysql/opened_replica.hpp"
 #include "agents/ocf/mysql/publisher.hpp"
 #include "agents/ocf/mysql/rejoin_process.hpp"
@@ -82,6 +83,8 @@ class Helper {
       const bool alive = !process->ended_by(Deadline::in(look_every));
       SeenServer seen = sampler_.at(alive, settings_.ack_timeout);
       if (close_if_opened(seen)) seen = sampler_.at(alive, settings_.ack_timeout);
+      readers_.check(seen.readers, members_, sync_.record().in_sync);
+      if (seen.alive && !seen.writable) seen.uncovered = sampler_.uncovered_tables(settings_.ack_timeout);
       look_at_files(seen);
       seen.wants_copy = wants_copy_;
       seen.receipts = has_receipts_;
@@ -181,7 +184,7 @@ class Helper {
   /// Whether the invited replica has the barrier and acknowledges, no other replica does, and the server counts one.
   bool confirms(const std::string& node) {
     const auto answer = ask(node);
-    if (!answer || !answer->acknowledges || !contains(answer->applied, barrier_)) return false;
+    if (!answer || !answer->acknowledges || first_lost(barrier_, answer->logged)) return false;
     for (const auto& [other, notice] : shared_.notices(patience(tool_patience))) {
       if (other == node || other == cluster_.self() || notice.kind != Notice::Kind::replica) continue;
       const auto said = ask_peer_state(settings_, cluster_.address_of(other), Deadline::in(settings_.ack_timeout));
@@ -194,7 +197,7 @@ class Helper {
 
   Answer act(const WriteRecord& write) {
     if (write.own_first) {
-      const auto kept = own_.keep(write.wanted);
+      const auto kept = keep_own(own_, settings_, cluster_.self(), write.wanted);
       if (!kept) {
         call_.log().error("{}", kept.error().what);
         return WriteEnded{.wanted = write.wanted, .outcome = Outcome::unknown};
@@ -206,7 +209,7 @@ class Helper {
   }
 
   Answer act(const KeepOwn& keep) {
-    const auto kept = own_.keep(keep.record);
+    const auto kept = keep_own(own_, settings_, cluster_.self(), keep.record);
     not_kept_ = kept ? std::nullopt : std::optional(keep.record);
     return done(kept, "this node's copy of the record");
   }
@@ -219,6 +222,11 @@ class Helper {
   }
   Answer act(const EndStreams&) { return done(sampler_.end_streams(settings_.ack_timeout), "connections of replicas"); }
   Answer act(const Flush& flush) { return done(sampler_.flush(flush.on, tool_patience), "the relay log"); }
+  Answer act(const HoldWrites& hold) { return done(sampler_.hold_writes(hold.on, settings_.ack_timeout), "the lock"); }
+  Answer act(const RepairHistory& repair) {
+    report_undone(std::string(repair.words()));
+    return done(sampler_.repair_history(repair, sync_.record(), tool_patience), "the history");
+  }
   Answer act(const AskStopped& ask) {
     call_.log().notice("commits wait for {}, where the database was stopped: having the cluster probe it", ask.node);
     return done(shared_.have_probed(ask.node, patience(tool_patience)), "the probe");
@@ -238,17 +246,8 @@ class Helper {
   }
 
   Answer act(const Say& line) {
-    switch (line.level) {
-      case Say::Level::notice:
-        say(Level::notice, line.text);
-        break;
-      case Say::Level::warning:
-        say(Level::warning, line.text);
-        break;
-      case Say::Level::error:
-        say(Level::error, line.text);
-        break;
-    }
+    using enum Say::Level;
+    say(line.level == error ? Level::error : line.level == warning ? Level::warning : Level::notice, line.text);
     return std::nullopt;
   }
 
@@ -392,7 +391,7 @@ class Helper {
     if (now - files_seen_at_ < 1s) return;
     files_seen_at_ = now;
     // The disk may have been full. An old copy names an old primary, from which this node would fetch its data.
-    if (not_kept_ && own_.keep(*not_kept_)) not_kept_.reset();
+    if (not_kept_ && keep_own(own_, settings_, cluster_.self(), *not_kept_)) not_kept_.reset();
     refresh_accounts(settings_, call_.params());
     const auto rejoin = rejoin_state(call_.paths(), call_.meta().resource());
     wants_copy_ = rejoin && rejoin->running && rejoin->wants_copy;
@@ -540,6 +539,7 @@ class Helper {
   Donor donor_;
   TroubleNotice troubles_;
   ClientPorts ports_;
+  NodeReaders readers_{cluster_};
   Publisher publisher_{call_, sampler_};
   std::optional<Trouble> not_asked_;  // why the invited replica, or the silent primary, could not be asked
   std::optional<Time> silent_since_, unheard_since_, let_return_at_;

@@ -68,6 +68,8 @@ Result<void> repair(Server& server, const Verdict& verdict, const Facts& facts, 
       log.notice("the applier was stopped: started it");
       return server.run(Phrase::start_applier, deadline);
     case Repair::follow:
+      if (facts.replication && facts.replication->delays && settings.keeps_record())
+        log.warning("MASTER_DELAY is set, and would delay a failover: removing it");
       return follow_and_wait(server, settings, cluster, {.host = facts.primary_host, .port = facts.primary_port},
                              deadline, 500ms, log);
     case Repair::enable_semi_sync:
@@ -329,7 +331,8 @@ OcfCode MysqlAgent::monitor(Call& call) {
   Verdict verdict = judge(facts, {.max_slave_lag_s = settings.max_slave_lag_s,
                                   .semi_sync = settings.semi_sync && !settings.keeps_record(),
                                   .by_file = *by == PositionKind::file,
-                                  .evict_outdated = settings.evict_outdated});
+                                  .evict_outdated = settings.evict_outdated,
+                                  .no_delay = settings.keeps_record()});
   if (server) repair(call, settings, cluster, *server, *by, facts, verdict, deadline);
   if (verdict.readable && !facts.must_follow && !call.is_probe()) see_to_replaced(call, settings);
   const OcfCode code = static_cast<OcfCode>(verdict.code);

@@ -57,16 +57,26 @@ OcfCode stand_back(const Election& election, Call& call, Cluster& cluster) {
                    election.better, election.missing, to_string(election.position));
 }
 
-/// `record` exists only if the cluster keeps one. Its row is the first transaction of the epoch, under the new
-/// server_id.
+/// After RESET MASTER on a replica, its next transaction would get the number 1. Setting gtid_slave_pos makes the
+/// server continue after that position.
+Result<void> continue_numbers(Server& server, Deadline deadline) {
+  if (server.dialect().is_mysql()) return {};
+  const auto variables = server.variables(deadline);
+  if (!variables) return variables.error();
+  if (contains(variables->binlog_position, variables->replicated)) return {};
+  return server.run("SET GLOBAL gtid_slave_pos=" + server.quoted(to_string(variables->applied())), deadline);
+}
+
+/// `record` exists only if the cluster keeps one. Its row is the first transaction of the epoch.
 Result<void> become_writable(Server& server, const Settings& settings, bool commits_wait, const Record& record,
                              Deadline deadline) {
   for (const Phrase statement : {Phrase::stop_both, Phrase::forget_replication})
     if (const auto done = server.run(statement, deadline); !done) return done.error();
   if (const auto id = server.take_fresh_server_id(deadline); !id) return id.error();
+  if (const auto continued = continue_numbers(server, deadline); !continued) return continued;
   if (const auto set = server.set_semi_sync(commits_wait, settings, deadline); !set) return set.error();
   if (record.exists() && !commits_wait)
-    if (const auto row = write_row(server, record, deadline); !row) return row.error();
+    if (const auto row = begin_history(server, record, deadline); !row) return row.error();
   if (const auto dropped = drop_lost_tables(server, settings, deadline); !dropped) return dropped;
   return server.run(Phrase::set_writable, deadline);
 }

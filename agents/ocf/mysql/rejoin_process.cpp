@@ -183,6 +183,19 @@ class Worker {
   Time complaint_since_{};
 };
 
+/// Returns whether the primary cannot send what this replica needs next. The same error also ends a connection when the
+/// primary's disk is full, or after its crash, so the receiver gets another attempt.
+bool is_refused_again(Server& server, const Replication& before, Deadline deadline) {
+  if (!cannot_be_served(before) || !before.sql_running || !server.run(Phrase::start_receiver, deadline)) return false;
+  const Deadline answered = deadline.within(2s);
+  while (agents::pause_for(50ms, answered.at())) {
+    const auto now = server.replication(deadline);
+    if (!now || !*now || (*now)->received != before.received) return false;
+    if (cannot_be_served(**now)) return true;
+  }
+  return false;
+}
+
 }  // namespace
 
 Result<void> launch_rejoin(agents::Call& call, const Settings& settings, const PrimaryAddress& primary) {
@@ -211,7 +224,9 @@ Result<std::string> rejoin_instead(agents::Call& call, const Settings& settings,
     if (*relation == Relation::unrelated) return cause;
     if (*relation == Relation::subset) {
       const auto status = server.replication(deadline);
-      if (!status || !*status || !says_other_data((*status)->sql_errno)) return Error{Errc::not_found, cause.what};
+      const bool is_stuck =
+          status && *status && (says_other_data((*status)->sql_errno) || is_refused_again(server, **status, deadline));
+      if (!is_stuck) return Error{Errc::not_found, cause.what};
       // Remember the difference: if the transaction is skipped, replication runs again and no longer shows it.
       IncompleteMark(settings).note(cause.what);
     }

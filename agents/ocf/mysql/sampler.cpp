@@ -5,6 +5,8 @@
 #include <fmt/format.h>
 #include <time.h>
 
+#include "agents/mysql/replication/lost_tables.hpp"
+#include "agents/mysql/server/danger_words.hpp"
 #include "agents/ocf/mysql/opened_replica.hpp"
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
@@ -27,23 +29,42 @@ std::string table_cells(const sql::Table& table, const std::vector<std::string_v
 
 /// Returns the query for everything that source_facts() reads. It runs ten times a second, and each mention of
 /// GLOBAL_STATUS or PROCESSLIST visits every connection, so each is mentioned once.
-std::string source_query() {
+std::string source_query(unsigned long holder) {
   return "SELECT @@global.read_only AS ro, @@global.log_bin_basename AS logs, @@global.rpl_semi_sync_master_enabled AS "
          "source, @@global.rpl_semi_sync_slave_enabled AS may, @@global.sync_relay_log AS flush, "
+         "@@global.gtid_slave_pos AS replicated, @@global.gtid_binlog_state AS logged, @@global.server_id AS id, "
          "@@global.max_connections AS connections_max, counted.*, threads.*, " +
          kept_columns() +
          " FROM (SELECT MAX(IF(VARIABLE_NAME = 'RPL_SEMI_SYNC_SLAVE_STATUS', VARIABLE_VALUE, NULL)) AS acks, "
          "MAX(IF(VARIABLE_NAME = 'CONNECTION_ERRORS_MAX_CONNECTIONS', VARIABLE_VALUE, NULL)) AS refused, "
          "MAX(IF(VARIABLE_NAME = 'THREADS_CONNECTED', VARIABLE_VALUE, NULL)) AS connected, "
          "MAX(IF(VARIABLE_NAME = 'RPL_SEMI_SYNC_MASTER_CLIENTS', VARIABLE_VALUE, NULL)) AS clients, "
+         "MAX(IF(VARIABLE_NAME = 'BINLOG_SNAPSHOT_FILE', VARIABLE_VALUE, NULL)) AS file, "
+         "MAX(IF(VARIABLE_NAME = 'BINLOG_SNAPSHOT_POSITION', VARIABLE_VALUE, NULL)) AS size, "
+         "MAX(IF(VARIABLE_NAME = 'RPL_SEMI_SYNC_MASTER_NO_TIMES', VARIABLE_VALUE, NULL)) AS lapses, "
          "MAX(IF(VARIABLE_NAME = 'RPL_SEMI_SYNC_MASTER_NO_TX', VARIABLE_VALUE, NULL)) AS alone "
          "FROM information_schema.GLOBAL_STATUS) AS counted, "
          "(SELECT SUM(STATE IN ('Waiting for backup lock', 'Waiting for global read lock')) AS locked, "
          "MAX(IF(STATE = 'Waiting for table metadata lock', CAST(TIME_MS AS UNSIGNED), 0)) AS blocked, "
+         "MAX(ID = " +
+         std::to_string(holder) +
+         ") AS holds, MAX(IF(COMMAND = 'Slave_SQL', ID, 0)) AS applier, "
+         "GROUP_CONCAT(IF(COMMAND = 'Binlog Dump', CONCAT_WS(' ', ID, HOST, USER), NULL) SEPARATOR '/') AS readers, "
          "SUM(HOST LIKE '%:%' AND DB IS NOT NULL) AS remote, "
          "MAX(IF(STATE = 'Waiting for semi-sync ACK from slave', CAST(TIME_MS AS UNSIGNED), NULL)) AS wait, "
          "MIN(IF(STATE = 'Waiting for someone to free space' AND USER <> 'system user', ID, NULL)) AS room "
          "FROM information_schema.PROCESSLIST) AS threads";
+}
+
+/// Parses "ID HOST:PORT USER/…". Only the account is checked here, see NodeReaders.
+std::vector<Reader> readers_in(const std::string& text, const std::string& replication_user) {
+  std::vector<Reader> all;
+  for (const std::string& each : split(text, '/'))
+    if (const std::vector<std::string> cells = words(each); cells.size() >= 2)
+      all.push_back({.id = parse_int<std::uint64_t>(cells[0]).value_or(0),
+                     .host = cells[1].substr(0, cells[1].rfind(':')),
+                     .from_node = each.ends_with(" " + replication_user)});
+  return all;
 }
 
 }  // namespace
@@ -78,12 +99,31 @@ SeenServer Sampler::at(bool alive, Duration patience) {
     server_.reset();
     return {.alive = alive};
   }
+  if (seen.writable) skips_ = {};
   seen.answers = true;
   return seen;
 }
 
+/// With very many tables the server takes too long. Their files then show all but those that are only in memory.
+const std::string& Sampler::uncovered_tables(Duration patience) {
+  constexpr Duration listing_every = 5s;
+  constexpr int rest_per_work = 30;
+  const Time begin = boot_time();
+  if (!server_ || begin < next_listing_) return uncovered_;
+  const auto answer =
+      server_->ask("SET STATEMENT max_statement_time=0.5 FOR " + tables_question(), Deadline::in(patience));
+  std::vector<std::string> names;
+  for (std::size_t row = 0; answer && row < answer->rows.size(); ++row)
+    names.push_back(answer->rows[row][0].value_or(""));
+  if (!answer) server_.reset();
+  const auto tables = names.empty() ? unrecovered_tables(settings_) : names;
+  if (tables && (answer || !tables->empty())) uncovered_ = named(*tables);
+  next_listing_ = begin + std::max<Duration>(listing_every, (boot_time() - begin) * rest_per_work);
+  return uncovered_;
+}
+
 Result<void> Sampler::source_facts(Server& server, SeenServer& seen, Deadline deadline) {
-  const auto answer = server.ask(source_query(), deadline);
+  const auto answer = server.ask(source_query(holder_ ? holder_->connection().thread_id() : 0), deadline);
   if (!answer) return answer.error();
   const auto number = [&](std::string_view column) { return parse_int<std::uint64_t>(answer->text(0, column)); };
   const auto read_only = number("ro");
@@ -97,6 +137,19 @@ Result<void> Sampler::source_facts(Server& server, SeenServer& seen, Deadline de
   seen.will_acknowledge = number("may").value_or(0) != 0;
   seen.clients = static_cast<unsigned>(number("clients").value_or(0));
   seen.alone = number("alone").value_or(0);
+  seen.lapses = number("lapses").value_or(0);
+  seen.readers = readers_in(answer->text(0, "readers"), settings_.replication.user);
+  if (number("holds") != 1U) holder_.reset();
+  seen.holds_writes = holder_.has_value();
+  const auto logged = parse_gtids(answer->text(0, "logged")), replicated = parse_gtids(answer->text(0, "replicated"));
+  if (!logged || !replicated) return Error{Errc::invalid, "the server's GTID position is not valid"};
+  seen.logged = *logged;
+  seen.replicated = *replicated;
+  applier_ = {.applier = number("applier").value_or(0),
+              .server_id = static_cast<std::uint32_t>(number("id").value_or(0)),
+              .end = {.file = answer->text(0, "file"), .position = number("size").value_or(0)},
+              .replicated = *replicated,
+              .logged = *logged};
   seen.longest_wait = std::chrono::milliseconds(number("wait").value_or(0));
   const Time now = boot_time();
   if (const std::uint64_t refused = number("refused").value_or(0); refused != refused_) {
@@ -108,7 +161,7 @@ Result<void> Sampler::source_facts(Server& server, SeenServer& seen, Deadline de
   if (refused_at_ && !is_full && now - *refused_at_ >= refusal_remembered) refused_at_.reset();
   seen.at_max_connections = refused_at_.has_value();
   // A writer may give up soon, and the next one waits. A backup needs the lock for a moment.
-  if (number("locked").value_or(0) > 0) {
+  if (number("locked").value_or(0) > 0 && !holder_) {
     if (!locked_since_) locked_since_ = now;
     locked_at_ = now;
   } else if (now - locked_at_ >= lock_remembered) {
@@ -128,14 +181,22 @@ Result<void> Sampler::source_facts(Server& server, SeenServer& seen, Deadline de
 Result<void> Sampler::replica_facts(Server& server, SeenServer& seen, Deadline deadline) {
   const auto answer = server.ask("SHOW ALL SLAVES STATUS", deadline);
   if (!answer) return answer.error();
-  if (answer->rows.empty()) return {};
   const auto text = [&](std::string_view column) { return answer->text(0, column); };
+  seen.received = merged(seen.replicated, seen.logged);
+  if (answer->rows.empty()) return {};
+  for (const char* const column : {"Gtid_IO_Pos", "Gtid_Slave_Pos"})
+    seen.received = merged(seen.received, parse_gtids(text(column)).value_or(GtidList{}));
+  seen.delays = parse_int<unsigned>(text("SQL_Delay")).value_or(0) > 0;
   trouble_ = trouble_of_replication(text("Slave_IO_Running") == "Yes", {text("Last_IO_Errno"), text("Last_IO_Error")},
                                     {text("Last_SQL_Errno"), text("Last_SQL_Error")});
   seen.applier_failed = parse_int<unsigned>(text("Last_SQL_Errno")).value_or(0) != 0;
   seen.behind = std::chrono::seconds(parse_int<std::uint32_t>(text("Seconds_Behind_Master")).value_or(0));
   for (std::size_t row = 0; row < answer->rows.size() && seen.why_incomplete.empty(); ++row)
     seen.why_incomplete = gap_in([&](std::string_view column) { return answer->text(row, column); });
+  if (seen.delays && !trouble_) trouble_ = Trouble{.text = "MASTER_DELAY is set; the next monitor removes it"};
+  const auto skipped = skips_.check(server, applier_, deadline);
+  if (!skipped) return skipped.error();
+  if (seen.why_incomplete.empty()) seen.why_incomplete = *skipped;
   const std::string progress =
       table_cells(*answer, {"Master_Log_File", "Read_Master_Log_Pos", "Slave_received_heartbeats", "Master_Host"});
   const Time now = boot_time();
@@ -256,6 +317,42 @@ Result<void> Sampler::bind_right(Duration patience) {
   return own->set_may_acknowledge(false, deadline);
 }
 
+/// The lock is never granted while a commit waits, but the request for it already blocks further writes.
+Result<void> Sampler::hold_writes(bool on, Duration patience) {
+  if (!on && holder_) {
+    // The server notices late that the client of a waiting statement has gone.
+    const auto ended = end_connection(holder_->connection().thread_id(), patience);
+    holder_.reset();
+    return ended;
+  }
+  if (!on || holder_ || boot_time() < next_hold_) return {};
+  // Waiting clients may have taken all connections. That must not delay their release for long.
+  const Deadline deadline = Deadline::in(patience / 2);
+  auto opened = Server::connect(settings_, deadline);
+  const auto sent =
+      opened ? opened->connection().send(
+                   "SET STATEMENT lock_wait_timeout=31536000, max_statement_time=0 FOR FLUSH TABLES WITH READ LOCK",
+                   deadline)
+             : opened.error();
+  if (sent) holder_.emplace(std::move(*opened));
+  if (!sent) next_hold_ = boot_time() + 5 * patience;
+  return sent;
+}
+
+Result<void> Sampler::repair_history(const RepairHistory& repair, const Record& record, Duration patience) {
+  const Deadline deadline = Deadline::in(patience);
+  auto own = Server::connect(settings_, deadline);
+  if (!own) return own.error();
+  // The server refuses a position before the last transaction with its present server_id.
+  if (const auto id = own->take_fresh_server_id(deadline); !id) return id.error();
+  const auto set = own->run("SET GLOBAL gtid_slave_pos=" + own->quoted(to_string(repair.replicated)), deadline);
+  if (!repair.rewound) return set;
+  if (const auto begun = begin_history(*own, record, deadline); !begun) return begun;
+  return set ? end_streams(patience) : set;
+}
+
+namespace {
+
 Result<void> write_row(Server& server, const Record& record, Deadline deadline) {
   const std::string row = fmt::format(
       "INSERT INTO systole.lineage VALUES (1, {0}, 0) ON DUPLICATE KEY UPDATE record = {0}, barrier = barrier + 1",
@@ -269,6 +366,14 @@ Result<void> write_row(Server& server, const Record& record, Deadline deadline) 
         "UNSIGNED NOT NULL) ENGINE=InnoDB COMMENT='which database is the true one; kept by Systole'"})
     if (const auto made = server.run(statement, deadline); !made) return made;
   return server.run(row, deadline);
+}
+
+}  // namespace
+
+Result<void> begin_history(Server& server, const Record& record, Deadline deadline) {
+  if (const auto written = write_row(server, record, deadline); !written) return written;
+  const auto id = server.take_fresh_server_id(deadline);
+  return id ? Result<void>{} : id.error();
 }
 
 Result<GtidList> Sampler::commit_barrier(const Record& record, Deadline deadline) {
@@ -286,12 +391,15 @@ Result<PeerAnswer> ask_peer_state(const Settings& settings, const std::string& h
   auto connection = sql::Connection::open(settings.peer(host, settings.peer_port()), settings.replication, deadline);
   if (!connection) return connection.error();
   const auto answer = connection->query(
-      "SELECT @@global.gtid_slave_pos AS slave_pos, @@global.gtid_binlog_pos AS pos, (SELECT VARIABLE_VALUE FROM "
+      "SELECT @@global.gtid_slave_pos AS slave_pos, @@global.gtid_binlog_pos AS pos, @@global.gtid_binlog_state AS "
+      "state, (SELECT VARIABLE_VALUE FROM "
       "information_schema.GLOBAL_STATUS WHERE VARIABLE_NAME = 'RPL_SEMI_SYNC_SLAVE_STATUS') AS acks",
       deadline);
   if (!answer) return answer.error();
   const auto list = [&](std::string_view column) { return parse_gtids(answer->text(0, column)).value_or(GtidList{}); };
-  return PeerAnswer{.applied = merged(list("slave_pos"), list("pos")), .acknowledges = answer->text(0, "acks") == "ON"};
+  return PeerAnswer{.applied = merged(list("slave_pos"), list("pos")),
+                    .acknowledges = answer->text(0, "acks") == "ON",
+                    .logged = list("state")};
 }
 
 }  // namespace systole::mysql

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Queries the helper's own server over one connection, which stays open. Each sample takes at most two statements, and
-// neither waits for a blocked commit. If the answer is late, the connection is closed, and the next sample opens a new
-// one.
+// Queries the helper's own server over one connection, which stays open. A sample usually takes at most two statements,
+// and neither waits for a blocked commit. If the answer is late, the connection is closed, and the next sample opens a
+// new one.
 #pragma once
 
 #include <optional>
@@ -11,6 +11,7 @@
 #include "agents/mysql/failover/takeover.hpp"
 #include "agents/mysql/replication/server.hpp"
 #include "agents/mysql/server/same_data.hpp"
+#include "agents/ocf/mysql/skip_finder.hpp"
 #include "common/clock/clock.hpp"
 
 namespace systole::mysql {
@@ -21,6 +22,8 @@ class Sampler {
   explicit Sampler(const Settings& settings) : settings_(settings) {}
 
   SeenServer at(bool alive, Duration patience);
+  /// Returns the tables with another engine than InnoDB. It asks the server only now and then.
+  const std::string& uncovered_tables(Duration patience);
   /// Guarded settings that were changed, as of the last sample.
   const std::vector<Change>& changes() const { return changes_; }
   Result<void> undo(const Change& change, Duration patience);
@@ -47,6 +50,8 @@ class Sampler {
   Result<void> end_streams(Duration patience);
   Result<void> flush(bool on, Duration patience);
   Result<void> bind_right(Duration patience);
+  Result<void> hold_writes(bool on, Duration patience);
+  Result<void> repair_history(const RepairHistory& repair, const Record& record, Duration patience);
   /// Returns when the server's TLS certificate expires, in seconds since 1970; 0 if there is none that does.
   Result<std::int64_t> certificate_end(Duration patience);
 
@@ -75,17 +80,25 @@ class Sampler {
   std::string progress_;              // of the receiver, by the server's counters
   Time progressed_{};
   bool has_clients_ = false;
+  std::optional<Server> holder_;  // has or awaits the lock of HoldWrites
+  Time next_hold_{};
+  SkipFinder skips_;
+  SkipFinder::Sample applier_;  // of the last sample
+  std::string uncovered_;
+  Time next_listing_{};
 };
 
 /// What another server says about itself when it is asked as replication_user.
 struct PeerAnswer {
   GtidList applied;
   bool acknowledges = false;  // its receiver acknowledges
+  GtidList logged = {};       // gtid_binlog_state
 };
 Result<PeerAnswer> ask_peer_state(const Settings& settings, const std::string& host, Deadline deadline);
 
-/// Writes a row to the table systole.lineage, which is created if needed. This row is the first transaction of each
-/// epoch.
-Result<void> write_row(Server& server, const Record& record, Deadline deadline);
+/// Writes a row to the table systole.lineage, which is created if needed, and then takes a new server_id. This is the
+/// first transaction of each epoch. No later one has its server_id, so after RESET MASTER it is missing from
+/// gtid_binlog_state, however quickly clients reach the former numbers again.
+Result<void> begin_history(Server& server, const Record& record, Deadline deadline);
 
 }  // namespace systole::mysql

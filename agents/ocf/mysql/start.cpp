@@ -144,12 +144,24 @@ Result<StartPlan> plan_of(Call& call, const Settings& settings, Cluster& cluster
 
 /// Stores the record on this node's disk, unless it is of an incomplete promotion of this node, which needs its
 /// evidence again.
-Result<void> keep_record(Call& call, const StartPlan& plan, const std::string& self) {
+Result<void> keep_record(Call& call, const Settings& settings, const StartPlan& plan, const std::string& self) {
   const OwnCopy own(call.paths(), call.meta().resource());
   const auto present = own.read();
   if (!present) return present.error();
   const bool promotes_us = plan.record.primary == self && plan.record.epoch > present->epoch;
-  return plan.record.exists() && !promotes_us ? own.keep(plan.record) : Result<void>();
+  return plan.record.exists() && !promotes_us ? keep_own(own, settings, self, plan.record) : Result<void>();
+}
+
+/// Marks a database that a crash may have changed, before the server removes the traces of that crash. Without a
+/// record, a marked database could never resume as the primary, so there it is marked only if it becomes a replica.
+Result<void> check_last_end(Call& call, const Settings& settings, Cluster& cluster, const StartPlan& plan) {
+  if (!plan.record.exists() && !plan.cut_tail) return {};
+  const auto why = mark_unrecovered_tables(settings);
+  if (!why) return why.error();
+  if (why->empty()) return {};
+  call.log().warning("this database may have lost writes: {}. Use ALTER TABLE … ENGINE=InnoDB", *why);
+  if (plan.record.primary == cluster.self()) cluster.publish_score(score_lagging, true);  // see promotion_score()
+  return {};
 }
 
 /// Returns the address of the server that is promoted or being promoted; without notifications, the one that the last
@@ -292,7 +304,7 @@ OcfCode MysqlAgent::start(Call& call) {
   const auto plan = plan_of(call, settings, cluster, dialect_, deadline);
   if (!plan) return call.explain(OcfCode::error, plan.error().what);
   if (ServerProcess::find(settings.place())) {
-    if (const auto kept = keep_record(call, *plan, cluster.self()); !kept)
+    if (const auto kept = keep_record(call, settings, *plan, cluster.self()); !kept)
       return call.explain(OcfCode::error, kept.error().what);
     auto running = Server::connect(settings, deadline);
     return running ? ready(*running, settings, call, cluster, deadline) : without_login(running.error(), call);
@@ -317,11 +329,13 @@ OcfCode MysqlAgent::start(Call& call) {
   if (call.meta().is_promotable() && settings.keeps_record() && plan->record.exists() &&
       plan->record.primary != cluster.self())
     cluster.publish_score(score_never, true);
+  if (const auto checked = check_last_end(call, settings, cluster, *plan); !checked)
+    return call.explain(OcfCode::error, checked.error().what);
   auto server = launch_in_role(settings, configured_, call, cluster, *plan, dialect_, deadline);
   if (!server) return without_login(server.error(), call);
   // Not earlier: as long as the copy on disk names this node as the primary, a start removes unacknowledged
   // transactions.
-  if (const auto kept = keep_record(call, *plan, cluster.self()); !kept)
+  if (const auto kept = keep_record(call, settings, *plan, cluster.self()); !kept)
     return call.explain(OcfCode::error, kept.error().what);
   if (call.meta().is_promotable() && !dialect_.is_mysql()) {
     const bool replica = plan->record.exists() && plan->record.primary != cluster.self();

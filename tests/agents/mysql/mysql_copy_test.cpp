@@ -128,7 +128,7 @@ TEST(MysqlCopy, matches_the_donor_under_writes_and_knows_its_position) {
   const auto place = place_of_backup(settings_on(rig, "n2"), folder);
   ASSERT_TRUE(place) << place.error().what;
   const auto position = ask_position_at(settings_on(rig, "n2"), {.host = rig.address("n1"), .port = rig.port()},
-                                        place->log, Deadline::in(10s));
+                                        *place, Deadline::in(10s));
   ASSERT_TRUE(position) << position.error().what;
   const auto ready = prepare_copy(settings_on(rig, "n2"), folder, boot_time() + 60s);
   ASSERT_TRUE(ready) << ready.error().what;

@@ -120,8 +120,8 @@ TEST(MysqlRejoin, by_a_requested_copy_clears_an_applier_error) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));
   // This error does not prove that rows or tables differ. Otherwise, a new copy would be made automatically.
-  ASSERT_EQ(rig.sql("n2", "SET STATEMENT sql_log_bin=0 FOR CREATE USER shop"), "");
-  ASSERT_EQ(rig.sql("n1", "CREATE USER shop"), "");
+  ASSERT_EQ(rig.sql("n2", "SET STATEMENT sql_log_bin=0 FOR CREATE PROCEDURE d.p() DO 1"), "");
+  ASSERT_EQ(rig.sql("n1", "CREATE PROCEDURE d.p() DO 1"), "");
   ASSERT_TRUE(eventually([&] { return rig.slave("n2", "Slave_SQL_Running") == "No"; }));
   EXPECT_EQ(rig.call("n2", "monitor").code, 0);
   const agents::Environment env = rig.environment("n2", "monitor");

@@ -6,7 +6,7 @@ machine; losses after a cut of all links are only counted. available: the primar
 import dataclasses
 import typing
 
-from harness.lossless import cold, crashes, cuts, returns, strain, tables, thirds
+from harness.lossless import cold, crashes, cuts, proofs, returns, strain, tables, thirds
 from harness.lossless.promise import COUNTED, KEPT, REFUSE, Promise, always
 
 
@@ -81,6 +81,23 @@ ALL = (
              returns.donor_dies, Promise(REFUSE, REFUSE)),
     Scenario("empty-disk", "the replica's machine returns with an empty disk", returns.empty_disk, always(KEPT),
              databases=ANY),
+    Scenario("outsider-acknowledges", "an outside replica asks for semi-sync; then a cut, and the primary is lost",
+             proofs.outsider_acknowledges, Promise(REFUSE, REFUSE)),
+    Scenario("outsider-replaces", "the same, but it connects after the cut", proofs.outsider_replaces,
+             Promise(REFUSE, REFUSE)),
+    Scenario("semi-sync-times-out", "semi-sync has a short timeout for an instant of a cut; the primary is lost",
+             proofs.semi_sync_times_out, Promise(REFUSE, REFUSE)),
+    Scenario("reset-master", "RESET MASTER on the primary, whose machine later loses power", proofs.reset_master,
+             Promise(KEPT, KEPT)),
+    Scenario("reset-master-replica", "RESET MASTER on the replica while it takes over", proofs.reset_master_on_replica,
+             Promise(KEPT, KEPT)),
+    Scenario("skipped", "an administrator makes the replica skip transactions", proofs.skipped, Promise(KEPT, KEPT)),
+    Scenario("purged-logs", "the binary logs that the replica needs are purged", proofs.purged_logs,
+             Promise(KEPT, KEPT)),
+    Scenario("myisam", "losses of power remove rows of a MyISAM table", proofs.myisam, Promise(KEPT, KEPT),
+             spoils=True),
+    Scenario("statements-by-hand", "an administrator changes positions, replication and semi-sync",
+             proofs.statements_by_hand, Promise(KEPT, KEPT, stays=True), spoils=True),
     Scenario("third-waits", "primary and in-sync replica lose power and return without their disks", thirds.waits,
              Promise(REFUSE, REFUSE), databases=(3,)),
     Scenario("ahead-of-the-in-sync", "the third applied more, the in-sync replica received more; the primary is lost",

@@ -46,6 +46,7 @@ void World::look(int n) {
   const Helper& helper = here.helper;
   if (!helper.alive || helper.frozen || helper.busy || !helper.queue.empty()) return;
   if (helper.inbox.empty()) {
+    if (has_outsider(n)) outsider_.looks += 1;
     take(n, seen_server(n));
     publish_score(n);
   }
@@ -140,7 +141,11 @@ void World::perform(int n, const SyncEffect& effect) {
               if (member(n, other) && available(n) && available(other)) probe_stopped(other);
             });
           },
-          [&](const Flush&) {},  // in this simulation, received transactions survive a power failure
+          [&](const HoldWrites& hold) {
+            if (!server.frozen) node(n).helper.holds_writes = hold.on;
+          },
+          [&](const RepairHistory&) {},  // no history is rewound here
+          [&](const Flush&) {},          // in this simulation, received transactions survive a power failure
           [&](const RevokeAckOnReconnect&) { server.slave_enabled = false; },
           [&](const KillServer& kill) {
             if (!server.alive) return;
@@ -211,6 +216,11 @@ SeenServer World::seen_server(int n) const {
   const Server& server = node(n).server;
   if (!server.alive) return {.alive = false};
   if (server.frozen) return {.alive = true};
+  std::vector<Reader> readers;
+  for (const auto& [id, conn] : conns_)
+    if (conn.source == n && conn.source_open && conn.source_life == server.life)
+      readers.push_back({.id = id, .host = node(conn.replica).name, .from_node = true});
+  if (has_outsider(n)) readers.push_back({.id = outsider_.conn, .host = "outside"});
   return {.alive = true,
           .answers = true,
           .writable = !server.read_only,
@@ -222,7 +232,9 @@ SeenServer World::seen_server(int n) const {
           .applier_failed = server.applier_failed,
           .behind = server.apply_time * server.relay.size(),
           .acknowledges = server.receiver.acks,
-          .will_acknowledge = server.slave_enabled};
+          .will_acknowledge = server.slave_enabled,
+          .readers = std::move(readers),
+          .holds_writes = node(n).helper.holds_writes};
 }
 
 SeenCluster World::seen_cluster(int n) {

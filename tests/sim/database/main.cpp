@@ -72,6 +72,7 @@ constexpr const char* rare_branches[] = {
     "acknowledgement that came after a cut",
     "acknowledged alone by KILL QUERY",
     "lone commits noticed",
+    "outside replica noticed",
     "helper died between two effects",
     "receiver restarted",
     "connections of replicas ended",

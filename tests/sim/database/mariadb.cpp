@@ -320,7 +320,26 @@ void World::tick_conn(std::uint64_t id, Conn& conn) {
   }
 }
 
+bool World::has_outsider(int n) const {
+  return outsider_.source == n && outsider_.source_life == node(n).server.life;
+}
+
+/// No link to the outsider ever fails. Nothing can keep it from acknowledging the commits that begin before a helper
+/// has seen it and has acted.
+void World::outsider_tick() {
+  const int n = outsider_.source;
+  if (n < 0 || !has_outsider(n) || !outsider_.acks) return;
+  const Node& here = node(n);
+  if (std::exchange(outsider_.helper_life, here.helper.life) != here.helper.life || here.server.frozen)
+    outsider_.looks = 0;
+  if (here.server.frozen || !here.server.source_on) return;
+  for (const Trx& trx : std::span(here.server.log).subspan(here.server.committed))
+    if (outsider_.looks < 3) excused_.insert(trx.id);
+  commit_up_to(n, here.server.log.size());
+}
+
 void World::replication_tick() {
+  outsider_tick();
   for (auto& [id, conn] : conns_) {
     tick_conn(id, conn);
     if (conn.source_open && conn.replica_open) pump(id);
@@ -340,10 +359,11 @@ void World::replication_tick() {
 
 unsigned World::clients_of(int n) const {
   const Server& server = node(n).server;
-  return static_cast<unsigned>(std::ranges::count_if(conns_, [&](const auto& each) {
-    const Conn& conn = each.second;
-    return conn.source == n && conn.source_open && conn.source_life == server.life && conn.acks;
-  }));
+  const unsigned outside = has_outsider(n) && outsider_.acks ? 1 : 0;
+  return outside + static_cast<unsigned>(std::ranges::count_if(conns_, [&](const auto& each) {
+           const Conn& conn = each.second;
+           return conn.source == n && conn.source_open && conn.source_life == server.life && conn.acks;
+         }));
 }
 
 bool World::has_trx(int n, std::uint64_t id, bool received) const {

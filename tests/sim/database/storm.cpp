@@ -127,10 +127,23 @@ void World::damage_relay(int n) {
   kill_server(n);
 }
 
+void World::connect_outsider(int n) {
+  const Server& server = node(n).server;
+  if (!server.alive || server.frozen || server.read_only) return;
+  outsider_ = {.source = n, .conn = ++last_conn_, .source_life = server.life, .acks = dice_.chance(2, 3)};
+  say(fmt::format("{}: an outsider connects{}", node(n).name, outsider_.acks ? ", and acknowledges" : ""));
+  after(ms(50, 15000), [this, conn = outsider_.conn] {
+    if (outsider_.conn == conn) outsider_ = {};
+  });
+}
+
 void World::strike_database() {
   const int n = victim(databases_);
   Node& here = node(n);
-  switch (dice_.below(6)) {
+  switch (dice_.below(8)) {
+    case 6:
+    case 7:
+      return connect_outsider(n);
     case 0:
       if (!here.server.alive || !here.server.applier) return;
       say(fmt::format("{}: applier error", here.name));

@@ -123,7 +123,7 @@ void World::clients_write() {
   for (int n = 0; n < databases_; ++n) {
     const Server& server = node(n).server;
     if (!node(n).up || !server.alive || server.frozen || server.read_only || server.waiters.size() >= 4) continue;
-    if (!storming_ && !dice_.chance(1, 4)) continue;
+    if (node(n).helper.holds_writes || (!storming_ && !dice_.chance(1, 4))) continue;
     ++report_.writes;
     append(n, true);
   }

@@ -120,7 +120,17 @@ struct Helper {
   std::deque<SyncEffect> queue = {};
   std::deque<SyncEvent> inbox = {};
   std::uint64_t barrier = 0;  // the id of its transaction
+  bool holds_writes = false;
   Time died{};
+};
+
+/// A reader of a primary's binary log outside the cluster.
+struct Outsider {
+  int source = -1;  // -1: it is not connected
+  std::uint64_t conn = 0, source_life = 0;
+  bool acks = false;
+  std::uint64_t helper_life = 0;
+  int looks = 0;  // of that helper at the server, since the outsider has connected
 };
 
 enum class Go { next, again, failed, done };
@@ -234,6 +244,8 @@ class World {
   void apply_all(int n);
   void replication_tick();
   void tick_conn(std::uint64_t id, Conn& conn);
+  bool has_outsider(int n) const;
+  void outsider_tick();
   unsigned clients_of(int n) const;
   bool has_trx(int n, std::uint64_t id, bool received) const;
   bool streams(int n) const;
@@ -331,6 +343,7 @@ class World {
   void strike_database();
   void freeze_helper(int n, int patience);
   void damage_relay(int n);
+  void connect_outsider(int n);
   void administer();
   void heal_everything();
   void copy_again(int n);
@@ -353,6 +366,7 @@ class World {
   std::vector<Node> nodes_;  // the witness is the last one
   int databases_ = 2, voters_ = 2;
   std::map<std::uint64_t, Conn> conns_;
+  Outsider outsider_;
   std::uint64_t last_conn_ = 0, last_trx_ = 0, last_action_ = 0;
   std::uint32_t last_server_id_ = 100;
   std::map<std::pair<std::uint32_t, std::uint64_t>, std::uint64_t> gtids_;  // → id

@@ -29,11 +29,10 @@ TEST(MysqlCopy, place_is_a_log_an_offset_and_perhaps_gtids) {
                                 "innodb_data_home_dir=../..", "innodb_x='/etc'", "plugin_load=a/b.so",
                                 "innodb_a=" + std::string(4092, 'x') + "plugin-dir=y"})
     EXPECT_EQ(safe_backup_options(harmful), "") << harmful;
-  EXPECT_EQ(parse_backup_place("bin.000001\t8411\t0-1-12\n"), (BackupPlace{log, {{0, 1, 12}}}));
-  EXPECT_EQ(parse_backup_place("bin.000001 8411 0-1-12,\n1-2-3\n"), (BackupPlace{log, {{0, 1, 12}, {1, 2, 3}}}));
-  EXPECT_EQ(parse_backup_place("bin.000001\t8411\t\n"), (BackupPlace{log, {}})) << "as after a promotion";
-  for (const char* const text : {"", "bin.000001", "a b c", "bin.000001 8411 x"})
-    EXPECT_FALSE(parse_backup_place(text)) << text;
+  EXPECT_EQ(parse_backup_place("bin.000001\t8411\t0-1-12\n"), log);
+  EXPECT_EQ(parse_backup_place("bin.000001 8411 0-1-12,\n1-2-3\n"), log);
+  EXPECT_EQ(parse_backup_place("bin.000001\t8411\t\n"), log) << "as after a promotion";
+  for (const char* const text : {"", "bin.000001", "a b c"}) EXPECT_FALSE(parse_backup_place(text)) << text;
 }
 
 TEST(MysqlCopy, head_is_understood_or_refused) {

@@ -167,8 +167,9 @@ TEST(SameData, finds_what_a_replica_leaves_out) {
 }
 
 TEST(SameData, distinguishes_data_mismatches_from_other_errors) {
-  for (const unsigned number : {1032U, 1062U, 1050U, 1146U}) EXPECT_TRUE(says_other_data(number)) << number;
-  for (const unsigned number : {0U, 1205U, 1213U, 1021U, 1114U, 1236U, 1950U}) EXPECT_FALSE(says_other_data(number));
+  for (const unsigned number : {1032U, 1062U, 1050U, 1146U, 1396U, 1950U})
+    EXPECT_TRUE(says_other_data(number)) << number;
+  for (const unsigned number : {0U, 1205U, 1213U, 1021U, 1114U, 1236U}) EXPECT_FALSE(says_other_data(number));
 }
 
 /// The helper of n2, which is in sync with n1.

@@ -390,7 +390,6 @@ TEST_F(Story, the_local_copy_repairs_an_older_cluster_record) {
 
 TEST_F(Story, commits_that_were_acknowledged_alone_are_told_loudly) {
   begin("e=1 q=1 p=n1 s=n2");
-  make_primary();
   server_ = {.alive = true, .answers = true, .writable = true, .source_on = true, .clients = 1, .alone = 4};
   look();
   look();

@@ -49,7 +49,7 @@ class Story : public ::testing::Test {
   }
 
   void make_primary() {
-    server_ = {.alive = true, .answers = true, .writable = true};
+    server_ = {.alive = true, .answers = true, .writable = true, .source_on = !own_.in_sync.empty()};
     look();
     look();
   }
