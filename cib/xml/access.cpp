@@ -21,6 +21,11 @@ Result<Tree> tree_of(std::string_view cib) {
   return parse(cib, limits::cib_bytes_max, "the CIB");
 }
 
+Result<Tree> tree_of(std::string_view document, const Header& header, const Status& status) {
+  const auto text = render(document, header, status);
+  return text ? tree_of(*text) : text.error();
+}
+
 /// Only a caller that may change the whole CIB may set versions beyond the usual increment.
 bool sets_versions(const xmlNode* before, const xmlNode* after, const Request& request) {
   const Version old = version_of(before), now = version_of(after);
@@ -95,6 +100,18 @@ bool may_change_something(std::string_view document, const Caller& caller) {
          std::ranges::find(*permissions, Permission::Kind::write, &Permission::kind) != permissions->end();
 }
 
+Result<void> check_status_change(std::string_view document, const Caller& caller, const Status& before,
+                                 const Status& after) {
+  const auto old = tree_of(document, {}, before);
+  if (!old) return old.error();
+  const auto permissions = permissions_of(*old, caller.user, caller.groups);
+  if (!permissions) return {};
+  const auto now = tree_of(document, {}, after);
+  if (!now) return now.error();
+  const auto allowed = check_changes(*old, *now, *permissions);
+  return allowed ? allowed : without_hidden_names(allowed.error(), *old, *permissions);
+}
+
 Result<Changed> apply_as(const Caller& caller, std::string_view document, const Header& header, const Status& status,
                          const Request& request, std::int64_t now_epoch_s) {
   if (!may_be_restricted(document, caller.user)) return apply(document, header, status, request, now_epoch_s);
@@ -108,9 +125,7 @@ Result<Changed> apply_as(const Caller& caller, std::string_view document, const 
   if (!seen) return seen.error();
   auto changed = apply(document, header, status, *seen, now_epoch_s);
   if (!changed) return without_hidden_names(changed.error(), *before, *permissions);
-  const auto new_text = render(changed->document, header, changed->status.value_or(status));
-  if (!new_text) return new_text.error();
-  const auto after = tree_of(*new_text);
+  const auto after = tree_of(changed->document, header, changed->status.value_or(status));
   if (!after) return after.error();
   if (sets_versions(root_of(*before), root_of(*after), request) &&
       !Rights(*before, *permissions).may_write(root_of(*before)))

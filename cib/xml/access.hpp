@@ -28,6 +28,10 @@ bool may_access(std::string_view document, const Caller& caller, std::string_vie
 /// Returns false if the ACLs let this caller change nothing at all.
 bool may_change_something(std::string_view document, const Caller& caller);
 
+/// Checks a request that is not XML by its effect on the status, in the same way as apply_as().
+Result<void> check_status_change(std::string_view document, const Caller& caller, const Status& before,
+                                 const Status& after);
+
 /// apply() for this caller. Errc::permission names the first element that must not be changed.
 Result<Changed> apply_as(const Caller& caller, std::string_view document, const Header& header, const Status& status,
                          const Request& request, std::int64_t now_epoch_s);

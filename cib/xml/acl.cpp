@@ -9,6 +9,7 @@
 #include <set>
 
 #include "cib/model/change.hpp"
+#include "cib/xml/reserved.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::cib::xml {
@@ -39,10 +40,6 @@ void add_permissions(const xmlNode* holder, std::vector<Permission>& all) {
   }
 }
 
-bool has_only_id(const xmlNode* element) {
-  return std::ranges::all_of(attributes(element), [](const auto& one) { return one.first == "id"; });
-}
-
 bool is_inside(const xmlNode* element, std::string_view tag) {
   for (const xmlNode* above = element; above != nullptr; above = above->parent)
     if (is_element(above, tag)) return true;
@@ -71,9 +68,11 @@ Error denied(std::string_view what, const xmlNode* element) {
   return {Errc::permission, fmt::format("Permission denied: ACLs do not let this user {} {}", what, path_of(element))};
 }
 
-/// Such an element refers to another one, although it has only an id.
-bool is_reference(const xmlNode* element) {
-  return is_element(element, "obj_ref") || is_element(element, "resource_ref");
+/// A new element needs no permission if it has only an id and other elements, which are checked in turn. An empty one
+/// can have an effect of its own, such as <obj_ref> and <select>.
+bool is_mere_container(const xmlNode* element) {
+  return words_of(element).size() == (attribute(element, "id") ? 1U : 0U) && !is_inside(element->parent, "acls") &&
+         (!elements(element).empty() || is_section_name(tag_of(element)));
 }
 
 /// Matches the elements of two trees, and checks whether each difference is allowed.
@@ -91,7 +90,7 @@ class Comparison {
       std::size_t at = 0;
       while (at < present.size() && (known[at] || !is_same(was, present[at]))) ++at;
       if (at == present.size()) {
-        if (!before_.may_write(was)) return denied("remove", was);
+        if (const auto fine = check_removed(was); !fine) return fine;
         continue;
       }
       if (at < last && !before_.may_write(old)) return denied("change the order in", old);
@@ -109,10 +108,18 @@ class Comparison {
     return tag_of(one) == tag_of(other) && attribute(one, "id") == attribute(other, "id");
   }
 
-  /// An element with only an id is just a container and needs no permission, except in the ACLs.
+  /// In the configuration, an element is removed with its content, as in Pacemaker. In the status, each history and
+  /// each attribute is removed on its own.
+  Result<void> check_removed(const xmlNode* gone) const {
+    if (!before_.may_write(gone)) return denied("remove", gone);
+    if (!is_inside(gone, "status")) return {};
+    for (const xmlNode* inner : elements(gone))
+      if (const auto fine = check_removed(inner); !fine) return fine;
+    return {};
+  }
+
   Result<void> check_new(const xmlNode* made) const {
-    const bool only_holds = has_only_id(made) && !is_reference(made) && !is_inside(made->parent, "acls");
-    if (!only_holds && !after_.may_write(made)) return denied("create", made);
+    if (!is_mere_container(made) && !after_.may_write(made)) return denied("create", made);
     for (const xmlNode* inner : elements(made))
       if (const auto fine = check_new(inner); !fine) return fine;
     return {};
@@ -168,6 +175,16 @@ bool Rights::allows(const xmlNode* element, bool write) const {
 
 namespace {
 
+bool may_read_all(const xmlNode* element, const Rights& rights) {
+  return rights.may_read(element) &&
+         std::ranges::all_of(elements(element), [&](const xmlNode* inner) { return may_read_all(inner, rights); });
+}
+
+void remove_digests(xmlNode* element) {
+  for (const char* const name : {"op-digest", "op-restart-digest", "op-secure-digest"}) remove_attribute(element, name);
+  for (xmlNode* inner : elements(element)) remove_digests(inner);
+}
+
 /// Returns true if the element or something in it is readable.
 bool keep_readable(xmlNode* element, const Rights& rights) {
   const bool readable = rights.may_read(element);
@@ -187,11 +204,25 @@ bool keep_readable(xmlNode* element, const Rights& rights) {
 }  // namespace
 
 bool hide_unreadable(const Tree& cib, const std::vector<Permission>& permissions) {
-  return keep_readable(root_of(cib), Rights(cib, permissions));
+  const Rights rights(cib, permissions);
+  // A digest of parameters would let the user test guesses of a hidden one, which a reference can put anywhere.
+  const xmlNode* const configuration = child(root_of(cib), "configuration");
+  xmlNode* const status = child(root_of(cib), "status");
+  if (status != nullptr && !may_read_all(configuration, rights)) remove_digests(status);
+  return keep_readable(root_of(cib), rights);
 }
 
 Result<void> check_changes(const Tree& before, const Tree& after, const std::vector<Permission>& permissions) {
-  return Comparison(before, after, permissions).compare(root_of(before), root_of(after));
+  if (const auto fine = Comparison(before, after, permissions).compare(root_of(before), root_of(after)); !fine)
+    return fine;
+  if (Rights(before, permissions).may_write(root_of(before))) return {};
+  // is_enabled() does not read the property as crmd reads others.
+  const auto reserved =
+      is_enabled(after) ? reserved_difference(before, after) : std::optional<std::string>("enable-acl");
+  if (!reserved) return reserved.error();
+  if (!*reserved) return {};
+  return Error{Errc::permission,
+               fmt::format("Permission denied: '{}' is reserved for users whom the ACLs let change /cib", **reserved)};
 }
 
 }  // namespace systole::cib::xml

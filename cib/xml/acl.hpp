@@ -42,7 +42,8 @@ class Rights {
 /// nothing is left.
 bool hide_unreadable(const Tree& cib, const std::vector<Permission>& permissions);
 
-/// Errc::permission names the first element that must not be changed.
+/// The one check for every way to write. Errc::permission names the first element that must not be changed, or a
+/// reserved attribute.
 Result<void> check_changes(const Tree& before, const Tree& after, const std::vector<Permission>& permissions);
 
 }  // namespace systole::cib::xml

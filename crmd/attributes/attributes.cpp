@@ -99,6 +99,13 @@ const Value* Attributes::find(const NodeName& node, const std::string& name) con
   return value == values->second.end() ? nullptr : &value->second;
 }
 
+bool Attributes::has_private(const std::string& name) const {
+  return std::ranges::any_of(memory_, [&](const auto& node) {
+    const auto found = node.second.find(name);
+    return found != node.second.end() && found->second.is_private;
+  });
+}
+
 void Attributes::forget(const NodeName& node) {
   memory_.erase(node);
   std::erase_if(waiting_, [&](const auto& entry) { return entry.first.first == node; });

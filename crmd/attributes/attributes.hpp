@@ -57,6 +57,8 @@ class Attributes {
 
   const Memory& memory() const { return memory_; }
   const Value* find(const NodeName& node, const std::string& name) const;
+  /// Returns whether any node has a private attribute with this name.
+  bool has_private(const std::string& name) const;
   void replace(Memory memory) { memory_ = std::move(memory); }
   void replace(const NodeName& node, OfNode values) { memory_[node] = std::move(values); }
   void forget(const NodeName& node);

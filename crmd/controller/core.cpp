@@ -407,10 +407,7 @@ const cib::Status& Core::status() const {
   return impl_->known.status;
 }
 bool Core::has_private(const std::string& attribute) const {
-  return std::ranges::any_of(impl_->known.attributes.memory(), [&](const auto& node) {
-    const auto found = node.second.find(attribute);
-    return found != node.second.end() && found->second.is_private;
-  });
+  return impl_->known.attributes.has_private(attribute);
 }
 
 bool Core::settled() const {

@@ -108,6 +108,7 @@ void Core::Impl::add_proof(Stamped& stamped) const {
 
 /// Returns the document as a node has made it.
 std::string_view Core::Impl::without_proof(std::string_view document) {
+  if (!trim(document).ends_with(proof_closing)) return document;  // a user's comment inside may look like a proof
   return document.substr(0, std::min(document.rfind(proof_opening), document.size()));
 }
 

@@ -11,6 +11,22 @@
 #include "crmd/controller/leader.hpp"
 
 namespace systole::controller {
+namespace {
+
+/// Private attributes are not a part of the CIB, so no check of an edit has seen what it would overwrite.
+Result<void> check_not_private(const attributes::Attributes& known, const cib::Status& before,
+                               const cib::Status& wanted) {
+  for (const auto& [node, state] : wanted.nodes) {
+    const auto old = before.nodes.find(node);
+    for (const auto& [name, value] : state.transient)
+      if (known.has_private(name) && (old == before.nodes.end() || !old->second.transient.contains(name)))
+        return Error{Errc::permission,
+                     fmt::format("Permission denied: '{}' is a private attribute, which is not set in the CIB", name)};
+  }
+  return {};
+}
+
+}  // namespace
 
 void Leader::request(Now now, const Origin& origin, const wire::ipc::Request& wanted) {
   if (!ready_) {
@@ -70,6 +86,9 @@ void Leader::on(Now now, Tried answer) {
   if (changes_.empty() || answer.number != trying_) return;
   const WantedChange change = std::move(changes_.front());
   changes_.pop_front();
+  if (answer.changed && answer.changed->status)
+    if (const auto fine = check_not_private(known_.attributes, tried_on_, *answer.changed->status); !fine)
+      answer = {answer.number, {}, fine.error().code, fine.error().what};
   if (answer.changed && change.request.dry_run) {
     reply(change.origin, exit_code::ok, answer.changed->output);
   } else if (answer.changed) {

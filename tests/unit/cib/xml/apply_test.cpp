@@ -386,6 +386,99 @@ TEST(CibAccess, references_and_text_need_permission) {
   EXPECT_TRUE(!said || said->document.find("words") == std::string::npos);
 }
 
+Result<Changed> modify_as_ann(const std::string& cib, std::string scope, std::string xml, const Status& status = {}) {
+  return apply_as({"ann"}, cib, {}, status,
+                  {.change = Change::modify, .scope = std::move(scope), .xml = std::move(xml), .allow_create = true},
+                  sunday);
+}
+
+template <class T>
+bool is_denied(const Result<T>& result) {
+  return !result && result.error().code == Errc::permission;
+}
+
+Status status_with(Pairs attributes) {
+  NodeState node;
+  node.id = "1";
+  node.uname = NodeName{"n1"};
+  node.transient = std::move(attributes);
+  node.history[ResourceId{"hidden"}].entries["last_0"].digests = {"d1gest", "d1gest", " a ", "d1gest", " b "};
+  return {{{node.uname, node}}};
+}
+
+TEST(CibAccess, reserved_names_need_all_rights_in_every_section) {
+  const std::string parts =
+                        with_acl(R"(<acl_permission id="p" kind="write" xpath="//nodes | //crm_config | //status"/>)"),
+                    all = with_acl(R"(<acl_permission id="p" kind="write" xpath="/cib"/>)");
+  for (const std::string name : {"terminate", "shutdown", "systole-fenced", "systole-web-listen", "master-seen", "seen",
+                                 "seen-certificate", "seen_mysql_master_IP", "standby", "seenery", "fail-count-seen"}) {
+    const bool reserved = name != "standby" && name != "seenery" && name != "fail-count-seen";
+    const std::string pair = fmt::format(R"(<nvpair id="new" name="{}" value="1"/>)", name),
+                      set = R"(<instance_attributes id="status-1">)" + pair + "</instance_attributes>";
+    for (const auto& [scope, xml] :
+         {std::pair{"crm_config", R"(<cluster_property_set id="s">)" + pair + "</cluster_property_set>"},
+          {"nodes", R"(<node id="1" uname="n1">)" + set + "</node>"},
+          {"status",
+           R"(<node_state id="1"><transient_attributes id="1">)" + set + "</transient_attributes></node_state>"}}) {
+      EXPECT_EQ(is_denied(modify_as_ann(parts, scope, xml, status_with({}))), reserved) << xml;
+      EXPECT_TRUE(modify_as_ann(all, scope, xml, status_with({}))) << xml;
+    }
+    const Status without = status_with({}), with = status_with({{name, "1"}});
+    EXPECT_EQ(is_denied(check_status_change(parts, {"ann"}, without, with)), reserved) << name;
+    EXPECT_EQ(is_denied(check_status_change(parts, {"ann"}, with, without)), reserved) << name;
+  }
+}
+
+TEST(CibAccess, a_writer_of_properties_cannot_switch_acls_off) {
+  const std::string cib = with_acl(R"(<acl_permission id="p" kind="write" xpath="//crm_config"/>)");
+  for (const char* const xml : {R"(<nvpair id="o-a" value="false"/>)", R"(<nvpair id="o-a" name="other"/>)"})
+    EXPECT_TRUE(is_denied(modify_as_ann(cib, "crm_config", xml))) << xml;
+  for (const auto& [change, xml] :
+       {std::pair{Change::erase, R"(<cluster_property_set id="o"/>)"},
+        {Change::replace, "<crm_config/>"},
+        {Change::replace, R"(<cluster_property_set id="o"><nvpair id="f" name="enable-acl" value="false"/>)"
+                          R"(<nvpair id="o-a" name="enable-acl" value="true"/></cluster_property_set>)"},
+        {Change::replace,
+         R"(<crm_config><cluster_property_set id="x"><nvpair id="f" name="enable-acl"/></cluster_property_set>)"
+         R"(<cluster_property_set id="o"><nvpair id="o-a" name="enable-acl" value="true"/>)"
+         "</cluster_property_set></crm_config>"},
+        {Change::patch, R"(<diff format="2"><change operation="delete" path="/cib/configuration/crm_config/)"
+                        R"(cluster_property_set[@id='o']"/></diff>)"}})
+    EXPECT_TRUE(
+        is_denied(apply_as({"ann"}, cib, {}, {}, {.change = change, .scope = "crm_config", .xml = xml}, sunday)))
+        << xml;
+  EXPECT_TRUE(modify_as_ann(cib, "crm_config",
+                            R"(<cluster_property_set id="o"><nvpair id="m" )"
+                            R"(name="maintenance-mode" value="true"/></cluster_property_set>)"));
+}
+
+TEST(CibAccess, an_empty_element_or_a_comment_needs_permission) {
+  const std::string cib = with_acl(R"(<acl_permission id="p" kind="write" xpath="//nodes"/>)",
+                                   R"(<alerts><alert id="mail" path="/bin/true"/></alerts>)");
+  EXPECT_TRUE(is_denied(modify_as_ann(cib, "alerts", R"(<alert id="mail"><select/></alert>)")));
+  EXPECT_TRUE(
+      is_denied(modify_as_ann(cib, "crm_config", R"(<cluster_property_set id="s"><!-- c --></cluster_property_set>)")));
+}
+
+TEST(CibAccess, removing_status_needs_permission_for_all_of_it) {
+  const std::string cib = with_acl(R"(<acl_permission id="p" kind="write" xpath="/cib/status"/>)"
+                                   R"(<acl_permission id="d" kind="deny" xpath="//lrm_resource[@id='hidden']"/>)");
+  EXPECT_TRUE(
+      is_denied(apply_as({"ann"}, cib, {}, status_with({}),
+                         {.change = Change::erase, .scope = "status", .xml = R"(<node_state id="1"/>)"}, sunday)));
+}
+
+TEST(CibAccess, digests_are_hidden_together_with_any_parameter) {
+  const auto sees_digests = [](const std::string& permissions) {
+    const std::string cib = good(render(with_acl(permissions), {}, status_with({})));
+    return good(readable(cib, {"ann"})).find("d1gest") != std::string::npos;
+  };
+  const std::string all = R"(<acl_permission id="p" kind="read" xpath="/cib"/>)";
+  EXPECT_TRUE(sees_digests(all));
+  EXPECT_FALSE(sees_digests(all + R"(<acl_permission id="d" kind="deny" xpath="//primitive[@id='hidden']"/>)"));
+  EXPECT_FALSE(sees_digests(R"(<acl_permission id="p" kind="read" xpath="/cib/status"/>)"));
+}
+
 TEST(CibAccess, requires_permission_for_every_matching_element) {
   const auto cib = [](std::string_view permissions) {
     return good(to_document(
