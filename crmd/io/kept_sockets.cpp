@@ -6,9 +6,11 @@
 #include <fmt/format.h>
 #include <stdlib.h>
 #include <sys/socket.h>
+#include <sys/un.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <cstring>
 #include <string>
 
 #include "common/base/text.hpp"
@@ -65,6 +67,19 @@ std::string name_of(const udp::endpoint& endpoint) {
   return name;
 }
 
+bool listens_as(int socket, std::string_view abstract_name) {
+  int listens = 0;
+  socklen_t listens_size = sizeof listens;
+  sockaddr_un address{};
+  socklen_t size = sizeof address;
+  if (::getsockopt(socket, SOL_SOCKET, SO_ACCEPTCONN, &listens, &listens_size) != 0 || listens == 0 ||
+      ::getsockname(socket, reinterpret_cast<sockaddr*>(&address), &size) != 0)
+    return false;
+  if (address.sun_family != AF_UNIX) return abstract_name.empty();
+  const char* const name = address.sun_path + 1;
+  return abstract_name == std::string_view(name, ::strnlen(name, sizeof address.sun_path - 1));
+}
+
 void discard_received(int socket) {
   char byte = 0;
   constexpr int datagrams_max = 1'000'000;
@@ -97,6 +112,20 @@ Fd KeptSockets::take(const udp::endpoint& endpoint) {
   sockets_.erase(found);
   discard_received(socket.get());
   return socket;
+}
+
+Fd KeptSockets::take_listener(std::string_view abstract_name) {
+  const auto found =
+      std::ranges::find_if(sockets_, [&](const Fd& each) { return listens_as(each.get(), abstract_name); });
+  if (found == sockets_.end()) return {};
+  Fd socket = std::move(*found);
+  sockets_.erase(found);
+  return socket;
+}
+
+void keep_listener(int socket, std::string_view name) {
+  tell_service_manager(fmt::format("FDSTOREREMOVE=1\nFDNAME={}", name));
+  if (socket >= 0) tell_service_manager(fmt::format("FDSTORE=1\nFDPOLL=0\nFDNAME={}", name), socket);
 }
 
 void keep_socket(int socket) {

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Keeps the daemon's UDP ports bound between two runs, so that no other user of this machine can take them meanwhile.
-// systemd holds a copy of each socket until the service has ended for good (sd_notify(3), FDSTORE). A program that
-// replaces this one by exec gets the sockets themselves.
+// Keeps a daemon's sockets bound between two runs, so that no other user of this machine can take their names
+// meanwhile. systemd holds a copy of each socket until the service has ended for good (sd_notify(3), FDSTORE). A
+// program that replaces this one by exec gets the sockets themselves.
 #pragma once
 
 #include <boost/asio/ip/udp.hpp>
+#include <string_view>
 #include <vector>
 
 #include "common/base/handles.hpp"
@@ -18,6 +19,9 @@ class KeptSockets {
 
   /// The socket that is bound to this endpoint. What it received meanwhile is discarded. Invalid if there is none.
   Fd take(const boost::asio::ip::udp::endpoint& endpoint);
+  /// A listening stream socket: with this name in the abstract namespace, or else one for TCP. Invalid if there is
+  /// none.
+  Fd take_listener(std::string_view abstract_name = {});
   /// Closes the sockets that were not taken, and systemd's copies of them: the configuration no longer uses them.
   void release_rest();
 
@@ -27,6 +31,8 @@ class KeptSockets {
 
 /// Gives systemd a copy of a bound socket for the next run of this service. Giving the same socket twice has no effect.
 void keep_socket(int socket);
+/// The same for a listening socket, which replaces the copy with this name. -1 only removes that copy.
+void keep_listener(int socket, std::string_view name);
 
 /// Lets the sockets survive an exec, and names them in the environment. Undo it if the exec fails.
 void hand_over(const std::vector<int>& sockets);

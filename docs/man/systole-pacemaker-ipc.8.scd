@@ -17,6 +17,10 @@ runs the tool.
 The service _systole-pacemaker-ipc_ starts together with _systole_ if Pacemaker's tools are installed. It runs as the user _hacluster_. If
 it stops, only these tools stop working.
 
+Any local user can take the names of the sockets while they are free. systemd keeps them while this program restarts. If a name is taken
+at the start, the program logs by whom, and waits until it is free. The shared memory of each connection is open to its user only, which
+requires POSIX ACLs in _/dev/shm_.
+
 *stonith_admin* uses the fencing devices and levels in the CIB. It cannot register others.
 
 # OPTIONS
@@ -40,7 +44,7 @@ it stops, only these tools stop working.
 
 *0*: The program received SIGTERM or SIGINT.++
 *64*: Unknown option.++
-*108*: Another program uses the same sockets. Is Pacemaker running?
+*108*: Another program of root or of _hacluster_ has the same sockets. Is Pacemaker running?
 
 # ENVIRONMENT
 

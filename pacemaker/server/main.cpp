@@ -33,7 +33,7 @@ int main(int argc, char** argv) {
   log.add(make_stderr_sink("systole-pacemaker-ipc"));
   boost::asio::io_context context;
   pacemaker::QbServer server(context, run_directory + "/crmd.sock", log);
-  if (const auto opened = server.open(); !opened) {
+  if (const auto opened = server.open(io::KeptSockets::from_environment()); !opened) {
     log.error("{}", opened.error().what);
     return exit_code_of(opened.error());
   }

@@ -2,8 +2,10 @@
 // See qb_server.hpp.
 #include "pacemaker/server/qb_server.hpp"
 
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <poll.h>
+#include <sys/random.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -16,6 +18,9 @@
 
 #include "common/base/overloaded.hpp"
 #include "crmd/io/peer_identity.hpp"
+#include "crmd/io/service_manager.hpp"
+#include "pacemaker/server/private_folder.hpp"
+#include "pacemaker/server/socket_names.hpp"
 
 namespace systole::pacemaker {
 namespace {
@@ -24,7 +29,7 @@ namespace asio = boost::asio;
 namespace ipc = wire::ipc;
 using boost::system::error_code;
 
-constexpr Duration look_interval = 500ms;
+constexpr Duration look_interval = 500ms, name_retry_interval = 1s;
 constexpr Duration retry_interval = 5ms, patience_with_reader = 30s;
 constexpr std::size_t queued_bytes_max = 16 << 20, clients_max = 200;
 
@@ -71,8 +76,11 @@ struct Watch : std::enable_shared_from_this<Watch> {
 QbServer* server = nullptr;
 asio::io_context* loop = nullptr;
 std::map<int, std::shared_ptr<Watch>> watches;
+/// While a service starts: our socket, which takes the place of the one that libqb has opened; then that descriptor.
+int substitute = -1, substituted = -1;
 
 int32_t add_watch(qb_loop_priority, int32_t fd, int32_t, void* data, qb_ipcs_dispatch_fn_t callback) {
+  if (substitute >= 0 && (substituted = ::dup3(std::exchange(substitute, -1), fd, O_CLOEXEC)) < 0) return -errno;
   const auto watch = std::make_shared<Watch>(*loop, fd);
   watch->data = data;
   watch->callback = callback;
@@ -217,8 +225,11 @@ struct QbServer::Callbacks {
     const bool privileged = user == 0 || name == "hacluster";
     const bool member = group == ::getegid() || std::ranges::find(groups, "haclient") != groups.end();
     if (!privileged && !member) return -EACCES;
-    // Without root, this process cannot give the shared memory to its user, only to the group. No member may get at the
-    // memory of root.
+    if (const auto opened = open_new_folder_to(user); !opened) {
+      server->log_.warning("refusing a client of Pacemaker's protocol: {}", opened.error().what);
+      return -EACCES;
+    }
+    // Without root, this process cannot give the files to their user, only to the group. The folder keeps others out.
     ::qb_ipcs_connection_auth_set(connection, ::geteuid(), ::getegid(), privileged ? 0600 : 0660);
     const auto* const socket = static_cast<const Socket*>(::qb_ipcs_connection_service_context_get(connection));
     server->clients_[connection] = std::make_shared<Client>(*server, connection, user, socket->service);
@@ -242,6 +253,7 @@ QbServer::QbServer(asio::io_context& context, std::string crmd_socket, Log& log)
     : context_(context),
       crmd_socket_(std::move(crmd_socket)),
       log_(log),
+      next_try_(context),
       watcher_(context, crmd_socket_, ::geteuid()),
       next_look_(context) {
   server = this;
@@ -249,28 +261,68 @@ QbServer::QbServer(asio::io_context& context, std::string crmd_socket, Log& log)
 }
 
 QbServer::~QbServer() {
-  for (qb_ipcs_service_t* const service : services_) ::qb_ipcs_destroy(service);
+  for (const auto& [index, served] : services_) {
+    // libqb would shut the socket down, also for the next run.
+    remove_watch(served.descriptor);
+    ::dup2(Fd(::open("/dev/null", O_RDONLY | O_CLOEXEC)).get(), served.descriptor);
+    ::qb_ipcs_destroy(served.service);
+  }
   server = nullptr;
 }
 
-Result<void> QbServer::open() {
-  static qb_ipcs_service_handlers handlers{Callbacks::accept, nullptr, Callbacks::received, Callbacks::closed, nullptr};
-  for (const Socket& socket : sockets) {
-    qb_ipcs_service_t* const service = ::qb_ipcs_create(socket.name, 0, socket.type, &handlers);
-    if (service == nullptr) return errno_error(fmt::format("cannot create the socket '{}'", socket.name));
-    ::qb_ipcs_service_context_set(service, const_cast<Socket*>(&socket));
-    ::qb_ipcs_enforce_buffer_size(service, frame_bytes_max);
-    ::qb_ipcs_poll_handlers_set(service, &poll_handlers);
-    if (const int failed = ::qb_ipcs_run(service); failed != 0) {
-      Error error = errno_error(fmt::format("cannot listen on the socket '{}'", socket.name), -failed);
-      if (failed == -EADDRINUSE) {
-        error.code = Errc::exists;
-        error.what += ": is Pacemaker running on this machine?";
-      }
-      return error;
+Result<void> QbServer::open(io::KeptSockets kept) {
+  std::string obstacle;
+  for (std::size_t index = 0; index < sockets.size(); ++index) {
+    if (services_.contains(index)) continue;
+    const char* const name = sockets[index].name;
+    Result<Fd> listener = kept.take_listener(name);
+    if (!*listener) listener = listen_as(name);
+    if (!listener && listener.error().code == Errc::refused) {
+      obstacle = listener.error().what;
+      continue;
     }
-    services_.push_back(service);
+    if (const auto served = listener ? serve(index, *listener) : listener.error(); !served) return served;
+    io::keep_listener(listener->get(), name);
   }
+  if (obstacle != std::exchange(obstacle_, obstacle)) {
+    if (obstacle.empty()) log_.notice("all sockets are served now");
+    if (!obstacle.empty()) log_.warning("{}; Pacemaker's tools fail until it is free again", obstacle);
+    io::tell_service_manager("STATUS=" + obstacle);
+  }
+  if (obstacle.empty()) return {};
+  retry_open();
+  return {};
+}
+
+void QbServer::retry_open() {
+  next_try_.expires_after(name_retry_interval);
+  next_try_.async_wait([this](const error_code& stopped) {
+    if (stopped) return;
+    const auto opened = open();
+    if (opened) return;
+    if (opened.error().what != std::exchange(obstacle_, opened.error().what)) log_.warning("{}", obstacle_);
+    retry_open();
+  });
+}
+
+/// libqb cannot use an existing socket. It opens one with a name that cannot be guessed, and add_watch() replaces it.
+Result<void> QbServer::serve(std::size_t index, const Fd& listener) {
+  static qb_ipcs_service_handlers handlers{Callbacks::accept, nullptr, Callbacks::received, Callbacks::closed, nullptr};
+  const Socket& socket = sockets[index];
+  const std::string tried = fmt::format("cannot serve the socket '{}'", socket.name);
+  std::uint64_t random = 0;
+  if (::getrandom(&random, sizeof random, 0) < 0) return errno_error(tried);
+  qb_ipcs_service_t* const service =
+      ::qb_ipcs_create(fmt::format("{}-{:x}", socket.name, random).c_str(), 0, socket.type, &handlers);
+  if (service == nullptr) return errno_error(tried);
+  ::qb_ipcs_service_context_set(service, const_cast<Socket*>(&socket));
+  ::qb_ipcs_enforce_buffer_size(service, frame_bytes_max);
+  ::qb_ipcs_poll_handlers_set(service, &poll_handlers);
+  substitute = listener.get();
+  const int failed = ::qb_ipcs_run(service);
+  substitute = -1;
+  if (failed != 0) return errno_error(tried, -failed);
+  services_[index] = {service, substituted};
   return {};
 }
 

@@ -12,6 +12,7 @@
 #include <string>
 
 #include "common/log/log.hpp"
+#include "crmd/io/kept_sockets.hpp"
 #include "pacemaker/protocol/conversation.hpp"
 #include "pacemaker/server/crmd_connection.hpp"
 
@@ -25,13 +26,16 @@ class QbServer {
   QbServer(const QbServer&) = delete;
   QbServer& operator=(const QbServer&) = delete;
 
-  /// Errc::exists: another program, such as Pacemaker, serves one of the sockets.
-  Result<void> open();
+  /// `kept` has the sockets of an earlier run. Errc::exists: another server, such as Pacemaker, has one of the sockets.
+  /// If another user has taken a name, it is tried again until it is free.
+  Result<void> open(io::KeptSockets kept = {});
 
  private:
   class Client;
   struct Callbacks;
 
+  void retry_open();
+  Result<void> serve(std::size_t index, const Fd& listener);
   void watch();
   void schedule_watch();
 
@@ -39,7 +43,13 @@ class QbServer {
   const std::string crmd_socket_;
   Log& log_;
   std::map<qb_ipcs_connection_t*, std::shared_ptr<Client>> clients_;
-  std::vector<qb_ipcs_service_t*> services_;
+  struct Served {
+    qb_ipcs_service_t* service;
+    int descriptor;  // libqb's
+  };
+  std::map<std::size_t, Served> services_;  // by the index of the socket
+  boost::asio::steady_timer next_try_;
+  std::string obstacle_;  // as last logged
   std::uint64_t next_client_ = 1;
   // Looks for changes of the CIB, only while a client wants to know of them.
   CrmdConnection watcher_;
