@@ -45,7 +45,7 @@ endif()
 include(cmake/precompiled.cmake)
 
 foreach(folder
-        common/base common/bzip2 common/clock common/config common/wire common/icmp common/invite common/log common/multicall common/pattern common/process common/subprocess common/tls
+        common/base common/bzip2 common/clock common/config common/wire common/icmp common/invite common/listener common/log common/multicall common/pattern common/process common/subprocess common/tls
         cib/model cib/xml cib/store
         crmd/membership crmd/replica crmd/attributes crmd/chronicle crmd/executor crmd/fencer crmd/scheduler crmd/controller
         guardian/core guardian/process crmd/io crmd/main pacemaker/protocol pacemaker/server

@@ -12,6 +12,7 @@
 #include <cstdlib>
 
 #include "common/base/exit_codes.hpp"
+#include "common/base/printable.hpp"
 #include "common/multicall/multicall.hpp"
 #include "tools/add.hpp"
 #include "tools/agent/manager.hpp"
@@ -87,7 +88,7 @@ int status(ToolContext& here, bool json, bool watch) {
       text = fmt::format("systole: {}\n", view.error().what);
     }
     if (watch && terminal) print(stdout, "\033[H\033[2J");
-    print(stdout, text);
+    print(stdout, without_controls(text, "\n\033"));  // the escapes are our colours: XML cannot contain any
     if (!watch) return code;
     static_cast<SocketLink*>(here.daemon)->disconnect();  // a restarted daemon has a new socket
     pause(watch_interval);

@@ -46,7 +46,9 @@ int fail(ToolContext& here, std::string_view tool, const Error& error) {
 int change_cib(ToolContext& here, std::string_view tool, cib::Request request) {
   const auto reply = here.daemon->ask(wire::ipc::ChangeCib{std::move(request)});
   if (!reply) return fail(here, tool, reply.error());
-  return reply->exit_code == exit_code::ok ? exit_code::ok : fail(here, tool, refusal(*reply));
+  if (reply->exit_code == exit_code::ok) return exit_code::ok;
+  const int code = fail(here, tool, refusal(*reply));
+  return reply->exit_code == exit_code::denied_by_acl ? exit_code::denied_by_acl : code;
 }
 
 int usage(ToolContext& here, std::string_view tool, std::string_view problem) {

@@ -10,6 +10,7 @@
 
 #include "cib/xml/cib_xml.hpp"
 #include "common/base/exit_codes.hpp"
+#include "common/base/printable.hpp"
 #include "common/base/text.hpp"
 #include "common/base/time_zone.hpp"
 #include "crmd/scheduler/scheduler.hpp"
@@ -513,7 +514,7 @@ Result<std::map<std::string, std::string>> told(DaemonLink& daemon, const std::s
   std::map<std::string, std::string> values;
   if (reply->exit_code == exit_code::no_such) return values;
   if (reply->exit_code != 0) return refusal(*reply);
-  for (const ipc::AttributeValue& each : reply->attributes) values[each.node] = each.value;
+  for (const ipc::AttributeValue& each : reply->attributes) values[each.node] = without_controls(each.value);
   return values;
 }
 

@@ -42,7 +42,8 @@ int enable_web(ToolContext& here, const std::string& listen) {
 }
 
 int disable_web(ToolContext& here) {
-  const int code = change(here, {.change = cib::Change::erase, .xpath = "//cluster_property_set[@id='systole-web']"});
+  // Not by XPath, which finds nothing to delete if ACLs hide the set from this user.
+  const int code = change(here, {.change = cib::Change::erase, .xml = R"(<cluster_property_set id="systole-web"/>)"});
   if (code == exit_code::ok) here.out += "The web page is off.\n";
   return code;
 }

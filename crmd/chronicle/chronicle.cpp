@@ -10,6 +10,7 @@
 #include <tuple>
 #include <utility>
 
+#include "common/base/printable.hpp"
 #include "common/base/utf8.hpp"
 
 namespace systole::chronicle {
@@ -36,11 +37,7 @@ bool same_subject(const ChronicleEntry& a, const ChronicleEntry& b) {
 
 /// The text may come from an agent or a user. It is shown in terminals and on one line.
 void make_printable(std::string& text) {
-  text.resize(utf8_prefix(text, text_bytes_max).size());
-  std::ranges::replace_if(
-      text, [](char c) { return static_cast<unsigned char>(c) < ' ' || c == '\x7f'; }, ' ');
-  for (std::size_t i = 1; i < text.size(); ++i)  // U+0080 to U+009F control terminals, too
-    if (text[i - 1] == '\xc2' && static_cast<unsigned char>(text[i]) < 0xa0) text[i - 1] = text[i] = ' ';
+  text = without_controls(utf8_prefix(text, text_bytes_max));
 }
 
 void tidy(ChronicleEntry& entry) {

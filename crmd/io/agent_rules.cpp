@@ -11,6 +11,7 @@
 #include <cstring>
 #include <map>
 
+#include "common/base/printable.hpp"
 #include "common/base/text.hpp"
 #include "common/base/units.hpp"
 #include "common/base/utf8.hpp"
@@ -203,7 +204,7 @@ std::string reason_of_fence_agent(std::string_view errors) {
   errors = trim(errors);
   const std::string line =
       between(std::string(errors) + "\n", "ERROR: ", "\n").value_or(std::string(errors.substr(errors.rfind('\n') + 1)));
-  return std::string(utf8_prefix(line, limits::exit_reason_bytes_max));
+  return without_controls(utf8_prefix(line, limits::exit_reason_bytes_max));
 }
 
 }  // namespace
@@ -287,7 +288,7 @@ std::string exit_reason_of(std::string_view errors) {
   const std::size_t at = errors.rfind(prefix);
   if (at == std::string_view::npos) return "";
   const std::string_view rest = errors.substr(at + prefix.size());
-  return std::string(utf8_prefix(rest.substr(0, rest.find('\n')), limits::exit_reason_bytes_max));
+  return without_controls(utf8_prefix(rest.substr(0, rest.find('\n')), limits::exit_reason_bytes_max));
 }
 
 void BoundedOutput::add(std::string_view bytes) {

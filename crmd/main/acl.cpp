@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See acl.hpp. Attributes and failures are in the status section; to control the daemon, a user needs all rights.
+// See acl.hpp. A request that changes the status is judged by its effect, as if the user had made it with cibadmin. For
+// what is not in the CIB, such as private attributes and the daemon itself, a user needs all rights.
 #include "crmd/main/acl.hpp"
 
 #include <fmt/format.h>
 
 #include "common/base/exit_codes.hpp"
-#include "common/base/fencing.hpp"
 #include "common/base/overloaded.hpp"
+#include "common/base/text.hpp"
 #include "crmd/io/peer_identity.hpp"
 
 namespace systole {
@@ -17,32 +18,32 @@ namespace ipc = wire::ipc;
 struct Need {
   std::string_view element;
   bool write = false;
-  std::string_view also = {};  // XPath of further elements
+  std::string also = {};  // XPath of further elements
 };
 
 /// Decisions name resources, also those of which the configuration shows nothing to this user.
-constexpr Need see_all_resources{
+const Need see_all_resources{
     "/cib/configuration/resources", false,
     "/cib/configuration/resources//*[self::primitive or self::group or self::clone or self::master or self::bundle]"};
 
-/// Agents trust private attributes and the proof of fencing, and `terminate` has a node fenced.
-bool is_privileged(const ipc::SetAttribute& set) {
-  return set.is_private || set.pattern || set.name == fenced_attribute || set.name == "terminate";
+Need see_attribute(const std::string& name) {
+  const bool may_exist = name.find('\'') == std::string::npos;
+  return {"/cib/status", false, may_exist ? fmt::format("/cib/status//nvpair[@name='{}']", name) : ""};
 }
 
 std::optional<Need> need_of(const ipc::Request& request) {
-  constexpr Need nothing{}, see_status{"/cib/status"}, change_status{"/cib/status", true}, change_all{"/cib", true};
+  const Need nothing{}, change_status{"/cib/status", true}, change_all{"/cib", true};
   const Need need = std::visit(
       Overloaded{
           [&](const ipc::QueryCib&) { return nothing; },     // the reply has only what the user may read
           [&](const ipc::ChangeCib&) { return nothing; },    // see below; the leader checks what it changes
           [&](const ipc::QueryRights&) { return nothing; },  // see below
           [&](const ipc::QueryCluster&) { return nothing; },
-          [&](const ipc::QueryAttribute&) { return see_status; },
+          [&](const ipc::QueryAttribute& query) { return see_attribute(query.name); },
           [&](const ipc::Why&) { return see_all_resources; },
           [&](const ipc::QueryChronicle&) { return see_all_resources; },
           [&](const ipc::WriteChronicle&) { return change_all; },
-          [&](const ipc::SetAttribute& set) { return is_privileged(set) ? change_all : change_status; },
+          [&](const ipc::SetAttribute& set) { return set.is_private || set.pattern ? change_all : nothing; },
           [&](const ipc::Cleanup&) { return change_status; },
           [&](const ipc::ReportFailure&) { return change_status; },
           [&](const ipc::ConfirmLost&) { return change_all; },
@@ -56,8 +57,54 @@ std::optional<Need> need_of(const ipc::Request& request) {
 }
 
 bool is_met(const Need& need, const std::string& document, const cib::Caller& caller) {
-  const std::string elements = std::string(need.element) + (need.also.empty() ? "" : " | ") + std::string(need.also);
+  const std::string elements = std::string(need.element) + (need.also.empty() ? "" : " | ") + need.also;
   return cib::may_access(document, caller, elements, need.write);
+}
+
+/// Setting, changing and deleting an attribute all need the right to create it.
+Result<void> check_effect(const std::string& document, const cib::Caller& caller, cib::Status before,
+                          const ipc::SetAttribute& set) {
+  const NodeName node{set.node};
+  if (const auto known = before.nodes.find(node); known != before.nodes.end()) known->second.transient.erase(set.name);
+  cib::Status after = before;
+  after.nodes[node].transient[set.name] = set.value.value_or("");
+  return cib::check_status_change(document, caller, before, after);
+}
+
+Result<void> check_effect(const std::string& document, const cib::Caller& caller, const cib::Status& before,
+                          const ipc::Cleanup& cleanup) {
+  const auto configuration = cib::parse_configuration(document);
+  if (!configuration) return configuration.error();
+  const auto is_meant = [&](const std::string& id) {
+    const cib::Resource* const top = cib::find_top(*configuration, ResourceId{id});
+    return cleanup.resource.empty() || id == cleanup.resource ||
+           (top != nullptr && cib::id_of(*top).value == cleanup.resource);
+  };
+  cib::Status after = before;
+  for (auto& [node, state] : after.nodes) {
+    if (!cleanup.node.empty() && node.value != cleanup.node) continue;
+    std::erase_if(state.history, [&](const auto& each) { return is_meant(each.first.value); });
+    std::erase_if(state.transient, [&](const auto& each) {
+      const auto id = between(each.first, each.first.starts_with("fail-count-") ? "fail-count-" : "last-failure-", "#");
+      return id && is_meant(*id);
+    });
+  }
+  return cib::check_status_change(document, caller, before, after);
+}
+
+Result<void> check_effect(const std::string& document, const cib::Caller& caller, const cib::Status& before,
+                          const ipc::Request& request) {
+  if (const auto* const set = std::get_if<ipc::SetAttribute>(&request))
+    return check_effect(document, caller, before, *set);
+  if (const auto* const cleanup = std::get_if<ipc::Cleanup>(&request))
+    return check_effect(document, caller, before, *cleanup);
+  if (const auto* const failure = std::get_if<ipc::ReportFailure>(&request))  // it changes the same elements
+    return check_effect(document, caller, before, ipc::Cleanup{failure->resource, failure->node});
+  return {};
+}
+
+ipc::Reply denial(std::string text) {
+  return {exit_code::denied_by_acl, std::move(text), {}, {}};
 }
 
 }  // namespace
@@ -70,26 +117,24 @@ bool may_see_all_resources(const std::string& document, const cib::Caller& calle
   return is_met(see_all_resources, document, caller);
 }
 
-std::optional<ipc::Reply> refused_by_acl(const std::string& document, const cib::Caller& caller,
-                                         const ipc::Request& request) {
+std::optional<ipc::Reply> refused_by_acl(const std::string& document, const cib::Status& status,
+                                         const cib::Caller& caller, const ipc::Request& request) {
   // A change is costly for the leader, so it gets none from users who can change nothing.
   const bool changes =
       std::holds_alternative<ipc::ChangeCib>(request) || std::holds_alternative<ipc::QueryRights>(request);
   if (changes && !cib::may_change_something(document, caller))
-    return ipc::Reply{
-        exit_code::denied_by_acl,
-        fmt::format("Permission denied: the cluster's ACLs do not let user '{}' change anything", caller.user),
-        {},
-        {}};
-  const auto need = need_of(request);
-  if (!need || is_met(*need, document, caller)) return {};
-  return ipc::Reply{
-      exit_code::denied_by_acl,
-      fmt::format(
+    return denial(
+        fmt::format("Permission denied: the cluster's ACLs do not let user '{}' change anything", caller.user));
+  if (const auto need = need_of(request)) {
+    const auto whole = cib::render(document, {}, status);
+    if (!whole || !is_met(*need, *whole, caller))
+      return denial(fmt::format(
           "Permission denied: this requires the right to {} {}, which the cluster's ACLs do not grant to user '{}'",
-          need->write ? "change" : "read", need->element, caller.user),
-      {},
-      {}};
+          need->write ? "change" : "read", need->element, caller.user));
+  }
+  if (const auto allowed = check_effect(document, caller, status, request); !allowed)
+    return denial(allowed.error().what);
+  return {};
 }
 
 }  // namespace systole

@@ -16,8 +16,8 @@ cib::Caller caller_named(const std::string& user);
 /// Returns false if the ACLs hide a resource from the user, who must then not learn its name in another way.
 bool may_see_all_resources(const std::string& document, const cib::Caller& caller);
 
-/// Returns the reply that denies the request; nullopt if the ACLs allow it.
-std::optional<wire::ipc::Reply> refused_by_acl(const std::string& document, const cib::Caller& caller,
-                                               const wire::ipc::Request& request);
+/// Returns the reply that denies the request; nullopt if the ACLs allow it. A SetAttribute must name its node.
+std::optional<wire::ipc::Reply> refused_by_acl(const std::string& document, const cib::Status& status,
+                                               const cib::Caller& caller, const wire::ipc::Request& request);
 
 }  // namespace systole

@@ -2,11 +2,12 @@
 // See companion.hpp.
 #include "crmd/main/companion.hpp"
 
-#include <fmt/format.h>
-
 #include <utility>
 
+#include "cib/xml/cib_xml.hpp"
+#include "common/listener/listener.hpp"
 #include "common/process/beside.hpp"
+#include "tools/web_commands.hpp"
 
 namespace systole {
 namespace {
@@ -15,10 +16,11 @@ constexpr auto restart_interval = std::chrono::seconds(10);
 
 }  // namespace
 
-Companion::Companion(boost::asio::io_context& context, std::string name, Log& log)
+Companion::Companion(boost::asio::io_context& context, std::string name, Log& log, Input input)
     : name_(std::move(name)),
       program_(find_beside(name_, {".", "../../lib/systole"})),
       log_(log),
+      input_(std::move(input)),
       timer_(context),
       process_(context) {}
 
@@ -41,8 +43,11 @@ void Companion::start() {
   }
   std::vector<std::string> words{name_};
   words.insert(words.end(), arguments_.begin(), arguments_.end());
+  const Result<int> input = input_ ? input_(arguments_) : -1;
+  if (!input) words.push_back(input.error().what);
   timer_.expires_after(restart_interval);
-  const auto started = process_.start_apart(program_, words, [this](const Subprocess::Exit&) { restart(); });
+  const auto started = process_.start_apart(
+      program_, words, [this](const Subprocess::Exit&) { restart(); }, input ? *input : -1);
   if (started) return;
   log_.warning("{}", started.error().what);
   restart();
@@ -61,16 +66,34 @@ void Companion::end() {
   process_.forget();
 }
 
-std::optional<std::vector<std::string>> web_arguments(const std::string& document) {
-  const std::size_t at = document.find(fmt::format("id=\"{}\"", web_setting));
-  if (at == std::string::npos) return std::nullopt;
-  const std::size_t begin = document.rfind('<', at), end = document.find('>', at);
-  const std::string tag = document.substr(begin, end - begin);
-  constexpr std::string_view name = " value=\"";
-  const std::size_t value = tag.find(name);
-  if (value == std::string::npos) return std::nullopt;
-  const std::size_t first = value + name.size();
-  return std::vector{tag.substr(first, tag.find('"', first) - first)};
+Result<WantedCompanions> companions_in(const std::string& document) {
+  // Searching the text only saves time: ids and comments in any section may contain the same words.
+  WantedCompanions wanted;
+  if (document.find("<alert ") != std::string::npos) {
+    const auto found = cib::query_paths(document, "/cib/configuration/alerts/alert");
+    if (!found && found.error().code != Errc::not_found) return found.error();
+    if (found) wanted.alerts.emplace();
+  }
+  if (document.find(tools::web_properties) == std::string::npos) return wanted;
+  const auto configuration = cib::parse_configuration(document);
+  if (!configuration) return configuration.error();
+  for (const cib::AttributeSet& set : configuration->cluster_properties)
+    if (const auto listen = set.pairs.find("systole-web-listen");
+        set.id == tools::web_properties && listen != set.pairs.end())
+      wanted.web = std::vector{listen->second};
+  return wanted;
+}
+
+Result<int> WebPort::open(const std::string& address) {
+  auto opened = listen_on(address, tools::web_default_port, PortUse::replaces_own);
+  replace(opened ? std::move(*opened) : Fd());
+  if (!opened) return opened.error();
+  return socket_.get();
+}
+
+void WebPort::replace(Fd socket) {
+  if (socket || socket_) io::keep_listener(socket ? socket.get() : -1, "web");
+  socket_ = std::move(socket);
 }
 
 }  // namespace systole

@@ -5,19 +5,24 @@
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/steady_timer.hpp>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "common/log/log.hpp"
 #include "common/subprocess/subprocess.hpp"
+#include "crmd/io/kept_sockets.hpp"
 
 namespace systole {
 
 class Companion {
  public:
+  /// Returns the program's stdin, for its arguments. After an error, the program gets the reason as a further argument.
+  using Input = std::function<Result<int>(const std::vector<std::string>& arguments)>;
+
   /// `name` is the program's, which is in lib/systole.
-  Companion(boost::asio::io_context& context, std::string name, Log& log);
+  Companion(boost::asio::io_context& context, std::string name, Log& log, Input input = {});
   ~Companion();
   Companion(const Companion&) = delete;
   Companion& operator=(const Companion&) = delete;
@@ -32,6 +37,7 @@ class Companion {
 
   const std::string name_, program_;
   Log& log_;
+  const Input input_;
   boost::asio::steady_timer timer_;  // expires when the program may be started again
   std::vector<std::string> arguments_;
   bool wanted_ = false;
@@ -39,8 +45,26 @@ class Companion {
   bool complained_ = false;
 };
 
-/// Returns where systole-web listens, by the CIB: the nvpair with this id; nullopt if the page is not enabled.
-inline constexpr const char* web_setting = "systole-web-listen";
-std::optional<std::vector<std::string>> web_arguments(const std::string& document);
+/// The companions that a configuration asks for, with their arguments.
+struct WantedCompanions {
+  std::optional<std::vector<std::string>> alerts, web;
+};
+Result<WantedCompanions> companions_in(const std::string& document);
+
+/// The web page's port. crmd has it while the page is enabled, so that it is not free while systole-web restarts.
+class WebPort {
+ public:
+  /// Takes the socket of an earlier run.
+  void take_from(io::KeptSockets& kept) { socket_ = kept.take_listener(); }
+  /// Returns a new socket, which is opened before the previous one is closed.
+  Result<int> open(const std::string& address);
+  void close() { replace({}); }
+  const Fd& socket() const { return socket_; }
+
+ private:
+  void replace(Fd socket);
+
+  Fd socket_;
+};
 
 }  // namespace systole

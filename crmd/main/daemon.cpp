@@ -112,11 +112,12 @@ Daemon::Daemon(const Options& options, Setting setting, Memory memory, Log& log)
       own_attributes_(options_.run_directory, log_),
       chronicle_keeper_(context_, options_.state_directory, log_, [this] { return core_->chronicle().entries(); }),
       alerts_(context_, "systole-alerts", log_),
-      web_(context_, "systole-web", log_),
+      web_(context_, "systole-web", log_, [this](const auto& arguments) { return web_port_.open(arguments.front()); }),
       answers_(context_),
       worker_(context_) {}
 
 Started<void> Daemon::open(io::KeptSockets kept) {
+  web_port_.take_from(kept);
   if (const auto opened = open_links(std::move(kept)); !opened) return opened.error();
   auto tools = io::IpcServer::open(context_, options_.run_directory + "/crmd.sock", log_,
                                    [this](std::uint64_t client, ipc::Request request, std::string user) {
@@ -238,9 +239,14 @@ void Daemon::learn_addresses(const std::string& document) {
 
 void Daemon::follow_companions(const std::string& document) {
   if (setting_.conf.nodes[setting_.self].witness) return;
-  alerts_.want(document.find("<alert ") == std::string::npos ? std::nullopt
-                                                             : std::optional(std::vector<std::string>{}));
-  web_.want(web_arguments(document));
+  answers_.run([this, document]() -> io::Worker::AtHome {
+    return [this, wanted = companions_in(document)] {
+      if (!wanted) return log_.warning("cannot read the settings of alerts and the web page: {}", wanted.error().what);
+      alerts_.want(wanted->alerts);
+      web_.want(wanted->web);
+      if (!wanted->web) web_port_.close();
+    };
+  });
 }
 
 int Daemon::run() {
@@ -496,11 +502,13 @@ void Daemon::perform(const controller::ReplyCib& effect) {
 void Daemon::asked(std::uint64_t client, ipc::Request request, std::string user) {
   const std::string& document = core_->replica().head().document;
   if (!cib::may_be_restricted(document, user)) return admit(client, std::move(request), std::move(user));
-  if (auto* const set = std::get_if<ipc::SetAttribute>(&request))
+  if (auto* const set = std::get_if<ipc::SetAttribute>(&request)) {
     set->is_private = set->is_private || core_->has_private(set->name);
-  answers_.run([this, document, client, request, user]() -> io::Worker::AtHome {
+    if (set->node.empty()) set->node = setting_.conf.nodes[setting_.self].name;
+  }
+  answers_.run([this, document, status = core_->status(), client, request, user]() -> io::Worker::AtHome {
     const cib::Caller caller = caller_named(user);
-    if (const auto refused = refused_by_acl(document, caller, request))
+    if (const auto refused = refused_by_acl(document, status, caller, request))
       return [this, client, refused] { tools_->reply(client, *refused); };
     const bool hides_resources =
         std::holds_alternative<ipc::QueryCluster>(request) && !may_see_all_resources(document, caller);
@@ -539,9 +547,12 @@ void Daemon::perform(const controller::ReplaceProcess& effect) {
     chronicle_keeper_.finish();
     alerts_.end();
     web_.end();
-    const Error problem = become_successor(options_.command_line, links_->sockets());
+    std::vector<int> sockets = links_->sockets();
+    if (web_port_.socket()) sockets.push_back(web_port_.socket().get());
+    const Error problem = become_successor(options_.command_line, sockets);
     log_.error("re-exec failed, so crmd keeps running as it is: {}", problem.what);
     starting_again_ = false;
+    follow_companions(core_->replica().head().document);
     put(membership::Tick{});
   });
 }

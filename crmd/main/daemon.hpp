@@ -134,6 +134,7 @@ class Daemon {
   DecisionKeeper decision_keeper_;
   OwnAttributes own_attributes_;
   ChronicleKeeper chronicle_keeper_;
+  WebPort web_port_;
   Companion alerts_, web_;
   // Last, so that their threads end before the members that they use are destroyed. Answers must not delay what is
   // stored.

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See successor.hpp. All descriptors except the sockets of the links are closed on exec; the successor opens its own.
+// See successor.hpp. All descriptors except the sockets that keep a port are closed on exec; the successor opens
+// others.
 #include "crmd/main/successor.hpp"
 
 #include <fcntl.h>

@@ -31,6 +31,10 @@ for invalid parameters.
 
 The program answers anyone who can reach the port. The responses contain node names, roles and GTIDs, but no secrets.
 
+The process that speaks HTTP and TLS runs as the user _systole-web_, or else as user nobody, without capabilities and without access to
+files. Another process queries the database as root. Both are restarted if they end, and the port stays open meanwhile. If another program
+has the port at the start, this one logs that and waits until the port is free.
+
 # OPTIONS
 
 *--listen* _ADDRESS_:_PORT_
@@ -59,6 +63,7 @@ The program answers anyone who can reach the port. The responses contain node na
 *0*: The program was stopped by a signal.++
 *64*: Unknown option.++
 *69*: The program cannot listen on an address.++
+*77*: The program runs as root, but lacks the capabilities to change its user.++
 *78*: The certificate or the key cannot be used.
 
 # EXAMPLES

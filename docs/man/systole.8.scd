@@ -702,9 +702,16 @@ crm_attribute --name enable-acl --update true
 usermod --append --groups haclient monitor
 ```
 
-When _enable-acl_ is true, members of _haclient_ without ACL permissions cannot do anything. Setting attributes and *systole cleanup*
-require write permission for _/cib/status_. *systole reload*, *systole daemon reexec* and *systole confirm-lost* require write permission
-for _/cib_. Write permission for resources is equivalent to root access.
+When _enable-acl_ is true, members of _haclient_ without ACL permissions cannot do anything. Setting an attribute requires the same
+permission as writing it with *cibadmin*(8). *systole cleanup* requires write permission for _/cib/status_, and for all that it removes
+there. Write permission for resources or for ACLs is equivalent to root access.
+
+Write permission for _/cib_ is required for fencing, *systole reload*, *systole daemon reexec*, *systole confirm-lost*, *systole web*, private
+attributes, and node attributes and cluster properties with a reserved name. These names are reserved:
+
+- _enable-acl_, _shutdown_ and _terminate_
+- names that begin with _systole-_, _master-_, _clients-of-_ or _late-_
+- the id of a primitive resource, also if followed by a hyphen or an underscore and more text, as in _db-certificate_
 
 # EXIT STATUS
 

@@ -15,7 +15,7 @@ MOST = {
     "system/systole-witness.service": 2.5,
     "system/systole-pacemaker-ipc.service": 2.0,
     "system/systole-ha-log.service": 2.0,
-    "docs/examples/systole-mysql-endpoint.service": 2.0,
+    "docs/examples/systole-mysql-endpoint.service": 2.6,  # it changes the user of its HTTP server
 }
 
 

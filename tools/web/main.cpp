@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // systole-web, which crmd runs while the web page is enabled. It begins as root and becomes two processes: the gate,
 // which keeps root's rights only to let users log in, and the server, which has none and can see no files.
+//
+// usage: systole-web ADDRESS [WHY]. stdin listens on that address, or WHY says why crmd cannot listen there.
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <signal.h>
 #include <sodium.h>
@@ -11,13 +14,15 @@
 
 #include <array>
 #include <boost/asio/io_context.hpp>
+#include <cstdio>
 #include <filesystem>
 #include <map>
 
 #include "agents/kit/paths.hpp"
 #include "common/base/exit_codes.hpp"
-#include "common/process/launch.hpp"
+#include "common/log/sinks.hpp"
 #include "common/tls/certificate.hpp"
+#include "tools/http/no_rights.hpp"
 #include "tools/web/desk.hpp"
 #include "tools/web/gate.hpp"
 #include "tools/web/server.hpp"
@@ -73,19 +78,7 @@ Result<std::map<std::string, Response>> read_page() {
   return files;
 }
 
-/// The server works for strangers. It has no rights and sees no files.
-Result<void> give_up_rights() {
-  auto user = user_by_name("systole-web");
-  if (!user) user = user_by_name("nobody");
-  if (!user) return user.error();
-  ::mkdir(empty_folder, 0755);
-  if (::chroot(empty_folder) != 0 || ::chdir("/") != 0) return errno_error("cannot leave the file system");
-  if (!become_user(*user) || ::prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0)
-    return errno_error("cannot give up root's rights");
-  return {};
-}
-
-int serve(const Fd& gate, pid_t parent, const std::string& at) {
+int serve(const Fd& gate, pid_t parent, Fd listener) {
   const auto file = certificate_file();
   if (!file) return fail(file.error());
   auto certificate = http::ServerCertificate::read(*file, *file, [](const Result<void>&) {});
@@ -93,12 +86,13 @@ int serve(const Fd& gate, pid_t parent, const std::string& at) {
   auto page = read_page();
   if (!page) return fail(page.error());
   boost::asio::io_context context(1);
-  Site site(context, gate.get(), std::move(*page));
+  Log log;
+  log.add(make_stderr_sink("systole-web"));
+  Site site(context, gate.get(), std::move(*page), log);
   Server server(context, site, *certificate);
-  if (const auto listens = server.listen(at); !listens) return fail(listens.error());
-  if (const auto gone = give_up_rights(); !gone) return fail(gone.error());
-  ::prctl(PR_SET_PDEATHSIG, SIGKILL);  // only now, because a change of the user cancels it
-  if (::getppid() != parent) return exit_code::ok;
+  server.accept_on(std::move(listener));
+  ::mkdir(empty_folder, 0755);
+  if (const auto gone = http::give_up_rights(empty_folder, parent); !gone) return fail(gone.error());
   site.begin();
   context.run();
   return exit_code::ok;
@@ -110,6 +104,10 @@ int main(int argc, char** argv) {
   ::signal(SIGPIPE, SIG_IGN);
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   if (::geteuid() != 0) return fail({Errc::permission, "needs root's rights to let users log in; crmd starts it"});
+  if (argc > 2) return fail({Errc::io, argv[2]});
+  // Only the server keeps the socket, because desks work as other users.
+  Fd listener(::fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 0));
+  if (!listener || std::freopen("/dev/null", "r", stdin) == nullptr) return fail(errno_error("cannot move the socket"));
   if (::sodium_init() < 0) return fail({Errc::io, "no random numbers"});
   std::array<int, 2> ends{-1, -1};
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0) return fail(errno_error("socketpair"));
@@ -119,8 +117,9 @@ int main(int argc, char** argv) {
   if (server < 0) return fail(errno_error("fork"));
   if (server == 0) {
     ours.reset();
-    return serve(theirs, gate, argc > 1 ? argv[1] : "*");
+    return serve(theirs, gate, std::move(listener));
   }
+  listener.reset();
   theirs.reset();
   // The server cannot read a renewed certificate, so all processes end then, and crmd starts them again.
   run_gate(

@@ -5,8 +5,6 @@
 #include <algorithm>
 #include <map>
 
-#include "tools/web_commands.hpp"
-
 namespace systole::web {
 
 using boost::asio::ip::tcp;
@@ -14,7 +12,7 @@ using boost::asio::ip::tcp;
 Server::Server(boost::asio::io_context& context, Site& site, http::ServerCertificate& certificate)
     : site_(site),
       certificate_(certificate),
-      listeners_(context, tools::web_default_port, [this](tcp::socket socket) { take(std::move(socket)); }) {}
+      listeners_(context, [this](tcp::socket socket) { take(std::move(socket)); }) {}
 
 void Server::take(tcp::socket socket) {
   std::erase_if(connections_, [](const auto& each) { return each.expired(); });

@@ -18,8 +18,7 @@ class Server {
   /// `site` and `certificate` must outlive this object.
   Server(boost::asio::io_context& context, Site& site, http::ServerCertificate& certificate);
 
-  Result<void> listen(std::string_view at) { return listeners_.listen(at); }
-  unsigned short port() const { return listeners_.port(); }
+  void accept_on(Fd socket) { listeners_.accept_on(std::move(socket)); }
 
  private:
   void take(boost::asio::ip::tcp::socket socket);

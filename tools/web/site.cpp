@@ -32,14 +32,20 @@ std::string cookie(const std::string& token) {
                      token.empty() ? "; Max-Age=0" : "");
 }
 
+/// Returns a stranger's text in quotes and in printable ASCII.
+std::string quoted_name(const std::string& name) {
+  constexpr std::size_t bytes_max = 64;
+  return tools::Json(name.substr(0, bytes_max)).dump(-1, ' ', true, tools::Json::error_handler_t::replace);
+}
+
 Response response_of(Reply reply) {
   return {.status = reply.status, .body = std::move(reply.body)};
 }
 
 }  // namespace
 
-Site::Site(boost::asio::io_context& context, int gate, std::map<std::string, Response> files)
-    : context_(context), gate_(gate), files_(std::move(files)), broom_(context) {}
+Site::Site(boost::asio::io_context& context, int gate, std::map<std::string, Response> files, Log& log)
+    : context_(context), gate_(gate), files_(std::move(files)), log_(log), broom_(context) {}
 
 void Site::begin() {
   end_old_sessions();
@@ -71,35 +77,62 @@ void Site::answer(const Request& request, const Receiver& receiver) {
 
 void Site::log_in(const Request& request, const Receiver& receiver) {
   log_out(request.token);
-  if (checks_ >= logins_max || logins_.contains(request.address))
-    return receiver(response_of(refusal(429, "too many users log in at once: try again")));
-  auto socket = open_desk(gate_, DeskKind::user);
-  if (!socket) return receiver(response_of(refusal(503, socket.error().what)));
-  const auto desk = std::make_shared<DeskLink>(context_, std::move(*socket));
   const tools::Json body = parse_body(request.body);
-  const std::string user = text_in(body, "user");
+  Login login{text_in(body, "user"), text_in(body, "password"), request.address, receiver};
+  if (logins_.contains(login.address))
+    return refuse_unchecked(login, 429, "another login from this address is in progress: try again");
+  if (!limits_.admit(boot_time(), login.user, login.address))
+    return refuse_unchecked(
+        login, 429, "too many wrong passwords: try again in 10 minutes, from another address, or on another node");
+  logins_.insert(login.address);
+  const unsigned rank = limits_.failures_of(login.address);
+  unchecked_.emplace(rank, std::move(login));
+  check_waiting_logins();
+}
+
+void Site::refuse_unchecked(const Login& login, unsigned status, std::string_view why) {
+  if (++refusals_ <= lines_per_minute_max)
+    log_.warning("login from {} refused for user {}: {}", login.address, quoted_name(login.user), why);
+  login.receiver(response_of(refusal(status, why)));
+}
+
+void Site::check_waiting_logins() {
+  while (checks_ < logins_max && !unchecked_.empty()) check(unchecked_.extract(unchecked_.begin()).mapped());
+}
+
+void Site::check(const Login& login) {
+  auto socket = open_desk(gate_, DeskKind::user);
+  if (!socket) {
+    logins_.erase(login.address);
+    return refuse_unchecked(login, 503, socket.error().what);
+  }
+  const auto desk = std::make_shared<DeskLink>(context_, std::move(*socket));
   ++checks_;
-  logins_.insert(request.address);
   // A refusal always takes the same time. It slows down this address, but no other.
   const auto delay = std::make_shared<boost::asio::steady_timer>(context_, refusal_delay);
-  const std::string login = request_text({user, text_in(body, "password"), request.address});
-  desk->ask(login, [this, desk, delay, receiver, user, address = request.address](Reply reply) {
-    --checks_;
-    if (reply.status != 200) {
-      desk->end();
-      return delay->async_wait([this, delay, receiver, address, reply](const boost::system::error_code&) {
-        logins_.erase(address);
-        receiver(response_of(reply));
-      });
-    }
-    logins_.erase(address);
-    const std::string token = new_token();
-    make_room_for(user);
-    sessions_[token] = {.desk = desk, .user = user, .began = boot_time(), .used = boot_time()};
-    Response response = response_of(std::move(reply));
-    response.cookie = cookie(token);
-    receiver(std::move(response));
-  });
+  const std::string question = request_text({login.user, login.password, login.address});
+  desk->ask(question,
+            [this, desk, delay, receiver = login.receiver, user = login.user, address = login.address](Reply reply) {
+              --checks_;
+              check_waiting_logins();
+              if (reply.status != 200) {
+                log_.warning("login from {} failed for user {}", address, quoted_name(user));
+                desk->end();
+                return delay->async_wait([this, delay, receiver, address, reply](const boost::system::error_code&) {
+                  logins_.erase(address);
+                  receiver(response_of(reply));
+                });
+              }
+              log_.notice("login from {} accepted for user {}", address, quoted_name(user));
+              limits_.succeeded(user, address);
+              logins_.erase(address);
+              const std::string token = new_token();
+              make_room_for(user);
+              sessions_[token] = {.desk = desk, .user = user, .began = boot_time(), .used = boot_time()};
+              Response response = response_of(std::move(reply));
+              response.cookie = cookie(token);
+              receiver(std::move(response));
+            });
 }
 
 /// Ends the session that the user has not used for the longest time, so that one user cannot occupy all desks.
@@ -134,6 +167,8 @@ void Site::ask_metrics(const Request& request, const Receiver& receiver) {
 }
 
 void Site::end_old_sessions() {
+  if (const unsigned count = std::exchange(refusals_, 0); count > lines_per_minute_max)
+    log_.warning("{} further logins were refused without a check in the last minute", count - lines_per_minute_max);
   const Time now = boot_time();
   std::erase_if(sessions_, [now](const auto& each) {
     const Session& session = each.second;

@@ -15,7 +15,9 @@
 #include <string>
 
 #include "common/base/time.hpp"
+#include "common/log/log.hpp"
 #include "tools/web/desk_link.hpp"
+#include "tools/web/login_limits.hpp"
 
 namespace systole::web {
 
@@ -39,10 +41,12 @@ class Site {
  public:
   using Receiver = std::function<void(Response)>;
   static constexpr unsigned logins_max = 8, sessions_per_user_max = 6;
+  /// Of the logins that are refused without a check, so that a flood cannot make the journal drop crmd's lines.
+  static constexpr unsigned lines_per_minute_max = 300;
   static constexpr Duration idle_max = 1h, session_max = 12h;
 
-  /// `gate`: the socket to the gate. `files`: by path, such as "/app.js".
-  Site(boost::asio::io_context& context, int gate, std::map<std::string, Response> files);
+  /// `gate`: the socket to the gate. `files`: by path, such as "/app.js". `log` gets each attempt to log in.
+  Site(boost::asio::io_context& context, int gate, std::map<std::string, Response> files, Log& log);
 
   /// Begins to collect values for the plots.
   void begin();
@@ -54,7 +58,14 @@ class Site {
     std::string user;
     Time began{}, used{};
   };
+  struct Login {
+    std::string user, password, address;
+    Receiver receiver;
+  };
   void log_in(const Request& request, const Receiver& receiver);
+  void refuse_unchecked(const Login& login, unsigned status, std::string_view why);
+  void check_waiting_logins();
+  void check(const Login& login);
   void make_room_for(const std::string& user);
   void log_out(const std::string& token);
   void ask_metrics(const Request& request, const Receiver& receiver);
@@ -63,11 +74,15 @@ class Site {
   boost::asio::io_context& context_;
   const int gate_;
   const std::map<std::string, Response> files_;
+  Log& log_;
   std::map<std::string, Session> sessions_;  // by token
   std::shared_ptr<DeskLink> metrics_;
   std::map<std::string, std::vector<std::pair<std::string, Receiver>>> waiting_;  // for it, by path; with content type
   unsigned checks_ = 0;                                                           // of passwords, in progress
-  std::set<std::string> logins_;  // addresses that wait for the answer to a login
+  std::set<std::string> logins_;              // addresses that wait for the answer to a login
+  std::multimap<unsigned, Login> unchecked_;  // by the failures of their address, so that guesses wait for other logins
+  LoginLimits limits_;
+  unsigned refusals_ = 0;  // without a check, in this minute
   boost::asio::steady_timer broom_;
 };
 

@@ -10,6 +10,7 @@
 
 #include "agents/kit/resident.hpp"
 #include "agents/ocf/mysql-endpoint/probe.hpp"
+#include "agents/ocf/mysql-endpoint/waiting.hpp"
 #include "common/base/limits.hpp"
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
@@ -82,6 +83,13 @@ Result<Greeting> look(const Call& call, Time deadline) {
   return place ? ask(*place, deadline) : place.error();
 }
 
+bool waits_for_port(const Call& call) {
+  const auto process = find_background(pid_file(call));
+  if (!process) return false;
+  const auto name = read_file(fmt::format("/proc/{}/comm", process->pid));
+  return name && trim(*name) == waiting_name;
+}
+
 bool is_in_path(const Environment& env) {
   for (const std::string& folder : split(value_or(env, "PATH", "/usr/sbin:/usr/bin:/sbin:/bin"), ':'))
     if (::access(fmt::format("{}/{}", folder, program).c_str(), X_OK) == 0) return true;
@@ -123,10 +131,10 @@ OcfCode MysqlEndpoint::start(Call& call) {
     const auto answers = look(call, std::min(call.deadline(), boot_time() + 5s));
     // Our own process must be alive, too: another program may be listening there.
     if (!find_background(pid_file(call)))
-      return call.fail(OcfCode::error,
-                       "'{}' exited at once; its log says why. Is '{}' in use, or not an address of this node?",
+      return call.fail(OcfCode::error, "'{}' exited at once; its log says why. Is '{}' an address of this node?",
                        join(command_line(call), " "), call.params().text("listen"));
-    if (answers) return OcfCode::ok;
+    // A failed start would ban the resource until a cleanup, also after the other program has gone.
+    if (answers || waits_for_port(call)) return OcfCode::ok;
     if (!pause_for(pause, call.deadline())) return call.explain(OcfCode::error, answers.error().what);
   }
 }
@@ -144,6 +152,10 @@ OcfCode MysqlEndpoint::stop(Call& call) {
 
 OcfCode MysqlEndpoint::monitor(Call& call) {
   if (!find_background(pid_file(call))) return OcfCode::not_running;
+  if (waits_for_port(call))
+    return call.fail(OcfCode::degraded,
+                     "another program has the port of '{}' (see: ss -tlnp); waiting until it is free",
+                     call.params().text("listen"));
   const auto answers = look(call, call.deadline());
   if (!answers) return call.fail(OcfCode::error, "it is running, but {}", answers.error().what);
   const auto expires_s = answers->certificate_expires_s;

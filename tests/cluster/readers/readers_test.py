@@ -22,6 +22,7 @@ from harness.waiting import wait_until
 
 BUILD = build_folder()
 PREFIX = os.environ.get("SYSTOLE_RIG_PREFIX", f"rd{os.getpid() % 10000}")
+CAPABILITIES = "+dac_override,+dac_read_search,+setuid,+setgid,+sys_chroot,+kill"
 
 
 class ReaderCluster(WithReaders, Cluster):
@@ -42,8 +43,8 @@ class Readers(unittest.TestCase):
         cls.askers = {}
         for node in cls.cluster.names:
             # On n2 the endpoint has only the privileges of the example's systemd service.
-            allowed = () if node == "n1" else ("setpriv", "--bounding-set=-all,+dac_override,+dac_read_search",
-                                               "--inh-caps=-all", "--no-new-privs")
+            allowed = () if node == "n1" else ("setpriv", f"--bounding-set=-all,{CAPABILITIES}", "--inh-caps=-all",
+                                               "--no-new-privs")
             cls.cluster.background(f"endpoint-{node}", node, *allowed, "systole", "mysql", "endpoint")
             cls.askers[node] = Asker(cls.cluster, cls.cluster.rig.address(node))
             cls.addClassCleanup(cls.askers[node].end)

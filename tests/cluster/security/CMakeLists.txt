@@ -11,3 +11,10 @@ set_tests_properties(flood PROPERTIES LABELS cluster TIMEOUT 900 RESOURCE_LOCK f
 # Which users may connect to crmd: a real daemon on the loopback interface, with the test's own users and groups.
 add_test(NAME ipc_users COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/ipc_users_test.py ${CMAKE_BINARY_DIR})
 set_tests_properties(ipc_users PROPERTIES LABELS cluster TIMEOUT 900)
+
+# Intruders who take ports and names of sockets, and the rights of the health endpoint. It waits for several restarts.
+add_test(NAME ports COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/ports_test.py ${CMAKE_BINARY_DIR})
+set_tests_properties(ports PROPERTIES LABELS full TIMEOUT 900)
+
+add_test(NAME mail_password COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/mail_test.py ${CMAKE_BINARY_DIR})
+set_tests_properties(mail_password PROPERTIES LABELS full TIMEOUT 900)

@@ -24,11 +24,11 @@ from harness.waiting import wait_until
 
 INSIDE = "SYSTOLE_TEST_HAS_ITS_OWN_ACCOUNTS"
 
-if __name__ == "__main__" and INSIDE not in os.environ:
+if INSIDE not in os.environ:  # also for a test that imports this one
     if os.geteuid() != 0:
-        sys.exit("ipc_users_test: needs root: it becomes other users")
-    os.execvpe("unshare", ["unshare", "--mount", "--propagation", "private", "--net", sys.executable, __file__,
-                           *sys.argv[1:]], {**os.environ, INSIDE: "yes"})
+        sys.exit(f"{sys.argv[0]}: needs root: it becomes other users")
+    os.execvpe("unshare", ["unshare", "--mount", "--propagation", "private", "--net", sys.executable, *sys.argv],
+               {**os.environ, INSIDE: "yes"})
 
 BUILD = build_folder()
 HACLIENT, NOBODY = 4711, 65534
@@ -68,6 +68,12 @@ print("held", flush=True)
 sys.stdin.read()
 """
 
+# Connects as Pacemaker's tools do, prints whether that worked, and stays until its input ends.
+QB_CLIENT = """import ctypes, sys
+print(ctypes.CDLL("libqb.so.100").qb_ipcc_connect(b"cib_rw", ctypes.c_size_t(1 << 17)) != 0, flush=True)
+sys.stdin.read()
+"""
+
 # Waits for the lock of a file, and holds it until its input ends.
 LOCKER = """import fcntl, sys
 file = open(sys.argv[1])
@@ -99,6 +105,8 @@ class Case(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
+        subprocess.run(["mount", "-t", "tmpfs", "tmpfs", "/dev/shm"], check=True)
+        cls.addClassCleanup(subprocess.run, ["umount", "--lazy", "/dev/shm"], check=True)
         cls.accounts = Accounts()
         cls.addClassCleanup(cls.accounts.remove)
         cls.before = os.umask(0o077)  # a strict umask, which must not affect the daemon's files
@@ -109,7 +117,7 @@ class Case(unittest.TestCase):
         cls.bin = cls.daemon.folder / "bin"  # other users may have no access to the build folder
         cls.bin.mkdir()
         cls.bin.chmod(0o755)
-        for name in {"attrd_updater", *(name for name, *_ in QUESTIONS)}:
+        for name in {"attrd_updater", "crm_attribute", *(name for name, *_ in QUESTIONS)}:
             shutil.copy2(cls.daemon.program(name), cls.bin / name)
             (cls.bin / name).chmod(0o755)
         cls.daemon.start()
@@ -120,6 +128,11 @@ class Case(unittest.TestCase):
     def ask_as(self, user, group, more, name, *words):
         return subprocess.run([self.bin / name, *words], capture_output=True, text=True, timeout=PATIENCE,
                               env=self.daemon.environment(), cwd="/", user=user, group=group, extra_groups=more)
+
+    def root(self, *words):
+        done = self.daemon.tool(*words)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        return done.stdout
 
     def answers(self, user, group, more=()):
         for question in QUESTIONS:
@@ -187,10 +200,6 @@ class WhoMayAsk(Case):
 class WhoMayChange(Case):
     """Tests Pacemaker's ACLs. tests/unit/cib/xml compares their details with Pacemaker's own tool."""
 
-    def root(self, *words):
-        done = self.daemon.tool(*words)
-        self.assertEqual(done.returncode, 0, done.stderr)
-
     def test_acls_make_a_reader_of_a_member(self):
         for text in ('<acl_role id="viewer"><acl_permission id="viewer-all" kind="read" xpath="/cib"/></acl_role>',
                      '<acl_target id="ann"><role id="viewer"/></acl_target>'):
@@ -241,6 +250,75 @@ class WhoMayChange(Case):
             self.assertNotIn("hidden", (done.stdout + done.stderr).replace("resource 'hidden'", ""), words)
 
 
+class SideDoors(Case):
+    """A user whom ACLs restrict gets no further by one way to write than by another."""
+
+    def allow(self, *permissions):
+        """Each permission is a kind and an XPath."""
+        role = "".join(f'<acl_permission id="p{i}" kind="{kind}" xpath="{xpath}"/>'
+                       for i, (kind, xpath) in enumerate(permissions))
+        self.root("cibadmin", "--modify", "--allow-create", "--scope", "acls", "--xml-text", "<acls/>")
+        self.root("cibadmin", "--replace", "--scope", "acls", "--xml-text",
+                  f'<acls><acl_role id="r">{role}</acl_role><acl_target id="ann"><role id="r"/></acl_target></acls>')
+        self.root("crm_attribute", "--name", "enable-acl", "--update", "true")
+        self.root("cibadmin", "--modify", "--allow-create", "--scope", "resources", "--xml-text",
+                  '<primitive id="db" class="ocf" provider="test" type="missing"/>')
+
+    def ann(self, *words):
+        return self.ask_as(ANN, HACLIENT, [], *words).returncode
+
+    def ways_to_set(self, name):
+        """Returns the exit codes."""
+        edit = (f'<node_state id="1"><transient_attributes id="1"><instance_attributes id="status-1"><nvpair '
+                f'id="status-1-{name}" name="{name}" value="0"/></instance_attributes></transient_attributes>'
+                '</node_state>')
+        return {self.ann("attrd_updater", "-n", name, "-U", "0"),
+                self.ann("cibadmin", "--modify", "--allow-create", "--scope", "status", "--xml-text", edit)}
+
+    def test_attributes_that_agents_trust_need_all_rights(self):
+        self.allow(("read", "/cib"), ("write", "/cib/status"), ("write", "//nodes"), ("write", "//crm_config"))
+        self.root("attrd_updater", "--name", "of-agents", "--update", "1", "--private")
+        for name in ("of-agents", "db-certificate", "master-db", "systole-disk", "terminate", "shutdown"):
+            self.assertEqual(self.ways_to_set(name), {4}, name)
+        self.assertIn('value="1"', self.root("attrd_updater", "--name", "of-agents", "--query"))
+        self.assertEqual(self.ways_to_set("rack"), {0})
+        self.assertEqual(self.ann("crm_attribute", "-N", "n1", "-n", "db_mysql_master_IP", "-v", "192.0.2.66"), 4)
+        self.assertEqual(self.ann("crm_attribute", "-n", "enable-acl", "-v", "false"), 4)
+        self.assertEqual(self.ann("systole", "cleanup"), 0)
+
+    def test_a_denial_inside_the_status_applies_to_every_request(self):
+        self.allow(("read", "/cib"), ("write", "/cib/status"), ("deny", "//nvpair[@name='vault']"),
+                   ("deny", "//lrm_resource[@id='db']"))
+        self.root("attrd_updater", "--name", "vault", "--update", "1")
+        wait_until(lambda: '<lrm_resource id="db"' in self.root("cibadmin", "-Q"), PATIENCE, "the probe")
+        self.assertEqual(self.ways_to_set("vault"), {4})
+        for words in (("attrd_updater", "-n", "vault", "-Q"), ("attrd_updater", "-n", "vault", "-D"),
+                      ("systole", "cleanup"), ("systole", "cleanup", "db")):
+            self.assertEqual(self.ann(*words), 4, words)
+
+    def test_only_its_own_setting_enables_the_web_page(self):
+        self.allow(("read", "/cib"), ("write", "//nodes"), ("write", "//crm_config"))
+        self.assertEqual(self.ann("systole", "web", "enable"), 4)
+        node = ('<node id="1" uname="n1"><instance_attributes id="trick"><!-- made by a node: n1 -->'
+                '<nvpair id="systole-web-listen" name="a" value="*:7630"/></instance_attributes></node>')
+        self.assertEqual(self.ann("cibadmin", "--modify", "--allow-create", "--scope", "nodes", "--xml-text", node), 0)
+        self.assertIn("</cib>", self.root("cibadmin", "-Q"), "the comment does not end the document")
+        self.assertEqual(self.ann("cibadmin", "-Q"), 0)  # crmd answers this after it has read the new settings
+        with socket.socket() as probe:
+            self.assertNotEqual(probe.connect_ex(("127.0.0.1", 7630)), 0)
+        children = subprocess.run(["ps", "-o", "comm=", "--ppid", str(self.daemon.process.pid)], capture_output=True)
+        self.assertNotIn(b"systole-web", children.stdout)
+        self.root("cibadmin", "--delete", "--xpath", "//*[@id='trick']")
+
+    def test_web_disable_fails_if_acls_hide_the_setting(self):
+        self.allow(("write", "//nodes"))
+        self.root("cibadmin", "--create", "--scope", "crm_config", "--xml-text",
+                  '<cluster_property_set id="systole-web"/>')
+        self.assertEqual(self.ann("systole", "web", "disable"), 4)
+        self.root("systole", "web", "disable")
+        self.assertNotIn('id="systole-web"', self.root("cibadmin", "-Q"))
+
+
 class ThroughPacemakersTools(Case):
     """The same rules apply to Pacemaker's own tools: their server tells crmd who asks."""
 
@@ -277,6 +355,18 @@ class ThroughPacemakersTools(Case):
             self.assertNotEqual(self.tool(ANN, *words).returncode, 0)
         self.assertNotIn("evil", self.tool(0, "--query").stdout)
         self.assertIn(HIDDEN, self.tool(0, "--query").stdout)
+
+    def test_no_member_can_reach_the_memory_of_another_connection(self):
+        def may(user, *test):
+            return subprocess.run(["test", *test], user=user, group=HACLIENT, extra_groups=[]).returncode == 0
+
+        for user in (0, HACLUSTER, ANN):
+            with subprocess.Popen([PYTHON, "-c", QB_CLIENT], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True,
+                                  cwd="/", user=user, group=HACLIENT, extra_groups=[]) as client:
+                self.assertEqual(client.stdout.readline(), "True\n")
+                folder, = pathlib.Path("/dev/shm").glob(f"qb-*-{client.pid}-*")
+                self.assertFalse(may(4799, "-x", folder) or may(4799, "-w", folder) or may(ANN, "-w", folder), user)
+                self.assertEqual({may(4799, "-r", file) for file in folder.iterdir()}, {False})
 
     def test_other_users_are_refused(self):
         self.assertNotEqual(self.tool(NOBODY, "--query").returncode, 0)

@@ -97,6 +97,10 @@ class WebTest(unittest.TestCase):
         self.assertEqual(browser.log_in("eve")[0], 403, "she is not in haclient")
         self.assertEqual(browser.send("/api/login", "nonsense")[0], 403)
         self.assertEqual(browser.send("/../etc/passwd", options=["--path-as-is"])[0], 404)
+        self.browser()
+        log = self.cluster.rig.disk("n1", "var/log/console.log").read_text(errors="replace")
+        for attempt in ('failed for user "root"', 'failed for user "eve"', 'accepted for user "ann"'):
+            self.assertIn(attempt, log)
 
     def test_another_page_cannot_use_the_session(self):
         browser = self.browser()
@@ -133,7 +137,7 @@ class WebTest(unittest.TestCase):
 
     def test_the_server_has_no_rights(self):
         listening = self.cluster.at("n1", "ss", "-Hltnp", f"sport = :{PORT}").stdout
-        pid, = re.findall(r"pid=(\d+)", listening)
+        pid, = re.findall(r'"systole-web",pid=(\d+)', listening)
         status = self.cluster.at("n1", "cat", f"/proc/{pid}/status").stdout
         self.assertRegex(status, r"Uid:\s+[1-9]")
         self.assertRegex(status, r"CapPrm:\s+0+\n")

@@ -6,23 +6,16 @@ namespace systole::endpoint {
 
 using boost::asio::ip::tcp;
 
-namespace {
-
-constexpr std::uint16_t default_port = 9200;
-
-}  // namespace
-
-Service::Service(boost::asio::io_context& context, SharedSampler& look, http::ServerCertificate* certificate,
-                 SessionLimits limits)
-    : look_(look),
+Service::Service(boost::asio::io_context& context, Ask ask, http::ServerCertificate* certificate, SessionLimits limits)
+    : ask_(std::move(ask)),
       certificate_(certificate),
       limits_(limits),
-      listeners_(context, default_port, [this](tcp::socket socket) { take(std::move(socket)); }) {}
+      listeners_(context, [this](tcp::socket socket) { take(std::move(socket)); }) {}
 
 /// If there is no room, closes the connection without an answer, so that the check fails.
 void Service::take(tcp::socket socket) {
   if (!make_room()) return;
-  const auto session = std::make_shared<Session>(std::move(socket), look_, certificate_, limits_);
+  const auto session = std::make_shared<Session>(std::move(socket), ask_, certificate_, limits_);
   sessions_.push_back(session);
   session->begin();
 }

@@ -8,11 +8,7 @@
 #include <boost/asio/ip/tcp.hpp>
 #include <list>
 #include <memory>
-#include <string>
-#include <string_view>
-#include <vector>
 
-#include "common/base/result.hpp"
 #include "tools/http/listeners.hpp"
 #include "tools/mysql/endpoint/session.hpp"
 
@@ -22,13 +18,11 @@ class Service {
  public:
   static constexpr std::size_t sessions_max = 128;
 
-  /// Serves HTTPS if there is a certificate. `look` and the certificate must outlive this object.
-  Service(boost::asio::io_context& context, SharedSampler& look, http::ServerCertificate* certificate = nullptr,
+  /// Serves HTTPS if there is a certificate. The certificate must outlive this object.
+  Service(boost::asio::io_context& context, Ask ask, http::ServerCertificate* certificate = nullptr,
           SessionLimits limits = {});
 
-  /// See Listeners.
-  Result<void> listen(std::string_view text) { return listeners_.listen(text); }
-  std::vector<std::string> addresses() const { return listeners_.addresses(); }
+  void accept_on(Fd socket) { listeners_.accept_on(std::move(socket)); }
   unsigned short port() const { return listeners_.port(); }
   void stop();
 
@@ -36,7 +30,7 @@ class Service {
   void take(boost::asio::ip::tcp::socket socket);
   bool make_room();
 
-  SharedSampler& look_;
+  const Ask ask_;
   http::ServerCertificate* const certificate_;
   const SessionLimits limits_;
   std::list<std::weak_ptr<Session>> sessions_;  // ordered by age, the oldest first

@@ -25,9 +25,9 @@ unsigned status_of(const boost::system::error_code& error) {
 
 }  // namespace
 
-Session::Session(boost::asio::ip::tcp::socket socket, SharedSampler& look, http::ServerCertificate* certificate,
+Session::Session(boost::asio::ip::tcp::socket socket, const Ask& ask, http::ServerCertificate* certificate,
                  const SessionLimits& limits)
-    : stream_(std::move(socket)), look_(look), certificate_(certificate), limits_(limits) {
+    : stream_(std::move(socket)), ask_(ask), certificate_(certificate), limits_(limits) {
   parser_.header_limit(head_bytes_max);
 }
 
@@ -82,7 +82,7 @@ void Session::on_request() {
   if (!question) return send(refusal(question.error().code == Errc::not_found ? 404 : 400, question.error().what));
   phase_ = Phase::deciding;
   stream_.expires_never();
-  look_.ask([self = shared_from_this(), asked = *question](const Seen& seen) { self->send(answer(asked, seen)); });
+  ask_(*question, [self = shared_from_this()](const Answer& answer) { self->send(answer); });
 }
 
 void Session::send(const Answer& answer) {

@@ -20,8 +20,7 @@
 #include <optional>
 
 #include "tools/http/server_certificate.hpp"
-#include "tools/mysql/endpoint/decision.hpp"
-#include "tools/mysql/endpoint/shared_sampler.hpp"
+#include "tools/mysql/endpoint/channel.hpp"
 
 namespace systole::endpoint {
 
@@ -33,8 +32,8 @@ struct SessionLimits {
 
 class Session : public std::enable_shared_from_this<Session> {
  public:
-  /// Without a certificate, the connection is plain HTTP. `look` and the certificate must outlive this object.
-  Session(boost::asio::ip::tcp::socket socket, SharedSampler& look, http::ServerCertificate* certificate,
+  /// Without a certificate, the connection is plain HTTP. `ask` and the certificate must outlive this object.
+  Session(boost::asio::ip::tcp::socket socket, const Ask& ask, http::ServerCertificate* certificate,
           const SessionLimits& limits);
 
   void begin();
@@ -67,7 +66,7 @@ class Session : public std::enable_shared_from_this<Session> {
 
   boost::beast::tcp_stream stream_;
   std::optional<boost::asio::ssl::stream<boost::beast::tcp_stream&>> tls_;  // from the first bytes of a handshake on
-  SharedSampler& look_;
+  const Ask& ask_;
   http::ServerCertificate* const certificate_;
   const SessionLimits limits_;
   Phase phase_ = Phase::reading;

@@ -47,6 +47,10 @@ TEST(AgentRules, the_status_of_heartbeats_scripts_is_what_they_print) {
   EXPECT_EQ(judge_ending("heartbeat", "start", {exited(5), "running"}).rc, 1);
 }
 
+TEST(AgentRules, an_exit_reason_has_no_control_characters) {
+  EXPECT_EQ(exit_reason_of("ocf-exit-reason:a\rb\033[2Jc\xc2\x9b\n"), "a b [2Jc  ") << "it is shown in terminals";
+}
+
 TEST(AgentRules, the_exit_reason_is_truncated_at_a_character_boundary) {
   EXPECT_EQ(exit_reason_of("no reason here\n"), "");
   EXPECT_EQ(exit_reason_of("ocf-exit-reason:a\nocf-exit-reason:b\nmore\n"), "b");

@@ -2,12 +2,15 @@
 // Tests what the server answers, with a gate that is a thread of the test.
 #include "tools/web/site.hpp"
 
+#include <fmt/format.h>
 #include <gtest/gtest.h>
 #include <sys/socket.h>
 
 #include <array>
 #include <thread>
 
+#include "common/log/sinks.hpp"
+#include "tests/golden/facts.hpp"
 #include "tools/web/gate.hpp"
 
 namespace systole::web {
@@ -32,7 +35,8 @@ class SiteTest : public testing::Test {
     EXPECT_EQ(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()), 0);
     theirs_.reset(ends[0]);
     gate_ = std::thread([ours = Fd(ends[1])]() mutable { run_gate(ours, serve, [] { return true; }); });
-    site_.emplace(context_, theirs_.get(), std::map<std::string, Response>{{"/", {.body = "the page"}}});
+    site_.emplace(context_, theirs_.get(), std::map<std::string, Response>{{"/", {.body = "the page"}}}, log_);
+    log_.add(make_capture_sink(lines_));
   }
   ~SiteTest() override {
     site_.reset();
@@ -59,6 +63,8 @@ class SiteTest : public testing::Test {
     return ask({.method = method, .path = path, .body = body, .token = token, .of_page = of_page}).status;
   }
 
+  std::vector<std::string> lines_;
+  Log log_;
   boost::asio::io_context context_;
   Fd theirs_;
   std::thread gate_;
@@ -106,6 +112,68 @@ TEST_F(SiteTest, checks_one_password_at_a_time_for_each_address) {
   site_->answer(login, [](const Response&) {});
   EXPECT_EQ(ask(login).status, 429U);
   EXPECT_NE(log_in(), "");
+}
+
+Request login_of(const std::string& user, const std::string& password, const std::string& address) {
+  return {.method = "POST",
+          .path = "/api/login",
+          .body = tools::Json{{"user", user}, {"password", password}}.dump(),
+          .of_page = true,
+          .address = address};
+}
+
+TEST_F(SiteTest, a_user_logs_in_while_strangers_guess_the_password) {
+  for (int i = 0; i < 30; ++i)
+    site_->answer(login_of("ann", "wrong", fmt::format("192.0.2.{}", i)), [](const Response&) {});
+  EXPECT_EQ(ask(login_of("ann", "right", "198.51.100.1")).status, 200U);
+}
+
+TEST_F(SiteTest, stops_checking_the_guesses_for_an_account) {
+  unsigned refused = 0;
+  for (unsigned i = 0; i < LoginLimits::guesses; ++i)
+    site_->answer(login_of("ann", "wrong", fmt::format("192.0.2.{}", i)), [&](const Response&) { ++refused; });
+  while (refused < LoginLimits::guesses && context_.run_one() > 0) continue;
+  EXPECT_EQ(ask(login_of("ann", "right", "192.0.2.0")).status, 429U);
+  EXPECT_EQ(ask(login_of("bob", "right", "192.0.2.0")).status, 200U);
+}
+
+TEST_F(SiteTest, logs_each_attempt_without_passwords_or_control_characters) {
+  ask(login_of("ann", "right", "192.0.2.1"));
+  const Request guess = login_of("ro\"ot\n\033\u009b", "wrong", "192.0.2.2");
+  site_->answer(guess, [](const Response&) {});
+  ask(guess);
+  while (lines_.size() < 3 && context_.run_one() > 0) continue;
+  ASSERT_EQ(lines_.size(), 3U);
+  EXPECT_TRUE(tests::has_facts(lines_[0], {"192.0.2.1", "accepted", "\"ann\""}));
+  EXPECT_TRUE(tests::has_facts(lines_[1], {"192.0.2.2", "refused", R"("ro\"ot\n\u001b\u009b")"}));
+  EXPECT_TRUE(tests::has_facts(lines_[2], {"192.0.2.2", "failed", R"("ro\"ot\n\u001b\u009b")"}));
+  for (const std::string& line : lines_)
+    EXPECT_TRUE(line.find("right") == line.npos && line.find("wrong") == line.npos);
+}
+
+TEST(LoginLimits, bound_the_guesses_for_an_account_from_all_addresses) {
+  LoginLimits limits;
+  const Time now{};
+  ASSERT_TRUE(limits.admit(now, "ann", "home"));
+  limits.succeeded("ann", "home");
+  unsigned checked = 0;
+  for (int i = 0; i < 1000; ++i)
+    checked += limits.admit(now, i % 2 == 0 ? "ann" : "Ann", std::to_string(i / 3)) ? 1U : 0U;
+  EXPECT_EQ(checked, LoginLimits::guesses_of_account_max);
+  EXPECT_TRUE(limits.admit(now, "ann", "home"));
+  EXPECT_TRUE(limits.admit(now, "bob", "elsewhere"));
+  EXPECT_FALSE(limits.admit(now, "ann", "elsewhere"));
+  EXPECT_TRUE(limits.admit(now + LoginLimits::window, "ann", "elsewhere"));
+}
+
+TEST(LoginLimits, bound_the_guesses_of_an_address_for_all_accounts) {
+  LoginLimits limits;
+  unsigned checked = 0;
+  for (int i = 0; i < 100; ++i) {
+    checked += limits.admit({}, std::to_string(i), "stranger") ? 1U : 0U;
+    limits.succeeded("own", "stranger");  // an account of the stranger's own resets nothing
+  }
+  EXPECT_EQ(checked, LoginLimits::guesses_of_address_max);
 }
 
 TEST_F(SiteTest, ends_the_oldest_of_too_many_sessions) {

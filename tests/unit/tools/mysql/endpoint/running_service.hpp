@@ -15,6 +15,7 @@
 
 #include "common/base/handles.hpp"
 #include "common/clock/clock.hpp"
+#include "common/listener/listener.hpp"
 #include "tests/unit/tools/mysql/endpoint/seen_samples.hpp"
 #include "tools/mysql/endpoint/service.hpp"
 
@@ -75,8 +76,8 @@ class EndpointService : public testing::Test {
               return is_primary_ ? sound_primary() : sound_replica();
             },
             [](const Seen&) {}),
-        service_(context_, look_, certificate, {.reading = reading, .writing = 60s, .draining = 100ms}) {
-    EXPECT_TRUE(service_.listen(fmt::format("127.0.0.1:{}", some_port())));
+        service_(context_, answers_of(look_), certificate, {.reading = reading, .writing = 60s, .draining = 100ms}) {
+    service_.accept_on(listen_on("127.0.0.1", some_port()).value());
     thread_ = std::thread([this] { context_.run(); });
   }
   ~EndpointService() override {

@@ -116,20 +116,12 @@ TEST_F(EndpointService, a_database_that_hangs_is_a_503_in_bounded_time) {
 }
 
 TEST(EndpointListen, what_is_not_an_address_is_refused) {
-  boost::asio::io_context context;
-  SharedSampler look(
-      context, {}, [] { return Seen{}; }, [](const Seen&) {});
-  Service service(context, look);
   for (const char* const text : {"", "host:1", "*:x", "*:70000", "127.0.0.1:0", "*9200", "1.2.3:1"})
-    EXPECT_FALSE(service.listen(text)) << text;
+    EXPECT_FALSE(listen_on(text, 9200)) << text;
 }
 
 TEST(EndpointListen, an_unavailable_address_is_named_in_the_error) {
-  boost::asio::io_context context;
-  SharedSampler look(
-      context, {}, [] { return Seen{}; }, [](const Seen&) {});
-  Service service(context, look);
-  const auto absent = service.listen("192.0.2.77:29200");
+  const auto absent = listen_on("192.0.2.77:29200", 9200);
   ASSERT_FALSE(absent);
   EXPECT_NE(absent.error().what.find("192.0.2.77:29200"), std::string::npos) << absent.error().what;
 }

@@ -1,0 +1,1 @@
+systole_library(listener KIND outer SOURCES listener.cpp USES base)
