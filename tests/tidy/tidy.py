@@ -294,6 +294,33 @@ def check_specification(root):
             yield f"{folder}:1: it does not use {library}, but the specification requires it"
 
 
+def check_claims(name, page, tests):
+    """Each row of a table before the known limits has a footnote, and each footnote names tests that exist."""
+    text, _, notes = page.partition("\n[^")
+    notes = dict(note.split("]:", 1) for note in notes.split("\n[^") if note)
+    claims = text.partition("\n## Known limits")[0].split("\n")
+    for number, (line, following) in enumerate(zip(claims, claims[1:] + [""]), 1):
+        if line.startswith("|") and "[^" not in line and "|---" not in line + following:
+            yield f"{name}:{number}: this claim names no test"
+    for mark in sorted(set(re.findall(r"\[\^([\w-]+)\]", text)) ^ set(notes)):
+        yield f"{name}:1: the footnote '{mark}' is missing or not used"
+    for mark, note in notes.items():
+        for test in re.findall(r"`([^`]+)`", note) or ["(none)"]:
+            if test not in tests:
+                yield f"{name}:1: the footnote '{mark}' names the test {test}, which does not exist"
+
+
+def test_names(root):
+    """Returns "Suite.name" of each GoogleTest, "test_name" of each Python test, and the names that CTest knows."""
+    names = set()
+    for path in sources(root / "tests"):
+        if path.suffix in (".cpp", ".txt") or is_python(path):
+            text = path.read_text()
+            names.update(map(".".join, re.findall(r"^TEST\w*\((\w+),\s+(\w+)", text, re.MULTILINE)))
+            names.update(re.findall(r"(?:\bdef (?=test_)|\badd_test\(NAME )(\w+)", text))
+    return names
+
+
 def check_source(name, raw, table):
     """Yields all findings in a C++ file. name: its path from the source root."""
     text = blank(raw)
@@ -367,7 +394,8 @@ def check_tree(root):
 
 def main():
     root = pathlib.Path(sys.argv[1] if len(sys.argv) > 1 else pathlib.Path(__file__).resolve().parents[2])
-    findings = [*check_specification(root), *check_tree(root)]
+    claims = check_claims("docs/security.md", text_of(root / "docs/security.md"), test_names(root))
+    findings = [*check_specification(root), *check_tree(root), *claims]
     print("\n".join(findings) or "tidy: no findings")
     sys.exit(1 if findings else 0)
 

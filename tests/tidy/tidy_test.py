@@ -187,6 +187,20 @@ class Specification(unittest.TestCase):
         self.assertEqual(found("tools/a.cpp", "names.clone(); SocketLink daemon(folder);  // fork()"), 0)
 
 
+class Claims(unittest.TestCase):
+    PAGE = "| who | can |\n|---|---|\n| ann | read[^a] |\n\n## Known limits\n\n| none |\n\n[^a]: `A.b`,\n    `test_c`\n"
+
+    def findings(self, page, tests=("A.b", "test_c")):
+        return "".join(tidy.check_claims("page.md", page, tests))
+
+    def test_each_claim_needs_a_test_that_exists(self):
+        self.assertEqual(self.findings(self.PAGE), "")
+        self.assertIn("test_c", self.findings(self.PAGE, ("A.b",)))
+        self.assertIn("page.md:3", self.findings(self.PAGE.replace("read[^a]", "read")))
+        self.assertIn("'b'", self.findings(self.PAGE.replace("read[^a]", "read[^a][^b]")))
+        self.assertIn("'a'", self.findings(self.PAGE.replace("`", "")))
+
+
 class Tree(unittest.TestCase):
     def test_the_table_is_read_from_the_document(self):
         table = tidy.architecture(pathlib.Path(__file__).resolve().parents[2])
