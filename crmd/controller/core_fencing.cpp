@@ -42,9 +42,13 @@ void Core::Impl::expect(NodeId id, bool may_be_active) {
   if (known.attributes.find(name, fenced_attribute) != nullptr) known.attributes.forget(name);
 }
 
-/// The leader has sent its document before the Welcome, and has committed nothing without this node since then.
+/// The leader has sent its document before the Welcome, and has committed nothing without this node since then. A
+/// node that is leaving may count as down as soon as its resources are stopped, without hearing of it.
 void Core::Impl::check_up_to_date() {
-  if (is_welcomed && documents.is_restamped() && documents.stored_stamp() == documents.head().stamp)
+  const auto is_stopped = [](const auto& resource) { return cib::shows_inactive(resource.second); };
+  if (leaving && !leader && (departs_since || std::ranges::all_of(runner.history(), is_stopped)))
+    members.set_up_to_date(false);
+  else if (is_welcomed && documents.is_restamped() && documents.stored_stamp() == documents.head().stamp)
     members.set_up_to_date(true);
 }
 

@@ -261,7 +261,6 @@ Plan plan_of(const Options& options, std::uint64_t seed) {
   plan.extra_time = 20s;
   plan.edits = options.edits;
   plan.fencing = options.fencing;
-  if (plan.fencing) plan.changes_nodes = false;  // a node that is removed from the list is not fenced
   draw_rest(plan);
   return plan;
 }

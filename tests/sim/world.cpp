@@ -48,10 +48,12 @@ void draw_rest(Plan& plan) {
     if (plan.mode != membership::Mode::none) plan.takeover_delay += plan.watchdog_timeout;
     if (plan.mode != membership::Mode::none) plan.lease += plan.watchdog_timeout * 98 / 100 - plan.watchdog_timeout;
   }
-  plan.changes_nodes = plan.mode == membership::Mode::majority && dice.chance(1, 4) && !plan.witness_lies;
-  plan.loses_disks = plan.loses_disks && !plan.changes_nodes;
   plan.watchdog_fencing =
       plan.fencing && plan.mode == membership::Mode::majority && plan.watchdog == WatchdogKind::hardware;
+  // A watchdog does not count for a node that was removed from the list, and a blank node needs an honest witness.
+  plan.changes_nodes =
+      plan.mode == membership::Mode::majority && dice.chance(1, 4) && !plan.witness_lies && !plan.watchdog_fencing;
+  plan.loses_disks = plan.loses_disks && !plan.changes_nodes && !plan.witness_lies;
 }
 
 Plan draw_plan(std::uint64_t seed, std::optional<std::size_t> nodes, std::optional<membership::Mode> mode) {

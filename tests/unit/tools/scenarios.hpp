@@ -270,6 +270,7 @@ inline const std::vector<Scenario>& scenarios_of_membership() {
        [](Shop& shop) {
          shop.daemon.cluster.leader.clear();
          shop.daemon.cluster.lease_ms = 0;
+         shop.daemon.cluster.nodes[1].links[0].lasts_ms = 60'000;
        }},
       {"this node was cut off, and hears one of the others again", 2,
        [](Shop& shop) {

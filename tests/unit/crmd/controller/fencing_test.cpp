@@ -287,6 +287,19 @@ TEST_F(ModeFencing, a_node_that_missed_changes_never_continues_alone) {
   EXPECT_FALSE(cores.core(2).membership().leads());
 }
 
+TEST_F(ModeFencing, a_leaving_follower_never_continues_alone) {
+  begin();
+  const std::uint32_t follower = 3 - cores.leader();
+  cores.step(follower, ClientRequest{1, wire::ipc::SetAttribute{"standby", "", "on", {}}, "root"});
+  cores.run(5s);
+  cores.is_split = true;
+  cores.run(500ms);
+  cores.step(follower, Shutdown{});
+  cores.run(15s);
+  EXPECT_TRUE(cores.ended.contains(follower));
+  EXPECT_EQ(cores.told[follower].find("leads alone"), std::string::npos);
+}
+
 struct WithoutNetwork : ModeFencing, testing::WithParamInterface<std::pair<cib::Pairs, cib::Pairs>> {
   /// Returns the first call, which must have a head start of four seconds.
   std::string race(std::uint32_t reaches_target = 0) {
