@@ -122,6 +122,8 @@ getent passwd hacluster >/dev/null ||
   useradd -r -g haclient -d %{_sharedstatedir}/systole -s /sbin/nologin -c "Cluster administration" hacluster || :
 getent passwd systole-web >/dev/null ||
   useradd -r -d /run/systole -s /sbin/nologin -c "Systole web page" systole-web || :
+getent passwd systole-alerts >/dev/null ||
+  useradd -r -d / -s /sbin/nologin -c "Systole alert programs" systole-alerts || :
 
 %post
 %{?systemd_post:%systemd_post systole.service systole-witness.service}

@@ -160,7 +160,8 @@ too long.
 
 ## systole alert add RECIPIENT
 
-Tells _RECIPIENT_ when something happens: one message for each incident. _RECIPIENT_ is a mail address, or the URL of a webhook. See
+Tells _RECIPIENT_ when something happens: a message for each incident, and for each outage also an all-clear. _RECIPIENT_
+is a mail address, or the URL of a webhook. See
 _alerts.md_ in the package _systole-doc_.
 
 *--smtp* _URL_

@@ -2,16 +2,18 @@
 // systole-alerts, which crmd runs while the CIB has alerts. It works as user hacluster. `systole alert test` runs it,
 // too.
 #include <fmt/format.h>
-#include <poll.h>
 #include <signal.h>
 #include <sys/prctl.h>
-#include <sys/wait.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
+#include <array>
+#include <boost/asio/io_context.hpp>
 #include <string_view>
 
 #include "common/base/exit_codes.hpp"
-#include "common/process/launch.hpp"
+#include "common/process/beside.hpp"
+#include "common/subprocess/subprocess.hpp"
 #include "tools/alert_commands.hpp"
 #include "tools/alerts/reporter.hpp"
 #include "tools/alerts/send.hpp"
@@ -22,7 +24,9 @@ namespace {
 using namespace systole;
 using namespace systole::tools;
 
-constexpr int look_every_ms = 1000;
+constexpr Duration look_every = 1s;
+constexpr std::string_view runner_option = "--run-programs";
+constexpr int queue_bytes = 8 << 20;  // some thousand calls
 
 void log(const std::string& line) {
   fmt::print(stderr, "systole-alerts: {}\n", line);
@@ -36,7 +40,14 @@ Result<void> give_up_root() {
   return {};
 }
 
-int test(DaemonLink& daemon) {
+int fail(const Error& error) {
+  log(error.what);
+  return exit_code_of(error);
+}
+
+int test() {
+  if (const auto done = give_up_root(); !done) return fail(done.error());
+  SocketLink daemon;
   const auto view = gather_status(daemon);
   const auto alerts = configured_alerts(daemon);
   if (!view || !alerts) {
@@ -57,23 +68,47 @@ int test(DaemonLink& daemon) {
   return failures == 0 && count > 0 ? exit_code::ok : exit_code::error;
 }
 
-int report(SocketLink& daemon, pid_t parent) {
+/// Returns the socket on which the runner takes calls.
+Result<Fd> start_runner(Subprocess& runner) {
+  std::array<int, 2> ends{};
+  if (::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends.data()) != 0)
+    return errno_error("cannot create a socket pair");
+  Fd ours(ends[0]);
+  const Fd its(ends[1]);
+  ::setsockopt(ours.get(), SOL_SOCKET, SO_SNDBUFFORCE, &queue_bytes, sizeof queue_bytes);
+  const std::string name(own_program);
+  const auto started = runner.start_apart(find_beside(name, {"."}), {name, std::string(runner_option)}, {}, its.get());
+  if (!started) return started.error();
+  return ours;
+}
+
+int report() {
+  const pid_t parent = ::getppid();
+  boost::asio::io_context context;
+  Subprocess runner(context);
+  const auto calls = start_runner(runner);
+  if (!calls) return fail(calls.error());
+  if (const auto done = give_up_root(); !done) return fail(done.error());
+  SocketLink daemon;
   // crmd starts another one when it is started again.
   ::prctl(PR_SET_PDEATHSIG, SIGTERM);
   Reporter reporter(
       daemon, {.send = [](const Message& message,
                           const cib::Recipient& recipient) { return send(message, recipient, epoch_ms() / 1000); },
-               .run_programs = run_programs,
+               .run_programs =
+                   [&](const std::vector<Occasion>& occasions, const std::vector<cib::Alert>& alerts) {
+                     if (const auto queued = queue_programs(calls->get(), occasions, alerts); !queued)
+                       log(queued.error().what);
+                   },
                .log = log});
   std::string trouble;
-  while (::getppid() == parent) {
-    while (::waitpid(-1, nullptr, WNOHANG) > 0) continue;
+  while (::getppid() == parent && runner.pid() != 0) {
     const auto looked = reporter.look(epoch_ms());
     const std::string now = looked ? "" : looked.error().what;
     if (!now.empty() && now != trouble) log(now);
     trouble = now;
     if (!looked) daemon.disconnect();
-    ::poll(nullptr, 0, look_every_ms);
+    context.run_for(look_every);
   }
   return exit_code::ok;
 }
@@ -81,12 +116,9 @@ int report(SocketLink& daemon, pid_t parent) {
 }  // namespace
 
 int main(int argc, char** argv) {
-  const pid_t parent = ::getppid();
-  if (const auto done = give_up_root(); !done) {
-    log(done.error().what);
-    return exit_code::permission;
-  }
   ::signal(SIGPIPE, SIG_IGN);
-  SocketLink daemon;
-  return argc > 1 && std::string_view(argv[1]) == "--test" ? test(daemon) : report(daemon, parent);
+  const std::string_view option = argc > 1 ? argv[1] : "";
+  if (option != runner_option) return option == "--test" ? test() : report();
+  run_queued_programs(STDIN_FILENO, log);
+  return exit_code::ok;
 }

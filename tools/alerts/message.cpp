@@ -12,6 +12,7 @@
 #include "common/base/utf8.hpp"
 #include "tools/events.hpp"
 #include "tools/json.hpp"
+#include "tools/local_time.hpp"
 
 namespace systole::tools {
 namespace {
@@ -29,8 +30,53 @@ Story shortened(Story story) {
   return story;
 }
 
-std::string first_line(const std::string& text) {
-  return text.substr(0, text.find('\n'));
+std::string verdict_words(const StatusView& now, const Informed& known, bool had_outage) {
+  const bool knows_outage = known.health == Health::out_of_service, is_back = knows_outage || had_outage;
+  switch (now.health()) {
+    case Health::out_of_service:
+      return fmt::format("{}OUT OF SERVICE{}", knows_outage && known.topic == condition_of(now).topic ? "STILL " : "",
+                         now.knows_only_itself() ? fmt::format(" as far as {} knows", now.cluster.self) : "");
+    case Health::no_redundancy:
+      if (is_back) return "IN SERVICE AGAIN, NO REDUNDANCY";
+      return now.dead_links == now.missing.size() ? "A LINK IS DOWN" : "REDUNDANCY IS GONE";
+    case Health::problems:
+      return is_back ? "IN SERVICE AGAIN, WITH A PROBLEM" : "PROBLEM";
+    case Health::well:
+      return is_back ? "IN SERVICE AGAIN" : "ALL IS WELL";
+  }
+  return {};
+}
+
+/// Returns the headline of the last story with an alarm. The others tell what people did themselves.
+std::string last_incident(const std::vector<Story>& stories, const std::vector<wire::ChronicleEntry>& entries) {
+  std::string headline;
+  for (const wire::ChronicleEntry& entry : noteworthy(entries))
+    for (const Story& story : stories)
+      if (entry.at_ms >= story.at_ms && entry.at_ms <= story.lines.back().at_ms && is_alarm(entry))
+        headline = story.headline;
+  return headline;
+}
+
+std::string subject_of(const std::string& cluster, const std::string& verdict, const std::string& reason) {
+  constexpr std::size_t bytes_max = 100;
+  const std::string whole = fmt::format("{}: {}{}{}", cluster, verdict, reason.empty() ? "" : ": ", reason);
+  return whole.size() <= bytes_max ? whole : fmt::format("{}...", utf8_prefix(whole, bytes_max - 3));
+}
+
+/// Returns the latest begins and ends of outages, as the leaders saw them in the status.
+std::string outages_text(const std::vector<wire::ChronicleEntry>& entries, const Informed& known) {
+  constexpr std::size_t lines_max = 10;
+  std::vector<std::string> lines;
+  for (const wire::ChronicleEntry& entry : entries) {
+    if (entry.what != wire::Happened::told || entry.resource != outage_record) continue;
+    const bool is_out = static_cast<Health>(entry.rc) == Health::out_of_service;
+    if (entry.at_ms <= known.until_ms) lines.clear();
+    if (entry.at_ms <= known.until_ms && !is_out) continue;
+    if (lines.size() == lines_max) lines.erase(lines.begin());
+    lines.push_back(fmt::format("{}  {}\n", local_time((entry.at_ms - entry.lasted_ms) / 1000, "%a %Y-%m-%d %H:%M:%S"),
+                                is_out ? "out of service: " + entry.why : "in service again"));
+  }
+  return lines.empty() ? "" : fmt::format("Outages\n{}\n", join(lines, ""));
 }
 
 /// Encodes what is not ASCII (RFC 2047). A long text becomes several words, each of at most 75 characters.
@@ -86,19 +132,15 @@ Json for_teams(const Message& message) {
 
 }  // namespace
 
-Message message_about(const StatusView& now, const std::vector<wire::ChronicleEntry>& entries, std::int64_t until_ms) {
-  const std::string verdict = verdict_text(now);
+Message message_about(const StatusView& now, const std::vector<wire::ChronicleEntry>& entries, const Informed& known) {
   std::vector<Story> stories = stories_of(entries);
-  std::erase_if(stories, [&](const Story& story) { return story.lines.back().at_ms <= until_ms; });
-  Message message{.cluster = now.cluster.cluster, .subject = {}, .text = {}, .health = now.health()};
-  std::vector<std::string> headlines;
-  for (const Story& story : stories)
-    if (!has(headlines, story.headline)) headlines.push_back(story.headline);
-  if (std::ssize(headlines) > stories_max) headlines.erase(headlines.begin(), headlines.end() - stories_max);
-  const bool is_well = message.health == Health::well;
-  if (headlines.empty() || is_well) headlines.push_back(is_well ? "all is well" : first_line(verdict));
-  message.subject = fmt::format("{}: {}", message.cluster, join(headlines, "; "));
-  message.text = fmt::format("Now\n{}\n", verdict_with_problems(now));
+  std::erase_if(stories, [&](const Story& story) { return story.lines.back().at_ms <= known.until_ms; });
+  const std::string reason = now.health() == Health::well ? last_incident(stories, entries) : main_reason(now);
+  Message message{.cluster = now.cluster.cluster,
+                  .subject = subject_of(now.cluster.cluster,
+                                        verdict_words(now, known, had_outage(entries, known.until_ms)), reason),
+                  .text = fmt::format("Now\n{}\n{}", verdict_with_problems(now), outages_text(entries, known)),
+                  .health = now.health()};
   if (!stories.empty()) message.text += "What happened\n";
   if (std::ssize(stories) > stories_max) {
     message.text +=

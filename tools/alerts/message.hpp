@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "common/wire/chronicle_entry.hpp"
+#include "tools/alerts/schedule.hpp"
 #include "tools/status.hpp"
 
 namespace systole::tools {
@@ -15,8 +16,8 @@ struct Message {
   Health health = Health::well;
 };
 
-/// until_ms: the recipient knows what happened until then.
-Message message_about(const StatusView& now, const std::vector<wire::ChronicleEntry>& entries, std::int64_t until_ms);
+/// The subject has the verdict, and then a single reason.
+Message message_about(const StatusView& now, const std::vector<wire::ChronicleEntry>& entries, const Informed& known);
 /// What `systole alert test` sends.
 Message test_message(const StatusView& now);
 

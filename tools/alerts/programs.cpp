@@ -3,12 +3,15 @@
 #include "tools/alerts/programs.hpp"
 
 #include <fmt/format.h>
+#include <grp.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include "agents/kit/process.hpp"
 #include "cib/model/status.hpp"
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
+#include "common/process/process.hpp"
 #include "tools/child/child.hpp"
 #include "tools/local_time.hpp"
 #include "tools/story.hpp"
@@ -44,6 +47,37 @@ std::string description(const ChronicleEntry& entry) {
   const auto status = static_cast<cib::OpStatus>(entry.status);
   if (status == cib::OpStatus::timed_out) return "Timed Out";
   return std::string(status == cib::OpStatus::done ? cib::to_words(OcfCode{entry.rc}) : cib::to_words(status));
+}
+
+/// Returns nullopt if this process cannot change its user.
+Result<std::optional<ProcessUser>> user_without_rights() {
+  if (::geteuid() != 0) return std::nullopt;
+  std::string name = "systole-alerts";
+  if (!user_by_name(name)) name = "nobody";
+  const auto user = user_by_name(name), cluster_user = user_by_name("hacluster");
+  if (!user) return user.error();
+  const group* const clients = ::getgrnam("haclient");
+  const auto gives_rights = [&](gid_t group) { return group == 0 || (clients != nullptr && group == clients->gr_gid); };
+  if (user->user == 0 || (cluster_user && user->user == cluster_user->user) ||
+      std::ranges::any_of(user->groups, gives_rights))
+    return Error{Errc::permission,
+                 fmt::format("user {} has rights in the cluster: remove it from the groups haclient and root", name)};
+  return std::optional(*user);
+}
+
+/// `call` has the timeout in milliseconds, the program, and its environment.
+Result<void> run_call(const std::vector<std::string>& call) {
+  const auto user = user_without_rights();
+  if (!user) return user.error();
+  const auto timeout_ms = parse_int<std::int32_t>(call[0]);
+  const auto ran = run_child({.argv = {call[1]}, .environment = {call.begin() + 2, call.end()}, .as = *user},
+                             boot_time() + (timeout_ms ? std::chrono::milliseconds(*timeout_ms) : default_timeout));
+  if (!ran) return ran.error();
+  if (ran->code == 0) return {};
+  std::string complaint(trim(ran->err).substr(0, 200));
+  std::ranges::replace_if(
+      complaint, [](char c) { return c < ' ' || c > '~'; }, ' ');
+  return Error{Errc::io, fmt::format("it exited with code {}: {}", ran->code, complaint)};
 }
 
 }  // namespace
@@ -93,24 +127,31 @@ std::optional<agents::Environment> alert_environment(const Occasion& occasion, c
   return all;
 }
 
-void run_programs(const std::vector<Occasion>& occasions, const std::vector<cib::Alert>& alerts) {
-  struct Call {
-    std::string program;
-    agents::Environment environment;
-    Duration patience;
-  };
-  std::vector<Call> calls;
+Result<void> queue_programs(int runner, const std::vector<Occasion>& occasions, const std::vector<cib::Alert>& alerts) {
+  Result<void> queued;
   for (const Occasion& occasion : occasions)
     for (const cib::Alert& alert : alerts)
-      for (const cib::Recipient& recipient : alert.recipients)
-        if (auto environment = alert_environment(occasion, alert, recipient)) {
-          environment->merge(agents::process_environment());
-          calls.push_back({alert.path, std::move(*environment),
-                           parse_duration(meta(recipient, "timeout", "")).value_or(default_timeout)});
-        }
-  for (const Call& call : calls)
-    if (const auto ran = run_child({call.program}, call.environment, boot_time() + call.patience); !ran)
-      fmt::print(stderr, "systole-alerts: {}\n", ran.error().what);
+      for (const cib::Recipient& recipient : alert.recipients) {
+        auto environment = alert_environment(occasion, alert, recipient);
+        if (!environment) continue;
+        environment->merge(agents::process_environment());
+        const Duration timeout = parse_duration(meta(recipient, "timeout", "")).value_or(default_timeout);
+        std::string call = std::to_string(to_ms(timeout)) + '\0' + alert.path;
+        for (const std::string& variable : assignments(*environment)) (call += '\0') += variable.c_str();
+        if (::send(runner, call.data(), call.size(), MSG_DONTWAIT | MSG_NOSIGNAL) < 0)
+          queued = errno_error(fmt::format("a call of the alert program {} was dropped", alert.path));
+      }
+  return queued;
+}
+
+void run_queued_programs(int socket, const std::function<void(const std::string&)>& log) {
+  std::string buffer(1 << 20, '\0');
+  for (ssize_t size = 0; (size = ::recv(socket, buffer.data(), buffer.size(), 0)) > 0;) {
+    const std::vector<std::string> call = split({buffer.data(), static_cast<std::size_t>(size)}, '\0');
+    if (call.size() < 3) continue;
+    if (const auto ran = run_call(call); !ran)
+      log(fmt::format("the alert program {} failed: {}", call[1], ran.error().what));
+  }
 }
 
 }  // namespace systole::tools

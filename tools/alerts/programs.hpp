@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Runs alert agents that were written for Pacemaker: one call for each event, with what happened in the environment.
+// Every user who may edit the alerts chooses these programs, so they run as a user without rights in the cluster. Only
+// root can change the user: a process of its own, the runner, stays root and does nothing else.
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -26,7 +29,10 @@ struct Occasion {
 std::optional<agents::Environment> alert_environment(const Occasion& occasion, const cib::Alert& alert,
                                                      const cib::Recipient& recipient);
 
-/// Runs the programs of all alerts, one after the other, in a child of this process, so that the caller does not wait.
-void run_programs(const std::vector<Occasion>& occasions, const std::vector<cib::Alert>& alerts);
+/// Sends the calls to the runner, and does not wait for them. `runner` is a socket of the type SOCK_SEQPACKET.
+Result<void> queue_programs(int runner, const std::vector<Occasion>& occasions, const std::vector<cib::Alert>& alerts);
+
+/// The runner: makes the calls that arrive on the socket one after the other, until it is closed.
+void run_queued_programs(int socket, const std::function<void(const std::string&)>& log);
 
 }  // namespace systole::tools

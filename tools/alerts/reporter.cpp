@@ -12,9 +12,21 @@ namespace {
 
 namespace ipc = wire::ipc;
 
-constexpr std::int64_t without_leader_ms = 60'000, status_every_ms = 10'000;
-/// How long a recipient gets no other message. Each one that follows soon after makes the pause longer.
-constexpr std::int64_t pause_min_ms = 60'000, pause_max_ms = 6 * 3'600'000, pause_factor = 5;
+constexpr std::int64_t without_leader_ms = 20'000, status_every_ms = 5'000, retry_ms = 60'000;
+
+/// The wall clock may have been set back.
+bool is_within(std::int64_t now_ms, std::int64_t since_ms, std::int64_t span_ms) {
+  return now_ms >= since_ms && now_ms < since_ms + span_ms;
+}
+
+wire::ChronicleEntry told_entry(const std::string& recipient, const StatusView& view, std::int64_t now_ms) {
+  const Condition condition = condition_of(view);
+  return {.at_ms = now_ms,
+          .what = wire::Happened::told,
+          .resource = recipient,
+          .rc = static_cast<std::int32_t>(condition.health),
+          .status = condition.topic};
+}
 
 }  // namespace
 
@@ -31,7 +43,8 @@ Result<void> Reporter::look(std::int64_t now_ms) {
   if (const auto read = read_chronicle(); !read) return read;
   if (!reports(*reply->cluster, now_ms)) return {};
   run_programs(*reply->cluster, now_ms);
-  if (people_.empty() || (before == chronicle_.mark && now_ms < looked_ms_ + status_every_ms)) return {};
+  const bool is_calm = before == chronicle_.mark && !schedule_.follows_outage();
+  if (people_.empty() || (is_calm && is_within(now_ms, looked_ms_, status_every_ms))) return {};
   looked_ms_ = now_ms;
   return inform(now_ms);
 }
@@ -69,11 +82,12 @@ bool Reporter::reports(const ipc::ClusterInfo& cluster, std::int64_t now_ms) {
     if (cluster.leader != cluster.self) {
       news_.clear();
       attributes_.reset();
+      schedule_ = {};
     }
     return cluster.leader == cluster.self;
   }
   if (leaderless_ms_ == 0) leaderless_ms_ = now_ms;
-  return now_ms - leaderless_ms_ >= without_leader_ms;
+  return !is_within(now_ms, leaderless_ms_, without_leader_ms);
 }
 
 /// Attributes change too often for the chronicle, so they are compared with those of the previous look.
@@ -112,6 +126,16 @@ void Reporter::run_programs(const ipc::ClusterInfo& cluster, std::int64_t now_ms
 Result<void> Reporter::inform(std::int64_t now_ms) {
   const auto view = gather_status(daemon_);
   if (!view) return view.error();
+  schedule_.observe(condition_of(*view), now_ms);
+  // Without a leader, this node does not know whether the others serve the clients.
+  const Informed recorded = AlertSchedule::informed(chronicle_.entries, outage_record);
+  if (const auto since_ms = schedule_.untold_change(recorded); since_ms && !view->cluster.leader.empty()) {
+    wire::ChronicleEntry change = told_entry(outage_record, *view, now_ms);
+    change.why = main_reason(*view);
+    change.lasted_ms = now_ms - *since_ms;
+    if (const auto noted = note(recorded, std::move(change)); !noted) return noted;
+    if (const auto read = read_chronicle(); !read) return read;
+  }
   for (const cib::Recipient& recipient : people_)
     if (const auto done = inform(recipient, *view, now_ms); !done) return done;
   return {};
@@ -119,28 +143,28 @@ Result<void> Reporter::inform(std::int64_t now_ms) {
 
 Result<void> Reporter::inform(const cib::Recipient& recipient, const StatusView& view, std::int64_t now_ms) {
   const Informed known = AlertSchedule::informed(chronicle_.entries, recipient.id);
-  if (known.until_ms == 0) return note(recipient, view, now_ms);  // it is new: the past does not concern it
-  const Condition condition{view.health(), !view.healing.empty()};
-  if (!schedule_.is_due(chronicle_.entries, recipient.id, condition, now_ms)) return {};
-  Pause& pause = pauses_[recipient.id];
-  const bool worse = condition.health > known.health;
-  if (now_ms < pause.until_ms && !(worse && pause.length_ms > pause_min_ms)) return {};
-  const auto sent = outlets_.send(message_about(view, chronicle_.entries, known.until_ms), recipient);
-  const bool goes_on = sent && now_ms < pause.until_ms + pause.length_ms;
-  pause.length_ms = goes_on ? std::min(pause.length_ms * pause_factor, pause_max_ms) : pause_min_ms;
-  pause.until_ms = now_ms + pause.length_ms;
-  if (!sent) {
+  wire::ChronicleEntry told = told_entry(recipient.id, view, now_ms);
+  if (known.until_ms == 0) {  // it is new: the past does not concern it, but an outage that lasts does
+    if (view.health() == Health::out_of_service) told.rc = static_cast<std::int32_t>(Health::well);
+    return note(known, std::move(told));
+  }
+  if (!schedule_.is_due(chronicle_.entries, recipient.id)) return {};
+  if (const auto failed = failed_ms_.find(recipient.id);
+      failed != failed_ms_.end() && is_within(now_ms, failed->second, retry_ms))
+    return {};
+  failed_ms_[recipient.id] = now_ms;
+  if (const auto sent = outlets_.send(message_about(view, chronicle_.entries, known), recipient); !sent) {
     outlets_.log(fmt::format("cannot tell {}: {}; trying again in a minute", recipient.id, sent.error().what));
     return {};
   }
-  return note(recipient, view, now_ms);
+  const auto noted = note(known, std::move(told));
+  if (noted) failed_ms_.erase(recipient.id);
+  return noted;
 }
 
-Result<void> Reporter::note(const cib::Recipient& recipient, const StatusView& view, std::int64_t now_ms) {
-  const auto reply = daemon_.ask(ipc::WriteChronicle{{.at_ms = now_ms,
-                                                      .what = wire::Happened::told,
-                                                      .resource = recipient.id,
-                                                      .rc = static_cast<std::int32_t>(view.health())}});
+Result<void> Reporter::note(const Informed& known, wire::ChronicleEntry told) {
+  told.at_ms = std::max(told.at_ms, known.until_ms + 1);  // the previous leader's clock may be ahead
+  const auto reply = daemon_.ask(ipc::WriteChronicle{std::move(told)});
   if (!reply) return reply.error();
   return reply->exit_code == 0 ? Result<void>{} : Result<void>{refusal(*reply)};
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Reporter asks crmd once a second what has happened, and tells the recipients of the alerts. On each node there is
-// one, but only that of the leader reports. Without a leader, each does after a minute, because then no other would.
+// one, but only that of the leader reports. Without a leader, each does after 20 s, because then no other would.
 #pragma once
 
 #include <functional>
@@ -39,7 +39,7 @@ class Reporter {
   void run_programs(const wire::ipc::ClusterInfo& cluster, std::int64_t now_ms);
   Result<void> inform(std::int64_t now_ms);
   Result<void> inform(const cib::Recipient& recipient, const StatusView& view, std::int64_t now_ms);
-  Result<void> note(const cib::Recipient& recipient, const StatusView& view, std::int64_t now_ms);
+  Result<void> note(const Informed& known, wire::ChronicleEntry told);
 
   DaemonLink& daemon_;
   Outlets outlets_;
@@ -52,14 +52,9 @@ class Reporter {
   std::optional<std::map<std::uint64_t, std::uint32_t>> seen_;  // the newest entry of each daemon
   AlertSchedule::Entries news_;                                 // not yet passed to the programs
   std::uint64_t sequence_ = 0;
-  std::int64_t leaderless_ms_ = 0;  // since when; 0: there is a leader
-  std::int64_t looked_ms_ = 0;      // when the status was last judged
-  /// Keeps a resource that fails all night from causing a message each minute.
-  struct Pause {
-    std::int64_t until_ms = 0;
-    std::int64_t length_ms = 0;
-  };
-  std::map<std::string, Pause> pauses_;  // by recipient, after each attempt
+  std::int64_t leaderless_ms_ = 0;                 // since when; 0: there is a leader
+  std::int64_t looked_ms_ = 0;                     // when the status was last judged
+  std::map<std::string, std::int64_t> failed_ms_;  // by recipient: when the last attempt failed
 };
 
 /// The program that tells people itself. Other paths in the CIB are alert agents for Pacemaker.

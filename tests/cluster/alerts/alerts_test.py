@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The primary's machine loses power while unattended: one mail, one message to the chat, and the calls that an
-alert agent of Pacemaker expects."""
+"""The primary's machine loses power while unattended: a mail, a message to the chat, and the calls that an
+alert agent of Pacemaker expects. Also outages that only the status shows, and alert programs that attack the cluster."""
 import json
 import os
 import pathlib
@@ -21,6 +21,20 @@ LOG = "/var/log/alerts.log"
 PROGRAM = f"""<alerts><alert id="file" path="{SAMPLE}">
 <select><select_nodes/><select_resources/><select_attributes/></select>
 <recipient id="file-1" value="{LOG}"/></alert></alerts>"""
+ATTACK = """#!/bin/sh
+try() { "$@" >/dev/null 2>&1 && echo "allowed: $*" || echo "refused: $*"; }
+{
+  echo "user $(id -un), groups $(id -Gn)"
+  try cibadmin --version
+  try cibadmin --query
+  try crm_attribute --name attacked --update yes
+  try cat /etc/systole/authkey
+  try cat /var/lib/systole/cib.xml
+  try test -w /run/systole/crmd.sock
+  try kill -0 $PPID
+  echo done
+} >>/var/log/attack.log
+"""
 PATIENCE = 300
 
 
@@ -39,7 +53,7 @@ class AlertsTest(unittest.TestCase):
         self.cluster.client("inbox", inbox.__file__)
         self.primary = self.cluster.start()
         for node in self.cluster.names:
-            self.cluster.at(node, "install", "-o", "hacluster", "/dev/null", LOG)
+            self.cluster.at(node, "install", "-m", "666", "/dev/null", LOG)
 
     def inbox(self, kind):
         return inbox.received(self.cluster, kind)
@@ -50,6 +64,49 @@ class AlertsTest(unittest.TestCase):
     def told(self, node, recipients):
         said = json.loads(self.cluster.at(node, "systole", "events", "--json").stdout)
         return recipients <= {event["resource"] for event in said if event["event"] == "told"}
+
+    def subjects(self):
+        return [json.loads(message)["subject"].partition(": ")[2] for message in self.inbox("webhook")]
+
+    def wait_for_subject(self, verdict, after):
+        wait_until(lambda: any(subject.startswith(verdict) for subject in self.subjects()[after:]), PATIENCE,
+                   f"a message that says {verdict}", 0.5, self.subjects)
+
+    def attack(self, node):
+        """Only `cibadmin --version`, which shows that the program finds the tools, may succeed."""
+        self.cluster.at(node, "sh", "-c", "install -m 666 /dev/null /var/log/attack.log; cat >/var/attack; "
+                        "chmod 755 /var/attack; ls /etc/systole/authkey /var/lib/systole/cib.xml /run/systole/crmd.sock",
+                        data=ATTACK)
+        self.cluster.at(node, "cibadmin", "--create", "--scope", "alerts", "--xml-text",
+                        '<alert id="attack" path="/var/attack"><select><select_attributes/></select></alert>')
+
+        def attacked():
+            self.cluster.at(node, "attrd_updater", "-n", "bait", "-U", str(time.time()))
+            return "done" in self.cluster.file(node, "var/log/attack.log")
+
+        wait_until(attacked, PATIENCE, "the alert program to run", 1)
+        self.cluster.at(node, "cibadmin", "--delete", "--xpath", "//alert[@id='attack']")
+        said = self.cluster.file(node, "var/log/attack.log").partition("done")[0]
+        self.assertEqual(re.findall("allowed: (.*)", said), ["cibadmin --version"], said)
+        self.assertNotRegex(said, "hacluster|haclient|root")
+
+    def test_outages_in_maintenance_and_without_a_mail_server(self):
+        server = self.cluster.rig.address("cl")
+        self.tell(f"http://{server}:8080/hook")
+        self.tell("ann@example.org", "--smtp", f"smtp://{server}:1")
+        wait_until(lambda: self.told(self.primary, {f"tell-{server}"}), PATIENCE, "the recipient to be known")
+        for _ in range(3):
+            before = len(self.subjects())
+            self.cluster.at(self.primary, "systole", "maintenance")
+            primary = self.cluster.primary()
+            self.cluster.rig.signal(self.cluster.server(primary), 9)
+            self.wait_for_subject("OUT OF SERVICE", before)
+            before = len(self.subjects())
+            self.cluster.at(self.primary, "systole", "maintenance", "--off")
+            self.wait_for_subject("IN SERVICE AGAIN", before)
+            wait_until(lambda: self.cluster.at(self.primary, "systole", "status", check=False).returncode == 0,
+                       PATIENCE, "the redundancy to return", 1)
+        print(*self.subjects(), sep="\n", file=sys.stderr)
 
     def test_a_power_failure(self):
         server = self.cluster.rig.address("cl")
@@ -67,15 +124,16 @@ class AlertsTest(unittest.TestCase):
 
         begun = time.monotonic()
         self.cluster.rig.poweroff(self.primary)
-        for kind in ("mail", "webhook"):
-            wait_until(lambda: len(self.inbox(kind)) > 1, PATIENCE, f"a message about the failure ({kind})")
+        # On a busy machine, the failover may take so long that OUT OF SERVICE comes first.
+        self.wait_for_subject("IN SERVICE AGAIN", 1)
+        wait_until(lambda: "IN SERVICE AGAIN" in self.inbox("mail")[-1], PATIENCE, "the mail about the failure")
         print(f"told after {time.monotonic() - begun:.0f} s", file=sys.stderr)
-        mail = self.inbox("mail")[1]
-        # If the cluster has only just started, that is part of the same story.
-        self.assertRegex(mail, rf"Subject: .* {self.primary} was lost; db .*out of service for .* s\r\n")
+        mail, count = "".join(self.inbox("mail")[1:]), len(self.inbox("mail"))
+        self.assertRegex(mail, rf"Subject: \S+ IN SERVICE AGAIN, NO REDUNDANCY: node {self.primary} is offline\r\n")
+        self.assertRegex(mail, rf"{self.primary} was lost; db .*out of service for ")
         self.assertIn(f"REDUNDANCY IS GONE: node {self.primary} is offline", mail)
         self.assertIn(f"db was promoted on {other}", mail)
-        self.assertEqual(json.loads(self.inbox("webhook")[1])["health"], "no redundancy")
+        self.assertEqual(json.loads(self.inbox("webhook")[-1])["health"], "no redundancy")
 
         agents_log = self.cluster.file(other, LOG.lstrip("/"))
         self.assertRegex(agents_log, rf"\d\d:\d\d:\d\d\.\d{{6}}: Node '{self.primary}' is now 'lost'")
@@ -83,8 +141,9 @@ class AlertsTest(unittest.TestCase):
         self.cluster.at(other, "attrd_updater", "-n", "colour", "-U", "red")
         wait_until(lambda: re.search(f"'colour'.*'{other}'.*'red'", self.cluster.file(other, LOG.lstrip("/"))),
                    PATIENCE, "the agent to be called for an attribute")
-        time.sleep(15)
-        self.assertEqual([len(self.inbox(kind)) for kind in ("mail", "webhook")], [2, 2], "one message for an incident")
+        self.attack(other)
+        time.sleep(10)
+        self.assertEqual(len(self.inbox("mail")), count, "nothing is repeated")
 
         for recipient in (r"ann@example.org", f"http://{server}:8080/hook"):
             self.cluster.at(other, "systole", "alert", "remove", recipient)

@@ -15,13 +15,13 @@ constexpr std::int64_t at_ms = 1'797'649'924'000;
 Message about_lost_node(Shop& shop) {
   return message_about(gather_status(shop.daemon).value(),
                        {{.at_ms = at_ms, .by = "n1", .what = Happened::lost, .node = "n2", .why = "silent for 1 s"}},
-                       0);
+                       {});
 }
 
 TEST(Message, says_what_happened_and_how_it_is_now) {
   Shop shop;
   const Message message = about_lost_node(shop);
-  EXPECT_EQ(message.subject, message.cluster + ": n2 was lost; all is well");
+  EXPECT_EQ(message.subject, message.cluster + ": ALL IS WELL: n2 was lost");
   EXPECT_EQ(message.health, Health::well);
   EXPECT_TRUE(message.text.starts_with("Now\nAll is well.\n")) << message.text;
   EXPECT_NE(message.text.find("03:12:04  n1 lost contact with n2: silent for 1 s\n"), std::string::npos)
@@ -31,10 +31,23 @@ TEST(Message, says_what_happened_and_how_it_is_now) {
 TEST(Message, without_an_event_begins_with_the_verdict) {
   Shop shop;
   shop.daemon.status.nodes[NodeName{"n2"}].online = false;
-  const Message message = message_about(gather_status(shop.daemon).value(), {}, 0);
+  const Message message = message_about(gather_status(shop.daemon).value(), {}, {});
   EXPECT_EQ(message.health, Health::no_redundancy);
   EXPECT_NE(message.subject.find("REDUNDANCY"), std::string::npos) << message.subject;
   EXPECT_EQ(message.subject.find('\n'), std::string::npos);
+}
+
+TEST(Message, has_the_verdict_first_and_no_commands_of_people) {
+  Shop shop;
+  const std::vector<wire::ChronicleEntry> entries{
+      {.at_ms = at_ms, .by = "n1", .what = Happened::lost, .node = "n2"},
+      {.at_ms = at_ms + 99'000, .what = Happened::configured, .operation = "systole web enable", .why = "root did"}};
+  EXPECT_EQ(message_about(shop.view(), entries, {}).subject, "shop: ALL IS WELL: n2 was lost");
+  shop.cannot_start("n1", "vip", "no interface");
+  StatusView view = shop.view();
+  EXPECT_EQ(message_about(view, entries, {}).subject, "shop: OUT OF SERVICE: vip runs nowhere");
+  view.outages.front() += std::string(300, 'x');
+  EXPECT_EQ(message_about(view, entries, {}).subject.size(), 100U);
 }
 
 TEST(Message, about_a_long_night_is_short) {
@@ -46,12 +59,12 @@ TEST(Message, about_a_long_night_is_short) {
                          .what = i % 2 == 0 ? Happened::failed : Happened::done,
                          .node = "n1",
                          .resource = "vip"});
-    return message_about(gather_status(shop.daemon).value(), entries, 0);
+    return message_about(gather_status(shop.daemon).value(), entries, {});
   };
   const Message one_story = failures(1000), many_stories = failures(60'000);
   for (const Message* const message : {&one_story, &many_stories}) {
     EXPECT_LE(std::ranges::count(message->text, '\n'), 60) << message->text;
-    EXPECT_LE(message->subject.size(), 200U) << message->subject;
+    EXPECT_LE(message->subject.size(), 100U) << message->subject;
   }
   EXPECT_NE(one_story.text.find("[460 lines are left out"), std::string::npos) << one_story.text;
   EXPECT_NE(many_stories.text.find("earlier incidents are left out"), std::string::npos) << many_stories.text;

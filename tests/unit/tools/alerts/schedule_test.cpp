@@ -28,8 +28,10 @@ class AlertScheduleTest : public testing::Test {
 
   /// Looks each second, as the reporter does. Returns the first second at which a message is due; 0: none until then.
   std::int64_t due(std::int64_t from_s, std::int64_t until_s, const Condition& condition) {
-    for (std::int64_t now_s = from_s; now_s <= until_s; ++now_s)
-      if (schedule_.is_due(entries_, "ann", condition, now_s * 1000)) return now_s;
+    for (std::int64_t now_s = from_s; now_s <= until_s; ++now_s) {
+      schedule_.observe(condition, now_s * 1000);
+      if (schedule_.is_due(entries_, "ann")) return now_s;
+    }
     return 0;
   }
 
@@ -95,13 +97,32 @@ TEST_F(AlertScheduleTest, brief_trouble_is_not_reported) {
   EXPECT_EQ(due(300, 400, well), 310);
 }
 
+TEST_F(AlertScheduleTest, brief_returns_to_service_do_not_hide_an_outage) {
+  constexpr Condition out{Health::out_of_service, true};
+  EXPECT_EQ(due(100, 106, out), 0);
+  EXPECT_EQ(due(107, 111, well), 0);
+  EXPECT_EQ(due(112, 118, out), 112);
+}
+
+TEST_F(AlertScheduleTest, a_repetition_does_not_delay_another_alarm) {
+  for (std::int64_t second = 100; second < 500; second += 100) {
+    happens(second, Happened::failed);
+    happens(second + 10, Happened::told);
+  }
+  happens(500, Happened::failed);
+  EXPECT_EQ(due(500, 1000, well), 0);
+  happens(1000, Happened::lost);
+  EXPECT_EQ(due(1000, 1100, well), 1010);
+}
+
 TEST_F(AlertScheduleTest, each_recipient_has_its_own_news) {
   happens(100, Happened::lost);
   happens(120, Happened::told);
   EXPECT_EQ(AlertSchedule::informed(entries_, "ann").until_ms, 120'000);
   EXPECT_EQ(AlertSchedule::informed(entries_, "ben").until_ms, 0);
-  EXPECT_FALSE(schedule_.is_due(entries_, "ann", well, 200'000));
-  EXPECT_TRUE(schedule_.is_due(entries_, "ben", well, 200'000));
+  schedule_.observe(well, 200'000);
+  EXPECT_FALSE(schedule_.is_due(entries_, "ann"));
+  EXPECT_TRUE(schedule_.is_due(entries_, "ben"));
 }
 
 }  // namespace
