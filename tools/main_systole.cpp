@@ -215,12 +215,15 @@ void describe_paths(CLI::App& verb, FoundingPaths& paths) {
 
 void describe_import(CLI::App& app, ImportOptions& options) {
   auto* const import = app.add_subcommand("import", "convert a Heartbeat configuration to Systole");
-  import->add_option("folder", options.folder, "where ha.cf, haresources and authkeys are")->capture_default_str();
+  import->add_option("folder", options.folder, "where ha.cf and haresources are")->capture_default_str();
   import
       ->add_option("--address", options.addresses,
                    "NODE=ADDRESS: the address of a node, if it is not in the files (several links: separate by commas)")
       ->allow_extra_args(false);
-  import->add_flag("--keep-times", options.keep_times, "keep the times of ha.cf, instead of Systole's shorter ones");
+  import->add_option("--deadtime", options.deadtime_ms,
+                     "milliseconds after which a silent node is lost (default: as in ha.cf)");
+  import->add_flag("--without-fencing", options.without_fencing,
+                   "fail over without fencing, although the files have stonith or shared storage");
   import->add_flag("--yes", options.yes, "do it; otherwise the command only says what it would do");
   import->add_option("--config", options.paths.config, "the cluster's configuration")->capture_default_str();
 }

@@ -43,18 +43,6 @@ std::string derived_secret(std::string_view key, std::string_view purpose) {
   return base64url(secret);
 }
 
-Result<Key> key_from_secret(std::string_view secret) {
-  // The same everywhere, because all nodes must get the same key.
-  constexpr std::array<unsigned char, crypto_pwhash_SALTBYTES> salt{'s', 'y', 's', 't', 'o', 'l', 'e', '-',
-                                                                    'c', 'l', 'u', 's', 't', 'e', 'r', '1'};
-  Key key{};
-  if (crypto_pwhash(key.data(), key.size(), secret.data(), secret.size(), salt.data(),
-                    crypto_pwhash_OPSLIMIT_INTERACTIVE, crypto_pwhash_MEMLIMIT_INTERACTIVE,
-                    crypto_pwhash_ALG_ARGON2ID13) != 0)
-    return Error{Errc::io, "not enough memory to derive the cluster's key"};
-  return key;
-}
-
 bool is_derived_secret(const std::vector<Key>& keys, std::string_view purpose, std::string_view secret) {
   bool found = false;
   for (const Key& key : keys) {

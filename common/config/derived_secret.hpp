@@ -15,10 +15,6 @@ namespace systole::config {
 /// Returns 43 letters, digits, "-" and "_" (256 bits, base64url), the same on each node.
 std::string derived_secret(std::string_view key, std::string_view purpose);
 
-/// Returns a key for a secret that people chose. This takes some tenths of a second and 64 MiB, so that guessing the
-/// secret is expensive. Fails if there is not enough memory.
-Result<Key> key_from_secret(std::string_view secret);
-
 /// Returns whether one of the keys gives this secret. The time taken does not depend on the answer.
 bool is_derived_secret(const std::vector<Key>& keys, std::string_view purpose, std::string_view secret);
 

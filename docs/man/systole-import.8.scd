@@ -10,7 +10,7 @@ systole-import - convert a Heartbeat configuration to Systole
 
 # DESCRIPTION
 
-*systole import* reads Heartbeat's files _ha.cf_, _haresources_ and _authkeys_ in _FOLDER_ (default: _/etc/ha.d_). For each line, it shows
+*systole import* reads Heartbeat's files _ha.cf_ and _haresources_ in _FOLDER_ (default: _/etc/ha.d_). For each line, it shows
 what the line means for Systole, or why it has no effect. With *--yes*, it creates the cluster: _/etc/systole/cluster.conf_, the key, and
 the resources. It does not change Heartbeat's files, and it starts nothing. Its last lines say what to do next.
 
@@ -25,8 +25,24 @@ that do not exist.
 *--address* _NODE_=_ADDRESS_
 	The address of a node, if neither the files nor the name service have it. With several links, separate the addresses by commas.
 
-*--keep-times*
-	Use *keepalive*, *deadtime* and *initdead* of _ha.cf_. By default, a failed node is detected after 1 second.
+*--deadtime* _MILLISECONDS_
+	The time after which a silent node counts as lost. Default: *deadtime* of _ha.cf_.
+
+*--without-fencing*
+	Let the cluster fail over without fencing, although the files have shared storage or a safeguard that cannot be imported.
+
+# SAFETY
+
+Without an option, the import does not make a cluster less safe. It keeps *deadtime*, *initdead*, *deadping* and *watchdog*, and it shows the
+mode of the new cluster and what that guarantees. The cluster needs fencing if the files have:
+
+- *stonith*, *stonith_host*, *quorum_server*, *serial* or *failfast*
+- *respawn* with *dopd*, or with a program whose purpose is unknown
+- storage: DRBD, *Filesystem*, LVM, RAID, iSCSI, virtual machines, or a script with a device as its argument. A script of your own that
+  uses shared storage may not be recognized; then set *mode: fencing* in _cluster.conf_ before you invite the other node.
+
+Two nodes then get *mode: fencing*, and do not fail over until you have run *systole fence add* and *systole fence enable*. With more nodes,
+the command refuses. It also refuses to add or change resources in a running cluster without fencing if _haresources_ has storage.
 
 # MOVING A RUNNING PAIR
 
@@ -56,7 +72,7 @@ systole import --yes
 systemctl start systole
 ```
 
-*Finally*, follow the steps that *systole import* has printed for _n2_. If one of them is *systole invite*, leave it running, and use a second
+*Finally*, follow the steps that *systole import* has printed for _n2_. Leave *systole invite* running, and use a second
 terminal for _n2_.
 
 # HA.CF
@@ -68,9 +84,10 @@ terminal for _n2_.
 	The links between the nodes. Several lines for one network interface are one link. Systole always sends to the other node's address. It
 	takes that from *ucast* or from the name service, for example from _/etc/hosts_.
 
-*ping* and *ping_group* with *ipfail*
+*ping* with *ipfail*
 	If a node reaches fewer ping targets than the other one, its resources move. With two nodes, a node that loses the other one continues
-	only if it reaches a ping target. Without *ipfail*, ping targets have no effect, as in Heartbeat.
+	only if it reaches a ping target. Without *ipfail*, ping targets have no effect, as in Heartbeat. A *ping_group* with
+	several members is refused.
 
 *auto_failback*
 	With _on_ and _legacy_, which is the default, resources return to the node that _haresources_ names. With _off_, they stay.
@@ -79,7 +96,7 @@ terminal for _n2_.
 	The same in _cluster.conf_.
 
 *stonith*, *stonith_host*
-	Not imported. Add the devices with *systole fence add*.
+	The devices are not imported, see *SAFETY*. Add them with *systole fence add*.
 
 *serial*
 	Not supported. Use a second network between the nodes, and a witness: *systole invite --witness*.
@@ -107,15 +124,14 @@ Scripts in _/etc/ha.d/resource.d_ and _/etc/init.d_
 	Not needed.
 
 *mysql*, *mysqld*, *mysql.server*, *mariadb*
-	After a *Filesystem* or *drbddisk*, the database is on shared storage, and the cluster starts and stops it. Otherwise, if the server has
+	After a resource such as *Filesystem* or *drbddisk*, the database is on shared storage, and the cluster starts and stops it. Otherwise, if the server has
 	replicas or is one, the cluster leaves it alone. Then run *systole mysql create* and *systole mysql join*, as the last lines say. They make
 	the pair safe: no acknowledged write is lost in a failover.
 
 # AUTHKEYS
 
-If _authkeys_ contains an *md5* or *sha1* secret of at least 20 characters, the cluster's key is derived from it. You can then copy the three
-files to the other node and run the same commands there. Otherwise, the node that has the first address in _haresources_ creates the cluster
-with a new key, and the others get it with *systole invite* and *systole join*.
+The file is not used, because its secret only signed packets, and may be old or known. The node that has the first address in _haresources_
+creates the cluster with a random key, and the others get it with *systole invite* and *systole join*.
 
 # CHANGING THE FILES LATER
 
@@ -140,7 +156,7 @@ another name of *service systole*. Messages in Heartbeat's format are written to
 
 # FILES
 
-_/etc/ha.d/ha.cf_, _/etc/ha.d/haresources_, _/etc/ha.d/authkeys_
+_/etc/ha.d/ha.cf_, _/etc/ha.d/haresources_
 	Heartbeat's files.
 
 # SEE ALSO

@@ -593,8 +593,11 @@ Converts the Heartbeat configuration in _FOLDER_ (default: _/etc/ha.d_) to Systo
 *--address* _NODE_=_ADDRESS_
 	The address of a node, if it is not in the files.
 
-*--keep-times*
-	Keep the times of _ha.cf_, instead of Systole's shorter ones.
+*--deadtime* _MILLISECONDS_
+	The time after which a silent node counts as lost. Default: *deadtime* of _ha.cf_.
+
+*--without-fencing*
+	Let the cluster fail over without fencing, although the files have shared storage or a safeguard that cannot be imported.
 
 *--config* _FILE_
 	The cluster configuration file. Default: _/etc/systole/cluster.conf_.

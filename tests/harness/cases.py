@@ -18,6 +18,22 @@ NO_FENCING = """<cluster_property_set id="options">
 </cluster_property_set>"""
 
 
+class Invitation:
+    """Runs `systole invite` in the background. `line` is the command that an administrator would copy."""
+
+    def __init__(self, test, node, *more):
+        self.process = subprocess.Popen(test.rig.enter(node, "systole", "invite", *more), stdin=subprocess.DEVNULL,
+                                        stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+        test.processes.append(self.process)
+        words = self.process.stdout.readline().split()  # echo TOKEN | systole join ADDRESS:PORT; empty if it fails
+        self.line = words[3:] + words[1:2]
+
+    def end(self):
+        """Waits for the end and returns the exit code and the output."""
+        out, err = self.process.communicate(timeout=PATIENCE)
+        return self.process.returncode, out + err
+
+
 class MachineTest(unittest.TestCase):
     """Machines with the programs but without any configuration. Each test begins with clean ones."""
     build, prefix = None, None  # the build folder, and the first letters of the rig's prefix

@@ -44,7 +44,7 @@ class Faults(HeartbeatPair):
             return
         for name in ("db2", "db1"):
             self.at(name, f"service heartbeat stop; {INSTALL} /packages/*.deb")
-        self.at("db1", "systole import --yes && systemctl start systole")
+        self.at("db1", "systole import --deadtime 1000 --yes && systemctl start systole")
         self.join_cluster("db1", ["--again", "db2"], "db2")
         self.at("db2", "systemctl start systole")
         self.at("db1", f"systole wait --timeout {PATIENCE}; systole mysql create --ip {ADDRESS} --home db1 --yes")

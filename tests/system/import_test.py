@@ -34,7 +34,7 @@ class FromHeartbeat(HeartbeatPair):
         self.at("db1", "systemctl kill -s KILL --kill-whom=main heartbeat")  # the address stays active
         self.at("db1", f"{INSTALL} /packages/*.deb")
         self.at("db1", "systole import", code=107)
-        self.at("db1", "systole import --yes; systemctl start systole")
+        self.at("db1", "systole import --deadtime 1000 --yes; systemctl start systole")
         self.join_cluster("db1", ["--again", "db2"], "db2")
         self.at("db2", "systemctl start systole")
         self.at("db1", f"systole wait --timeout {PATIENCE}")

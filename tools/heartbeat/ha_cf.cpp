@@ -23,13 +23,11 @@ using Values = std::vector<std::string>;
 struct Unused {
   std::string_view word, why;
 };
-constexpr std::string_view own_times = "not needed: Systole has its own times (--keep-times keeps yours)";
 constexpr std::string_view own_log = "not needed: see 'logging' in cluster.conf";
 constexpr std::string_view internal = "not needed: a detail of Heartbeat";
 constexpr std::string_view for_pacemaker = "no effect: only for clusters with Pacemaker";
 constexpr std::array unused{
     Unused{"warntime", "not needed: 'systole link status' shows late heartbeats"},
-    Unused{"deadping", own_times},
     Unused{"baud", "not needed: serial lines are not supported"},
     Unused{"apiauth", "not needed: root and the group haclient may use the cluster's tools"},
     Unused{"debugfile", own_log},
@@ -76,10 +74,6 @@ std::optional<Duration> parse_time(std::string_view text) {
   return std::chrono::milliseconds(static_cast<std::int64_t>(ms));
 }
 
-bool is_program(const HaDirective& directive, std::string_view name) {
-  return directive.values.size() >= 2 && directive.values[1].substr(directive.values[1].rfind('/') + 1) == name;
-}
-
 /// Reads one file. Each directive that has an effect has a function, which returns what is wrong with its values.
 class Reader {
  public:
@@ -107,10 +101,7 @@ class Reader {
  private:
   std::string take(const HaDirective& directive) {
     const auto& [line, word, values] = directive;
-    if (std::ranges::find(unused, word, &Unused::word) != unused.end()) {
-      if (word.starts_with("stonith")) conf_.fencing = true;
-      return {};
-    }
+    if (std::ranges::find(unused, word, &Unused::word) != unused.end()) return {};
     const auto known = takers_.find(word);
     if (known == takers_.end()) {
       Values names;
@@ -227,6 +218,7 @@ class Reader {
       {"keepalive", time_into(conf_.keepalive)},
       {"deadtime", time_into(conf_.deadtime)},
       {"initdead", time_into(conf_.initdead)},
+      {"deadping", time_into(conf_.deadping)},
       {"udpport", by<&Reader::add_port>()},
       {"bcast", by<&Reader::add_medium>()},
       {"mcast", by<&Reader::add_medium>()},
@@ -272,22 +264,25 @@ std::string meaning_of_medium(const HaDirective& directive) {
 
 }  // namespace
 
+bool is_program(const HaDirective& directive, std::string_view name) {
+  return directive.values.size() >= 2 && directive.values[1].substr(directive.values[1].rfind('/') + 1) == name;
+}
+
 HaCf parse_ha_cf(std::string_view text) {
   return Reader().read(text);
 }
 
-std::string meaning_of(const HaDirective& directive, const HaCf& conf, bool keep_times) {
+std::string meaning_of(const HaDirective& directive, const HaCf& conf, bool keeps_times) {
   const std::string& word = directive.word;
   if (const auto found = std::ranges::find(unused, word, &Unused::word); found != unused.end())
     return std::string(found->why);
-  if (word == "keepalive" || word == "deadtime" || word == "initdead")
-    return std::string(keep_times ? "kept" : own_times);
+  if (word == "keepalive") return "not needed: Systole sends at least five heartbeats in each deadtime";
+  if (word == "initdead") return "kept";
+  if (word == "deadtime" || word == "deadping") return keeps_times ? "kept" : "replaced by --deadtime";
   if (word == "udpport") return "the nodes use this port";
   if (word == "node") return "";
   if (word.starts_with("ping"))
-    return conf.ipfail
-               ? word == "ping_group" ? "ping targets; each of them counts, and not only the group" : "a ping target"
-               : "no effect, as in Heartbeat: without ipfail, ping decides nothing";
+    return conf.ipfail ? "a ping target" : "no effect, as in Heartbeat: without ipfail, ping decides nothing";
   if (word.ends_with("_failback"))
     return conf.auto_failback ? "resources return to the node that haresources names"
                               : "resources stay where they are when a node returns";

@@ -31,12 +31,11 @@ struct HaCf {
   std::vector<HaDirective> directives;  // all of them, in order
   std::vector<std::string> nodes;       // in alphabetical order
   Duration keepalive = 1s, deadtime = 30s;
-  std::optional<Duration> initdead;
+  std::optional<Duration> initdead, deadping;
   std::vector<HaMedium> media;
   std::vector<std::string> ping_targets;
   bool ipfail = false;        // resources move to the node that reaches more ping targets
   bool auto_failback = true;  // "legacy", which is the default, returns resources, too
-  bool fencing = false;       // stonith or stonith_host
   bool managed_by_pacemaker = false;
   std::string watchdog;  // the device; "": none
   std::string logfile, syslog_facility;
@@ -46,7 +45,10 @@ struct HaCf {
 HaCf parse_ha_cf(std::string_view text);
 
 /// Says what this directive means for Systole, or why it has no effect there. Returns no secrets.
-std::string meaning_of(const HaDirective& directive, const HaCf& conf, bool keep_times);
+std::string meaning_of(const HaDirective& directive, const HaCf& conf, bool keeps_times);
+
+/// Returns whether the directive, respawn or failfast, runs the program of this name.
+bool is_program(const HaDirective& directive, std::string_view name);
 
 /// Returns the directive as a text, without the passwords of fencing devices.
 std::string text_of(const HaDirective& directive);

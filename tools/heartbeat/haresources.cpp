@@ -13,8 +13,6 @@
 namespace systole::tools {
 namespace {
 
-constexpr std::size_t secret_bytes_min = 20, secret_letters_min = 8;
-
 struct LogicalLine {
   int number = 0;
   std::string text;
@@ -126,37 +124,6 @@ HaResources parse_haresources(std::string_view text, const std::vector<std::stri
     result.groups.push_back(std::move(group));
   }
   return result;
-}
-
-HaKey parse_authkeys(std::string_view text) {
-  HaKey key;
-  std::string chosen;
-  std::vector<std::vector<std::string>> methods;
-  for (const LogicalLine& line : logical_lines(text)) {
-    if (line.words.size() < 2)
-      key.faults.push_back(fmt::format("authkeys:{}: incomplete line", line.number));
-    else if (lower(line.words[0]) == "auth")
-      chosen = line.words[1];
-    else
-      methods.push_back(line.words);
-  }
-  const auto found = std::ranges::find_if(methods, [&](const auto& method) { return method.front() == chosen; });
-  if (found == methods.end()) {
-    key.faults.push_back(chosen.empty() ? "authkeys: the line 'auth NUMBER' is missing"
-                                        : "authkeys: there is no key with the number that 'auth' selects");
-    return key;
-  }
-  const std::string method = lower((*found)[1]);
-  const std::string secret = found->size() > 2 ? (*found)[2] : "";
-  if (method == "crc")
-    key.weakness = "'crc' has no secret";
-  else if (method != "md5" && method != "sha1")
-    key.faults.push_back("authkeys: the selected key has no valid method: use sha1, md5 or crc");
-  else if (secret.size() < secret_bytes_min || std::set(secret.begin(), secret.end()).size() < secret_letters_min)
-    key.weakness = "the secret is too short";
-  else
-    key.secret = secret;
-  return key;
 }
 
 }  // namespace systole::tools

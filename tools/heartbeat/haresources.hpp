@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Reads haresources and authkeys as Heartbeat 3.0.6 does. Pure functions.
+// Reads haresources as Heartbeat 3.0.6 does. Pure functions.
 #pragma once
 
 #include <string>
@@ -36,13 +36,5 @@ struct HaResources {
 };
 /// `nodes` are those of ha.cf. Their names are compared without regard to case.
 HaResources parse_haresources(std::string_view text, const std::vector<std::string>& nodes);
-
-struct HaKey {
-  std::string secret;  // "" if the file protects nothing, or too little to derive a key from it
-  std::string weakness;
-  std::vector<std::string> faults;
-};
-/// The secret counts only if it is long enough for an attacker who has recorded packets.
-HaKey parse_authkeys(std::string_view text);
 
 }  // namespace systole::tools

@@ -3,7 +3,6 @@
 #include "tools/heartbeat/import.hpp"
 
 #include <fmt/format.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -13,8 +12,8 @@
 #include "cib/xml/cib_xml.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/base/text.hpp"
-#include "common/config/derived_secret.hpp"
 #include "common/config/key_file.hpp"
+#include "crmd/fencer/devices.hpp"
 #include "tools/heartbeat/machine.hpp"
 #include "tools/heartbeat/merge.hpp"
 #include "tools/mysql/setup.hpp"
@@ -30,7 +29,6 @@ constexpr std::string_view tool = "systole import";
 struct Files {
   HaCf conf;
   HaResources resources;
-  HaKey key;
 };
 
 Result<Files> read_files(const std::string& folder) {
@@ -39,19 +37,16 @@ Result<Files> read_files(const std::string& folder) {
   if (!text) return Error{Errc::not_found, fmt::format("cannot read Heartbeat's files: {}", text.error().what)};
   files.conf = parse_ha_cf(*text);
   if (files.conf.managed_by_pacemaker) return files;  // haresources has no effect
-  const auto resources = agents::read_file(folder + "/haresources"), keys = agents::read_file(folder + "/authkeys");
-  for (const auto* const each : {&resources, &keys})
-    if (!*each) files.conf.faults.push_back(each->error().what);
-  if (resources) files.resources = parse_haresources(*resources, files.conf.nodes);
-  if (keys) files.key = parse_authkeys(*keys);
-  struct stat about {};
-  if (::stat((folder + "/authkeys").c_str(), &about) == 0 && (about.st_mode & 077) != 0)
-    files.key.faults.emplace_back("authkeys: other users can read it, so that its secret may be known: chmod 600");
+  if (const auto resources = agents::read_file(folder + "/haresources"))
+    files.resources = parse_haresources(*resources, files.conf.nodes);
+  else
+    files.conf.faults.push_back(resources.error().what);
   return files;
 }
 
 Result<HaOptions> ha_options_of(const ImportOptions& options, const Strings& nodes) {
-  HaOptions ha_options{.keep_times = options.keep_times, .addresses = {}};
+  HaOptions ha_options{.without_fencing = options.without_fencing};
+  if (options.deadtime_ms > 0) ha_options.deadtime = std::chrono::milliseconds(options.deadtime_ms);
   for (const std::string& each : options.addresses) {
     const std::size_t equals = each.find('=');
     if (equals == std::string::npos || equals == 0)
@@ -72,19 +67,16 @@ std::string list(std::string_view title, const Strings& lines) {
 }
 
 /// Shows what becomes of each line of the files.
-std::string table_of(const Files& files, const HaTranslation& translation, bool keep_times) {
+std::string table_of(const Files& files, const HaTranslation& translation, bool keeps_times) {
   const auto row = [](int line, const std::string& what, const std::string& becomes) {
     return fmt::format("{:4}  {:<40}  {}\n", line, what, becomes);
   };
   std::string text = "ha.cf\n";
   for (const HaDirective& each : files.conf.directives)
-    text += row(each.line, text_of(each), meaning_of(each, files.conf, keep_times));
+    text += row(each.line, text_of(each), meaning_of(each, files.conf, keeps_times));
   text += "haresources\n";
   for (const HaMeaning& each : translation.resources) text += row(each.line, each.word, each.becomes);
-  text += "authkeys\n";
-  return text + (files.key.secret.empty()
-                     ? fmt::format("      not used: {}; the cluster gets a new key\n", files.key.weakness)
-                     : "      the cluster's key is derived from it, so that it is the same on each node\n");
+  return text + "authkeys\n      not used: the cluster gets a new, random key\n\n" + translation.mode;
 }
 
 int refuse(ToolContext& here, const Strings& faults) {
@@ -100,20 +92,16 @@ int dry_run(ToolContext& here) {
 
 // ---- a new cluster
 
-Result<std::string> key_text(const HaKey& key) {
-  const auto made = key.secret.empty() ? config::random_key() : config::key_from_secret(key.secret);
-  if (!made) return made.error();
-  return config::first_key_text(*made);
-}
-
 Result<void> write_cluster(const ImportOptions& options, const Files& files, const HaTranslation& translation) {
   const FoundingPaths& paths = options.paths;
   const auto merged = merge(first_cib(files.conf.cluster_name), translation.elements, host_name());
   if (!merged) return merged.error();
-  const auto key = key_text(files.key);
+  const auto key = config::random_key();
   if (!key) return key.error();
   StagedFiles staged;
-  if (const auto done = staged.add_new(config::key_file_beside(paths.config), *key, 0400); !done) return done;
+  if (const auto done = staged.add_new(config::key_file_beside(paths.config), config::first_key_text(*key), 0400);
+      !done)
+    return done;
   if (const auto done = staged.add_new(paths.first_cib(), merged->cib, 0644); !done) return done;
   if (const auto done = staged.add_new(paths.config, translation.cluster_conf, 0644); !done) return done;
   return staged.put();
@@ -146,10 +134,9 @@ std::string why_not_create(const Files& files) {
   const std::string& first = files.conf.nodes.front();
   if (place == Place::here || (place == Place::nowhere && lower(first) == lower(host_name()))) return "";
   return fmt::format(
-      "the key in authkeys cannot be used ({}), so only one node creates the cluster, with a new key: {}. "
+      "only one node creates the cluster and its key: {}. "
       "Run this command there first, then 'systole invite --again {}', and here the line that it prints",
-      files.key.weakness, place == Place::elsewhere ? fmt::format("the one that has {} now", ips.front()) : first,
-      host_name());
+      place == Place::elsewhere ? fmt::format("the one that has {} now", ips.front()) : first, host_name());
 }
 
 std::string next_steps(const ImportOptions& options, const Files& files, const HaTranslation& translation) {
@@ -161,14 +148,15 @@ std::string next_steps(const ImportOptions& options, const Files& files, const H
   for (const std::string& node : files.conf.nodes) {
     if (lower(node) == lower(host_name())) continue;
     steps.push_back(
-        files.key.secret.empty()
-            ? fmt::format("run here:  systole invite --again {0}\n     It waits. In another terminal, run on {0} the "
-                          "line that it prints, and "
-                          "start Systole there:  {1}",
-                          node, start)
-            : fmt::format("on {}, with the same three files and options:  systole import --yes; {}", node, start));
+        fmt::format("run here:  systole invite --again {0}\n     It waits. In another terminal, run on {0} the "
+                    "line that it prints, and start Systole there:  {1}",
+                    node, start));
   }
   if (!elsewhere.empty()) steps.push_back(fmt::format("only then start Systole here:  {}", start));
+  if (translation.needs_devices)
+    steps.emplace_back(
+        "add a fencing device for each node:  systole fence add NODE AGENT PARAMETER=VALUE...\n"
+        "     Then:  systole fence enable");
   steps.emplace_back("check the cluster:  systole status");
   steps.insert(steps.end(), translation.next.begin(), translation.next.end());
   const std::string text = elsewhere.empty() ? "\nNext:\n"
@@ -181,8 +169,7 @@ std::string next_steps(const ImportOptions& options, const Files& files, const H
 
 int found_cluster(ToolContext& here, const ImportOptions& options, const Files& files,
                   const HaTranslation& translation) {
-  if (const std::string why = files.key.secret.empty() ? why_not_create(files) : ""; !why.empty())
-    return refuse(here, {why});
+  if (const std::string why = why_not_create(files); !why.empty()) return refuse(here, {why});
   if (!options.yes) return dry_run(here);
   if (const auto done = write_cluster(options, files, translation); !done) return fail(here, tool, done.error());
   here.out += fmt::format("\nCreated the cluster '{}': {} and the files beside it\n{}", files.conf.cluster_name,
@@ -215,6 +202,14 @@ void compare_conf(ToolContext& here, const ImportOptions& options, const HaTrans
                        "reload'",
                        options.paths.config),
            missing);
+}
+
+/// The options of the first import need not be repeated: cluster.conf shows them.
+void follow_cluster_conf(const ImportOptions& options, const HaCf& old, HaOptions& ha_options) {
+  const auto conf = config::read_cluster_conf(options.paths.config);
+  if (!conf) return;
+  if (!ha_options.deadtime && conf->deadtime != old.deadtime) ha_options.deadtime = conf->deadtime;
+  ha_options.without_fencing = !conf->fences;  // update_cluster() checks what is added
 }
 
 /// Returns the whole CIB.
@@ -261,7 +256,18 @@ Result<void> replace_cib(ToolContext& here, const ImportOptions& options, std::s
   }
 }
 
-int update_cluster(ToolContext& here, const ImportOptions& options, const std::string& cib,
+/// An import does not change the mode of a running cluster, so it must not add storage that the mode does not protect.
+Strings unprotected_storage(const ImportOptions& options, const Files& files, const std::string& cib) {
+  const auto conf = config::read_cluster_conf(options.paths.config);
+  const auto whole = cib::parse_whole(cib);
+  const bool fences = (conf && conf->fences) || (whole && fencer::is_enabled(whole->configuration));
+  Strings reasons = reasons_to_fence({}, files.resources.groups);
+  if (fences || options.without_fencing || reasons.empty()) return {};
+  reasons.emplace_back("this cluster has no fencing. Set it up with 'systole fence add', or add --without-fencing");
+  return reasons;
+}
+
+int update_cluster(ToolContext& here, const ImportOptions& options, const Files& files, const std::string& cib,
                    const HaTranslation& translation) {
   const auto merged = merge(cib, translation.elements, host_name());
   if (!merged) return fail(here, tool, merged.error());
@@ -273,6 +279,8 @@ int update_cluster(ToolContext& here, const ImportOptions& options, const std::s
     here.out += "\nThe cluster has all resources of haresources as they are there. There is nothing to change.\n";
     return exit_code::ok;
   }
+  if (!merged->added.empty() || !merged->changed.empty())
+    if (const Strings faults = unprotected_storage(options, files, cib); !faults.empty()) return refuse(here, faults);
   if (merged->last_node != host_name() && (!merged->changed.empty() || !merged->removed.empty()))
     here.out += fmt::format(
         "\nCAUTION: the last import was on {0}. If haresources is newer there, copy it to this node first.\n",
@@ -288,11 +296,10 @@ int update_cluster(ToolContext& here, const ImportOptions& options, const std::s
 int import_heartbeat(ToolContext& here, const ImportOptions& options) {
   const auto files = read_files(options.folder);
   if (!files) return fail(here, tool, files.error());
-  const auto ha_options = ha_options_of(options, files->conf.nodes);
+  auto ha_options = ha_options_of(options, files->conf.nodes);
   if (!ha_options) return usage(here, tool, ha_options.error().what);
   Strings faults = files->conf.faults;
-  for (const Strings* const more : {&files->resources.faults, &files->key.faults})
-    faults.insert(faults.end(), more->begin(), more->end());
+  faults.insert(faults.end(), files->resources.faults.begin(), files->resources.faults.end());
   if (!faults.empty()) return refuse(here, faults);
   std::error_code code;
   const bool exists = std::filesystem::exists(options.paths.config, code);
@@ -301,11 +308,13 @@ int import_heartbeat(ToolContext& here, const ImportOptions& options) {
   if (!cib) return fail(here, tool, cib.error());
   if (exists)
     if (const auto done = look_at_cluster(*cib, machine); !done) return fail(here, tool, done.error());
+  if (exists) follow_cluster_conf(options, files->conf, *ha_options);
   const HaTranslation translation = translate(files->conf, files->resources.groups, machine, *ha_options);
   if (!translation.faults.empty()) return refuse(here, translation.faults);
-  if (!exists) here.out += table_of(*files, translation, options.keep_times);
+  if (!exists) here.out += table_of(*files, translation, !ha_options->deadtime);
   here.out += list("Please note", translation.notes);
-  return exists ? update_cluster(here, options, *cib, translation) : found_cluster(here, options, *files, translation);
+  return exists ? update_cluster(here, options, *files, *cib, translation)
+                : found_cluster(here, options, *files, translation);
 }
 
 }  // namespace systole::tools

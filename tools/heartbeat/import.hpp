@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// `systole import` turns Heartbeat's three files into a cluster. If the cluster exists already, it applies what has
-// changed in haresources.
+// `systole import` turns Heartbeat's ha.cf and haresources into a cluster. If the cluster exists already, it applies
+// what has changed in haresources.
 #pragma once
 
 #include <string>
@@ -14,7 +14,8 @@ namespace systole::tools {
 struct ImportOptions {
   std::string folder = "/etc/ha.d";
   std::vector<std::string> addresses;  // "NODE=ADDRESS[,ADDRESS…]"
-  bool keep_times = false, yes = false;
+  unsigned deadtime_ms = 0;            // 0: that of ha.cf
+  bool without_fencing = false, yes = false;
   FoundingPaths paths;
 };
 int import_heartbeat(ToolContext& here, const ImportOptions& options);

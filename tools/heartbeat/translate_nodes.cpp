@@ -7,6 +7,7 @@
 
 #include "common/base/text.hpp"
 #include "common/config/cluster_conf.hpp"
+#include "common/config/timing.hpp"
 #include "tools/heartbeat/translation.hpp"
 
 namespace systole::tools {
@@ -118,12 +119,11 @@ class Addresses {
 std::string totem_text(const HaCf& conf, const std::vector<Link>& links, const HaOptions& ha_options) {
   std::string text = fmt::format("totem {{\n    version: 2\n    cluster_name: {}\n    port: {}\n", conf.cluster_name,
                                  links.front().port);
-  if (ha_options.keep_times) {
-    text += fmt::format("    keepalive: {}\n    deadtime: {}\n", to_ms(conf.keepalive), to_ms(conf.deadtime));
-    if (conf.initdead) text += fmt::format("    initdead: {}\n", to_ms(*conf.initdead));
-  } else {
-    text += "    # ms: after this time, a silent node is considered dead\n    deadtime: 1000\n";
-  }
+  const Duration deadtime = ha_options.deadtime.value_or(conf.deadtime);
+  const Duration initdead = conf.initdead.value_or(std::max<Duration>(2 * deadtime, 10s));
+  text +=
+      fmt::format("    # ms: after this time, a silent node is considered dead\n    deadtime: {}\n    initdead: {}\n",
+                  to_ms(deadtime), to_ms(std::max(initdead, deadtime)));
   for (std::size_t i = 0; i < links.size(); ++i)
     if (links[i].port != links.front().port)
       text += fmt::format("    interface {{\n        linknumber: {}\n        port: {}\n    }}\n", i, links[i].port);
@@ -141,10 +141,11 @@ std::string nodes_text(const HaCf& conf, const std::vector<Strings>& addresses) 
   return text + "}\n";
 }
 
-std::string quorum_text(const HaCf& conf, const Strings& targets) {
+std::string quorum_text(const HaCf& conf, const Strings& targets, bool fences) {
   std::string text =
       "quorum {\n    # Which nodes continue when the nodes cannot reach each other; see cluster.conf(5)\n";
   if (conf.nodes.size() != 2) return text + "    mode: majority\n}\n";
+  if (fences) return text + "    mode: fencing\n}\n";
   if (targets.empty()) return text + "    mode: none\n}\n";
   return text + fmt::format("    mode: ping\n    ping_target: {}\n}}\n", join(targets, ", "));
 }
@@ -162,16 +163,35 @@ std::string rest_text(const HaCf& conf) {
 }
 
 void warn(const HaCf& conf, const Strings& targets, Strings& notes) {
-  if (conf.nodes.size() == 2 && targets.empty())
-    notes.emplace_back(
-        "If only the network between the nodes fails, both continue, as with Heartbeat, and writes are lost. A witness "
-        "on a third machine prevents this: systole invite --witness");
-  if (conf.nodes.size() == 2 && !targets.empty())
-    notes.emplace_back(
-        "A node that loses the other one continues only if it reaches a ping target. If both reach one, but not each "
-        "other, both continue. A witness on a third machine prevents this: systole invite --witness");
-  if (conf.fencing)
-    notes.emplace_back("the devices of 'stonith' are not imported. Run 'systole fence add', or set up a witness");
+  if (conf.nodes.size() > 2)
+    notes.push_back(fmt::format("Unlike with Heartbeat, resources run only while {} of the {} nodes hear each other",
+                                conf.nodes.size() / 2 + 1, conf.nodes.size()));
+  if (conf.nodes.size() != 2) return;
+  notes.push_back(fmt::format(
+      "{}. A witness on a third machine prevents this: systole invite --witness",
+      targets.empty() ? "If only the network between the nodes fails, both continue, and writes are lost"
+                      : "A node that loses the other one continues only if it reaches a ping target. If both reach "
+                        "one, but not each other, both continue"));
+}
+
+/// With ipfail, a group counts as one target that answers while any of its members does. Systole has no such groups.
+void check_ping_groups(const HaCf& conf, Strings& faults) {
+  for (const HaDirective& each : conf.directives)
+    if (conf.ipfail && each.word == "ping_group" && each.values.size() > 2)
+      faults.push_back(fmt::format(
+          "ha.cf:{}: ping_group is not supported, and resources would move when one of its members is silent. If you "
+          "want that, list them with 'ping'; otherwise name only one",
+          each.line));
+}
+
+std::string mode_text(const config::ClusterConf& conf, const Strings& reasons) {
+  std::string text = fmt::format("Mode {}: {}.\nA silent node counts as lost after {}.\n", config::mode_of(conf),
+                                 config::guarantee_of(conf), to_text(conf.deadtime));
+  if (reasons.empty()) return text;
+  text += conf.fences ? "There is NO FAILOVER until you add fencing devices. The cluster needs them, because:\n"
+                      : "CAUTION: with --without-fencing, the cluster fails over without fencing, although:\n";
+  for (const std::string& reason : reasons) text += fmt::format("  - {}\n", reason);
+  return text;
 }
 
 /// Returns the ping targets that are not nodes themselves.
@@ -206,12 +226,24 @@ void translate_nodes(const HaCf& conf, const std::vector<HaGroup>& groups, const
   const Strings& targets = result.ping_targets = useful_targets(conf, addresses);
   if (conf.ipfail && targets.size() < conf.ping_targets.size())
     result.notes.emplace_back("ping targets that are nodes of the cluster are ignored");
-  warn(conf, targets, result.notes);
+  check_ping_groups(conf, result.faults);
+  const Strings reasons = conf.nodes.size() > 1 ? reasons_to_fence(conf, groups) : Strings{};
+  result.needs_devices = !reasons.empty() && !ha_options.without_fencing;
+  if (result.needs_devices && conf.nodes.size() > 2) {
+    result.faults.insert(result.faults.end(), reasons.begin(), reasons.end());
+    result.faults.emplace_back(
+        "with more than two nodes, the cluster would fail over before it has fencing devices. To accept that, add "
+        "--without-fencing, and then run 'systole fence add' and 'systole fence enable' at once");
+  }
+  if (!result.needs_devices) warn(conf, targets, result.notes);
   result.cluster_conf =
       "# Created by 'systole import' from Heartbeat's ha.cf. The same file on every node.\n"
       "# 'systole verify' checks it; 'systole reload' applies changes.\n" +
-      totem_text(conf, links, ha_options) + nodes_text(conf, addresses) + quorum_text(conf, targets) + rest_text(conf);
-  if (const auto valid = config::parse_cluster_conf(result.cluster_conf, "cluster.conf"); !valid)
+      totem_text(conf, links, ha_options) + nodes_text(conf, addresses) +
+      quorum_text(conf, targets, result.needs_devices) + rest_text(conf);
+  if (const auto valid = config::parse_cluster_conf(result.cluster_conf, "cluster.conf"))
+    result.mode = mode_text(*valid, reasons);
+  else
     result.faults.push_back(fmt::format("the values of ha.cf do not fit Systole: {}", valid.error().what));
 }
 

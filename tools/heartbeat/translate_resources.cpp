@@ -20,7 +20,6 @@ constexpr int home_score = 50, stickiness = 100;
 constexpr std::size_t ping_score = 10'000;
 constexpr std::string_view start_time = "180s", monitor_time = "60s";
 
-constexpr std::array storage{std::string_view("Filesystem"), std::string_view("drbddisk"), std::string_view("LVM")};
 constexpr std::array needed_everywhere{std::string_view("ssh"),     std::string_view("sshd"),
                                        std::string_view("network"), std::string_view("networking"),
                                        std::string_view("cron"),    std::string_view("crond")};
@@ -88,14 +87,15 @@ class Resources {
     place(group, members, own_disk);
   }
 
-  void add_ping(const Strings& targets) {
+  /// `dampen`: a target may be silent for this long before resources move.
+  void add_ping(const Strings& targets, Duration dampen) {
     const std::string xml =
         R"(<clone id="ipfail-clone"><primitive id="ipfail" class="ocf" provider="systole" type="ping">)" +
         pairs_xml("instance_attributes", "ipfail-params",
                   {{"hosts", "host_list", join(targets, " ")},
                    {"multiplier", "multiplier", std::to_string(ping_score)},
                    {"timeout", "timeout", "1s"},
-                   {"dampen", "dampen", "3s"}}) +
+                   {"dampen", "dampen", fmt::format("{}s", std::max<std::int64_t>((to_ms(dampen) + 999) / 1000, 3))}}) +
         operations_xml("ipfail", {{"start", "0", "60s"}, {"stop", "0", "20s"}, {"monitor", "2s", "60s"}}) +
         "</primitive></clone>";
     result_.elements.push_back({"ipfail-clone", "resources", xml});
@@ -132,7 +132,7 @@ class Resources {
 
   static bool has_storage(const HaGroup& group, std::size_t before) {
     return std::any_of(group.resources.begin(), group.resources.begin() + static_cast<std::ptrdiff_t>(before),
-                       [](const HaResource& each) { return is_one_of(storage, each.script); });
+                       is_storage);
   }
 
   /// The data counts, and not the node in haresources: after a failover, that one may be out of date.
@@ -256,10 +256,6 @@ class Resources {
         fmt::format(R"(<primitive id="{}" class="{}" type="{}">)", member.id, standard, escape_xml(resource.script)) +
         (pairs.empty() ? "" : pairs_xml("instance_attributes", member.id + "-params", pairs)) +
         operations_xml(member.id, operations) + "</primitive>";
-    if (resource.script == "drbddisk")
-      result_.notes.emplace_back(
-          "If the nodes lose contact with each other, DRBD can become primary on both. A witness "
-          "prevents this: systole invite --witness");
     return member;
   }
 
@@ -310,9 +306,10 @@ class Resources {
 }  // namespace
 
 void translate_resources(const HaCf& conf, const std::vector<HaGroup>& groups, const HaMachine& machine,
-                         HaTranslation& result) {
+                         const HaOptions& ha_options, HaTranslation& result) {
   Resources resources(conf, machine, result);
-  if (!result.ping_targets.empty()) resources.add_ping(result.ping_targets);
+  if (!result.ping_targets.empty())
+    resources.add_ping(result.ping_targets, ha_options.deadtime.value_or(conf.deadping.value_or(conf.deadtime)));
   for (const HaGroup& group : groups) resources.add(group);
 }
 
@@ -320,7 +317,7 @@ HaTranslation translate(const HaCf& conf, const std::vector<HaGroup>& groups, co
                         const HaOptions& ha_options) {
   HaTranslation result;
   translate_nodes(conf, groups, machine, ha_options, result);
-  translate_resources(conf, groups, machine, result);
+  translate_resources(conf, groups, machine, ha_options, result);
   return result;
 }
 

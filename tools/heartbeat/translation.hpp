@@ -4,6 +4,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -34,8 +35,9 @@ struct HaMachine {
 };
 
 struct HaOptions {
-  bool keep_times = false;
-  std::map<std::string, std::vector<std::string>> addresses;  // by node, one for each link
+  std::optional<Duration> deadtime = {};                           // instead of that of ha.cf
+  bool without_fencing = false;                                    // although there are reasons to fence
+  std::map<std::string, std::vector<std::string>> addresses = {};  // by node, one for each link
 };
 
 /// An element of the configuration that comes from the files.
@@ -52,23 +54,30 @@ struct HaMeaning {
 
 struct HaTranslation {
   std::string cluster_conf;
+  std::string mode;                       // some lines for people: the mode, what it guarantees, and why it was chosen
   std::vector<std::string> ping_targets;  // those that have an effect
   std::vector<HaElement> elements;
   std::vector<HaMeaning> resources;
   std::vector<std::string> notes;   // what the administrator should know
   std::vector<std::string> next;    // commands for the database, after the cluster has started
+  bool needs_devices = false;       // the mode is fencing
   std::vector<std::string> faults;  // if there are any, the rest is incomplete
 };
 HaTranslation translate(const HaCf& conf, const std::vector<HaGroup>& groups, const HaMachine& machine,
                         const HaOptions& ha_options);
 
+/// Returns whether two nodes that both start the resource would damage its data, as far as its words show that.
+bool is_storage(const HaResource& resource);
+/// Returns a sentence for each line that has a safeguard which Systole cannot import, or storage that needs one.
+std::vector<std::string> reasons_to_fence(const HaCf& conf, const std::vector<HaGroup>& groups);
+
 // ---- its two halves
 
-/// Sets cluster_conf and ping_targets.
+/// Sets cluster_conf, mode and ping_targets.
 void translate_nodes(const HaCf& conf, const std::vector<HaGroup>& groups, const HaMachine& machine,
                      const HaOptions& ha_options, HaTranslation& result);
 /// Sets elements, resources and next.
 void translate_resources(const HaCf& conf, const std::vector<HaGroup>& groups, const HaMachine& machine,
-                         HaTranslation& result);
+                         const HaOptions& ha_options, HaTranslation& result);
 
 }  // namespace systole::tools

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The primary's machine loses power while unattended: a mail, a message to the chat, and the calls that an
-alert agent of Pacemaker expects. Also outages that only the status shows, and alert programs that attack the cluster."""
+alert agent of Pacemaker expects. Also outages that only the status shows, and a hostile alert program."""
 import json
 import os
 import pathlib
@@ -75,8 +75,8 @@ class AlertsTest(unittest.TestCase):
     def attack(self, node):
         """Only `cibadmin --version`, which shows that the program finds the tools, may succeed."""
         self.cluster.at(node, "sh", "-c", "install -m 666 /dev/null /var/log/attack.log; cat >/var/attack; "
-                        "chmod 755 /var/attack; ls /etc/systole/authkey /var/lib/systole/cib.xml /run/systole/crmd.sock",
-                        data=ATTACK)
+                        "chmod 755 /var/attack", data=ATTACK)
+        self.cluster.at(node, "ls", "/etc/systole/authkey", "/var/lib/systole/cib.xml", "/run/systole/crmd.sock")
         self.cluster.at(node, "cibadmin", "--create", "--scope", "alerts", "--xml-text",
                         '<alert id="attack" path="/var/attack"><select><select_attributes/></select></alert>')
 

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Twelve incidents, each in a new cluster. `systole events` must tell the facts, and there must be a mail, but no repetition.
+"""Twelve incidents, each in a new cluster. `systole events` must tell the facts, and no mail may be repeated.
 
 usage: incidents.py BUILD [NAME…]. The texts stay in BUILD/incidents, for people to read."""
 import concurrent.futures
@@ -140,7 +140,8 @@ def play(number, cause, facts):
         (BUILD / f"incidents/{number:02}.mail").write_text("\n".join(mails))
         # At most: the outage, its end, and the return of the redundancy.
         subjects = re.findall("^Subject: (.*)", "\n".join(mails), re.MULTILINE)
-        if len(mails) > (3 if any("SERVICE" in subject for subject in subjects) else 1) or len(set(subjects)) < len(mails):
+        mails_max = 3 if any("SERVICE" in subject for subject in subjects) else 1
+        if len(mails) > mails_max or len(set(subjects)) < len(mails):
             raise Failure(f"too many mails: {subjects}")
     finally:
         cluster.stop()

@@ -4,9 +4,10 @@
 tests/system/import_test.py does this with real Heartbeat.
 
 usage: import.py BUILD_FOLDER [unittest's arguments]"""
+import time
 import unittest
 
-from harness.cases import CONF, KEY, NO_FENCING, PATIENCE, ClusterTest, MachineTest
+from harness.cases import CONF, KEY, NO_FENCING, PATIENCE, ClusterTest, Invitation, MachineTest
 from harness.programs import build_folder
 from harness.waiting import wait_until
 
@@ -17,7 +18,7 @@ udpport 694
 ucast eth0 10.77.0.1
 ucast eth0 10.77.0.2
 auto_failback on
-node {} {}
+node n1 n2
 """
 SCRIPT = """#!/bin/sh
 pid=/var/log/$1
@@ -46,21 +47,61 @@ class FromHeartbeat(MachineTest):
     def has(self, node, address):
         return f" {address}/" in self.run_at(node, "ip", "-o", "address")[1]
 
-    def test_the_same_files_make_one_cluster(self):
-        groups = "n1 IPaddr::10.77.0.100/24/eth0"
-        for node, names in (("n1", ("n1", "n2")), ("n2", ("n2", "n1"))):
+    def write_files(self, more=""):
+        for node in ("n1", "n2"):
             folder = self.rig.disk(node, FOLDER)
-            folder.mkdir()
-            (folder / "ha.cf").write_text(HA_CF.format(*names))
+            (folder / "resource.d").mkdir(parents=True)
+            (folder / "ha.cf").write_text(HA_CF + more)
             (folder / "authkeys").write_text("auth 1\n1 sha1 9f1e2d3c4b5a69788796a5b4c3d2e1f0\n")
             (folder / "authkeys").chmod(0o600)
-            self.assertEqual(self.import_files(node, groups)[0], 107)
-            code, said = self.import_files(node, groups, "--yes")
-            self.assertEqual(code, 0, said)
+
+    def join_and_start(self):
+        invitation = Invitation(self, "n1", "--again", "n2")
+        code, said = self.run_at("n2", *invitation.line)
+        self.assertEqual((code, invitation.end()[0]), (0, 0), said)
         for path in (CONF, KEY):
             self.assertEqual(self.file("n1", path), self.file("n2", path), path)
         for node in ("n1", "n2"):
             self.start_crmd(node)
+
+    def test_the_same_secret_gives_another_key_each_time(self):
+        self.write_files()
+        keys = set()
+        for _ in range(2):
+            code, said = self.import_files("n1", "n1 10.77.0.100/24/eth0", "--yes")
+            self.assertEqual(code, 0, said)
+            keys.add(self.file("n1", KEY))
+            self.run_at("n1", "sh", "-c", "rm /etc/systole/*.* /etc/systole/authkey")
+        self.assertEqual(len(keys), 2)
+
+    def test_a_fenced_pair_does_not_fail_over_without_fencing(self):
+        self.write_files("stonith_host * external/ipmi n2 192.0.2.92 admin Sesame lan\n")
+        code, said = self.import_files("n1", "n1 10.77.0.100/24/eth0", "--deadtime", "3000")
+        self.assertEqual(code, 107, said)
+        self.assertIn("Mode fencing", said)
+        self.assertNotIn("Sesame", said)
+        code, said = self.import_files("n1", "n1 10.77.0.100/24/eth0", "--deadtime", "3000", "--yes")
+        self.assertIn("systole fence enable", said)
+        self.join_and_start()
+        wait_until(lambda: self.has("n1", "10.77.0.100"), PATIENCE, "the address", 0.1, lambda: self.log_tail("n1"))
+        self.rig.cut("n1", 0)
+        self.addCleanup(self.rig.heal, "n1", 0)
+        wait_until(lambda: "n1 is lost" in self.log_tail("n2"), PATIENCE, "n2 to notice the cut", 0.1)
+        time.sleep(5)
+        self.assertFalse(self.has("n2", "10.77.0.100"))
+
+    def test_the_files_make_a_cluster_and_change_it(self):
+        groups = "n1 IPaddr::10.77.0.100/24/eth0"
+        self.write_files()
+        code, said = self.import_files("n2", groups, "--yes")
+        self.assertEqual(code, 78, said)  # it would have another key
+        code, said = self.import_files("n1", groups)
+        self.assertEqual(code, 107, said)
+        self.assertIn("Mode none", said)
+        code, said = self.import_files("n1", groups, "--yes")
+        self.assertEqual(code, 0, said)
+        self.assertIn("deadtime: 10000\n", self.file("n1", CONF))
+        self.join_and_start()
         wait_until(lambda: self.has("n1", "10.77.0.100"), PATIENCE, "the address", 0.1, lambda: self.log_tail("n1"))
         code, said = self.import_files("n2", groups + "\nn2 10.77.0.101/24/eth0", "--yes")
         self.assertEqual(code, 0, said)

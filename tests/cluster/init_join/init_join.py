@@ -7,30 +7,13 @@ disk and name.
 usage: init_join.py BUILD_FOLDER [unittest's arguments]"""
 import os
 import shutil
-import subprocess
 import unittest
 
-from harness.cases import CONF, KEY, PATIENCE, MachineTest
+from harness.cases import CONF, KEY, PATIENCE, Invitation, MachineTest
 from harness.programs import build_folder
 from harness.waiting import wait_until
 
 FIRST = "etc/systole/first-cib.xml"
-
-
-class Invitation:
-    """Runs `systole invite` in the background. `line` is the command that an administrator would copy."""
-
-    def __init__(self, test, node, *more):
-        self.process = subprocess.Popen(test.rig.enter(node, "systole", "invite", *more), stdin=subprocess.DEVNULL,
-                                        stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
-        test.processes.append(self.process)
-        words = self.process.stdout.readline().split()  # echo TOKEN | systole join ADDRESS:PORT; empty if it fails
-        self.line = words[3:] + words[1:2]
-
-    def end(self):
-        """Waits for the end and returns the exit code and the output."""
-        out, err = self.process.communicate(timeout=PATIENCE)
-        return self.process.returncode, out + err
 
 
 class Founding(MachineTest):

@@ -59,7 +59,6 @@ TEST(HaCf, faults_name_the_line_and_what_was_probably_meant) {
 
 TEST(HaCf, passwords_of_fencing_devices_are_not_shown) {
   const HaCf conf = parse_ha_cf(std::string(pair) + "stonith_host * baytech 10.0.0.3 login secret");
-  EXPECT_TRUE(conf.fencing);
   EXPECT_EQ(text_of(conf.directives.back()).find("secret"), std::string::npos);
 }
 
@@ -80,20 +79,55 @@ TEST(HaResourcesFile, a_backslash_can_divide_a_word) {
   EXPECT_EQ(groups[0].resources[0].arguments.at(1), "/mnt");
 }
 
-TEST(HaKeys, faults_do_not_contain_secrets) {
-  for (const char* const wrong : {"auth 1\n1 MySecretMySecret", "auth MySecret\n1 crc"})
-    EXPECT_EQ(join(parse_authkeys(wrong).faults, "").find("MySecret"), std::string::npos);
+bool says(const std::string& text, std::string_view fact) {
+  return text.find(fact) != std::string::npos;
 }
 
-TEST(HaKeys, only_a_long_secret_becomes_a_key) {
-  EXPECT_EQ(parse_authkeys("auth 1\n1 sha1 9f1e2d3c4b5a69788796a5b4c3d2e1f0").secret,
-            "9f1e2d3c4b5a69788796a5b4c3d2e1f0");
-  for (const char* const weak : {"crc", "md5 change-me", "sha1 aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa", "sha1"}) {
-    const HaKey key = parse_authkeys(fmt::format("auth 1\n1 {}", weak));
-    EXPECT_TRUE(key.secret.empty() && !key.weakness.empty() && key.faults.empty()) << weak;
+TEST(Translation, safeguards_that_are_not_imported_need_mode_fencing) {
+  const std::string ipfail = "ping 192.0.2.254\nrespawn hacluster /usr/lib/heartbeat/ipfail\n";
+  for (const char* const line :
+       {"stonith_host * external/ipmi b 192.0.2.92 admin Sesame lan", "STONITH baytech /etc/ha.d/conf",
+        "serial /dev/ttyS0", "respawn hacluster /usr/lib/heartbeat/dopd", "respawn root /usr/sbin/sbd watch",
+        "quorum_server q", "failfast root /usr/lib/heartbeat/ipfail"}) {
+    const HaTranslation result = translated(ipfail + line, "a nginx");
+    EXPECT_TRUE(says(result.cluster_conf, "mode: fencing") && result.needs_devices) << line;
+    EXPECT_TRUE(says(result.mode, "Mode fencing") && says(result.mode, "ha.cf:5")) << result.mode;
+    EXPECT_FALSE(says(result.mode, "Sesame"));
   }
-  for (const char* const wrong : {"", "auth 2\n1 crc", "auth 1\n1 rot13 secret", "1 crc"})
-    EXPECT_FALSE(parse_authkeys(wrong).faults.empty()) << wrong;
+  EXPECT_TRUE(says(translated(ipfail, "a nginx").mode, "Mode ping"));
+}
+
+TEST(Translation, shared_storage_needs_mode_fencing) {
+  for (const char* const word : {"drbddisk::r0", "drbdupper::r0", "Filesystem::LABEL=x::/srv::ext4", "LVM::vg0",
+                                 "Raid1::/etc/raid.conf::/dev/md0", "open-iscsi", "xendomains", "own::/dev/sdb"})
+    EXPECT_TRUE(says(translated("", fmt::format("a nginx\nb {}", word)).cluster_conf, "mode: fencing")) << word;
+}
+
+TEST(Translation, only_an_option_gives_up_fencing) {
+  const HaTranslation pair_without = translated("", "a drbddisk::r0", machine(), {.without_fencing = true});
+  EXPECT_TRUE(says(pair_without.cluster_conf, "mode: none") && says(pair_without.mode, "CAUTION"));
+  HaMachine three = machine();
+  three.resolved["c"] = {"192.0.2.3"};
+  const std::string fenced = "node c\nstonith baytech /etc/ha.d/conf";
+  EXPECT_TRUE(says(join(translated(fenced, "a nginx", three).faults, ""), "--without-fencing"));
+  const HaTranslation accepted = translated(fenced, "a nginx", three, {.without_fencing = true});
+  EXPECT_TRUE(accepted.faults.empty() && says(accepted.mode, "Mode majority"));
+  EXPECT_TRUE(says(join(accepted.notes, ""), "2 of the 3 nodes"));
+}
+
+TEST(Translation, only_an_option_shortens_a_time) {
+  const std::string times = "deadtime 20\ninitdead 120\ndeadping 15\nping 192.0.2.254\nrespawn root /lib/ipfail";
+  const HaTranslation kept = translated(times, "a nginx"), fast = translated(times, "a nginx", machine(), {1s});
+  EXPECT_TRUE(says(kept.cluster_conf, "deadtime: 20000\n") && says(xml_of(kept), R"("dampen" value="15s")"));
+  EXPECT_TRUE(says(fast.cluster_conf, "deadtime: 1000\n") && says(xml_of(fast), R"("dampen" value="3s")"));
+  EXPECT_TRUE(says(kept.cluster_conf, "initdead: 120000\n") && says(fast.cluster_conf, "initdead: 120000\n"));
+  EXPECT_TRUE(says(translated("", "a nginx").cluster_conf, "deadtime: 30000\n")) << "Heartbeat's default";
+}
+
+TEST(Translation, a_ping_group_does_not_change_its_meaning) {
+  const std::string group = "ping_group routers 192.0.2.253 192.0.2.254\n";
+  EXPECT_TRUE(says(join(translated(group + "respawn root /lib/ipfail", "a nginx").faults, ""), "ha.cf:3"));
+  EXPECT_TRUE(translated(group, "a nginx").faults.empty()) << "it has no effect without ipfail";
 }
 
 TEST(Translation, addresses_of_nodes_come_from_the_interface_and_the_names) {

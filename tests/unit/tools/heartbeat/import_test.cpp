@@ -35,8 +35,6 @@ class ImportTest : public testing::Test {
     fs::create_directories(folder_);
     write("ha.cf", "deadtime 10\nucast eth0 192.0.2.1\nucast eth0 192.0.2.2\nnode " + host_name() + " other\n");
     write("haresources", host_name() + " 192.0.2.9/24/eth0\n");
-    write("authkeys", "auth 1\n1 sha1 9f1e2d3c4b5a69788796a5b4c3d2e1f0\n");
-    fs::permissions(folder_ / "authkeys", fs::perms::owner_read);
     write("cluster.conf", "");
     options_.folder = folder_;
     options_.paths.config = folder_ / "cluster.conf";
@@ -59,6 +57,22 @@ TEST_F(ImportTest, merges_again_what_changed_in_the_meantime) {
   EXPECT_EQ(import_heartbeat(here_, options_), 0) << here_.out << here_.err;
   EXPECT_NE(daemon_.document.find("ip-192.0.2.9"), std::string::npos);
   EXPECT_NE(daemon_.document.find("value=\"1\""), std::string::npos) << "the others' last change is still there";
+}
+
+TEST_F(ImportTest, adds_storage_to_an_unfenced_cluster_only_on_request) {
+  daemon_.change(R"(<crm_config><cluster_property_set id="b"><nvpair id="s" name="stonith-enabled" value="false"/>)"
+                 "</cluster_property_set></crm_config>",
+                 "crm_config");
+  fs::create_directory(folder_ / "resource.d");
+  write("resource.d/drbddisk", "#!/bin/sh\n# status\n");
+  fs::permissions(folder_ / "resource.d/drbddisk", fs::perms::owner_all);
+  write("haresources", host_name() + " drbddisk::r0\n");
+  EXPECT_EQ(import_heartbeat(here_, options_), 78) << here_.out << here_.err;
+  EXPECT_NE(here_.err.find("--without-fencing"), std::string::npos) << here_.err;
+  EXPECT_EQ(daemon_.document.find("drbddisk"), std::string::npos);
+  options_.without_fencing = true;
+  EXPECT_EQ(import_heartbeat(here_, options_), 0) << here_.err;
+  EXPECT_NE(daemon_.document.find("drbddisk"), std::string::npos);
 }
 
 TEST_F(ImportTest, fails_if_the_cib_keeps_changing) {

@@ -23,7 +23,7 @@ using nlohmann::json;
 using namespace std::string_view_literals;
 
 struct Sample {
-  std::string name, ha_cf, haresources, authkeys, ha_cf_of_second;
+  std::string name, ha_cf, haresources, ha_cf_of_second;
   json expected;
 };
 
@@ -38,8 +38,8 @@ std::vector<Sample> samples() {
        std::filesystem::directory_iterator(tests::source_folder() + "/tests/unit/tools/heartbeat/samples")) {
     if (!folder.is_directory()) continue;
     const auto& path = folder.path();
-    all.push_back({path.filename(), text_in(path / "ha.cf"), text_in(path / "haresources"), text_in(path / "authkeys"),
-                   text_in(path / "ha.cf.n2"), json::parse(text_in(path / "expect.json"))});
+    all.push_back({path.filename(), text_in(path / "ha.cf"), text_in(path / "haresources"), text_in(path / "ha.cf.n2"),
+                   json::parse(text_in(path / "expect.json"))});
   }
   std::ranges::sort(all, {}, &Sample::name);
   return all;
@@ -151,6 +151,8 @@ TEST(HeartbeatSamples, mean_what_they_mean_to_heartbeat) {
     EXPECT_EQ(faults.empty(), !sample.expected.contains("refuse")) << sample.name << ": " << join(faults, "\n");
     if (!faults.empty()) continue;
     EXPECT_EQ(groups_of(resources.groups, translation), without_remarks(sample.expected["groups"])) << sample.name;
+    EXPECT_TRUE(translation.mode.starts_with(fmt::format("Mode {}:", sample.expected.value("mode", "?"))))
+        << sample.name << ": " << translation.mode;
     expect_valid(translation, sample.name);
   }
 }
@@ -206,7 +208,6 @@ TEST(HeartbeatSamples, damaged_files_give_an_error_or_a_valid_cluster) {
     const bool first = dice() % 2 == 0;
     const std::string ha_cf = first ? damage(sample.ha_cf, dice) : sample.ha_cf;
     const std::string haresources = first ? sample.haresources : damage(sample.haresources, dice);
-    parse_authkeys(damage(sample.authkeys, dice));
     const HaCf conf = parse_ha_cf(ha_cf);
     const HaResources resources = parse_haresources(haresources, conf.nodes);
     if (!conf.faults.empty() || !resources.faults.empty()) continue;
