@@ -128,8 +128,13 @@ Packs what is needed to understand an incident into a tar.gz archive that only y
 node's _cluster.conf_, latest 200 decisions and logs, including the error log of its database. Run it on each node. It also works while
 *crmd* is not running, and names what it could not collect. _FILE_ must not exist. Default: _systole-report-NODE-TIME.tar.gz_.
 
-Keys are never included. Passwords, tokens and the URLs of webhooks are removed. Logs can still quote rows of your database, so read them
-before you pass the archive on.
+Keys and files with passwords are never included. Of the CIB, the decisions, _cluster.conf_ and the database's options, the archive has names,
+and only those values that Systole knows to be harmless, such as times, addresses and paths. It has no comments and descriptions. All other
+values are replaced by a placeholder, and are removed from the logs, too. So are unknown values of the form _NAME_=_VALUE_ or --_NAME_ _VALUE_
+in logs, except numbers.
+
+Logs are free text: they can still contain rows of your database, and secrets that the configuration does not have. Read them before you
+pass the archive on.
 
 *--since* _TIME_
 	As for *systole events*. It applies to events, decisions and the journal; of log files, the last 8 MiB are included.

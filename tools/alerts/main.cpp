@@ -28,7 +28,7 @@ constexpr Duration look_every = 1s;
 constexpr std::string_view runner_option = "--run-programs";
 constexpr int queue_bytes = 8 << 20;  // some thousand calls
 
-void log(const std::string& line) {
+void log_line(const std::string& line) {
   fmt::print(stderr, "systole-alerts: {}\n", line);
 }
 
@@ -41,7 +41,7 @@ Result<void> give_up_root() {
 }
 
 int fail(const Error& error) {
-  log(error.what);
+  log_line(error.what);
   return exit_code_of(error);
 }
 
@@ -51,7 +51,7 @@ int test() {
   const auto view = gather_status(daemon);
   const auto alerts = configured_alerts(daemon);
   if (!view || !alerts) {
-    log(view ? alerts.error().what : view.error().what);
+    log_line(view ? alerts.error().what : view.error().what);
     return exit_code::error;
   }
   int failures = 0, count = 0;
@@ -64,7 +64,7 @@ int test() {
       if (!sent) ++failures;
     }
   }
-  if (count == 0) log("no recipient is configured; add one with: systole alert add ADDRESS");
+  if (count == 0) log_line("no recipient is configured; add one with: systole alert add ADDRESS");
   return failures == 0 && count > 0 ? exit_code::ok : exit_code::error;
 }
 
@@ -98,14 +98,14 @@ int report() {
                .run_programs =
                    [&](const std::vector<Occasion>& occasions, const std::vector<cib::Alert>& alerts) {
                      if (const auto queued = queue_programs(calls->get(), occasions, alerts); !queued)
-                       log(queued.error().what);
+                       log_line(queued.error().what);
                    },
-               .log = log});
+               .log = log_line});
   std::string trouble;
   while (::getppid() == parent && runner.pid() != 0) {
     const auto looked = reporter.look(epoch_ms());
     const std::string now = looked ? "" : looked.error().what;
-    if (!now.empty() && now != trouble) log(now);
+    if (!now.empty() && now != trouble) log_line(now);
     trouble = now;
     if (!looked) daemon.disconnect();
     context.run_for(look_every);
@@ -119,6 +119,6 @@ int main(int argc, char** argv) {
   ::signal(SIGPIPE, SIG_IGN);
   const std::string_view option = argc > 1 ? argv[1] : "";
   if (option != runner_option) return option == "--test" ? test() : report();
-  run_queued_programs(STDIN_FILENO, log);
+  run_queued_programs(STDIN_FILENO, log_line);
   return exit_code::ok;
 }

@@ -186,7 +186,7 @@ void check_ping_groups(const HaCf& conf, Strings& faults) {
 
 std::string mode_text(const config::ClusterConf& conf, const Strings& reasons) {
   std::string text = fmt::format("Mode {}: {}.\nA silent node counts as lost after {}.\n", config::mode_of(conf),
-                                 config::guarantee_of(conf), to_text(conf.deadtime));
+                                 config::guarantee_of(conf), systole::to_text(conf.deadtime));
   if (reasons.empty()) return text;
   text += conf.fences ? "There is NO FAILOVER until you add fencing devices. The cluster needs them, because:\n"
                       : "CAUTION: with --without-fencing, the cluster fails over without fencing, although:\n";

@@ -13,6 +13,7 @@
 #include "agents/kit/paths.hpp"
 #include "agents/kit/process.hpp"
 #include "agents/kit/rights.hpp"
+#include "agents/mysql/server/server_config.hpp"
 #include "cib/xml/cib_xml.hpp"
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
@@ -32,6 +33,10 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr std::string_view tool = "systole report";
+constexpr std::string_view what_was_hidden =
+    "The configuration has only values that are known to be harmless. The others were replaced by ****, in the logs, "
+    "too.\nLogs can still contain your data, and secrets that the configuration does not have. Read them before you "
+    "pass the file on.\n";
 constexpr off_t log_bytes_max = 8 << 20;
 constexpr std::size_t decisions_max = 200, archive_bytes_max = 256 << 20;
 
@@ -49,14 +54,33 @@ Result<std::string> read_log(const std::string& path) {
   return skipped > 0 ? text.substr(text.find('\n') + 1) : text;
 }
 
+struct Database {
+  std::string id;
+  mysql::Settings settings;
+  Result<std::vector<std::string>> options;
+};
+
+/// Finds the server's files as its agent does: by the parameters, and otherwise by the server's configuration.
+Database database_of(const cib::Primitive& resource) {
+  agents::Environment parameters;
+  for (const agents::Param& each : mysql::about_mysql().params)
+    if (const auto value = cib::value_of(resource.instance, each.name))
+      parameters[fmt::format("OCF_RESKEY_{}", each.name)] = *value;
+  agents::Values values(mysql::about_mysql(), parameters);
+  auto options =
+      mysql::configured_options(mysql::settings_from(values), agents::process_environment(), Deadline::in(60s));
+  if (options) values.fall_back(mysql::about_mysql(), mysql::fallbacks_from(*options, values));
+  return {agents::last_part(resource.id.value), mysql::settings_from(values), std::move(options)};
+}
+
 /// The server's user controls where the path leads, so the file is read with that user's rights.
-Result<std::string> read_database_log(const cib::Primitive& database) {
-  const auto user = user_by_name(cib::value_of(database.instance, "user").value_or("mysql"));
+Result<std::string> read_database_log(const mysql::Settings& settings) {
+  const auto user = user_by_name(settings.user);
   if (!user) return user.error();
   if (user->user == 0) return Error{Errc::permission, "the server runs as root, so its log could be any file"};
   const auto rights = agents::Rights::of(*user);
   if (!rights) return rights.error();
-  return read_log(cib::value_of(database.instance, "log").value_or("/var/log/mysqld.log"));
+  return read_log(settings.log);
 }
 
 Result<std::string> output_of(const std::vector<std::string>& command) {
@@ -75,10 +99,11 @@ class Collection {
   void add_configuration() {
     const auto reply = daemon_.ask(wire::ipc::QueryCib{});
     const auto cib = reply && reply->exit_code == 0 ? reply->text : read_whole(state_ + "/cib.xml");
+    add_databases(cib ? cib::parse_configuration(*cib) : cib.error());
     add("cib.xml", cib ? secrets_.clean_cib(*cib) : cib);
     add_decisions();
-    add_text("cluster.conf", agents::read_file(std::string(config::default_cluster_conf)));
-    if (auto parsed = cib ? cib::parse_configuration(*cib) : cib.error()) configuration_ = std::move(*parsed);
+    const auto conf = agents::read_file(std::string(config::default_cluster_conf));
+    add("cluster.conf", conf ? secrets_.clean_cluster_conf(*conf) : conf);
   }
 
   void add_state(const std::string& since) {
@@ -100,9 +125,8 @@ class Collection {
     };
     add_text("logs/journal.txt", journal("--unit=systole*"));
     add_text("logs/kernel.txt", journal("_TRANSPORT=kernel"));
-    for (const cib::Primitive* const each : cib::primitives_of(configuration_))
-      if (each->type == "mysql")
-        add_text(fmt::format("logs/database-{}.log", agents::last_part(each->id.value)), read_database_log(*each));
+    for (const Database& each : databases_)
+      add_text(fmt::format("logs/database-{}.log", each.id), read_database_log(each.settings));
     add_text("machine/kernel.txt", output_of({"uname", "-a"}));
     add_text("machine/disks.txt", output_of({"df", "-hl"}));
     add_text("machine/addresses.txt", output_of({"ip", "address"}));
@@ -114,8 +138,8 @@ class Collection {
   Result<void> write(const std::string& folder) {
     files_["README.txt"] = fmt::format(
         "Report of Systole {} on {}, made {}.\nBegin with events.txt and status.txt. To repeat a decision, run "
-        "'systole simulate --cib decisions/FILE'.\nSecrets were replaced by ****.\n{}",
-        SYSTOLE_VERSION, host_name(), local_time(epoch_ms() / 1000, "%F %T %z"), missing_);
+        "'systole simulate --cib decisions/FILE'.\n{}{}",
+        SYSTOLE_VERSION, host_name(), local_time(epoch_ms() / 1000, "%F %T %z"), what_was_hidden, missing_);
     for (const auto& [name, text] : files_) {
       const std::string path = fmt::format("{}/{}", folder, name);
       if (const auto made = agents::make_folder(agents::folder_of(path)); !made) return made;
@@ -141,6 +165,18 @@ class Collection {
     add_text(name, here.out + here.err);
   }
 
+  void add_databases(const Result<cib::Configuration>& configuration) {
+    if (!configuration) return add("the databases' options and logs", configuration.error());
+    for (const cib::Primitive* const each : cib::primitives_of(*configuration)) {
+      if (each->type != "mysql") continue;
+      const auto& [id, settings, options] = databases_.emplace_back(database_of(*each));
+      secrets_.add(settings.control.password);
+      secrets_.add(settings.replication.password);
+      add(fmt::format("database-{}.options", id),
+          options ? Result<std::string>(secrets_.clean_options(*options)) : options.error());
+    }
+  }
+
   void add_decisions() {
     std::multimap<std::int64_t, fs::path> found;  // by time
     std::error_code error;
@@ -160,7 +196,7 @@ class Collection {
   DaemonLink& daemon_;
   const std::int64_t since_s_;
   const std::string state_ = agents::paths_from(agents::process_environment()).kept;
-  cib::Configuration configuration_;
+  std::vector<Database> databases_;
   Secrets secrets_;
   std::map<std::string, std::string> files_;
   std::string missing_;
@@ -209,8 +245,8 @@ int report(ToolContext& here, const ReportOptions& options) {
   if (const auto packed = pack(collection, name, file); !packed) return fail(here, tool, packed.error());
   here.out += fmt::format(
       "{}Wrote {}. It has the logs of this node only: run the command on the other nodes, too.\n"
-      "Passwords were removed, but logs can quote your data. Read them before you pass the file on.\n",
-      collection.missing(), file);
+      "{}",
+      collection.missing(), file, what_was_hidden);
   return exit_code::ok;
 }
 

@@ -6,7 +6,9 @@ administrator could make, interrupts the commands by Ctrl-C and kill -9, and let
 usage: create_test.py BUILD_FOLDER [unittest's arguments]"""
 import os
 import pathlib
+import re
 import signal
+import tarfile
 import time
 import unittest
 
@@ -273,6 +275,21 @@ class Story(PairTest):
             for folder in ("var/log", "run"):
                 done = self.pair.at(node, "grep", "-rlF", "-e", password, f"/{folder}", check=False)
                 self.assertEqual(done.stdout, "", f"{node}: {folder}")
+
+    def test_ja_a_report_has_the_log_but_no_secrets(self):
+        password = self.pair.file("n1", CREDENTIALS).split('password="')[1].split('"')[0]
+        log = re.search(r"--log-error=(\S+)", self.pair.at("n1", "pgrep", "-a", "mariadbd").stdout)[1]
+        options = self.pair.rig.disk("n1", "etc/mysql/mariadb.conf.d/70-secret.cnf")
+        options.write_text("[mysqld]\nloose-vault-login = Sesame4711\n")
+        self.addCleanup(options.unlink)
+        self.pair.at("n1", "tee", "-a", log, data=f"refused Sesame4711 and {password} today\n")
+        self.pair.at("n1", "systole", "report", "/var/tmp/r.tar.gz")
+        with tarfile.open(self.pair.rig.disk("n1", "var/tmp/r.tar.gz")) as archive:
+            files = {each.name.partition("/")[2]: archive.extractfile(each).read().decode(errors="replace")
+                     for each in archive if each.isfile()}
+        self.assertIn("refused **** and **** today", files["logs/database-db.log"])
+        self.assertIn("--datadir=/var/lib/mysql\n", files["database-db.options"])
+        self.assertFalse([name for name, text in files.items() if "Sesame" in text or password in text])
 
     def test_k_each_goes_back_to_its_own_service(self):
         code, said = self.systole("n2", "leave", "--yes")

@@ -219,6 +219,8 @@ class WebTest(unittest.TestCase):
         self.addCleanup(self.cluster.at, "n1", "systole", "alert", "remove", "https://chat.invalid/services/Sesame4711")
         node = self.cluster.status("n1")["leader"]
         self.cluster.at(node, "sh", "-c", "echo \"CREATE USER x IDENTIFIED BY 'Sesame4711'\" >>/var/log/mysql.log")
+        self.cluster.at(node, "crm_attribute", "--name", "unknown", "--update", "app:Sesame4712@tcp(db)")
+        self.cluster.at(node, "sh", "-c", "echo 'the login Sesame4712 was refused' >>/var/log/mysql.log")
         self.cluster.at(node, "systole", "report", "/var/tmp/r.tar.gz")
         self.assertNotEqual(self.cluster.at(node, "systole", "report", "/var/tmp/r.tar.gz", check=False).returncode, 0)
         path = self.cluster.rig.disk(node, "var/tmp/r.tar.gz")
@@ -230,7 +232,7 @@ class WebTest(unittest.TestCase):
                              set(files))
         key = self.cluster.file(node, "etc/systole/authkey").strip()
         for name, text in files.items():
-            self.assertNotRegex(text, f'Sesame4711|{key}|passwd" value="repl', name)
+            self.assertNotRegex(text, f'Sesame471|{key}|passwd" value="repl', name)
         decision = files[max(name for name in files if name.startswith("decisions/"))]
         self.cluster.rig.disk(node, "var/tmp/decision.xml").write_text(decision)
         self.assertIn("Promoted", self.cluster.at(node, "systole", "simulate", "--cib", "/var/tmp/decision.xml").stdout)
