@@ -47,13 +47,15 @@ std::string verdict_words(const StatusView& now, const Informed& known, bool had
   return {};
 }
 
-/// Returns the headline of the last story with an alarm. The others tell what people did themselves.
-std::string last_incident(const std::vector<Story>& stories, const std::vector<wire::ChronicleEntry>& entries) {
-  std::string headline;
+/// Returns the headline of the story with the last new alarm, without what people did themselves.
+std::string last_incident(std::vector<wire::ChronicleEntry> entries, const Informed& known) {
+  std::erase_if(entries, [](const auto& entry) { return entry.what == wire::Happened::configured; });
+  std::int64_t alarm_ms = 0;
   for (const wire::ChronicleEntry& entry : noteworthy(entries))
-    for (const Story& story : stories)
-      if (entry.at_ms >= story.at_ms && entry.at_ms <= story.lines.back().at_ms && is_alarm(entry))
-        headline = story.headline;
+    if (is_alarm(entry) && entry.at_ms > known.until_ms) alarm_ms = entry.at_ms;
+  std::string headline;
+  for (const Story& story : stories_of(entries))
+    if (story.at_ms <= alarm_ms) headline = story.headline;
   return headline;
 }
 
@@ -135,7 +137,7 @@ Json for_teams(const Message& message) {
 Message message_about(const StatusView& now, const std::vector<wire::ChronicleEntry>& entries, const Informed& known) {
   std::vector<Story> stories = stories_of(entries);
   std::erase_if(stories, [&](const Story& story) { return story.lines.back().at_ms <= known.until_ms; });
-  const std::string reason = now.health() == Health::well ? last_incident(stories, entries) : main_reason(now);
+  const std::string reason = now.health() == Health::well ? last_incident(entries, known) : main_reason(now);
   Message message{.cluster = now.cluster.cluster,
                   .subject = subject_of(now.cluster.cluster,
                                         verdict_words(now, known, had_outage(entries, known.until_ms)), reason),

@@ -84,9 +84,10 @@ class FromHeartbeat(MachineTest):
         self.assertIn("systole fence enable", said)
         self.join_and_start()
         wait_until(lambda: self.has("n1", "10.77.0.100"), PATIENCE, "the address", 0.1, lambda: self.log_tail("n1"))
+        self.wait_to_see("n2", ["n1", "n2"])
         self.rig.cut("n1", 0)
         self.addCleanup(self.rig.heal, "n1", 0)
-        wait_until(lambda: "n1 is lost" in self.log_tail("n2"), PATIENCE, "n2 to notice the cut", 0.1)
+        wait_until(lambda: not self.sees_all("n2", ["n1", "n2"]), PATIENCE, "n2 to notice the cut", 0.1)
         time.sleep(5)
         self.assertFalse(self.has("n2", "10.77.0.100"))
 
