@@ -43,7 +43,7 @@ constexpr std::string_view single_words =
     "promotion-score-of (reader|writer)-attribute (test|heartbeat)-table conflict-check arp-sender fail-start-on "
     "transport mode provider syslog-facility interface binlog-(format|row-image|checksum) log-basename "
     "(character-set|collation)-server default-storage-engine innodb-flush-method rpl-semi-sync-master-wait-point "
-    "event-scheduler slave-parallel-mode";
+    "event-scheduler slave-parallel-mode log-bin relay-log tls-version plugin-load(-add)?";
 constexpr std::string_view hosts =
     "ip(addr)? cidr-netmask broadcast host-list node-list partners primary-from pcmk-host-(list|map) listen "
     "systole-web-listen ring\\d-addr mcastaddr ping-target (bind|report)-(address|host)";

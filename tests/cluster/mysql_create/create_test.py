@@ -288,7 +288,7 @@ class Story(PairTest):
             files = {each.name.partition("/")[2]: archive.extractfile(each).read().decode(errors="replace")
                      for each in archive if each.isfile()}
         self.assertIn("refused **** and **** today", files["logs/database-db.log"])
-        self.assertIn("--datadir=/var/lib/mysql\n", files["database-db.options"])
+        self.assertIn("--log-bin=mysql-bin\n", files["database-db.options"])
         self.assertFalse([name for name, text in files.items() if "Sesame" in text or password in text])
 
     def test_k_each_goes_back_to_its_own_service(self):
