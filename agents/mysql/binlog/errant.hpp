@@ -25,12 +25,17 @@ using TableName = std::pair<std::string, std::string>;  // schema, table
 /// Returns the table of a Table_map event; nullopt if the event is damaged.
 std::optional<TableName> table_of(const LogEvent& event);
 
+/// Returns whether the statement is ANALYZE TABLE, OPTIMIZE TABLE, REPAIR TABLE, FLUSH, or the server's own TRUNCATE of
+/// a MEMORY table. These change no data, but ordinary accounts can make a read-only server log most of them.
+bool is_maintenance(std::string_view statement);
+
 struct ErrantTransaction {
   Gtid gtid;
   std::uint32_t time_s = 0;        // since 1970
   std::uint32_t thread = 0;        // the client's connection; 0: unknown (the log has it only for statements)
   std::set<TableName> tables{};    // whose rows it changes
   std::vector<std::string> sql{};  // the client's statements, as far as the log has them
+  bool maintenance = false;        // see is_maintenance()
 };
 
 struct ErrantTransactions {
@@ -39,6 +44,8 @@ struct ErrantTransactions {
   std::vector<ErrantTransaction> transactions = {};  // in their order
   std::string obstacle = {};                         // why undoing the row changes is not enough; "": it is
   std::set<TableName> tables() const;
+  /// Whether there is a tail, and it has not changed any data.
+  bool is_only_maintenance() const;
 };
 
 /// `files` are this server's binary logs, oldest first. `primary` is its gtid_binlog_state with its gtid_slave_pos.

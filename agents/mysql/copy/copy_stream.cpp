@@ -33,6 +33,7 @@ namespace fs = std::filesystem;
 
 constexpr std::size_t length_bytes = 4, chunk_bytes = 256 << 10, line_bytes_max = 512, words_bytes_max = 300;
 constexpr Duration silence_max = 60s;  // a disk may stall for a while
+constexpr int silent_look_ms = 250;
 constexpr std::string_view greeting = "systole-copy 1 ";
 
 Result<Pipe> make_large_pipe() {
@@ -104,13 +105,15 @@ std::string backup_options(const Settings& settings, const std::string& socket) 
 }
 
 /// Sends the program's output until it ends.
-Result<void> send_all(CopyChannel& channel, const Fd& from) {
+Result<void> send_all(CopyChannel& channel, const Fd& from, const std::function<void()>& while_silent) {
   // Length and data are sent together, because a TLS record of its own for the length would be expensive.
   std::vector<std::byte> buffer(length_bytes + chunk_bytes);
   for (;;) {
     pollfd one{.fd = from.get(), .events = POLLIN, .revents = 0};
-    if (::poll(&one, 1, Deadline::in(silence_max).left_ms()) == 0)
-      return Error{Errc::timeout, "the tool that makes the copy has stopped sending data"};
+    for (const Deadline silence = Deadline::in(silence_max); ::poll(&one, 1, silent_look_ms) == 0;) {
+      if (silence.over()) return Error{Errc::timeout, "the tool that makes the copy has stopped sending data"};
+      if (while_silent) while_silent();
+    }
     const ssize_t got = ::read(from.get(), buffer.data() + length_bytes, chunk_bytes);
     if (got < 0 && errno == EINTR) continue;
     if (got < 0) return errno_error("reading the copy from its tool");
@@ -195,8 +198,8 @@ std::optional<CopyHead> parse_copy_head(std::string_view line) {
   return CopyHead{.bytes = *bytes, .series = parts[1], .kind = parts[2] == "dump" ? CopyKind::dump : CopyKind::files};
 }
 
-Result<void> give_copy(CopyChannel& channel, const Settings& settings, const CopyHead& head,
-                       const std::string& scratch) {
+Result<void> give_copy(CopyChannel& channel, const Settings& settings, const CopyHead& head, const std::string& scratch,
+                       const std::function<void()>& while_silent) {
   if (auto sent = channel.send(bytes_of(to_text(head)), Deadline::in(silence_max)); !sent) return sent;
   const bool dump = head.kind == CopyKind::dump;
   const Owner owner(settings);
@@ -222,7 +225,7 @@ Result<void> give_copy(CopyChannel& channel, const Settings& settings, const Cop
   if (dump) command.argv = dump_command(options->path());
   const auto begun = backup.begin(command, {null.get(), out->write.get(), words->fd()});
   out->write.reset();
-  if (auto sent = send_all(channel, out->read); !sent) return sent;
+  if (auto sent = send_all(channel, out->read, while_silent); !sent) return sent;
   const int code = backup.reap();
   Result<void> ended;
   if (!begun)  // the other node must learn this, too

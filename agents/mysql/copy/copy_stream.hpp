@@ -35,9 +35,10 @@ std::string to_text(const CopyHead& head);
 std::optional<CopyHead> parse_copy_head(std::string_view line);
 
 /// Sends this server's database, in its state at the end of the transfer. `scratch` is a folder for small files of the
-/// tool. It is created if needed, and then belongs to the server's user.
-Result<void> give_copy(CopyChannel& channel, const Settings& settings, const CopyHead& head,
-                       const std::string& scratch);
+/// tool. It is created if needed, and then belongs to the server's user. `while_silent` is called again and again
+/// while the tool sends nothing.
+Result<void> give_copy(CopyChannel& channel, const Settings& settings, const CopyHead& head, const std::string& scratch,
+                       const std::function<void()>& while_silent = {});
 
 struct CopyWatch {
   /// Called once, before anything is written. Returns the command that reads the stream from its standard input, or an

@@ -13,6 +13,7 @@
 #include "agents/mysql/replication/must_follow.hpp"
 #include "agents/mysql/replication/rejoin_mark.hpp"
 #include "agents/mysql/replication/server.hpp"
+#include "agents/mysql/replication/sessions.hpp"
 #include "agents/mysql/server/copied_mark.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "common/base/text.hpp"
@@ -25,6 +26,8 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr Duration donor_patience = 30s;
+/// How long a session of the primary may hold up a copy. Writers wait behind the copy meanwhile.
+constexpr Duration copy_grace = 5s;
 
 /// Relative names are below the datadir, as for the server.
 bool is_within(const std::string& folder, const std::string& datadir) {
@@ -66,13 +69,13 @@ Result<void> Reseed::keep_surplus(const PeerHistory& peer, Deadline deadline) co
 }
 
 /// Sets marks and the datadir's mode, then the final name.
-Result<void> Reseed::make_ready(const GtidList& position, Deadline deadline) const {
+Result<void> Reseed::make_ready(const GtidList& position, bool disposable, Deadline deadline) const {
   const std::string folder = places_.incoming();
   struct stat present {};
   if (::stat(places_.datadir().c_str(), &present) != 0) return errno_error("looking at the datadir");
   const auto peer = ask_peer(settings_, from_.primary, deadline.within(settings_.sql_timeout));
   // If two databases differ without a trace in the logs, only a person can say which one is right.
-  const std::string differs = IncompleteMark(settings_).note("");
+  const std::string differs = disposable ? "" : IncompleteMark(settings_).note("");
   const Result<void> kept = !differs.empty() ? Result<void>(Error{Errc::refused, differs})
                             : peer           ? keep_surplus(*peer, deadline)
                                              : peer.error();
@@ -81,6 +84,8 @@ Result<void> Reseed::make_ready(const GtidList& position, Deadline deadline) con
         "keeping the old database beside the copy, because the transactions that the primary does not have could not "
         "be archived: {}",
         kept.error().what);
+  if (kept && disposable)
+    log_.notice("the old database will be removed: it is itself a copy of this primary, and an earlier one is kept");
   const std::optional<GtidList> known = peer ? std::optional(peer->state) : std::nullopt;
   if (auto marked = mark_copy(settings_, folder, position, known); !marked) return marked;
   if (auto given = Owner(settings_).provide_folder(folder, present.st_mode & 07777U); !given) return given;
@@ -109,7 +114,7 @@ Result<void> Reseed::look_at_server(Deadline deadline) {
   return {};
 }
 
-Result<void> Reseed::run(Deadline deadline) {
+Result<void> Reseed::run(Deadline deadline, bool disposable) {
   if (auto good = look_at_server(deadline); !good) return good;
   const Time begin = boot_time();
   if (auto begun = places_.begin_incoming(); !begun) return begun;
@@ -121,14 +126,14 @@ Result<void> Reseed::run(Deadline deadline) {
     if (failed) log_.warning("removing '{}': {}", places_.incoming(), failed.message());
     return copied.error();
   }
-  if (auto ready = make_ready(copied->position, deadline); !ready) return ready;
+  if (auto ready = make_ready(copied->position, disposable, deadline); !ready) return ready;
   log_.notice("a copy of {} is ready after {:.1f} s", size_in_words(copied->bytes),
               std::chrono::duration<double>(boot_time() - begin).count());
   return {};
 }
 
 Result<void> answer_copy_request(const Settings& settings, const CopyRequest& request, const std::string& scratch,
-                                 const std::function<Result<void>(const std::string&)>& publish) {
+                                 const std::function<Result<void>(const std::string&)>& publish, Log& log) {
   auto server = Server::connect(settings, Deadline::in(settings.sql_timeout));
   if (!server) return server.error();
   const auto half = KeyHalf::draw();
@@ -142,7 +147,19 @@ Result<void> answer_copy_request(const Settings& settings, const CopyRequest& re
   const CopyHead head{.bytes = size_of_database(settings),
                       .series = series_of(server->dialect().version()),
                       .kind = files ? CopyKind::files : CopyKind::dump};
-  return give_copy(*channel, settings, head, scratch);
+  const SessionId first_session = server->session_id();  // those of the tool come later
+  SessionGuard guard(settings, log, "the copy for another node");
+  return give_copy(*channel, settings, head, scratch, [&] {
+    const Deadline deadline = Deadline::in(settings.sql_timeout);
+    auto seen = server ? guard.read(*server, deadline) : server.error();
+    if (!seen) {
+      server = Server::connect(settings, deadline);
+      return;
+    }
+    for (Session& session : seen->all)
+      session.works = session.user == settings.control.user && session.id > first_session;
+    guard.enforce(*server, *seen, copy_grace, deadline);
+  });
 }
 
 }  // namespace systole::mysql

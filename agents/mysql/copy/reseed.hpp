@@ -23,12 +23,12 @@ class Reseed {
       : settings_(settings), places_(settings), from_(std::move(source)), receipts_(std::move(receipts)), log_(log) {}
 
   /// Returns when the copy is ready. Error refused: impossible as things are (too little space, another server series).
-  /// After any other error, try again.
-  Result<void> run(Deadline deadline);
+  /// After any other error, try again. `disposable`: see is_disposable().
+  Result<void> run(Deadline deadline, bool disposable = false);
 
  private:
   Result<void> look_at_server(Deadline deadline);
-  Result<void> make_ready(const GtidList& position, Deadline deadline) const;
+  Result<void> make_ready(const GtidList& position, bool disposable, Deadline deadline) const;
   Result<void> keep_surplus(const PeerHistory& peer, Deadline deadline) const;
 
   const Settings& settings_;
@@ -41,6 +41,6 @@ class Reseed {
 
 /// Sends a copy to the node that made the request. `publish` must publish the answer for it (answer_text()).
 Result<void> answer_copy_request(const Settings& settings, const CopyRequest& request, const std::string& scratch,
-                                 const std::function<Result<void>(const std::string&)>& publish);
+                                 const std::function<Result<void>(const std::string&)>& publish, Log& log);
 
 }  // namespace systole::mysql

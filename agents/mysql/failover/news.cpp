@@ -54,6 +54,8 @@ std::vector<Sentences> problems_in(const News::Seen& seen) {
                      "the port for clients is open again");
   if (!server.why_incomplete.empty())
     all.emplace_back("it is not a complete copy: " + server.why_incomplete, "it is a complete copy again");
+  if (!server.held_up_by.empty())
+    all.emplace_back(server.held_up_by + " keeps it from applying writes", "it applies writes again");
   if (server.receipts)
     all.emplace_back("writes that the primary never had were removed and saved; see 'systole mysql receipts'",
                      "the removed writes were reviewed");

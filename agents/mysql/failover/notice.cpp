@@ -79,6 +79,8 @@ std::string to_string(const Notice& notice) {
   if (notice.compared > 0) text += fmt::format(" compared={}", notice.compared);
   if (!notice.omitted.empty()) text += " omits=" + as_word(notice.omitted);
   if (!notice.uncovered.empty()) text += " uncovered=" + as_word(notice.uncovered);
+  if (!notice.held_up_by.empty()) text += " held=" + as_word(notice.held_up_by);
+  if (!notice.events_off.empty()) text += " off=" + as_word(notice.events_off);
   if (!notice.why_incomplete.empty()) text += fmt::format("{}{}", lacks_mark, notice.why_incomplete);
   return text;
 }
@@ -86,7 +88,7 @@ std::string to_string(const Notice& notice) {
 std::string words_for_notice(std::string_view text) {
   std::string all = join(words(text.substr(0, lacks_bytes_max)), " ");
   for (char& c : all)
-    if (c < ' ' || c > '~' || c == '"' || c == '\'' || c == '<' || c == '>' || c == '&') c = '?';
+    if (c < ' ' || c > '~' || c == '"' || c == '\'' || c == '<' || c == '>' || c == '&' || c == blank) c = '?';
   return all;
 }
 
@@ -99,7 +101,7 @@ std::optional<Notice> parse_notice(std::string_view text) {
   const std::vector<std::string> all = words(text);
   if (all.size() < 2 || !take_kind(notice, all[0]) || !take_version(notice, all[1])) return std::nullopt;
   static constexpr std::string_view invites = "invites=", behind = "behind=", compared = "compared=", id = "id=",
-                                    omits = "omits=", shut = "shut=";
+                                    shut = "shut=";
   for (std::size_t i = 2; i < all.size(); ++i) {
     if (all[i] == "streams") notice.streams = true;
     if (all[i] == "stalled") notice.stalled = true;
@@ -113,9 +115,11 @@ std::optional<Notice> parse_notice(std::string_view text) {
     if (all[i].starts_with(shut)) notice.closed_ports = all[i].substr(shut.size());
     if (all[i].starts_with(compared))
       notice.compared = parse_int<std::int64_t>(all[i].substr(compared.size())).value_or(0);
-    take_text(notice.omitted, all[i], omits);
+    take_text(notice.omitted, all[i], "omits=");
     take_text(notice.uncovered, all[i], "uncovered=");
     take_text(notice.outsiders, all[i], "outsiders=");
+    take_text(notice.held_up_by, all[i], "held=");
+    take_text(notice.events_off, all[i], "off=");
     if (all[i].starts_with(behind)) notice.behind_s = parse_int<unsigned>(all[i].substr(behind.size())).value_or(0);
     if (all[i].starts_with(id)) notice.identity = all[i].substr(id.size());
     if (all[i].starts_with(invites)) notice.invites = all[i].substr(invites.size());

@@ -41,6 +41,8 @@ struct Notice {
   bool locked = false;              // primary: writers wait for a lock of all tables, such as that of a backup
   bool blocked = false;             // primary: statements wait for a table that another one has locked
   std::string closed_ports = {};    // the nodes, separated by commas, whose port for clients is closed; also its own
+  std::string held_up_by = {};      // replica: the session that keeps it from applying transactions
+  std::string events_off = {};      // primary: the events whose state on the former primary is unknown
   std::uint64_t epoch = 0, sequence = 0;  // of the record that the node uses
   std::string identity = {};              // of its database; "": unknown, because the helper has an earlier version
   bool doubts =
@@ -90,6 +92,7 @@ struct SeenServer {
   bool wants_copy = false;
   std::int64_t compared = 0;
   std::string omitted = {};
+  std::string held_up_by = {}, events_off = {};
 };
 
 /// The state of the cluster when it was last read.

@@ -209,6 +209,8 @@ std::optional<Obstacle> obstacle_to_takeover(const DatabaseFacts& facts, std::st
   if (own != nullptr) return explain(*own, resource, node, record.primary);
   if (!record.in_sync.empty() && record.in_sync != node)
     return Obstacle{fmt::format("{} is not the in-sync replica; {} is", node, record.in_sync), ""};
+  if (!notice.held_up_by.empty())
+    return Obstacle{fmt::format("the cluster is ending {}, which holds up {}", notice.held_up_by, node), "", true};
   if (notice.behind_s > 0)
     return Obstacle{fmt::format("{} is catching up: {} s or more behind", node, notice.behind_s), "", true};
   if (const Trouble* const primary = find(facts, record.primary);
@@ -239,7 +241,8 @@ std::vector<std::string> warnings_of(const DatabaseFacts& facts, std::string_vie
     all.push_back(fmt::format("{}. The next write ends the redundancy: {}", obstacle.why, obstacle.advice));
   }
   if (const auto replica = facts.notices.find(facts.record.in_sync);
-      replica != facts.notices.end() && replica->second.kind == Notice::Kind::replica && replica->second.behind_s > 0)
+      replica != facts.notices.end() && replica->second.kind == Notice::Kind::replica && replica->second.behind_s > 0 &&
+      replica->second.held_up_by.empty())
     all.push_back(
         fmt::format("{} has every write, but still has to apply {} s or more of them, such as a long ALTER TABLE: a "
                     "failover takes that much longer now",
@@ -274,6 +277,16 @@ std::vector<std::string> warnings_of(const DatabaseFacts& facts, std::string_vie
     if (notice.disk_nearly_full && (trouble == nullptr || trouble->kind != Trouble::Kind::disk))
       all.push_back(fmt::format(
           "the disk with the database on {} is nearly full: make room or enlarge it before writes fail", node));
+    if (!notice.held_up_by.empty())
+      all.push_back(
+          fmt::format("{} on {} keeps it from applying writes: a failover ends that session, and takes longer the more "
+                      "writes wait. For backups, use mariadb-backup or 'mariadb-dump --single-transaction'",
+                      notice.held_up_by, node));
+    if (!notice.events_off.empty())
+      all.push_back(
+          fmt::format("these events are off on {}, because their state on the former primary is unknown or cannot be "
+                      "restored: {}. Run ALTER EVENT with ENABLE or DISABLE for each",
+                      node, notice.events_off));
     if (notice.receipts)
       all.push_back(
           fmt::format("writes on {0} that the primary never had were removed and saved: run 'systole mysql "

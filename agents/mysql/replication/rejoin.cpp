@@ -10,6 +10,7 @@
 
 #include "agents/mysql/binlog/undo_file.hpp"
 #include "agents/mysql/replication/mapped_file.hpp"
+#include "agents/mysql/replication/sessions.hpp"
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
 
@@ -119,8 +120,11 @@ Result<void> Rejoin::run(const PrimaryAddress& primary, Deadline deadline) {
   if (!variables) return variables.error();
   if (!variables->read_only)
     return Error{Errc::not_connected, "this server is writable, so it may be a primary and is not made a replica"};
-  // A killed rejoin process may have left a session in the server, whose last statement must finish first.
-  const auto alone = server->ask("SELECT GET_LOCK('systole.rejoin', 0)", deadline);
+  SessionGuard guard(settings_, log_, "the rejoin");
+  const Precedence precedence(*server, settings_, guard, rejoin_grace);
+  // A killed rejoin process may have left a session in the server, which must end first. Any account can take this
+  // lock, and is then ended, too.
+  const auto alone = server->ask("SELECT GET_LOCK('systole.rejoin', 60)", deadline);
   if (!alone) return alone.error();
   if (alone->value() != "1") return Error{Errc::timeout, "another session is already rolling back transactions"};
   const auto undone = has_undone(*server, deadline);
@@ -162,6 +166,14 @@ Result<void> Rejoin::roll_back_errant(Server& server, const PrimaryAddress& prim
                                             "because the binary log lacks it",
                                             primary.host, to_string(*lost))};
   }
+  const Undone undone{.state = state_up_to(errant->base, peer.state), .seen = with_tail(*before, *errant)};
+  if (errant->is_only_maintenance()) {
+    const ErrantTransaction& first = errant->transactions.front();
+    log_.warning("session {} ran '{}' on this replica: removing it from the binary log, because it changed no data",
+                 first.thread, first.sql.back());
+    if (const auto marked = RejoinMark(settings_).set(); !marked) return marked;
+    return apply_undo(server, {}, undone, deadline);
+  }
   if (!errant->obstacle.empty()) return Error{Errc::refused, errant->obstacle};
   if (size_of(*errant, logs->files) > tail_bytes_max)
     return Error{Errc::refused, fmt::format("it has {} MiB of errant transactions, which is too much to roll back",
@@ -178,11 +190,7 @@ Result<void> Rejoin::roll_back_errant(Server& server, const PrimaryAddress& prim
       deadline);
   if (!folder) return folder.error();
   at_.tell(fmt::format("rolling back {} transactions; they are archived in {}", errant->transactions.size(), *folder));
-  if (const auto undone =
-          apply_undo(server, *folder + "/undo.sql",
-                     {.state = state_up_to(errant->base, peer.state), .seen = with_tail(*before, *errant)}, deadline);
-      !undone)
-    return undone;
+  if (const auto done = apply_undo(server, *folder + "/undo.sql", undone, deadline); !done) return done;
   log_.notice("rolled back {} transactions that the primary {} does not have; they are archived in {}",
               errant->transactions.size(), primary.host, *folder);
   return {};
@@ -220,6 +228,7 @@ Result<std::string> Rejoin::obstacle_in_schema(Server& server, const ErrantTrans
 }
 
 /// Undoes the tail in one transaction, which also inserts the row that says so and holds the positions to be set.
+/// Without a file, there is nothing to undo.
 Result<void> Rejoin::apply_undo(Server& server, const std::string& file, const Undone& undone, Deadline deadline) {
   if (auto ready = run_all(
           server,
@@ -230,7 +239,7 @@ Result<void> Rejoin::apply_undo(Server& server, const std::string& file, const U
     return ready;
   std::ifstream text(file);
   std::size_t statements = 0;
-  for (;;) {
+  while (!file.empty()) {
     const auto statement = next_undo_statement(text);
     if (!statement) return Error{Errc::refused, statement.error().what};
     if (!*statement) break;
@@ -240,7 +249,7 @@ Result<void> Rejoin::apply_undo(Server& server, const std::string& file, const U
     ++statements;
     at_.place.between_steps();
   }
-  if (statements < 2) return Error{Errc::refused, fmt::format("'{}' rolls nothing back", file)};
+  if (!file.empty() && statements < 2) return Error{Errc::refused, fmt::format("'{}' rolls nothing back", file)};
   return run_all(server,
                  {fmt::format("INSERT INTO systole.rejoin VALUES ({})",
                               server.quoted(to_string(undone.state) + " " + to_string(undone.seen))),
@@ -270,8 +279,11 @@ Result<void> Rejoin::set_positions(Server& server, Deadline deadline) {
     return still;
   const auto now = written(server, deadline);
   if (!now) return now.error();
-  if (!now->empty() && *now != sorted(*state) && *now != *seen)
-    return Error{Errc::refused, "a client wrote to it while its errant transactions were rolled back"};
+  if (!now->empty() && *now != sorted(*state) && *now != *seen) {
+    const auto harmless = logged_only_maintenance(server, settings_, *seen, deadline);
+    if (!harmless) return harmless.error();
+    if (!*harmless) return Error{Errc::refused, "a client wrote to it while its errant transactions were rolled back"};
+  }
   return run_all(
       server,
       {"RESET MASTER", fmt::format("SET GLOBAL gtid_binlog_state={}", server.quoted(to_string(*state))),

@@ -9,6 +9,7 @@
 #include <filesystem>
 
 #include "agents/kit/paths.hpp"
+#include "agents/mysql/binlog/errant.hpp"
 #include "agents/mysql/replication/mapped_file.hpp"
 #include "agents/mysql/replication/must_follow.hpp"
 #include "agents/mysql/server/owner.hpp"
@@ -18,26 +19,32 @@ namespace systole::mysql {
 
 namespace {
 
+/// Returns the position up to which `wanted` is applied. What clients have written here does not count, although it has
+/// the same sequence numbers.
+GtidList applied_of(const Variables& variables, const GtidList& wanted) {
+  GtidList applied = variables.replicated;
+  for (const Gtid& gtid : wanted)
+    if (has_transaction(variables.binlog_state, gtid)) applied = merged(applied, {gtid});
+  return applied;
+}
+
 /// Waits until `wanted` is applied. If the applier stops before that, the error has its message.
 Result<GtidList> wait_applied(Server& server, const GtidList& wanted, Deadline deadline) {
   for (;;) {
-    const auto applied = server.applied(deadline);
-    if (!applied) return applied.error();
-    if (contains(*applied, wanted)) return *applied;
-    const auto status = server.replication(deadline);
+    const auto status = server.replication(deadline);  // first: it may stop after the last transaction
     if (!status) return status.error();
-    if (!*status || !(*status)->sql_running) {
-      const auto last = server.applied(deadline);  // it may have stopped after the last transaction
-      if (last && contains(*last, wanted)) return *last;
+    const auto variables = server.variables(deadline);
+    if (!variables) return variables.error();
+    const std::uint64_t left = missing(applied_of(*variables, wanted), wanted);
+    if (left == 0) return variables->applied();
+    if (!*status || !(*status)->sql_running)
       return Error{Errc::refused,
-                   fmt::format("{} received transactions cannot be applied: {}", missing(*applied, wanted),
+                   fmt::format("{} received transactions cannot be applied: {}", left,
                                *status && (*status)->sql_errno != 0
                                    ? fmt::format("error {}: {}", (*status)->sql_errno, (*status)->sql_error)
                                    : "the applier has stopped")};
-    }
     if (!agents::pause_for(poll_pause, deadline.at()))
-      return Error{Errc::timeout,
-                   fmt::format("{} received transactions were not applied in time", missing(*applied, wanted))};
+      return Error{Errc::timeout, fmt::format("{} received transactions were not applied in time", left)};
   }
 }
 
@@ -65,35 +72,63 @@ Result<void> follows_without_gap(const Variables& variables, const RelayScan& sc
           scan.gap->applied ? to_string(*scan.gap->applied) : "nothing", to_string(scan.gap->next))};
 }
 
+/// Applies the relay log from the place that the scan has found.
+Result<GtidList> apply_scanned(Server& server, const RelayScan& scan, const GtidList& known, Deadline deadline) {
+  // MASTER_LOG_FILE has no effect here, but the parallel applier of 10.11 crashes if it is empty: it compares the
+  // numbers after the dots in the names.
+  const std::string change = fmt::format(
+      "CHANGE MASTER TO MASTER_USE_GTID=NO, MASTER_LOG_FILE='none.000001', MASTER_LOG_POS=4, "
+      "RELAY_LOG_FILE={}, RELAY_LOG_POS={}",
+      server.quoted(std::filesystem::path(scan.resume->path).filename().string()), scan.resume->offset);
+  if (const auto changed = server.run(change, deadline); !changed) return changed.error();
+  if (const auto started = server.run("START SLAVE SQL_THREAD", deadline); !started) return started.error();
+  const auto applied = wait_applied(server, merged(scan.received, known), deadline);
+  if (!applied) return applied;
+  // Return to GTIDs, so that the next start of the threads does not fetch from an old file and position.
+  if (const auto stopped = server.run("STOP SLAVE SQL_THREAD", deadline); !stopped) return stopped.error();
+  if (const auto back = server.run("CHANGE MASTER TO MASTER_USE_GTID=slave_pos", deadline); !back) return back.error();
+  return applied;
+}
+
+/// Applies the relay log although clients have used up the sequence numbers of its next transactions.
+Result<GtidList> apply_after_local_writes(Server& server, const Settings& settings, const Variables& variables,
+                                          const RelayScan& scan, const GtidList& known, Deadline deadline) {
+  GtidList common = variables.history();
+  for (Gtid& gtid : common) gtid.sequence -= missing(variables.replicated, {gtid});
+  const auto harmless = logged_only_maintenance(server, settings, common, deadline);
+  if (!harmless) return harmless.error();
+  if (!*harmless || scan.gap)
+    return Error{Errc::refused, fmt::format("{} received transactions cannot be applied, because a client has written "
+                                            "to this replica (up to {})",
+                                            scan.unapplied, to_string(variables.binlog_position))};
+  if (const auto lax = server.run("SET GLOBAL gtid_strict_mode=OFF", deadline); !lax) return lax.error();
+  const auto applied = apply_scanned(server, scan, known, deadline);
+  const auto strict = server.run("SET GLOBAL gtid_strict_mode=ON", deadline);
+  return applied && !strict ? strict.error() : applied;
+}
+
 /// Applies the relay log while both threads are stopped, from the first transaction that is not applied; that one is
 /// found in the files by its GTID. `known` is what the server itself remembers to have received (nothing after a
 /// restart), and must be in the files.
 Result<GtidList> apply_from_files(Server& server, const Settings& settings, const GtidList& known, Deadline deadline) {
   const auto variables = server.variables(deadline);
   if (!variables) return variables.error();
+  if (!contains(variables->replicated, variables->binlog_position)) {
+    const auto rest = read_relay_log(*variables, variables->replicated, settings);
+    if (rest && rest->first && !has_transaction(variables->binlog_state, *rest->first))
+      return apply_after_local_writes(server, settings, *variables, *rest, known, deadline);
+  }
   const auto scan = read_relay_log(*variables, variables->applied(), settings);
   if (!scan && scan.error().code != Errc::not_found) return scan.error();
   if (!scan || !scan->resume) {
-    if (contains(variables->applied(), known)) return variables->applied();
-    return Error{Errc::refused,
-                 fmt::format("{} received transactions are not applied, and the relay log contains none of them",
-                             missing(variables->applied(), known))};
+    const std::uint64_t left = missing(applied_of(*variables, known), known);
+    if (left == 0) return variables->applied();
+    return Error{
+        Errc::refused,
+        fmt::format("{} received transactions are not applied, and the relay log contains none of them", left)};
   }
   if (const auto whole = follows_without_gap(*variables, *scan); !whole) return whole.error();
-  // MASTER_LOG_FILE has no effect here, but the parallel applier of 10.11 crashes if it is empty: it compares the
-  // numbers after the dots in the names.
-  const std::string change = fmt::format(
-      "CHANGE MASTER TO MASTER_USE_GTID=NO, MASTER_LOG_FILE='none.000001', MASTER_LOG_POS=4, "
-      "RELAY_LOG_FILE={}, RELAY_LOG_POS={}",
-      server.quoted(std::filesystem::path(scan->resume->path).filename().string()), scan->resume->offset);
-  if (const auto changed = server.run(change, deadline); !changed) return changed.error();
-  if (const auto started = server.run("START SLAVE SQL_THREAD", deadline); !started) return started.error();
-  const auto applied = wait_applied(server, merged(scan->received, known), deadline);
-  if (!applied) return applied;
-  // Return to GTIDs, so that the next start of the threads does not fetch from an old file and position.
-  if (const auto stopped = server.run("STOP SLAVE SQL_THREAD", deadline); !stopped) return stopped.error();
-  if (const auto back = server.run("CHANGE MASTER TO MASTER_USE_GTID=slave_pos", deadline); !back) return back.error();
-  return applied;
+  return apply_scanned(server, *scan, known, deadline);
 }
 
 Result<MappedLogs> map_relay_logs(const Variables& variables, const Settings& settings) {
@@ -186,6 +221,17 @@ Result<GtidList> history_here(Server& server, const Settings& settings, Deadline
   return history;
 }
 
+Result<bool> logged_only_maintenance(Server& server, const Settings& settings, const GtidList& known,
+                                     Deadline deadline) {
+  const auto index = server.ask("SELECT @@global.log_bin_index", deadline);
+  if (!index) return index.error();
+  const auto logs = map_logs(index->value(), settings);
+  if (!logs) return logs.error();
+  const auto errant = find_errant(logs->files, known);
+  if (!errant && errant.error().code == Errc::io) return errant.error();
+  return errant && errant->is_only_maintenance();  // logs that are incomplete or encrypted prove nothing
+}
+
 Result<GtidList> drain_received(Server& server, const Settings& settings, Deadline deadline) {
   auto status = server.replication(deadline);
   if (!status) return status.error();
@@ -195,7 +241,10 @@ Result<GtidList> drain_received(Server& server, const Settings& settings, Deadli
   status = server.replication(deadline);  // includes what arrived while the receiver was stopping
   if (!status) return status.error();
   if (!*status) return server.applied(deadline);
-  return wait_applied(server, (*status)->received, deadline);
+  const auto applied = wait_applied(server, (*status)->received, deadline);
+  if (applied || applied.error().code != Errc::refused) return applied;
+  // A session may have stopped the applier, by a lock or by a statement that was logged here.
+  return apply_from_files(server, settings, (*status)->received, deadline);
 }
 
 Result<std::optional<std::string>> keep_received(Server& server, const Settings& settings, const PeerHistory& peer,

@@ -52,6 +52,10 @@ Result<GtidList> received_here(Server& server, const Settings& settings, Deadlin
 /// The same with all that is known about who wrote it: gtid_binlog_state, gtid_slave_pos and what was received.
 Result<GtidList> history_here(Server& server, const Settings& settings, Deadline deadline);
 
+/// Returns whether the binary log has transactions beyond the state `known`, and none of them has changed any data.
+Result<bool> logged_only_maintenance(Server& server, const Settings& settings, const GtidList& known,
+                                     Deadline deadline);
+
 /// Stops the receiver and applies everything received. Returns what is applied then; the applier may still run. Error:
 /// something received could not be applied by the deadline; nothing is deleted. Errc::corrupt: it can never be applied,
 /// because a crash has removed the transactions before it (RelayGap).

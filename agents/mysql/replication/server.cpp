@@ -92,11 +92,12 @@ Result<sql::Connection> open_patiently(const Settings& settings, const sql::Acco
 
 }  // namespace
 
-Result<Server> Server::connect(const Settings& settings, Deadline deadline) {
+Result<Server> Server::connect(const Settings& settings, Deadline deadline, bool patient) {
   std::string refusal = settings.credentials_fault ? settings.credentials_fault->what : std::string{};
   std::vector<std::string> others;  // that were also refused
   for (const sql::Account& account : accounts_of(settings)) {
-    auto opened = open_patiently(settings, account, deadline);
+    auto opened = patient ? open_patiently(settings, account, deadline)
+                          : sql::Connection::open(settings.local(), account, deadline);
     if (opened) {
       const auto dialect = dialect_of(*opened, deadline);
       if (!dialect) return dialect.error();
@@ -115,11 +116,12 @@ Result<Server> Server::connect(const Settings& settings, Deadline deadline) {
 }
 
 Result<sql::Table> Server::ask(const std::string& statement, Deadline deadline) {
-  return connection_.query(statement, deadline);
+  if (meanwhile_) meanwhile_();
+  return connection_.query(statement, deadline, 10ms, meanwhile_);
 }
 
 Result<void> Server::run(const std::string& statement, Deadline deadline) {
-  const auto answer = connection_.query(statement, deadline);
+  const auto answer = ask(statement, deadline);
   if (!answer) return answer.error();
   return {};
 }

@@ -21,9 +21,9 @@ class Server {
  public:
   /// Logs in as test_user. If the server refuses that account, tries the system user that the server runs as, for which
   /// MariaDB's installation makes an account with all rights, and then replication_user. Tries again after "Too many
-  /// connections" until the deadline. Errc::permission: the server runs, but refuses all of them; the text names
-  /// test_user first.
-  static Result<Server> connect(const Settings& settings, Deadline deadline);
+  /// connections" until the deadline, if `patient`. Errc::permission: the server runs, but refuses all of them; the
+  /// text names test_user first.
+  static Result<Server> connect(const Settings& settings, Deadline deadline, bool patient = true);
   /// Returns why test_user was refused, if another account was accepted; else "".
   const std::string& refusal() const { return refusal_; }
 
@@ -36,6 +36,9 @@ class Server {
   Result<void> run(Phrase phrase, Deadline deadline) { return run(std::string(dialect_[phrase]), deadline); }
   Result<sql::Table> ask(const std::string& statement, Deadline deadline);
   sql::Connection& connection() { return connection_; }
+  /// Has `task` called before each statement, and again and again while one runs. It must not use this connection.
+  void meanwhile(std::function<void()> task) { meanwhile_ = std::move(task); }
+  unsigned long session_id() const { return connection_.thread_id(); }
   const Dialect& dialect() const { return dialect_; }
   std::string quoted(std::string_view text) { return connection_.quoted(text); }
 
@@ -65,6 +68,7 @@ class Server {
   sql::Connection connection_;
   Dialect dialect_;
   std::string refusal_;
+  std::function<void()> meanwhile_;
 };
 
 /// Returns the first row of an answer to show_replication; nullopt if there is none.

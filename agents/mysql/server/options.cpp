@@ -56,6 +56,29 @@ std::vector<std::string> command_line_of_mysql(const ServerOptions& options) {
   return argv;
 }
 
+/// Makes the server report who has which metadata lock, see blockers.hpp. With nothing else in it, the performance
+/// schema takes 11 MB instead of 90.
+void report_locks(const ServerOptions& options, std::vector<std::string>& argv) {
+  if (!options.replicates) return;
+  constexpr std::string_view prefix = "--loose-performance-schema";
+  if (!options.instrumented) {
+    argv.push_back(fmt::format("{}=ON", prefix));
+    argv.push_back(fmt::format("{}-instrument=%=OFF", prefix));
+    for (const char* const part : {"accounts", "hosts", "users", "digests"})
+      argv.push_back(fmt::format("{}-{}-size=0", prefix, part));
+    for (const char* const part : {"waits", "stages", "statements", "transactions"})
+      for (const char* const history : {"history", "history-long"})
+        argv.push_back(fmt::format("{}-events-{}-{}-size=0", prefix, part, history));
+    for (const char* const part : {"cond", "file", "memory", "mutex", "rwlock", "socket", "stage", "statement"})
+      argv.push_back(fmt::format("{}-max-{}-classes=0", prefix, part));
+    for (const char* const part :
+         {"file-handles", "table-handles", "table-instances", "program-instances", "prepared-statements-instances"})
+      argv.push_back(fmt::format("{}-max-{}=0", prefix, part));
+  }
+  if (options.instrumented.value_or(true))
+    argv.push_back(fmt::format("{}-instrument=wait/lock/metadata/sql/mdl=ON", prefix));
+}
+
 }  // namespace
 
 std::vector<std::string> command_line(const ServerOptions& options) {
@@ -68,6 +91,9 @@ std::vector<std::string> command_line(const ServerOptions& options) {
   argv.emplace_back("--slave-parallel-mode=optimistic");
   // With less than 10 s, a short network failure can deadlock the primary's dump thread.
   argv.emplace_back("--slave-net-timeout=10");
+  // By default, the applier stops for good after a reader has locked a row for eleven timeouts.
+  argv.emplace_back("--slave-transaction-retries=1000000");
+  report_locks(options, argv);
   // The server's default allows only one connection on this port.
   if (options.extra_port != 0 && !options.extra_connections_configured) argv.emplace_back("--extra-max-connections=20");
   for (const std::string& folder : options.hidden_folders) argv.push_back("--ignore-db-dirs=" + folder);

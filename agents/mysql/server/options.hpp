@@ -27,7 +27,8 @@ struct ServerOptions {
   bool acknowledges = true;  // as a replica, acknowledges what it receives
   unsigned extra_port = 0;   // 0: none
   bool extra_connections_configured = false;
-  bool sync_relay_log = false;  // flush the relay log before acknowledging
+  std::optional<bool> instrumented = {};  // performance_schema in the configuration; nullopt: it is not set
+  bool sync_relay_log = false;            // flush the relay log before acknowledging
   Dialect dialect = Dialect::usual();
   bool by_file = false;               // MariaDB: replicates by file and position
   bool server_id_configured = false;  // MySQL 5.7 requires a server-id

@@ -24,18 +24,18 @@ namespace {
 constexpr std::int64_t memo_is_old_s = 300;
 constexpr Duration lock_patience = 500ms;
 
+}  // namespace
+
 std::int64_t boot_seconds() {
   return std::chrono::duration_cast<std::chrono::seconds>(boot_time().time_since_epoch()).count();
 }
 
-}  // namespace
-
 std::string to_text(const Memo& memo) {
   return fmt::format(
       "score={}\nreadable={}\npublished={}\ntakeover={}\nsent={}\nprimary_host={}\nprimary_port={}\nwritable={}"
-      "\nevents={}\n",
+      "\nevents={}\ncopies={}\ncopied={}\ncopied_epoch={}\n",
       memo.score, memo.readable, memo.published, memo.takeover, memo.sent_s, memo.primary_host, memo.primary_port,
-      memo.writable, memo.events);
+      memo.writable, memo.events, memo.copies.count, memo.copies.last_s, memo.copies.epoch);
 }
 
 Memo parse_memo(std::string_view text) {
@@ -53,6 +53,9 @@ Memo parse_memo(std::string_view text) {
     if (key == "primary_port") memo.primary_port = parse_int<unsigned>(value).value_or(0);
     if (key == "writable") memo.writable = value;
     if (key == "events") memo.events = value;
+    if (key == "copies") memo.copies.count = parse_int<unsigned>(value).value_or(0);
+    if (key == "copied") memo.copies.last_s = parse_int<std::int64_t>(value).value_or(0);
+    if (key == "copied_epoch") memo.copies.epoch = parse_int<std::uint64_t>(value).value_or(0);
   }
   return memo;
 }
@@ -169,8 +172,9 @@ void Cluster::withdraw() {
     publish_score(std::nullopt, true);
   }
   if (memo_.readable == "1") publish_readable(false);
-  if (to_text(memo_) == to_text(Memo{})) return;
-  remember([](Memo& memo) { memo = {}; });
+  Memo rest{};
+  rest.copies = memo_.copies;  // each copy stops the server
+  if (to_text(memo_) != to_text(rest)) remember([&](Memo& memo) { memo = rest; });
 }
 
 void Cluster::set_score_of(const std::string& node, int score) {
@@ -292,11 +296,11 @@ ClusterFacts Cluster::cluster_facts() {
   return {.self = address_of(self()), .published = published_text()};
 }
 
-Result<bool> Cluster::kept_events() {
+Result<bool> Cluster::kept_events(bool configured) {
   const auto kept =
       attributes_.property(events_property(resource_), std::string(replication_properties), tool_deadline());
   if (!kept && kept.error().code != Errc::not_found) return kept.error();
-  return kept && *kept == "on";
+  return kept && !kept->empty() ? *kept == "on" : configured;
 }
 
 Result<void> Cluster::keep_events(bool run) {

@@ -15,6 +15,7 @@
 #include "agents/kit/agent.hpp"
 #include "agents/kit/attributes.hpp"
 #include "agents/mysql/binlog/coordinates.hpp"
+#include "agents/mysql/failover/copy_limits.hpp"
 #include "agents/mysql/failover/election.hpp"
 #include "agents/mysql/failover/judge.hpp"
 #include "agents/mysql/failover/record.hpp"
@@ -34,10 +35,13 @@ struct Memo {
   unsigned primary_port = 0;
   std::string writable = {};  // identity of the server process last seen as writable; "": none
   std::string events = {};    // kept_events() since the promotion: "on", "off", or "" if unknown
+  CopySeries copies = {};
 };
 
 std::string to_text(const Memo& memo);
 Memo parse_memo(std::string_view text);
+/// Returns the present time as the memo stores it.
+std::int64_t boot_seconds();
 
 class Cluster {
  public:
@@ -111,9 +115,9 @@ class Cluster {
   std::string published_text();
   ClusterFacts cluster_facts();
 
-  /// Whether events run on the primary although no server's configuration enables them (<resource>_events). An error
-  /// means that this is unknown.
-  Result<bool> kept_events();
+  /// Whether events run on the primary: as an administrator last set it by hand (<resource>_events), or else as
+  /// `configured`. An error means that this is unknown.
+  Result<bool> kept_events(bool configured);
   Result<void> keep_events(bool run);
 
   /// Publishes a Candidate's history. With an empty one, this node takes no part in the election.

@@ -85,9 +85,16 @@ OcfCode close_for_writers(Server& server, const Settings& settings, Call& call, 
                    "them is acknowledged");
 }
 
-}  // namespace
-
-namespace {
+/// Turns the event scheduler off, and saves a setting by hand that no monitor has seen yet.
+void hand_over_scheduler(Server& server, Call& call, Cluster& cluster, bool runs, Deadline deadline) {
+  if (cluster.memo().events == (runs ? "off" : "on"))
+    if (const auto kept = cluster.keep_events(runs); !kept)
+      call.log().warning("cannot save whether scheduled events should run: {}", kept.error().what);
+  cluster.remember([](Memo& memo) { memo.events.clear(); });
+  if (!runs) return;
+  if (const auto off = stop_events(server, deadline); !off)
+    call.log().warning("the event scheduler stays on: {}", off.error().what);
+}
 
 std::set<std::string> find_replicas(Server& server, const Call& call, Cluster& cluster, Deadline deadline) {
   std::set<std::string> hosts;
@@ -130,14 +137,13 @@ OcfCode MysqlAgent::demote(Call& call) {
       replica_hosts(*server, call, cluster, deadline.within(settings.sql_timeout));
   if (settings.keeps_record())
     if (const auto ended = end_helper(call); !ended) call.log().warning("the resident helper: {}", ended.error().what);
-  if (before->events)
-    if (const auto off = stop_events(*server, deadline.within(settings.sql_timeout)); !off)
-      call.log().warning("the event scheduler stays on: {}", off.error().what);
+  hand_over_scheduler(*server, call, cluster, before->events, deadline.within(settings.sql_timeout));
   if (!before->read_only)
     if (const OcfCode closed = close_for_writers(*server, settings, call, deadline); closed != OcfCode::ok)
       return closed;
   cluster.note_role(*process, false);
   [[maybe_unused]] const auto ended = server->disconnect_clients(deadline.within(settings.sql_timeout), false);
+  if (!before->read_only) keep_event_states(*server, settings, deadline.within(settings.sql_timeout), call.log());
   const Deadline patience = deadline.within(std::min<Duration>(5s, deadline.left() / 2));
   const auto track = position_kind_of(settings, *server, *before);
   std::string at, unsure;

@@ -32,7 +32,7 @@ int give(agents::Call& own, const Settings& settings, const std::string& node, c
   const auto publish = [&](const std::string& text) {
     return attributes.set_private(name, text, {}, boot_time() + tool_patience);
   };
-  const auto given = answer_copy_request(settings, request, scratch, publish);
+  const auto given = answer_copy_request(settings, request, scratch, publish, own.log());
   if (const auto withdrawn = publish(""); !withdrawn) own.log().info("{}", withdrawn.error().what);
   std::error_code none;
   std::filesystem::remove_all(scratch, none);

@@ -4,6 +4,7 @@
 
 #include "agents/mysql/replication/lost_tables.hpp"
 #include "agents/mysql/replication/rejoin_mark.hpp"
+#include "agents/mysql/replication/sessions.hpp"
 #include "agents/mysql/server/database_identity.hpp"
 #include "agents/ocf/mysql/mysql_agent.hpp"
 #include "common/clock/clock.hpp"
@@ -26,6 +27,8 @@ Result<void> follow_and_wait(Server& server, const Settings& settings, Cluster& 
   std::optional<bool> acknowledges;
   if (settings.keeps_record())
     acknowledges = is_in_sync(cluster.own_copy(), cluster.self(), database_identity(settings));
+  SessionGuard guard(settings, log, "the change of the primary");
+  const Precedence precedence(server, settings, guard, rejoin_grace);
   const auto track = track_now(server, settings, deadline);
   if (!track) return track.error();
   if (*track != PositionKind::mariadb_gtid) {

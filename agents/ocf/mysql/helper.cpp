@@ -26,13 +26,13 @@
 #include "agents/ocf/mysql/compare_process.hpp"
 #include "agents/ocf/mysql/donor.hpp"
 #include "agents/ocf/mysql/durability.hpp"
-#include "agents/ocf/mysql/full_disk.hpp"
 #include "agents/ocf/mysql/node_readers.hpp"
 #include "agents/ocf/mysql/opened_replica.hpp"
 #include "agents/ocf/mysql/publisher.hpp"
 #include "agents/ocf/mysql/rejoin_process.hpp"
 #include "agents/ocf/mysql/sampler.hpp"
 #include "agents/ocf/mysql/server_tls.hpp"
+#include "agents/ocf/mysql/session_watch.hpp"
 #include "agents/ocf/mysql/step_aside.hpp"
 #include "agents/ocf/mysql/trouble_notice.hpp"
 #include "common/base/text.hpp"
@@ -93,11 +93,12 @@ class Helper {
       lacks_ = seen.why_incomplete = seen.writable ? "" : IncompleteMark(settings_).note(seen.why_incomplete);
       undo_changes(seen.answers);
       see_to_equality(seen);
+      sessions_.step(seen, sync_.record());
       tell_of_silence(seen);
       see_to_apart(seen);
       feed(seen);
       tell();
-      see_to_full_disk(*process);
+      sessions_.see_to_full_disk(*process);
       see_to_address();
       ask_silent_primary(seen);
       give_up_takeover(seen);
@@ -161,7 +162,8 @@ class Helper {
   }
 
   Answer act(const CommitBarrier&) {
-    const auto gtid = sampler_.commit_barrier(sync_.record(), Deadline::in(settings_.ack_timeout));
+    const auto gtid =
+        sampler_.commit_barrier(sync_.record(), sessions_.barrier_guard(), Deadline::in(settings_.ack_timeout));
     if (!gtid) call_.log().warning("the barrier: {}", gtid.error().what);
     barrier_ = gtid ? *gtid : GtidList{};
     return BarrierEnded{gtid.has_value()};
@@ -359,16 +361,6 @@ class Helper {
     if (answered && sampler_.changes().empty()) settings_seen_right_ = true;
   }
 
-  /// Ends the connection whose commit blocks all others, when the disk has space again. See full_disk.hpp.
-  void see_to_full_disk(const ServerProcess& process) {
-    const unsigned long waits = sampler_.waits_for_room();
-    if (waits == 0 || !has_room_again(process.pid(), sampler_.log())) return;
-    say(Level::warning, fmt::format("the disk of the binary log was full and has free space again: closing connection "
-                                    "{}, whose commit would block all others for up to a minute",
-                                    waits));
-    done(sampler_.end_connection(waits, tool_patience), "the connection");
-  }
-
   /// Publishes another address if this machine has lost its own. It waits first, because an interface can be down for a
   /// moment.
   void see_to_address() {
@@ -541,6 +533,7 @@ class Helper {
   ClientPorts ports_;
   NodeReaders readers_{cluster_};
   Publisher publisher_{call_, sampler_};
+  SessionWatch sessions_{settings_, sampler_, call_.log()};
   std::optional<Trouble> not_asked_;  // why the invited replica, or the silent primary, could not be asked
   std::optional<Time> silent_since_, unheard_since_, let_return_at_;
   Time next_question_{};

@@ -256,22 +256,31 @@ void end_events(Server& server, Deadline deadline, Log& log) {
 
 /// MariaDB's documentation turns events on with SET GLOBAL, which is not replicated. The cluster stores the last
 /// setting of a primary, so that events do not stop silently after a failover.
-Result<void> see_to_events(Server& server, Cluster& cluster, bool run, Deadline deadline, Log& log) {
+Result<void> see_to_events(Server& server, Cluster& cluster, bool run, bool configured, Deadline deadline, Log& log) {
   std::string known = cluster.memo().events;
   if (known == (run ? "on" : "off")) return {};
   if (!run && known.empty()) {  // this server was just promoted
-    const auto kept = cluster.kept_events();
+    const auto kept = cluster.kept_events(configured);
     if (!kept) return kept.error();
     if (*kept) start_events(server, deadline, log);
     known = *kept ? "on" : "off";
+  } else if (known.empty() && configured) {
+    known = "on";
   } else {
     if (const auto kept = cluster.keep_events(run); !kept) return kept.error();
-    if (run) start_events(server, deadline, log);  // also enables the events that this server received by replication
     log.notice("the event scheduler was turned {0} by hand; it will be {0} on each new primary", run ? "on" : "off");
     known = run ? "on" : "off";
   }
   cluster.remember([&](Memo& memo) { memo.events = known; });
   return {};
+}
+
+void watch_events(Call& call, const Settings& settings, Server& server, Cluster& cluster, bool run, bool configured) {
+  const Deadline deadline(call.deadline());
+  // With a record, the helper does this.
+  if (!settings.keeps_record()) keep_event_states(server, settings, deadline.within(settings.sql_timeout), call.log());
+  if (const auto kept = see_to_events(server, cluster, run, configured, deadline, call.log()); !kept)
+    call.log().warning("cannot save whether scheduled events should run: {}", kept.error().what);
 }
 
 /// Reports a refused test_user even if all else is well: the other account may not exist tomorrow.
@@ -357,10 +366,8 @@ OcfCode MysqlAgent::monitor(Call& call) {
     return call.explain(code, verdict.reason);
   if (!verdict.reason.empty()) call.log().warning("{}", verdict.reason);
   if (!server) return code;
-  const bool by_hand = facts.variables && !wants_events_ && !server->dialect().is_mysql();
-  if (code == OcfCode::promoted && by_hand && !call.is_probe())
-    if (const auto kept = see_to_events(*server, cluster, facts.variables->events, deadline, call.log()); !kept)
-      call.log().warning("cannot save whether scheduled events should run: {}", kept.error().what);
+  if (code == OcfCode::promoted && !server->dialect().is_mysql() && !call.is_probe())
+    watch_events(call, settings, *server, cluster, facts.variables->events, wants_events_);
   const bool deep = call.meta().check_level() >= 10;
   return with_refusal(call, settings, *server, deep ? deep_check(*server, settings, call, deadline, code) : code);
 }

@@ -7,6 +7,7 @@
 #include "agents/mysql/replication/events.hpp"
 #include "agents/mysql/replication/lost_tables.hpp"
 #include "agents/mysql/replication/rejoin_mark.hpp"
+#include "agents/mysql/replication/sessions.hpp"
 #include "agents/ocf/mysql/durability.hpp"
 #include "agents/ocf/mysql/mysql_agent.hpp"
 #include "agents/ocf/mysql/opened_replica.hpp"
@@ -20,6 +21,8 @@ namespace systole::mysql {
 using agents::Call;
 
 namespace {
+
+constexpr Duration promotion_grace = 200ms, events_patience = 2s;
 
 std::vector<Candidate> published_by(const std::vector<std::string>& nodes, Cluster& cluster) {
   std::vector<Candidate> candidates;
@@ -69,7 +72,7 @@ Result<void> continue_numbers(Server& server, Deadline deadline) {
 
 /// `record` exists only if the cluster keeps one. Its row is the first transaction of the epoch.
 Result<void> become_writable(Server& server, const Settings& settings, bool commits_wait, const Record& record,
-                             Deadline deadline) {
+                             Deadline deadline, Log& log) {
   for (const Phrase statement : {Phrase::stop_both, Phrase::forget_replication})
     if (const auto done = server.run(statement, deadline); !done) return done.error();
   if (const auto id = server.take_fresh_server_id(deadline); !id) return id.error();
@@ -78,6 +81,9 @@ Result<void> become_writable(Server& server, const Settings& settings, bool comm
   if (record.exists() && !commits_wait)
     if (const auto row = begin_history(server, record, deadline); !row) return row.error();
   if (const auto dropped = drop_lost_tables(server, settings, deadline); !dropped) return dropped;
+  if (const auto cleared = SessionGuard(settings, log, "the promotion").clear_the_way_for_writers(server, deadline);
+      !cleared)
+    log.warning("locks of clients may keep others from writing: {}", cleared.error().what);
   return server.run(Phrase::set_writable, deadline);
 }
 
@@ -155,6 +161,16 @@ Result<void> settle_with_replica(Call& call, const Settings& settings, Cluster& 
   return OwnCopy(call.paths(), call.meta().resource()).keep(record);
 }
 
+/// Unless the configuration turns the scheduler on, the monitor does so, because asking the cluster takes time.
+void take_over_events(Server& server, const Settings& settings, Call& call, Cluster& cluster, bool configured) {
+  const Deadline deadline(call.deadline());
+  keep_event_states(server, settings, deadline.within(events_patience), call.log());
+  if (!configured || server.dialect().is_mysql()) return;
+  if (const auto wanted = cluster.kept_events(true); !wanted || !*wanted) return;
+  start_events(server, deadline, call.log());
+  cluster.remember([](Memo& memo) { memo.events = "on"; });
+}
+
 }  // namespace
 
 Result<GtidList> MysqlAgent::drain(Server& server, const Settings& settings, Deadline deadline) {
@@ -183,7 +199,7 @@ OcfCode MysqlAgent::promote_by_record(Call& call, const Settings& settings, Serv
   if (const auto settled = settle_with_replica(call, settings, cluster, *drained, permission.next, deadline); !settled)
     return call.fail(OcfCode::error, "not promoted: {}", settled.error().what);
   const bool commits_wait = !permission.next.in_sync.empty();
-  if (const auto done = become_writable(server, settings, commits_wait, permission.next, deadline); !done)
+  if (const auto done = become_writable(server, settings, commits_wait, permission.next, deadline, call.log()); !done)
     return call.explain(OcfCode::error, done.error().what);
   call.log().notice("promoted{} (primary record {}.{}); this is allowed because {}",
                     drained->empty() ? "" : " at GTID " + to_string(*drained), permission.next.epoch,
@@ -206,7 +222,7 @@ OcfCode MysqlAgent::promote_by_histories(Call& call, const Settings& settings, S
   if (!drained) return call.fail(OcfCode::error, "not promoted, as data would be lost: {}", drained.error().what);
   // Without a replica the first commit would wait in vain. The monitor enables semi-sync when a replica is connected.
   const bool commits_wait = settings.semi_sync && !cluster.live_others().empty();
-  if (const auto done = become_writable(server, settings, commits_wait, Record{}, deadline); !done)
+  if (const auto done = become_writable(server, settings, commits_wait, Record{}, deadline, call.log()); !done)
     return call.explain(OcfCode::error, done.error().what);
   call.log().notice("promoted at {}", to_string(*drained));
   return OcfCode::ok;
@@ -242,7 +258,7 @@ OcfCode MysqlAgent::promote_plain(Call& call, const Settings& settings, Server& 
     cluster.publish_takeover(*takeover);
   }
   const bool commits_wait = settings.semi_sync && !cluster.live_others().empty();
-  if (const auto done = become_writable(server, settings, commits_wait, Record{}, deadline); !done)
+  if (const auto done = become_writable(server, settings, commits_wait, Record{}, deadline, call.log()); !done)
     return call.explain(OcfCode::error, done.error().what);
   call.log().notice("promoted");
   return OcfCode::ok;
@@ -284,6 +300,8 @@ OcfCode MysqlAgent::promote(Call& call) {
                      "not promoted: this database is not a complete copy of the primary's: {}. To promote it "
                      "nevertheless, remove {}",
                      lacks, incomplete.path());
+  SessionGuard guard(settings, call.log(), "the promotion");
+  const Precedence precedence(*server, settings, guard, promotion_grace);
   const OcfCode promoted = *track != PositionKind::mariadb_gtid
                                ? promote_plain(call, settings, *server, cluster, *track)
                            : settings.keeps_record() ? promote_by_record(call, settings, *server, cluster)
@@ -298,7 +316,7 @@ OcfCode MysqlAgent::promote(Call& call) {
     if (*track != PositionKind::file) memo.published.clear();
   });
   cluster.note_role(*process, true);
-  if (wants_events_ && !server->dialect().is_mysql()) start_events(*server, deadline, call.log());
+  take_over_events(*server, settings, call, cluster, wants_events_);
   return OcfCode::ok;
 }
 

@@ -74,7 +74,16 @@ class Worker {
     }
     Duration pause = first_pause;
     while (!process.ended_by(Deadline::in(Duration::zero()))) {
-      const auto copied = fetch();
+      const CopyFacts facts = copy_facts();
+      if (const std::string wait = why_copy_waits(facts); !wait.empty()) {
+        if (const std::string text = fmt::format("{}. Cause: {}", wait, why); text != obstacle_) {
+          call_.log().error("{}", obstacle_ = text);
+          note({.needs_copy = true, .text = text + ". 'systole mysql reseed' starts it now"});
+        }
+        agents::pause_for(poll_interval, never);
+        continue;
+      }
+      const auto copied = fetch(is_disposable(facts));
       if (copied) return start_from_copy(process);
       call_.log().warning("no copy yet: {}", copied.error().what);
       obstacle_ = copied.error().what;
@@ -104,7 +113,16 @@ class Worker {
     return {};
   }
 
-  Result<void> fetch() {
+  CopyFacts copy_facts() {
+    const std::vector<CopyPlaces::Replaced> replaced = CopyPlaces(settings_).replaced();
+    return {.series = cluster_.memo().copies,
+            .now_s = boot_seconds(),
+            .epoch = cluster_.own_copy().epoch,
+            .set_aside = static_cast<std::size_t>(std::ranges::count(replaced, false, &CopyPlaces::Replaced::kept)),
+            .asked = is_asked_for_copy()};
+  }
+
+  Result<void> fetch(bool disposable) {
     const std::string donor = settings_.keeps_record() ? cluster_.own_copy().primary : primary_.host;
     if (donor.empty() || donor == cluster_.self()) return Error{Errc::not_connected, "no primary is known"};
     if (!settings_.keeps_record())
@@ -125,7 +143,7 @@ class Worker {
               return attributes.set_private(name, text, {}, boot_time() + tool_patience);
             },
         .answers = [&] { return published_answers(attributes, call_.meta().resource()); }};
-    return Reseed(settings_, source, receipt_place(call_), call_.log()).run(Deadline::in(patience_for_all));
+    return Reseed(settings_, source, receipt_place(call_), call_.log()).run(Deadline::in(patience_for_all), disposable);
   }
 
   /// A monitor of the primary looks for requests when a replica is missing.

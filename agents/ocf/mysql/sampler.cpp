@@ -20,6 +20,7 @@ namespace {
 constexpr Duration receiver_silence_max = 3s;
 constexpr Duration refusal_remembered = 5s, lock_remembered = 2s, short_lock = 1s, long_block = 3s;
 constexpr Duration connecting_pause = 5ms, connecting_patience = 1s;
+constexpr Duration barrier_grace = 1500ms;  // of several attempts together; a backup needs its lock for less
 
 std::string table_cells(const sql::Table& table, const std::vector<std::string_view>& columns) {
   std::string all;
@@ -376,10 +377,15 @@ Result<void> begin_history(Server& server, const Record& record, Deadline deadli
   return id ? Result<void>{} : id.error();
 }
 
-Result<GtidList> Sampler::commit_barrier(const Record& record, Deadline deadline) {
+Result<GtidList> Sampler::commit_barrier(const Record& record, SessionGuard& guard, Deadline deadline) {
   auto own = Server::connect(settings_, deadline);
   if (!own) return own.error();
-  if (const auto written = write_row(*own, record, deadline); !written) return written.error();
+  const Precedence precedence(*own, settings_, guard, barrier_grace);
+  // Any logged statement can be the barrier. This one needs no row, which a prepared XA transaction may have locked.
+  const auto written = guard.blockers().waits_for_prepared() ? own->run("ANALYZE TABLE systole.lineage", deadline)
+                                                             : write_row(*own, record, deadline);
+  if (!written) return written.error();
+  guard.restart();
   const auto gtid = own->ask("SELECT @@last_gtid", deadline);
   if (!gtid) return gtid.error();
   const auto list = parse_gtids(gtid->value());

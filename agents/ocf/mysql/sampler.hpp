@@ -10,6 +10,7 @@
 #include "agents/mysql/failover/sync_coordinator.hpp"
 #include "agents/mysql/failover/takeover.hpp"
 #include "agents/mysql/replication/server.hpp"
+#include "agents/mysql/replication/sessions.hpp"
 #include "agents/mysql/server/same_data.hpp"
 #include "agents/ocf/mysql/skip_finder.hpp"
 #include "common/clock/clock.hpp"
@@ -57,10 +58,14 @@ class Sampler {
 
   /// Commits a row under semi-synchronous replication, on a connection of its own, and returns its GTID. If a replica
   /// acknowledges it, the replica has everything that was committed before.
-  Result<GtidList> commit_barrier(const Record& record, Deadline deadline);
+  Result<GtidList> commit_barrier(const Record& record, SessionGuard& guard, Deadline deadline);
+
+  /// Returns the connection; nullptr if the server does not answer.
+  Server* server(Deadline deadline);
+  /// Closes the connection, which is unusable after a missed deadline.
+  void disconnect() { server_.reset(); }
 
  private:
-  Server* server(Deadline deadline);
   static Result<void> restart_receiver(Server& server, bool acknowledges, Deadline deadline);
   Result<void> source_facts(Server& server, SeenServer& seen, Deadline deadline);
   Result<void> replica_facts(Server& server, SeenServer& seen, Deadline deadline);

@@ -9,6 +9,7 @@
 #include "agents/mysql/replication/dangers.hpp"
 #include "agents/mysql/replication/lost_tables.hpp"
 #include "agents/mysql/replication/rejoin_mark.hpp"
+#include "agents/mysql/replication/sessions.hpp"
 #include "agents/mysql/server/copied_mark.hpp"
 #include "agents/mysql/server/same_data.hpp"
 #include "agents/mysql/server/server_log.hpp"
@@ -90,6 +91,11 @@ Result<Server> launch_with_certificate(const Settings& settings, ServerOptions& 
   return launch(settings, options, deadline);
 }
 
+std::optional<bool> instrumented_by(const std::vector<std::string>& configured) {
+  if (is_switched_on(configured, "performance-schema")) return true;
+  return is_switched_off(configured, "performance-schema") ? std::optional(false) : std::nullopt;
+}
+
 /// Starts the server in its future role. If it cannot remove its unacknowledged transactions (DDL, MyISAM), it refuses
 /// the replica's role; then it starts with all of them, and the comparison of histories finds them.
 Result<Server> launch_in_role(const Settings& settings, const std::vector<std::string>& configured, Call& call,
@@ -111,6 +117,7 @@ Result<Server> launch_in_role(const Settings& settings, const std::vector<std::s
                         .acknowledges = plan.in_sync,
                         .extra_port = settings.extra_port,
                         .extra_connections_configured = sets_option(configured, "extra-max-connections"),
+                        .instrumented = instrumented_by(configured),
                         .sync_relay_log = plan.sync_relay_log,
                         .dialect = dialect,
                         .by_file = settings.replicate_by == Settings::Positions::file,
@@ -211,6 +218,8 @@ OcfCode join_replication(Server& server, const Settings& settings, Call& call, C
   }
   if (RejoinMark(settings).is_set()) return OcfCode::ok;  // the rejoin continues when there is a primary
   // There is no primary. Apply what was received before this start now, before anything can delete it.
+  SessionGuard guard(settings, call.log(), "the received transactions");
+  const Precedence precedence(server, settings, guard, rejoin_grace);
   const auto saved = *track == PositionKind::mariadb_gtid ? without_value(drain_received(server, settings, deadline))
                                                           : drain_plain(server, settings, *track, deadline);
   if (!saved)
@@ -220,10 +229,12 @@ OcfCode join_replication(Server& server, const Settings& settings, Call& call, C
 }
 
 /// Sets the positions of a database that was copied from another node to where the copy was made. Can be repeated.
-Result<void> adopt_copy(Server& server, const Settings& settings, Deadline deadline) {
+Result<void> adopt_copy(Server& server, const Settings& settings, Deadline deadline, Log& log) {
   const auto state = copied_at(settings);
   if (!state) return state.error();
   if (!*state) return {};
+  SessionGuard guard(settings, log, "the start of the copy");
+  const Precedence precedence(server, settings, guard, rejoin_grace);
   for (const std::string& statement :
        {std::string("RESET MASTER"), "SET GLOBAL gtid_slave_pos=" + server.quoted(to_string(position_of(**state))),
         "SET GLOBAL gtid_binlog_state=" + server.quoted(to_string(**state))})
@@ -259,7 +270,7 @@ OcfCode ready(Server& server, const Settings& settings, Call& call, Cluster& clu
   if (!variables->read_only)  // it was not started by this agent
     if (const auto closed = server.make_read_only(settings, deadline, Duration::zero()); !closed)
       return call.fail(OcfCode::error, "the server is running, but cannot be made read-only: {}", closed.error().what);
-  if (const auto adopted = adopt_copy(server, settings, deadline); !adopted)
+  if (const auto adopted = adopt_copy(server, settings, deadline, call.log()); !adopted)
     return call.explain(OcfCode::error, adopted.error().what);
   if (const auto id = server.take_fresh_server_id(deadline); !id) return call.explain(OcfCode::error, id.error().what);
   if (const auto told = announce_tls(settings, server, cluster, deadline); !told)
@@ -317,8 +328,9 @@ OcfCode MysqlAgent::start(Call& call) {
   if (const OcfCode prepared = prepare(settings, call, cluster, plan->record, deadline); prepared != OcfCode::ok)
     return prepared;
   // Keep what the stop after a failed start must withdraw. This start sends both values again.
-  cluster.remember([](Memo& memo) {
+  cluster.remember([&](Memo& memo) {
     Memo fresh{};
+    fresh.copies = *adopted ? after_copy(memo.copies, boot_seconds(), plan->record.epoch) : memo.copies;
     fresh.score = memo.score;
     fresh.readable = memo.readable;
     memo = fresh;

@@ -226,7 +226,8 @@ Result<void> reseed(
                                half->with(request->half, there.replication.password).value(), Deadline::in(5s));
       ::_exit(answered && channel && give_copy(*channel, there, {.bytes = 1, .series = series}, scratch) ? 0 : 1);
     }
-    ::_exit(answer_copy_request(there, *request, scratch, publish_answer) ? 0 : 1);
+    Log silent;
+    ::_exit(answer_copy_request(there, *request, scratch, publish_answer, silent) ? 0 : 1);
   };
   const auto answers = [&] {
     const auto text = agents::read_file(answer);

@@ -350,6 +350,15 @@ TEST(MysqlEvents, run_on_the_primary_and_only_there) {
   ASSERT_EQ(rig.sql("n1", "SET GLOBAL event_scheduler=ON"), "");
   static_cast<void>(rig.call("n1", "monitor"));
   EXPECT_EQ(scheduler("n1"), "OFF") << "a replica's events would write";
+
+  ASSERT_EQ(rig.call("n1", "notify", Rig::after_promotion("n2", "n1 n2")).code, 0);
+  ASSERT_EQ(rig.sql("n2", "ALTER EVENT d.`a tick` DISABLE"), "");
+  ASSERT_EQ(rig.sql("n2", "SET GLOBAL event_scheduler=OFF"), "");
+  ASSERT_EQ(rig.call("n2", "demote").code, 0);
+  ASSERT_EQ(rig.call("n1", "promote", Rig::promotion("n1", "n1 n2")).code, 0);
+  EXPECT_EQ(rig.call("n1", "monitor").code, 8);
+  EXPECT_EQ(rig.sql("n1", "SELECT STATUS FROM information_schema.EVENTS"), "DISABLED");
+  EXPECT_EQ(scheduler("n1"), "OFF") << "the administrator's setting counts, not the configuration";
 }
 
 TEST(MysqlEvents, keep_a_manual_scheduler_setting_across_switchovers) {

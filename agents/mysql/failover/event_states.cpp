@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// See event_states.hpp.
+#include "agents/mysql/failover/event_states.hpp"
+
+#include <map>
+#include <utility>
+
+namespace systole::mysql {
+
+EventPlan plan_events(const std::vector<EventState>& events, const std::vector<EventState>& notes,
+                      std::uint32_t server_id, std::int64_t open_second) {
+  std::map<std::pair<std::string, std::string>, EventState> unused;
+  for (const EventState& note : notes) unused.emplace(std::pair(note.schema, note.name), note);
+  EventPlan plan;
+  for (const EventState& event : events) {
+    const auto found = unused.extract({event.schema, event.name});
+    const bool noted =
+        !found.empty() && found.mapped().altered_s == event.altered_s && found.mapped().originator == event.originator;
+    if (noted && found.mapped().status == event.status) continue;
+    const bool inherited = event.originator != server_id;
+    // The scheduler disables an event after its last run, and that does not make a new version.
+    if (noted && inherited && event.status != "DISABLED") {
+      plan.restore.push_back(found.mapped());
+    } else if (inherited && event.status == "SLAVESIDE_DISABLED") {
+      plan.left_off.push_back(event);
+    } else if (event.altered_s == open_second) {
+      plan.unsettled = true;
+    } else {
+      plan.note.push_back(event);
+    }
+  }
+  for (const auto& [name, note] : unused) plan.forget.push_back(note);
+  return plan;
+}
+
+}  // namespace systole::mysql

@@ -1,0 +1,223 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// See sessions.hpp. None of the statements here opens a table that a session could lock.
+#include "agents/mysql/replication/sessions.hpp"
+
+#include <fmt/format.h>
+
+#include <ctime>
+#include <map>
+
+#include "common/base/text.hpp"
+
+namespace systole::mysql {
+
+namespace {
+
+constexpr Duration calm_look_every = 100ms, blocked_look_every = 20ms, look_timeout = 2s;
+/// InnoDB renews its cache of transactions only if no session has read it for 100 ms.
+constexpr Duration transactions_every = 150ms;
+constexpr Duration refusal_lasts = 5s;
+constexpr std::string_view refusal_begins = "IF /* systole */ ",
+                           refusal_ends = " THEN SIGNAL SQLSTATE '45000'; END IF;";
+
+Session::Kind kind_of_thread(const std::string& command) {
+  if (command == "Slave_SQL" || command == "Slave_worker") return Session::Kind::applier;
+  return command == "Slave_IO" || command == "Daemon" ? Session::Kind::server : Session::Kind::client;
+}
+
+Session::State state_of_thread(const std::string& command, const std::string& state) {
+  using State = Session::State;
+  if (command == "Killed") return State::killed;
+  if (command == "Sleep") return State::idle;
+  if (state == "Commit" || state == "Waiting for semi-sync ACK from slave") return State::committing;
+  if (state == "Waiting for backup lock" || state.ends_with("global read lock")) return State::for_backup;
+  if (state == "Waiting for table level lock" || state == "Waiting for table flush") return State::for_table;
+  return state == "User lock" || state.ends_with("metadata lock") ? State::for_lock : State::running;
+}
+
+template <class N>
+N number_in(const sql::Table& table, std::size_t row, std::string_view column) {
+  return parse_int<N>(table.text(row, column)).value_or(0);
+}
+
+std::map<SessionId, Session*> by_id(SeenSessions& seen) {
+  std::map<SessionId, Session*> all;
+  for (Session& session : seen.all) all[session.id] = &session;
+  return all;
+}
+
+/// The query's own lock proves that the server reports locks. Without that, or without the privilege, they are unknown.
+Result<void> read_locks(Server& server, SeenSessions& seen, Deadline deadline) {
+  const auto locks = server.ask(
+      "SELECT PROCESSLIST_ID AS id, CONCAT_WS(' ', OBJECT_TYPE, OBJECT_SCHEMA, OBJECT_NAME) AS object, LOCK_TYPE, "
+      "LOCK_STATUS FROM performance_schema.metadata_locks JOIN performance_schema.threads ON THREAD_ID = "
+      "OWNER_THREAD_ID",
+      deadline);
+  if (!locks && locks.error().code != Errc::invalid && locks.error().code != Errc::permission) return locks.error();
+  seen.shows_locks = locks && !locks->rows.empty();
+  const auto sessions = by_id(seen);
+  for (std::size_t row = 0; locks && row < locks->rows.size(); ++row)
+    if (const auto owner = sessions.find(number_in<SessionId>(*locks, row, "id")); owner != sessions.end())
+      owner->second->locks.push_back({.object = locks->text(row, "object"),
+                                      .type = locks->text(row, "LOCK_TYPE"),
+                                      .granted = locks->text(row, "LOCK_STATUS") != "PENDING"});
+  return {};
+}
+
+/// Returns init_connect without the part that refuses users.
+std::string without_refusal(const std::string& text) {
+  const std::size_t end = text.find(refusal_ends);
+  return text.starts_with(refusal_begins) && end != std::string::npos ? text.substr(end + refusal_ends.size()) : text;
+}
+
+}  // namespace
+
+Result<SeenSessions> SessionGuard::read(Server& server, Deadline deadline) {
+  const auto threads = server.ask(
+      "SELECT ID, USER, HOST, COMMAND, STATE, @@global.read_only AS ro, @@global.max_connections AS most, "
+      "@@global.extra_max_connections AS extra, (SELECT VARIABLE_VALUE FROM information_schema.GLOBAL_STATUS WHERE "
+      "VARIABLE_NAME = 'INNODB_ROW_LOCK_CURRENT_WAITS') AS waits FROM information_schema.PROCESSLIST",
+      deadline);
+  if (!threads) return threads.error();
+  SeenSessions seen{.read_only = threads->text(0, "ro") == "1",
+                    .row_waits = number_in<unsigned>(*threads, 0, "waits"),
+                    .connections_max = number_in<unsigned>(*threads, 0, "most"),
+                    .extra_connections_max = number_in<unsigned>(*threads, 0, "extra")};
+  for (std::size_t row = 0; row < threads->rows.size(); ++row) {
+    const std::string command = threads->text(row, "COMMAND");
+    Session session{.id = number_in<SessionId>(*threads, row, "ID"),
+                    .user = threads->text(row, "USER"),
+                    .host = threads->text(row, "HOST"),
+                    .kind = kind_of_thread(command),
+                    .state = state_of_thread(command, threads->text(row, "STATE"))};
+    session.works = session.kind == Session::Kind::applier;
+    session.ours = session.id == server.session_id();
+    session.like_ours = has({settings_.control.user, settings_.user, settings_.replication.user}, session.user);
+    seen.all.push_back(std::move(session));
+  }
+  if (const auto added = read_locks(server, seen, deadline); !added) return added.error();
+  if (const auto added = read_transactions(server, seen, deadline); !added) return added.error();
+  return seen;
+}
+
+Result<void> SessionGuard::read_transactions(Server& server, SeenSessions& seen, Deadline deadline) {
+  if (boot_time() - transactions_at_ >= transactions_every) {
+    auto answer = server.ask(
+        "SELECT own.trx_mysql_thread_id AS id, own.trx_lock_structs AS locks, other.trx_mysql_thread_id AS blocker "
+        "FROM information_schema.INNODB_TRX AS own LEFT JOIN information_schema.INNODB_LOCK_WAITS ON "
+        "requested_lock_id = own.trx_requested_lock_id AND requesting_trx_id = own.trx_id LEFT JOIN "
+        "information_schema.INNODB_TRX AS other ON other.trx_id = blocking_trx_id AND other.trx_lock_structs > 0",
+        deadline);
+    if (!answer) return answer.error();
+    transactions_ = std::move(*answer);
+    transactions_at_ = boot_time();
+  }
+  const auto sessions = by_id(seen);
+  for (std::size_t row = 0; row < transactions_.rows.size(); ++row) {
+    const auto found = sessions.find(number_in<SessionId>(transactions_, row, "id"));
+    if (found == sessions.end()) continue;
+    Session& session = *found->second;
+    session.locks_rows = transactions_.text(row, "locks") != "0";
+    session.reads_snapshot = !session.locks_rows;
+    if (const auto blocker = parse_int<SessionId>(transactions_.text(row, "blocker")))
+      session.row_blockers.push_back(*blocker);
+  }
+  return {};
+}
+
+void SessionGuard::enforce(Server& server, const SeenSessions& seen, Duration grace, Deadline deadline) {
+  const std::vector<Session> ended = blockers_.step(boot_time(), seen, grace);
+  refuse(server, blockers_.barred(boot_time()), deadline);  // first, because their clients reconnect at once
+  end(server, ended, deadline);
+}
+
+void SessionGuard::end(Server& server, const std::vector<Session>& sessions, Deadline deadline) {
+  for (const Session& session : sessions)
+    if (server.run(fmt::format("KILL CONNECTION {}", session.id), deadline))  // it may have ended by itself
+      log_.warning("ended {}, which held up {}", to_string(session), work_);
+}
+
+Result<void> SessionGuard::clear_the_way_for_writers(Server& server, Deadline deadline) {
+  if (server.dialect().is_mysql()) return {};
+  const auto seen = read(server, deadline);
+  if (!seen) return seen.error();
+  end(server, in_the_way_of_writers(*seen), deadline);
+  write_refusal(server, {}, deadline);  // that of a helper may not have expired yet
+  return {};
+}
+
+void SessionGuard::refuse(Server& server, const std::vector<std::string>& users, Deadline deadline) {
+  if (users == refused_ && (users.empty() || boot_time() < renew_refusal_at_)) return;
+  if (users != refused_ && !users.empty())
+    log_.warning("refusing the logins of {} for now, because their sessions held up {} repeatedly", join(users, ", "),
+                 work_);
+  write_refusal(server, users, deadline);
+  refused_ = users;
+  renew_refusal_at_ = boot_time() + refusal_lasts / 3;
+}
+
+/// The server has no switch that refuses logins, so init_connect fails for these users. The condition includes the
+/// time, so that it expires even if this process is killed. Accounts with CONNECTION ADMIN are exempt from it.
+void SessionGuard::write_refusal(Server& server, const std::vector<std::string>& users, Deadline deadline) {
+  const auto present = server.ask("SELECT @@global.init_connect", deadline);
+  if (!present) return;
+  std::vector<std::string> tests;
+  for (const std::string& user : users) {
+    std::string digits;
+    for (const char c : user + "@") digits += fmt::format("{:02X}", static_cast<unsigned char>(c));
+    tests.push_back(fmt::format("HEX(USER()) LIKE '{}%'", digits));
+  }
+  const std::time_t now = std::time(nullptr);
+  const std::string refusal = fmt::format("{}UNIX_TIMESTAMP() BETWEEN {} AND {} AND ({}){}", refusal_begins, now - 1,
+                                          now + to_ms(refusal_lasts) / 1000, join(tests, " OR "), refusal_ends);
+  const std::string text = (users.empty() ? "" : refusal) + without_refusal(present->value());
+  if (text == present->value()) return;
+  if (const auto set = server.run("SET GLOBAL init_connect=" + server.quoted(text), deadline); !set)
+    log_.warning("cannot change which users are refused: {}", set.error().what);
+}
+
+Precedence::Precedence(Server& server, const Settings& settings, SessionGuard& guard, Duration grace)
+    : server_(server), settings_(settings), guard_(guard), grace_(grace), next_look_(boot_time() + calm_look_every) {
+  if (server_.dialect().is_mysql()) return;
+  connect();
+  server_.meanwhile([this] { look(); });
+}
+
+Precedence::~Precedence() {
+  server_.meanwhile({});
+  if (second_) guard_.admit_all(*second_, Deadline::in(look_timeout));
+}
+
+/// If clients have taken all connections, the first one of the agent has taken the reserved one. A limit that is higher
+/// by one makes another reserved connection, and none for the clients.
+void Precedence::connect() {
+  auto opened = Server::connect(settings_, Deadline::in(look_timeout), false);
+  const auto change_limit = [&](int by) {
+    return server_.run(fmt::format("SET GLOBAL max_connections = @@global.max_connections + {}", by),
+                       Deadline::in(look_timeout));
+  };
+  if (!opened && opened.error().code == Errc::refused && change_limit(1)) {
+    opened = Server::connect(settings_, Deadline::in(look_timeout));
+    [[maybe_unused]] const auto restored = change_limit(-1);
+  }
+  if (opened) second_.emplace(std::move(*opened));
+}
+
+void Precedence::look() {
+  if (boot_time() < next_look_) return;
+  const Deadline deadline = Deadline::in(look_timeout);
+  if (!second_)
+    if (auto opened = Server::connect(settings_, deadline, false)) second_.emplace(std::move(*opened));
+  if (second_) {
+    if (auto seen = guard_.read(*second_, deadline)) {
+      for (Session& session : seen->all)
+        if (session.id == server_.session_id()) session.ours = session.works = true;
+      guard_.enforce(*second_, *seen, grace_, deadline);
+    } else {
+      second_.reset();
+    }
+  }
+  next_look_ = boot_time() + (guard_.blockers().holds_up() ? blocked_look_every : calm_look_every);
+}
+
+}  // namespace systole::mysql

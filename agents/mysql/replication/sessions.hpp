@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Gives the cluster's work precedence over SQL sessions: reads the sessions of this node's server, and ends those that
+// blockers.hpp selects. MariaDB only.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "agents/mysql/failover/blockers.hpp"
+#include "agents/mysql/replication/server.hpp"
+#include "common/clock/clock.hpp"
+
+namespace systole::mysql {
+
+class SessionGuard {
+ public:
+  /// `work` names what the sessions hold up, for the log. `settings` and `log` must outlive this object.
+  SessionGuard(const Settings& settings, Log& log, std::string work)
+      : settings_(settings), log_(log), work_(std::move(work)) {}
+
+  /// Reads all sessions. The applier's threads count as the cluster's work.
+  Result<SeenSessions> read(Server& server, Deadline deadline);
+  /// Ends the sessions that have held up the work for `grace`, and refuses users that take their locks again.
+  void enforce(Server& server, const SeenSessions& seen, Duration grace, Deadline deadline);
+  void end(Server& server, const std::vector<Session>& sessions, Deadline deadline);
+  /// Ends the sessions whose locks would keep clients from writing.
+  Result<void> clear_the_way_for_writers(Server& server, Deadline deadline);
+  /// Lets the users in again that enforce() has refused.
+  void admit_all(Server& server, Deadline deadline) { refuse(server, {}, deadline); }
+  /// Begins a new piece of work, with its whole grace.
+  void restart() { blockers_ = {}; }
+  const Blockers& blockers() const { return blockers_; }
+
+ private:
+  Result<void> read_transactions(Server& server, SeenSessions& seen, Deadline deadline);
+  void refuse(Server& server, const std::vector<std::string>& users, Deadline deadline);
+  void write_refusal(Server& server, const std::vector<std::string>& users, Deadline deadline);
+
+  const Settings& settings_;
+  Log& log_;
+  std::string work_;
+  Blockers blockers_;
+  sql::Table transactions_;
+  Time transactions_at_{}, renew_refusal_at_{};
+  std::vector<std::string> refused_;
+};
+
+/// While this object exists, no session can hold up the applier or a statement on `server` for longer than `grace`. It
+/// watches through a second connection. All references must outlive it.
+class Precedence {
+ public:
+  Precedence(Server& server, const Settings& settings, SessionGuard& guard, Duration grace);
+  ~Precedence();
+  Precedence(const Precedence&) = delete;
+  Precedence& operator=(const Precedence&) = delete;
+
+ private:
+  void connect();
+  void look();
+
+  Server& server_;
+  const Settings& settings_;
+  SessionGuard& guard_;
+  Duration grace_;
+  std::optional<Server> second_;
+  Time next_look_;
+};
+
+/// How long a session may hold up a replica that must follow a primary.
+inline constexpr Duration rejoin_grace = 1s;
+
+}  // namespace systole::mysql

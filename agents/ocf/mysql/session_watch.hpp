@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// What the resident helper does about the clients of its server. It ends sessions that keep the cluster at one copy
+// (sessions.hpp), and notes the states that clients give to scheduled events (events.hpp).
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "agents/mysql/replication/sessions.hpp"
+#include "agents/ocf/mysql/sampler.hpp"
+
+namespace systole::mysql {
+
+class SessionWatch {
+ public:
+  /// All arguments must outlive this object.
+  SessionWatch(const Settings& settings, Sampler& sampler, Log& log)
+      : settings_(settings), sampler_(sampler), log_(log) {}
+
+  /// Call this after each sample. It adds what the other nodes should know to `seen`.
+  void step(SeenServer& seen, const Record& record);
+  /// Ends the connection whose commit blocks all others, when the disk has space again. See full_disk.hpp.
+  void see_to_full_disk(const ServerProcess& process);
+  SessionGuard& barrier_guard() { return barrier_; }
+
+ private:
+  Result<void> watch_sessions(Server& server, bool writable, bool urgent, Deadline deadline);
+  Result<void> watch_event_states(Server& server, Deadline deadline);
+
+  const Settings& settings_;
+  Sampler& sampler_;
+  Log& log_;
+  SessionGuard applier_{settings_, log_, "replication"};
+  SessionGuard barrier_{settings_, log_, "the way of a replica into sync"};
+  SessionGuard logins_{settings_, log_, "the logins of the cluster by taking their connections"};
+  Time next_look_{}, next_events_{};
+  bool was_urgent_ = false;
+  std::optional<Time> crowded_since_;
+  std::optional<std::string> kept_digest_;  // of the events whose states are noted
+  std::string events_off_, complaint_;
+};
+
+}  // namespace systole::mysql

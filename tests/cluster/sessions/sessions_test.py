@@ -1,0 +1,336 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""SQL accounts as attackers: no session holds up a promotion, a rejoin or the way into sync, no application causes copy
+after copy, and scheduled events keep their states. The sessions keep their locks until the cluster ends them, so no
+test depends on a time limit.
+
+usage: sessions_test.py BUILD_FOLDER [unittest's arguments]"""
+import contextlib
+import os
+import types
+import unittest
+
+from harness.lossless import harm
+from harness.lossless.grounds import CrmdGrounds
+from harness.mariadb import DATABASE_SQL, MARIADB
+from harness.programs import build_folder
+from harness.sql_session import Persistent, Session
+from harness.waiting import wait_until
+
+BUILD = build_folder()
+PATIENCE = 90
+ACCOUNTS = {"reader": "SELECT ON demo.*", "owner": "ALL ON demo.*", "guest": "USAGE ON *.*", "auditor": "SELECT ON *.*"}
+ROW_LOCK = ("BEGIN", "SELECT v INTO @v FROM demo.t WHERE id = 1 LOCK IN SHARE MODE")
+SNAPSHOT = ("BEGIN", "SELECT v INTO @v FROM demo.t WHERE id = 1")
+DUMP = ("LOCK TABLES demo.t READ LOCAL",)  # as mariadb-dump does by default
+WRITE, ALTER = "UPDATE demo.t SET v = v + 1", "ALTER TABLE demo.t COMMENT 'altered'"
+
+
+class Shop(CrmdGrounds):
+    database_sql = (DATABASE_SQL + "CREATE TABLE demo.t (id INT PRIMARY KEY, v INT);\n"
+                    "INSERT INTO demo.t VALUES (1, 0);\n" +
+                    "".join(f"CREATE USER {user} IDENTIFIED BY '{user}';\nGRANT {rights} TO {user};\n"
+                            for user, rights in ACCOUNTS.items()))
+
+
+class Case(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster = Shop(BUILD, f"sq{os.getpid() % 10000}", BUILD / f"sessions-{cls.__name__}", "witness", 3000, 2)
+        cls.addClassCleanup(cls.cluster.stop)
+        cls.cluster.build_up()
+
+    def setUp(self):
+        for node in self.cluster.names:
+            if self.cluster.rig.pid(node) is None:
+                self.cluster.rig.poweron(node)
+        self.wait_for_redundancy()
+
+    def wait(self, condition, what):
+        return wait_until(condition, PATIENCE, what, 0.3, lambda: self.status() + self.cluster.summary())
+
+    def wait_for_redundancy(self):
+        self.primary = self.wait(self.cluster.redundant, "a replica in sync")
+        self.replica = self.cluster.other(self.primary)
+        self.wait(lambda: self.value(self.replica) == self.value(self.primary), "the replica to apply everything")
+
+    def status(self):
+        return self.cluster.words_of_manager("n3")
+
+    def sql(self, node, statements):
+        rows = self.cluster.sql(node, statements, PATIENCE)
+        self.assertIsNotNone(rows, statements)
+        return rows
+
+    def as_owner(self, node, statements):
+        self.cluster.at(node, *MARIADB, "-uowner", "-powner", "-e", statements)
+
+    def value(self, node):
+        return self.cluster.sql(node, "SELECT v FROM demo.t WHERE id = 1")
+
+    def session(self, node, user, *statements, kind=Session, **more):
+        session = kind(self.cluster, node, user, *statements, **more)
+        self.addCleanup(session.close)
+        return session
+
+    def assert_ended(self, node, session, user):
+        self.assertTrue(session.was_ended(PATIENCE))
+        self.wait(lambda: f"ended session {session.id} ({user}@" in self.cluster.log_of(node), "the log to name it")
+
+    def take_over(self, cause):
+        """Checks that the replica becomes the primary with every write, and with the same server process."""
+        successor, value, server = self.replica, self.value(self.primary), self.cluster.server(self.replica)
+        cause()
+        self.wait(lambda: self.cluster.primary() == successor, f"{successor} to be promoted")
+        self.assertEqual(self.cluster.server(successor), server, "the promotion failed, and the server was restarted")
+        self.assertEqual(self.value(successor), value)
+        self.sql(successor, WRITE)
+
+    def fail_over(self):
+        self.take_over(lambda: self.cluster.rig.poweroff(self.primary))
+
+    def switch_over(self):
+        self.cluster.at(self.primary, "systole", "wait", "--timeout", PATIENCE)
+        self.take_over(lambda: self.cluster.at(self.primary, "systole", "mysql", "switch", "--yes"))
+        self.wait_for_redundancy()
+
+    @contextlib.contextmanager
+    def out_of_sync(self):
+        """Cuts replication, and lets the primary continue alone."""
+        with harm.replication_cut(types.SimpleNamespace(cluster=self.cluster)):
+            self.sql(self.primary, WRITE)
+            self.assertEqual(self.cluster.lineage(self.primary)["s"], "-")
+            yield
+
+    def copies(self, node):
+        return self.cluster.log_of(node).count("the copy replaces the database")
+
+
+class Failover(Case):
+    def test_a_reader_is_named_and_ended_only_by_a_failover(self):
+        reader = self.session(self.replica, "reader", *ROW_LOCK)
+        self.sql(self.primary, WRITE)
+        self.wait(lambda: f"session {reader.id} (reader@" in self.status(), "the status to name the session")
+        self.assertNotIn("ALTER TABLE", self.status())
+        self.assertFalse(reader.was_ended(3))
+        self.fail_over()
+        self.assert_ended(self.replica, reader, "reader")
+
+
+class Promotion(Case):
+    def test_no_kind_of_lock_holds_up_a_promotion(self):
+        for user, statements, write in (
+                ("owner", DUMP, WRITE),
+                ("reader", SNAPSHOT, ALTER),
+                ("reader", ("HANDLER demo.t OPEN",), ALTER),
+                ("root", ("FLUSH TABLES WITH READ LOCK",), WRITE),
+                ("root", ("BACKUP STAGE START", "BACKUP STAGE BLOCK_COMMIT"), "DO 0"),
+                ("auditor", ("BEGIN", "SELECT id INTO @i FROM systole.lineage LOCK IN SHARE MODE"), "DO 0"),
+                ("root", ("LOCK TABLES mysql.gtid_slave_pos READ",), WRITE),
+                ("reader", ("XA START 'x'", ROW_LOCK[1], "XA END 'x'", "XA PREPARE 'x'"), WRITE)):
+            with self.subTest(statements):
+                node, session = self.replica, self.session(self.replica, user, *statements)
+                self.sql(self.primary, write)
+                self.switch_over()
+                self.assert_ended(node, session, user)
+
+    def test_locks_against_writers_are_ended_but_snapshots_stay(self):
+        node, dump = self.replica, self.session(self.replica, "owner", *DUMP)
+        snapshot = self.session(self.replica, "reader", *SNAPSHOT)
+        self.switch_over()
+        self.assert_ended(node, dump, "owner")
+        snapshot.run("COMMIT")
+
+    def test_clients_that_lock_again_at_once_lose(self):
+        node = self.replica
+        self.sql(node, "SET GLOBAL init_connect = 'SET @own = 1'")
+        for user, statements in (("reader", ROW_LOCK), ("reader", ROW_LOCK), ("owner", DUMP), ("root", DUMP)):
+            self.session(node, user, *statements, kind=Persistent)
+        self.sql(self.primary, f"{WRITE};" * 300)
+        value = self.value(self.primary)
+        self.cluster.rig.poweroff(self.primary)
+        self.wait(lambda: self.cluster.primary() == node, "the promotion")
+        self.assertEqual(self.value(node), value)
+        self.assertIn("refusing the logins of", self.cluster.log_of(node))
+        self.assertEqual(self.sql(node, "SELECT @@init_connect"), [["SET @own = 1"]])
+
+    def test_works_without_a_free_connection_or_reports_of_locks(self):
+        self.sql(self.replica, "SET GLOBAL max_connections = 10; "
+                               "UPDATE performance_schema.setup_instruments SET ENABLED = 'NO'")
+        node, dump = self.replica, self.session(self.replica, "owner", *DUMP)
+        self.sql(self.primary, WRITE)
+        for user in ("guest", "root"):  # root takes the reserved connection
+            with contextlib.suppress(OSError):
+                while True:
+                    self.session(node, user)
+        self.wait(lambda: "taking their connections" in self.cluster.log_of(node), "a connection to be freed")
+        self.fail_over()
+        self.assert_ended(node, dump, "owner")
+        self.assertEqual(self.sql(node, "SELECT @@max_connections"), [["10"]])
+
+    def test_analyze_on_a_blocked_replica_loses_no_write(self):
+        self.session(self.replica, "reader", *ROW_LOCK)
+        self.sql(self.primary, f"{WRITE};" * 3)
+        self.as_owner(self.replica, "ANALYZE TABLE demo.missing;" * 5)
+        self.fail_over()
+        self.setUp()
+
+
+class IntoSync(Case):
+    def test_a_lock_on_the_replica_is_ended(self):
+        for user, statements in (("reader", ROW_LOCK), ("root", ("FLUSH TABLES WITH READ LOCK",))):
+            with self.subTest(statements):
+                snapshot = self.session(self.replica, "reader", *SNAPSHOT)
+                with self.out_of_sync():
+                    session = self.session(self.replica, user, *statements)
+                self.wait_for_redundancy()
+                self.assert_ended(self.replica, session, user)
+                snapshot.run("COMMIT")
+
+    def test_a_reader_that_locks_again_at_once_loses(self):
+        with self.out_of_sync():
+            for _ in range(3):
+                self.session(self.replica, "reader", *ROW_LOCK, kind=Persistent)
+            self.sql(self.primary, f"{WRITE};" * 300)
+        self.wait(self.cluster.redundant, "a replica in sync")
+
+    def test_a_lock_on_the_primary_is_ended(self):
+        for user, statements in (("auditor", ("BEGIN", "SELECT id INTO @i FROM systole.lineage LOCK IN SHARE MODE")),
+                                 ("root", ("FLUSH TABLES WITH READ LOCK",))):
+            with self.subTest(statements):
+                with self.out_of_sync():
+                    innocent = self.session(self.primary, "owner", "BEGIN", "INSERT INTO demo.t VALUES (2, 0)")
+                    session = self.session(self.primary, user, *statements)
+                self.wait_for_redundancy()
+                self.assert_ended(self.primary, session, user)
+                innocent.run("ROLLBACK")
+
+    def test_a_prepared_transaction_is_bypassed_and_kept(self):
+        with self.out_of_sync():
+            self.session(self.primary, "root", "XA START 'p'", "INSERT INTO demo.t VALUES (3, 0)",
+                         "SELECT id INTO @i FROM systole.lineage FOR UPDATE", "XA END 'p'", "XA PREPARE 'p'").close()
+        self.wait_for_redundancy()
+        self.sql(self.primary, "XA COMMIT 'p'")
+
+    def test_sessions_that_fill_the_extra_port_are_ended(self):
+        guests = []
+        with self.out_of_sync():
+            self.sql(self.primary, "KILL USER repl")
+            with contextlib.suppress(OSError):
+                while True:
+                    guests.append(self.session(self.primary, "guest", port=3307))
+        self.wait_for_redundancy()
+        self.assert_ended(self.primary, guests[0], "guest")
+
+    def test_the_name_of_the_rejoins_lock_gives_no_power(self):
+        before = self.copies(self.replica)
+        guest = self.session(self.replica, "guest", "DO GET_LOCK('systole.rejoin', 0)")
+        self.sql(self.replica, "INSERT INTO demo.t VALUES (9, 0)")
+        reader = self.session(self.replica, "reader", "BEGIN", ROW_LOCK[1].replace("id = 1", "id = 9"))
+        self.sql(self.primary, WRITE)
+        self.wait(lambda: self.cluster.sql(self.replica, "SELECT v FROM demo.t WHERE id = 9") == [], "the rollback")
+        self.wait_for_redundancy()
+        self.assert_ended(self.replica, guest, "guest")
+        self.assert_ended(self.replica, reader, "reader")
+        self.assertEqual(self.copies(self.replica), before)
+
+    def test_a_table_lock_does_not_hold_up_a_copy(self):
+        before = self.copies(self.replica)
+        session = self.session(self.primary, "owner", "LOCK TABLES demo.ledger WRITE")
+        self.cluster.at(self.replica, "systole", "mysql", "reseed", "--yes")
+        self.wait(lambda: self.copies(self.replica) > before, "the copy")
+        self.assert_ended(self.primary, session, "owner")
+
+
+class Copies(Case):
+    def test_analyze_on_the_replica_needs_no_copy(self):
+        before = self.copies(self.replica)
+        for statements in ("ANALYZE TABLE demo.t PERSISTENT FOR ALL",
+                           "CREATE TEMPORARY TABLE demo.x (a INT); OPTIMIZE TABLE demo.x; /*!REPAIR*/ TABLE demo.x"):
+            self.as_owner(self.replica, statements)
+            self.sql(self.primary, WRITE)
+            self.wait(lambda: self.value(self.replica) == self.value(self.primary), "replication to continue")
+            self.wait_for_redundancy()
+        self.assertEqual(self.copies(self.replica), before)
+
+    def test_reading_a_memory_table_needs_no_copy(self):
+        before, server = self.copies(self.replica), self.cluster.server(self.replica)
+        self.as_owner(self.primary, f"CREATE TABLE demo.cache (a INT) ENGINE=MEMORY; {WRITE}")
+        self.wait_for_redundancy()
+        self.sql(self.replica, "SHUTDOWN")
+        self.wait(lambda: self.cluster.server(self.replica) not in (server, None), "a restart")
+        self.wait(lambda: self.cluster.sql(self.replica, "SELECT * FROM demo.cache") == [], "the table")
+        self.sql(self.primary, f"DROP TABLE demo.cache; {WRITE}")
+        self.wait(lambda: self.value(self.replica) == self.value(self.primary), "replication to continue")
+        self.wait_for_redundancy()
+        self.assertEqual(self.copies(self.replica), before)
+
+    def test_repeated_copies_wait_and_keep_one_old_database(self):
+        def make_them_differ(number):
+            table = f"demo.random{number}"  # each server draws other values, so the replica does not find the row
+            self.session(self.primary, "owner", f"CREATE TABLE {table} (a INT)", f"INSERT INTO {table} VALUES (1)",
+                         f"ALTER TABLE {table} ADD u CHAR(36) DEFAULT (UUID())", f"UPDATE {table} SET a = 2")
+
+        def set_aside():
+            return self.cluster.at(self.replica, "sh", "-c", "ls -d /var/lib/mysql.systole-old*").stdout.split()
+
+        for number in range(3):
+            make_them_differ(number)
+            self.wait(lambda: self.copies(self.replica) > number, "a copy")
+            self.wait_for_redundancy()
+        make_them_differ(3)
+        self.wait(lambda: "3 copies in a row" in self.status() or self.copies(self.replica) > 3, "the pause")
+        self.assertIn("3 copies in a row", self.cluster.log_of(self.replica))
+        self.assertIn("random3", self.status())
+        self.wait(lambda: len(set_aside()) == 1, "only the first database to be left")
+        self.cluster.at(self.replica, "systole", "mysql", "reseed", "--yes")
+        self.wait_for_redundancy()
+
+
+class Events(Case):
+    STATES = "SELECT HEX(name), status, definer, character_set_client FROM mysql.event ORDER BY 1"
+
+    def wait_for_notes(self):
+        stale = ("SELECT COUNT(*) FROM mysql.event e LEFT JOIN systole.events n ON n.name = BINARY e.name AND "
+                 "n.status = BINARY e.status AND n.altered = UNIX_TIMESTAMP(e.modified) WHERE n.name IS NULL")
+        self.wait(lambda: self.cluster.sql(self.primary, stale) == [["0"]], "the states to be noted")
+
+    def test_events_keep_their_states_on_each_new_primary(self):
+        self.session(self.primary, "owner", *(
+            f"CREATE EVENT demo.`{name}` ON SCHEDULE EVERY 1 HOUR {state} DO DO 1" for name, state in (
+                ("on 'é'", "ENABLE"), ("off", "DISABLE"), ("later", "ENABLE"), ("aside", "DISABLE ON SLAVE"))))
+        self.sql(self.primary, "SET GLOBAL event_scheduler = ON")
+        for change, move in (("later DISABLE", self.switch_over), ("off ENABLE", self.fail_over),
+                             ("off DISABLE", self.copy_and_switch_over)):
+            with self.subTest(change):
+                self.session(self.primary, "owner", f"ALTER EVENT demo.{change}")
+                states = self.sql(self.primary, self.STATES)
+                if move == self.fail_over:
+                    self.wait_for_notes()
+                move()
+                self.setUp()
+                self.wait(lambda: self.sql(self.primary, "SELECT @@event_scheduler") == [["ON"]], "the scheduler")
+                self.assertEqual(self.sql(self.primary, self.STATES), states)
+                self.assertNotIn("ALTER EVENT", self.status())
+
+    def copy_and_switch_over(self):
+        before = self.copies(self.replica)
+        self.cluster.at(self.replica, "systole", "mysql", "reseed", "--yes")
+        self.wait(lambda: self.copies(self.replica) > before, "the copy")
+        self.wait_for_redundancy()
+        self.switch_over()
+
+    def test_an_unknown_state_stays_off_and_is_named(self):
+        self.sql(self.primary, "CREATE EVENT demo.purge_all ON SCHEDULE EVERY 1 HOUR DO DO 1")
+        self.wait_for_notes()
+        self.session(self.primary, "root", "LOCK TABLES systole.events READ")  # so that the change is not noted
+        self.sql(self.primary, "DO SLEEP(1); ALTER EVENT demo.purge_all DISABLE")
+        self.fail_over()
+        self.wait(lambda: "demo.purge_all" in self.status(), "the status to name the event")
+        self.assertEqual(self.sql(self.replica, "SELECT status FROM mysql.event"), [["SLAVESIDE_DISABLED"]])
+        self.sql(self.replica, "ALTER EVENT demo.purge_all DISABLE")
+        self.wait(lambda: "demo.purge_all" not in self.status(), "the warning to end")
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2, warnings="ignore")  # about open log files
