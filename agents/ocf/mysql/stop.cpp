@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The stop action never reports a running server as stopped, and never sends a signal to an unrelated process.
+#include <fcntl.h>
 #include <signal.h>
 #include <unistd.h>
 
 #include <algorithm>
 
 #include "agents/kit/overtime.hpp"
+#include "agents/mysql/replication/lost_tables.hpp"
 #include "agents/mysql/server/database_identity.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "agents/ocf/mysql/disk_check.hpp"
@@ -82,6 +84,13 @@ int part_from_protocol(Call& call, const Settings& settings, Cluster& cluster) {
   return first_signal(call, settings, cluster);
 }
 
+/// The server does not flush MyISAM tables when it shuts down, and the next start takes them for intact.
+void flush_unrecovered_tables(Call& call, const Settings& settings) {
+  if (const auto tables = unrecovered_tables(settings); !tables || tables->empty()) return;
+  const Fd folder(::open(settings.datadir.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (!folder || ::syncfs(folder.get()) != 0) call.log().warning("{}", errno_error("flushing the database").what);
+}
+
 }  // namespace
 
 OcfCode MysqlAgent::stop(Call& call) {
@@ -105,6 +114,7 @@ OcfCode MysqlAgent::stop(Call& call) {
                               .publish(down_notice(cluster.own_copy(), database_identity(settings)), call.deadline());
         !told)
       call.log().info("{}", told.error().what);
+  if (settings.promotable) flush_unrecovered_tables(call, settings);
   return OcfCode::ok;
 }
 
