@@ -24,8 +24,9 @@ namespace systole::agents::ipaddr {
 
 namespace {
 
-constexpr Duration carrier_patience = 1s;  // for a link that was just brought up
-constexpr Duration carrier_look = 10ms;
+/// Long enough for a link to be negotiated. A cable that stays out delays the failover by this much.
+constexpr Duration carrier_patience = 3s;
+constexpr Duration network_look = 20ms;
 
 OcfCode code_of(const Error& error) {
   return error.code == Errc::permission ? OcfCode::permission : OcfCode::error;
@@ -36,25 +37,32 @@ bool is_there(const Address& wanted, const Facts& facts) {
                              [&wanted](const Address& a) { return a.index == wanted.index && a.ip == wanted.ip; });
 }
 
-/// Brings the interface up if necessary, and waits a moment for its carrier.
-Result<void> ready_link(Call& call, Netlink& route, const Options& options, const Interface& nic) {
-  if (!nic.admin_up) {
-    call.log().notice("'{}' is down, bringing it up", nic.name);
-    if (auto up = set_link_up(route, nic); !up) return up;
-  } else if (nic.carrier) {
-    return {};
-  }
-  if (!options.check_link) return {};
-  const Time until = std::min(boot_time() + carrier_patience, call.deadline());
-  do {
-    const auto facts = gather_facts(route, options.ip.family, Depth::addresses);
+/// Brings the interface up if necessary, and waits for it, its network and its carrier. Half of the timeout is left for
+/// the start itself.
+Result<void> await_network(Call& call, Netlink& route, const Options& options) {
+  const Time until = boot_time() + call.left() / 2;
+  Time carrier_until = never;
+  for (;;) {
+    const auto facts = gather_facts(route, options.ip.family, Depth::routes);
     if (!facts) return facts.error();
-    const Interface* const now = facts->interface(nic.index);
-    if (now == nullptr) return Error{Errc::not_found, fmt::format("interface '{}' no longer exists", nic.name)};
-    if (now->carrier) return {};
-  } while (pause_for(carrier_look, until));
-  return Error{Errc::not_connected,
-               fmt::format("the link of '{}' is down (cable, switch port, or bond without a link)", nic.name)};
+    const StartPlan plan = plan_start(options, *facts);
+    if (plan.step == StartStep::refuse) return {};  // the caller reports it
+    const Interface& nic = plan.placement.nic;
+    std::string why = plan.verdict.why;
+    if (plan.step == StartStep::wait) {
+      carrier_until = never;
+    } else {
+      if (!nic.admin_up) {
+        call.log().notice("'{}' is down, bringing it up", nic.name);
+        if (auto up = set_link_up(route, nic); !up && up.error().code == Errc::permission) return up;
+      } else if (nic.carrier || !options.check_link) {
+        return {};
+      }
+      carrier_until = std::min(carrier_until, boot_time() + carrier_patience);
+      why = fmt::format("the link of '{}' is down (cable, switch port, or bond without a link)", nic.name);
+    }
+    if (!pause_for(network_look, std::min(until, carrier_until))) return Error{Errc::not_connected, why};
+  }
 }
 
 void write_sysctl(const std::string& path, std::string_view value) {
@@ -195,25 +203,22 @@ OcfCode IPaddr::validate(Call& call) {
 
 OcfCode IPaddr::start(Call& call) {
   const Scene scene(call);
-  if (const auto code = scene.refused(call, OcfCode::not_installed)) return *code;
+  if (const auto code = scene.refused(call, OcfCode::error)) return *code;
   const Place place = scene.place(call);
+  auto route = Netlink::open(NETLINK_ROUTE, call.deadline());
+  if (const auto ready = route ? await_network(call, *route, place.options) : Result<void>(route.error()); !ready)
+    return call.explain(code_of(ready.error()), ready.error().what);
   const auto lock = ShareLock::take(place);
   if (!lock) return call.explain(code_of(lock.error()), lock.error().what);
-  auto route = Netlink::open(NETLINK_ROUTE, call.deadline());
-  const auto facts =
-      route ? gather_facts(*route, place.options.ip.family, Depth::routes) : Result<Facts>(route.error());
+  const auto facts = gather_facts(*route, place.options.ip.family, Depth::routes);
   if (!facts) return call.explain(code_of(facts.error()), facts.error().what);
   const StartPlan plan = plan_start(place.options, *facts);
-  if (plan.step == StartStep::refuse) return call.explain(plan.verdict.code, plan.verdict.why);
+  if (plan.verdict.code != OcfCode::ok) return call.explain(plan.verdict.code, plan.verdict.why);
   const Interface& nic = plan.placement.nic;
   Result<LinkSocket> link_socket = Error{Errc::invalid, "there are no neighbours to notify"};
   if (nic.speaks_arp()) link_socket = LinkSocket::open(nic, place.options.ip, {}, place.options.common_mac());
   if (!link_socket && link_socket.error().code == Errc::permission)
     return call.explain(OcfCode::permission, link_socket.error().what);
-  if (const auto link = ready_link(call, *route, place.options, nic); !link) {
-    return call.explain(link.error().code == Errc::not_connected ? OcfCode::not_installed : code_of(link.error()),
-                        link.error().what);
-  }
   if (const OcfCode shared = take_share(place, nic); shared != OcfCode::ok) return shared;
   if (plan.step == StartStep::announce) {
     call.log().info("{} is on '{}' already; announcing it again", to_text(place.options.ip), nic.name);

@@ -60,8 +60,8 @@ Result<Placement> place(const Options& options, const Facts& facts) {
   if (nic == nullptr && route != nullptr) nic = facts.interface(route->index);
   if (nic == nullptr) {
     return Error{Errc::not_found,
-                 fmt::format("no interface reaches {}: no link has a route that covers it; set 'nic' and "
-                             "'cidr_netmask'",
+                 fmt::format("no interface reaches {}: no link has a route that covers it. Is the network up? If "
+                             "the node has no address in that network, set 'nic' and 'cidr_netmask'",
                              to_text(options.ip))};
   }
   if (!options.prefix && route == nullptr && there.empty()) {
@@ -133,14 +133,10 @@ Verdict judge_monitor(const Options& options, const Facts& facts, bool probe) {
 }
 
 StartPlan plan_start(const Options& options, const Facts& facts) {
-  const auto refuse = [](OcfCode code, std::string why) {
-    return StartPlan{StartStep::refuse, {code, std::move(why)}, {}};
-  };
   const auto placed = place(options, facts);
-  if (!placed) {
-    return refuse(placed.error().code == Errc::not_found ? OcfCode::not_installed : OcfCode::not_configured,
-                  placed.error().what);
-  }
+  if (!placed && placed.error().code == Errc::not_found)
+    return {StartStep::wait, {OcfCode::error, placed.error().what}, {}};
+  if (!placed) return {StartStep::refuse, {OcfCode::not_configured, placed.error().what}, {}};
   const auto there = served(options, facts);
   if (there.empty()) return {StartStep::add, {}, *placed};
   Placement as_is{placed->nic, there.front()};

@@ -41,6 +41,7 @@ Verdict judge_monitor(const Options& options, const Facts& facts, bool probe);
 
 enum class StartStep {
   refuse,    // the verdict says why
+  wait,      // the interface or its network is missing, as for a moment in a restart of the network
   announce,  // the address is there: only announce it again
   replace,   // the address is there, but with another label or after a failed detection: remove it, then add it
   add,

@@ -39,6 +39,7 @@ class Situation:
 
 SERVED = f"addr add {VIP}/24 brd + dev eth0"
 ON_ETH0 = {"nic": "eth0", "cidr_netmask": "24"}
+SOON = {"timeout": 3000}  # for a start that waits in vain for the network
 V6_ON_ETH0 = {"ip": V6, "nic": "eth0", "cidr_netmask": "64"}
 
 # Reasons for the differences. IPaddr2 is that of resource-agents 4.12; "newer" means the upstream version of 2026.
@@ -48,6 +49,7 @@ EARLY = "wrong on every machine: probe and monitor tell it, not only start"
 UNLIKE = "no such address can have been started: a stop that fails gets the node fenced"
 NO_EFFECT = "the parameter has no effect here"
 UNSUPPORTED = "one address on several nodes at once is not offered; IPaddr2 looks for iptables, which are not here"
+PASSES = "an interface may be missing only for a moment"
 BY_NOBODY = "nothing to do that would need a privilege"
 
 
@@ -71,17 +73,16 @@ SITUATIONS = (
     Situation("blanks around the values", (7, 7, 0, 0, 0), {"ip": f" {VIP} ", "nic": "eth0 ", "cidr_netmask": "24 "},
               differs={"start": (1, "IPaddr2 accepts blanks around ip, but not around nic and cidr_netmask")}),
     Situation("a loopback address", (7, 7, 0, 0, 0), {"ip": "127.0.0.5", "nic": "lo", "cidr_netmask": "8"}),
-    Situation("no such interface", (7, 1, 5, 0, 6), {"nic": "eth9"}, differs={"start": (6, NEWER)}),
-    Situation("no such interface, but a netmask", (7, 1, 5, 0, 6), {"nic": "eth9", "cidr_netmask": "24"},
-              differs={"monitor": (7, NEWER), "start": (6, NEWER)}),
-    Situation("the link is down", (7, 7, 5, 0, 0), ON_ETH0, cable="down", differs={"start": (0, NEWER)}),
-    Situation("there, but the link is down", (0, 7, 5, 0, 0), ON_ETH0, (SERVED,), "down",
+    Situation("no such interface", (7, 1, 1, 0, 6), {"nic": "eth9"}, meta=SOON, differs={"start": (6, PASSES)}),
+    Situation("no such interface, but a netmask", (7, 1, 1, 0, 6), {"nic": "eth9", "cidr_netmask": "24"}, meta=SOON,
+              differs={"monitor": (7, NEWER), "start": (6, PASSES)}),
+    Situation("the link is down", (7, 7, 1, 0, 0), ON_ETH0, cable="down", meta=SOON, differs={"start": (0, NEWER)}),
+    Situation("there, but the link is down", (0, 7, 1, 0, 0), ON_ETH0, (SERVED,), "down", SOON,
               differs=at_all(0, NEWER, ("monitor", "start"))),
     Situation("the interface is switched off", (7, 7, 0, 0, 0), ON_ETH0, ("link set eth0 down",)),
-    Situation("a network without route, neither interface nor netmask", (7, 1, 5, 0, 1), {"ip": "192.0.2.7"},
-              differs={"start": (1, NEWER)}),
-    Situation("a network without route, no netmask", (7, 1, 5, 0, 1), {"ip": "192.0.2.7", "nic": "eth0"},
-              differs={"start": (1, NEWER)}),
+    Situation("a network without route, neither interface nor netmask", (7, 1, 1, 0, 1), {"ip": "192.0.2.7"},
+              meta=SOON),
+    Situation("a network without route, no netmask", (7, 1, 1, 0, 1), {"ip": "192.0.2.7", "nic": "eth0"}, meta=SOON),
     Situation("a network without route, both given", (7, 7, 0, 0, 0), {"ip": "192.0.2.7", **ON_ETH0}),
     Situation("nobody asks", (7, 7, 4, 0, 0), nobody=True, differs={"stop": (4, BY_NOBODY)}),
     Situation("nobody asks, it is there", (0, 0, 4, 4, 0), before=(SERVED,), nobody=True),

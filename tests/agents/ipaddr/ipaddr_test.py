@@ -10,11 +10,14 @@ Exit code 77: skipped, because network namespaces cannot be created."""
 import os
 import shutil
 import signal
+import subprocess
 import time
 import unittest
 
 from harness.ipaddr.case import PATIENCE, VIP, Case, main
 from harness.waiting import wait_until
+
+SOON = {"timeout": 3000}  # for a start that waits in vain for the network
 
 
 class IPaddr(Case):
@@ -54,14 +57,14 @@ class IPaddr(Case):
         self.assertEqual(self.agent("a", "validate-all", **wrong), 6)
         self.assertEqual(self.agent("a", "monitor", **wrong), 7)
         self.assertEqual(self.monitor("a", **wrong), 1)
-        self.assertEqual(self.agent("a", "start", **wrong), 5)
+        self.assertEqual(self.agent("a", "start", SOON, **wrong), 1)
         self.assertRegex(self.last.stderr, "ocf-exit-reason:.*'eth9'")
         self.assertEqual(self.agent("a", "stop", **wrong), 0)
 
     def test_an_address_that_no_route_covers_is_refused_with_advice(self):
         lost = {"ip": "192.0.2.7"}
         self.assertEqual(self.agent("a", "validate-all", **lost), 1)
-        self.assertEqual(self.agent("a", "start", **lost), 5)
+        self.assertEqual(self.agent("a", "start", SOON, **lost), 1)
         self.assertRegex(self.last.stderr, "'nic'.*'cidr_netmask'")
         lost.update(nic="eth0", cidr_netmask="24")
         self.assertEqual(self.agent("a", "start", **lost), 0)
@@ -91,8 +94,23 @@ class IPaddr(Case):
         self.assertRegex(self.last.stderr, "'eth0'.* down")
         self.assertEqual(self.monitor("a", check_link_status="false"), 0)
         self.assertEqual(self.agent("a", "stop"), 0)
-        self.assertEqual(self.agent("a", "start"), 5)
+        self.assertEqual(self.agent("a", "start", SOON), 1)
         self.assertNotIn(VIP, self.net.addresses("a"))
+
+    def test_start_waits_for_an_interface_that_is_created_again(self):
+        space, address = self.net.name("a"), {"ip": "10.99.0.100"}
+        for params in (address, {**address, "nic": "eth1", "cidr_netmask": "24"}):
+            with self.subTest(params=params):
+                start = subprocess.Popen(["ip", "netns", "exec", space, self.AGENT, "start"], stderr=subprocess.DEVNULL,
+                                         env=self.environment("a", {"timeout": 120000}, params))
+                with self.assertRaises(subprocess.TimeoutExpired):
+                    start.wait(1)
+                subprocess.run(["ip", "-n", space, "-batch", "-"], check=True, text=True,
+                               input="link add eth1 type veth peer name peer1\nlink set peer1 up\nlink set eth1 up\n"
+                                     "addr add 10.99.0.1/24 dev eth1\n")
+                self.assertEqual([start.wait(120), self.monitor("a", **params), self.agent("a", "stop", **params)],
+                                 [0, 0, 0])
+                self.net.ip(space, "link", "del", "eth1")
 
     def test_start_brings_up_an_interface_that_is_down(self):
         self.net.ip(self.net.name("a"), "link", "set", "eth0", "down")

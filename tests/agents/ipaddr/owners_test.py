@@ -344,7 +344,7 @@ class SetUps(Case):
     def test_a_missing_namespace_has_the_codes_of_a_missing_interface(self):
         params = {"network_namespace": "there-is-none"}
         codes = [self.agent("a", action, **params) for action in ("validate-all", "monitor", "start", "stop")]
-        self.assertEqual(codes, [1, 7, 5, 0])
+        self.assertEqual(codes, [1, 7, 1, 0])
         self.assertEqual(self.monitor("a", **params), 1)
         self.assertIn("'there-is-none'", self.last.stderr)
 

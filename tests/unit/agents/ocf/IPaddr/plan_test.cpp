@@ -246,12 +246,12 @@ TEST(IPaddrStart, adds_announces_or_replaces) {
   EXPECT_EQ(plan_start(options, facts).step, StartStep::announce);
 }
 
-TEST(IPaddrStart, is_refused_where_the_interface_is_missing) {
+TEST(IPaddrStart, waits_where_the_interface_is_missing) {
   Options options = asks("10.0.0.9");
   options.nic = "eth7";
   const StartPlan plan = plan_start(options, machine());
-  EXPECT_EQ(plan.step, StartStep::refuse);
-  EXPECT_EQ(plan.verdict.code, OcfCode::not_installed);
+  EXPECT_EQ(plan.step, StartStep::wait);
+  EXPECT_EQ(plan.verdict.code, OcfCode::error);
   EXPECT_TRUE(has_facts(plan.verdict.why, {"'eth7'"}));
 }
 
