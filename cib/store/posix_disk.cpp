@@ -154,9 +154,10 @@ Result<std::vector<std::string>> PosixDisk::list() {
     if (entry == nullptr && errno != 0) return errno_error(fmt::format("reading the directory {}", path_));
     if (entry == nullptr) return names;
     struct stat facts {};
-    if (::fstatat(directory_.get(), entry->d_name, &facts, AT_SYMLINK_NOFOLLOW) == 0 && S_ISREG(facts.st_mode)) {
-      names.emplace_back(entry->d_name);
+    if (::fstatat(directory_.get(), entry->d_name, &facts, AT_SYMLINK_NOFOLLOW) != 0 && errno != ENOENT) {
+      return errno_error(fmt::format("examining {}", full(entry->d_name)));
     }
+    if (S_ISREG(facts.st_mode)) names.emplace_back(entry->d_name);
   }
 }
 

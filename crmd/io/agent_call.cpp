@@ -54,7 +54,9 @@ void AgentCall::begin(AgentCommand command) {
   auto errors = make_pipe();
   const Fd input = input_with(command.input);
   const Fd cgroup = command.cgroup.empty() ? Fd() : Cgroups::door_of(command.cgroup);
-  if (!command.cgroup.empty() && !cgroup) return post_ending(cannot_run(command.program, errno));
+  // ENOENT would mean that the agent is not installed, and so that its resource is off.
+  if (!command.cgroup.empty() && !cgroup)
+    return post_ending(cannot_run(command.program, errno == ENOENT ? EIO : errno));
   if (!output || !errors || !input) return post_ending(cannot_run(command.program, errno));
   for (const auto* pipe : {&*output, &*errors}) ::fcntl(pipe->read.get(), F_SETFL, O_NONBLOCK);
   std::vector<std::string> words{command.program};

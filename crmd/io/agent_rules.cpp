@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <cstring>
 #include <map>
 
@@ -41,6 +42,11 @@ Outcome invalid_name(std::string_view kind, std::string_view name) {
 bool is_plain_name(std::string_view name) {
   return !name.empty() && name != "." && name != ".." && name.find('/') == std::string_view::npos &&
          name.find('\0') == std::string_view::npos;
+}
+
+/// Any other error must not select another program, which would not know the resource.
+bool is_missing(const std::string& path) {
+  return ::access(path.c_str(), F_OK) != 0 && (errno == ENOENT || errno == ENOTDIR);
 }
 
 /// Selects the variables that agents inherit: not NOTIFY_SOCKET, LD_PRELOAD, or those of the starting shell.
@@ -80,6 +86,8 @@ bool says_running(std::string_view output) {
 }
 
 int ocf_code_of_heartbeat(std::string_view action, const Ending& ending) {
+  // A script that prints nothing and has no exit code of a status has failed to find out.
+  if (action == "monitor" && trim(ending.output).empty() && WEXITSTATUS(ending.status) > 3) return 1;
   if (action == "monitor") return says_running(ending.output) ? 0 : static_cast<int>(OcfCode::not_running);
   return WEXITSTATUS(ending.status) == 0 ? 0 : 1;
 }
@@ -133,7 +141,7 @@ std::vector<std::string> call_environment(const AgentSettings& settings, const e
 executor::RunAgent with_real_class(const AgentSettings& settings, executor::RunAgent run) {
   if (run.standard != "service") return run;
   const std::string script = fmt::format("{}/{}", settings.init_folder, run.type);
-  run.standard = is_plain_name(run.type) && ::access(script.c_str(), F_OK) == 0 ? "lsb" : "systemd";
+  run.standard = is_plain_name(run.type) && !is_missing(script) ? "lsb" : "systemd";
   return run;
 }
 
@@ -151,8 +159,7 @@ namespace {
 void prepare_heartbeat_call(const AgentSettings& settings, const executor::RunAgent& run, AgentCommand& command) {
   const std::string scripts = settings.heartbeat_folder + "/resource.d";
   command.program = fmt::format("{}/{}", scripts, run.type);
-  if (::access(command.program.c_str(), F_OK) != 0)
-    command.program = fmt::format("{}/{}", settings.init_folder, run.type);
+  if (is_missing(command.program)) command.program = fmt::format("{}/{}", settings.init_folder, run.type);
   std::vector<std::string> arguments;
   for (int number = 1;; ++number) {
     const auto found = run.environment.find(fmt::format("OCF_RESKEY_{}", number));

@@ -68,6 +68,13 @@ void Agents::run(const executor::RunAgent& asked) {
   const bool recurs = run.action == "monitor" && run.environment.contains("OCF_RESKEY_CRM_meta_interval");
   const bool lasting = !recurs && run.action != "notify";
   if (cgroups_ && lasting && !run.resource.empty()) command.cgroup = cgroups_->make(run.resource).value_or("");
+  // The guardian would find the resource's cgroup empty, and report that the server has ended.
+  if (cgroups_ && command.cgroup.empty() && !run.resource.empty() &&
+      (run.action == "start" || run.action == "promote")) {
+    const executor::Outcome refused{static_cast<std::int32_t>(OcfCode::error), cib::OpStatus::error,
+                                    errno_error("cannot create the cgroup " + cgroup_of(run.resource)).what};
+    return void(boost::asio::post(context_, [this, call = run.call, refused] { on_done_(call, refused); }));
+  }
   const auto call = std::make_shared<AgentCall>(context_, run, [this, run](const AgentCall::Ended& end) {
     if (!stops_again(run, end.outcome)) ended(run, end);
   });

@@ -31,6 +31,7 @@ class Agents {
   void watch(const executor::RunAgent& asked);
   void end_watch(std::uint64_t call);
   std::size_t running() const { return calls_.size(); }
+  bool has_cgroups() const { return cgroups_.has_value(); }
   /// Returns the cgroup of the resource's processes; "" without cgroups.
   std::string cgroup_of(const std::string& resource) const { return cgroups_ ? cgroups_->path_of(resource) : ""; }
   /// Returns the systemd unit that may also contain them; "" if there is none.

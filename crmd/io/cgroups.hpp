@@ -18,7 +18,7 @@ std::string as_folder_name(std::string_view name);
 class Cgroups {
  public:
   /// `instance` distinguishes several nodes on one machine. Errors: not_found (no cgroup2), permission and io (not
-  /// writable). Then resources are killed by process group and pid file, which a server can escape.
+  /// writable). Then the guardian cannot kill the processes of resources.
   static Result<Cgroups> open(const std::string& instance);
 
   /// Returns the path of the resource's cgroup, which is created, or recreated if it is empty; nullopt on failure.

@@ -305,8 +305,10 @@ void GuardianClient::lost(const std::string& why) {
 
 void GuardianClient::kill_it(const std::string& why) {
   log_.error("killing the guardian (process {}): {}", pid_, why);
-  // Use the pidfd: the process number may already have been reused.
-  if (process_) ::syscall(SYS_pidfd_send_signal, process_.get(), SIGKILL, nullptr, 0);
+  // Prefer the pidfd: the process number may have been reused in the moment since the socket was last read.
+  const bool is_done =
+      process_ && (::syscall(SYS_pidfd_send_signal, process_.get(), SIGKILL, nullptr, 0) == 0 || errno == ESRCH);
+  if (!is_done && pid_ > 1) ::kill(pid_, SIGKILL);
   lost("crmd killed it");
   connect_after(time_to_die);
 }

@@ -168,7 +168,7 @@ A section inside *nodelist* that describes one node.
 
 *watchdog_fencing:* *yes* | *no*
 	Lets the watchdog reset the machine whenever the lease expires while resources are active, even if the guardian could stop them. Only then
-	does the cluster option *stonith-watchdog-timeout* apply. If the watchdog cannot be opened or has a longer timeout, crmd exits with code 78. Valid only with
+	does the cluster option *stonith-watchdog-timeout* apply. If the watchdog cannot be opened, does not tell its timeout or has a longer one, crmd exits with code 78. Valid only with
 	*watchdog_device*, and with *mode: witness* or *mode: majority*. Default: no.
 
 ## logging

@@ -117,7 +117,7 @@ void Guardian::take(Time now, const TeardownRan& event) {
   }
   report({teardown_->began, true,
           fmt::format("the lease expired and was not renewed: dropped the addresses and killed the processes of {}; "
-                      "nothing is left after {} ms",
+                      "these are gone after {} ms. Anything else, such as a mount, stays until crmd runs the agents",
                       names_of(active_), to_ms(now - teardown_->began))});
   if (std::exchange(starving_, false))
     note(Note::Level::notice, "self-fencing is complete: feeding the watchdog again");

@@ -96,7 +96,10 @@ Result<std::vector<Addresses::Found>> Addresses::find(const std::vector<Ip>& wan
   int problem = 0;
   const auto received = receive([&](const nlmsghdr& head, Bytes body) {
     if ((head.nlmsg_flags & NLM_F_DUMP_INTR) != 0) problem = EINTR;  // the list changed during the dump
-    if (head.nlmsg_type == NLMSG_DONE) return false;
+    if (head.nlmsg_type == NLMSG_DONE) {
+      if (const int code = peek<int>(body).value_or(0); code < 0) problem = -code;  // the dump is incomplete
+      return false;
+    }
     if (head.nlmsg_type == NLMSG_ERROR) {
       problem = -peek<int>(body).value_or(-EIO);
       return false;

@@ -25,6 +25,9 @@ std::string boot_id() {
 }
 
 Result<LeaseFile> LeaseFile::open(const std::string& path) {
+  // Without the id, the page of this boot would be taken for an old one, and its lease and resources be forgotten.
+  const std::string boot = boot_id();
+  if (boot.empty()) return errno_error("cannot read /proc/sys/kernel/random/boot_id");
   const Fd file(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600));
   struct stat about {};
   if (!file || ::fstat(file.get(), &about) != 0) return errno_error(fmt::format("cannot open {}", path));
@@ -38,7 +41,6 @@ Result<LeaseFile> LeaseFile::open(const std::string& path) {
   void* const memory = ::mmap(nullptr, lease_page_bytes, PROT_READ | PROT_WRITE, MAP_SHARED, file.get(), 0);
   if (memory == MAP_FAILED) return errno_error(fmt::format("cannot map {}", path));
   auto* page = static_cast<LeasePage*>(memory);
-  const std::string boot = boot_id();
   const bool is_new = !belongs_to(*page, boot);
   if (is_new) {
     page = new (memory) LeasePage{};

@@ -43,16 +43,26 @@ std::optional<std::string> read_small(const std::string& path) {
   return std::string(text.data(), static_cast<std::size_t>(got));
 }
 
+/// If /proc cannot be read, only the kernel's "no such process" counts, although the process may be a zombie.
+bool process_lives(pid_t pid) {
+  const auto stat = read_process_stat(pid);
+  return stat ? !stat->has_ended() : ::kill(pid, 0) == 0 || errno != ESRCH;
+}
+
 bool group_lives(pid_t group) {
   if (::kill(-group, 0) != 0 && errno == ESRCH) return false;
   const Folder proc(::opendir("/proc"));
   if (!proc) return true;  // it cannot be checked, so assume that the group still exists
-  while (const dirent* const entry = ::readdir(proc.get())) {
+  bool has_zombie = false;
+  for (;;) {
+    errno = 0;
+    const dirent* const entry = ::readdir(proc.get());
+    if (entry == nullptr) return errno != 0 || !has_zombie;  // a group without any member is gone at the next look
     const auto pid = parse_int<pid_t>(entry->d_name);
-    const auto stat = pid ? read_process_stat(*pid) : std::nullopt;
-    if (stat && !stat->has_ended() && stat->group == group) return true;
+    if (!pid || ::getpgid(*pid) != group) continue;
+    if (process_lives(*pid)) return true;
+    has_zombie = true;
   }
-  return false;
 }
 
 void kill_each_in(const std::string& cgroup, int depth) {
@@ -79,8 +89,9 @@ bool cgroup_lives(const std::string& cgroup) {
 
 }  // namespace
 
-pid_t read_pid_file(const std::string& path) {
+Result<pid_t> read_pid_file(const std::string& path) {
   const auto text = read_small<64>(path);
+  if (!text && errno != ENOENT && errno != ENOTDIR && errno != EISDIR) return errno_error("cannot read " + path);
   if (!text) return 0;
   const auto pid = parse_int<pid_t>(trim(std::string_view(*text).substr(0, text->find('\n'))));
   return pid && *pid > 1 ? *pid : 0;
@@ -90,15 +101,21 @@ Processes::Processes(const ActiveResource& resource, std::vector<pid_t> spared) 
   std::vector<std::string> cgroups{resource.cgroup};
   if (!resource.unit.empty()) {
     Forbidden unit = forbid(resource.unit, unit_folder(resource.unit), systemd_root());
-    if (unit.may_start_yet) unit_ = resource.unit;
+    if (unit.may_start_yet) doubts_.push_back("possibly a start of " + resource.unit);
+    if (!unit.failure.empty()) doubts_.push_back(fmt::format("possibly {} ({})", resource.unit, unit.failure));
     std::ranges::move(unit.cgroups, std::back_inserter(cgroups));
   }
-  for (std::string& cgroup : cgroups)
-    if (!cgroup.empty() && complaint_about({resource.resource, {}, cgroup, {}, {}}).empty())
+  for (std::string& cgroup : cgroups) {
+    if (const std::string complaint = complaint_about({resource.resource, {}, cgroup, {}, {}}); !complaint.empty())
+      doubts_.push_back(fmt::format("possibly processes of {} ({})", resource.resource, complaint));
+    else if (!cgroup.empty())
       cgroups_.push_back(std::move(cgroup));
+  }
   std::vector<pid_t> groups = resource.groups;
   for (const std::string& file : resource.pid_files) {
-    const pid_t pid = read_pid_file(file);
+    const auto named = read_pid_file(file);
+    if (!named) doubts_.push_back(fmt::format("possibly a process ({})", named.error().what));
+    const pid_t pid = named ? *named : 0;
     if (pid == 0 || std::ranges::find(spared_, pid) != spared_.end()) continue;
     pids_.push_back(pid);
     groups.push_back(::getpgid(pid));  // its supervisor, such as mysqld_safe, would restart it
@@ -118,15 +135,13 @@ void Processes::kill() const {
 }
 
 std::string Processes::left() const {
-  std::vector<std::string> left;
-  if (!unit_.empty()) left.push_back("possibly a start of " + unit_);
+  std::vector<std::string> left = doubts_;
   for (const std::string& cgroup : cgroups_)
     if (cgroup_lives(cgroup)) left.push_back("processes in " + cgroup);
   for (const pid_t group : groups_)
     if (group_lives(group)) left.push_back(fmt::format("process group {}", group));
   for (const pid_t pid : pids_)
-    if (const auto stat = read_process_stat(pid); stat && !stat->has_ended())
-      left.push_back(fmt::format("process {}", pid));
+    if (process_lives(pid)) left.push_back(fmt::format("process {}", pid));
   return join(left, ", ");
 }
 
@@ -142,7 +157,9 @@ std::string complaint_about(const ActiveResource& resource) {
   if (about.f_type != CGROUP2_SUPER_MAGIC || resource.cgroup[0] != '/')
     return fmt::format("'{}' is not a cgroup of version 2", resource.cgroup);
   if (::access((resource.cgroup + "/cgroup.events").c_str(), F_OK) != 0)
-    return fmt::format("'{}' is the root cgroup", resource.cgroup);
+    return ::access(resource.cgroup.c_str(), F_OK) != 0 && errno == ENOENT
+               ? ""  // it has just been removed
+               : fmt::format("'{}' is the root cgroup", resource.cgroup);
   if (const auto procs = read_small<64 << 10>(resource.cgroup + "/cgroup.procs"))
     if (("\n" + *procs).find(fmt::format("\n{}\n", ::getpid())) != std::string::npos)
       return fmt::format("cgroup '{}' contains the guardian itself", resource.cgroup);

@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "common/base/result.hpp"
 #include "guardian/core/guardian.hpp"
 
 namespace systole::guardian {
@@ -28,13 +29,13 @@ class Processes {
   bool is_spared(pid_t group) const;
 
   std::vector<std::string> cgroups_;
-  std::string unit_;  // a unit that systemd may still start, although this is now forbidden; "": none
+  std::vector<std::string> doubts_;  // what could not be found or checked; it counts as left
   std::vector<pid_t> groups_, pids_;
   std::vector<pid_t> spared_;
 };
 
 /// Returns the process that a pid file names; 0 if there is none or if it is invalid (not a number, or process 1).
-pid_t read_pid_file(const std::string& path);
+Result<pid_t> read_pid_file(const std::string& path);
 
 /// Returns why a resource cannot be stopped as described; "" if it can.
 std::string complaint_about(const ActiveResource& resource);

@@ -151,8 +151,9 @@ void Server::run() {
 void Server::recall() {
   if (page_.is_new()) return active_.remove();
   auto active = active_.load();
-  filter_.guard(active ? addresses_of(*active) : std::vector<Ip>{}, true);
+  // The kernel's rules stay as they are then, so that the forgotten addresses do not answer after the lease.
   if (!active) return log_.error("cannot read what the previous guardian guarded: {}", active.error().what);
+  filter_.guard(addresses_of(*active), true);
   look_at_page();
   put(Remembered{std::move(*active)});
 }
@@ -258,7 +259,8 @@ void Server::take_hello(Connection& connection, const Hello& hello) {
   put(CrmdHere{});  // before `greeted` is set, because the answer already has the report of a teardown
   State state = state_of(guardian_, ::getpid(), watchdog_.in_words());
   // The other nodes wait only for the configured timeout. During a teardown, the previous guardian's is running.
-  const bool resets_in_time = watchdog_.armed() ? watchdog_.timeout() <= wanted_.timeout : guardian_.is_tearing_down();
+  const bool resets_in_time = watchdog_.armed() ? watchdog_.is_confirmed() && watchdog_.timeout() <= wanted_.timeout
+                                                : guardian_.is_tearing_down();
   state.fences = wanted_.fences && resets_in_time;
   send(connection, state, lease_end_.get());
   if (hello.version != protocol_version) {

@@ -13,6 +13,7 @@ struct Forbidden {
   std::vector<std::string> cgroups;
   /// The unit had a permit and has no cgroup: systemd may just have checked the permit, and may start the unit now.
   bool may_start_yet = false;
+  std::string failure;  // why the permit may still be there, or a cgroup may be missing from the list; "": none
 };
 
 /// Withdraws the permit. `folder` is unit_folder(unit); `root` is systemd_root(), or a directory of a test.

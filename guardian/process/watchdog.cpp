@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 #include <linux/watchdog.h>
 #include <sys/ioctl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -26,7 +27,11 @@ Watchdog::Watchdog(const std::string& device, std::chrono::seconds timeout, Log&
   int seconds = static_cast<int>(timeout.count());
   if (::ioctl(device_.get(), WDIOC_SETTIMEOUT, &seconds) != 0) {
     const int reason = errno;
-    if (::ioctl(device_.get(), WDIOC_GETTIMEOUT, &seconds) != 0) seconds = static_cast<int>(timeout.count());
+    if (::ioctl(device_.get(), WDIOC_GETTIMEOUT, &seconds) != 0) {
+      seconds = static_cast<int>(timeout.count());
+      struct stat about {};  // a FIFO leads to a program that does the work of the device
+      is_confirmed_ = ::fstat(device_.get(), &about) == 0 && S_ISFIFO(about.st_mode);
+    }
     words_ = fmt::format("{}, {} s, not confirmed by the device: {}", device, seconds, std::strerror(reason));
     log.warning("watchdog {}: cannot set its timeout: {}; feeding it for a timeout of {} s", device,
                 std::strerror(reason), seconds);

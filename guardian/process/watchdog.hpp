@@ -21,6 +21,8 @@ class Watchdog {
   bool armed() const { return static_cast<bool>(device_); }
   /// Returns the time after which the machine is reset; zero without a watchdog.
   Duration timeout() const { return armed() ? timeout_ : Duration{}; }
+  /// Returns false if the device has not told its timeout. It may not be a watchdog at all.
+  bool is_confirmed() const { return is_confirmed_; }
   /// Describes the state, such as "none", "/dev/watchdog, 10 s" or "/dev/watchdog: cannot be opened: …".
   const std::string& in_words() const { return words_; }
   void feed();
@@ -30,6 +32,7 @@ class Watchdog {
  private:
   Fd device_;
   Duration timeout_{};
+  bool is_confirmed_ = true;
   std::string words_ = "none";
 };
 

@@ -250,7 +250,7 @@ class WhenTheLeaseEnds(Guarded):
         crmd, _ = self.begin_crmd(), self.victim()
         self.hold_all(crmd)
         crmd.end()
-        wait_until(lambda: "nothing is left after" in self.logged(), PATIENCE, "the end of the teardown",
+        wait_until(lambda: "these are gone after" in self.logged(), PATIENCE, "the end of the teardown",
                    state=self.logged)
         second = self.begin_crmd()
         self.assertRegex(second.state, r"laddered \d+ yes ")
@@ -288,7 +288,7 @@ class WhenTheLeaseEnds(Guarded):
         self.hold_all(crmd)
         crmd.signal(signal.SIGKILL)
         self.assertEqual(child.wait(PATIENCE), -signal.SIGKILL)
-        wait_until(lambda: "nothing is left after" in self.logged(), PATIENCE, "the end of the teardown",
+        wait_until(lambda: "these are gone after" in self.logged(), PATIENCE, "the end of the teardown",
                    state=self.logged)
         time.sleep(0.2)
         self.assertFalse(self.has(VIP))
@@ -306,7 +306,7 @@ class WhenTheLeaseEnds(Guarded):
         crmd.signal(signal.SIGKILL)
         self.assertEqual(group.wait(PATIENCE), -signal.SIGKILL)
         self.assertEqual(server.wait(PATIENCE), -signal.SIGKILL)
-        wait_until(lambda: "nothing is left after" in self.logged(), PATIENCE, "the end of the teardown",
+        wait_until(lambda: "these are gone after" in self.logged(), PATIENCE, "the end of the teardown",
                    state=self.logged)
         self.assertIsNone(self.guardian.poll())
 
@@ -400,7 +400,7 @@ class WhoMayDisturbIt(Guarded):
         self.assertEqual(os.stat(f"{RUN}/held").st_mode & 0o777, 0o600)
         self.guardian = self.start_guardian()
         self.assertEqual(child.wait(PATIENCE), -signal.SIGKILL)
-        wait_until(lambda: "nothing is left after" in self.logged(), PATIENCE, "the end of the teardown",
+        wait_until(lambda: "these are gone after" in self.logged(), PATIENCE, "the end of the teardown",
                    state=self.logged)
         self.assertFalse(self.has(VIP))
         self.assertFalse(os.path.exists(f"{RUN}/held"))
@@ -489,7 +489,7 @@ class TheWatchdog(Guarded):
         time.sleep(1.5)
         self.assertEqual(self.written(), b"")
         stubborn.kill()
-        wait_until(lambda: "nothing is left after" in self.logged(), PATIENCE, "the end of the teardown",
+        wait_until(lambda: "these are gone after" in self.logged(), PATIENCE, "the end of the teardown",
                    state=self.logged)
         wait_until(lambda: b"p" in self.written(), PATIENCE, "the watchdog to be fed again")
 

@@ -208,6 +208,17 @@ TEST_F(AgentCalls, an_agent_dies_with_its_daemon) {
   ::kill(-started, SIGKILL);  // also ends what the agent had started
 }
 
+TEST_F(AgentCalls, nothing_is_started_outside_its_cgroup) {
+  auto cgroups = Cgroups::open("test-full-" + std::to_string(::getpid()));
+  if (!cgroups) GTEST_SKIP() << cgroups.error().what;
+  std::ofstream(std::filesystem::path(cgroups->path_of("thing")).parent_path() / "cgroup.max.descendants") << "0";
+  make_agents(std::move(*cgroups));
+  agent("exit 0");
+  EXPECT_EQ(result_of(call_of("start")).rc, 1);
+  EXPECT_EQ(result_of(call_of("stop")).rc, 0);
+  agents->tidy_cgroups();
+}
+
 TEST_F(AgentCalls, an_agent_that_ignores_signals_ends_all_the_same) {
   agent("trap '' TERM INT HUP; while :; do sleep 0.05; done");
   EXPECT_EQ(result_of(call_of("monitor", 200ms)).status, cib::OpStatus::timed_out);

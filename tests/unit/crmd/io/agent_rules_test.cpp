@@ -43,6 +43,7 @@ TEST(AgentRules, the_status_of_heartbeats_scripts_is_what_they_print) {
   EXPECT_EQ(rc("running, but not well", 0), 0);
   EXPECT_EQ(rc("stopped", 0), 7);
   EXPECT_EQ(rc("", 0), 7);
+  EXPECT_EQ(rc("", 127), 1) << "a program that it needs is missing";
   EXPECT_EQ(judge_ending("heartbeat", "stop", {exited(0), "not running"}).rc, 0);
   EXPECT_EQ(judge_ending("heartbeat", "start", {exited(5), "running"}).rc, 1);
 }

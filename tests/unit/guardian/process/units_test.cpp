@@ -58,6 +58,13 @@ TEST_F(ForbiddenUnit, with_a_permit_but_no_cgroup_may_be_starting) {
   EXPECT_FALSE(forbidden("nginx.service").may_start_yet) << "not after the second look";
 }
 
+TEST_F(ForbiddenUnit, whose_permit_cannot_be_withdrawn_is_reported) {
+  EXPECT_EQ(forbidden("nginx.service").failure, "");
+  permit("nginx.service");
+  std::filesystem::create_directories(top / "unit.d" / unit_permit_taken_back / "in-the-way");
+  EXPECT_NE(forbidden("nginx.service").failure, "");
+}
+
 TEST_F(ForbiddenUnit, whose_name_the_kernel_uses_as_well_is_found) {
   const std::string wanted = cgroup("system.slice/_cpu.service");
   EXPECT_EQ(forbidden("cpu.service").cgroups, std::vector{wanted});
