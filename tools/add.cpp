@@ -7,6 +7,7 @@
 
 #include <algorithm>
 
+#include "cib/model/lasting.hpp"
 #include "cib/xml/cib_xml.hpp"
 #include "common/base/text.hpp"
 #include "tools/failures.hpp"
@@ -183,14 +184,22 @@ int add_service(ToolContext& here, const AddOptions& options, const Pause& pause
     constraints = following_xml(top, *leader);
   }
   const bool systemd = ::access("/run/systemd/system", F_OK) == 0;
+  std::vector<WantedPair> meta{failures_expire};
+  if (options.guardian_can_stop) meta.push_back({"guardian", cib::guardian_can_stop, "true"});
   std::string resource =
       fmt::format(R"(<primitive id="{}" class="{}" type="{}">)", *id, systemd ? "systemd" : "lsb", escape_xml(unit)) +
+      pairs_xml("meta_attributes", *id + "-meta", meta) +
       operations_xml(*id, {{"start", "0", "100s"}, {"stop", "0", "100s"}, {"monitor", "10s", "60s"}}) + "</primitive>";
   if (options.everywhere) resource = fmt::format(R"(<clone id="{}">{}</clone>)", top, resource);
   const int code = start(here, top, resource, constraints, options.patience, pause);
   if (code == exit_code::ok && systemd)
     here.out +=
         fmt::format("The cluster starts and stops it from now on. On each node run: systemctl disable {}\n", unit);
+  if (const auto added = gather_situation(*here.daemon); added && waits_for_confirmation(*added))
+    for (const cib::Lasting& each : cib::lasting_resources(added->configuration))
+      if (each.id.value == *id && each.moves)
+        here.out += fmt::format("{} cannot fail over by itself: {}.\nTo change that: {}.\n", *id, why_lasting_waits,
+                                how_to_end_lasting);
   return code;
 }
 

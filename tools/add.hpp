@@ -10,12 +10,13 @@
 namespace systole::tools {
 
 struct AddOptions {
-  std::string what = {};     // ADDRESS[/PREFIX], or the name of a service
-  std::string name = {};     // id of the resource; "" derives it from `what`
-  std::string with = {};     // id of a resource to run together with; "" allows any node
-  std::string readers = {};  // addresses only: the database whose readers use it, on a replica if possible
-  std::string nic = {};      // addresses only: the interface; "" selects it by network
-  bool everywhere = false;   // services only: run on every node
+  std::string what = {};           // ADDRESS[/PREFIX], or the name of a service
+  std::string name = {};           // id of the resource; "" derives it from `what`
+  std::string with = {};           // id of a resource to run together with; "" allows any node
+  std::string readers = {};        // addresses only: the database whose readers use it, on a replica if possible
+  std::string nic = {};            // addresses only: the interface; "" selects it by network
+  bool everywhere = false;         // services only: run on every node
+  bool guardian_can_stop = false;  // services only: nothing is left of it when its processes are killed
   Duration patience = 120s;
 };
 int add_address(ToolContext& here, const AddOptions& options, const Pause& pause);

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <set>
 
+#include "cib/model/lasting.hpp"
 #include "common/base/text.hpp"
 #include "crmd/fencer/devices.hpp"
 #include "crmd/scheduler/scheduler.hpp"
@@ -106,7 +107,7 @@ std::optional<mysql::Obstacle> why_unfit(const Situation& now, const std::string
   }
   for (const scheduler::NodeFitness& fitness : scheduler::observe_nodes(case_of(now).view())) {
     if (fitness.node.value != node) continue;
-    if (fitness.standby) return mysql::Obstacle{fmt::format("{} is in standby", node), how_to_end_standby(node)};
+    if (fitness.standby) return mysql::Obstacle{fmt::format("{} is in standby", node), how_to_end_standby(now, node)};
     if (fitness.maintenance) return mysql::Obstacle{fmt::format("{} is in maintenance", node), ""};
   }
   return std::nullopt;
@@ -445,15 +446,37 @@ bool cannot_be_fenced(const Situation& now, const std::string& node) {
   });
 }
 
+bool waits_for_confirmation(const Situation& now) {
+  return (now.cluster.mode == "witness" || now.cluster.mode == "majority") && !fencer::is_enabled(now.configuration) &&
+         std::ranges::count(now.cluster.nodes, false, &wire::ipc::NodeInfo::witness) > 1;
+}
+
 std::string how_to_end_standby(const std::string& node) {
   return fmt::format("to let {0} run resources again: systole standby {0} --off", node);
 }
 
+std::string how_to_end_standby(const Situation& now, const std::string& node) {
+  for (const scheduler::ShownNode& each : scheduler::snapshot_of(case_of(now).view()).nodes)
+    if (each.name.value == node && each.standby_on_fail)
+      return fmt::format("to let {} run resources again, fix the failure (on-fail=standby), then run 'systole cleanup'",
+                         node);
+  return how_to_end_standby(node);
+}
+
 Situation without_node(Situation now, const std::string& node) {
+  cib::Pairs unstopped;
+  if (waits_for_confirmation(now)) {
+    const std::vector<cib::Lasting> lasting = cib::lasting_resources(now.configuration);
+    for (const scheduler::Active& active : scheduler::observe_active(case_of(now).view())) {
+      const ResourceId id{plain(active.resource)};
+      if (active.node.value == node && std::ranges::count(lasting, id, &cib::Lasting::id) > 0)
+        unstopped[cib::unstopped_attribute(id)] = to_words(active.role);
+    }
+  }
   cib::NodeState& state = now.status.nodes[NodeName{node}];
   state.member = state.online = false;
   state.join = "down";
-  state.transient.clear();
+  state.transient = std::move(unstopped);
   now.cluster.quorate = keeps_quorum_without(now.cluster, node);
   return now;
 }
@@ -485,6 +508,10 @@ std::vector<Ending> without_takeover(const Situation& now) {
   if (std::ranges::count(now.cluster.nodes, false, &wire::ipc::NodeInfo::witness) < 2) return all;
   std::set<std::string> looked_at;
   const Places places = present(case_of(now));
+  if (waits_for_confirmation(now))
+    for (const cib::Lasting& each : cib::lasting_resources(now.configuration))
+      if (each.moves && places.contains(each.id.value))
+        all.push_back({each.id.value, std::string(why_lasting_waits), {std::string(how_to_end_lasting)}});
   for (const auto& [id, nodes] : places) {
     if (promotable(now.configuration, id) == nullptr) continue;
     for (const std::string& node : nodes) {

@@ -50,8 +50,18 @@ bool lacks_fencing(const Situation& now);
 /// Returns true if a takeover from the node would wait for an administrator, because no working device can fence it.
 bool cannot_be_fenced(const Situation& now, const std::string& node);
 
+/// Returns true if lasting resources (cib/model/lasting.hpp) are taken over from a silent node only on an
+/// administrator's word.
+bool waits_for_confirmation(const Situation& now);
+inline constexpr std::string_view why_lasting_waits =
+    "the guardian cannot stop it, so it is taken over from a silent node only after 'systole confirm-lost'";
+inline constexpr std::string_view how_to_end_lasting =
+    "set up fencing or a watchdog that fences (see fencing.md), or set the meta attribute guardian-can-stop=true for "
+    "a resource that consists only of its processes";
+
 /// Returns advice for the administrator.
 std::string how_to_end_standby(const std::string& node);
+std::string how_to_end_standby(const Situation& now, const std::string& node);
 inline constexpr std::string_view how_to_end_maintenance = "to end the maintenance: systole maintenance --off";
 
 /// Returns the situation right after the node has lost power.
@@ -65,8 +75,8 @@ std::vector<Ending> endings_with(const Situation& now, const cib::Location& loca
 /// nowhere now.
 std::string why_not_there(const Situation& now, const cib::Location& location);
 
-/// Returns the promoted resources, and those that depend on them, that would stop if their node failed now. In a
-/// cluster with a single server, there is nothing to report.
+/// Returns the promoted resources, and those that depend on them, that would stop if their node failed now, and the
+/// lasting ones that would wait. In a cluster with a single server, there is nothing to report.
 std::vector<Ending> without_takeover(const Situation& now);
 
 }  // namespace systole::tools

@@ -310,6 +310,8 @@ CLI::App* describe_add(CLI::App& app, Command& command) {
   address->add_option("--nic", add.nic, "the network interface (default: the one with an address in the same network)");
   service->add_option("--with", add.with, "run where this resource runs (a database: its primary)");
   service->add_flag("--everywhere", add.everywhere, "run the service on every node");
+  service->add_flag("--guardian-can-stop", add.guardian_can_stop,
+                    "the service consists only of its processes, so it may fail over without fencing");
   auto* const remove = app.add_subcommand("remove", "stop a resource and take it out of the configuration");
   remove->add_option("resource", command.resource, "the resource")->required();
   return remove;

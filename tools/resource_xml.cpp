@@ -66,6 +66,7 @@ std::string address_xml(std::string_view id, const WantedAddress& address) {
   if (!address.nic.empty()) pairs.push_back({"nic", "nic", address.nic});
   return fmt::format(R"(<primitive id="{}" class="ocf" provider="systole" type="IPaddr">)", id) +
          pairs_xml("instance_attributes", fmt::format("{}-params", id), pairs) +
+         pairs_xml("meta_attributes", fmt::format("{}-meta", id), {failures_expire}) +
          operations_xml(id, {{"start", "0", "20s"}, {"stop", "0", "20s"}, {"monitor", "2s", "20s"}}) + "</primitive>";
 }
 

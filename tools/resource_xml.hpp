@@ -19,6 +19,8 @@ std::string operations_xml(std::string_view resource, const std::vector<WantedOp
 struct WantedPair {
   std::string_view suffix, name, value;  // suffix: the end of the pair's id
 };
+/// The meta attribute by which the cluster tries again after a failed start, whose cause may have passed.
+inline constexpr WantedPair failures_expire{"failure-timeout", "failure-timeout", "60s"};
 /// `element` is the tag, such as "meta_attributes"; `id` is that of the set.
 std::string pairs_xml(std::string_view element, std::string_view id, const std::vector<WantedPair>& pairs);
 

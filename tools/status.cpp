@@ -284,7 +284,7 @@ bool is_just_connected(const ipc::ClusterInfo& cluster) {
          std::ranges::all_of(cluster.nodes, [&](const auto& node) { return !is_heard(node) || is_new_here(node); });
 }
 
-void judge_node(const NodeView& node, StatusView& view) {
+void judge_node(const Situation& situation, const NodeView& node, StatusView& view) {
   const std::string& name = node.info.name;
   if (node.awaited) {
     view.healing.push_back(view.missing.emplace_back(fmt::format("{} does not hear {} yet", view.cluster.self, name)));
@@ -305,7 +305,7 @@ void judge_node(const NodeView& node, StatusView& view) {
           fmt::format("on {}, run 'systole link status': it may not reach {}, the leader", name, view.cluster.leader));
   } else if (node.standby) {
     view.missing.push_back(fmt::format("node {} is in standby", name));
-    view.advice.push_back(how_to_end_standby(name));
+    view.advice.push_back(how_to_end_standby(situation, name));
   } else if (node.maintenance && !view.maintenance) {
     view.missing.push_back(fmt::format("node {} is in maintenance", name));
     view.advice.push_back(fmt::format("to end it: crm_attribute --node {} --name maintenance --delete", name));
@@ -370,7 +370,7 @@ void judge(const Situation& situation, StatusView& view) {
   }
   if (lacks_fencing(situation)) view.missing.emplace_back("fencing is not enabled");
   for (const NodeView& node : view.nodes) {
-    judge_node(node, view);
+    judge_node(situation, node, view);
     for (std::size_t i = 0; node.info.up && i < node.info.links.size(); ++i) {
       if (node.info.links[i].state != "dead") continue;
       view.missing.push_back(fmt::format("link {} to {} is dead", i, node.info.name));

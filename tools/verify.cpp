@@ -9,6 +9,7 @@
 #include <filesystem>
 #include <map>
 
+#include "cib/model/lasting.hpp"
 #include "cib/xml/cib_xml.hpp"
 #include "common/base/text.hpp"
 #include "common/base/time_zone.hpp"
@@ -16,9 +17,11 @@
 #include "common/config/cluster_conf.hpp"
 #include "common/config/key_file.hpp"
 #include "common/config/timing.hpp"
+#include "crmd/fencer/devices.hpp"
 #include "crmd/scheduler/scheduler.hpp"
 #include "tools/cib_file.hpp"
 #include "tools/commands.hpp"
+#include "tools/continuity.hpp"
 
 namespace systole::tools {
 namespace {
@@ -152,7 +155,20 @@ void verify_units(const cib::Configuration& configuration, const std::string& fo
   }
 }
 
-void verify_cib(const std::string& cib, const std::string& name, const std::string& units, Report& report) {
+void verify_lasting(const cib::Configuration& configuration, const VerifyOptions& options, Report& report) {
+  const auto conf = config::read_cluster_conf(options.config);
+  if (fencer::is_enabled(configuration) || (conf && (conf->fences || conf->nodes.size() == 1))) return;
+  const bool waits = !conf || conf->mode == config::QuorumMode::majority;
+  for (const cib::Lasting& each : cib::lasting_resources(configuration))
+    if (each.moves)
+      report.warning(fmt::format(
+          "{}: {}. To change that, {}", each.id.value,
+          waits ? why_lasting_waits : "the guardian cannot stop it, so it is active on both nodes if one of them hangs",
+          how_to_end_lasting));
+}
+
+void verify_cib(const std::string& cib, const VerifyOptions& options, Report& report) {
+  const std::string name = options.cib_file.empty() ? "the cluster's CIB" : options.cib_file;
   const auto whole = cib::parse_whole(cib);
   if (!whole) return report.error(fmt::format("{}: {}", name, whole.error().what));
   const cib::Configuration& configuration = whole->configuration;
@@ -163,7 +179,8 @@ void verify_cib(const std::string& cib, const std::string& name, const std::stri
   for (const std::string& part : configuration.unsupported)
     report.warning(fmt::format("{}: '{}' is not supported by this version and has no effect", name, part));
   verify_monitors(configuration, name, report);
-  verify_units(configuration, units, report);
+  verify_units(configuration, options.units, report);
+  verify_lasting(configuration, options, report);
   scheduler::View view;
   view.configuration = &configuration;
   view.status = &whole->status;
@@ -181,7 +198,7 @@ int verify(ToolContext& here, const VerifyOptions& options) {
   verify_cluster_conf(options, report);
   const auto cib = get_cib(here, options);
   if (cib)
-    verify_cib(*cib, options.cib_file.empty() ? "the cluster's CIB" : options.cib_file, options.units, report);
+    verify_cib(*cib, options, report);
   else if (!options.cib_file.empty())
     report.error(cib.error().what);
   else

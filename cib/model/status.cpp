@@ -58,6 +58,13 @@ void record(ResourceHistory& history, const OperationResult& result) {
       return entry.second.interval != Duration{} && entry.first != "last_failure_0";
     });
   }
+  // A demotion does not show that an earlier failure is over, so the promotion that did show it is kept beside it.
+  const auto last = history.entries.find("last_0");
+  if (result.operation != "demote" && result.operation != "monitor")
+    history.entries.erase("promote_0");
+  else if (last != history.entries.end() && last->second.operation == "promote" && !last->second.failed() &&
+           !result.failed() && history.entries.contains("last_failure_0"))
+    history.entries["promote_0"] = last->second;
   history.entries["last_0"] = result;
 }
 

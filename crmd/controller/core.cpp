@@ -335,7 +335,7 @@ void Core::Impl::step(Now now, const Event& event) {
                  },
                  [&](const Dropped& dropped) {
                    lapse(now, "reported by the guardian");
-                   all_dropped = true;
+                   all_dropped = may_have_remains = true;
                    note(membership::Note::Level::warning, dropped.what);
                  },
                  [&](const ClientRequest& request) { ask(now, request); },

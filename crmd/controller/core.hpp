@@ -37,6 +37,7 @@ struct Config {
   Duration was_off{};  // how long crmd had not been running; zero if that is unknown
   // true: the shell answers each Decide and each Try; false: the core does.
   bool has_external_decider = false;
+  bool has_cgroups = true;       // false: the guardian does not find the processes of resources
   bool watchdog_fences = false;  // a watchdog resets this machine if its lease ends while it has active resources
   bool pings = false;            // the shell pings a ping_target
 };

@@ -61,6 +61,7 @@ void Core::Impl::announce_watchdog(NodeId peer) {
 /// Without a history, nothing was probed since the start or since a teardown, which leaves mounts behind.
 void Core::Impl::say_farewell() {
   if (runner.history().empty() || !runner.active().empty() || released_at) return;
+  if (may_have_remains && !not_known_to_be_stopped().empty()) return;  // some probes are missing
   for (const NodeId peer : members.up())
     if (peer != config.membership.self) send(peer, Farewell{});
 }
@@ -68,6 +69,7 @@ void Core::Impl::say_farewell() {
 void Core::Impl::end(Now now, std::string reason) {
   ended = true;
   if (leader) resign();
+  if (decider()) say_what_is_stopped(members.term());
   say_farewell();
   settle(now);
   out.push_back(Ended{std::move(reason)});

@@ -98,6 +98,10 @@ struct Core::Impl {
   void check_lease(Now now);
   void lapse(Now now, std::string why);
   void end_lapse(Now now);
+  bool needs_stop_after_teardown(const std::string& agent) const;
+  void stop_in_turn(Now now, const std::vector<executor::ActiveResource>& resources);
+  std::vector<std::string> not_known_to_be_stopped() const;
+  void say_what_is_stopped(Term term);
   void join(const JoinOffer& offer);
   void tell_guardian();
   void look_at_ping_targets(Now now);

@@ -5,6 +5,7 @@
 #include "common/base/exit_codes.hpp"
 #include "common/base/message_ids.hpp"
 #include "common/base/probe.hpp"
+#include "common/base/text.hpp"
 #include "crmd/controller/core_impl.hpp"
 
 namespace systole::controller {
@@ -22,6 +23,21 @@ constexpr Duration successor_patience = 10s, pause_patience = 60s;
 /// The shortest lease that lasts until the new process has its own: if the other members wait for this node, and if
 /// they do not.
 constexpr Duration reexec_lease_min = 100ms, unagreed_lease_min = 300ms;
+
+std::map<ResourceId, Duration> stop_timeouts(const cib::Configuration& configuration) {
+  std::map<ResourceId, Duration> timeouts;
+  for (const cib::Primitive* primitive : cib::primitives_of(configuration)) {
+    auto text = cib::value_of(configuration.operation_defaults, "timeout");
+    for (const cib::Operation& operation : primitive->operations) {
+      if (operation.name != "stop") continue;
+      if (auto in_meta = cib::value_of(operation.meta, "timeout")) text = std::move(in_meta);
+      if (operation.attributes.contains("timeout")) text = operation.attributes.at("timeout");
+    }
+    if (const auto timeout = parse_duration(text.value_or("")); timeout && *timeout > Duration{})
+      timeouts[primitive->id] = *timeout;
+  }
+  return timeouts;
+}
 
 }  // namespace
 
@@ -50,8 +66,7 @@ void Core::Impl::lapse(Now now, std::string why) {
   all_dropped = runner.active().empty();
   may_have_remains = !all_dropped || (may_have_remains && runner.history().empty());
   note(membership::Note::Level::warning,
-       fmt::format("this node's lease has expired ({}): {}", why,
-                   all_dropped ? "no resources were running" : "stopping its resources"),
+       fmt::format("this node's lease has expired ({}){}", why, all_dropped ? "" : ": stopping its resources"),
        message_id::lease_over);
   if (!all_dropped) tell(now, {.what = wire::Happened::lease_over, .node = self_name().value, .why = why});
   take(runner.forget_everything());
@@ -59,16 +74,62 @@ void Core::Impl::lapse(Now now, std::string why) {
   end_lapse(now);
 }
 
+/// After the guardian's teardown, the agents stop what it cannot, such as a mount. The guardian must forget the
+/// resources first, or it would kill these agents, too.
 void Core::Impl::end_lapse(Now now) {
-  if (!lapsed || !all_dropped || !runner.idle()) return;
+  if (!lapsed || !all_dropped) return;
+  std::vector<executor::ActiveResource> rest = runner.active().list();
+  runner.active().clear();
+  std::erase_if(
+      rest, [this](const auto& each) { return each.as.agent.empty() || !needs_stop_after_teardown(each.as.agent); });
+  if (!rest.empty()) stop_in_turn(now, rest);
+  if (!runner.idle()) return;
   // It will soon lose the lead.
   if (members.leader() == config.membership.self && now.at >= members.lease_until()) return;
   lapsed = false;
-  runner.active().clear();
-  note(membership::Note::Level::notice, "all resources on this node are stopped; rejoining the cluster");
-  if (const auto term = std::exchange(expelled_in, std::nullopt); term && !may_have_remains)
-    send(term->node, Emptied{*term});
+  if (const std::vector<std::string> left = not_known_to_be_stopped(); left.empty())
+    note(membership::Note::Level::notice, "all resources on this node are stopped; rejoining the cluster");
+  else
+    note(membership::Note::Level::warning,
+         fmt::format("{} may still be active on this node; rejoining the cluster", systole::join(left, ", ")));
+  if (const auto term = std::exchange(expelled_in, std::nullopt)) {
+    say_what_is_stopped(*term);
+    if (!may_have_remains) send(term->node, Emptied{*term});
+  }
   if (offer && from_leader(offer->term.node, offer->term)) join(*offer);
+}
+
+/// Our own addresses and databases are made to be ended by the guardian.
+bool Core::Impl::needs_stop_after_teardown(const std::string& agent) const {
+  return !config.has_cgroups || (agent != "ocf:systole:IPaddr" && !agent.starts_with("ocf:systole:mysql"));
+}
+
+void Core::Impl::stop_in_turn(Now now, const std::vector<executor::ActiveResource>& resources) {
+  const auto configuration = rules.parse(documents.head().document);
+  take(runner.stop_in_turn(now, resources,
+                           configuration ? stop_timeouts(*configuration) : std::map<ResourceId, Duration>{}));
+}
+
+/// A daemon that has started after a teardown does not know what the previous one had left.
+std::vector<std::string> Core::Impl::not_known_to_be_stopped() const {
+  if (is_witness(config.membership.self)) return {};
+  const auto configuration = rules.parse(documents.head().document);
+  if (!configuration) return {"any resource"};
+  std::set<std::string> left, off;
+  for (const ResourceId& resource : runner.not_stopped())
+    if (!runner.active().off().contains(resource)) left.insert(resource.value);
+  for (const ResourceId& resource : runner.active().off())
+    off.insert(resource.value.substr(0, resource.value.find(':')));
+  for (const cib::Primitive* each : cib::primitives_of(*configuration))
+    if (needs_stop_after_teardown(fmt::format("{}:{}:{}", each->standard, each->provider, each->type)) &&
+        !off.contains(each->id.value))
+      left.insert(each->id.value);
+  return {left.begin(), left.end()};
+}
+
+void Core::Impl::say_what_is_stopped(Term term) {
+  const std::set<ResourceId>& off = runner.active().off();
+  if (!off.empty()) send(term.node, StoppedHere{term, {off.begin(), off.end()}});
 }
 
 /// These effects go first, because others of this step may run agents. During a teardown, the guardian must not take a
@@ -120,19 +181,20 @@ void Core::Impl::may_leave(Now now, NodeId from, const MayLeave& leave) {
   if (!runner.active().empty()) {
     probe("a leaving node stops what is blocked");
     stops_rest = true;
-    take(runner.stop_everything(now));
+    stop_in_turn(now, runner.active().list());
   }
 }
 
 /// A leader waits for its successor, which needs its vote. Otherwise the cluster would have no leader for a deadtime.
 void Core::Impl::look_at_departure(Now now) {
-  if (!departs_since || ended || (stops_rest && !runner.idle())) return;
+  if (!departs_since || ended || ((stops_rest || lapsed) && !runner.idle())) return;
   if (now.at < depart_at() && !led_by_another(now)) return;
   end(now, "all resources have left this node");
 }
 
 Time Core::Impl::depart_at() const {
-  return departs_since && !ended && !(stops_rest && !runner.idle()) ? *departs_since + departing_patience : never;
+  return departs_since && !ended && !((stops_rest || lapsed) && !runner.idle()) ? *departs_since + departing_patience
+                                                                                : never;
 }
 
 /// Returns when this node stops its resources without a leader; never: it is not leaving, or has already begun. The
@@ -172,7 +234,7 @@ void Core::Impl::leave_alone(Now now) {
     stopping_alone = true;
     note(membership::Note::Level::warning, "no leader answers: stopping the resources of this node without one",
          message_id::no_leader);
-    take(runner.stop_everything(now));
+    stop_in_turn(now, runner.active().list());
   }
   if (stopping_alone && runner.idle()) end(now, "left without a leader");
 }

@@ -271,8 +271,11 @@ wire::ipc::ClusterInfo Core::Impl::cluster_info(Now now) const {
   info.problems = known.progress.problems;
   add_voter_problems(now, info.problems);
   if (lapsed)
+    info.problems.push_back(
+        fmt::format("{} has lost its lease and is stopping its resources; it will rejoin after that", info.self));
+  if (!config.has_cgroups)
     info.problems.push_back(fmt::format(
-        "{} has lost its lease and is stopping its resources; it will rejoin when all of them are stopped", info.self));
+        "crmd cannot create cgroups on {}, so servers keep running there if it hangs. Its log says why", info.self));
   for (const auto& [node, values] : known.attributes.memory())
     if (const auto mode = values.find(mode_attribute); mode != values.end() && mode->second.text != info.mode)
       info.problems.push_back(fmt::format(

@@ -104,6 +104,8 @@ void Leader::on(Now now, const TermBegins& term) {
   before_term_ = known_.status;
   heard_ = heard;
   forget_removed();
+  // The leader of a term in between may have started anything anywhere.
+  if (std::exchange(known_.absent_in, term_.number) + 1 != term_.number) known_.absent.clear();
   // An earlier leader on this node may have expelled one of them. It needs a lease again to join.
   for (const NodeId node : up) out_.push_back(Grant{node, true});
   for (const membership::Member& node : config_.membership.nodes) {
@@ -178,6 +180,7 @@ void Leader::expel(Now now, NodeId id, const std::string& reason) {
        message_id::expelled);
   tell({.what = wire::Happened::expelled, .node = name_of(id).value, .why = reason});
   tell_lost_services(now, id, fmt::format("{} was expelled", name_of(id).value), now.at);
+  remember_history(id);
   if (!std::exchange(peer.joined, false)) return;
   const NodeName name = name_of(id);
   forget_orders(name);
@@ -262,6 +265,7 @@ void Leader::on(Now now, const membership::PeerLost& lost) {
   const cib::NodeState& before = known_.status.nodes[name];
   // "down" after an orderly shutdown, "member" after any other loss
   const std::string expected = before.expected;
+  remember_history(peer);
   peers_.erase(peer);
   unreleased_[peer] = released;
   forget_orders(name);
@@ -283,6 +287,7 @@ void Leader::join(Now now, NodeId from, const JoinRequest& request) {
   if (peer.joined) forget_orders(name);  // it had to drop everything, so earlier orders will not be answered
   if (peer.released != never) out_.push_back(Grant{from, true});
   peer.joined = true;
+  known_.absent.erase(name);
   peer.released = never;
   peer.in_flight = {request.in_flight.begin(), request.in_flight.end()};
   peer.leaving = request.leaving;
@@ -323,6 +328,11 @@ void Leader::on(Now now, const FromMember& said) {
   if (const auto* emptied = std::get_if<Emptied>(&message);
       emptied && emptied->term == term_ && !peers_.at(from).joined && !runs_nothing(from))
     publish(NodeChanged{name_of(from), std::to_string(from.value), true, false, "pending", "down"});
+  if (const auto* off = std::get_if<StoppedHere>(&message); off && off->term == term_ && !peers_.at(from).joined) {
+    known_.absent[name_of(from)].stopped.insert(off->resources.begin(), off->resources.end());
+    changed(fmt::format("node {} reported what is stopped there", name_of(from).value));
+    return proceed(now);
+  }
   if (!peers_.at(from).joined) return;
   if (const auto* result_of = std::get_if<ResultOf>(&message)) result(now, from, result_of->report);
   // Attributes from members are news; the fail counts of this leader are not.
@@ -411,7 +421,9 @@ void Leader::configuration_committed() {
          "the stored configuration cannot be read; keeping the last valid one: " + parsed.error().what);
     return;
   }
+  rule_out_what_is_new(*parsed);
   configuration_ = std::move(*parsed);
+  lasting_ = cib::lasting_resources(*configuration_);
   primitives_.clear();
   for (const cib::Primitive* primitive : cib::primitives_of(*configuration_))
     primitives_[primitive->id.value] = primitive;

@@ -15,6 +15,7 @@
 #include <string>
 #include <vector>
 
+#include "cib/model/lasting.hpp"
 #include "common/base/dice.hpp"
 #include "crmd/chronicle/services.hpp"
 #include "crmd/controller/core.hpp"
@@ -139,6 +140,14 @@ class Leader {
   void pass_on(std::vector<replica::Effect> effects);
   void changed(std::string why);
 
+  // leader_absent.cpp: what may be active on nodes that have not joined
+  std::vector<NodeName> absent_nodes() const;
+  void remember_history(NodeId id);
+  void rule_out_what_runs_here();
+  void rule_out_what_is_new(const cib::Configuration& next);
+  void rule_out_all(const NodeName& node);
+  std::map<NodeName, cib::Pairs> unstopped() const;
+
   // leader_chronicle.cpp: what people want to know later
   void tell(wire::ChronicleEntry entry) { out_.push_back(std::move(entry)); }
   void tell_services(const std::vector<chronicle::Services::Change>& changes, const std::string& why,
@@ -242,6 +251,7 @@ class Leader {
   Time show_again_ = never;                          // when the other nodes are told again which actions still run
   std::optional<cib::Configuration> configuration_;  // document_, parsed
   std::map<std::string, const cib::Primitive*, std::less<>> primitives_;  // in configuration_, by id
+  std::vector<cib::Lasting> lasting_;                                     // in configuration_
   std::string document_;                                                  // the newest committed document
   std::string dirty_;  // why a new decision is due; empty: none is due
   struct Deciding {

@@ -47,6 +47,7 @@ cib::Status Leader::status_for_decisions() const {
     if ((peer.leaving && !runs_nothing(id)) || to_unfence_.contains(name_of(id).value))
       status.nodes[name_of(id)].transient["standby"] = "on";
   }
+  for (auto& [node, attributes] : unstopped()) status.nodes[node].transient.merge(attributes);
   if (!fencing_is_enabled()) return status;
   // To the scheduler, a node without a status was never seen (startup-fencing).
   std::erase_if(status.nodes, [](const auto& node) { return node.second.expected.empty(); });
@@ -106,6 +107,7 @@ Situation Leader::situation(Now now, cib::Status status) const {
 
 void Leader::schedule(Now now) {
   forget_what_is_gone(now);
+  rule_out_what_runs_here();
   deciding_ = Deciding{++next_order_, std::exchange(dirty_, {}), status_for_decisions()};
   out_.push_back(Decide{deciding_->number, situation(now, deciding_->status)});
 }

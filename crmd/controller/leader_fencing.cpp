@@ -276,6 +276,7 @@ void Leader::mark_down(const NodeName& node) {
   publish(NodeChanged{node, before.id, false, false, "down", "down"});
   for (const auto& [resource, history] : before.history) publish(HistoryForgotten{node, resource, false});
   if (before.expected == "member") publish(AttributeChanged{{node, fenced_attribute, "1", std::nullopt, true}});
+  rule_out_all(node);
   fruitless_ = 0;
 }
 
@@ -320,6 +321,7 @@ void Leader::add_fencing(Progress& progress) const {
                       name_of(id).value));
   for (const fencer::Request* const each : fencer_.pending())
     if (!each->target.empty()) progress.under_way.push_back(fmt::format("fence {} ({})", each->target, each->action));
+  for (const auto& [node, attributes] : unstopped()) progress.to_fence.push_back(node.value);
   for (const auto& [node, attempts] : to_fence_) {
     progress.to_fence.push_back(node);
     if (!attempts.why.empty())

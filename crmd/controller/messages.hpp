@@ -4,6 +4,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <variant>
 #include <vector>
@@ -142,7 +143,7 @@ struct AttributeWritten {
 struct Progress {
   bool settled = false;
   std::vector<std::string> under_way, problems;
-  std::vector<std::string> to_fence = {};  // nodes that must be fenced
+  std::vector<std::string> to_fence = {};  // nodes that must be fenced, or confirmed to be off
   bool operator==(const Progress&) const = default;
   template <class Archive>
   void fields(Archive& a) {
@@ -295,6 +296,15 @@ struct Emptied {
     a(term);
   }
 };
+/// To the leader, from a node that it has expelled or that leaves: the agents have shown that these resources are off.
+struct StoppedHere {
+  Term term;
+  std::vector<ResourceId> resources;
+  template <class Archive>
+  void fields(Archive& a) {
+    a(term)(resources);
+  }
+};
 /// To all nodes: this daemon exits and leaves nothing running, so its node need not be fenced.
 struct Farewell {
   template <class Archive>
@@ -306,15 +316,21 @@ struct ResetsItself {
   void fields(Archive&) {}
 };
 
-using Message =
-    std::variant<JoinOffer, JoinRequest, Welcome, RunOperation, ResultOf, Updates, AttributesWanted, Forget, Forward,
-                 ForwardReply, Leaving, MayLeave, Expelled, replica::Message, Restarting, RestartAgreed, Forgotten,
-                 ChronicleExtent, ChronicleEntries, CallDevice, DeviceAnswered, Emptied, Farewell, ResetsItself>;
+using Message = std::variant<JoinOffer, JoinRequest, Welcome, RunOperation, ResultOf, Updates, AttributesWanted, Forget,
+                             Forward, ForwardReply, Leaving, MayLeave, Expelled, replica::Message, Restarting,
+                             RestartAgreed, Forgotten, ChronicleExtent, ChronicleEntries, CallDevice, DeviceAnswered,
+                             Emptied, Farewell, ResetsItself, StoppedHere>;
 
 /// A private attribute that the leader sets for a node or witness that cannot write to its disk.
 inline constexpr const char* disk_attribute = "systole-disk";
 /// A private attribute that a node in mode ping sets for itself while no ping_target answers.
 inline constexpr const char* ping_attribute = "systole-ping";
+
+/// What a leader has ruled out for a node that has not joined it; see leader_absent.cpp.
+struct Absent {
+  std::set<ResourceId> stopped, unpromoted;
+  bool has_deleted_one = false;  // a resource that may be active there was deleted from the configuration
+};
 
 /// What every node knows about the state of the cluster. Only Updates and Welcome change it.
 struct Known {
@@ -326,6 +342,9 @@ struct Known {
   // What this node knows about its own network.
   bool has_carrier = true;
   Time target_answered_at{};  // the start counts as an answer
+  // Not shared: what this node knew as the leader of the term with this number.
+  std::map<NodeName, Absent> absent;
+  std::uint64_t absent_in = 0;
 };
 void learn(Known& known, const Update& update);
 

@@ -76,8 +76,10 @@ bool shows_that_it_is_on(const Request& request, const Outcome& outcome) {
 
 void ActiveResources::add(const Request& request) {
   ActiveResource now{request.resource, addresses_of(request), definition_of(request)};
-  if (const auto known = active_.find(request.resource); known != active_.end()) {
-    const ActiveResource& before = known->second;
+  off_.erase(request.resource);
+  const auto [known, is_new] = active_.try_emplace(request.resource, Entry{{}, ++entries_});
+  if (!is_new) {
+    const ActiveResource& before = known->second.what;
     if (request.operation != "start" && !before.as.agent.empty()) now.as = before.as;
     // The old address of a changed resource may still be there.
     for (const std::string& address : before.addresses)
@@ -85,7 +87,7 @@ void ActiveResources::add(const Request& request) {
     if (now == before) return;
   }
   changed_ = true;
-  active_[request.resource] = std::move(now);
+  known->second.what = std::move(now);
 }
 
 void ActiveResources::begins(const Request& request) {
@@ -99,10 +101,14 @@ void ActiveResources::ended(const Request& request, const Outcome& outcome) {
   const auto started_as = definition(request.resource);
   if (!shows_that_it_is_off(request, outcome) || (started_as && *started_as != definition_of(request))) return;
   changed_ = active_.erase(request.resource) > 0 || changed_;
+  if (request.operation != "start") off_.insert(request.resource);
 }
 
 void ActiveResources::inherit(const std::vector<ActiveResource>& active) {
-  for (const ActiveResource& one : active) changed_ = active_.try_emplace(one.resource, one).second || changed_;
+  for (const ActiveResource& one : active) {
+    changed_ = active_.try_emplace(one.resource, Entry{one, ++entries_}).second || changed_;
+    off_.erase(one.resource);
+  }
 }
 
 void ActiveResources::clear() {
@@ -112,13 +118,16 @@ void ActiveResources::clear() {
 
 std::optional<Definition> ActiveResources::definition(const ResourceId& resource) const {
   const auto known = active_.find(resource);
-  if (known == active_.end() || known->second.as.agent.empty()) return std::nullopt;
-  return known->second.as;
+  if (known == active_.end() || known->second.what.as.agent.empty()) return std::nullopt;
+  return known->second.what.as;
 }
 
 std::vector<ActiveResource> ActiveResources::list() const {
+  std::vector<const Entry*> entries;
+  for (const auto& [resource, entry] : active_) entries.push_back(&entry);
+  std::ranges::sort(entries, {}, &Entry::number);
   std::vector<ActiveResource> list;
-  for (const auto& [resource, active] : active_) list.push_back(active);
+  for (const Entry* entry : entries) list.push_back(entry->what);
   return list;
 }
 

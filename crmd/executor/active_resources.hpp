@@ -4,8 +4,10 @@
 // drops and kills these resources when the lease expires.
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -55,12 +57,21 @@ class ActiveResources {
   bool contains(const ResourceId& resource) const { return active_.contains(resource); }
   /// Returns how the resource was started; nullopt: it is not on the list, or that is unknown.
   std::optional<Definition> definition(const ResourceId& resource) const;
+  /// Returns them in the order in which they became active.
   std::vector<ActiveResource> list() const;
+  /// Returns the resources that their agents have shown to be off. clear() adds none.
+  const std::set<ResourceId>& off() const { return off_; }
   bool take_changed() { return std::exchange(changed_, false); }
 
  private:
   void add(const Request& request);
-  std::map<ResourceId, ActiveResource> active_;
+  struct Entry {
+    ActiveResource what;
+    std::uint64_t number = 0;  // increases with each new entry
+  };
+  std::map<ResourceId, Entry> active_;
+  std::uint64_t entries_ = 0;
+  std::set<ResourceId> off_;
   bool changed_ = false;
 };
 

@@ -232,7 +232,10 @@ std::vector<Effect> Executor::done(Now now, std::uint64_t number, Outcome outcom
   Call call = std::move(*lane.running);
   lane.running.reset();
   std::vector<Effect> effects;
-  if (!call.cancelled && !looks_again(lane, call, outcome)) {
+  const bool is_in_turn = !call.cancelled && call.request.operation == "stop" && call.request.id == 0;
+  if (is_in_turn && !active_.contains(resource)) {
+    active_.ended(call.request, outcome);
+  } else if (!call.cancelled && !looks_again(lane, call, outcome)) {
     active_.ended(call.request, outcome);
     // The resource may still run with another definition. After a recurring monitor, the leader decides what to do.
     if (!is_recurring(call.request) && shows_that_it_is_off(call.request, outcome) && active_.contains(resource))
@@ -254,6 +257,8 @@ std::vector<Effect> Executor::done(Now now, std::uint64_t number, Outcome outcom
     }
   }
   for (Effect& effect : begin_next(now, resource, lane)) effects.push_back(std::move(effect));
+  if (is_in_turn)
+    for (Effect& effect : stopped_in_turn(now, call.request, outcome)) effects.push_back(std::move(effect));
   return effects;
 }
 
@@ -377,6 +382,7 @@ std::vector<Effect> Executor::forget_everything() {
   }
   history_.clear();
   unasked_.clear();
+  stops_ = {};
   return effects;
 }
 
@@ -415,32 +421,48 @@ bool Executor::looks() const {
   });
 }
 
-std::vector<Effect> Executor::stop_everything(Now now) {
-  // The newest start comes first, because it may depend on earlier ones.
-  std::vector<std::pair<std::int32_t, ResourceId>> active;
-  for (const ActiveResource& each : active_.list()) {
-    std::int32_t started = 0;
-    if (const auto known = history_.find(each.resource); known != history_.end())
-      for (const auto& [key, result] : known->second.entries)
-        if (result.operation != "stop") started = std::max(started, result.call_id);
-    active.emplace_back(started, each.resource);
-  }
-  std::ranges::sort(active, std::greater<>{});
-  std::vector<Effect> effects;
-  for (const auto& [when, resource] : active) {
-    Request stop;
-    stop.resource = resource;
+std::vector<Effect> Executor::stop_in_turn(Now now, const std::vector<ActiveResource>& resources,
+                                           const std::map<ResourceId, Duration>& timeouts) {
+  for (auto each = resources.rbegin(); each != resources.rend(); ++each) {
+    Request& stop = stops_.waiting.emplace_back();
+    stop.resource = each->resource;
     stop.operation = "stop";
-    if (const auto known = history_.find(resource); known != history_.end()) {
+    if (const auto known = history_.find(stop.resource); known != history_.end()) {
       stop.standard = known->second.standard;
       stop.provider = known->second.provider;
       stop.type = known->second.type;
     }
-    stop.timeout = 20s;
-    stop.meta = {{"name", "stop"}, {"timeout", "20000"}};
-    for (Effect& effect : request(now, stop)) effects.push_back(std::move(effect));
+    set_definition(stop, each->as);
+    const auto timeout = timeouts.find(ResourceId{stop.resource.value.substr(0, stop.resource.value.find(':'))});
+    stop.timeout = timeout == timeouts.end() ? 20s : timeout->second;
+    stop.meta = {{"name", "stop"}, {"timeout", std::to_string(ms(stop.timeout))}};
   }
-  return effects;
+  return stop_next(now);
+}
+
+std::vector<Effect> Executor::stop_next(Now now) {
+  if (stops_.is_running) return {};
+  if (stops_.waiting.empty() && std::exchange(stops_.may_retry, false)) std::swap(stops_.waiting, stops_.failed);
+  if (stops_.waiting.empty()) return {};
+  const Request stop = std::move(stops_.waiting.front());
+  stops_.waiting.pop_front();
+  stops_.is_running = true;
+  return request(now, stop);
+}
+
+std::vector<Effect> Executor::stopped_in_turn(Now now, const Request& stop, const Outcome& outcome) {
+  stops_.is_running = false;
+  if (shows_that_it_is_off(stop, outcome))
+    stops_.may_retry = !stops_.failed.empty();
+  else
+    stops_.failed.push_back(stop);
+  return stop_next(now);
+}
+
+std::vector<ResourceId> Executor::not_stopped() const {
+  std::vector<ResourceId> resources;
+  for (const Request& stop : stops_.failed) resources.push_back(stop.resource);
+  return resources;
 }
 
 }  // namespace systole::executor

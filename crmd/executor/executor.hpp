@@ -132,8 +132,12 @@ class Executor {
   const ActiveResources& active() const { return active_; }
   /// Returns the ids of orders that run or wait here, except recurring monitors. A new leader waits for their results.
   std::vector<std::uint64_t> in_flight() const;
-  /// Stops all resources that may run here, newest first, without orders from a leader.
-  std::vector<Effect> stop_everything(Now now);
+  /// Stops resources without orders from a leader, one after the other and the last one first, because it may depend on
+  /// those before it. The results for resources that are no longer in active() are neither recorded nor reported.
+  std::vector<Effect> stop_in_turn(Now now, const std::vector<ActiveResource>& resources,
+                                   const std::map<ResourceId, Duration>& timeouts = {});
+  /// Returns the resources for which that has failed, since the last forget_everything().
+  std::vector<ResourceId> not_stopped() const;
 
  private:
   struct Call {
@@ -165,6 +169,14 @@ class Executor {
     bool promoted = false;  // may be promoted: nothing has shown otherwise since
   };
 
+  struct Stops {  // see stop_in_turn()
+    std::deque<Request> waiting, failed;
+    bool is_running = false;
+    bool may_retry = false;  // one has succeeded after another one had failed, so the order may have been wrong
+  };
+
+  std::vector<Effect> stop_next(Now now);
+  std::vector<Effect> stopped_in_turn(Now now, const Request& stop, const Outcome& outcome);
   void use_definition_of_start(Call& call) const;
   static void judge_role(Lane& lane, cib::OperationResult& result);
   bool looks_again(Lane& lane, Call& call, const Outcome& outcome);
@@ -179,6 +191,7 @@ class Executor {
 
   AgentEnvironment environment_;
   ActiveResources active_;
+  Stops stops_;
   std::map<ResourceId, Lane> lanes_;
   std::map<ResourceId, cib::ResourceHistory> history_;
   std::map<std::uint64_t, ResourceId> calls_;    // running calls

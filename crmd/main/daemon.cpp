@@ -170,8 +170,8 @@ void Daemon::open_agents() {
       cgroups = std::move(*opened);
     else
       log_.warning(
-          "resources get no cgroups: {}; when the lease expires, the guardian can only kill process groups and drop "
-          "addresses",
+          "resources get no cgroups: {}; when the lease expires, the guardian drops their addresses, but cannot "
+          "kill their processes",
           opened.error().what);
   }
   agents_ = std::make_unique<io::Agents>(
@@ -259,6 +259,7 @@ int Daemon::run() {
   config.was_off = chronicle_keeper_.was_off();
   chronicle_keeper_.begin();
   config.has_external_decider = true;
+  config.has_cgroups = setting_.conf.nodes[setting_.self].witness || agents_->has_cgroups();
   deciders_.emplace(context_, rules_with(setting_.keys), log_,
                     [this](controller::Event event) { put(std::move(event)); });
   if (!setting_.conf.nodes[setting_.self].witness) deciders_->start();

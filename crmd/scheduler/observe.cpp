@@ -52,8 +52,11 @@ Role active_role(const Item& item) {
 
 std::string in_words(const OperationResult& result) {
   const auto status = static_cast<OpStatus>(result.status);
+  const bool lost_its_role = result.expected_rc == int(OcfCode::promoted) && plain_rc(result) == int(OcfCode::ok);
   std::string text = fmt::format("{} failed: {}", is_probe(result) ? "probe" : result.operation,
-                                 status == OpStatus::timed_out ? "timed out" : cib::to_words(OcfCode{result.rc}));
+                                 status == OpStatus::timed_out ? "timed out"
+                                 : lost_its_role               ? "no longer promoted"
+                                                               : cib::to_words(OcfCode{result.rc}));
   if (!result.exit_reason.empty()) text += fmt::format(" ({})", result.exit_reason);
   return text;
 }
@@ -304,17 +307,22 @@ void act_on_failure(Plan& plan, Item& item, int node, const Replay& replay) {
       item.failed = true;
       break;
     case OnFail::standby:
+    case OnFail::fence:
       item.failed = true;
-      plan.nodes[std::size_t(node)].standby_on_fail = plan.nodes[std::size_t(node)].standby = true;
-      plan.problems.push_back(
-          fmt::format("node {} is put in standby: {} of {}", plan.node_name(node), item.failure, item.id));
       break;
-    case OnFail::fence: {
-      PlanNode& facts = plan.nodes[std::size_t(node)];
-      item.failed = facts.unclean = true;
-      if (facts.fence_why.empty()) facts.fence_why = fmt::format("{} failed there", item.id);
-      break;
-    }
+  }
+}
+
+/// These reactions last until the failure is cleaned up or expires, even if the resource has been stopped since.
+/// Otherwise the resource would return to the node, where the same failure would count again.
+void act_on_node(Plan& plan, const Item& item, PlanNode& node, const Replay& replay) {
+  if (replay.on_fail == OnFail::standby) {
+    node.standby_on_fail = node.standby = true;
+    plan.problems.push_back(fmt::format("node {0} is put in standby: {1} of {2}. To end that: systole cleanup {2}",
+                                        node.name.value, replay.words, item.history_id.value));
+  } else if (replay.on_fail == OnFail::fence) {
+    node.unclean = true;
+    if (node.fence_why.empty()) node.fence_why = fmt::format("{} failed there", item.id);
   }
 }
 
@@ -408,7 +416,7 @@ void suspect(Plan& plan, const Item& item, int index) {
 }
 
 void observe(Plan& plan, int index, const ResourceId& id, const cib::ResourceHistory& history) {
-  const PlanNode& node = plan.nodes[std::size_t(index)];
+  PlanNode& node = plan.nodes[std::size_t(index)];
   const ResourceId plain = plain_id(plan, id);
   if (history.entries.empty() || (plan.view.can.trust_history && forgotten(plan, plain, history))) return;
   Item& item = item_for(plan, index, plain, history);
@@ -427,13 +435,17 @@ void observe(Plan& plan, int index, const ResourceId& id, const cib::ResourceHis
   for (const int other : replay.also_on) add_running(plan, item, other, active_role(item));
   if (replay.left_over) item.left_over_on.push_back(index);
   item.failed = item.failed || replay.halfway;
-  if (!active) return;
+  if (!active) {
+    if (node.online && !node.unclean) act_on_node(plan, item, node, replay);
+    return;
+  }
   suspect(plan, item, index);
   // Fencing the node stops everything on it, so no reaction to a failure is needed.
   const bool lost = node.unclean;
   if (!replay.words.empty() && !lost) item.failure = replay.words;
   if (replay.step_down && !item.target) item.target = Role::unpromoted;
   if (!lost) act_on_failure(plan, item, index, replay);  // before add_running(): a blocked resource stays where it is
+  if (!lost) act_on_node(plan, item, node, replay);
   item.start_pending = item.start_pending || replay.start_pending;
   add_running(plan, item, index, *replay.role);
 }

@@ -137,7 +137,8 @@ struct Item {
   std::vector<int> running_on;
   std::vector<int> left_over_on;  // where a live migration left it: it must be stopped there in any case
   std::set<int> known_on;
-  bool failed = false;  // must be recovered by a stop and a start
+  int promoted_elsewhere = 0;  // clones: instances that may be promoted on absent nodes
+  bool failed = false;         // must be recovered by a stop and a start
   bool start_pending = false;
   bool agent_changed = false;         // runs with another agent than the configured one
   bool redefined = false;             // runs with old parameters, which only a restart can change
@@ -290,6 +291,7 @@ void judge_nodes(Plan& plan);
 void build_items(Plan& plan);
 void observe_status(Plan& plan);
 void ban_after_failures(Plan& plan);
+void ban_unstopped(Plan& plan);
 void apply_scores(Plan& plan);
 void check_histories(Plan& plan);
 void place_all(Plan& plan);

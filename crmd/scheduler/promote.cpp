@@ -162,6 +162,10 @@ bool may_promote(const Plan& plan, const Item& clone, Item& instance, int promot
         fmt::format("; only {} can be promoted (promoted-max), and others rank at least as high", clone.promoted_max);
     return false;
   }
+  if (promoted + clone.promoted_elsewhere >= clone.promoted_max) {
+    instance.role_why += "; an instance may still be promoted on an absent node";
+    return false;
+  }
   if (clone.counts[std::size_t(node)] >= clone.promoted_node_max) return false;
   const bool freeze = !plan.view.quorate && plan.options.no_quorum_policy == "freeze";
   if (freeze && state_now(instance) < Role::promoted) {

@@ -17,13 +17,18 @@ expires and which resources are active on the node. If the lease expires without
 kills the processes of these resources, even if *crmd* hangs or was killed. Except in mode *none*, the other nodes wait for this before
 they take over.
 
+The guardian cannot undo anything else, such as a mount. *crmd* runs the agents' stop after it, if *crmd* still works. In the modes *witness*
+and *majority*, the other nodes take such a resource over only after fencing, a report of its node, or *systole confirm-lost*. That applies
+to each agent that is not known to need only the guardian, unless the resource has the meta attribute *guardian-can-stop=true*. _fencing.md_
+lists the known agents.
+
 The kernel enforces the lease as well. While the node has cluster addresses, nftables tables named _systole_lease_ drop all packets to and
 from these addresses once the lease has expired. So even a machine whose processes are all frozen does not answer for an address that
 another node has taken over. The guardian renews these tables, and removes them when the node has no cluster addresses left. They do not
 affect other addresses or other tables. If the kernel does not support nftables, the guardian logs a warning and does everything else as
 described.
 
-If a watchdog is configured, the guardian feeds it. If a resource cannot be stopped, the guardian stops feeding the watchdog, which then
+If a watchdog is configured, the guardian feeds it. If an address or a process cannot be removed, or if that cannot be checked, the guardian stops feeding the watchdog, which then
 resets the machine.
 
 The guardian exits when *crmd* has exited and no resource is active on the node. Do not kill it: *crmd* would immediately start a new one.

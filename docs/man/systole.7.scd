@@ -78,7 +78,8 @@ The package _systole-doc_ contains a guide with more cases: *zless /usr/share/do
 
 *Lease, guardian*
 	A node that the other nodes no longer hear loses its lease, and *systole-guardian*(8) stops its resources. Except in mode _none_, the other
-	nodes wait for this before they take over.
+	nodes wait for this before they take over. A resource that the guardian cannot stop, such as a file system, needs fencing to fail over
+	safely.
 
 *Primary record*
 	The cluster records which database is the primary, and which replica is _in sync_, that is, has every acknowledged write. Only these two

@@ -141,7 +141,8 @@ pass the archive on.
 
 ## systole verify
 
-Checks _cluster.conf_, the key and the CIB, and prints what the mode guarantees. The exit status is 78 if there are errors.
+Checks _cluster.conf_, the key and the CIB, and prints what the mode guarantees. It warns about resources that need fencing to fail over
+safely. The exit status is 78 if there are errors.
 
 *--config* _FILE_
 	The cluster configuration file. Default: _/etc/systole/cluster.conf_.
@@ -274,13 +275,17 @@ configuration; the command explains the problem and exits with status 1.
 ## systole add service SERVICE
 
 Adds a systemd service that the cluster keeps running. On systems without systemd, _SERVICE_ is an init script. Install the service on
-each node, and disable it there, so that only the cluster starts it.
+each node, and disable it there, so that only the cluster starts it. After a failed start, the cluster tries again in 60 seconds.
 
 *--with* _RESOURCE_
 	Run the service on the node where this resource runs, and start it after that resource. For a database, this is the primary's node.
 
 *--everywhere*
 	Run the service on every node instead of one.
+
+*--guardian-can-stop*
+	Declare that the service consists only of its processes: it mounts nothing and starts no container, for example. Without this option and
+	without fencing, only well-known services are taken over from a silent node. See *systole-guardian*(8).
 
 *--name* _NAME_
 	The name of the new resource. Default: the name of the service.
@@ -308,6 +313,9 @@ configuration while it could not be stopped, the cluster tries to stop it again.
 Confirms that _NODE_ is powered off, so that this node stops waiting for it. *Make sure that this is true.* Otherwise, both nodes may use
 the same address, and writes are lost. The command is refused on a node that has lost its stored configuration; see *--accept-loss* in
 *crmd*(8).
+
+In the modes *witness* and *majority*, this cannot replace a vote. It releases the resources that wait because the guardian cannot stop
+them, such as file systems.
 
 # FENCING COMMANDS
 

@@ -54,7 +54,7 @@ void World::add_node() {
   for (Node& node : nodes_) node.edit_at = now_ + some({}, 3s);
 }
 
-/// The daemon leaves the cluster first, as the documentation demands.
+/// The daemon leaves the cluster first, and the machine is switched off, as the documentation demands.
 void World::remove_node() {
   if (!going_) {
     const Node& chosen = nodes_[dice_.below(nodes_.size() - 1)];
@@ -65,6 +65,7 @@ void World::remove_node() {
   Node& going = nodes_[going_.value - 1];
   if (going.in_service) return feed(going, Leave{});
   if (going.machine) return;
+  lose_power(going);
   stage_ = Stage::removing;
   target_.erase(going.id);
   for (Node& node : nodes_) node.edit_at = now_ + some({}, 3s);

@@ -169,6 +169,10 @@ void World::count_owners(const Node& newest, const std::string& resource) {
   if (plan_.fencing)  // there are no excuses
     return judge_.broken(fmt::format("{} is {} on node {} while it is on node{}, in spite of fencing", resource, what,
                                      newest.id.value, owners));
+  if (is_lasting(resource) && plan_.mode == membership::Mode::majority)  // nor are there any for this one
+    return judge_.broken(fmt::format("{}, which no guardian can end, is active on node {} while it is on node{}",
+                                     resource, newest.id.value, owners));
+  if (is_lasting(resource)) return count("two owners: a lasting resource in a mode without guarantee");
   const bool cut = plan_.mode != membership::Mode::majority && now_ < last_trouble_ + 3 * plan_.lost_after();
   const std::string newer = excuse_of(newest);
   if (!cut && excuse.empty() && newer.empty())

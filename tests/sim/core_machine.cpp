@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The whole core of crmd as the program of a simulated node, with the real CIB code. The resources are an address that
-// runs with the promoted database, a group, and a promotable clone whose agent sets its own promotion score. A client's
-// write is a property named after its number.
+// runs with the promoted database, a group, and a promotable clone whose agent sets its own promotion score. The
+// group's first member is like a mount: the guardian cannot end it. A client's write is a property named after its
+// number.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -26,7 +27,8 @@ constexpr const char* first_document = R"(<cib crm_feature_set="3.16.1" validate
 <primitive id="vip" class="ocf" provider="sim" type="plain"><operations>
 <op id="vip-mon" name="monitor" interval="1s" timeout="5s"/></operations></primitive>
 <group id="grp">
-<primitive id="one" class="ocf" provider="sim" type="plain"><operations>
+<primitive id="one" class="ocf" provider="sim" type="plain"><meta_attributes id="one-meta">
+<nvpair id="one-lasts" name="guardian-can-stop" value="false"/></meta_attributes><operations>
 <op id="one-mon" name="monitor" interval="1s" timeout="5s"/></operations></primitive>
 <primitive id="two" class="ocf" provider="sim" type="plain"><operations>
 <op id="two-mon" name="monitor" interval="1s" timeout="5s"/></operations></primitive>
@@ -41,6 +43,8 @@ constexpr const char* first_document = R"(<cib crm_feature_set="3.16.1" validate
 <rsc_colocation id="vip-with-primary" score="INFINITY" rsc="vip" with-rsc="db-clone" with-rsc-role="Promoted"/>
 <rsc_order id="promote-then-vip" kind="Mandatory" first="db-clone" first-action="promote" then="vip" then-action="start"/>
 </constraints>
+<rsc_defaults><meta_attributes id="defaults"><nvpair id="defaults-end" name="guardian-can-stop" value="true"/>
+</meta_attributes></rsc_defaults>
 </configuration><status/></cib>)";
 
 class WholeCore final : public Machine {
@@ -131,6 +135,11 @@ class WholeCore final : public Machine {
     if (!configuration) return configuration.error().what;
     const scheduler::View view{&*configuration, &core_.status(), true, NodeName{name_of(self_)}, now.epoch_s()};
     return fmt::format("{}", fmt::join(scheduler::schedule(view).problems, "\n"));
+  }
+
+  bool is_unaware_of(const std::string& resource) const override {
+    const executor::ActiveResources& active = core_.executor().active();
+    return !active.contains(ResourceId{resource}) && !active.off().contains(ResourceId{resource});
   }
 
   bool has_joined(NodeId node) const override {

@@ -166,6 +166,10 @@ bool World::end_by_force(Node& node, const std::string& resource) {
     if (gone) end_agent(node, resource, Agent(agent->second), false, {});
   }
   int& state = node.active[resource];
+  if (is_lasting(resource)) {
+    if (state != 0) count("a resource outlasted a teardown");
+    return gone;
+  }
   if (state != 0 && now_ < node.stuck_until) {
     count("the teardown left something");
     return false;

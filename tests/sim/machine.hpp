@@ -127,6 +127,9 @@ class Machine {
   virtual std::string at_odds_with(const Machine& leader) const = 0;
   /// Leader: returns the problems that it reports to the administrator, one per line.
   virtual std::string problems(Now now) const = 0;
+  /// Returns true if no agent has told this daemon anything about the resource, as after a start that follows a
+  /// teardown.
+  virtual bool is_unaware_of(const std::string& /*resource*/) const { return false; }
   /// Leader: returns true if that node has reported which resources are active there.
   virtual bool has_joined(NodeId node) const = 0;
 };

@@ -115,6 +115,7 @@ constexpr const char* rare_branches_of_core[] = {
     "left: all resources have left this node",
     "agent call cancelled",
     "teardown",
+    "a resource outlasted a teardown",
     "lease not renewed in time",
     "leader is not confirmed in time",
     "leader has no evidence that the other node is dead",

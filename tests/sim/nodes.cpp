@@ -130,7 +130,7 @@ void World::left(Node& node, const Left& left) {
   count("left: " + left.reason);
   if (node.id == going_) node.in_service = false;
   for (const auto& [resource, state] : node.active)
-    if (state != 0 && !may_stay(node, resource))
+    if (state != 0 && !may_stay(node, resource) && !(is_lasting(resource) && node.machine->is_unaware_of(resource)))
       judge_.broken(fmt::format("node {} left in order and {} is still active there", node.id.value, resource));
   if (!node.shell.talk.has_active()) say(node, node.shell.talk.done());
   at(now_, [this, &node, life = node.life] {

@@ -215,6 +215,8 @@ class World {
   void begin_watch(Node& node, const executor::RunAgent& run);
   void end_watch(Node& node, std::uint64_t call, bool offered);
   void count_owners(const Node& newest, const std::string& resource);
+  /// Returns true for the resource that outlasts a teardown, like a mount.
+  bool is_lasting(const std::string& resource) const { return resource == "one" && !plan_.edits; }
   std::string excuse_of(const Node& node) const;
 
   // ---- fencing devices (devices.cpp)

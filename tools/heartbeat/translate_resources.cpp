@@ -96,6 +96,7 @@ class Resources {
                    {"multiplier", "multiplier", std::to_string(ping_score)},
                    {"timeout", "timeout", "1s"},
                    {"dampen", "dampen", fmt::format("{}s", std::max<std::int64_t>((to_ms(dampen) + 999) / 1000, 3))}}) +
+        pairs_xml("meta_attributes", "ipfail-meta", {failures_expire}) +
         operations_xml("ipfail", {{"start", "0", "60s"}, {"stop", "0", "20s"}, {"monitor", "2s", "60s"}}) +
         "</primitive></clone>";
     result_.elements.push_back({"ipfail-clone", "resources", xml});

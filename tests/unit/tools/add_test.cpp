@@ -88,6 +88,16 @@ TEST_F(Add, an_address_is_added_once) {
   EXPECT_EQ(daemon.document, before);
 }
 
+TEST_F(Add, failures_of_what_is_added_expire) {
+  follow_plans();
+  ASSERT_EQ(add_address(here, {.what = "192.0.2.101", .name = "more"}, without_pause), 0) << here.err;
+  ASSERT_EQ(add_service(here, {.what = "web", .guardian_can_stop = true}, without_pause), 0) << here.err;
+  const cib::Configuration added = configuration();
+  for (const char* const id : {"more", "web"})
+    EXPECT_EQ(cib::value_of(cib::find_primitive(added, ResourceId{id})->meta, "failure-timeout"), "60s") << id;
+  EXPECT_EQ(cib::value_of(cib::find_primitive(added, ResourceId{"web"})->meta, "guardian-can-stop"), "true");
+}
+
 TEST_F(Add, a_service_runs_after_the_database) {
   follow_plans();
   EXPECT_EQ(add_service(here, {.what = "web.service", .with = "db-clone"}, without_pause), 0) << here.err;

@@ -27,6 +27,30 @@ TEST_F(StatusTest, a_healthy_cluster_ends_with_0_and_says_so) {
   EXPECT_EQ(text.find('\033'), std::string::npos);
 }
 
+TEST_F(StatusTest, says_beforehand_that_a_mount_would_not_be_taken_over) {
+  daemon.change(R"(<primitive id="vip" class="ocf" provider="heartbeat" type="Filesystem"/>)", "");
+  daemon.status.nodes[NodeName{"n1"}].history[ResourceId{"vip"}].type = "Filesystem";
+  daemon.status.nodes[NodeName{"n1"}].history[ResourceId{"vip"}].provider = "heartbeat";
+  EXPECT_EQ(view().exit_code(), 0) << "mode none takes it over";
+  daemon.cluster.mode = "witness";
+  daemon.cluster.nodes.push_back({3, "w", true, true, true, {}});
+  EXPECT_TRUE(
+      tests::has_facts(status_text(view(), false), {"vip cannot fail over", "confirm-lost", "guardian-can-stop"}));
+  verify(here, {"/nonexistent/cluster.conf", "", ""});
+  EXPECT_TRUE(tests::has_facts(here.out, {"vip: the guardian cannot stop it"}));
+}
+
+TEST_F(StatusTest, advises_a_cleanup_for_a_standby_after_a_failure) {
+  daemon.change(R"(<primitive id="vip" class="ocf" provider="systole" type="IPaddr"><operations>)"
+                R"(<op id="o" name="monitor" interval="2s" on-fail="standby"/></operations></primitive>)",
+                "");
+  fails("n2", "vip", "it is gone");
+  done("n2", "vip", "stop");
+  const std::string text = status_text(view(), false);
+  EXPECT_TRUE(tests::has_facts(text, {"n2 is in standby", "systole cleanup"}));
+  EXPECT_EQ(text.find("--off"), std::string::npos) << text;
+}
+
 TEST_F(StatusTest, names_configured_nodes_that_the_daemon_does_not_know) {
   config::ClusterConf file;
   file.nodes = {{.id = NodeId{1}, .name = "n1", .addresses = {}}, {.id = NodeId{2}, .name = "n2", .addresses = {}}};

@@ -55,6 +55,11 @@ class Cores {
                                         Now{now, 0});
     step(id, membership::Tick{});
   }
+  /// Restarts all nodes. With a long lease, the resources of a follower outlast its leader.
+  void use_lease(Duration lease) {
+    membership_.lease = lease;
+    for (const membership::Member& node : membership_.nodes) start(node.id.value);
+  }
   void kill(std::uint32_t id) {
     cores_.erase(id);
     restarting_.erase(id);
@@ -111,7 +116,7 @@ class Cores {
     for (Effect& effect : cores_.at(id)->step(Now{now, to_ms(now.time_since_epoch())}, event)) {
       std::visit(Overloaded{
                      [&](const membership::Transmit& packet) {
-                       if (!is_split) send(packet);
+                       if (!is_split && !cut_off.contains(id) && !cut_off.contains(packet.to.value)) send(packet);
                      },
                      [&](const membership::StoreVote& vote) {
                        votes_[id] = vote.vote;
@@ -188,6 +193,7 @@ class Cores {
   Duration decision_time = 1ms;
   bool is_split = false;                          // all packets are lost
   bool pings = false;                             // daemons that start have a ping_target
+  std::set<std::uint32_t> cut_off;                // nodes whose packets are lost, in both directions
   bool no_decisions = false, no_changes = false;  // the process that makes them always crashes
   std::set<std::uint32_t>
       stolen;  // witnesses that an attacker controls: after their next start, their cluster.conf calls them nodes

@@ -100,6 +100,7 @@ TEST(Messages, every_kind_survives_the_wire) {
       CallDevice{{}, {7, "n1", "fence_test", "off", {{"port", "n2"}}, 5s}},
       DeviceAnswered{{}, {7, 1, true, "no route"}},
       Emptied{},
+      StoppedHere{{}, {ResourceId{"fs"}}},
       Farewell{},
       ResetsItself{}};
   EXPECT_EQ(all.size(), std::variant_size_v<Message>);

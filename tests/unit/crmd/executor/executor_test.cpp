@@ -280,19 +280,36 @@ TEST(Executor, lists_the_operations_in_flight) {
   EXPECT_EQ(executor.in_flight(), (std::vector<std::uint64_t>{start.id, promote.id}));
 }
 
-TEST(Executor, stop_everything_stops_active_resources_newest_first) {
-  Executor executor(AgentEnvironment{});
-  for (const char* name : {"first", "second", "stopped"}) {
+/// Starts the resources, stops them in turn, and returns the order of the stops. `fails` decides each result.
+std::string stops_in_turn(Executor& executor, const std::function<bool(const std::string& so_far)>& fails) {
+  for (const char* name : {"z", "a", "m"}) {
     const auto run = only<RunAgent>(executor.request(at(0s), make("start", name)));
     static_cast<void>(executor.done(at(1s), run[0].call, ok()));
   }
-  const auto stop = only<RunAgent>(executor.request(at(2s), make("stop", "stopped")));
-  static_cast<void>(executor.done(at(2s), stop[0].call, ok()));
-  const auto runs = only<RunAgent>(executor.stop_everything(at(3s)));
-  ASSERT_EQ(runs.size(), 2U);
-  EXPECT_EQ(runs[0].environment.at("OCF_RESOURCE_INSTANCE"), "second");
-  EXPECT_EQ(runs[1].environment.at("OCF_RESOURCE_INSTANCE"), "first");
-  EXPECT_EQ(runs[0].environment.at("OCF_RESKEY_datadir"), "/srv/db");
+  std::string order;
+  auto runs = only<RunAgent>(executor.stop_in_turn(at(2s), executor.active().list(), {{ResourceId{"a"}, 90s}}));
+  while (runs.size() == 1 && order.size() < 20) {
+    order += runs[0].resource;
+    EXPECT_EQ(runs[0].environment.at("OCF_RESKEY_datadir"), "/srv/db");
+    EXPECT_EQ(runs[0].timeout, runs[0].resource == "a" ? 90s : 20s);
+    runs = only<RunAgent>(executor.done(at(3s), runs[0].call, {.rc = fails(order) ? 1 : 0, .exit_reason = {}}));
+  }
+  return order;
+}
+
+TEST(Executor, stops_in_turn_and_the_newest_first) {
+  Executor executor(AgentEnvironment{});
+  EXPECT_EQ(stops_in_turn(executor, [](const std::string&) { return false; }), "maz");
+  EXPECT_TRUE(executor.active().empty());
+  EXPECT_TRUE(executor.not_stopped().empty());
+}
+
+TEST(Executor, repeats_a_failed_stop_after_others_have_succeeded) {
+  Executor once(AgentEnvironment{}), always(AgentEnvironment{});
+  EXPECT_EQ(stops_in_turn(once, [](const std::string& order) { return order == "m"; }), "mazm");
+  EXPECT_TRUE(once.not_stopped().empty());
+  EXPECT_EQ(stops_in_turn(always, [](const std::string& order) { return order.back() == 'm'; }), "mazm");
+  EXPECT_EQ(always.not_stopped(), std::vector{ResourceId{"m"}});
 }
 
 }  // namespace

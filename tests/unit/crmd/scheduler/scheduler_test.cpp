@@ -88,6 +88,45 @@ constexpr const char* both_replicas =
     "history n1 db probe=7 start=0 monitor/11000=0\nhistory n2 db probe=7 start=0 monitor/11000=0\n"
     "history n1 vip probe=7\nhistory n2 vip probe=7\n";
 
+std::string failed_on_n1(const std::string& on_fail, const std::string& more) {
+  return std::string(two_nodes) + "primitive r ocf:heartbeat:Dummy " + more +
+         " op monitor interval=10s on-fail=" + on_fail +
+         "\nlocation l r n1 10\nhistory n1 r start=0 monitor/10000@999000=1 stop=0\n"
+         "history n2 r probe=7 start=0 monitor/10000=0\n";
+}
+
+TEST(OnFail, standby_outlasts_the_stop_until_the_failure_expires) {
+  const Outcome outcome(failed_on_n1("standby", ""));
+  EXPECT_TRUE(outcome.transition().empty()) << outcome.all();
+  EXPECT_TRUE(tests::each_has_facts(outcome.transition().problems, {{"n1", "standby", "systole cleanup r"}}));
+  EXPECT_EQ(Outcome(failed_on_n1("standby", "meta failure-timeout=60s")).where("r"), "Started n1");
+}
+
+TEST(OnFail, fence_outlasts_the_stop) {
+  const Outcome outcome("property stonith-enabled=true have-watchdog=true\n" + failed_on_n1("fence", ""));
+  EXPECT_EQ(std::ranges::count(outcome.transition().actions, ActionKind::fence, &Action::kind), 1) << outcome.all();
+  EXPECT_EQ(outcome.where("r"), "Started n2");
+}
+
+TEST(OnFail, stop_outlasts_the_stop) {
+  EXPECT_EQ(Outcome(failed_on_n1("stop", "")).where("r"), "Stopped ");
+}
+
+TEST(OnFail, a_demotion_does_not_revive_a_repaired_failure) {
+  const auto after = [](const std::string& history) {
+    return Outcome(
+        mysql("attribute n1 master-db=5\nattribute n2 master-db=9\nhistory n1 vip probe=7\n"
+              "history n2 vip probe=7\nhistory n2 db probe=7 start=0 monitor/11000=0\n"
+              "history n1 db start=0 promote=0 monitor/10000!8=0 " +
+              history + "\n"));
+  };
+  const Outcome repaired = after("demote=0 stop=0 start=0 promote=0 demote=0");
+  EXPECT_FALSE(repaired.does("stop db:0 n1")) << repaired.all();
+  const Outcome failed = after("demote=0");
+  EXPECT_TRUE(failed.does("stop db:0 n1")) << failed.all();
+  EXPECT_TRUE(has_facts(failed.all(), {"no longer promoted"}));
+}
+
 TEST(Probes, nothing_starts_before_every_online_node_was_asked) {
   const Outcome outcome(std::string(two_nodes) + "primitive a" + dummy);
   EXPECT_TRUE(outcome.before("probe a n1", "start a n1")) << outcome.all();

@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Which resources outlast a teardown. The guardian drops addresses and kills processes, which ends a web server, but
+// not a mount, a route or a virtual machine. An agent that is not known to need nothing else counts as lasting.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "cib/model/configuration.hpp"
+
+namespace systole::cib {
+
+/// The meta attribute by which an administrator overrides the list of known agents, in either direction.
+inline constexpr const char* guardian_can_stop = "guardian-can-stop";
+
+/// A resource that only its agent or a reset can stop.
+struct Lasting {
+  ResourceId id;
+  int instances_max = 1;
+  int promoted_max = 0;  // 0: it is not promotable
+  bool moves = true;     // false: each node has an instance of its own, so nothing is taken over
+};
+std::vector<Lasting> lasting_resources(const Configuration& configuration);
+
+/// Names an attribute of an absent node in the scheduler's input: the resource may still be active there. The value is
+/// the highest role that it may have, "Started" or "Promoted".
+std::string unstopped_attribute(const ResourceId& resource);
+
+}  // namespace systole::cib

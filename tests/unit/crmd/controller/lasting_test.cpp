@@ -1,0 +1,189 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Tests when resources that the guardian cannot end are taken over, in a cluster of two nodes and a witness.
+#include "cib/model/lasting.hpp"
+
+#include "common/base/text.hpp"
+#include "tests/golden/facts.hpp"
+#include "tests/unit/crmd/controller/cores.hpp"
+
+namespace systole::controller {
+namespace {
+
+cib::Primitive of_agent(const char* id, const char* type, cib::Pairs meta = {}) {
+  return {ResourceId{id}, "ocf", "heartbeat", type, {{"", {}, {}, std::move(meta)}}, {}, {}};
+}
+
+struct LastingTest : testing::Test {
+  using Calls = std::vector<std::string>;
+
+  LastingTest() { cores.use_lease(900ms); }
+
+  /// The resources then run on `home`.
+  void begin(std::vector<cib::Resource> resources, std::uint32_t home = 1) {
+    cores.configuration.cluster_properties = {{"options", {}, {}, {{"stonith-enabled", "false"}}}};
+    cores.configuration.nodes.pop_back();
+    cores.configuration.resources = std::move(resources);
+    for (const cib::Resource& resource : cores.configuration.resources)
+      cores.configuration.locations.push_back(
+          {"home", cib::id_of(resource), NodeName{fmt::format("n{}", home)}, Score{100}, {}, "", ""});
+    cores.agent = [this](std::uint32_t node, const executor::RunAgent& run) {
+      int& state = states.try_emplace({node, run.resource}, 7).first->second;
+      if (run.action == "monitor") return executor::Outcome{state, {}, "", {}};
+      calls.push_back(fmt::format("{} {} n{}", run.action, run.resource, node));
+      if (run.action == failing) return executor::Outcome{1, {}, "busy", {}};
+      state = run.action == "stop" ? 7 : run.action == "promote" ? 8 : 0;
+      return executor::Outcome{};
+    };
+    cores.run(10s);
+    calls.clear();
+  }
+  void begin_with_group(std::uint32_t home = 1) {
+    begin({cib::Group{ResourceId{"www"}, {}, {}, {of_agent("fs", "Filesystem"), of_agent("site", "apache")}}}, home);
+    ASSERT_EQ((states[{home, "site"}]), 0);
+  }
+  void confirm(std::uint32_t asked, const std::string& lost) {
+    cores.step(asked, ClientRequest{1, wire::ipc::ConfirmLost{lost}, "root"});
+    cores.run(3s);
+    EXPECT_EQ(cores.replies.at(1).exit_code, 0) << cores.replies.at(1).text;
+  }
+  void reconfigure(std::uint32_t node, std::vector<cib::Resource> resources) {
+    cores.configuration.resources = std::move(resources);
+    cores.change(node, 2, "x");
+    cores.run(3s);
+  }
+  bool says_all_are_stopped(std::uint32_t node) {
+    return cores.told[node].find("all resources on") != std::string::npos;
+  }
+
+  Cores cores{3, membership::Mode::majority, {3}};
+  std::map<std::pair<std::uint32_t, std::string>, int> states;  // what a monitor returns
+  Calls calls;
+  std::string failing;  // an action
+};
+
+/// In one of the two cases, the leader is lost.
+struct LastingOnEither : LastingTest, testing::WithParamInterface<std::uint32_t> {
+  const std::uint32_t owner = GetParam(), other = 3 - owner;
+};
+INSTANTIATE_TEST_SUITE_P(Lasting, LastingOnEither, testing::Values(1U, 2U));
+
+TEST_P(LastingOnEither, waits_until_an_administrator_confirms) {
+  begin_with_group(owner);
+  cores.kill(owner);
+  cores.run(60s);
+  cores.start(other);  // it forgets where the resources were
+  cores.run(60s);
+  EXPECT_EQ(calls, Calls{});
+  EXPECT_TRUE(tests::each_has_facts(cores.seen_by(other).problems, {{"fs", fmt::format("confirm-lost n{}", owner)}}));
+  confirm(other, fmt::format("n{}", owner));
+  EXPECT_EQ(calls, (Calls{fmt::format("start fs n{}", other), fmt::format("start site n{}", other)}));
+}
+
+TEST_P(LastingOnEither, ignores_the_loss_of_an_idle_node) {
+  begin_with_group(owner);
+  cores.kill(other);
+  cores.run(10s);
+  cores.configuration.locations.clear();
+  for (const char* const role : {"Stopped", "Started"})
+    reconfigure(owner, {of_agent("fs", "Filesystem", {{"target-role", role}}), of_agent("new", "Route")});
+  EXPECT_EQ((states[{owner, "fs"}] + states[{owner, "new"}]), 0) << join(calls, ", ");
+  EXPECT_TRUE(has(calls, fmt::format("start fs n{}", owner)));
+  EXPECT_EQ(cores.seen_by(owner).problems, Calls{});
+}
+
+TEST_P(LastingOnEither, moves_when_its_node_shuts_down) {
+  begin_with_group(owner);
+  cores.step(owner, Shutdown{});
+  cores.run(20s);
+  EXPECT_EQ((states[{other, "site"}]), 0);
+}
+
+TEST_F(LastingTest, is_stopped_by_its_agent_after_a_teardown) {
+  begin_with_group();
+  cores.cut_off = {1};
+  cores.run(2s);
+  cores.step(1, Dropped{});
+  cores.run(10s);
+  EXPECT_EQ(calls, (Calls{"stop site n1", "stop fs n1"}));
+  EXPECT_TRUE(says_all_are_stopped(1));
+  cores.cut_off.clear();
+  cores.run(10s);
+  EXPECT_TRUE(has(calls, "start fs n1") || has(calls, "start fs n2"));
+}
+
+TEST_F(LastingTest, is_not_called_stopped_without_its_agents_word) {
+  begin_with_group();
+  failing = "stop";
+  cores.cut_off = {1};
+  cores.run(2s);
+  cores.step(1, Dropped{});
+  cores.run(10s);
+  cores.start(1);
+  cores.step(1, Dropped{});
+  cores.run(10s);
+  EXPECT_FALSE(says_all_are_stopped(1)) << cores.told[1];
+}
+
+TEST_F(LastingTest, is_taken_over_when_an_expelled_node_reports_its_stop) {
+  const std::uint32_t leads = (cores.run(3s), cores.leader()), owner = 3 - leads;
+  cores.configuration.locations.push_back(
+      {"l", ResourceId{"fs"}, NodeName{fmt::format("n{}", owner)}, Score{500}, {}, "", ""});
+  begin({});
+  reconfigure(leads, {of_agent("fs", "Filesystem")});
+  calls.clear();
+  cores.hold_disk(owner);
+  cores.change(leads, 1, "a change that the owner cannot store");
+  cores.run(20s);
+  EXPECT_EQ(calls, Calls{});
+  cores.step(owner, Dropped{});
+  cores.run(3s);
+  EXPECT_EQ(calls, (Calls{fmt::format("stop fs n{}", owner), fmt::format("start fs n{}", leads)}));
+}
+
+TEST_F(LastingTest, is_not_taken_over_under_another_name) {
+  begin_with_group();
+  cores.kill(1);
+  cores.run(10s);
+  reconfigure(2, {});
+  reconfigure(2, {of_agent("data", "Filesystem")});
+  EXPECT_EQ(calls, Calls{});
+}
+
+TEST_F(LastingTest, is_not_promoted_beside_an_absent_primary) {
+  begin({cib::Clone{ResourceId{"disks"}, {{"", {}, {}, {{"promotable", "true"}}}}, {}, of_agent("drbd", "drbd")}});
+  for (const std::uint32_t node : {1U, 2U}) {
+    wire::ipc::SetAttribute score;
+    score.name = "master-drbd";
+    score.value = node == 1 ? "100" : "10";
+    cores.step(node, ClientRequest{3, score, "root"});
+    cores.run(3s);
+  }
+  ASSERT_EQ(std::exchange(calls, {}), Calls{"promote drbd n1"});
+  cores.kill(1);
+  cores.run(30s);
+  EXPECT_EQ(calls, Calls{});
+  confirm(2, "n1");
+  EXPECT_EQ(calls, Calls{"promote drbd n2"});
+}
+
+TEST_F(LastingTest, counts_towards_the_instances_of_its_clone) {
+  begin({cib::Clone{ResourceId{"one"}, {{"", {}, {}, {{"clone-max", "1"}}}}, {}, of_agent("fs", "Filesystem")}});
+  cores.kill(1);
+  cores.run(30s);
+  EXPECT_EQ(calls, Calls{});
+  confirm(2, "n1");
+  EXPECT_EQ(calls, Calls{"start fs n2"});
+}
+
+TEST_F(LastingTest, known_and_declared_resources_are_taken_over) {
+  begin({of_agent("site", "apache"), of_agent("own", "daemon", {{cib::guardian_can_stop, "true"}}),
+         of_agent("odd", "nginx", {{cib::guardian_can_stop, "false"}}),
+         cib::Primitive{ResourceId{"unit"}, "systemd", "", "nginx.mount", {}, {}, {}}});
+  cores.kill(1);
+  cores.run(30s);
+  std::ranges::sort(calls);
+  EXPECT_EQ(calls, (Calls{"start own n2", "start site n2"}));
+}
+
+}  // namespace
+}  // namespace systole::controller
