@@ -4,6 +4,7 @@
 #include "agents/mysql/sql/connection.hpp"
 
 #include <arpa/inet.h>
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <mysql.h>
 #include <netdb.h>
@@ -20,6 +21,7 @@
 #include <thread>
 
 #include "agents/kit/rights.hpp"
+#include "common/base/handles.hpp"
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
 
@@ -92,6 +94,22 @@ int wait_for(MYSQL* mysql, int wanted, const Waiting& waiting) {
   }
   return 0;
 }
+
+/// Shuts a socket down at the deadline, unless it is destroyed first. Even the non-blocking calls of libmariadb block
+/// during a TLS handshake, for ever if the server's machine loses power then.
+class HandshakeLimit {
+ public:
+  HandshakeLimit(int socket, Deadline deadline)
+      : socket_(::fcntl(socket, F_DUPFD_CLOEXEC, 0)), timer_([this, deadline, ended = ended_.get_future()] {
+          if (ended.wait_for(deadline.left()) != std::future_status::ready) ::shutdown(socket_.get(), SHUT_RDWR);
+        }) {}
+  ~HandshakeLimit() { ended_.set_value(); }
+
+ private:
+  Fd socket_;  // a duplicate, because the library closes its own after an error
+  std::promise<void> ended_;
+  std::jthread timer_;
+};
 
 /// Runs one non-blocking call to its end. Returns false if the deadline passes.
 template <class Continue>
@@ -269,9 +287,12 @@ Result<Connection> Connection::open(const Endpoint& endpoint, const Account& acc
   Result<bool> greeted = !endpoint.tls.is_used();
   const auto go_on = [&](int ready) {
     if (greeted && !*greeted) greeted = expect_tls(mysql, deadline);
-    return greeted ? mysql_real_connect_cont(&connected, mysql, ready) : 0;
+    if (!greeted) return 0;
+    std::optional<HandshakeLimit> limit;
+    if (endpoint.tls.is_used()) limit.emplace(mysql_get_socket(mysql), deadline);
+    return mysql_real_connect_cont(&connected, mysql, ready);
   };
-  if (!drive(mysql, status, waiting, go_on))
+  if (!drive(mysql, status, waiting, go_on) || (connected == nullptr && deadline.over()))
     return Error{Errc::timeout, fmt::format("connecting to {}: no answer in time", place(endpoint))};
   if (!greeted) {
     abandon(mysql);

@@ -11,6 +11,7 @@
 #include <deque>
 
 #include "agents/kit/manager.hpp"
+#include "agents/kit/overtime.hpp"
 #include "agents/kit/resident.hpp"
 #include "agents/mysql/copy/copy_places.hpp"
 #include "agents/mysql/copy/copy_stream.hpp"
@@ -43,6 +44,8 @@ namespace systole::mysql {
 namespace {
 
 constexpr Duration look_every = 100ms;
+// A helper that hangs in spite of its time limits would keep writers waiting. It exits, and the monitor restarts it.
+constexpr Duration longest_look = 60s;
 constexpr Duration stuck_before_look = 500ms, stuck_look_again = 10s;
 constexpr Duration silence_told_after = 3s, silence_told_again = 57s;
 constexpr Duration comparison_looked_at = 5s, receipts_looked_at = 10s;
@@ -80,6 +83,7 @@ class Helper {
     if (!process) return 0;
     std::optional<Time> died;
     for (;;) {
+      agents::end_process_after(longest_look + 20 * settings_.ack_timeout, "", 1);
       const bool alive = !process->ended_by(Deadline::in(look_every));
       SeenServer seen = sampler_.at(alive, settings_.ack_timeout);
       if (close_if_opened(seen)) seen = sampler_.at(alive, settings_.ack_timeout);
