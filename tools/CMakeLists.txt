@@ -12,7 +12,7 @@ systole_multicall(systole_agent_tools static agent_tools.cpp FILE lib/systole/sy
 
 systole_library(people_tools KIND outer
   SOURCES add.cpp alert_commands.cpp certificates.cpp cib_file.cpp cibadmin.cpp commands.cpp continuity.cpp events.cpp failures.cpp fence_commands.cpp helper_program.cpp init.cpp invite.cpp join.cpp link_status.cpp pending_callers.cpp local_time.cpp resource_xml.cpp
-          staged_files.cpp status.cpp status_show.cpp story.cpp
+          situation.cpp staged_files.cpp status.cpp status_show.cpp story.cpp
           tcp.cpp verify.cpp web_commands.cpp
   USES agent_tools bzip2 cib_xml fencer scheduler config invite mysql_failover process)
 add_subdirectory(agent)

@@ -10,7 +10,6 @@
 
 #include "cib/xml/cib_xml.hpp"
 #include "common/base/exit_codes.hpp"
-#include "common/base/printable.hpp"
 #include "common/base/text.hpp"
 #include "common/base/time_zone.hpp"
 #include "crmd/scheduler/scheduler.hpp"
@@ -158,14 +157,36 @@ void explain_missing_primary(const std::string& id, const mysql::DatabaseFacts& 
   add(view.advice, fmt::format("if {} cannot return, 'systole mysql status' says how to continue without it", names));
 }
 
-/// Without monitors, the CIB still shows a server that has ended as promoted.
-void judge_unmanaged(const std::string& id, const mysql::DatabaseFacts& facts, StatusView& view) {
+/// The CIB says only that a promotion once succeeded. Without monitors, it even shows a server that has ended.
+void judge_promoted(const std::string& id, const mysql::DatabaseFacts& facts, StatusView& view) {
   const auto resource = std::ranges::find(view.resources, id, &ResourceView::id);
-  if (resource == view.resources.end() || resource->managed || resource->promoted_running == 0) return;
-  const auto primary = facts.notices.find(facts.record.primary);
-  if (primary != facts.notices.end() && primary->second.kind != mysql::Notice::Kind::down) return;
-  view.outages.push_back(fmt::format("the server of {} on {} has ended, and the cluster does not restart it now", id,
-                                     facts.record.primary));
+  if (resource == view.resources.end() || resource->promoted_running == 0) return;
+  const std::string& primary = facts.record.primary;
+  const auto told = facts.notices.find(primary);
+  const auto kind = told == facts.notices.end() ? mysql::Notice::Kind::down : told->second.kind;
+  if (kind == mysql::Notice::Kind::primary) return;
+  if (!resource->managed && kind == mysql::Notice::Kind::down)
+    view.outages.push_back(
+        fmt::format("the server of {} on {} has ended, and the cluster does not restart it now", id, primary));
+  else
+    view.healing.push_back(
+        view.outages.emplace_back(fmt::format("{}: {} has not confirmed that it accepts writes", id, primary)));
+}
+
+/// Adds the databases that keep no record, and so promise nothing about acknowledged writes.
+void add_unrecorded(const Situation& situation, StatusView& view) {
+  for (const ResourceView& resource : view.resources) {
+    const auto primary =
+        std::ranges::find(resource.instances, scheduler::to_words(scheduler::Role::promoted), &InstanceView::role);
+    if (primary == resource.instances.end() || !is_unrecorded_database(situation.configuration, resource.id)) continue;
+    view.databases.push_back(
+        {.resource = resource.id,
+         .primary = primary->node,
+         .copies = {primary->node},
+         .summary = "no primary record",
+         .risk = fmt::format("if {} fails now, writes that no replica has received are lost", primary->node),
+         .durability = "available"});
+  }
 }
 
 /// `endings`: what would stop if its node failed now.
@@ -192,6 +213,10 @@ void count_copies(const Situation& situation, const std::vector<Ending>& endings
                                 : stops     ? "the service stops, but no acknowledged write is lost"
                                             : next + " takes over with every acknowledged write");
     if (has_second && !mysql::uncovered_tables(facts).empty()) database.risk += " (InnoDB tables only)";
+    const auto durability = mysql::durability_of(facts);
+    if (durability) database.durability = to_string(*durability);
+    if (has_second && durability == mysql::Durability::crash_safe)
+      database.risk += "; a cut of all links can lose writes";
     view.databases.push_back(std::move(database));
   }
 }
@@ -200,7 +225,7 @@ void count_copies(const Situation& situation, const std::vector<Ending>& endings
 void judge_continuity(const Situation& situation, StatusView& view) {
   for (const auto& [resource, facts] : situation.databases) {
     explain_missing_primary(resource, facts, view);
-    judge_unmanaged(resource, facts, view);
+    judge_promoted(resource, facts, view);
     for (const std::string& each : mysql::warnings_of(facts, resource))
       add(view.cluster.problems, fmt::format("{}: {}", resource, each));
     const auto primary = facts.notices.find(facts.record.primary);
@@ -219,6 +244,7 @@ void judge_continuity(const Situation& situation, StatusView& view) {
   }
   const std::vector<Ending> endings = without_takeover(situation);
   count_copies(situation, endings, view);
+  add_unrecorded(situation, view);
   for (const Ending& ending : endings) {
     if (ending.nodes_missing && !view.missing.empty()) continue;  // the offline nodes are listed already
     add(view.missing, fmt::format("{} cannot fail over: {}", ending.resource, ending.why));
@@ -500,63 +526,6 @@ StatusView make_status(const Situation& situation) {
     if (!parse_int<std::int64_t>(value))
       add(view.cluster.problems, fmt::format("the web page cannot start on {}: {}", node, value));
   return view;
-}
-
-namespace {
-
-/// Returns, by node, the values of a private attribute.
-Result<std::map<std::string, std::string>> told(DaemonLink& daemon, const std::string& attribute) {
-  ipc::QueryAttribute query;
-  query.name = attribute;
-  query.all_nodes = true;
-  const auto reply = daemon.ask(query);
-  if (!reply) return reply.error();
-  std::map<std::string, std::string> values;
-  if (reply->exit_code == exit_code::no_such) return values;
-  if (reply->exit_code != 0) return refusal(*reply);
-  for (const ipc::AttributeValue& each : reply->attributes) values[each.node] = without_controls(each.value);
-  return values;
-}
-
-}  // namespace
-
-Result<Situation> gather_situation(DaemonLink& daemon) {
-  auto cluster = daemon.ask(ipc::QueryCluster{});
-  if (!cluster) return cluster.error();
-  if (!cluster->cluster) return refusal(*cluster);
-  const auto cib = daemon.ask(ipc::QueryCib{});
-  if (!cib) return cib.error();
-  if (cib->exit_code != 0) return refusal(*cib);
-  auto whole = cib::parse_whole(cib->text);
-  if (!whole) return whole.error();
-  const std::int64_t now = std::time(nullptr);
-  if (auto timed = cib::at_time(whole->configuration, {now, utc_offset(now)}))
-    whole->configuration = std::move(timed->configuration);
-  Situation situation{.cluster = std::move(*cluster->cluster),
-                      .configuration = std::move(whole->configuration),
-                      .status = std::move(whole->status),
-                      .databases = {},
-                      .now_s = now};
-  // The scheduler counts what ran on a lost node as active until the node is fenced. For clients, it is gone.
-  for (auto& [name, node] : situation.status.nodes)
-    if (!node.online) node.history.clear();
-  situation.databases = recorded_databases(situation.configuration);
-  for (auto& [resource, facts] : situation.databases) {
-    const auto notices = told(daemon, mysql::notice_attribute(resource));
-    const auto troubles = told(daemon, mysql::trouble_attribute(resource));
-    const auto figures = told(daemon, mysql::figures_attribute(resource));
-    if (!figures) return figures.error();
-    for (const auto& [node, text] : *figures) facts.figures[node] = mysql::parse_figures(text);
-    if (!notices) return notices.error();
-    if (!troubles) return troubles.error();
-    for (const auto& [node, text] : *notices)
-      if (const auto notice = mysql::parse_notice(text)) facts.notices[node] = *notice;
-    for (const auto& [node, text] : *troubles)
-      if (const auto trouble = mysql::parse_trouble(text)) facts.troubles[node] = *trouble;
-  }
-  if (std::ranges::count(situation.configuration.cluster_properties, web_properties, &cib::AttributeSet::id) > 0)
-    if (auto web = told(daemon, web_attribute)) situation.web = std::move(*web);
-  return situation;
 }
 
 std::string silent_nodes(const ipc::ClusterInfo& cluster) {

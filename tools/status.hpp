@@ -44,6 +44,7 @@ struct DatabaseView {
   std::int64_t since_s = 0;         // when the primary or its in-sync replica last changed; 0: unknown
   std::string summary;              // "2 usable copies (n1, n2) since 03:12:05"
   std::string risk;                 // "if n1 fails now, n2 takes over, and no acknowledged write is lost"
+  std::string durability = {};      // that is in force; "": unknown
 };
 
 /// From well to worst.
@@ -70,8 +71,8 @@ struct StatusView {
   bool others_may_serve = false;   // it is cut off, but the clients may not notice
   bool knows_only_itself() const { return cut_off || is_joining || is_starting; }
   Health health() const;
-  /// Returns 1 if redundancy is lost, 2 if a resource that should run does not, and otherwise 0.
-  int exit_code() const { return !outages.empty() ? 2 : !missing.empty() ? 1 : 0; }
+  /// Returns 1 if redundancy is lost, 2 if a resource that should run does not or if that is unknown, and otherwise 0.
+  int exit_code() const { return !outages.empty() || knows_only_itself() ? 2 : !missing.empty() ? 1 : 0; }
 };
 
 /// A pure function.

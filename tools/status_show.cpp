@@ -155,11 +155,8 @@ Json instance_json(const InstanceView& instance) {
 }
 
 Json database_json(const DatabaseView& database) {
-  return {{"resource", database.resource},
-          {"primary", database.primary},
-          {"copies", database.copies},
-          {"since_s", database.since_s},
-          {"risk", database.risk}};
+  return {{"resource", database.resource}, {"primary", database.primary},       {"copies", database.copies},
+          {"since_s", database.since_s},   {"durability", database.durability}, {"risk", database.risk}};
 }
 
 Json resource_json(const ResourceView& resource) {
@@ -214,7 +211,8 @@ std::string status_text(const StatusView& view, bool colours) {
     text += resource_lines(resource, !view.knows_only_itself(), paint);
   if (!view.databases.empty()) text += "\nData\n";
   for (const DatabaseView& database : view.databases)
-    text += fmt::format("  {}: {}\n    {}\n", database.resource, database.summary, database.risk);
+    text += fmt::format("  {}: {}{}\n    {}\n", database.resource, database.summary,
+                        database.durability.empty() ? "" : ", durability " + database.durability, database.risk);
   text += "\n";
   text += list("Under way", cluster.under_way);
   text += list(paint.yellow("Problems"), cluster.problems);

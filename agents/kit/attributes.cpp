@@ -23,6 +23,22 @@ void add_node(Argv& argv, const std::string& node) {
   if (!node.empty()) argv.insert(argv.end(), {"-N", node});
 }
 
+/// Runs a tool that reads a value. A tool that is missing has not said that there is no such value.
+Result<Ran> read_with(const Argv& argv, const Environment& env, Time deadline) {
+  auto ran = run_program(argv, env, deadline);
+  if (!ran && ran.error().code == Errc::not_found) return Error{Errc::not_connected, ran.error().what};
+  return ran;
+}
+
+Result<std::string> output_of(const Result<Ran>& ran, const Argv& argv) {
+  if (!ran) return ran.error();
+  if (ran->code == no_such_object) return Error{Errc::not_found, fmt::format("'{}' returned nothing", shown(argv))};
+  if (ran->code != 0) {
+    return Error{Errc::refused, fmt::format("'{}' exited with {}: {}", shown(argv), ran->code, trim(ran->err))};
+  }
+  return ran->out;
+}
+
 /// Returns the value in a reply of attrd_updater: name="x" host="n1" value="v"
 Result<std::string> value_in(std::string_view line, const std::string& name) {
   constexpr std::string_view mark = " value=\"";
@@ -57,18 +73,12 @@ bool version_at_least(std::string_view version, std::string_view wanted) {
 }
 
 Result<std::string> Attributes::run(Argv argv, Time deadline) const {
-  const auto ran = run_program(argv, env_, deadline);
-  if (!ran) return ran.error();
-  if (ran->code == no_such_object) return Error{Errc::not_found, fmt::format("'{}' returned nothing", shown(argv))};
-  if (ran->code != 0) {
-    return Error{Errc::refused, fmt::format("'{}' exited with {}: {}", shown(argv), ran->code, trim(ran->err))};
-  }
-  return ran->out;
+  return output_of(run_program(argv, env_, deadline), argv);
 }
 
 Result<std::string> Attributes::query(Argv argv, Time deadline) const {
   argv.insert(argv.end(), {"-G", "-q"});
-  const auto out = run(std::move(argv), deadline);
+  const auto out = output_of(read_with(argv, env_, deadline), argv);
   if (!out) return out.error();
   return std::string(trim(*out));
 }
@@ -140,7 +150,7 @@ Result<void> Attributes::delete_transient(const std::string& name, const std::st
 Result<std::string> Attributes::transient(const std::string& name, const std::string& node, Time deadline) const {
   Argv argv{"attrd_updater", "-n", name, "-Q"};
   add_node(argv, node);
-  const auto ran = run_program(argv, env_, deadline);
+  const auto ran = read_with(argv, env_, deadline);
   if (!ran) return ran.error();
   // Pacemaker's daemon reports a different error if the attribute was never set.
   if (ran->code != 0) return Error{Errc::not_found, fmt::format("attribute '{}': {}", name, trim(ran->err))};
@@ -151,7 +161,7 @@ Result<std::map<std::string, std::string>> Attributes::everywhere(const std::str
   // If the environment names a node, Pacemaker's tool reports only that one, whatever its options are.
   Environment env = env_;
   env.erase("OCF_RESKEY_CRM_meta_on_node");
-  const auto ran = run_program({"attrd_updater", "-Q", "-A", "-n", name}, env, deadline);
+  const auto ran = read_with({"attrd_updater", "-Q", "-A", "-n", name}, env, deadline);
   if (!ran) return ran.error();
   if (ran->code != 0)
     return Error{ran->code == exit_code::no_such ? Errc::not_found : Errc::io,

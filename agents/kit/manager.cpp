@@ -120,6 +120,7 @@ Result<Managed> report_failure(Call& call) {
   const Time deadline = boot_time() + manager_patience;
   const auto seen = run_program({"crm_mon", "-1", "--output-as=xml"}, call.environment(), deadline);
   if (!seen) return seen.error();
+  if (seen->code != 0) return Error{Errc::io, fmt::format("crm_mon exited with code {}: {}", seen->code, seen->err)};
   const Managed standing = standing_of(seen->out, question);
   if (standing != Managed::managed) return standing;
   std::vector<std::string> command{"crm_resource", "--fail", "-r", question.resource};

@@ -106,7 +106,8 @@ bool is_suspended(const ProcessId& process) {
 }
 
 bool is_alive(const ProcessId& process) {
-  return identify(process.pid) == process;
+  if (const auto stat = read_process_stat(process.pid)) return !stat->has_ended() && stat->start == process.start;
+  return process.pid > 0 && (::kill(process.pid, 0) == 0 || errno != ESRCH);  // /proc may be unreadable
 }
 
 Result<void> kill_process(const ProcessId& process, int signal) {
@@ -116,7 +117,10 @@ Result<void> kill_process(const ProcessId& process, int signal) {
     return errno_error(fmt::format("open process {}", process.pid));
   }
   // The pidfd refers to a single process from now on. If the start time matches, it is the right one.
-  if (!is_alive(process)) return {};
+  if (identify(process.pid) != process) {
+    if (!is_alive(process)) return {};
+    return Error{Errc::io, fmt::format("cannot identify process {}: /proc is unreadable", process.pid)};
+  }
   if (::syscall(SYS_pidfd_send_signal, pidfd.get(), signal, nullptr, 0) == 0 || errno == ESRCH) return {};
   return errno_error(fmt::format("send signal {} to process {}", signal, process.pid));
 }

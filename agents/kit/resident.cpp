@@ -60,6 +60,13 @@ bool has_other_manager(const Call& call, const std::string& pid_file) {
   return parts.size() < 3 || parts[2] != manager;
 }
 
+bool may_be_running(const std::string& pid_file) {
+  const auto text = read_file(pid_file);
+  if (!text) return text.error().code != Errc::not_found;
+  const auto process = parse_process_id(*text);
+  return process && is_alive(*process);
+}
+
 Environment lasting_part(const Environment& env) {
   Environment lasting = env;
   std::erase_if(lasting, [](const auto& entry) { return belongs_to_action(entry.first); });

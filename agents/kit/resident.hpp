@@ -16,6 +16,9 @@ namespace systole::agents {
 /// this action. It can neither ask nor tell this one anything, and must be launched again.
 bool has_other_manager(const Call& call, const std::string& pid_file);
 
+/// Returns false only if it is certain that pid_file names no running process.
+bool may_be_running(const std::string& pid_file);
+
 /// Returns the part of an action's environment that is still valid after the action has ended.
 Environment lasting_part(const Environment& env);
 

@@ -40,7 +40,7 @@ primary's node now. If it cannot, they say why, and what to do.
 	Update the output every second until you press Ctrl-C.
 
 Exit status: 0 if the cluster can lose the primary's node now. 1 if it cannot, or if a node, a link or an instance is missing. 2 if a
-configured resource does not run or does not work, or if this node is cut off from the cluster.
+configured resource does not run or does not work, or if that is unknown because this node is cut off from the cluster or is still joining it.
 
 ## systole events
 
@@ -363,10 +363,12 @@ or what prevents it. The exit status is 107 if nothing prevents the command.
 
 ## systole mysql status [RESOURCE]
 
-Shows which databases have every acknowledged write, and ends with one sentence that says what is safe now.
+Shows the durability that is in force and which databases have every acknowledged write, and ends with one sentence that says what is safe
+now.
 
 Exit status: 0 if every acknowledged write is on two nodes. 1 if it is on only one node, or if the replica cannot take over. 2 if no node
-accepts writes, or if this node is cut off from the cluster.
+accepts writes, or if that is unknown, as on a node that is cut off from the cluster. With durability _available_: 0 if a replica follows
+the primary, 1 if none does.
 
 ## systole mysql switch [RESOURCE]
 

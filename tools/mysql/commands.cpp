@@ -14,12 +14,14 @@
 #include "agents/mysql/record/shared_record.hpp"
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
+#include "tools/agent/manager.hpp"
 #include "tools/child/child.hpp"
 #include "tools/mysql/endpoint.hpp"
 #include "tools/mysql/receipts.hpp"
 #include "tools/mysql/reseed.hpp"
 #include "tools/mysql/setup.hpp"
 #include "tools/mysql/switch.hpp"
+#include "tools/mysql/unrecorded.hpp"
 
 namespace systole::tools {
 namespace {
@@ -46,14 +48,15 @@ Result<std::vector<std::string>> recorded(const agents::Environment& env) {
 
 Result<std::string> resource_of(const MysqlOptions& options, const agents::Environment& env) {
   if (!options.resource.empty()) return options.resource;
-  const auto names = recorded(env);
+  auto names = recorded(env);
+  if (names && names->empty()) names = configured_databases();
   if (!names) return names.error();
   if (names->size() == 1) return names->front();
   if (names->empty())
     return Error{Errc::not_found,
                  "no database on this machine belongs to a cluster. Run the command on a node that has one; 'systole "
                  "mysql create' sets one up"};
-  return Error{Errc::invalid, fmt::format("several databases have a record; name one of them: {}", join(*names, ", "))};
+  return Error{Errc::invalid, fmt::format("there are several databases; name one of them: {}", join(*names, ", "))};
 }
 
 std::string notice_words(const mysql::Notice& notice) {
@@ -75,6 +78,32 @@ std::string notice_words(const mysql::Notice& notice) {
   return "";
 }
 
+/// Returns the agent's judgement of a promotion on that node. Only proof counts here: silence and the operator's
+/// confirmation allow a promotion, but do not show that the node has every acknowledged write.
+mysql::Permission judge_promotion(const MysqlView& view, const std::string& node) {
+  const auto told = view.notices.find(node);
+  mysql::PromotionFacts facts{.self = node,
+                              .identity = identity_of(facts_of(view), node),
+                              .shared = view.unknown ? std::nullopt : view.shared,
+                              .own = node == view.self ? view.own : view.record,
+                              .why_incomplete = told == view.notices.end() ? "" : told->second.why_incomplete,
+                              .majority = view.cluster.majority && !view.cut_off};
+  if (!view.cut_off) facts.other = mysql::what_is_known_of(mysql::other_node(facts), view.cluster, view.record);
+  return mysql::may_promote(facts);
+}
+
+/// Warns that a node may lack writes although the record names it, because the other one may have continued alone.
+std::string doubt_about(const MysqlView& view, const std::string& node) {
+  const auto told = view.notices.find(node);
+  const std::string other = mysql::other_node(view.record, node), ahead = mysql::who_knows_more(facts_of(view));
+  const std::string why =
+      told != view.notices.end() && !told->second.why_incomplete.empty() ? told->second.why_incomplete
+      : !ahead.empty() ? fmt::format("{} has a newer primary record", ahead)
+                       : fmt::format("{} has not confirmed the primary record, and may have acknowledged writes alone",
+                                     other.empty() ? "the other node" : other);
+  return fmt::format("{} MAY LACK acknowledged writes: {}.", node, why);
+}
+
 /// For the time without a primary: which node has every acknowledged write, and what to do.
 std::string who_has_all(const MysqlView& view) {
   const mysql::Record& record = view.record;
@@ -86,7 +115,19 @@ std::string who_has_all(const MysqlView& view) {
         record.in_sync.empty() ? record.primary : record.primary + " or " + record.in_sync);
   std::vector<std::string> online;
   for (const std::string& node : all)
-    if (view.notices.contains(node) || has(view.members, node)) online.push_back(node);
+    if (view.notices.contains(node) || has(view.cluster.members, node)) online.push_back(node);
+  const std::vector<std::string> named = online;
+  std::erase_if(online, [&](const std::string& node) { return !judge_promotion(view, node).granted(); });
+  if (online.empty() && named.size() > 1)
+    return fmt::format(
+        "NO PRIMARY yet: {} are online, but have not confirmed the primary record. The cluster promotes one of "
+        "them by itself when they have. If that lasts, 'systole status' says why.",
+        join(named, " and "));
+  if (online.empty() && !named.empty())
+    return fmt::format(
+        "NO PRIMARY: {0} Switch {1} on, or repair its network. Only if it is gone for good, run 'systole mysql "
+        "force' on {2}, which gives those writes up.",
+        doubt_about(view, named[0]), mysql::other_node(record, named[0]), named[0]);
   if (!online.empty() && view.maintenance)
     return fmt::format(
         "NO PRIMARY: {} {} every acknowledged write, but the cluster is in maintenance and promotes nothing until that "
@@ -96,12 +137,9 @@ std::string who_has_all(const MysqlView& view) {
     return fmt::format(
         "NO PRIMARY yet: {} {} every acknowledged write, and the cluster promotes {} by itself as soon as {} server "
         "runs. That takes a few seconds, after a power failure up to minutes. If it lasts longer, 'systole status' "
-        "says why, and whether a lost node must be fenced first{}.",
+        "says why, and whether a lost node must be fenced first.",
         join(online, " and "), online.size() == 1 ? "has" : "have", online.size() == 1 ? "it" : "one of them",
-        online.size() == 1 ? "its" : "a",
-        online.front() == all.front()
-            ? std::string{}
-            : fmt::format("; if {} is gone for good, run 'systole mysql force' on {}", all.front(), online.front()));
+        online.size() == 1 ? "its" : "a");
   std::string others = all.size() > 1 ? fmt::format(", {} has the same", all[1]) : std::string{};
   for (const std::string& node : {record.primary, record.in_sync})
     if (!node.empty() && !has(all, node)) others = fmt::format("; {} has a different database now", node);
@@ -132,6 +170,7 @@ std::string sentence(const MysqlView& view) {
         "{0} IS CUT OFF from the cluster, so it does not know what the other servers do now. Run this on "
         "another node, and look at the links: 'systole link status'.",
         view.self);
+  if (view.unknown) return fmt::format("UNKNOWN: {}", view.unknown->what);
   if (!record.exists())
     return "No instance has been promoted yet, so no record says which database has the authoritative data. All "
            "instances must be up.";
@@ -144,9 +183,12 @@ std::string sentence(const MysqlView& view) {
   if (!is_primary(view)) return who_has_all(view);
   if (const auto trouble = mysql::trouble_of_primary(facts_of(view)))
     return fmt::format("CLIENTS ARE AFFECTED: {}.\n  What to do: {}", trouble->why, trouble->advice);
-  if (record.in_sync.empty())
+  if (record.in_sync.empty() || !mysql::who_knows_more(facts_of(view)).empty())
     return fmt::format("ONLY ONE COPY: new writes are stored only on {} until a replica is in sync again.{}",
                        record.primary, obstacles(view));
+  const auto has_lost = [](const auto& told) { return told.second.receipts == mysql::Receipts::lost; };
+  if (std::ranges::any_of(view.notices, has_lost))
+    return fmt::format("New writes are stored on {} and on {}.{}", record.primary, record.in_sync, obstacles(view));
   const auto replica = view.notices.find(record.in_sync);
   const unsigned behind = replica == view.notices.end() ? 0 : replica->second.behind_s;
   if (const auto obstacle = mysql::obstacle_to_takeover(facts_of(view), view.resource, record.in_sync))
@@ -158,6 +200,17 @@ std::string sentence(const MysqlView& view) {
       behind == 0 ? ""
                   : fmt::format(", but {0} still has to apply {1} s or more of them: a failover takes that much longer",
                                 record.in_sync, behind));
+}
+
+/// Adds what the agent needs for its judgement of a promotion.
+MysqlView with_evidence(MysqlView view, agents::Environment env, Log& log) {
+  if (is_primary(view) && !is_stalled(view)) return view;
+  const agents::Paths paths = agents::paths_from(env);
+  if (crmd_answers()) env["SYSTOLE_RUNDIR"] = paths.rundir;  // as crmd sets it for its agents
+  view.cluster =
+      mysql::look_at_cluster(mysql::SharedRecord(env, log, view.resource), mysql::OwnCopy(paths, view.resource),
+                             boot_time() + tool_patience, mysql::Looker::command);
+  return view;
 }
 
 int force(ToolContext& here, const MysqlView& view, const MysqlOptions& options, const agents::Environment& env,
@@ -197,13 +250,20 @@ MysqlView look_at_database(const std::string& resource, const agents::Environmen
   const mysql::OwnCopy own(paths, resource);
   const Time deadline = boot_time() + tool_patience;
   MysqlView view{.resource = resource, .self = agents::Attributes(env).local_node(deadline)};
-  if (const auto record = shared.read(deadline)) view.shared = *record;
-  if (const auto copy = own.read()) view.own = *copy;
+  const auto record = shared.read(deadline);
+  const auto copy = own.read();
+  if (record) view.shared = *record;
+  if (copy) view.own = *copy;
+  if (!copy) view.unknown = copy.error();
   view.record = view.shared ? mysql::newer(*view.shared, view.own) : view.own;
-  view.notices = shared.notices(deadline);
-  view.troubles = shared.troubles(deadline);
+  if (const auto facts = shared.facts(view.record, deadline)) {
+    view.notices = facts->notices;
+    view.troubles = facts->troubles;
+  } else {
+    view.unknown = facts.error();
+  }
+  if (!record) view.unknown = record.error();
   if (!is_primary(view)) {
-    if (auto members = shared.members(deadline)) view.members = std::move(*members);
     const auto maintenance = agents::Attributes(env).property("maintenance-mode", "", deadline);
     view.maintenance = maintenance && parse_bool(*maintenance).value_or(false);
   }
@@ -261,9 +321,11 @@ std::string mysql_status_text(const MysqlView& view) {
   for (const auto& [node, notice] : view.notices)
     text += fmt::format("  {:<12} {}{}\n", node, view.cut_off && node != view.self ? "last known as: " : "",
                         notice_words(notice));
+  if (const auto durability = mysql::durability_of(facts_of(view)))
+    text += fmt::format("  {:<12} {}{}\n", "durability", to_string(*durability),
+                        durability == mysql::Durability::crash_safe ? ": a cut of all links can lose writes" : "");
   if (view.helper && !view.helper->since.empty()) {  // otherwise the helper has just started
-    text += fmt::format("  {:<12} {} since {}, durability {}\n", "here", words_for(view.helper->state),
-                        view.helper->since, to_string(view.helper->durability));
+    text += fmt::format("  {:<12} {} since {}\n", "here", words_for(view.helper->state), view.helper->since);
     if (!view.helper->undone.empty()) text += fmt::format("  {:<12} {}\n", "", view.helper->undone);
     if (!view.helper->replaced.empty())
       text += fmt::format("  {:<12} the database that a new copy replaced is still in {}: look at it, then remove it\n",
@@ -286,6 +348,7 @@ std::string mysql_status_text(const MysqlView& view) {
 }
 
 Result<std::string> meaning_of_force(const MysqlView& view, bool restored) {
+  if (view.unknown && view.unknown->code == Errc::corrupt) return *view.unknown;
   if (!view.shared && !view.own.exists())
     return Error{Errc::not_connected,
                  "cannot read the cluster's record: check that the cluster manager is running on this node"};
@@ -313,8 +376,11 @@ Result<std::string> meaning_of_force(const MysqlView& view, bool restored) {
   if (!other.empty())
     return fmt::format(
         "With this command, you confirm that {0} is switched off and stays off. If it still runs, everything that was "
-        "written there is lost.{1}",
+        "written there is lost.{1}{2}",
         other,
+        judge_promotion(view, view.self).granted()
+            ? ""
+            : fmt::format(" {} If you continue, they are lost.", doubt_about(view, view.self)),
         view.cut_off
             ? fmt::format(" {} is cut off, so {} may be serving the clients: look there first.", view.self, other)
             : "");
@@ -342,7 +408,7 @@ Result<std::string> meaning_of_force(const MysqlView& view, bool restored) {
 
 int mysql_status_code(const MysqlView& view) {
   const mysql::DatabaseFacts facts = facts_of(view);
-  if (view.cut_off) return 2;
+  if (view.cut_off || view.unknown) return 2;
   if (!view.record.exists() || !is_primary(view) || is_stalled(view) || mysql::trouble_of_primary(facts)) return 2;
   const std::string& in_sync = view.record.in_sync;
   return in_sync.empty() || mysql::obstacle_to_takeover(facts, view.resource, in_sync) ? 1 : 0;
@@ -447,6 +513,8 @@ int mysql_command(ToolContext& here, const CLI::App& verb, const MysqlOptions& o
   }
   const auto resource = resource_of(options, env);
   if (!resource) return fail(here, mysql_tool, resource.error());
+  if (name == "status")
+    if (const auto code = show_unrecorded(here, *resource, env)) return *code;
   Log log;
   agents::open_log(log, env, "mysql", {.stderr_is_terminal = false});
   const auto look = [&] {
@@ -454,7 +522,7 @@ int mysql_command(ToolContext& here, const CLI::App& verb, const MysqlOptions& o
     view.cut_off = is_cut_off(here);
     return view;
   };
-  if (name == "force") return force(here, look(), options, env, log);
+  if (name == "force") return force(here, with_evidence(look(), env, log), options, env, log);
   if (name == "switch") return switch_over(here, options, look(), look);
   if (name == "restart") return mysql_restart(here, options, look(), look);
   MysqlView view = look();
@@ -465,7 +533,7 @@ int mysql_command(ToolContext& here, const CLI::App& verb, const MysqlOptions& o
       return !is_stalled(view);
     });
   if (name == "reseed") return reseed(here, view, options, env);
-  here.out += mysql_status_text(view);
+  here.out += mysql_status_text(with_evidence(view, env, log));
   return mysql_status_code(view);
 }
 

@@ -52,7 +52,7 @@ struct MysqlOptions {
 
 void describe_mysql(CLI::App& app, MysqlOptions& options);
 /// The exit code of `status` is 0 for two copies of every acknowledged write, 1 for one, and 2 if writers are blocked
-/// or there is no primary.
+/// or there is no primary, or if that is unknown.
 int mysql_command(ToolContext& here, const CLI::App& verb, const MysqlOptions& options);
 
 /// What `status` shows.
@@ -63,7 +63,8 @@ struct MysqlView {
   mysql::Record own = {};
   std::map<std::string, mysql::Notice> notices = {};
   std::map<std::string, mysql::Trouble> troubles = {};
-  std::vector<std::string> members = {};                  // nodes that are online; only known without a primary
+  mysql::SeenCluster cluster = {};    // as the agent sees it; set by `status` and `force` if no primary serves
+  std::optional<Error> unknown = {};  // why `shared`, `own` or the notices are missing
   std::optional<mysql::HelperState> helper = {};          // of this node
   std::optional<mysql::RejoinState> rejoin = {};          // of this node
   std::optional<mysql::ComparisonState> comparison = {};  // of this node's replica

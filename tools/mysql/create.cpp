@@ -239,7 +239,10 @@ Creation prepare_creation(const SetupOptions& options, Log& log) {
   it.server = look_at_server(it.names.credentials_file());
   for (const auto* from : {&it.cluster.faults, &it.server.faults})
     it.faults.insert(it.faults.end(), from->begin(), from->end());
-  it.services = find_services();
+  if (const auto services = find_services())
+    it.services = *services;
+  else
+    it.faults.push_back(services.error().what);
   if (!it.server.include_folder.empty()) {
     it.drop_in = look_at_drop_in(it.server, options.resource);
     if (!it.drop_in.fault.empty()) it.faults.push_back(it.drop_in.fault);

@@ -54,8 +54,8 @@ DataDir::State state_of(const std::vector<std::string>& folders, const std::vect
 
 DataDir look_at_datadir(const std::string& path) {
   std::vector<std::string> folders, files;
-  std::error_code none;
-  for (const fs::directory_entry& entry : fs::directory_iterator(path, none)) {
+  std::error_code unread, none;
+  for (const fs::directory_entry& entry : fs::directory_iterator(path, unread)) {
     const std::string name = entry.path().filename();
     if (!entry.is_directory(none))
       files.push_back(name);
@@ -64,6 +64,7 @@ DataDir look_at_datadir(const std::string& path) {
   }
   std::ranges::sort(folders);
   DataDir found{.state = state_of(folders, files), .databases = databases_in(folders)};
+  if (unread && unread != std::errc::no_such_file_or_directory) found.state = DataDir::State::strange;
   struct stat own {
   }, parent{};
   found.own_mount =

@@ -19,7 +19,7 @@ struct DataDir {
     unfinished,  // an incomplete copy, or the agent's incomplete database
     seeded,      // a complete copy that the cluster has not started yet
     in_use,      // it contains user data
-    strange,     // it contains files, but no database
+    strange,     // it contains files, but no database, or it cannot be read
   };
   State state = State::missing;
   std::vector<std::string> databases = {};  // in_use: the names of the user's databases

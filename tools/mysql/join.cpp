@@ -100,6 +100,7 @@ void log_in(Joining& it) {
   if (const std::string& kept = it.server.settings.replication.password; !kept.empty()) passwords.push_back(kept);
   const auto round =
       agents::Attributes(env).permanent(it.names.password_attribute(), node, boot_time() + tool_patience);
+  if (!round && round.error().code != Errc::not_found) return it.faults.push_back(round.error().what);
   it.password_round = round ? *round : std::string{};
   const auto possible = possible_passwords(it.options, it.cluster.crmd, it.password_round);
   if (possible) passwords.insert(passwords.end(), possible->begin(), possible->end());
@@ -223,7 +224,10 @@ Joining prepare_joining(const SetupOptions& options, Log& log) {
   }
   if (it.cluster.answers) look_at_cib(it);
   if (it.joined) return it;
-  it.services = find_services();
+  if (const auto services = find_services())
+    it.services = *services;
+  else
+    it.faults.push_back(services.error().what);
   it.before = services_before(it.drop_in, it.services);
   if (it.server.series.empty()) return it;
   look_at_data(it);

@@ -101,7 +101,9 @@ OwnServer look_at_server(const std::string& credentials) {
     server.faults.emplace_back(
         "wsrep-on is set in the server's configuration, but Galera replicates by itself: remove it");
   take_control_account(server, credentials);
-  if (const auto process = mysql::ServerProcess::find(server.settings.place())) server.pid = process->pid();
+  const auto process = mysql::ServerProcess::find(server.settings.place());
+  if (process) server.pid = process->pid();
+  if (!process && !is_absent(process)) server.faults.push_back(process.error().what);
   return server;
 }
 
@@ -119,12 +121,13 @@ Login control_login(const OwnServer& server) {
 }
 
 Result<void> end_left_server(const OwnServer& server) {
-  while (const auto left = mysql::ServerProcess::find(server.settings.place())) {
+  for (;;) {
+    const auto left = mysql::ServerProcess::find(server.settings.place());
+    if (!left) return is_absent(left) ? Result<void>() : left.error();
     if (const auto told = left->signal(SIGKILL); !told) return told;
     if (!left->ended_by(Deadline::in(kill_patience)))
       return Error{Errc::timeout, fmt::format("the server, pid {}, cannot be killed", left->pid())};
   }
-  return {};
 }
 
 }  // namespace systole::tools

@@ -35,12 +35,17 @@ Result<Finished> run(const std::vector<std::string>& argv) {
   return run_child(argv, agents::process_environment(), boot_time() + service_patience);
 }
 
-Result<void> must_run(const std::vector<std::string>& argv) {
+Result<std::string> output_of(const std::vector<std::string>& argv) {
   const auto ran = run(argv);
   if (!ran) return ran.error();
-  if (ran->code == 0) return {};
+  if (ran->code == 0) return ran->out;
   return Error{Errc::io, fmt::format("'{}' exited with code {}: {}", agents::shown(argv), ran->code,
                                      trim(ran->err.empty() ? ran->out : ran->err))};
+}
+
+Result<void> must_run(const std::vector<std::string>& argv) {
+  const auto out = output_of(argv);
+  return out ? Result<void>() : out.error();
 }
 
 bool starts_at_boot(std::string_view name) {
@@ -54,14 +59,15 @@ bool starts_at_boot(std::string_view name) {
   return false;
 }
 
-std::vector<OwnService> find_scripts() {
+Result<std::vector<OwnService>> find_scripts() {
   std::vector<OwnService> found;
   for (const std::string_view name : script_names) {
     if (::access(script_of(name).c_str(), X_OK) != 0) continue;
     const auto status = run({script_of(name), "status"});
+    if (!status) return status.error();
     found.push_back({.kind = OwnService::Kind::script,
                      .name = std::string(name),
-                     .active = status && status->code == 0,
+                     .active = status->code == 0,
                      .enabled = starts_at_boot(name)});
   }
   return found;
@@ -114,18 +120,20 @@ std::vector<OwnService> parse_units(std::string_view shown) {
   return found;
 }
 
-std::vector<OwnService> find_services() {
+Result<std::vector<OwnService>> find_services() {
   if (!systemd_runs()) return find_scripts();
   std::vector<std::string> units{"mariadb.service", "mysql.service", "mysqld.service"};
   // Sockets, two of which are in MariaDB's package, and units of the administrator may start the server again.
   std::vector<std::string> triggers{"systemctl", "show", "--value", "--property=TriggeredBy"};
   triggers.insert(triggers.end(), units.begin(), units.end());
-  if (const auto shown = run(triggers))
-    for (const std::string& unit : words(shown->out)) units.push_back(unit);
+  const auto triggering = output_of(triggers);
+  if (!triggering) return triggering.error();
+  for (const std::string& unit : words(*triggering)) units.push_back(unit);
   std::vector<std::string> command{"systemctl", "show", "--property=Id,LoadState,ActiveState,UnitFileState"};
   command.insert(command.end(), units.begin(), units.end());
-  const auto shown = run(command);
-  return shown ? parse_units(shown->out) : std::vector<OwnService>{};
+  const auto shown = output_of(command);
+  if (!shown) return shown.error();
+  return parse_units(*shown);
 }
 
 Result<void> stop_service(const OwnService& service) {

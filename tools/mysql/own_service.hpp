@@ -27,7 +27,7 @@ std::optional<OwnService> parse_service(std::string_view text);
 /// names counts once; masked ones and those that are not installed are omitted.
 std::vector<OwnService> parse_units(std::string_view shown);
 
-std::vector<OwnService> find_services();
+Result<std::vector<OwnService>> find_services();
 
 /// These functions wait until the operation is complete, and succeed if nothing is to be done.
 Result<void> stop_service(const OwnService& service);

@@ -38,25 +38,28 @@ struct Renewal {
   bool leads() const { return primary() == cluster.self; }
 };
 
-std::string round_of(const SetupNames& names, const std::string& node) {
+/// Returns "" before the first change.
+Result<std::string> round_of(const SetupNames& names, const std::string& node) {
   static const agents::Environment env = agents::process_environment();
   const auto round = agents::Attributes(env).permanent(names.password_attribute(), node, boot_time() + tool_patience);
-  return round ? *round : std::string{};
+  return round || round.error().code != Errc::not_found ? round : std::string{};
 }
 
-/// Returns the nodes with a copy that do not use this round's password yet.
+/// Returns the nodes with a copy that are not known to use this round's password.
 std::vector<std::string> behind(const Renewal& it, const std::string& round) {
   std::vector<std::string> nodes;
   for (const std::string& node : it.cluster.cib.databases)
-    if (round_of(it.names, node) != round) nodes.push_back(node);
+    if (const auto used = round_of(it.names, node); !used || *used != round) nodes.push_back(node);
   return nodes;
 }
 
 void choose_round(Renewal& it) {
-  const std::string now = round_of(it.names, it.primary());
+  const auto primarys = round_of(it.names, it.primary());
+  if (!primarys) return it.faults.push_back(primarys.error().what);
+  const std::string& now = *primarys;
   if (!it.leads()) {
     it.round = now;
-    if (now.empty() || round_of(it.names, it.cluster.self) == now)
+    if (now.empty() || !has(behind(it, now), it.cluster.self))
       it.faults.push_back(fmt::format("{} already uses the same password as {}: run this command on the primary first",
                                       it.cluster.self, it.primary()));
     return;

@@ -103,6 +103,9 @@ ClusterSeen look_at_cluster(const SetupOptions& options, const SetupNames& names
         "this node is cut off from the cluster, so nothing can be changed here: 'systole status' says what to do");
   seen.cib = read_cib(*cib, names);
   seen.view = look_at_database(options.resource, env, log);
+  // Without notices, it would seem that no other node has a copy. A damaged record is replaced together with the copy.
+  if (seen.view.unknown && seen.view.unknown->code != Errc::corrupt)
+    seen.faults.push_back(fmt::format("the state of the database is unknown: {}", seen.view.unknown->what));
   seen.self = seen.view.self;
   seen.address = address_of_self(options, names, seen, env);
   if (std::ranges::find(seen.cib.nodes, seen.self) == seen.cib.nodes.end())

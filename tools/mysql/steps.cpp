@@ -34,6 +34,11 @@ constexpr Duration start_patience = 10min, end_patience = 10min, idle_patience =
 constexpr int secret_mode = 0600, public_mode = 0644;
 constexpr std::string_view log_folder = "/var/log/mysql", log_rotation = "/etc/logrotate.d/mariadb";
 
+/// Returns whether a read has failed without showing that there is nothing to read.
+bool is_unknown(const Result<std::string>& read) {
+  return !read && read.error().code != Errc::not_found;
+}
+
 Result<void> remove_file(const std::string& path) {
   if (::unlink(path.c_str()) == 0 || errno == ENOENT) return {};
   return errno_error(fmt::format("cannot remove '{}'", path));
@@ -50,6 +55,7 @@ bool has_log_folder() {
 /// Undo restores the previous content.
 Result<void> put_file(const std::string& path, std::string_view text, int mode, Undo& undo) {
   const auto before = agents::read_file(path);
+  if (is_unknown(before)) return before.error();
   if (before && *before == text) return {};
   StagedFiles files;
   const auto staged = before ? files.replace(path, text) : files.add_new(path, text, static_cast<mode_t>(mode));
@@ -144,7 +150,7 @@ Result<void> wait_for_end(bool crmd, const mysql::ServerPlace& place, const std:
     return std::ranges::find(all, ip, &LocalAddress::address) != all.end();
   };
   const Time deadline = boot_time() + idle_patience;
-  while (mysql::ServerProcess::find(place) || ours())
+  while (!is_absent(mysql::ServerProcess::find(place)) || ours())
     if (!agents::pause_for(100ms, deadline))
       return Error{Errc::timeout, "the server or its address is still active on this node"};
   return {};
@@ -159,6 +165,7 @@ DropInSeen look_at_drop_in(const OwnServer& server, const std::string& resource)
     files.push_back(entry.path().filename());
   DropInSeen seen{.path = fmt::format("{}/{}", server.include_folder, drop_in_name(files))};
   const auto text = agents::read_file(seen.path);
+  if (is_unknown(text)) seen.fault = text.error().what;
   if (!text) return seen;
   seen.ours = is_drop_in_of(*text, resource);
   if (!seen.ours) {
@@ -187,6 +194,7 @@ Result<void> SetupSteps::publish(const std::string& name, const std::string& nod
                       : attributes.set_permanent(name, to, node, boot_time() + tool_patience);
   };
   const auto known = agents::Attributes(env).permanent(name, node, boot_time() + tool_patience);
+  if (is_unknown(known)) return known.error();
   const std::string before = known ? *known : std::string{};
   if (before == value) return {};
   if (const auto done = set(value); !done) return done;
@@ -198,6 +206,7 @@ Result<void> SetupSteps::publish(const std::string& name, const std::string& nod
 Result<void> SetupSteps::write_credentials(const std::string& password) {
   const std::string path = names_.credentials_file();
   const auto before = agents::read_file(path);
+  if (is_unknown(before)) return before.error();
   constexpr std::string_view section = "systole-replication";
   std::string text = before ? without_section(*before, section)
                             : fmt::format(
@@ -248,10 +257,13 @@ Result<void> SetupSteps::retire_services(const std::vector<OwnService>& now, con
       if (const auto done = stop_service(each); !done) return done;
   }
   const Deadline deadline = Deadline::in(end_patience);
-  while (const auto left = mysql::ServerProcess::find(server_.settings.place()))
+  const mysql::ServerPlace place = server_.settings.place();
+  for (auto left = mysql::ServerProcess::find(place); !is_absent(left); left = mysql::ServerProcess::find(place)) {
+    if (!left) return left.error();
     if (!left->ended_by(deadline.within(look_again)) && deadline.over())
       return Error{Errc::timeout,
                    fmt::format("the server (pid {}) is still running, although its service was stopped", left->pid())};
+  }
   std::vector<std::string> names;
   for (const OwnService& each : now) names.push_back(each.name);
   say(fmt::format("  - {}\n",
@@ -317,7 +329,9 @@ Result<void> leave_cluster(const SetupNames& names, const std::string& self, boo
 Result<void> dissolve(const SetupNames& names, bool crmd, const mysql::ServerPlace& place,
                       const std::optional<std::string>& ip) {
   const std::string path = setup_xpath(names, ip.has_value());
-  if (run_tool({"cibadmin", "--query", "--xpath", path}))
+  const auto present = run_tool({"cibadmin", "--query", "--xpath", path});
+  if (is_unknown(present)) return present.error();
+  if (present)
     if (const auto gone = run_tool({"cibadmin", "--delete-all", "--force", "--xpath", path}); !gone)
       return gone.error();
   return wait_for_end(crmd, place, ip.value_or(""));
@@ -331,7 +345,9 @@ Result<void> forget_in_cluster(const std::string& resource, const std::string& n
   Log log;
   const mysql::SharedRecord shared(env, log, resource);
   const Time deadline = boot_time() + tool_patience;
-  for (const auto& [each, notice] : shared.notices(deadline))
+  const auto notices = shared.notices(deadline);
+  if (!notices) return notices.error();
+  for (const auto& [each, notice] : *notices)
     for (const std::string& name :
          {mysql::notice_attribute(resource), mysql::trouble_attribute(resource), "master-" + resource})
       if (const auto gone = attributes.delete_transient(name, each, deadline); !gone) return gone;
@@ -365,6 +381,7 @@ Result<void> give_back(const SetupNames& names, const DropInSeen& drop_in, const
   say(fmt::format("  - {} removed\n", names.credentials_file()));
   // Keep the notes until the services run: another attempt would need them.
   const auto text = agents::read_file(drop_in.path);
+  if (is_unknown(text)) return text.error();
   std::string notes;
   for (const std::string& line : split(text ? *text : std::string{}, '\n'))
     if (line.starts_with('#')) notes += line + "\n";

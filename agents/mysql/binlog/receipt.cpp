@@ -66,11 +66,12 @@ RowCounts count_rows(std::istream& readable_tail) {
 
 std::string to_text(const Receipt& receipt) {
   std::string text = fmt::format(
-      "{}{} of database {} on {} {}: the primary {} does not have {}\n"
+      "{}{}{} of database {} on {} {}: the primary {} does not have {}\n"
       "          {}\n{}\n"
       "when      {}\nresource  {}\nnode      {}\nprimary   {}\ncommon    {}\n\n",
-      headline_mark, plural(receipt.transactions.size(), "transaction"), receipt.resource, receipt.node,
-      words_of(receipt.fate), receipt.primary, receipt.transactions.size() == 1 ? "it" : "them",
+      headline_mark, receipt.acknowledged ? "ACKNOWLEDGED WRITES ARE LOST. " : "",
+      plural(receipt.transactions.size(), "transaction"), receipt.resource, receipt.node, words_of(receipt.fate),
+      receipt.primary, receipt.transactions.size() == 1 ? "it" : "them",
       receipt.rows.empty() ? "no changed rows are known" : changes(total(receipt.rows)),
       receipt.why.empty() ? "" : fmt::format("          It could not be undone: {}\n", receipt.why), receipt.when,
       receipt.resource, receipt.node, receipt.primary, receipt.base.empty() ? "nothing" : to_string(receipt.base));

@@ -37,8 +37,9 @@ struct Receipt {
   std::string resource, node, primary;
   std::string when;  // UTC
   Fate fate = Fate::undone;
-  std::string why = {};  // why they could not be undone; for `replaced`
-  GtidList base;         // the last position that the database shares with the primary
+  bool acknowledged = false;  // the node was the primary alone, so clients rely on these transactions
+  std::string why = {};       // why they could not be undone; for `replaced`
+  GtidList base;              // the last position that the database shares with the primary
   std::vector<ErrantTransaction> transactions;
   RowCounts rows;
 };

@@ -110,6 +110,7 @@ LoginRelay::LoginRelay(Fd listener, std::string path, const std::string& server,
 
 Result<LoginRelay> LoginRelay::open(const Settings& settings, const std::string& folder) {
   const auto process = ServerProcess::find(settings.place());
+  if (!process && !is_absent(process)) return process.error();
   std::string path = folder + "/login";
   auto listener = listen_at(path, Owner(settings));
   if (!listener) return listener.error();

@@ -69,7 +69,8 @@ std::string to_string(const Notice& notice) {
   if (!notice.outsiders.empty()) text += " outsiders=" + as_word(notice.outsiders);
   if (!notice.invites.empty()) text += " invites=" + notice.invites;
   if (notice.wants_copy) text += " copy";
-  if (notice.receipts) text += " receipts";
+  if (notice.receipts != Receipts::none) text += notice.receipts == Receipts::lost ? " receipts=lost" : " receipts";
+  if (notice.durability) text += fmt::format(" {}", to_string(*notice.durability));
   if (notice.disk_nearly_full) text += " scarce";
   if (notice.at_max_connections) text += " refuses";
   if (notice.locked) text += " locked";
@@ -107,7 +108,9 @@ std::optional<Notice> parse_notice(std::string_view text) {
     if (all[i] == "stalled") notice.stalled = true;
     if (all[i] == "doubts") notice.doubts = true;
     if (all[i] == "copy") notice.wants_copy = true;
-    if (all[i] == "receipts") notice.receipts = true;
+    if (all[i] == "receipts") notice.receipts = Receipts::errant;
+    if (all[i] == "receipts=lost") notice.receipts = Receipts::lost;
+    if (const auto durability = parse_durability(all[i])) notice.durability = durability;
     if (all[i] == "scarce") notice.disk_nearly_full = true;
     if (all[i] == "refuses") notice.at_max_connections = true;
     if (all[i] == "locked") notice.locked = true;
@@ -137,6 +140,17 @@ bool casts_doubt(const Notice& notice, const Record& record) {
 
 bool agrees_with(const Notice& notice, const Record& record) {
   return std::tie(notice.epoch, notice.sequence) <= std::tie(record.epoch, record.sequence);
+}
+
+OtherNode what_is_known_of(const std::string& node, const SeenCluster& cluster, const Record& record) {
+  const auto told = cluster.notices.find(node);
+  const bool has_told = told != cluster.notices.end();
+  return {.member = has(cluster.members, node),
+          .agrees = has_told && agrees_with(told->second, record),
+          .disagrees = has_told && !agrees_with(told->second, record),
+          .fenced = has(cluster.fenced, node),
+          .seen = has(cluster.seen, node),
+          .doubts = has_told && casts_doubt(told->second, record)};
 }
 
 }  // namespace systole::mysql

@@ -69,9 +69,16 @@ std::string why_incomplete(const PromotionFacts& promotion_facts) {
   return promotion_facts.why_incomplete;
 }
 
+/// Returns whether the missing evidence needs neither a person nor an action of the cluster manager.
+bool may_follow_soon(const PromotionFacts& promotion_facts) {
+  const OtherNode& other = promotion_facts.other;
+  return !other.promoted && (other.member ? !other.disagrees : promotion_facts.partial);
+}
+
 std::string waits_for(const PromotionFacts& promotion_facts, const std::string& other, bool we_are_primary) {
   const OtherNode& node = promotion_facts.other;
   if (node.promoted) return fmt::format("{} is still promoted", other);
+  if (node.member && node.disagrees) return fmt::format("{} has a newer primary record than this node", other);
   if (node.member) return fmt::format("{} is connected, but has not confirmed yet that it has no newer record", other);
   const std::string_view may = we_are_primary ? "may have been promoted" : "may still acknowledge writes";
   const std::string_view seen = node.seen ? "is silent" : "has not been heard since this node started";
@@ -97,6 +104,14 @@ std::string_view to_string(Durability durability) {
       return "available";
   }
   return "";
+}
+
+Durability durability_in_force(std::optional<Durability> configured, bool unguarded) {
+  return configured.value_or(unguarded ? Durability::crash_safe : Durability::lossless);
+}
+
+bool flushes_relay_log(std::optional<bool> configured, Durability durability) {
+  return configured.value_or(durability == Durability::lossless);
 }
 
 std::string_view to_string(Evidence evidence) {
@@ -139,7 +154,7 @@ std::string other_node(const PromotionFacts& promotion_facts) {
 
 Permission may_promote(const PromotionFacts& promotion_facts) {
   if (!promotion_facts.shared)
-    return {.by = Evidence::none, .why = "the cluster's primary record cannot be read", .next = {}};
+    return {.by = Evidence::none, .why = "the cluster's primary record cannot be read", .next = {}, .passing = true};
   const Record& record = record_of(promotion_facts);
   if (promotion_facts.must_follow)
     return {.by = Evidence::none,
@@ -175,7 +190,11 @@ Permission may_promote(const PromotionFacts& promotion_facts) {
   if (other.empty() && primary) return {.by = Evidence::no_other_node, .why = {}, .next = next};
   if (other.empty()) return {.by = Evidence::operator_confirmed, .why = {}, .next = next};
   const Evidence by = evidence(promotion_facts);
-  if (by == Evidence::none) return {.by = by, .why = waits_for(promotion_facts, other, primary), .next = {}};
+  if (by == Evidence::none)
+    return {.by = by,
+            .why = waits_for(promotion_facts, other, primary),
+            .next = {},
+            .passing = may_follow_soon(promotion_facts)};
   // A replica that is not a member loses its place at once: it may lack what this server committed during crash
   // recovery, which clients will soon read. The higher sequence also makes this record newer than that of a promotion
   // which the replica may have begun on the other side of a partition.

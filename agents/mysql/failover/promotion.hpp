@@ -12,7 +12,7 @@
 
 namespace systole::mysql {
 
-/// What an acknowledged write survives.
+/// What an acknowledged write survives, from the strongest to the weakest.
 enum class Durability {
   lossless,    // no acknowledged write is ever lost: without evidence the cluster waits
   crash_safe,  // like lossless, but the silence of a former member is evidence: if all links fail, writes can be lost
@@ -20,6 +20,11 @@ enum class Durability {
 };
 std::optional<Durability> parse_durability(std::string_view word);
 std::string_view to_string(Durability durability);
+/// Returns the parameter or, for auto, the best level that the cluster can guarantee. `unguarded`: it is certain that
+/// the cluster has neither a majority nor fencing. While that is unknown, the level is lossless.
+Durability durability_in_force(std::optional<Durability> configured, bool unguarded);
+/// Returns whether the in-sync replica acknowledges only what is on its disk. `configured` is sync_relay_log.
+bool flushes_relay_log(std::optional<bool> configured, Durability durability);
 
 /// Why a node counts as out, in the order of the checks.
 enum class Evidence {
@@ -37,14 +42,16 @@ std::string_view to_string(Evidence evidence);
 
 /// What is known about the other node that the record names.
 struct OtherNode {
-  bool member = false;    // in this node's cluster, now
-  bool promoted = false;  // according to the manager, its instance is promoted
-  bool agrees = false;    // since it joined, it has published the version of its record, and that is not newer than
-                          // ours: after a partition the cluster may have kept an older record than the one on this
-                          // node's disk
-  bool fenced = false;    // confirmed after it was lost, and this node has been up since the record was written
-  bool seen = false;      // it was a member since this node booted, with the present record
-  bool doubts = false;    // see Notice::doubts
+  bool member = false;     // in this node's cluster, now
+  bool promoted = false;   // according to the manager, its instance is promoted
+  bool agrees = false;     // since it joined, it has published the version of its record, and that is not newer than
+                           // ours: after a partition the cluster may have kept an older record than the one on this
+                           // node's disk
+  bool disagrees = false;  // it has published a newer version
+  bool fenced = false;     // confirmed after it was lost, and this node has been up since the record was written; this
+                           // lasts until it publishes a version again, even if it has joined
+  bool seen = false;       // it was a member since this node booted, with the present record
+  bool doubts = false;     // see Notice::doubts
   bool operator==(const OtherNode&) const = default;
 };
 
@@ -68,6 +75,7 @@ struct PromotionFacts {
   unsigned present = 0;               // members whose notice reports a running server
   unsigned wanted = 0;                // instances that the cluster should run (clone-max)
   bool operator_confirmed = false;
+  bool partial = false;  // a question about the evidence was not answered
 };
 
 /// Returns the newer copy of the record, which is the valid one.
@@ -83,6 +91,7 @@ struct Permission {
   Evidence by = Evidence::none;  // none: refused
   std::string why = {};          // why it was refused, and what helps
   Record next = {};              // must be stored before the database becomes writable
+  bool passing = false;          // the refusal may end by itself at any moment, so the promotion should wait
   bool granted() const { return by != Evidence::none; }
 };
 /// Returns whether this node may be promoted. Must be checked again with may_go_on() between storing the record and

@@ -121,6 +121,14 @@ bool missed_rewind(const Record& own, const Record& record, const std::string& n
   return own.exists() && record.rewinds > own.rewinds && record.primary != node;
 }
 
+Record deposed_alone(const Record& deposed, const Record& before, const Record& after) {
+  const auto is_left_out = [&](const Record& record) {
+    return record.exists() && record.in_sync.empty() && record.primary != after.primary &&
+           record.primary != after.in_sync;
+  };
+  return is_left_out(deposed) ? deposed : is_left_out(before) ? before : Record{};
+}
+
 Record written_again(const Record& before) {
   Record after = before;
   after.sequence += 1;

@@ -62,6 +62,9 @@ Record with_in_sync(const Record& before, const std::string& node, const std::st
 Record with_rewind(const Record& before);
 /// Returns whether the database of a node whose own copy is `own` belongs to a history that `record` has given up.
 bool missed_rewind(const Record& own, const Record& record, const std::string& node);
+/// Returns the last record of a primary that was replaced while no replica was in sync, until that node is in a record
+/// again; otherwise none. `deposed` is the previous result, and `after` replaces `before`.
+Record deposed_alone(const Record& deposed, const Record& before, const Record& after);
 /// Returns the same record with the next sequence number.
 Record written_again(const Record& before);
 

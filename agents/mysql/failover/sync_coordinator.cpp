@@ -75,25 +75,16 @@ SyncState SyncCoordinator::state() const {
 PromotionFacts SyncCoordinator::promotion_facts() const {
   PromotionFacts promotion_facts{.self = rules_.self,
                                  .identity = rules_.identity,
-                                 .durability = rules_.durability,
+                                 .durability = durability(),
                                  .shared = cluster_.shared,
                                  .own = own_,
                                  .majority = cluster_.majority,
                                  .wanted = rules_.instances};
-  promotion_facts.other = what_is_known_of(other_node(promotion_facts));
+  promotion_facts.other = what_is_known_of(other_node(promotion_facts), cluster_, record());
   promotion_facts.operator_confirmed = operator_word_ && *operator_word_ == record();
   for (const auto& [node, notice] : cluster_.notices)
     if (notice.kind != Notice::Kind::down && is_member(node)) promotion_facts.present += 1;
   return promotion_facts;
-}
-
-OtherNode SyncCoordinator::what_is_known_of(const std::string& node) const {
-  const Notice* const told = notice_of(node);
-  return {.member = is_member(node),
-          .agrees = told != nullptr && agrees_with(*told, record()),
-          .fenced = has(cluster_.fenced, node),
-          .seen = has(cluster_.seen, node),
-          .doubts = told != nullptr && casts_doubt(*told, record())};
 }
 
 // ---- Events ---------------------------------------------------------------------------------------------------------
@@ -283,10 +274,10 @@ bool SyncCoordinator::is_out(const std::string& node) const {
   before.in_sync = node;
   const bool word = operator_word_ && operator_word_->epoch == before.epoch && operator_word_->in_sync == node;
   return may_release({.self = rules_.self,
-                      .durability = rules_.durability,
+                      .durability = durability(),
                       .shared = before,
                       .own = before,
-                      .other = what_is_known_of(node),
+                      .other = what_is_known_of(node, cluster_, record()),
                       .operator_confirmed = word}) != Evidence::none;
 }
 
@@ -474,6 +465,7 @@ Notice SyncCoordinator::notice() const {
   notice.invites = leads() ? invited_ : std::string{};
   notice.wants_copy = !leads() && server_.wants_copy;
   notice.receipts = server_.receipts;
+  notice.durability = durability();
   notice.disk_nearly_full = server_.disk_nearly_full;
   notice.at_max_connections = leads() && server_.at_max_connections;
   notice.locked = leads() && server_.locked;

@@ -23,6 +23,10 @@
 
 namespace systole::mysql {
 
+/// Writes that were removed from a node and have not been reviewed yet. `errant` ones were never acknowledged by a
+/// primary; `lost` ones were.
+enum class Receipts { none, errant, lost };
+
 /// What a helper publishes for the others, in a private node attribute. It disappears with the node.
 struct Notice {
   enum class Kind { down, replica, primary };
@@ -35,8 +39,8 @@ struct Notice {
   std::string why_incomplete = {};  // replica: why it is not a complete copy of its primary; "": it is
   std::int64_t compared = 0;        // replica: when it was last equal to its primary, in seconds since 1970; 0: unknown
   std::string omitted = {};         // replica: the tables that were not compared, with reasons
-  bool receipts = false;          // writes that the primary never had were removed here, and have not been reviewed yet
-  bool disk_nearly_full = false;  // the disk with the database is nearly full
+  Receipts receipts = Receipts::none;
+  bool disk_nearly_full = false;    // the disk with the database is nearly full
   bool at_max_connections = false;  // primary: it refuses clients, because max_connections are open
   bool locked = false;              // primary: writers wait for a lock of all tables, such as that of a backup
   bool blocked = false;             // primary: statements wait for a table that another one has locked
@@ -49,6 +53,7 @@ struct Notice {
       false;  // primary: it may have acknowledged writes without the in-sync replica, which must not take over
   std::string outsiders = {};  // primary: the hosts of readers outside the cluster, of which at least one acknowledges
   std::string uncovered = {};  // replica: the tables that crash recovery does not restore, with their engines
+  std::optional<Durability> durability = {};  // that the helper applies now
   bool operator==(const Notice&) const = default;
 };
 std::string to_string(const Notice& notice);
@@ -86,7 +91,7 @@ struct SeenServer {
   bool delays = false;                    // as a replica: MASTER_DELAY is set
   // These are only passed on in the notice.
   std::string uncovered = {};
-  bool receipts = false;
+  Receipts receipts = Receipts::none;
   bool disk_nearly_full = false, at_max_connections = false, locked = false, blocked = false;
   std::string closed_ports = {};
   bool wants_copy = false;
@@ -104,7 +109,11 @@ struct SeenCluster {
   std::vector<std::string> seen = {};          // nodes that were members at some time since this node booted
   std::vector<std::string> fenced = {};        // nodes confirmed fenced, see OtherNode::fenced
   bool majority = false;
+  bool unguarded = false;  // see durability_in_force()
+  bool partial = false;    // see PromotionFacts::partial
 };
+/// Returns what the cluster's state says about a node of the record.
+OtherNode what_is_known_of(const std::string& node, const SeenCluster& cluster, const Record& record);
 
 enum class Outcome { done, refused, unknown };  // refused: another node has changed the record
 struct WriteEnded {
@@ -201,8 +210,8 @@ using SyncEffect =
 
 struct SyncRules {
   std::string self;
-  std::string identity = {};  // of this node's database
-  Durability durability = Durability::lossless;
+  std::string identity = {};                                    // of this node's database
+  std::optional<Durability> durability = Durability::lossless;  // nullopt: auto
   Duration ack_timeout = 1s;        // if a commit waits longer, the primary tries to continue without the replica
   Duration join_lag = 10s;          // a replica that has not applied the barrier by then is not brought in sync
   Duration apply_lag_max = 10s;     // a replica that is further behind is reported and not invited; zero: no limit
@@ -213,7 +222,7 @@ struct SyncRules {
   Duration back_off_first = 1s, back_off_last = 5min;  // between attempts to bring a replica in sync
   Duration back_off_unasked = 8s;  // longest pause after attempts that failed because the replica could not be asked
   unsigned instances = 0;          // how many the cluster wants (clone-max)
-  bool flushes = false;            // a replica in sync acknowledges only what is on its disk
+  std::optional<bool> flushes = false;  // see flushes_relay_log()
 };
 
 /// The state of this node in the protocol. From solo on, these are states of a primary.
@@ -250,7 +259,7 @@ class SyncCoordinator {
   bool go_alone(Time now, Effects& out);
   bool is_out(const std::string& node) const;
   void note_release();
-  OtherNode what_is_known_of(const std::string& node) const;
+  Durability durability() const { return durability_in_force(rules_.durability, cluster_.unguarded); }
   bool invite(Time now, Effects& out);
   void confirm(Time now, Effects& out);
   void lead_in_sync(Time now, Effects& out);
@@ -341,7 +350,8 @@ class SyncCoordinator {
   // State of a replica.
   GtidList received_;  // the most that it had while in sync with the primary of received_epoch_
   std::uint64_t received_epoch_ = 0;
-  bool has_flushed_ = false;  // since it is in sync
+  bool has_flushed_ = false;    // since it is in sync
+  bool sets_flushing_ = false;  // until then, sync_relay_log is left to the server's configuration
   std::optional<Time> broken_since_;
   std::optional<Time> unheard_since_;  // it receives and acknowledges, but the primary still waits for it
   std::optional<Time> restarted_at_;   // the receiver, because the primary asked for it

@@ -16,11 +16,14 @@ void SyncCoordinator::follow(Time now, Effects& out) {
     out.push_back(RevokeAckOnReconnect{});
   if (!now_true.exists() || now_true.primary == rules_.self || !cluster_.shared || !read_at_) return;
   const bool in_sync = is_in_sync(now_true, rules_.self, rules_.identity);
-  if (rules_.flushes && server_.answers) {
-    if (server_.flushes != in_sync) out.push_back(Flush{in_sync});
-    if (in_sync && has_flushed_ && !server_.flushes)
+  const bool flushes = flushes_relay_log(rules_.flushes, durability());
+  sets_flushing_ = sets_flushing_ || flushes;
+  if (sets_flushing_ && server_.answers) {
+    const bool on = flushes && in_sync;
+    if (server_.flushes != on) out.push_back(Flush{on});
+    if (on && has_flushed_ && !server_.flushes)
       out.push_back(Say{.level = Say::Level::warning, .text = "sync_relay_log was changed, and is 1 again"});
-    has_flushed_ = in_sync && server_.flushes;
+    has_flushed_ = on && server_.flushes;
   }
   if (server_.streams && server_.source_on) {  // its applier would wait for an acknowledgement forever
     out.push_back(Say{.level = Say::Level::warning,

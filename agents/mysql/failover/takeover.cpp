@@ -170,6 +170,22 @@ std::int64_t lag_of(const DatabaseFacts& facts, const std::string& node) {
   return figures == facts.figures.end() ? 0 : figures->second.lag_s;
 }
 
+std::string who_knows_more(const DatabaseFacts& facts) {
+  for (const std::string& node : {facts.record.primary, facts.record.in_sync})
+    if (const auto told = facts.notices.find(node);
+        told != facts.notices.end() && !agrees_with(told->second, facts.record))
+      return node;
+  return {};
+}
+
+std::optional<Durability> durability_of(const DatabaseFacts& facts) {
+  std::optional<Durability> weakest;
+  for (const std::string& node : {facts.record.primary, facts.record.in_sync})
+    if (const auto told = facts.notices.find(node); told != facts.notices.end())
+      weakest = std::max(weakest, told->second.durability);
+  return weakest;
+}
+
 std::vector<std::string> holders(const DatabaseFacts& facts) {
   std::vector<std::string> all;
   for (const std::string& node : {facts.record.primary, facts.record.in_sync})
@@ -203,6 +219,9 @@ std::optional<Obstacle> obstacle_to_takeover(const DatabaseFacts& facts, std::st
     return Obstacle{
         fmt::format("{} does not have a complete copy of {}: {}", node, record.primary, notice.why_incomplete),
         fmt::format("if it does not get a new copy by itself: on {}, run 'systole mysql reseed {}'", node, resource)};
+  if (const std::string ahead = who_knows_more(facts); !ahead.empty() && record.in_sync == node)
+    return Obstacle{fmt::format("{} has a newer primary record, by which {} may no longer be in sync", ahead, node), "",
+                    true};
   // The replica in sync has everything even if it has just lost the primary. But it must be able to apply and store it.
   const bool can_work = own == nullptr || concerns_connection(*own);
   if (record.in_sync == node && can_work) return std::nullopt;
@@ -287,7 +306,12 @@ std::vector<std::string> warnings_of(const DatabaseFacts& facts, std::string_vie
           fmt::format("these events are off on {}, because their state on the former primary is unknown or cannot be "
                       "restored: {}. Run ALTER EVENT with ENABLE or DISABLE for each",
                       node, notice.events_off));
-    if (notice.receipts)
+    if (notice.receipts == Receipts::lost)
+      all.push_back(fmt::format(
+          "ACKNOWLEDGED WRITES ARE LOST: {0} was the primary alone, and its successor lacks some of its writes. They "
+          "are saved: run 'systole mysql receipts' on {0} to see how to apply them again",
+          node));
+    if (notice.receipts == Receipts::errant)
       all.push_back(
           fmt::format("writes on {0} that the primary never had were removed and saved: run 'systole mysql "
                       "receipts' on {0} to see them",
@@ -332,6 +356,10 @@ std::optional<Obstacle> trouble_of_primary(const DatabaseFacts& facts) {
     return Obstacle{fmt::format("clients can probably not connect to the database on {}", primary),
                     fmt::format("check that the firewall on {} lets them through, usually to TCP port 3306", primary)};
   return std::nullopt;
+}
+
+bool keeps_record(std::string_view durability, std::string_view semi_sync) {
+  return parse_durability(trim(durability)) != Durability::available && parse_bool(trim(semi_sync)).value_or(true);
 }
 
 }  // namespace systole::mysql

@@ -59,6 +59,10 @@ struct DatabaseFacts {
 std::string identity_of(const DatabaseFacts& facts, const std::string& node);
 /// Returns how many seconds the replica on this node is behind.
 std::int64_t lag_of(const DatabaseFacts& facts, const std::string& node);
+/// Returns a node of the record that has published a newer version of it; "" if none has.
+std::string who_knows_more(const DatabaseFacts& facts);
+/// Returns the weakest durability that the helpers of the record's nodes apply now; nullopt if none has said so.
+std::optional<Durability> durability_of(const DatabaseFacts& facts);
 /// Returns the nodes with every acknowledged write: those in the record, unless their disk was replaced.
 std::vector<std::string> holders(const DatabaseFacts& facts);
 
@@ -91,5 +95,8 @@ std::string uncovered_tables(const DatabaseFacts& facts);
 std::vector<std::string> uncompared_tables(const DatabaseFacts& facts);
 /// Returns why the primary cannot do its work now, although it runs; nullopt if it can.
 std::optional<Obstacle> trouble_of_primary(const DatabaseFacts& facts);
+
+/// Returns whether a promotable resource with these parameters keeps a primary record. "" is a parameter's default.
+bool keeps_record(std::string_view durability, std::string_view semi_sync);
 
 }  // namespace systole::mysql

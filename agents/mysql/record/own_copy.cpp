@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <ctime>
 
@@ -17,23 +18,37 @@ OwnCopy::OwnCopy(const agents::Paths& paths, const std::string& resource)
       word_path_(path_ + ".forced"),
       seen_path_(fmt::format("{}/systole-mysql-{}.seen", paths.state, resource)) {}
 
-Result<Record> OwnCopy::read() const {
+Result<OwnCopy::Contents> OwnCopy::contents() const {
   const auto text = agents::read_file(path_);
-  if (!text) return text.error().code == Errc::not_found ? Result<Record>(Record{}) : text.error();
-  const auto record = parse_record(trim(*text));
-  if (record && record->exists()) return *record;
+  if (!text) return text.error().code == Errc::not_found ? Result<Contents>(Contents{}) : text.error();
+  const std::size_t line_end = std::min(text->find('\n'), text->size());
+  const auto record = parse_record(text->substr(0, line_end)), deposed = parse_record(text->substr(line_end));
+  if (record && record->exists() && deposed) return Contents{.present = *record, .deposed = *deposed};
   return Error{Errc::corrupt,
                fmt::format("'{}' is damaged, so this node does not know which database is the true one. If the other "
                            "nodes are running and this one should follow them, remove the file",
                            path_)};
 }
 
+Result<Record> OwnCopy::read() const {
+  const auto found = contents();
+  if (!found) return found.error();
+  return found->present;
+}
+
+bool OwnCopy::was_primary_alone(const std::string& node) const {
+  const auto found = contents();
+  return !found || found->deposed.primary == node || (found->present.primary == node && found->present.in_sync.empty());
+}
+
 Result<void> OwnCopy::keep(const Record& record) const {
-  const auto present = read();
-  if (present && is_newer(*present, record)) return {};
-  if (present && *present == record) return {};
+  const auto found = contents();
+  if (!found && found.error().code != Errc::corrupt) return found.error();
+  if (found && (is_newer(found->present, record) || found->present == record)) return {};
+  const Record deposed = found ? deposed_alone(found->deposed, found->present, record) : Record{};
   if (const auto made = agents::make_folder(agents::folder_of(path_)); !made) return made;
-  return agents::write_file(path_, to_string(record) + "\n", true);
+  return agents::write_file(path_, to_string(record) + (deposed.exists() ? "\n" + to_string(deposed) : "") + "\n",
+                            true);
 }
 
 Result<void> OwnCopy::remove() const {
@@ -59,27 +74,22 @@ void OwnCopy::forget_operator_word() const {
   ::unlink(word_path_.c_str());
 }
 
-std::map<std::string, std::int64_t> OwnCopy::seen_members() const {
-  std::map<std::string, std::int64_t> seen;
+Result<OwnCopy::Sightings> OwnCopy::seen_members() const {
+  Sightings seen;
   const auto text = agents::read_file(seen_path_);
-  for (const std::string& line : split(text ? *text : std::string{}, '\n')) {
+  if (!text) return text.error().code == Errc::not_found ? Result<Sightings>(seen) : text.error();
+  for (const std::string& line : split(*text, '\n')) {
     const auto parts = words(line);
-    if (parts.size() != 2) continue;
-    if (const auto time = parse_int<std::int64_t>(parts[1])) seen[parts[0]] = *time;
+    if (parts.size() < 2) continue;
+    if (const auto time = parse_int<std::int64_t>(parts[1])) seen[parts[0]] = {*time, parts.back() == "fenced"};
   }
   return seen;
 }
 
-void OwnCopy::note_members(const std::vector<std::string>& heard, const std::vector<std::string>& members) const {
-  const auto before = seen_members();
-  auto all = before;
-  const std::int64_t now = std::time(nullptr);
-  for (const std::string& node : heard) all[node] = now;
-  for (const std::string& node : members)
-    if (const auto found = all.find(node); found != all.end()) found->second = now;
-  if (all == before) return;
+void OwnCopy::keep_members(const Sightings& all) const {
   std::string text;
-  for (const auto& [node, time] : all) text += fmt::format("{} {}\n", node, time);
+  for (const auto& [node, seen] : all)
+    text += fmt::format("{} {}{}\n", node, seen.member_s, seen.fenced ? " fenced" : "");
   if (agents::make_folder(agents::folder_of(seen_path_))) [[maybe_unused]]
     const auto kept = agents::write_file(seen_path_, text);
 }

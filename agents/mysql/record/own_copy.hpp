@@ -23,7 +23,11 @@ class OwnCopy {
   /// Returns a record that does not exist() if there is no file. Error corrupt: the file holds no valid record. That
   /// must not count as "no record", because the node would forget which database is the true one.
   Result<Record> read() const;
-  /// Atomic even if the power fails. A record that is older than the present one is not written.
+  /// Returns whether the node was the primary without a replica in sync when it last served. All of its transactions
+  /// were acknowledged then, so those that a successor lacks are lost writes. True if the copy cannot be read.
+  bool was_primary_alone(const std::string& node) const;
+  /// Atomic even if the power fails. A record that is older than the present one is not written. A damaged file is
+  /// replaced, but one that cannot be read is not.
   Result<void> keep(const Record& record) const;
   /// Removes all files of this class, when this node no longer has the database. Succeeds if there are none.
   Result<void> remove() const;
@@ -34,12 +38,24 @@ class OwnCopy {
   Result<void> give_operator_word(const Record& record, const std::string& identity) const;
   void forget_operator_word() const;
 
-  /// Maps each node to the time at which it was last a member, in seconds since 1970.
-  std::map<std::string, std::int64_t> seen_members() const;
-  /// Sets the time of all nodes in `heard`, and of those in `members` that are known already, to now.
-  void note_members(const std::vector<std::string>& heard, const std::vector<std::string>& members) const;
+  struct Sighting {
+    std::int64_t member_s = 0;  // when the node was last a member, in seconds since 1970
+    bool fenced = false;        // since then, and it has published nothing since
+    bool operator==(const Sighting&) const = default;
+  };
+  using Sightings = std::map<std::string, Sighting>;  // by node
+  /// Returns the nodes that were members since this node booted.
+  Result<Sightings> seen_members() const;
+  /// If this fails, nodes count as never seen, which proves nothing.
+  void keep_members(const Sightings& all) const;
 
  private:
+  struct Contents {
+    Record present = {};
+    Record deposed = {};  // a second line: the last record of a primary that was replaced alone, until it has rejoined
+  };
+  Result<Contents> contents() const;
+
   std::string path_, word_path_, seen_path_;
 };
 

@@ -2,6 +2,7 @@
 // See receipt_list.hpp. Names of receipts begin with the time.
 #include "agents/mysql/record/receipt_list.hpp"
 
+#include <algorithm>
 #include <filesystem>
 
 #include "common/base/text.hpp"
@@ -33,11 +34,17 @@ std::string read_mark(const std::string& folder) {
 
 }  // namespace
 
-bool has_unread_receipts(const std::string& folder, const std::string& resource) {
-  const std::set<std::string> names = receipts_in(folder, resource);
-  if (names.empty()) return false;
-  const auto read = agents::read_file(read_mark(folder));
-  return !read || trim(*read) < *names.rbegin();
+std::string receipt_name(std::string_view start, std::string_view resource, bool lost) {
+  return std::string(start) + (lost ? "-lost-" : "-") + std::string(resource);
+}
+
+Receipts unread_receipts(const std::string& folder, const std::string& resource) {
+  std::set<std::string> names = receipts_in(folder, resource);
+  if (names.empty()) return Receipts::none;
+  if (const auto read = agents::read_file(read_mark(folder)))
+    names.erase(names.begin(), names.upper_bound(std::string(trim(*read))));
+  const auto is_lost = [&](const std::string& name) { return name.ends_with(receipt_name("", resource, true)); };
+  return names.empty() ? Receipts::none : std::ranges::any_of(names, is_lost) ? Receipts::lost : Receipts::errant;
 }
 
 Result<void> mark_receipts_as_read(const std::string& folder) {

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "agents/kit/process.hpp"
+#include "agents/kit/resident.hpp"
 #include "agents/mysql/record/helper_state.hpp"
 #include "common/base/text.hpp"
 
@@ -37,7 +38,7 @@ RejoinState parse_rejoin_state(std::string_view text) {
 
 std::optional<RejoinState> rejoin_state(const agents::Paths& paths, std::string_view resource) {
   const auto text = agents::read_file(rejoin_file(paths, resource, "state"));
-  const bool running = agents::find_background(rejoin_file(paths, resource, "pid")).has_value();
+  const bool running = agents::may_be_running(rejoin_file(paths, resource, "pid"));
   if (!text && !running) return std::nullopt;
   RejoinState state = text ? parse_rejoin_state(*text) : RejoinState{.text = "begins", .since = local_timestamp()};
   state.running = running;

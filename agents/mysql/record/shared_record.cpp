@@ -6,8 +6,10 @@
 
 #include <fmt/format.h>
 
+#include <ctime>
 #include <nlohmann/json.hpp>
 #include <set>
+#include <utility>
 
 #include "agents/kit/manager.hpp"
 #include "agents/kit/process.hpp"
@@ -21,7 +23,7 @@ namespace {
 
 constexpr std::string_view property_set = "systole-lineage";
 constexpr int no_such = 105, exists = 108;
-constexpr Duration majority_again = 60s;
+constexpr Duration guarded_for = 60s, unguarded_for = 10s;
 
 std::string element(const std::string& resource, const Record& record) {
   return fmt::format("<nvpair id=\"{}-{}\" name=\"{}\" value=\"{}\"/>", property_set, resource, resource,
@@ -32,8 +34,22 @@ std::string path_of_set() {
   return fmt::format("//crm_config/cluster_property_set[@id='{}']", property_set);
 }
 
-bool needs_majority(std::string_view mode) {
-  return mode == "majority" || mode == "witness";
+Result<Safeguards> safeguards_of_mode(std::string_view mode) {
+  const Safeguards found{.majority = mode == "majority" || mode == "witness", .fencing = mode == "fencing"};
+  if (found.any() || mode == "none" || mode == "ping") return found;
+  return Error{Errc::invalid, "the cluster manager did not say in which mode it runs"};
+}
+
+/// Returns the valid values of an attribute, by node.
+template <class T>
+Result<std::map<std::string, T>> parsed(const Result<std::map<std::string, std::string>>& told,
+                                        std::optional<T> (*parse)(std::string_view)) {
+  std::map<std::string, T> all;
+  if (!told && told.error().code != Errc::not_found) return told.error();
+  if (told)
+    for (const auto& [node, text] : *told)
+      if (auto value = parse(text)) all[node] = std::move(*value);
+  return all;
 }
 
 }  // namespace
@@ -97,16 +113,13 @@ Result<std::vector<std::string>> SharedRecord::members(Time deadline) const {
   const auto ran = agents::run_program({"crm_node", "-p"}, env_, deadline);
   if (!ran) return ran.error();
   if (ran->code != 0) return Error{Errc::not_connected, fmt::format("crm_node -p: {}", trim(ran->err))};
-  return words(ran->out);
+  const std::vector<std::string> now = words(ran->out);
+  if (std::exchange(members_, now) != now && !safeguards_.any()) safeguards_until_ = {};
+  return now;
 }
 
-std::map<std::string, Notice> SharedRecord::notices(Time deadline) const {
-  std::map<std::string, Notice> all;
-  const auto told = attributes_.everywhere(notice_name(), deadline);
-  if (!told) return all;
-  for (const auto& [host, value] : *told)
-    if (const auto notice = parse_notice(value)) all[host] = *notice;
-  return all;
+Result<std::map<std::string, Notice>> SharedRecord::notices(Time deadline) const {
+  return parsed(attributes_.everywhere(notice_name(), deadline), parse_notice);
 }
 
 Result<void> SharedRecord::have_probed(const std::string& node, Time deadline) const {
@@ -117,13 +130,12 @@ Result<void> SharedRecord::have_probed(const std::string& node, Time deadline) c
   return Error{Errc::io, fmt::format("cibadmin --delete --xpath \"{}\": {}", history, trim(ran->err))};
 }
 
-std::map<std::string, Trouble> SharedRecord::troubles(Time deadline) const {
-  std::map<std::string, Trouble> all;
-  const auto told = attributes_.everywhere(trouble_attribute(resource_), deadline);
-  if (!told) return all;
-  for (const auto& [host, value] : *told)
-    if (const auto trouble = parse_trouble(value)) all[host] = *trouble;
-  return all;
+Result<DatabaseFacts> SharedRecord::facts(const Record& record, Time deadline) const {
+  const auto told = notices(deadline);
+  if (!told) return told.error();
+  const auto troubles = parsed(attributes_.everywhere(trouble_attribute(resource_), deadline), parse_trouble);
+  if (!troubles) return troubles.error();
+  return DatabaseFacts{.record = record, .notices = *told, .troubles = *troubles};
 }
 
 Result<void> SharedRecord::publish(const std::optional<Trouble>& trouble, Time deadline) const {
@@ -134,83 +146,102 @@ Result<void> SharedRecord::publish(const Notice& notice, Time deadline) const {
   return attributes_.set_private(notice_name(), to_string(notice), {}, deadline);
 }
 
-bool SharedRecord::fencing(Time deadline) const {
-  if (agents::crmd_called(env_)) return mode(deadline) == "fencing";
-  const auto text = attributes_.property("stonith-enabled", {}, deadline);
-  if (!text) return text.error().code == Errc::not_found;  // not set: Pacemaker's default is true
-  return parse_bool(*text).value_or(false);
+Result<void> SharedRecord::withdraw_notice(Time deadline) const {
+  return attributes_.set_private(notice_name(), "", {}, deadline);
 }
 
-bool SharedRecord::fenced(const std::string& node, std::int64_t last_seen_s, Time deadline) const {
-  if (!fencing(deadline) || node.find('\'') != std::string::npos) return false;
+Result<Safeguards> SharedRecord::safeguards(Time deadline) const {
+  if (boot_time() < safeguards_until_) return safeguards_;
+  const auto asked = ask_safeguards(deadline);
+  if (!asked) return asked;
+  safeguards_ = *asked;
+  safeguards_until_ = boot_time() + (asked->any() ? guarded_for : unguarded_for);
+  return asked;
+}
+
+Result<Safeguards> SharedRecord::ask_safeguards(Time deadline) const {
+  if (!agents::crmd_called(env_)) {
+    const auto text = attributes_.property("stonith-enabled", {}, deadline);
+    if (!text && text.error().code != Errc::not_found) return text.error();
+    return Safeguards{.fencing = !text || parse_bool(*text).value_or(true)};  // Pacemaker's default is true
+  }
+  if (const auto given = agents::value_or(env_, "SYSTOLE_MODE", ""); !given.empty()) return safeguards_of_mode(given);
+  const auto ran = agents::run_program({"systole", "status", "--json"}, env_, deadline);
+  if (!ran) return ran.error();
+  const auto status = nlohmann::json::parse(ran->out, nullptr, false);
+  const bool has_mode = status.is_object() && status.contains("mode") && status["mode"].is_string();
+  return safeguards_of_mode(has_mode ? status["mode"].get<std::string>() : "");
+}
+
+Result<bool> SharedRecord::fenced(const std::string& node, std::int64_t last_seen_s, Time deadline) const {
+  const auto guards = safeguards(deadline);
+  if (!guards) return guards.error();
+  if (!guards->fencing || node.find('\'') != std::string::npos) return false;
   if (agents::crmd_called(env_)) {
     const auto fenced = attributes_.everywhere(fenced_attribute, deadline);
+    if (!fenced && fenced.error().code != Errc::not_found) return fenced.error();
     return fenced && fenced->contains(node);
   }
+  const Error silent{Errc::not_connected, fmt::format("the cluster did not say whether {} was fenced", node)};
   const auto state = agents::run_program(
       {"cibadmin", "--query", "--no-children", "--xpath", fmt::format("//node_state[@uname='{}']", node)}, env_,
       deadline);
-  if (!state || state->code != 0 || !is_down(state->out)) return false;
+  if (!state || (state->code != 0 && state->code != no_such)) return silent;
+  if (!is_down(state->out)) return false;
   agents::Environment utc = env_;
   utc["TZ"] = "UTC0";
   // Without --verbose Pacemaker 2.1.5 shows the oldest of several successes as the last one.
   const auto history =
       agents::run_program({"stonith_admin", "--history", node, "--verbose", "--output-as=xml"}, utc, deadline);
-  return history && history->code == 0 && was_fenced(history->out, last_seen_s);
-}
-
-bool SharedRecord::majority(Time deadline) const {
-  return agents::crmd_called(env_) && needs_majority(mode(deadline));
-}
-
-/// Returns the mode of crmd's cluster; "" if it is unknown.
-std::string SharedRecord::mode(Time deadline) const {
-  if (const auto given = agents::value_or(env_, "SYSTOLE_MODE", ""); !given.empty()) return std::string(given);
-  const Time now = boot_time();
-  if (mode_ && now - mode_at_ < majority_again) return *mode_;
-  const auto ran = agents::run_program({"systole", "status", "--json"}, env_, deadline);
-  if (!ran) return "";
-  const auto status = nlohmann::json::parse(ran->out, nullptr, false);
-  if (!status.is_object() || !status.contains("mode")) return "";
-  mode_at_ = now;
-  mode_ = status["mode"].is_string() ? status["mode"].get<std::string>() : "";
-  return *mode_;
+  if (!history || history->code != 0) return silent;
+  return was_fenced(history->out, last_seen_s);
 }
 
 namespace {
 
-/// A member counts as seen only once it has published that it knows no newer record: after a partition it may.
-std::vector<std::string> heard_members(const SeenCluster& seen) {
-  const Record& record = seen.shared ? newer(*seen.shared, seen.own) : seen.own;
-  std::vector<std::string> heard;
-  for (const std::string& node : seen.members)
-    if (const auto told = seen.notices.find(node); told != seen.notices.end() && agrees_with(told->second, record))
-      heard.push_back(node);
-  return heard;
+/// Updates the sighting of a member. It counts as seen only once it has published that it knows no newer record: after
+/// a partition it may. A fenced node that has joined again stays out until it publishes anything, because the agent has
+/// not run there since. Its probe has to wait for a promotion that is under way, so the promotion cannot wait for it.
+void note_member(OwnCopy::Sightings& all, const std::string& node, const SeenCluster& seen) {
+  const OtherNode other = what_is_known_of(node, seen, seen.shared ? newer(*seen.shared, seen.own) : seen.own);
+  if (!other.agrees && !all.contains(node)) return;
+  all[node] = {.member_s = std::time(nullptr), .fenced = all[node].fenced && !seen.notices.contains(node)};
 }
 
 }  // namespace
 
-SeenCluster look_at_cluster(const SharedRecord& shared, const OwnCopy& own, Time deadline) {
+SeenCluster look_at_cluster(const SharedRecord& shared, const OwnCopy& own, Time deadline, Looker looker) {
   SeenCluster seen;
   if (const auto copy = own.read()) seen.own = *copy;
-  if (const auto record = shared.read(deadline)) seen.shared = *record;
-  seen.notices = shared.notices(deadline);
-  seen.majority = shared.majority(deadline);
+  const auto record = shared.read(deadline);
+  const auto notices = shared.notices(deadline);
   const auto members = shared.members(deadline);
-  if (!members) {  // a failed tool must not look like a silent node, nor as if no node had ever been seen
-    seen.shared.reset();
-    return seen;
-  }
+  const auto before = own.seen_members();
+  if (notices) seen.notices = *notices;
+  // A failed tool must not look like a silent node, nor as if no node had ever been seen.
+  if (!notices || !members || !before) return seen;
+  if (record) seen.shared = *record;
   seen.members = *members;
-  own.note_members(heard_members(seen), seen.members);
-  const auto last_seen = own.seen_members();
-  for (const auto& [node, time] : last_seen) seen.seen.push_back(node);
+  const auto guards = shared.safeguards(deadline);
+  seen.majority = guards && guards->majority;
+  seen.unguarded = guards && !guards->any();
+  seen.partial = !guards;
+  OwnCopy::Sightings sightings = *before;
+  for (const std::string& node : seen.members) note_member(sightings, node, seen);
   // Only nodes that one of the copies names matter. During a promotion the copies differ.
   const Record& shared_one = seen.shared ? *seen.shared : seen.own;
-  for (const std::string& node : std::set{shared_one.primary, shared_one.in_sync, seen.own.primary, seen.own.in_sync})
-    if (const auto found = last_seen.find(node); found != last_seen.end() && !has(seen.members, node))
-      if (shared.fenced(node, found->second, deadline)) seen.fenced.push_back(node);
+  const std::set named{shared_one.primary, shared_one.in_sync, seen.own.primary, seen.own.in_sync};
+  for (auto& [node, sighting] : sightings) {
+    seen.seen.push_back(node);
+    if (!has(seen.members, node)) {
+      const Result<bool> fenced =
+          guards && named.contains(node) ? shared.fenced(node, sighting.member_s, deadline) : false;
+      seen.partial = seen.partial || !fenced;
+      sighting.fenced = fenced && *fenced;
+    }
+    if (sighting.fenced) seen.fenced.push_back(node);
+  }
+  if (looker == Looker::agent && sightings != *before) own.keep_members(sightings);
   return seen;
 }
 

@@ -23,6 +23,13 @@ std::string primary_property(std::string_view resource);
 /// Whether scheduled events run on the primary: "on" or "off".
 std::string events_property(std::string_view resource);
 
+/// What can prove that a silent node is out.
+struct Safeguards {
+  bool majority = false;  // a majority has stored each write that was answered: crmd with three or more votes
+  bool fencing = false;   // the cluster fences lost nodes before it recovers their resources
+  bool any() const { return majority || fencing; }
+};
+
 class SharedRecord {
  public:
   /// `env` and `log` must outlive this object.
@@ -31,28 +38,29 @@ class SharedRecord {
   /// Returns a record that does not exist() if the cluster has none. Error invalid: the property holds no valid record.
   Result<Record> read(Time deadline) const;
   /// Replaces the cluster's record if it is equal to `from` at that moment, else returns `refused`. `done` means that
-  /// the cluster has accepted it, and where majority() is true, that a majority has stored it.
+  /// the cluster has accepted it, and where Safeguards::majority is true, that a majority has stored it.
   Outcome swap(const Record& from, const Record& wanted, Time deadline) const;
   /// Removes the record and the properties above, when the cluster no longer has the database.
   Result<void> remove(Time deadline) const;
 
   Result<std::vector<std::string>> members(Time deadline) const;
-  std::map<std::string, Notice> notices(Time deadline) const;
+  Result<std::map<std::string, Notice>> notices(Time deadline) const;
   /// Has the cluster manager probe the database on that node, by deleting the results of its earlier operations there.
   Result<void> have_probed(const std::string& node, Time deadline) const;
-  std::map<std::string, Trouble> troubles(Time deadline) const;
+  /// Returns the record with the notices and troubles of all nodes.
+  Result<DatabaseFacts> facts(const Record& record, Time deadline) const;
   Result<void> publish(const Notice& notice, Time deadline) const;
+  Result<void> withdraw_notice(Time deadline) const;
   Result<void> publish(const std::optional<Trouble>& trouble, Time deadline) const;
-  /// Returns whether a majority has stored each write that was answered: crmd with three or more votes.
-  bool majority(Time deadline) const;
-  /// Returns whether the cluster fences lost nodes before it recovers their resources.
-  bool fencing(Time deadline) const;
+  /// Asking runs a program, so an answer is used for a while. That there are none makes silence count as evidence, so
+  /// this answer expires sooner, and as soon as members() sees a change.
+  Result<Safeguards> safeguards(Time deadline) const;
   /// Returns whether the cluster has fenced the node since it was last seen (seconds since 1970), and the node is not
   /// back.
-  bool fenced(const std::string& node, std::int64_t last_seen_s, Time deadline) const;
+  Result<bool> fenced(const std::string& node, std::int64_t last_seen_s, Time deadline) const;
 
  private:
-  std::string mode(Time deadline) const;
+  Result<Safeguards> ask_safeguards(Time deadline) const;
   Outcome create(const Record& wanted, Time deadline) const;
   std::string notice_name() const { return notice_attribute(resource_); }
 
@@ -60,11 +68,15 @@ class SharedRecord {
   Log& log_;
   agents::Attributes attributes_;
   std::string resource_;
-  mutable std::optional<std::string> mode_;  // cached at mode_at_: it rarely changes, and asking runs a program
-  mutable Time mode_at_{};
+  mutable Safeguards safeguards_;
+  mutable Time safeguards_until_{};
+  mutable std::vector<std::string> members_;  // the last answer
 };
 
-/// Returns a snapshot of all of this.
-SeenCluster look_at_cluster(const SharedRecord& shared, const OwnCopy& own, Time deadline);
+/// Returns a snapshot of all of this. The agent also notes which members it has seen; a command that shows them does
+/// not.
+enum class Looker { agent, command };
+SeenCluster look_at_cluster(const SharedRecord& shared, const OwnCopy& own, Time deadline,
+                            Looker looker = Looker::agent);
 
 }  // namespace systole::mysql

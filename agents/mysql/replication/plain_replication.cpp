@@ -86,12 +86,10 @@ Result<GtidSet> set_of(sql::Connection& connection, const char* variable, Deadli
   return Error{Errc::invalid, fmt::format("{} is not a valid set of GTIDs: '{}'", variable, answer->value())};
 }
 
-/// Checks that it is writable and of the same product. Error 1040 (too many connections) becomes not_connected: try
-/// again.
+/// Checks that it is writable and of the same product.
 Result<OtherServer> ask_primary(Server& server, const Settings& settings, const PrimaryAddress& primary,
                                 Deadline deadline) {
   auto other = connect_to(server.dialect().is_mysql(), settings, primary, deadline);
-  if (!other && other.error().code == Errc::refused) return Error{Errc::not_connected, other.error().what};
   if (!other) return other;
   if (other->dialect.product() != server.dialect().product())
     return Error{Errc::refused,

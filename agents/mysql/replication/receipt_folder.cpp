@@ -14,6 +14,7 @@
 #include "agents/kit/child.hpp"
 #include "agents/kit/paths.hpp"
 #include "agents/kit/process.hpp"
+#include "agents/mysql/record/own_copy.hpp"
 #include "agents/mysql/record/receipt_list.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "common/base/handles.hpp"
@@ -121,6 +122,10 @@ Result<void> write_readable(const ReceiptPlace& at, const std::string& folder, c
                          deadline);
 }
 
+bool was_acknowledged(const ReceiptPlace& at, const ErrantToArchive& what) {
+  return what.fate != Fate::dropped && at.was_primary_alone();
+}
+
 Result<void> write_receipt(const ReceiptPlace& at, const std::string& folder, const ErrantToArchive& what) {
   std::ifstream readable(folder + "/tail.sql");
   const Receipt receipt{.resource = at.resource,
@@ -128,6 +133,7 @@ Result<void> write_receipt(const ReceiptPlace& at, const std::string& folder, co
                         .primary = what.primary,
                         .when = utc(std::time(nullptr)),
                         .fate = what.fate,
+                        .acknowledged = was_acknowledged(at, what),
                         .why = what.errant.obstacle,
                         .base = what.errant.base,
                         .transactions = what.errant.transactions,
@@ -148,10 +154,14 @@ Result<void> fill(const ReceiptPlace& at, const std::string& folder, const Erran
 }  // namespace
 
 ReceiptPlace receipt_place(const agents::Call& call) {
+  const auto node = [&call] { return agents::Attributes(call.environment()).local_node(boot_time() + node_patience); };
   return {.folder = receipts_folder(call.paths()),
           .resource = call.meta().resource(),
-          .node = [&call] { return agents::Attributes(call.environment()).local_node(boot_time() + node_patience); },
-          .env = call.environment()};
+          .node = node,
+          .env = call.environment(),
+          .was_primary_alone = [&call, node] {
+            return OwnCopy(call.paths(), call.meta().resource()).was_primary_alone(node());
+          }};
 }
 
 Result<std::string> archive_errant(const ReceiptPlace& at, const std::string& name, const ErrantToArchive& what,
@@ -176,8 +186,9 @@ Result<std::string> archive_errant(const ReceiptPlace& at, const std::string& na
 
 std::string name_of_kept(const ReceiptPlace& at, const ErrantToArchive& what) {
   const ErrantTransaction& last = what.errant.transactions.back();
-  return fmt::format("{}-{}{}-{}", utc(last.time_s), to_string(last.gtid),
-                     what.fate == Fate::dropped ? "-received" : "", at.resource);
+  return receipt_name(
+      fmt::format("{}-{}{}", utc(last.time_s), to_string(last.gtid), what.fate == Fate::dropped ? "-received" : ""),
+      at.resource, was_acknowledged(at, what));
 }
 
 Result<std::string> archive_errant_once(const ReceiptPlace& at, const ErrantToArchive& what, Deadline deadline) {

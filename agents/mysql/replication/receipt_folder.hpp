@@ -21,6 +21,7 @@ struct ReceiptPlace {
   std::function<std::string()> node;            // called only when something is written, because it may run a program
   agents::Environment env;                      // for the PATH of mariadb-binlog
   std::function<void()> between_steps = [] {};  // tests end the process there
+  std::function<bool()> was_primary_alone = [] { return false; };  // see OwnCopy
 };
 
 /// Returns the place for receipts of the call's resource. `call` must outlive the result.
@@ -39,7 +40,7 @@ struct ErrantToArchive {
 Result<std::string> archive_errant(const ReceiptPlace& at, const std::string& name, const ErrantToArchive& what,
                                    Deadline deadline);
 
-/// Always the same for the same tail, so that it is saved only once: 2026-11-29T14:05:59Z-0-1041-7[-received]-db.
+/// Always the same for the same tail, so that it is saved only once: 2026-11-29T14:05:59Z-0-1041-7[-received|-lost]-db.
 std::string name_of_kept(const ReceiptPlace& at, const ErrantToArchive& what);
 /// Calls archive_errant() with that name, unless the receipt exists already.
 Result<std::string> archive_errant_once(const ReceiptPlace& at, const ErrantToArchive& what, Deadline deadline);

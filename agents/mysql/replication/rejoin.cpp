@@ -5,12 +5,15 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <ctime>
 #include <fstream>
 
 #include "agents/mysql/binlog/undo_file.hpp"
+#include "agents/mysql/record/receipt_list.hpp"
 #include "agents/mysql/replication/mapped_file.hpp"
 #include "agents/mysql/replication/sessions.hpp"
+#include "agents/mysql/server/same_data.hpp"
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
 
@@ -42,6 +45,18 @@ Result<bool> has_undone(Server& server, Deadline deadline) {
   const auto rows = server.ask("SELECT COUNT(*) FROM systole.rejoin", deadline);
   if (!rows) return rows.error();
   return rows->value() != "0";
+}
+
+/// Returns whether a statement that reverses a change would fail again: the rows are not what the log says, or the
+/// server rejects the statement itself (syntax, size, NULL, range, length, event, constraint).
+bool is_irreversible(const sql::Failure& failure) {
+  constexpr std::array<unsigned, 10> rejected{1048, 1049, 1064, 1149, 1153, 1264, 1406, 1575, 1609, 4025};
+  return says_other_data(failure.number) || std::ranges::count(rejected, failure.number) > 0;
+}
+
+Result<RejoinOutcome> ready_if(const Result<void>& done) {
+  if (!done) return done.error();
+  return RejoinOutcome{};
 }
 
 GtidList sorted(GtidList list) {
@@ -113,7 +128,7 @@ Result<void> Rejoin::run_all(Server& server, std::initializer_list<std::string> 
   return {};
 }
 
-Result<void> Rejoin::run(const PrimaryAddress& primary, Deadline deadline) {
+Result<RejoinOutcome> Rejoin::run(const PrimaryAddress& primary, Deadline deadline) {
   auto server = Server::connect(settings_, deadline.within(settings_.sql_timeout));
   if (!server) return server.error();
   const auto variables = server->variables(deadline.within(settings_.sql_timeout));
@@ -131,24 +146,25 @@ Result<void> Rejoin::run(const PrimaryAddress& primary, Deadline deadline) {
   if (!undone) return undone.error();
   if (!*undone) {
     // Nothing new must arrive after the primary was asked, because it would count as errant.
-    if (const auto gone = server->stop_receiver(deadline); !gone) return gone;
-    if (const auto stopped = server->run("STOP SLAVE", deadline); !stopped) return stopped;
+    if (const auto gone = server->stop_receiver(deadline); !gone) return gone.error();
+    if (const auto stopped = server->run("STOP SLAVE", deadline); !stopped) return stopped.error();
     const auto peer = ask_peer(settings_, primary, deadline.within(3s));
-    if (!peer) return Error{Errc::not_connected, peer.error().what};
+    if (!peer) return peer.error();
     if (!peer->writable)
       return Error{Errc::not_connected, fmt::format("{} is read-only, so it is not a primary (yet)", primary.host)};
-    if (const auto done = roll_back_errant(*server, primary, *peer, deadline); !done) {
-      if (done.error().code == Errc::refused)
-        if (const auto gone = RejoinMark(settings_).remove(); !gone) return gone;  // nothing was changed
-      return done;
+    const auto rolled_back = roll_back_errant(*server, primary, *peer, deadline);
+    if (!rolled_back) return rolled_back;
+    if (!rolled_back->needs_copy.empty()) {
+      const auto gone = RejoinMark(settings_).remove();  // nothing was changed
+      return gone ? rolled_back : gone.error();
     }
   }
-  if (const auto set = set_positions(*server, deadline); !set) return set;
-  return RejoinMark(settings_).remove();
+  if (const auto set = set_positions(*server, deadline); !set || !set->needs_copy.empty()) return set;
+  return ready_if(RejoinMark(settings_).remove());
 }
 
-Result<void> Rejoin::roll_back_errant(Server& server, const PrimaryAddress& primary, const PeerHistory& peer,
-                                      Deadline deadline) {
+Result<RejoinOutcome> Rejoin::roll_back_errant(Server& server, const PrimaryAddress& primary, const PeerHistory& peer,
+                                               Deadline deadline) {
   const auto index = server.ask("SELECT @@global.log_bin_index", deadline);
   if (!index) return index.error();
   const auto before = written_when_quiet(server, deadline);
@@ -156,32 +172,34 @@ Result<void> Rejoin::roll_back_errant(Server& server, const PrimaryAddress& prim
   const auto logs = map_logs(index->value(), settings_);
   if (!logs) return logs.error();
   const auto errant = find_errant(logs->files, peer.state);
-  if (!errant && errant.error().code != Errc::io) return Error{Errc::refused, errant.error().what};
+  if (!errant && errant.error().code != Errc::io) return RejoinOutcome{errant.error().what};
   if (!errant) return errant.error();
   if (!errant->begin) {
     const auto lost = std::ranges::find_if(*before, [&](const Gtid& own) { return !has_transaction(peer.state, own); });
-    if (lost == before->end()) return {};
+    if (lost == before->end()) return RejoinOutcome{};
     // A full disk or a crash can cut off the log's last transaction although the server has carried it out.
-    return Error{Errc::refused, fmt::format("the primary {} never had transaction {}, and it cannot be rolled back, "
-                                            "because the binary log lacks it",
-                                            primary.host, to_string(*lost))};
+    return RejoinOutcome{
+        fmt::format("the primary {} never had transaction {}, and it cannot be rolled back, "
+                    "because the binary log lacks it",
+                    primary.host, to_string(*lost))};
   }
   const Undone undone{.state = state_up_to(errant->base, peer.state), .seen = with_tail(*before, *errant)};
   if (errant->is_only_maintenance()) {
     const ErrantTransaction& first = errant->transactions.front();
     log_.warning("session {} ran '{}' on this replica: removing it from the binary log, because it changed no data",
                  first.thread, first.sql.back());
-    if (const auto marked = RejoinMark(settings_).set(); !marked) return marked;
+    if (const auto marked = RejoinMark(settings_).set(); !marked) return marked.error();
     return apply_undo(server, {}, undone, deadline);
   }
-  if (!errant->obstacle.empty()) return Error{Errc::refused, errant->obstacle};
+  if (!errant->obstacle.empty()) return RejoinOutcome{errant->obstacle};
   if (size_of(*errant, logs->files) > tail_bytes_max)
-    return Error{Errc::refused, fmt::format("it has {} MiB of errant transactions, which is too much to roll back",
-                                            size_of(*errant, logs->files) >> 20)};
+    return RejoinOutcome{fmt::format("it has {} MiB of errant transactions, which is too much to roll back",
+                                     size_of(*errant, logs->files) >> 20)};
   const auto obstacle = obstacle_in_schema(server, *errant, deadline);
   if (!obstacle) return obstacle.error();
-  if (!obstacle->empty()) return Error{Errc::refused, *obstacle};
-  const auto name = RejoinMark(settings_).set_once(fmt::format("{}-{}", utc(std::time(nullptr)), at_.place.resource));
+  if (!obstacle->empty()) return RejoinOutcome{*obstacle};
+  const auto name = RejoinMark(settings_).set_once(
+      receipt_name(utc(std::time(nullptr)), at_.place.resource, at_.place.was_primary_alone()));
   if (!name) return name.error();
   at_.tell(fmt::format("saving {} transactions that the primary {} does not have", errant->transactions.size(),
                        primary.host));
@@ -190,10 +208,11 @@ Result<void> Rejoin::roll_back_errant(Server& server, const PrimaryAddress& prim
       deadline);
   if (!folder) return folder.error();
   at_.tell(fmt::format("rolling back {} transactions; they are archived in {}", errant->transactions.size(), *folder));
-  if (const auto done = apply_undo(server, *folder + "/undo.sql", undone, deadline); !done) return done;
+  if (const auto done = apply_undo(server, *folder + "/undo.sql", undone, deadline); !done || !done->needs_copy.empty())
+    return done;
   log_.notice("rolled back {} transactions that the primary {} does not have; they are archived in {}",
               errant->transactions.size(), primary.host, *folder);
-  return {};
+  return RejoinOutcome{};
 }
 
 /// Finds obstacles that the log does not show: rows that the server changed because of foreign keys, and engines that
@@ -229,67 +248,71 @@ Result<std::string> Rejoin::obstacle_in_schema(Server& server, const ErrantTrans
 
 /// Undoes the tail in one transaction, which also inserts the row that says so and holds the positions to be set.
 /// Without a file, there is nothing to undo.
-Result<void> Rejoin::apply_undo(Server& server, const std::string& file, const Undone& undone, Deadline deadline) {
+Result<RejoinOutcome> Rejoin::apply_undo(Server& server, const std::string& file, const Undone& undone,
+                                         Deadline deadline) {
   if (auto ready = run_all(
           server,
           {"SET SESSION sql_log_bin=0", "CREATE DATABASE IF NOT EXISTS systole", "DROP TABLE IF EXISTS systole.rejoin",
            "CREATE TABLE systole.rejoin (state MEDIUMTEXT NOT NULL) ENGINE=InnoDB", "START TRANSACTION"},
           deadline);
       !ready)
-    return ready;
+    return ready.error();
   std::ifstream text(file);
   std::size_t statements = 0;
   while (!file.empty()) {
     const auto statement = next_undo_statement(text);
-    if (!statement) return Error{Errc::refused, statement.error().what};
+    if (!text.is_open() || text.bad()) return Error{Errc::io, fmt::format("cannot read '{}'", file)};
+    if (!statement) return RejoinOutcome{statement.error().what};
     if (!*statement) break;
-    if (const auto done = server.run(**statement, deadline); !done)
-      return Error{done.error().code == Errc::invalid ? Errc::refused : done.error().code,
-                   fmt::format("its changes could not be rolled back: {}", done.error().what)};
+    if (const auto done = server.ask(**statement, deadline); !done) {
+      const std::string why = fmt::format("its changes could not be rolled back: {}", done.error().what);
+      if (is_irreversible(done.error())) return RejoinOutcome{why};
+      return Error{done.error().code, why};
+    }
     ++statements;
     at_.place.between_steps();
   }
-  if (!file.empty() && statements < 2) return Error{Errc::refused, fmt::format("'{}' rolls nothing back", file)};
-  return run_all(server,
-                 {fmt::format("INSERT INTO systole.rejoin VALUES ({})",
-                              server.quoted(to_string(undone.state) + " " + to_string(undone.seen))),
-                  "COMMIT"},
-                 deadline);
+  if (!file.empty() && statements < 2) return RejoinOutcome{fmt::format("'{}' rolls nothing back", file)};
+  return ready_if(run_all(server,
+                          {fmt::format("INSERT INTO systole.rejoin VALUES ({})",
+                                       server.quoted(to_string(undone.state) + " " + to_string(undone.seen))),
+                           "COMMIT"},
+                          deadline));
 }
 
 /// Can be repeated: while the row exists, the database matches this position. RESET MASTER deletes the history of who
 /// wrote what. So commits are blocked between the last check and the new state, and it is an error if anybody has
 /// written since the tail was read: the changes would be in the tables, but in no log.
-Result<void> Rejoin::set_positions(Server& server, Deadline deadline) {
+Result<RejoinOutcome> Rejoin::set_positions(Server& server, Deadline deadline) {
   const auto undone = has_undone(server, deadline);
   if (!undone) return undone.error();
-  if (!*undone) return {};  // there was no tail
+  if (!*undone) return RejoinOutcome{};  // there was no tail
   const auto text = server.ask("SELECT state FROM systole.rejoin", deadline);
   if (!text) return text.error();
   const std::string row = text->value();
   const std::size_t blank = std::min(row.find(' '), row.size());
   const auto state = parse_gtids(row.substr(0, blank)), seen = parse_gtids(row.substr(blank));
   if (!state || !seen)
-    return Error{Errc::refused, fmt::format("systole.rejoin contains '{}', which is not a valid state", row)};
+    return RejoinOutcome{fmt::format("systole.rejoin contains '{}', which is not a valid state", row)};
   at_.tell("setting positions");
   if (auto still = run_all(
           server, {"SET SESSION sql_log_bin=0", "STOP SLAVE", "BACKUP STAGE START", "BACKUP STAGE BLOCK_COMMIT"},
           deadline);
       !still)
-    return still;
+    return still.error();
   const auto now = written(server, deadline);
   if (!now) return now.error();
   if (!now->empty() && *now != sorted(*state) && *now != *seen) {
     const auto harmless = logged_only_maintenance(server, settings_, *seen, deadline);
     if (!harmless) return harmless.error();
-    if (!*harmless) return Error{Errc::refused, "a client wrote to it while its errant transactions were rolled back"};
+    if (!*harmless) return RejoinOutcome{"a client wrote to it while its errant transactions were rolled back"};
   }
-  return run_all(
+  return ready_if(run_all(
       server,
       {"RESET MASTER", fmt::format("SET GLOBAL gtid_binlog_state={}", server.quoted(to_string(*state))),
        "BACKUP STAGE END", fmt::format("SET GLOBAL gtid_slave_pos={}", server.quoted(to_string(position_of(*state)))),
        "DROP TABLE systole.rejoin"},
-      deadline);
+      deadline));
 }
 
 }  // namespace systole::mysql

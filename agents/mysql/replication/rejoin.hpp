@@ -34,6 +34,11 @@ enum class Relation {
 Result<Relation> relation_to(Server& server, const Settings& settings, const PrimaryAddress& primary,
                              Deadline deadline);
 
+/// How a rejoin has ended. Only facts about the database are outcomes; what may pass is an error, and is tried again.
+struct RejoinOutcome {
+  std::string needs_copy = {};  // why the errant transactions cannot be rolled back; "": the server can follow now
+};
+
 class Rejoin {
  public:
   struct Outputs {
@@ -43,21 +48,20 @@ class Rejoin {
   Rejoin(const Settings& settings, Outputs outputs, Log& log)
       : settings_(settings), at_(std::move(outputs)), log_(log) {}
 
-  /// Prepares the server to follow the primary. Error refused: its tail cannot be undone, and the node needs a new
-  /// copy; the text says why, and the data is unchanged. After any other error, try again.
-  Result<void> run(const PrimaryAddress& primary, Deadline deadline);
+  /// Prepares the server to follow the primary. After an error, try again.
+  Result<RejoinOutcome> run(const PrimaryAddress& primary, Deadline deadline);
 
  private:
-  Result<void> roll_back_errant(Server& server, const PrimaryAddress& primary, const PeerHistory& peer,
-                                Deadline deadline);
+  Result<RejoinOutcome> roll_back_errant(Server& server, const PrimaryAddress& primary, const PeerHistory& peer,
+                                         Deadline deadline);
   Result<std::string> obstacle_in_schema(Server& server, const ErrantTransactions& errant, Deadline deadline);
   struct Undone {
     GtidList state = {};  // where the histories part: the new gtid_binlog_state
     GtidList seen = {};   // gtid_binlog_state when the tail was read
   };
-  Result<void> apply_undo(Server& server, const std::string& file, const Undone& undone, Deadline deadline);
+  Result<RejoinOutcome> apply_undo(Server& server, const std::string& file, const Undone& undone, Deadline deadline);
   Result<void> run_all(Server& server, std::initializer_list<std::string> statements, Deadline deadline);
-  Result<void> set_positions(Server& server, Deadline deadline);
+  Result<RejoinOutcome> set_positions(Server& server, Deadline deadline);
 
   const Settings& settings_;
   Outputs at_;

@@ -297,8 +297,6 @@ Result<void> settle_received(Server& server, const Settings& settings, const Pee
 Result<GtidList> follow(Server& server, const Settings& settings, const PrimaryAddress& primary,
                         const ReceiptPlace& receipts, std::optional<bool> acknowledges, Deadline deadline, Log& log) {
   const auto peer = ask_peer(settings, primary, deadline.within(3s));
-  // Clients may have taken all of its connections (1040). That is temporary, so it must not count as a refusal.
-  if (!peer && peer.error().code == Errc::refused) return Error{Errc::not_connected, peer.error().what};
   if (!peer) return peer.error();
   if (!peer->writable)
     return Error{Errc::not_connected, fmt::format("{} is read-only, so it is not a primary (yet)", primary.host)};
@@ -326,12 +324,13 @@ Result<GtidList> follow(Server& server, const Settings& settings, const PrimaryA
   }
   std::string change = change_primary(server, settings, primary, server.dialect()[Phrase::by_gtid]);
   if (settings.keeps_record()) change += ", MASTER_DELAY=0";
-  auto changed = server.run(change, deadline);
+  auto changed = server.ask(change, deadline);
   // After a power failure, the files with the old replication settings can be empty. They are not needed any more.
-  if (!changed && changed.error().what.find("error 1201:") != std::string::npos) {
+  constexpr unsigned er_master_info = 1201;
+  if (!changed && changed.error().number == er_master_info) {
     log.warning("the server's replication settings are damaged; creating them again: {}", changed.error().what);
     if (const auto reset = server.run(Phrase::forget_replication, deadline); !reset) return reset.error();
-    changed = server.run(change, deadline);
+    changed = server.ask(change, deadline);
   }
   if (!changed) return changed.error();
   // Not earlier, because the helper revokes the right while an old connection is up; and not later: the replica in sync

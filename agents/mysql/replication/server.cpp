@@ -83,9 +83,9 @@ Result<sql::Connection> open_patiently(const Settings& settings, const sql::Acco
   for (;;) {
     auto opened = sql::Connection::open(settings.local(), account, deadline);
     if (opened) return opened;
-    if (opened.error().code == Errc::refused) full = opened.error();
+    if (opened.error().code == sql::no_free_connection) full = opened.error();
     // A later attempt may have run out of time, which says less.
-    const bool again = opened.error().code == Errc::refused && agents::pause_for(50ms, deadline.at());
+    const bool again = opened.error().code == sql::no_free_connection && agents::pause_for(50ms, deadline.at());
     if (!again) return full && deadline.over() ? *full : opened.error();
   }
 }
@@ -115,7 +115,7 @@ Result<Server> Server::connect(const Settings& settings, Deadline deadline, bool
                others.empty() ? refusal : fmt::format("{} (also refused: {})", refusal, join(others, ", "))};
 }
 
-Result<sql::Table> Server::ask(const std::string& statement, Deadline deadline) {
+sql::Reply Server::ask(const std::string& statement, Deadline deadline) {
   if (meanwhile_) meanwhile_();
   return connection_.query(statement, deadline, 10ms, meanwhile_);
 }
@@ -298,15 +298,15 @@ Result<std::uint32_t> Server::take_fresh_server_id(Deadline deadline) {
   return id;
 }
 
-Facts gather(const Settings& settings, Deadline deadline, bool process_alive, std::optional<Server>* keep) {
-  Facts facts{.alive = process_alive};
-  if (!facts.alive) return facts;
-  const Deadline bound = deadline.within(settings.sql_timeout);
+namespace {
+
+Facts gather_once(const Settings& settings, Deadline bound, std::optional<Server>* keep) {
+  Facts facts{.alive = true};
   auto server = Server::connect(settings, bound);
   if (!server) {
     facts.silence = server.error().what;
     facts.refused = server.error().code == Errc::permission;
-    facts.full = server.error().code == Errc::refused;
+    facts.full = server.error().code == sql::no_free_connection;
     return facts;
   }
   const auto variables = server->variables(bound);
@@ -326,6 +326,18 @@ Facts gather(const Settings& settings, Deadline deadline, bool process_alive, st
   }
   if (keep != nullptr) keep->emplace(std::move(*server));
   return facts;
+}
+
+}  // namespace
+
+Facts gather(const Settings& settings, Deadline deadline, bool process_alive, std::optional<Server>* keep) {
+  if (!process_alive) return {};
+  const Deadline bound = deadline.within(settings.sql_timeout);
+  for (int attempts_left = 2;; --attempts_left) {
+    Facts facts = gather_once(settings, bound, keep);
+    const bool settled = facts.silence.empty() || facts.refused || facts.full;
+    if (settled || attempts_left == 0 || !agents::pause_for(20ms, bound.at())) return facts;
+  }
 }
 
 }  // namespace systole::mysql

@@ -34,7 +34,7 @@ class Server {
   Result<GtidList> applied(Deadline deadline);
   Result<void> run(const std::string& statement, Deadline deadline);
   Result<void> run(Phrase phrase, Deadline deadline) { return run(std::string(dialect_[phrase]), deadline); }
-  Result<sql::Table> ask(const std::string& statement, Deadline deadline);
+  sql::Reply ask(const std::string& statement, Deadline deadline);
   sql::Connection& connection() { return connection_; }
   /// Has `task` called before each statement, and again and again while one runs. It must not use this connection.
   void meanwhile(std::function<void()> task) { meanwhile_ = std::move(task); }
@@ -74,7 +74,8 @@ class Server {
 /// Returns the first row of an answer to show_replication; nullopt if there is none.
 std::optional<Replication> replication_in(const sql::Table& answer, const Dialect& dialect);
 
-/// Reads all facts for the decisions. The caller says whether the server's process exists.
+/// Reads all facts for the decisions. The caller says whether the server's process exists. A statement that fails is
+/// tried again on a new connection, because an administrator or a tool may have killed just this session.
 Facts gather(const Settings& settings, Deadline deadline, bool process_alive, std::optional<Server>* keep = nullptr);
 
 }  // namespace systole::mysql

@@ -196,7 +196,7 @@ void Precedence::connect() {
     return server_.run(fmt::format("SET GLOBAL max_connections = @@global.max_connections + {}", by),
                        Deadline::in(look_timeout));
   };
-  if (!opened && opened.error().code == Errc::refused && change_limit(1)) {
+  if (!opened && opened.error().code == sql::no_free_connection && change_limit(1)) {
     opened = Server::connect(settings_, Deadline::in(look_timeout));
     [[maybe_unused]] const auto restored = change_limit(-1);
   }

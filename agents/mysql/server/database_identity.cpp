@@ -32,9 +32,10 @@ std::string database_identity(const Settings& settings) {
   return text && is_word(*text) ? *text : std::string(no_database);
 }
 
-std::string give_identity(const Settings& settings) {
-  const std::string known = database_identity(settings);
-  if (known != no_database || !agents::is_folder(settings.datadir + "/mysql")) return known;
+Result<std::string> give_identity(const Settings& settings) {
+  const auto known = mark_of(settings).text();
+  if (known ? is_word(*known) : known.error().code != Errc::not_found) return known;
+  if (!agents::is_folder(settings.datadir + "/mysql")) return std::string(no_database);
   std::uint64_t bits = 0;
   while (::getrandom(&bits, sizeof bits, 0) != sizeof bits) continue;
   const std::string made = fmt::format("{:016x}", bits);

@@ -14,7 +14,7 @@ inline constexpr std::string_view no_database = "-";
 
 /// no_database: there is no database, or it has no identity yet.
 std::string database_identity(const Settings& settings);
-/// Like database_identity(), but a database without an identity gets one.
-std::string give_identity(const Settings& settings);
+/// Like database_identity(), but a database without an identity gets one. An identity that cannot be read is an error.
+Result<std::string> give_identity(const Settings& settings);
 
 }  // namespace systole::mysql

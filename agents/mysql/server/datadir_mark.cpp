@@ -26,13 +26,17 @@ bool DatadirMark::is_set() const {
   return ::access(path_.c_str(), F_OK) == 0;
 }
 
+bool DatadirMark::may_be_set() const {
+  return is_set() || (errno != ENOENT && errno != ENOTDIR);
+}
+
 Result<void> DatadirMark::set(const std::string& text) const {
   const auto rights = owner_.rights();
   return rights ? agents::write_file(path_, text, true) : rights.error();
 }
 
 Result<std::string> DatadirMark::whole_text() const {
-  if (!is_set()) return Error{Errc::not_found, fmt::format("file '{}' does not exist", path_)};
+  if (!may_be_set()) return Error{Errc::not_found, fmt::format("file '{}' does not exist", path_)};
   return owner_.read_file(path_);
 }
 
@@ -42,7 +46,7 @@ Result<std::string> DatadirMark::text() const {
 }
 
 Result<void> DatadirMark::remove() const {
-  if (!is_set()) return {};
+  if (!may_be_set()) return {};
   const auto rights = owner_.rights();
   if (!rights) return rights.error();
   if (::unlink(path_.c_str()) == 0 || errno == ENOENT) return {};

@@ -18,7 +18,10 @@ class DatadirMark {
   DatadirMark(const Settings& settings, std::string_view name) : DatadirMark(settings, settings.datadir, name) {}
   /// Marks the database in `folder`, which belongs to the same server's user.
   DatadirMark(const Settings& settings, const std::string& folder, std::string_view name);
+  /// If the disk does not answer, is_set() is false and may_be_set() is true. A mark that forbids something is tested
+  /// with may_be_set(), and one that makes the agent replace or delete data with is_set().
   bool is_set() const;
+  bool may_be_set() const;
   Result<void> set(const std::string& text = {}) const;
   /// Returns the text without surrounding white space. Errc::not_found: the mark is not set.
   Result<std::string> text() const;

@@ -33,15 +33,24 @@ namespace fs = std::filesystem;
 constexpr Duration halt_in_passing = 2s;  // snapshots and debuggers stop a process for a moment
 constexpr Duration halt_look = 100ms;
 constexpr rlim_t descriptors_wanted = 65536;
+constexpr std::size_t arguments_bytes_max = 8 << 20;
 
-std::string contents_of(const std::string& path) {
-  auto text = agents::read_file(path);
-  return text ? std::move(*text) : std::string{};
+/// Returns a file of a process in /proc; "" if the process has ended.
+Result<std::string> file_of_process(pid_t pid, std::string_view name) {
+  auto text = agents::read_file(fmt::format("/proc/{}/{}", pid, name), arguments_bytes_max);
+  if (text || text.error().code == Errc::not_found || (::kill(pid, 0) != 0 && errno == ESRCH))
+    return text ? std::move(*text) : std::string{};
+  return text;
 }
 
-std::string link_text(const std::string& path) {
-  std::error_code none;
-  std::string target = fs::read_symlink(path, none).string();
+/// Returns the target of a link of a process in /proc; "" if the process has ended or belongs to the kernel.
+/// Errc::permission: it belongs to another user, and this process lacks CAP_SYS_PTRACE, as in many containers.
+Result<std::string> link_of_process(pid_t pid, std::string_view name) {
+  const std::string path = fmt::format("/proc/{}/{}", pid, name);
+  std::error_code failed;
+  std::string target = fs::read_symlink(path, failed).string();
+  if (failed && failed.value() != ENOENT && failed.value() != ESRCH)
+    return errno_error(fmt::format("reading '{}'", path), failed.value());
   static constexpr std::string_view deleted = " (deleted)";  // binary upgraded, or directory removed
   if (target.ends_with(deleted)) target.resize(target.size() - deleted.size());
   return target;
@@ -63,15 +72,11 @@ bool is_server_binary(const std::string& executable, const ServerPlace& place) {
          executable == real_path(place.binary);
 }
 
-std::optional<uid_t> user_of(pid_t pid) {
-  for (const std::string& line : split(contents_of(fmt::format("/proc/{}/status", pid)), '\n'))
-    if (const auto fields = words(line); fields.size() > 1 && fields[0] == "Uid:") return parse_int<uid_t>(fields[1]);
-  return std::nullopt;
-}
-
 /// Checks the user, because any user can start a program with the server's name and arguments.
-bool runs_as_server(pid_t pid, const ServerPlace& place) {
-  const auto user = user_of(pid);
+Result<bool> runs_as_server(pid_t pid, const ServerPlace& place) {
+  const auto status = file_of_process(pid, "status");
+  if (!status) return status.error();
+  const auto user = parse_int<uid_t>(between(*status, "\nUid:\t", "\t").value_or(""));
   if (!user) return false;
   struct stat datadir {};
   if (*user == 0 || (::stat(place.datadir.c_str(), &datadir) == 0 && datadir.st_uid == *user)) return true;
@@ -79,19 +84,26 @@ bool runs_as_server(pid_t pid, const ServerPlace& place) {
   return wanted != nullptr && wanted->pw_uid == *user;
 }
 
-bool is_our_server(pid_t pid, const ServerPlace& place) {
-  const std::string folder = fmt::format("/proc/{}", pid);
-  if (!is_server_binary(link_text(folder + "/exe"), place)) return false;
-  if (!runs_as_server(pid, place)) return false;
-  if (link_text(folder + "/cwd") == real_path(place.datadir)) return true;
-  for (const std::string& word : split(contents_of(folder + "/cmdline"), '\0'))
-    if (word == "--datadir=" + place.datadir) return true;
-  return false;
+Result<bool> is_our_server(pid_t pid, const ServerPlace& place) {
+  auto program = link_of_process(pid, "exe");
+  if (!program && program.error().code == Errc::permission) program = file_of_process(pid, "comm");
+  if (!program && program.error().code == Errc::permission) return false;  // /proc hides it from this user
+  if (!program) return program.error();
+  if (program->empty() || !is_server_binary(std::string(trim(*program)), place)) return false;
+  if (const auto owned = runs_as_server(pid, place); !owned || !*owned) return owned;
+  const auto folder = link_of_process(pid, "cwd");
+  if (place.datadir.empty() || (folder && *folder == real_path(place.datadir))) return true;
+  const auto line = file_of_process(pid, "cmdline");
+  if (!line) return line.error();
+  if (has(split(*line, '\0'), "--datadir=" + place.datadir)) return true;
+  if (folder || line->empty() || line->find("--datadir=") != std::string::npos) return false;
+  return folder.error();
 }
 
+/// The file only saves the search, so it does not matter why it names no process.
 std::optional<pid_t> pid_in_file(const std::string& path) {
-  const std::string text = contents_of(path);
-  const auto pid = parse_int<pid_t>(trim(text));
+  const auto text = agents::read_file(path);
+  const auto pid = text ? parse_int<pid_t>(trim(*text)) : std::nullopt;
   return pid && *pid > 1 ? pid : std::nullopt;
 }
 
@@ -122,19 +134,28 @@ bool is_zombie(pid_t pid) {
 
 }  // namespace
 
-std::optional<ServerProcess> ServerProcess::find(const ServerPlace& place) {
-  const auto taken = [&](pid_t pid) -> std::optional<ServerProcess> {
+Result<ServerProcess> ServerProcess::find(const ServerPlace& place) {
+  const Error absent{Errc::not_found, "the database server is not running"};
+  const auto unknown = [](const Error& why) {
+    return Error{Errc::io, fmt::format("cannot determine whether the database server is running: {}", why.what)};
+  };
+  const auto taken = [&](pid_t pid) -> Result<ServerProcess> {
     Fd pidfd = open_pidfd(pid);
-    if (!pidfd || is_zombie(pid) || !is_our_server(pid, place)) return std::nullopt;
+    const int why_not = errno;
+    const auto ours = is_our_server(pid, place);
+    if (!ours) return unknown(ours.error());
+    if (!*ours || is_zombie(pid) || (!pidfd && why_not == ESRCH)) return absent;
+    if (!pidfd) return unknown(errno_error(fmt::format("pidfd_open of process {}", pid), why_not));
     return ServerProcess(pid, std::move(pidfd));
   };
   if (const auto pid = pid_in_file(place.pid_file))
-    if (auto found = taken(*pid)) return found;
-  std::error_code none;
-  for (const fs::directory_entry& entry : fs::directory_iterator("/proc", none))
-    if (const auto pid = parse_int<pid_t>(entry.path().filename().string()))
-      if (auto found = taken(*pid)) return found;
-  return std::nullopt;
+    if (auto found = taken(*pid); !is_absent(found)) return found;
+  if (::access("/proc/self", F_OK) != 0) return unknown(errno_error("reading /proc/self"));
+  std::error_code failed;
+  for (fs::directory_iterator entry("/proc", failed); !failed && entry != fs::end(entry); entry.increment(failed))
+    if (const auto pid = parse_int<pid_t>(entry->path().filename().string()))
+      if (auto found = taken(*pid); !is_absent(found)) return found;
+  return failed ? unknown(errno_error("reading /proc", failed.value())) : absent;
 }
 
 Result<ServerProcess> ServerProcess::spawn(const std::vector<std::string>& argv, const Fd& log,

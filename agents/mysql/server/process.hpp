@@ -21,14 +21,14 @@
 namespace systole::mysql {
 
 struct ServerPlace {
-  std::string binary, datadir, pid_file;
-  std::string user = {};  // that the server runs as
+  std::string binary, datadir, pid_file;  // an empty datadir matches every server
+  std::string user = {};                  // that the server runs as
 };
 
 class ServerProcess {
  public:
-  /// Returns nullopt if no server runs on this datadir.
-  static std::optional<ServerProcess> find(const ServerPlace& place);
+  /// Errc::not_found: no server runs on this datadir. After any other error, that is unknown; see is_absent().
+  static Result<ServerProcess> find(const ServerPlace& place);
 
   /// Starts the server as `user` in a session of its own, so that it outlives the caller. It inherits only `log`, as
   /// stdout and stderr, and an environment without the agent's parameters. It must not start as root, because it would
@@ -54,5 +54,10 @@ class ServerProcess {
   Fd pidfd_;
   mutable bool killed_ = false;
 };
+
+/// Returns whether find() has established that no server runs.
+inline bool is_absent(const Result<ServerProcess>& found) {
+  return !found && found.error().code == Errc::not_found;
+}
 
 }  // namespace systole::mysql

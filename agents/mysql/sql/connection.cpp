@@ -12,10 +12,12 @@
 #include <openssl/crypto.h>
 #include <poll.h>
 #include <sys/socket.h>
+#include <sys/un.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <array>
+#include <cerrno>
 #include <future>
 #include <mutex>
 #include <thread>
@@ -41,7 +43,10 @@ Errc code_of(unsigned number) {
     case 2013:
       return Errc::io;
     case 1040:
-      return Errc::refused;
+    case 1135:
+    case 1203:
+    case 1226:
+      return no_free_connection;
     case 1044:
     case 1045:
     case 1227:
@@ -52,9 +57,9 @@ Errc code_of(unsigned number) {
   }
 }
 
-Error error_of(MYSQL* mysql, std::string_view tried) {
+Failure error_of(MYSQL* mysql, std::string_view tried) {
   const unsigned number = mysql_errno(mysql);
-  return {code_of(number), fmt::format("{}: error {}: {}", tried, number, mysql_error(mysql))};
+  return {{code_of(number), fmt::format("{}: error {}: {}", tried, number, mysql_error(mysql))}, number};
 }
 
 /// Shuts down the socket of a call that was given up, so that closing the connection cannot block.
@@ -129,6 +134,14 @@ bool is_address(const std::string& host) {
   std::array<unsigned char, sizeof(in6_addr)> digits{};
   return ::inet_pton(AF_INET, host.c_str(), digits.data()) == 1 ||
          ::inet_pton(AF_INET6, host.c_str(), digits.data()) == 1;
+}
+
+/// Returns whether a server listens there, but accepts no connections. The library reports that like a missing server.
+bool has_full_backlog(const std::string& socket) {
+  sockaddr_un address{.sun_family = AF_UNIX, .sun_path = {}};
+  socket.copy(address.sun_path, sizeof address.sun_path - 1);
+  const Fd probe(::socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+  return ::connect(probe.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0 && errno == EAGAIN;
 }
 
 std::string place(const Endpoint& endpoint) {
@@ -298,17 +311,18 @@ Result<Connection> Connection::open(const Endpoint& endpoint, const Account& acc
     abandon(mysql);
     return Error{greeted.error().code, fmt::format("connecting to {}: {}", place(endpoint), greeted.error().what)};
   }
-  if (connected == nullptr)
-    return error_of(mysql, fmt::format("connecting to {} as '{}'", place(endpoint), account.user));
-  return made;
+  if (connected != nullptr) return made;
+  Error error = error_of(mysql, fmt::format("connecting to {} as '{}'", place(endpoint), account.user));
+  if (local && error.code == Errc::not_connected && has_full_backlog(endpoint.socket)) error.code = Errc::timeout;
+  return error;
 }
 
-Result<Table> Connection::query(const std::string& statement, Deadline deadline) {
+Reply Connection::query(const std::string& statement, Deadline deadline) {
   return query(statement, deadline, Duration::zero(), {});
 }
 
-Result<Table> Connection::query(const std::string& statement, Deadline deadline, Duration pause,
-                                const std::function<void()>& meanwhile) {
+Reply Connection::query(const std::string& statement, Deadline deadline, Duration pause,
+                        const std::function<void()>& meanwhile) {
   MYSQL* const mysql = mysql_.get();
   const Waiting waiting{.deadline = deadline, .pause = pause, .meanwhile = meanwhile ? &meanwhile : nullptr};
   const auto late = [&] { return Error{Errc::timeout, fmt::format("'{}': no answer in time", opening(statement))}; };

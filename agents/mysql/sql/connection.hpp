@@ -10,10 +10,11 @@
 // Codes of errors:
 //   not_connected  no server listens (client errors 2002, 2003, 2005)
 //   timeout        the server did not answer in time
-//   refused        "too many connections" (1040): the server runs, but has no free connection
+//   too_big        no_free_connection: the server runs, but has reached a limit (1040, 1135, 1203, 1226)
 //   permission     access denied (1044, 1045, 1227, 1698)
-//   invalid        the server refused the statement; the text has its error number and message
+//   invalid        the server refused the statement; Failure::number says why
 //   io             the connection broke (2006, 2013)
+// The code is never `refused`, which the agents use for their own verdict that a database cannot follow its primary.
 #pragma once
 
 #include <functional>
@@ -31,6 +32,17 @@
 struct st_mysql;
 
 namespace systole::sql {
+
+inline constexpr Errc no_free_connection = Errc::too_big;
+
+/// The error of a statement.
+struct Failure : Error {
+  Failure() = default;
+  Failure(Error error, unsigned its_number = 0) : Error(std::move(error)), number(its_number) {}
+  bool is_missing_table() const { return number == 1146 || number == 1049; }
+
+  unsigned number = 0;  // of the server or the client library; 0: neither has reported an error
+};
 
 struct Tls {
   bool required = false;
@@ -77,16 +89,18 @@ struct Table {
 /// Returns the numeric addresses of a host.
 Result<std::vector<std::string>> resolve(const std::string& host, Deadline deadline);
 
+/// It converts to a Result<Table>, without the number.
+using Reply = boost::system::result<Table, Failure>;
+
 class Connection {
  public:
   static Result<Connection> open(const Endpoint& endpoint, const Account& account, Deadline deadline);
   Connection(Connection&&) noexcept = default;
   Connection& operator=(Connection&&) noexcept = default;
 
-  Result<Table> query(const std::string& statement, Deadline deadline);
+  Reply query(const std::string& statement, Deadline deadline);
   /// The same, but calls `meanwhile` every `pause` until the server has answered.
-  Result<Table> query(const std::string& statement, Deadline deadline, Duration pause,
-                      const std::function<void()>& meanwhile);
+  Reply query(const std::string& statement, Deadline deadline, Duration pause, const std::function<void()>& meanwhile);
   /// Sends the statement and does not wait for its answer. Afterwards the connection can only be closed.
   Result<void> send(const std::string& statement, Deadline deadline);
   /// Returns the text as an SQL string literal, including the quotes.

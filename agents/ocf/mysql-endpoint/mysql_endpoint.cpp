@@ -119,7 +119,7 @@ OcfCode MysqlEndpoint::validate(Call& call) {
 }
 
 OcfCode MysqlEndpoint::start(Call& call) {
-  if (!find_background(pid_file(call))) {
+  if (!may_be_running(pid_file(call))) {
     if (const auto made = make_folder(call.paths().state); !made)
       return call.explain(OcfCode::error, made.error().what);
     const auto argv = command_line(call);
@@ -130,7 +130,7 @@ OcfCode MysqlEndpoint::start(Call& call) {
   for (;;) {
     const auto answers = look(call, std::min(call.deadline(), boot_time() + 5s));
     // Our own process must be alive, too: another program may be listening there.
-    if (!find_background(pid_file(call)))
+    if (!may_be_running(pid_file(call)))
       return call.fail(OcfCode::error, "'{}' exited at once; its log says why. Is '{}' an address of this node?",
                        join(command_line(call), " "), call.params().text("listen"));
     // A failed start would ban the resource until a cleanup, also after the other program has gone.
@@ -151,7 +151,7 @@ OcfCode MysqlEndpoint::stop(Call& call) {
 }
 
 OcfCode MysqlEndpoint::monitor(Call& call) {
-  if (!find_background(pid_file(call))) return OcfCode::not_running;
+  if (!may_be_running(pid_file(call))) return OcfCode::not_running;
   if (waits_for_port(call))
     return call.fail(OcfCode::degraded,
                      "another program has the port of '{}' (see: ss -tlnp); waiting until it is free",

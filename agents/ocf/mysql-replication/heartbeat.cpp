@@ -99,7 +99,7 @@ class Writer {
                                     "@@global.read_only = 0",
                                     settings_.heartbeat_table, id, wall_us() - old_row_us));
     pruned_ = done.has_value();
-    if (!done && connection_ && is_missing(done.error())) make_table();
+    if (!done && connection_ && done.error().is_missing_table()) make_table();
   }
 
   void write(const std::string& id) {
@@ -108,12 +108,8 @@ class Writer {
                     "KEY UPDATE ts = VALUES(ts)",
                     settings_.heartbeat_table, id, wall_us()));
     if (done) return complaint_.clear();
-    if (connection_ && is_missing(done.error())) return make_table();
+    if (connection_ && done.error().is_missing_table()) return make_table();
     complain(done.error().what);
-  }
-
-  static bool is_missing(const Error& error) {
-    return error.what.find("error 1146") != std::string::npos || error.what.find("error 1049") != std::string::npos;
   }
 
   void make_table() {
@@ -129,13 +125,13 @@ class Writer {
     log_.notice("made the table {}", settings_.heartbeat_table);
   }
 
-  Result<sql::Table> write_statement(const std::string& statement, std::optional<Duration> patience = {}) {
+  sql::Reply write_statement(const std::string& statement, std::optional<Duration> patience = {}) {
     return ask(statement, Deadline::in(patience.value_or(patience_)));
   }
 
   /// A connection that missed its deadline is closed. Its session may still wait in the server; nothing is written
   /// meanwhile.
-  Result<sql::Table> ask(const std::string& statement, Deadline deadline) {
+  sql::Reply ask(const std::string& statement, Deadline deadline) {
     const unsigned long id = connection_->thread_id();
     auto answer = connection_->query(statement, deadline);
     if (answer || answer.error().code == Errc::invalid || answer.error().code == Errc::permission) return answer;
@@ -166,7 +162,7 @@ class Writer {
 }  // namespace
 
 bool heartbeat_lives(const Settings& settings) {
-  return agents::find_background(pid_file(settings)).has_value();
+  return agents::may_be_running(pid_file(settings));
 }
 
 Result<void> launch_heartbeat(agents::Call& call, const Settings& settings) {

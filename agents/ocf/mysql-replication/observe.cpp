@@ -25,12 +25,8 @@ GtidList gtids(const std::string& text) {
 }
 
 Contact contact_of(const Error& error) {
-  // EAGAIN means that the socket's backlog is full: a server is there, but does not answer.
-  if (error.code == Errc::not_connected)
-    return error.what.find("(11)") != std::string::npos || error.what.find("temporarily") != std::string::npos
-               ? Contact::hung
-               : Contact::down;
-  if (error.code == Errc::refused) return Contact::overloaded;
+  if (error.code == Errc::not_connected) return Contact::down;
+  if (error.code == sql::no_free_connection) return Contact::overloaded;
   return error.code == Errc::permission || error.code == Errc::not_found || error.code == Errc::invalid
              ? Contact::refused
              : Contact::hung;

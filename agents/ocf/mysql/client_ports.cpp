@@ -49,7 +49,7 @@ class Checker {
       : call_(call), settings_(settings), cluster_(call, settings_), ports_(read_ports(call)) {}
 
   int run() {
-    while (agents::find_background(port_file(call_, "pid"))) {  // while the helper runs
+    while (agents::may_be_running(port_file(call_, "pid"))) {  // while the helper runs
       const Time now = boot_time();
       if (now >= next_nodes_) learn_nodes(now);
       for (const auto& [node, host] : hosts_) look(node, host);
@@ -63,8 +63,10 @@ class Checker {
     next_nodes_ = now + port_nodes_every;
     refresh_accounts(settings_, call_.params());
     const SharedRecord shared(call_.environment(), call_.log(), call_.meta().resource());
+    const auto notices = shared.notices(now + tool_patience);
+    if (!notices) return;
     hosts_.clear();
-    for (const auto& [node, notice] : shared.notices(now + tool_patience))
+    for (const auto& [node, notice] : *notices)
       if (node != cluster_.self() && notice.kind != Notice::Kind::down) hosts_[node] = cluster_.address_of(node);
   }
 
@@ -105,7 +107,7 @@ void ClientPorts::look(bool has_clients) {
   if (has_clients) note_own(false);
   closed_ = read_closed();
   const std::string pid_file = port_file(call_, "client-ports.pid");
-  if (settings_.extra_port == 0 || agents::find_background(pid_file)) return;
+  if (settings_.extra_port == 0 || agents::may_be_running(pid_file)) return;
   const auto child = agents::launch_resident(call_, "client-ports", pid_file,
                                              [&](agents::Call& own) { return Checker(own, settings_).run(); });
   if (!child) call_.log().warning("the check of the ports for clients: {}", child.error().what);

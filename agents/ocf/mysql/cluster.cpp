@@ -145,7 +145,11 @@ void Cluster::publish_primary() {
   std::string text = address;
   if (memo_.takeover.starts_with(address + "|")) text = memo_.takeover;
   // The published text may contain a takeover position that the memo no longer has. Keep it.
-  if (const std::string there = published_text(); there.starts_with(address + "|") && text == address) text = there;
+  if (text == address) {
+    const auto there = published_text();
+    if (!there) return call_.log().warning("{} could not be read: {}", name, there.error().what);
+    if (there->starts_with(address + "|")) text = *there;
+  }
   if (const auto sent = attributes_.set_property(name, text, std::string(replication_properties), tool_deadline());
       sent) {
     remember([&](Memo& memo) { memo.published = address; });
@@ -165,7 +169,7 @@ void Cluster::publish_takeover(const Takeover& takeover) {
 void Cluster::withdraw() {
   if (!settings_.keeps_record()) {
     if (!memo_.score.empty()) publish_score(std::nullopt);
-  } else if (own_copy().primary != self()) {
+  } else if (const auto own = own_copy(); own && own->primary != self()) {
     // A node that the record names as the primary keeps its score. Its server resumes as the primary at the next start,
     // which commits transactions that were never acknowledged. If another node were promoted meanwhile, it would lack
     // them.
@@ -212,16 +216,16 @@ const std::string& Cluster::self() {
   return self_;
 }
 
-Record Cluster::own_copy() const {
-  const auto record = OwnCopy(call_.paths(), resource_).read();
-  return record ? *record : Record{};
+Result<Record> Cluster::own_copy() const {
+  return OwnCopy(call_.paths(), resource_).read();
 }
 
 bool Cluster::has_authoritative_data(Time deadline) {
-  const Record own = own_copy();
-  if (!settings_.keeps_record() || own.primary != self()) return false;
+  if (!settings_.keeps_record()) return false;
+  const auto own = own_copy();
+  if (!own || own->primary != self()) return !own;
   const auto shared = SharedRecord(call_.environment(), call_.log(), resource_).read(deadline);
-  return !shared || !is_newer(*shared, own);
+  return !shared || !is_newer(*shared, *own);
 }
 
 std::vector<std::string> Cluster::live_others() {
@@ -281,19 +285,22 @@ void Cluster::renew_address(const std::vector<std::string>& others) {
   }
 }
 
-std::string Cluster::published_primary() {
-  const std::string value = published_text();
-  return value.substr(0, value.find('|'));  // followed by |file|position, also from the shell agent
+Result<std::string> Cluster::published_primary() {
+  const auto value = published_text();
+  if (!value) return value;
+  return value->substr(0, value->find('|'));  // followed by |file|position, also from the shell agent
 }
 
-std::string Cluster::published_text() {
-  const auto value =
-      attributes_.property(primary_property(resource_), std::string(replication_properties), tool_deadline());
-  return value ? *value : std::string{};
+Result<std::string> Cluster::published_text() {
+  auto value = attributes_.property(primary_property(resource_), std::string(replication_properties), tool_deadline());
+  if (!value && value.error().code == Errc::not_found) return std::string{};
+  return value;
 }
 
-ClusterFacts Cluster::cluster_facts() {
-  return {.self = address_of(self()), .published = published_text()};
+Result<ClusterFacts> Cluster::cluster_facts() {
+  const auto published = published_text();
+  if (!published) return published.error();
+  return ClusterFacts{.self = address_of(self()), .published = *published};
 }
 
 Result<bool> Cluster::kept_events(bool configured) {
@@ -321,20 +328,14 @@ void Cluster::publish_progress(const std::string& text) {
   }
 }
 
-std::optional<GtidList> Cluster::history_of(const std::string& node) {
-  const auto text = progress_of(node);
-  return text ? parse_gtids(*text) : std::nullopt;
-}
-
-std::optional<std::string> Cluster::progress_of(const std::string& node) {
-  const auto ran = agents::run_program({"attrd_updater", "-Q", "-n", resource_ + "-history", "-N", node},
-                                       call_.environment(), tool_deadline());
-  if (!ran || ran->code != 0) return std::nullopt;
-  static constexpr std::string_view before = "value=\"";
-  const std::size_t begin = ran->out.find(before);
-  if (begin == std::string::npos) return std::nullopt;
-  const std::string rest = ran->out.substr(begin + before.size());
-  return rest.substr(0, rest.find('"'));
+Result<std::vector<std::pair<std::string, std::string>>> Cluster::progress_of(const std::vector<std::string>& nodes) {
+  std::vector<std::pair<std::string, std::string>> found;
+  if (nodes.empty()) return found;
+  const auto all = attributes_.everywhere(resource_ + "-history", tool_deadline());
+  if (!all && all.error().code != Errc::not_found) return all.error();
+  for (const std::string& node : nodes)
+    if (all && all->contains(node)) found.emplace_back(node, all->at(node));
+  return found;
 }
 
 }  // namespace systole::mysql

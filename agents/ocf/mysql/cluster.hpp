@@ -88,11 +88,11 @@ class Cluster {
   bool is_time_to_repeat() const;
   /// Where errant transactions of this database are archived.
   ReceiptPlace receipts() const { return receipt_place(call_); }
-  /// This node's copy of the primary record; an empty record if there is none or it cannot be read.
-  Record own_copy() const;
+  /// This node's copy of the primary record; an empty record if there is none.
+  Result<Record> own_copy() const;
   /// Whether this node's copy of the record names this node as the primary, and the cluster's record is not newer or
   /// cannot be read. Then its data is authoritative, even if the cluster has demoted it. Another primary, as after a
-  /// partition, must give way.
+  /// partition, must give way. True if this node's copy cannot be read.
   bool has_authoritative_data(Time deadline);
   /// The other nodes that run an instance and are not being stopped, according to the cluster manager.
   std::vector<std::string> live_others();
@@ -109,11 +109,11 @@ class Cluster {
   /// Replaces it by the address that this machine uses to reach one of `others`.
   void renew_address(const std::vector<std::string>& others);
   /// The last primary's address, from <resource>_REPL_INFO; "": none.
-  std::string published_primary();
+  Result<std::string> published_primary();
 
   /// The complete text of <resource>_REPL_INFO.
-  std::string published_text();
-  ClusterFacts cluster_facts();
+  Result<std::string> published_text();
+  Result<ClusterFacts> cluster_facts();
 
   /// Whether events run on the primary: as an administrator last set it by hand (<resource>_events), or else as
   /// `configured`. An error means that this is unknown.
@@ -124,10 +124,8 @@ class Cluster {
   void publish_history(const GtidList& history) { publish_progress(to_string(history)); }
   /// Publishes received positions in another format than MariaDB's GTIDs.
   void publish_progress(const std::string& text);
-  /// nullopt: the node has published nothing.
-  std::optional<std::string> progress_of(const std::string& node);
-  /// nullopt: the node has published nothing, or not in this format.
-  std::optional<GtidList> history_of(const std::string& node);
+  /// Returns what these nodes have published, by node. A node that has published nothing is left out.
+  Result<std::vector<std::pair<std::string, std::string>>> progress_of(const std::vector<std::string>& nodes);
 
  private:
   Time tool_deadline() const;

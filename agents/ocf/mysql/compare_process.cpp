@@ -32,13 +32,6 @@ std::string run_file(const agents::Call& call, std::string_view kind) {
   return helper_file(call.paths(), call.meta().resource(), kind);
 }
 
-/// Whether the server reported one of these error numbers. The number is only in the text of the error.
-bool says(const Error& error, std::initializer_list<std::string_view> numbers) {
-  return error.code == Errc::invalid && std::ranges::any_of(numbers, [&](std::string_view number) {
-           return error.what.find(fmt::format("error {}:", number)) != std::string::npos;
-         });
-}
-
 class Comparer {
  public:
   Comparer(agents::Call& call, const Settings& settings)
@@ -46,7 +39,7 @@ class Comparer {
 
   int run() {
     ::setpriority(PRIO_PROCESS, 0, 19);
-    while (agents::find_background(run_file(call_, "pid"))) {  // while the helper runs
+    while (agents::may_be_running(run_file(call_, "pid"))) {  // while the helper runs
       const auto done = take_step();
       if (!done) {
         here_.reset();
@@ -84,7 +77,7 @@ class Comparer {
       there_.reset();
     }
     const Time end = boot_time() + (idle ? nap * 10 : comparison_.pause());
-    while (agents::find_background(run_file(call_, "pid")) && agents::pause_for(nap, end)) continue;
+    while (agents::may_be_running(run_file(call_, "pid")) && agents::pause_for(nap, end)) continue;
   }
 
   void keep() {
@@ -247,7 +240,7 @@ class Comparer {
     // Release both snapshots immediately, even after an error.
     for (const Result<void>& left : {here_->run("COMMIT", Deadline::in(answer_patience)), leave_primary()})
       if (!left) return left;
-    if (!ended) ended = meaning_of(ended.error());
+
     if (!ended) return ended.error();
     ended->work = boot_time() - begin;
     comparison_.ended(now(), *ended);
@@ -255,11 +248,13 @@ class Comparer {
   }
 
   /// Returns the same error if it does not concern the table.
-  Result<RangeEnded> meaning_of(const Error& error) {
+  Result<RangeEnded> meaning_of(const sql::Failure& error) {
     using Match = RangeEnded::Match;
     const bool whole = shape_ && shape_->key.empty();
-    if (says(error, {"1969"})) return RangeEnded{.match = Match::too_long, .took = 2s, .whole = whole};
-    if (!says(error, {"1412", "1146", "1054", "1176", "1049"})) return error;
+    constexpr unsigned er_statement_timeout = 1969;
+    constexpr std::array<unsigned, 3> redefined{1412, 1054, 1176};  // the table, a column, a key
+    if (error.number == er_statement_timeout) return RangeEnded{.match = Match::too_long, .took = 2s, .whole = whole};
+    if (!error.is_missing_table() && std::ranges::count(redefined, error.number) == 0) return error;
     shape_.reset();
     return RangeEnded{.match = Match::changed};
   }
@@ -281,7 +276,7 @@ class Comparer {
     std::vector<std::string> upto;
     if (!shape_->key.empty()) {
       const auto bound = here_->ask(bound_question(*shape_, range.after, range.rows), deadline);
-      if (!bound) return bound.error();
+      if (!bound) return meaning_of(bound.error());
       if (!bound->rows.empty()) {
         std::vector<std::string> cells;
         for (const auto& cell : bound->rows.front()) cells.push_back(cell.value_or(""));
@@ -295,10 +290,10 @@ class Comparer {
     const std::string question = sum_question(*shape_, range.after, upto);
     const Time begin = boot_time();
     const auto here = here_->ask(question, deadline);
-    if (!here) return here.error();
+    if (!here) return meaning_of(here.error());
     const Duration took = boot_time() - begin;
     const auto there = there_->query(question, deadline);
-    if (!there) return there.error();
+    if (!there) return meaning_of(there.error());
     if (range.reading == Reading::present) {
       const auto stood = stood_still(deadline);
       if (!stood) return stood.error();
@@ -331,7 +326,7 @@ ComparisonState ComparedMark::state() const {
 
 Result<void> see_to_comparison(agents::Call& call, const Settings& settings) {
   const std::string pid_file = run_file(call, "compare.pid");
-  if (agents::find_background(pid_file)) return {};
+  if (agents::may_be_running(pid_file)) return {};
   const auto child = agents::launch_resident(call, "compare", pid_file,
                                              [&](agents::Call& own) { return Comparer(own, settings).run(); });
   return child ? Result<void>{} : child.error();

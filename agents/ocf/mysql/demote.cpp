@@ -37,7 +37,7 @@ std::string wait_for_replicas(const std::set<std::string>& hosts, const Settings
         reached = peer->position;
         further = deadline.within(standstill_max);
       }
-      const bool wait_on = (peer || peer.error().code == Errc::refused) && !further.over();
+      const bool wait_on = (peer || peer.error().code == sql::no_free_connection) && !further.over();
       if (wait_on && agents::pause_for(5ms, deadline.at())) continue;
       unsure +=
           fmt::format("{}{}: {}", unsure.empty() ? "" : "; ", host,
@@ -52,13 +52,14 @@ std::string wait_for_replicas(const std::set<std::string>& hosts, const Settings
 std::string wait_for_replicas_plain(Server& server, const std::set<std::string>& hosts, const Settings& settings,
                                     PositionKind track, Cluster& cluster, Deadline deadline) {
   std::string unsure;
-  const ClusterFacts around = cluster.cluster_facts();
+  const auto around = cluster.cluster_facts();
+  if (!around) return around.error().what;
   for (const std::string& host : hosts) {
     for (;;) {
       const PrimaryAddress peer{.host = host, .port = settings.peer_port()};
-      const auto behind = backlog_of(server, settings, track, around, peer, Deadline::in(settings.sql_timeout));
+      const auto behind = backlog_of(server, settings, track, *around, peer, Deadline::in(settings.sql_timeout));
       if (behind && behind->empty()) break;
-      const bool wait_on = behind || behind.error().code == Errc::refused;
+      const bool wait_on = behind || behind.error().code == sql::no_free_connection;
       if (wait_on && agents::pause_for(20ms, deadline.at())) continue;
       unsure += fmt::format("{}{}: {}", unsure.empty() ? "" : "; ", host, behind ? *behind : behind.error().what);
       break;
@@ -69,7 +70,8 @@ std::string wait_for_replicas_plain(Server& server, const std::set<std::string>&
 
 /// Makes the server read-only. If a commit waits for a lost replica, any result that its client gets could be wrong.
 /// With a primary record, the server is killed then, and its next start decides about the commit.
-OcfCode close_for_writers(Server& server, const Settings& settings, Call& call, Deadline deadline) {
+OcfCode close_for_writers(Server& server, const ServerProcess& process, const Settings& settings, Call& call,
+                          Deadline deadline) {
   const Duration wait = settings.keeps_record() ? settings.ack_timeout
                                                 : Duration(std::chrono::milliseconds(settings.semi_sync_timeout_ms));
   const Duration spare = settings.keeps_record() ? deadline.left() : wait + 200ms;
@@ -78,8 +80,7 @@ OcfCode close_for_writers(Server& server, const Settings& settings, Call& call, 
   if (closed) return OcfCode::ok;
   if (!settings.keeps_record() || closed.error().code != Errc::timeout)
     return call.fail(OcfCode::error, "the server could not be made read-only: {}", closed.error().what);
-  if (const auto process = ServerProcess::find(settings.place()))
-    if (const auto killed = process->signal(SIGKILL); !killed) return call.explain(OcfCode::error, killed.error().what);
+  if (const auto killed = process.signal(SIGKILL); !killed) return call.explain(OcfCode::error, killed.error().what);
   return call.fail(OcfCode::error,
                    "commits are waiting for a replica that does not answer: the server was killed, so that none of "
                    "them is acknowledged");
@@ -122,11 +123,9 @@ OcfCode MysqlAgent::demote(Call& call) {
   const Settings settings = settings_of(call);
   Cluster cluster(call, settings);
   const Deadline deadline(call.deadline());
-  const auto process = ServerProcess::find(settings.place());
-  if (!process) {
-    cluster.withdraw();
-    return call.fail(OcfCode::not_running, "the database server is not running");
-  }
+  const auto process = find_server(settings);
+  if (is_absent(process)) cluster.withdraw();
+  if (!process) return without_server(call, process);
   // Do not wait long for a server that hangs: the following stop ends it, and meanwhile the clients wait.
   const Duration greeting = settings.keeps_record() ? settings.ack_timeout : settings.sql_timeout;
   auto server = Server::connect(settings, deadline.within(greeting));
@@ -139,7 +138,7 @@ OcfCode MysqlAgent::demote(Call& call) {
     if (const auto ended = end_helper(call); !ended) call.log().warning("the resident helper: {}", ended.error().what);
   hand_over_scheduler(*server, call, cluster, before->events, deadline.within(settings.sql_timeout));
   if (!before->read_only)
-    if (const OcfCode closed = close_for_writers(*server, settings, call, deadline); closed != OcfCode::ok)
+    if (const OcfCode closed = close_for_writers(*server, *process, settings, call, deadline); closed != OcfCode::ok)
       return closed;
   cluster.note_role(*process, false);
   [[maybe_unused]] const auto ended = server->disconnect_clients(deadline.within(settings.sql_timeout), false);

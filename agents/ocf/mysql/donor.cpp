@@ -47,7 +47,7 @@ int give(agents::Call& own, const Settings& settings, const std::string& node, c
 }  // namespace
 
 bool Donor::is_giving() const {
-  return agents::find_background(pid_file(call_)).has_value();
+  return agents::may_be_running(pid_file(call_));
 }
 
 void Donor::see(const std::string& node) {

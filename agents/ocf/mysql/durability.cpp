@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "agents/kit/manager.hpp"
 #include "agents/mysql/replication/must_follow.hpp"
 #include "agents/mysql/replication/rejoin_mark.hpp"
 #include "agents/mysql/server/copied_mark.hpp"
@@ -26,12 +27,8 @@ bool is_promoted(const agents::Meta& meta, const std::string& node) {
 
 Durability durability_of(const Settings& settings, const SharedRecord& shared, Time deadline) {
   if (settings.durability) return *settings.durability;
-  const bool sure = shared.majority(deadline) || shared.fencing(deadline);
-  return sure ? Durability::lossless : Durability::crash_safe;
-}
-
-bool flushes_relay_log(const Settings& settings, Durability durability) {
-  return settings.sync_relay_log.value_or(durability == Durability::lossless);
+  const auto guards = shared.safeguards(deadline);
+  return durability_in_force(std::nullopt, guards && !guards->any());
 }
 
 Result<PromotionFacts> promotion_facts_now(agents::Call& call, const Settings& settings, const std::string& self,
@@ -40,25 +37,24 @@ Result<PromotionFacts> promotion_facts_now(agents::Call& call, const Settings& s
   const OwnCopy own(call.paths(), call.meta().resource());
   const auto copy = own.read();
   if (!copy) return copy.error();
+  const auto identity = give_identity(settings);
+  if (!identity) return identity.error();
+  const auto lacks = IncompleteMark(settings).text();
+  if (!lacks && lacks.error().code != Errc::not_found) return lacks.error();
   const SeenCluster seen = look_at_cluster(shared, own, deadline);
   PromotionFacts promotion_facts{.self = self,
-                                 .identity = give_identity(settings),
-                                 .durability = durability_of(settings, shared, deadline),
+                                 .identity = *identity,
+                                 .durability = durability_in_force(settings.durability, seen.unguarded),
                                  .shared = seen.shared,
                                  .own = *copy,
-                                 .must_follow = MustFollow(settings).is_set(),
-                                 .why_incomplete = IncompleteMark(settings).note(""),
+                                 .must_follow = MustFollow(settings).may_be_set(),
+                                 .why_incomplete = lacks ? *lacks : "",
                                  .majority = seen.majority,
-                                 .wanted = static_cast<unsigned>(call.meta().clone_max())};
+                                 .wanted = static_cast<unsigned>(call.meta().clone_max()),
+                                 .partial = seen.partial};
   const std::string other = other_node(promotion_facts);
-  promotion_facts.other = {.member = has(seen.members, other),
-                           .promoted = is_promoted(call.meta(), other),
-                           .fenced = has(seen.fenced, other),
-                           .seen = has(seen.seen, other)};
-  if (const auto told = seen.notices.find(other); told != seen.notices.end()) {
-    promotion_facts.other.agrees = agrees_with(told->second, record_of(promotion_facts));
-    promotion_facts.other.doubts = casts_doubt(told->second, record_of(promotion_facts));
-  }
+  promotion_facts.other = what_is_known_of(other, seen, record_of(promotion_facts));
+  promotion_facts.other.promoted = is_promoted(call.meta(), other);
   for (const auto& [node, notice] : seen.notices)
     if (notice.kind != Notice::Kind::down && node != self && has(seen.members, node)) promotion_facts.present += 1;
   promotion_facts.present += 1;  // this node, whose notice may not be published yet
@@ -100,15 +96,35 @@ Result<StartPlan> plan_start(agents::Call& call, const Settings& settings, const
   } else {
     call.log().warning("the cluster's record: {}", record.error().what);
   }
-  plan.cut_tail = copy->primary == self && plan.record.primary != self;
+  const bool replaced = copy->primary == self && plan.record.primary != self;
+  plan.was_alone = replaced && copy->in_sync.empty();
+  plan.cut_tail = replaced && !plan.was_alone;
   plan.in_sync = is_in_sync(plan.record, self, database_identity(settings));
-  plan.sync_relay_log = plan.in_sync && flushes_relay_log(settings, durability_of(settings, shared, deadline));
-  if (plan.cut_tail)
+  plan.sync_relay_log =
+      plan.in_sync && flushes_relay_log(settings.sync_relay_log, durability_of(settings, shared, deadline));
+  if (plan.was_alone) {
+    const std::string loss = fmt::format(
+        "{} became the primary although this node was the primary alone: acknowledged writes that {} "
+        "lacks are lost, and will be saved here; see 'systole mysql receipts'",
+        plan.record.primary, plan.record.primary);
+    call.log().error("{}", loss);
+    agents::report_event(call, loss, true);
+  } else if (plan.cut_tail) {
     call.log().notice(
         "{} became the primary while this server was down; discarding any local transactions that were never "
         "acknowledged",
         plan.record.primary);
+  }
   return plan;
+}
+
+void publish_down(agents::Call& call, const Settings& settings, Time deadline) {
+  const SharedRecord shared(call.environment(), call.log(), call.meta().resource());
+  const auto own = OwnCopy(call.paths(), call.meta().resource()).read();
+  if (!own) call.log().error("{}", own.error().what);
+  const auto told =
+      own ? shared.publish(down_notice(*own, database_identity(settings)), deadline) : shared.withdraw_notice(deadline);
+  if (!told) call.log().info("{}", told.error().what);
 }
 
 namespace {
@@ -117,8 +133,9 @@ namespace {
 void wait_for_primary(const SharedRecord& shared, const Record& record, Time deadline) {
   do {
     const auto notices = shared.notices(deadline);
-    const auto primary = notices.find(record.primary);
-    if (primary == notices.end() || primary->second.kind != Notice::Kind::primary) return;
+    if (!notices) continue;
+    const auto primary = notices->find(record.primary);
+    if (primary == notices->end() || primary->second.kind != Notice::Kind::primary) return;
     if (std::tie(primary->second.epoch, primary->second.sequence) >= std::tie(record.epoch, record.sequence)) return;
   } while (agents::pause_for(50ms, deadline));
 }
@@ -129,8 +146,9 @@ std::optional<Notice> serving_primary(const SharedRecord& shared, const Record& 
   const auto members = shared.members(deadline);
   if (!members || !has(*members, record.primary)) return std::nullopt;
   const auto notices = shared.notices(deadline);
-  const auto primary = notices.find(record.primary);
-  if (primary == notices.end() || primary->second.kind != Notice::Kind::primary) return std::nullopt;
+  if (!notices) return std::nullopt;
+  const auto primary = notices->find(record.primary);
+  if (primary == notices->end() || primary->second.kind != Notice::Kind::primary) return std::nullopt;
   return primary->second;
 }
 

@@ -11,11 +11,8 @@
 
 namespace systole::mysql {
 
-/// Returns the parameter or, if it is not set, the best level that this cluster can guarantee.
+/// Asks the cluster, see durability_in_force().
 Durability durability_of(const Settings& settings, const SharedRecord& shared, Time deadline);
-
-/// Whether a replica acknowledges only what is on its disk.
-bool flushes_relay_log(const Settings& settings, Durability durability);
 
 /// Reads the present state from the cluster and this node. Returns an error if this node's copy of the record is
 /// damaged.
@@ -32,12 +29,19 @@ Result<void> keep_own(const OwnCopy& own, const Settings& settings, const std::s
 
 /// What the operation start must know.
 struct StartPlan {
-  Record record = {};           // the newest known record
-  bool cut_tail = false;        // another node replaced this one as the primary: remove unacknowledged transactions
+  Record record = {};     // the newest known record
+  bool cut_tail = false;  // another node replaced this one as the primary: remove unacknowledged transactions
+  // It was replaced while it was the primary alone. Crash recovery must not remove anything then, because it cannot
+  // tell the last acknowledged transactions from others; the rejoin saves them.
+  bool was_alone = false;
   bool in_sync = false;         // this is the in-sync replica: it acknowledges from the beginning
   bool sync_relay_log = false;  // it acknowledges only what is on its disk
 };
 Result<StartPlan> plan_start(agents::Call& call, const Settings& settings, const std::string& self, Time deadline);
+
+/// Publishes that no server runs here, with the version of this node's record, which is evidence for the others. A node
+/// that cannot read its record publishes nothing.
+void publish_down(agents::Call& call, const Settings& settings, Time deadline);
 
 /// Removes this node as the in-sync replica from the record, before its server is stopped on purpose. Then the primary
 /// does not wait for it. This is done only while the primary is a member and serves; otherwise this node may have to

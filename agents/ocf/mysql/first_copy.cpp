@@ -112,7 +112,8 @@ Result<void> take_first_copy(Call& call, const Settings& settings, const std::st
 
 OcfCode MysqlAgent::copy(Call& call) {
   const Settings settings = settings_of(call);
-  if (ServerProcess::find(settings.place())) return call.fail(OcfCode::error, "a server is running on this node");
+  if (const auto found = find_server(settings); !is_absent(found))
+    return call.explain(OcfCode::error, found ? "a server is running on this node" : found.error().what);
   if (!DatadirMark(settings, "unfinished").is_set() || agents::is_folder(settings.datadir + "/mysql"))
     return call.fail(OcfCode::bad_arguments, "'{}' is not prepared for a copy: run 'systole mysql join'",
                      settings.datadir);

@@ -14,7 +14,7 @@ namespace systole::mysql {
 Result<void> follow_and_wait(Server& server, const Settings& settings, Cluster& cluster, const PrimaryAddress& primary,
                              Deadline deadline, Duration patience, Log& log) {
   if (const auto known = cluster.learn_tls(primary.host); !known) return known;
-  if (RejoinMark(settings).is_set())
+  if (RejoinMark(settings).may_be_set())
     return Error{Errc::refused, "the errant transactions of this database are being rolled back"};
   if (const std::string why = why_a_copy_is_needed(settings); !why.empty())
     return Error{Errc::refused, fmt::format("this node needs a copy of the primary's database: {}", why)};
@@ -25,14 +25,19 @@ Result<void> follow_and_wait(Server& server, const Settings& settings, Cluster& 
   });
   // Only the replica in sync may acknowledge: the primary cannot tell whose acknowledgement it receives.
   std::optional<bool> acknowledges;
-  if (settings.keeps_record())
-    acknowledges = is_in_sync(cluster.own_copy(), cluster.self(), database_identity(settings));
+  if (settings.keeps_record()) {
+    const auto own = cluster.own_copy();
+    if (!own) return own.error();
+    acknowledges = is_in_sync(*own, cluster.self(), database_identity(settings));
+  }
   SessionGuard guard(settings, log, "the change of the primary");
   const Precedence precedence(server, settings, guard, rejoin_grace);
   const auto track = track_now(server, settings, deadline);
   if (!track) return track.error();
   if (*track != PositionKind::mariadb_gtid) {
-    const auto followed = follow_plain(server, settings, *track, cluster.cluster_facts(), primary, deadline, log);
+    const auto around = cluster.cluster_facts();
+    if (!around) return Error{Errc::not_connected, around.error().what};
+    const auto followed = follow_plain(server, settings, *track, *around, primary, deadline, log);
     if (!followed) return followed;
     // On this track crash recovery never removes transactions. The mark belongs to a database that was created here and
     // is empty.

@@ -64,16 +64,15 @@ std::string file_of(const agents::Call& call, std::string_view kind) {
 
 class Helper {
  public:
-  Helper(agents::Call& call, Settings& settings)
+  Helper(agents::Call& call, Settings& settings, std::string identity, Record own)
       : call_(call),
         settings_(settings),
         cluster_(call, settings),
         shared_(call.environment(), call.log(), call.meta().resource()),
         own_(call.paths(), call.meta().resource()),
-        identity_(give_identity(settings)),
-        durability_(durability_of(settings, shared_, patience(tool_patience))),
+        identity_(std::move(identity)),
         sampler_(settings),
-        sync_(rules(), cluster_.own_copy(), boot_time()),
+        sync_(rules(), std::move(own), boot_time()),
         donor_(call, settings, {cluster_.self()}),
         troubles_(shared_, settings, cluster_.self(), call.meta().resource()),
         ports_(call, settings, cluster_.self()) {}
@@ -91,7 +90,7 @@ class Helper {
       if (seen.alive && !seen.writable) seen.uncovered = sampler_.uncovered_tables(settings_.ack_timeout);
       look_at_files(seen);
       seen.wants_copy = wants_copy_;
-      seen.receipts = has_receipts_;
+      seen.receipts = receipts_;
       seen.disk_nearly_full = troubles_.disk_is_scarce();
       seen.closed_ports = ports_.closed();
       lacks_ = seen.why_incomplete = seen.writable ? "" : IncompleteMark(settings_).note(seen.why_incomplete);
@@ -122,11 +121,11 @@ class Helper {
   SyncRules rules() {
     return {.self = cluster_.self(),
             .identity = identity_,
-            .durability = durability_,
+            .durability = settings_.durability,
             .ack_timeout = settings_.ack_timeout,
             .apply_lag_max = settings_.apply_lag_max,
             .instances = static_cast<unsigned>(call_.meta().clone_max()),
-            .flushes = flushes_relay_log(settings_, durability_)};
+            .flushes = settings_.sync_relay_log};
   }
 
   /// Processes one event, and all events that result from it.
@@ -191,7 +190,9 @@ class Helper {
   bool confirms(const std::string& node) {
     const auto answer = ask(node);
     if (!answer || !answer->acknowledges || first_lost(barrier_, answer->logged)) return false;
-    for (const auto& [other, notice] : shared_.notices(patience(tool_patience))) {
+    const auto notices = shared_.notices(patience(tool_patience));
+    if (!notices) return false;
+    for (const auto& [other, notice] : *notices) {
       if (other == node || other == cluster_.self() || notice.kind != Notice::Kind::replica) continue;
       const auto said = ask_peer_state(settings_, cluster_.address_of(other), Deadline::in(settings_.ack_timeout));
       if (said && said->acknowledges) return false;
@@ -240,11 +241,10 @@ class Helper {
   Answer act(const RevokeAckOnReconnect&) { return done(sampler_.bind_right(tool_patience), "semi-sync"); }
 
   Answer act(const KillServer& kill) {
-    if (const auto process = ServerProcess::find(settings_.place())) {
-      say(Level::error, kill.why);
-      return done(process->signal(SIGKILL), "SIGKILL");
-    }
-    return std::nullopt;
+    const auto process = ServerProcess::find(settings_.place());
+    if (is_absent(process)) return std::nullopt;
+    say(Level::error, kill.why);
+    return done(process ? process->signal(SIGKILL) : process.error(), "SIGKILL");
   }
 
   Answer act(const Publish& publish) {
@@ -396,7 +396,7 @@ class Helper {
     if (seen.answers) see_to_request(seen.writable);
     if (now < next_receipts_look_) return;
     next_receipts_look_ = now + receipts_looked_at;
-    has_receipts_ = has_unread_receipts(cluster_.receipts().folder, call_.meta().resource());
+    receipts_ = unread_receipts(cluster_.receipts().folder, call_.meta().resource());
   }
 
   /// If an administrator wants a new copy of a replica, it counts as incomplete from now on. On a primary the request
@@ -483,15 +483,15 @@ class Helper {
     }
     PromotionFacts promotion_facts = sync_.promotion_facts();
     if (!promotion_facts.shared) return;  // the cluster's record is not known yet
-    promotion_facts.must_follow = MustFollow(settings_).is_set();
+    promotion_facts.must_follow = MustFollow(settings_).may_be_set();
     promotion_facts.why_incomplete = lacks_;
     if (const auto gives_way = troubles_.gives_way())
       publish_score(*gives_way ? std::nullopt : promotion_score(promotion_facts));
+    if (std::exchange(state_.durability, promotion_facts.durability) != promotion_facts.durability) written_ = false;
     if (written_ && state_.state == sync_.state() && state_.record == sync_.record()) return;
     if (state_.state != sync_.state()) state_.complaint.clear();
     state_.state = sync_.state();
     state_.record = sync_.record();
-    state_.durability = promotion_facts.durability;
     state_.since = local_timestamp();
     written_ = agents::write_file(file_of(call_, "state"), to_text(state_)).has_value();
   }
@@ -522,7 +522,6 @@ class Helper {
   SharedRecord shared_;
   OwnCopy own_;
   std::string identity_;
-  Durability durability_;
   Sampler sampler_;
   SyncCoordinator sync_;
   GtidList barrier_;
@@ -551,7 +550,8 @@ class Helper {
   Time next_address_look_{};
   std::optional<Record> not_kept_;  // could not be written to this node's copy of the record
   Time files_seen_at_{}, next_receipts_look_{};
-  bool wants_copy_ = false, has_receipts_ = false;
+  bool wants_copy_ = false;
+  Receipts receipts_ = Receipts::none;
   std::string rejoin_obstacle_;
   bool settings_seen_right_ = false;  // at an earlier look
   HelperState state_;
@@ -560,38 +560,8 @@ class Helper {
 
 }  // namespace
 
-Result<void> launch_helper(agents::Call& call, const Settings& settings) {
-  if (auto made = agents::make_folder(call.paths().state); !made) return made;
-  if (auto ended = end_helper(call); !ended) return ended;
-  const auto child = agents::launch_resident(call, "helper", file_of(call, "pid"), [&](agents::Call& own) {
-    Settings live = settings;
-    return Helper(own, live).run();
-  });
-  if (!child) return child.error();
-  return {};
-}
-
-void bring_helper_back(agents::Call& call, const Settings& settings) {
-  if (const auto launched = launch_helper(call, settings); !launched)
-    call.log().error("the resident helper: {}; the monitor will restart it", launched.error().what);
-}
-
-Result<void> end_helper(const agents::Call& call) {
-  if (auto ended = agents::end_background(file_of(call, "pid")); !ended) return ended;
-  // Only now, because the helper would launch it again.
-  if (auto ended = end_comparison(call); !ended) return ended;
-  if (auto ended = end_client_ports(call); !ended) return ended;
-  ::unlink(file_of(call, "state").c_str());
-  return {};
-}
-
-bool has_helper_of_other_manager(const agents::Call& call) {
-  const std::string pid_file = file_of(call, "pid");
-  return agents::find_background(pid_file) && agents::has_other_manager(call, pid_file);
-}
-
-std::optional<HelperState> helper_state(const agents::Call& call) {
-  return read_helper_state(call.paths(), call.meta().resource());
+int run_helper(agents::Call& call, Settings settings, std::string identity, Record own) {
+  return Helper(call, settings, std::move(identity), std::move(own)).run();
 }
 
 }  // namespace systole::mysql

@@ -16,6 +16,8 @@ namespace systole::mysql {
 
 constexpr Duration tool_patience = 5s;  // for one call of the cluster manager's tools
 
+/// The helper's main function. `own` is this node's copy of the record.
+int run_helper(agents::Call& call, Settings settings, std::string identity, Record own);
 Result<void> launch_helper(agents::Call& call, const Settings& settings);
 /// Like launch_helper(), but only logs an error, because the monitor launches the helper again.
 void bring_helper_back(agents::Call& call, const Settings& settings);

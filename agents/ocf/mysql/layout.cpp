@@ -65,11 +65,10 @@ bool lives_at(const std::vector<std::string>& layout, Call& call, const Settings
     const auto value = found.find(parameter);
     return call.params().given(parameter) || value == found.end() ? otherwise : value->second;
   };
-  return ServerProcess::find({.binary = settings.binary,
-                              .datadir = text("datadir", settings.datadir),
-                              .pid_file = text("pid", settings.pid),
-                              .user = text("user", settings.user)})
-      .has_value();
+  return !is_absent(ServerProcess::find({.binary = settings.binary,
+                                         .datadir = text("datadir", settings.datadir),
+                                         .pid_file = text("pid", settings.pid),
+                                         .user = text("user", settings.user)}));
 }
 
 }  // namespace
@@ -85,11 +84,13 @@ agents::Fallbacks MysqlAgent::fallbacks(Call& call) {
   const bool must_ask = starts || (recalled ? call.is_probe() && !lives : !place_given);
   std::vector<std::string> layout = recalled.value_or(std::vector<std::string>{});
   configured_ = settings.additional;
+  knows_datadir_ = recalled || given("datadir");
   if (must_ask && ::access(settings.binary.c_str(), X_OK) == 0 && ::access(settings.config.c_str(), R_OK) == 0) {
     const auto asked = configured_options(settings, call.environment(), Deadline(call.deadline()).within(5s));
     if (!asked) {
       configuration_fault_ = asked.error().what;
     } else {
+      knows_datadir_ = true;
       configured_.insert(configured_.begin(), asked->begin(), asked->end());
       if (!lives) layout = layout_of(*asked, wants_events(configured_));
       if (call.action() != "validate-all")
@@ -101,6 +102,21 @@ agents::Fallbacks MysqlAgent::fallbacks(Call& call) {
   }
   wants_events_ = wants_events(layout);
   return fallbacks_from(layout, call.params());
+}
+
+Result<ServerProcess> MysqlAgent::find_server(const Settings& settings) const {
+  ServerPlace place = settings.place();
+  auto found = ServerProcess::find(place);
+  if (knows_datadir_ || configuration_fault_.empty() || !is_absent(found)) return found;
+  place.datadir.clear();
+  if (is_absent(ServerProcess::find(place))) return found;
+  return Error{Errc::io, fmt::format("a database server is running, and it may be this resource's, whose datadir is "
+                                     "unknown: {}",
+                                     configuration_fault_)};
+}
+
+OcfCode without_server(Call& call, const Result<ServerProcess>& found) {
+  return call.explain(is_absent(found) ? OcfCode::not_running : OcfCode::error, found.error().what);
 }
 
 }  // namespace systole::mysql

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "agents/kit/manager.hpp"
+#include "agents/kit/resident.hpp"
 #include "agents/mysql/copy/copy_places.hpp"
 #include "agents/mysql/record/shared_record.hpp"
 #include "agents/mysql/replication/events.hpp"
@@ -33,9 +34,9 @@ void find_primary(Facts& facts, Call& call, Cluster& cluster, const Settings& se
     // The receiver reads a new certificate by itself when it reconnects.
     [[maybe_unused]] const auto learned = cluster.learn_tls(facts.replication->host);
     if (!settings.keeps_record()) return;
-    const std::string node = cluster.own_copy().primary;
-    if (node.empty() || node == cluster.self()) return;
-    facts.primary_host = cluster.address_of(node);
+    const auto own = cluster.own_copy();
+    if (!own || !own->exists() || own->primary == cluster.self()) return;
+    facts.primary_host = cluster.address_of(own->primary);
     facts.primary_port = settings.peer_port();
     return;
   }
@@ -44,15 +45,18 @@ void find_primary(Facts& facts, Call& call, Cluster& cluster, const Settings& se
   const Time soon = Deadline(call.deadline()).within(5s).at();
   if (cluster.has_authoritative_data(soon)) return;
   facts.primary_port = settings.peer_port();
-  const std::string published = cluster.published_primary(), own = cluster.address_of(cluster.self());
-  if (published != own) {
-    facts.primary_host = published;
+  const auto published = cluster.published_primary();
+  if (!published) return;
+  if (*published != cluster.address_of(cluster.self())) {
+    facts.primary_host = *published;
     return;
   }
   // After a partition with a primary on each side, the cluster may have kept the address that this node published.
   if (!settings.keeps_record()) return;
   const SharedRecord shared(call.environment(), call.log(), call.meta().resource());
-  for (const auto& [node, notice] : shared.notices(soon))
+  const auto notices = shared.notices(soon);
+  if (!notices) return;
+  for (const auto& [node, notice] : *notices)
     if (node != cluster.self() && notice.kind == Notice::Kind::primary) facts.primary_host = cluster.address_of(node);
 }
 
@@ -77,15 +81,6 @@ Result<void> repair(Server& server, const Verdict& verdict, const Facts& facts, 
       return server.set_semi_sync(true, settings, deadline);
   }
   return {};
-}
-
-/// Publishes the version of this node's record. Where no instance runs, no helper does that, and without it the node is
-/// no evidence for the others.
-void tell_record(Call& call, const Settings& settings, const Record& own) {
-  const SharedRecord shared(call.environment(), call.log(), call.meta().resource());
-  const auto told =
-      shared.publish(down_notice(own, database_identity(settings)), Deadline(call.deadline()).within(5s).at());
-  if (!told) call.log().info("{}", told.error().what);
 }
 
 /// crmd's guardian can only end a server that is in the cgroup of its resource. One that another cluster manager has
@@ -165,7 +160,7 @@ void mend_plain(Server& server, const Settings& settings, Cluster& cluster, cons
 void repair(Call& call, const Settings& settings, Cluster& cluster, Server& server, PositionKind track,
             const Facts& facts, Verdict& verdict, Deadline deadline) {
   if (facts.variables && !facts.variables->read_only && verdict.repair == Repair::none) return;
-  if (agents::find_background(follow_pid_file(call))) return;  // it becomes a replica of a new primary right now
+  if (agents::may_be_running(follow_pid_file(call))) return;  // it becomes a replica of a new primary right now
   if (auto busy = while_rejoining(call, verdict)) {
     verdict = std::move(*busy);
     return;
@@ -295,7 +290,7 @@ OcfCode with_refusal(Call& call, const Settings& settings, const Server& server,
 
 OcfCode no_server(Call& call, const Settings& settings, Cluster& cluster) {
   if (settings.keeps_record() && call.is_probe()) {
-    tell_record(call, settings, cluster.own_copy());
+    publish_down(call, settings, Deadline(call.deadline()).within(5s).at());
     give_up_awaited_place(call, settings, cluster.self(), Deadline(call.deadline()).within(5s).at());
   }
   if (!call.is_probe()) step_aside(call, settings, cluster);
@@ -312,8 +307,8 @@ OcfCode MysqlAgent::monitor(Call& call) {
   if (!settings.tls.is_used()) sql::leave_tls_alone();
   Cluster cluster(call, settings);
   const Deadline deadline(call.deadline());
-  const auto process = ServerProcess::find(settings.place());
-  if (!process) return no_server(call, settings, cluster);
+  const auto process = find_server(settings);
+  if (!process) return is_absent(process) ? no_server(call, settings, cluster) : without_server(call, process);
   take_from_other_manager(call, *process);
   if (const std::string why = process->halted(); !why.empty()) return call.explain(OcfCode::error, why);
   std::optional<Server> server;
@@ -329,7 +324,7 @@ OcfCode MysqlAgent::monitor(Call& call) {
   see_to_opened(call, settings, cluster, *process, server, facts, deadline);
   const MustFollow mark(settings);
   if (facts.variables && mark.is_set()) mark.clear_when_reached(facts.variables->applied());
-  facts.must_follow = mark.is_set();
+  facts.must_follow = mark.may_be_set();
   facts.why_incomplete = IncompleteMark(settings).note(facts.replication ? facts.replication->gap : "");
   facts.primary_host = cluster.memo().primary_host;
   facts.primary_port = cluster.memo().primary_port;

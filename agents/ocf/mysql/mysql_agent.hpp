@@ -12,6 +12,7 @@
 #include "agents/mysql/replication/replication.hpp"
 #include "agents/mysql/replication/server.hpp"
 #include "agents/mysql/server/options.hpp"
+#include "agents/mysql/server/process.hpp"
 #include "agents/ocf/mysql/cluster.hpp"
 #include "agents/ocf/mysql/helper.hpp"
 #include "common/clock/clock.hpp"
@@ -38,6 +39,8 @@ class MysqlAgent : public agents::Agent {
   virtual Result<GtidList> drain(Server& server, const Settings& settings, Deadline deadline);
 
  private:
+  /// Like ServerProcess::find(), but if the datadir is unknown, every server on this machine may be the right one.
+  Result<ServerProcess> find_server(const Settings& settings) const;
   OcfCode watch(agents::Call& call);
   OcfCode preflight(agents::Call& call);
   OcfCode copy(agents::Call& call);
@@ -51,8 +54,12 @@ class MysqlAgent : public agents::Agent {
   std::vector<std::string> configured_;
   bool wants_events_ = false;           // the server's configuration turns the event scheduler on
   std::string configuration_fault_;     // why the server cannot read its own configuration
+  bool knows_datadir_ = true;           // from a parameter or from that configuration
   Dialect dialect_ = Dialect::usual();  // of the program that start launches; set by validate
 };
+
+/// Reports why ServerProcess::find() has failed: not_running only if that is certain.
+OcfCode without_server(agents::Call& call, const Result<ServerProcess>& found);
 
 /// Returns whether the action needs all that a start needs. The server's configuration is then read again and checked.
 bool prepares_server(std::string_view action);

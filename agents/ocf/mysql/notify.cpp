@@ -20,7 +20,8 @@ constexpr Duration follow_patience = 60s;
 void before_promotion(Server& server, const Settings& settings, Call& call, Cluster& cluster, Deadline deadline) {
   if (cluster.live_others().empty()) return;
   if (const auto track = track_now(server, settings, deadline); track && *track != PositionKind::mariadb_gtid) {
-    const auto progress = progress_here(server, *track, cluster.cluster_facts(), deadline);
+    const auto around = cluster.cluster_facts();
+    const auto progress = around ? progress_here(server, *track, *around, deadline) : around.error();
     if (progress) return cluster.publish_progress(*progress);
     return call.log().warning("the position of the received transactions cannot be published: {}",
                               progress.error().what);
@@ -101,7 +102,7 @@ OcfCode MysqlAgent::notify(Call& call) {
   const bool post_promote = when == "post" && operation == "promote";
   const bool post_start = when == "post" && operation == "start" && settings.semi_sync && !settings.keeps_record();
   if (!pre_promote && !post_promote && !post_start) return OcfCode::ok;
-  if (!ServerProcess::find(settings.place())) return OcfCode::ok;
+  if (is_absent(find_server(settings))) return OcfCode::ok;
   Cluster cluster(call, settings);
   const std::string promoted = post_promote ? promoted_elsewhere(call, cluster) : std::string{};
   if (post_promote && promoted.empty()) return OcfCode::ok;

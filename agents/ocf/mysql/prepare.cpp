@@ -17,6 +17,7 @@
 #include "agents/kit/paths.hpp"
 #include "agents/kit/process.hpp"
 #include "agents/kit/trusted_folder.hpp"
+#include "agents/mysql/record/shared_record.hpp"
 #include "agents/mysql/replication/rejoin_mark.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/mysql/server/install.hpp"
@@ -66,8 +67,19 @@ void end_servers(const Settings& settings, Deadline deadline) {
 /// Marks a new database before it counts as complete. If the cluster had a primary before, it must not be promoted; if
 /// there is a record, it also needs a copy of the primary's.
 Result<void> mark_as_new(const Settings& settings, Call& call, Cluster& cluster, const Record& record) {
-  const bool recorded = settings.keeps_record() && record.exists();
-  if (!call.meta().is_promotable() || (!recorded && cluster.published_primary().empty())) return {};
+  if (!call.meta().is_promotable()) return {};
+  bool recorded = settings.keeps_record() && record.exists();
+  if (settings.keeps_record() && !recorded) {  // the start continues if it cannot read the cluster's record
+    const SharedRecord shared(call.environment(), call.log(), call.meta().resource());
+    const auto read = shared.read(call.deadline());
+    if (!read) return read.error();
+    recorded = read->exists();
+  }
+  if (!recorded) {
+    const auto published = cluster.published_primary();
+    if (!published) return published.error();
+    if (published->empty()) return {};
+  }
   call.log().warning(
       "the cluster had a primary before, so this new, empty database must follow one before it can be promoted");
   auto marked = MustFollow(settings).set();
@@ -100,7 +112,7 @@ Result<void> create_database(const Settings& settings, Call& call, Cluster& clus
 
 OcfCode provide_database(const Settings& settings, Call& call, Cluster& cluster, const Record& record,
                          Deadline deadline) {
-  if (mark_of(settings).is_set())
+  if (mark_of(settings).may_be_set())
     return call.fail(OcfCode::error,
                      "'{}' contains a database whose creation was interrupted: empty the directory to create it again; "
                      "if you have put a complete database there since, remove '{}'",

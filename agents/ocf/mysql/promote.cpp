@@ -4,6 +4,9 @@
 // transaction has yet, because a reused GTID would make two databases differ without any error.
 #include <fmt/format.h>
 
+#include <functional>
+#include <utility>
+
 #include "agents/mysql/replication/events.hpp"
 #include "agents/mysql/replication/lost_tables.hpp"
 #include "agents/mysql/replication/rejoin_mark.hpp"
@@ -23,19 +26,40 @@ using agents::Call;
 namespace {
 
 constexpr Duration promotion_grace = 200ms, events_patience = 2s;
+constexpr Duration retry_pause = 100ms;
 
-std::vector<Candidate> published_by(const std::vector<std::string>& nodes, Cluster& cluster) {
-  std::vector<Candidate> candidates;
-  for (const std::string& node : nodes)
-    if (auto history = cluster.history_of(node)) candidates.push_back({.node = node, .history = std::move(*history)});
-  return candidates;
+/// Returns until when a promotion waits for an answer that may come at any moment. The rest of the time is for the
+/// work.
+Deadline waiting_time(const Call& call) {
+  return Deadline(call.deadline()).within(call.left() / 2);
+}
+
+/// Repeats a step that only needs the cluster manager until it succeeds: a failed promotion restarts a healthy server.
+template <class Step>
+auto retried(const Call& call, Step step) {
+  for (const Deadline end = waiting_time(call);;)
+    if (auto done = step(); done || !agents::pause_for(retry_pause, end.at())) return done;
+}
+
+/// Reads the facts until `judge` grants the promotion, or refuses it for a reason that does not pass by itself.
+Result<std::pair<PromotionFacts, Permission>> await_permission(
+    Call& call, const Settings& settings, const std::string& self,
+    const std::function<Permission(const PromotionFacts&)>& judge) {
+  std::string awaited;
+  for (const Deadline end = waiting_time(call);;) {
+    const auto facts = promotion_facts_now(call, settings, self, Deadline(call.deadline()).within(10s).at());
+    const Permission permission =
+        facts ? judge(*facts) : Permission{.why = facts.error().what, .passing = facts.error().code != Errc::corrupt};
+    if (permission.granted()) return std::pair(*facts, permission);
+    if (!permission.passing || !agents::pause_for(retry_pause, end.at())) return Error{Errc::refused, permission.why};
+    if (std::exchange(awaited, permission.why) != permission.why) call.log().notice("the promotion waits: {}", awaited);
+  }
 }
 
 /// Checks whether this node has everything that any live node has. Waits while a node that has more still sends to this
 /// one, as the former primary does in a planned switchover.
 Result<Election> hold_election(Server& server, const Settings& settings, Cluster& cluster,
-                               const std::vector<std::string>& others, Deadline deadline) {
-  const std::vector<Candidate> candidates = published_by(others, cluster);
+                               const std::vector<Candidate>& candidates, Deadline deadline) {
   const Deadline patience = deadline.within(std::min<Duration>(5s, deadline.left() / 4));
   for (;;) {
     auto history = history_here(server, settings, deadline);
@@ -91,7 +115,12 @@ Result<void> become_writable(Server& server, const Settings& settings, bool comm
 OcfCode compare_histories(Server& server, const Settings& settings, Call& call, Cluster& cluster, Deadline deadline) {
   const std::vector<std::string> others = cluster.live_others();
   if (others.empty()) return OcfCode::ok;
-  const auto election = hold_election(server, settings, cluster, others, deadline);
+  const auto published = retried(call, [&] { return cluster.progress_of(others); });
+  if (!published) return call.explain(OcfCode::error, published.error().what);
+  std::vector<Candidate> candidates;
+  for (const auto& [node, text] : *published)
+    if (auto history = parse_gtids(text)) candidates.push_back({.node = node, .history = std::move(*history)});
+  const auto election = hold_election(server, settings, cluster, candidates, deadline);
   if (!election) return call.explain(OcfCode::error, election.error().what);
   return election->may_promote ? OcfCode::ok : stand_back(*election, call, cluster);
 }
@@ -99,10 +128,10 @@ OcfCode compare_histories(Server& server, const Settings& settings, Call& call, 
 /// Keeps the resident helper ended while the role changes, whether or not that succeeds.
 class WithoutHelper {
  public:
-  WithoutHelper(Call& call, const Settings& settings) : call_(call), settings_(settings) {
-    if (const auto ended = end_helper(call_); !ended)
-      call_.log().warning("the resident helper: {}", ended.error().what);
-  }
+  WithoutHelper(Call& call, const Settings& settings)
+      : call_(call), settings_(settings), ended_(retried(call, [&] { return end_helper(call); })) {}
+  /// A helper that still runs could restart the receiver after the drain.
+  const Result<void>& ended() const { return ended_; }
   ~WithoutHelper() { bring_helper_back(call_, settings_); }
   WithoutHelper(const WithoutHelper&) = delete;
   WithoutHelper& operator=(const WithoutHelper&) = delete;
@@ -110,29 +139,34 @@ class WithoutHelper {
  private:
   Call& call_;
   const Settings& settings_;
+  Result<void> ended_;
 };
 
-/// Stores the record in the cluster and then on this node's disk. If no answer arrives, the record is written once
-/// more, and that write must be answered; reading it back proves nothing, because this node's daemon may be the only
+/// Stores the record in the cluster and then on this node's disk. If no answer arrives, the record is written
+/// again until a write is answered; reading it back proves nothing, because this node's daemon may be the only
 /// one that has it. The evidence is then checked again: if all links failed meanwhile, another part of the cluster may
 /// have stored a record of its own.
 Result<void> record_promotion(Call& call, const Settings& settings, const PromotionFacts& before, const Record& next,
                               Deadline deadline) {
   const SharedRecord shared(call.environment(), call.log(), call.meta().resource());
-  auto stored = share_record(shared, *before.shared, next, deadline.within(10s).at());
-  if (!stored && stored.error().code == Errc::timeout)
-    stored = share_record(shared, next, next, deadline.within(10s).at());
+  const auto store = [&](const Record& from) { return share_record(shared, from, next, deadline.within(10s).at()); };
+  auto stored = store(*before.shared);
+  for (const Deadline end = waiting_time(call); !stored && stored.error().code == Errc::timeout;) {
+    stored = store(next);
+    if (!stored && stored.error().code == Errc::refused) stored = store(*before.shared);  // none has arrived so far
+    if (!stored && !agents::pause_for(retry_pause, end.at())) break;
+  }
   if (!stored) return stored;
-  const auto now = promotion_facts_now(call, settings, before.self, deadline.within(10s).at());
-  if (!now) return now.error();
-  if (!now->shared || *now->shared != next)
-    return Error{Errc::refused, "another node changed the record at the same time"};
-  if (const Permission still = may_go_on(before, *now); !still.granted()) return Error{Errc::refused, still.why};
+  const auto still = await_permission(call, settings, before.self, [&](const PromotionFacts& now) {
+    if (now.shared && *now.shared != next) return Permission{.why = "another node changed the record at the same time"};
+    return may_go_on(before, now);
+  });
+  if (!still) return still.error();
   // Publish this before the record is kept here. The last notice still refers to the previous record, and a node that
   // returns with that one would conclude that this node agrees with it.
-  const auto told = shared.publish(
-      {.kind = Notice::Kind::replica, .epoch = next.epoch, .sequence = next.sequence, .identity = before.identity},
-      deadline.within(5s).at());
+  const Notice notice{
+      .kind = Notice::Kind::replica, .epoch = next.epoch, .sequence = next.sequence, .identity = before.identity};
+  const auto told = retried(call, [&] { return shared.publish(notice, deadline.within(5s).at()); });
   return told ? OwnCopy(call.paths(), call.meta().resource()).keep(next) : told;
 }
 
@@ -150,7 +184,7 @@ Result<void> settle_with_replica(Call& call, const Settings& settings, Cluster& 
     if (answer && contains(answer->applied, position)) return {};
   } while (agents::pause_for(20ms, patience.at()));
   const SharedRecord shared(call.environment(), call.log(), call.meta().resource());
-  if (!shared.majority(deadline.within(5s).at())) {
+  if (const auto guards = shared.safeguards(deadline.within(5s).at()); !guards || !guards->majority) {
     call.log().warning("the in-sync replica {} lacks transactions of this server that were never acknowledged",
                        record.in_sync);
     return {};
@@ -182,18 +216,18 @@ Result<GtidList> MysqlAgent::drain(Server& server, const Settings& settings, Dea
 OcfCode MysqlAgent::promote_by_record(Call& call, const Settings& settings, Server& server, Cluster& cluster) {
   const Deadline deadline(call.deadline());
   const WithoutHelper pause(call, settings);
+  if (!pause.ended()) return call.fail(OcfCode::error, "the resident helper: {}", pause.ended().error().what);
   if (const auto ended = agents::end_background(follow_pid_file(call)); !ended)
     return call.explain(OcfCode::error, ended.error().what);
-  const auto promotion_facts = promotion_facts_now(call, settings, cluster.self(), deadline.within(10s).at());
-  if (!promotion_facts) return call.explain(OcfCode::error, promotion_facts.error().what);
-  Permission permission = may_promote(*promotion_facts);
-  if (!permission.granted()) return call.fail(OcfCode::error, "not promoted: {}", permission.why);
+  auto allowed = await_permission(call, settings, cluster.self(), may_promote);
+  if (!allowed) return call.fail(OcfCode::error, "not promoted: {}", allowed.error().what);
+  auto& [promotion_facts, permission] = *allowed;
   if (permission.by == Evidence::founding || permission.by == Evidence::operator_confirmed)
     if (const OcfCode compared = compare_histories(server, settings, call, cluster, deadline); compared != OcfCode::ok)
       return compared;
   const auto drained = drain(server, settings, deadline);
   if (!drained) return call.fail(OcfCode::error, "not promoted, as data would be lost: {}", drained.error().what);
-  if (const auto written = record_promotion(call, settings, *promotion_facts, permission.next, deadline); !written)
+  if (const auto written = record_promotion(call, settings, promotion_facts, permission.next, deadline); !written)
     return call.fail(OcfCode::error, "not promoted: {}", written.error().what);
   OwnCopy(call.paths(), call.meta().resource()).forget_operator_word();
   if (const auto settled = settle_with_replica(call, settings, cluster, *drained, permission.next, deadline); !settled)
@@ -206,7 +240,7 @@ OcfCode MysqlAgent::promote_by_record(Call& call, const Settings& settings, Serv
                     permission.next.sequence, to_string(permission.by));
   // Set the scores before the manager decides again: it would choose the former primary by its old score.
   cluster.publish_score(score_promoted, true);
-  const std::string former = record_of(*promotion_facts).primary;
+  const std::string former = record_of(promotion_facts).primary;
   if (!former.empty() && former != cluster.self()) {
     cluster.set_score_of(former, score_never);
     let_return(call, former);
@@ -233,15 +267,15 @@ OcfCode MysqlAgent::promote_by_histories(Call& call, const Settings& settings, S
 OcfCode MysqlAgent::promote_plain(Call& call, const Settings& settings, Server& server, Cluster& cluster,
                                   PositionKind track) {
   const Deadline deadline(call.deadline());
-  const ClusterFacts around = cluster.cluster_facts();
-  std::vector<std::pair<std::string, std::string>> others;
-  for (const std::string& node : cluster.live_others())
-    if (auto progress = cluster.progress_of(node)) others.emplace_back(node, std::move(*progress));
+  const auto around = retried(call, [&] { return cluster.cluster_facts(); });
+  if (!around) return call.explain(OcfCode::error, around.error().what);
+  const auto others = retried(call, [&] { return cluster.progress_of(cluster.live_others()); });
+  if (!others) return call.explain(OcfCode::error, others.error().what);
   const Deadline patience = deadline.within(std::min<Duration>(5s, deadline.left() / 4));
   for (;;) {
-    const auto own = progress_here(server, track, around, deadline);
+    const auto own = progress_here(server, track, *around, deadline);
     if (!own) return call.explain(OcfCode::error, own.error().what);
-    const auto better = who_has_more(track, *own, others);
+    const auto better = who_has_more(track, *own, *others);
     if (!better) return call.explain(OcfCode::error, better.error().what);
     if (better->empty()) break;
     const auto status = server.replication(deadline);  // the other node may still send what is missing here
@@ -253,7 +287,7 @@ OcfCode MysqlAgent::promote_plain(Call& call, const Settings& settings, Server& 
   if (const auto drained = drain_plain(server, settings, track, deadline); !drained)
     return call.fail(OcfCode::error, "not promoted, as data would be lost: {}", drained.error().what);
   if (track == PositionKind::file) {
-    const auto takeover = takeover_here(server, around, deadline);
+    const auto takeover = takeover_here(server, *around, deadline);
     if (!takeover) return call.fail(OcfCode::error, "not promoted: {}", takeover.error().what);
     cluster.publish_takeover(*takeover);
   }
@@ -268,8 +302,8 @@ OcfCode MysqlAgent::promote(Call& call) {
   const Settings settings = settings_of(call);
   Cluster cluster(call, settings);
   const Deadline deadline(call.deadline());
-  const auto process = ServerProcess::find(settings.place());
-  if (!process) return call.fail(OcfCode::not_running, "the database server is not running");
+  const auto process = find_server(settings);
+  if (!process) return without_server(call, process);
   auto server = Server::connect(settings, deadline.within(settings.sql_timeout));
   if (!server) return call.explain(OcfCode::error, server.error().what);
   const auto before = server->variables(deadline.within(settings.sql_timeout));
@@ -281,21 +315,22 @@ OcfCode MysqlAgent::promote(Call& call) {
     if (!*closed) return OcfCode::ok;
     call.log().warning("{}", opened_replica_closed);
   }
-  if (RejoinMark(settings).is_set())
+  if (RejoinMark(settings).may_be_set())
     return call.fail(OcfCode::error,
                      "not promoted: the errant transactions of this database are being rolled back, and it must follow "
                      "a primary before it can be promoted");
   const auto track = position_kind_of(settings, *server, *before);
   if (!track) return call.explain(OcfCode::bad_arguments, track.error().what);
-  if (const MustFollow mark(settings); mark.is_set() && !settings.keeps_record())
+  if (const MustFollow mark(settings); mark.may_be_set() && !settings.keeps_record())
     return call.fail(OcfCode::error,
                      "this server was started as a replica and has not caught up with a primary since, so it may lack "
                      "acknowledged transactions. To promote it nevertheless, remove {}",
                      mark.path());
   const auto status = server->replication(deadline.within(settings.sql_timeout));
+  if (!status) return call.explain(OcfCode::error, status.error().what);
   const IncompleteMark incomplete(settings);
-  const std::string lacks = incomplete.note(status && *status ? (*status)->gap : "");
-  if (!lacks.empty() && !settings.keeps_record())
+  const std::string lacks = incomplete.note(*status ? (*status)->gap : "");
+  if ((!lacks.empty() || incomplete.may_be_set()) && !settings.keeps_record())
     return call.fail(OcfCode::error,
                      "not promoted: this database is not a complete copy of the primary's: {}. To promote it "
                      "nevertheless, remove {}",

@@ -44,11 +44,11 @@ class Worker {
     Duration pause = first_pause;
     while (!process->ended_by(Deadline::in(Duration::zero()))) {
       const auto done = attempt();
+      if (done && !done->needs_copy.empty()) return replace(*process, done->needs_copy);
       if (done) {
         ::unlink(state_file().c_str());
         return 0;
       }
-      if (done.error().code == Errc::refused) return replace(*process, done.error().what);
       if (is_asked_for_copy()) return replace(*process, std::string(requested));
       if (done.error().what != complaint_) {
         call_.log().warning("not rejoined yet: {}", done.error().what);
@@ -108,22 +108,23 @@ class Worker {
     const bool asked = is_asked_for_copy();
     if (settings_.reseed == Settings::Copies::asked_for && !asked)
       return "reseed=ask: run 'systole mysql reseed' here to start it";
-    if (UndecidedMark(settings_).is_set() && !asked)
+    if (UndecidedMark(settings_).may_be_set() && !asked)
       return "waiting for your decision: save what the primary lacks, then run 'systole mysql reseed' here";
     return {};
   }
 
   CopyFacts copy_facts() {
     const std::vector<CopyPlaces::Replaced> replaced = CopyPlaces(settings_).replaced();
+    const auto own = cluster_.own_copy();
     return {.series = cluster_.memo().copies,
             .now_s = boot_seconds(),
-            .epoch = cluster_.own_copy().epoch,
+            .epoch = own ? own->epoch : 0,  // without an epoch, no database is disposable
             .set_aside = static_cast<std::size_t>(std::ranges::count(replaced, false, &CopyPlaces::Replaced::kept)),
             .asked = is_asked_for_copy()};
   }
 
   Result<void> fetch(bool disposable) {
-    const std::string donor = settings_.keeps_record() ? cluster_.own_copy().primary : primary_.host;
+    const std::string donor = settings_.keeps_record() ? recorded_primary() : primary_.host;
     if (donor.empty() || donor == cluster_.self()) return Error{Errc::not_connected, "no primary is known"};
     if (!settings_.keeps_record())
       if (const auto stopped = stop_following(); !stopped) return stopped;
@@ -163,24 +164,30 @@ class Worker {
     return 0;
   }
 
-  Result<void> attempt() {
+  Result<RejoinOutcome> attempt() {
     const PrimaryAddress primary = primary_now();
     Rejoin rejoin(settings_,
                   {.place = receipt_place(call_), .tell = [this](const std::string& text) { note({.text = text}); }},
                   call_.log());
     const Deadline deadline = Deadline::in(patience_for_all);
-    if (auto done = rejoin.run(primary, deadline); !done) return done;
+    if (auto done = rejoin.run(primary, deadline); !done || !done->needs_copy.empty()) return done;
     auto server = Server::connect(settings_, deadline.within(settings_.sql_timeout));
     if (!server) return server.error();
     const Deadline soon = Deadline::in(30s);
     const auto followed = follow_and_wait(*server, settings_, cluster_, primary, soon, 2s, call_.log());
-    if (!followed && followed.error().code == Errc::refused) return Error{Errc::not_connected, followed.error().what};
-    return followed;
+    if (!followed) return followed.error();
+    return RejoinOutcome{};
+  }
+
+  /// Returns "" if it is unknown.
+  std::string recorded_primary() const {
+    const auto own = cluster_.own_copy();
+    return own ? own->primary : std::string{};
   }
 
   /// The primary may have changed since the process was launched.
   PrimaryAddress primary_now() {
-    const std::string recorded = settings_.keeps_record() ? cluster_.own_copy().primary : std::string{};
+    const std::string recorded = settings_.keeps_record() ? recorded_primary() : std::string{};
     if (recorded.empty() || recorded == cluster_.self()) return primary_;
     return {.host = cluster_.address_of(recorded), .port = settings_.peer_port()};
   }
@@ -263,7 +270,7 @@ Result<std::string> rejoin_instead(agents::Call& call, const Settings& settings,
 
 void look_whether_apart(agents::Call& call, const Settings& settings, bool written_to) {
   const std::string pid_file = rejoin_file(call.paths(), call.meta().resource(), "look.pid");
-  if (!settings.rejoin || agents::find_background(pid_file)) return;
+  if (!settings.rejoin || agents::may_be_running(pid_file)) return;
   const auto child = agents::launch_resident(call, "rejoin", pid_file, [&](agents::Call& own) {
     const Deadline deadline = Deadline::in(settings.sql_timeout);
     std::optional<Server> server;
@@ -282,7 +289,7 @@ void look_whether_apart(agents::Call& call, const Settings& settings, bool writt
 
 void see_to_replaced(agents::Call& call, const Settings& settings) {
   const std::string pid_file = rejoin_file(call.paths(), call.meta().resource(), "removal.pid");
-  if (!CopyPlaces(settings).can_remove_replaced() || agents::find_background(pid_file)) return;
+  if (!CopyPlaces(settings).can_remove_replaced() || agents::may_be_running(pid_file)) return;
   call.log().notice("removed the old database, because the copy that replaced it follows the primary");
   const auto child = agents::launch_resident(call, "removal", pid_file, [&](agents::Call& own) {
     const auto removed = CopyPlaces(settings).remove_replaced();

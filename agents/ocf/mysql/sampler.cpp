@@ -358,8 +358,9 @@ Result<void> write_row(Server& server, const Record& record, Deadline deadline) 
   const std::string row = fmt::format(
       "INSERT INTO systole.lineage VALUES (1, {0}, 0) ON DUPLICATE KEY UPDATE record = {0}, barrier = barrier + 1",
       server.quoted(to_string(record)));
-  const auto written = server.run(row, deadline);
-  if (written || written.error().code != Errc::invalid) return written;  // otherwise the table does not exist yet
+  const auto written = server.ask(row, deadline);
+  if (written) return {};
+  if (!written.error().is_missing_table()) return written.error();
   // Only if needed, because even a statement that changes nothing is replicated.
   for (const char* const statement :
        {"CREATE DATABASE IF NOT EXISTS systole",

@@ -125,7 +125,7 @@ Result<Server> launch_in_role(const Settings& settings, const std::vector<std::s
                         .certificate = {}};
   if (settings.promotable && !dialect.is_mysql())
     options.certificate = certificate_for(call, settings, configured, cluster);
-  if (plan.cut_tail)
+  if (plan.cut_tail || plan.was_alone)
     if (const auto marked = MustFollow(settings).set(); !marked) return marked.error();
   auto server = launch_with_certificate(settings, options, call, deadline);
   if (server || !plan.cut_tail || server.error().code != Errc::io) return server;
@@ -172,15 +172,17 @@ Result<void> check_last_end(Call& call, const Settings& settings, Cluster& clust
 }
 
 /// Returns the address of the server that is promoted or being promoted; without notifications, the one that the last
-/// primary has published.
+/// primary has published. "": there is none, or it is unknown; the monitor looks again.
 std::string primary_to_follow(Call& call, const Settings& settings, Cluster& cluster) {
   const std::string node = cluster.primary_elsewhere();
-  const std::string recorded = settings.keeps_record() ? cluster.own_copy().primary : std::string{};
+  const auto own = settings.keeps_record() ? cluster.own_copy() : Record{};
+  if (!own) return {};
+  const std::string& recorded = own->primary;
   if (!node.empty() && recorded != cluster.self()) return cluster.address_of(node);
   if (!recorded.empty()) return recorded == cluster.self() ? std::string{} : cluster.address_of(recorded);
   if (call.meta().has_notify() || !call.meta().is_promotable()) return {};
-  const std::string published = cluster.published_primary();
-  return published == cluster.address_of(cluster.self()) ? std::string{} : published;
+  const auto published = cluster.published_primary();
+  return !published || *published == cluster.address_of(cluster.self()) ? std::string{} : *published;
 }
 
 Result<void> without_value(const Result<GtidList>& result) {
@@ -200,7 +202,9 @@ void warn_of_dialect(const Server& server, const Settings& settings, const Varia
 
 OcfCode join_replication(Server& server, const Settings& settings, Call& call, Cluster& cluster, Deadline deadline) {
   const std::string host = primary_to_follow(call, settings, cluster);
-  const auto track = track_now(server, settings, deadline);
+  const auto variables = server.variables(deadline);
+  if (!variables) return call.explain(OcfCode::error, variables.error().what);
+  const auto track = position_kind_of(settings, server, *variables);
   if (!track) return call.explain(OcfCode::bad_arguments, track.error().what);
   if (!host.empty()) {
     const PrimaryAddress primary{.host = host, .port = settings.peer_port()};
@@ -208,15 +212,18 @@ OcfCode join_replication(Server& server, const Settings& settings, Call& call, C
     if (!followed && followed.error().code == Errc::refused) {
       if (*track != PositionKind::mariadb_gtid) return call.explain(OcfCode::error, followed.error().what);
       const auto instead = rejoin_instead(call, settings, server, primary, followed.error(), deadline);
-      if (!instead) return call.explain(OcfCode::error, instead.error().what);
-      call.log().notice("{}", *instead);
+      if (!instead && instead.error().code == Errc::refused) return call.explain(OcfCode::error, instead.error().what);
+      if (instead)
+        call.log().notice("{}", *instead);
+      else
+        call.log().warning("not rejoining yet: {}; the monitor tries again", instead.error().what);
       return OcfCode::ok;
     }
     if (!followed)
       call.log().warning("replication is not set up yet: {}; the monitor tries again", followed.error().what);
     return OcfCode::ok;
   }
-  if (RejoinMark(settings).is_set()) return OcfCode::ok;  // the rejoin continues when there is a primary
+  if (RejoinMark(settings).may_be_set()) return OcfCode::ok;  // the rejoin continues when there is a primary
   // There is no primary. Apply what was received before this start now, before anything can delete it.
   SessionGuard guard(settings, call.log(), "the received transactions");
   const Precedence precedence(server, settings, guard, rejoin_grace);
@@ -278,7 +285,7 @@ OcfCode ready(Server& server, const Settings& settings, Call& call, Cluster& clu
   if (const OcfCode joined = join_replication(server, settings, call, cluster, deadline); joined != OcfCode::ok)
     return joined;
   Facts facts = gather(settings, deadline, true);
-  facts.must_follow = MustFollow(settings).is_set();
+  facts.must_follow = MustFollow(settings).may_be_set();
   facts.why_incomplete = IncompleteMark(settings).note("");
   if (settings.keeps_record()) bring_helper_back(call, settings);
   const auto track = track_now(server, settings, deadline);
@@ -314,7 +321,8 @@ OcfCode MysqlAgent::start(Call& call) {
   Cluster cluster(call, settings);
   const auto plan = plan_of(call, settings, cluster, dialect_, deadline);
   if (!plan) return call.explain(OcfCode::error, plan.error().what);
-  if (ServerProcess::find(settings.place())) {
+  if (const auto found = find_server(settings); !is_absent(found)) {
+    if (!found) return without_server(call, found);
     if (const auto kept = keep_record(call, settings, *plan, cluster.self()); !kept)
       return call.explain(OcfCode::error, kept.error().what);
     auto running = Server::connect(settings, deadline);

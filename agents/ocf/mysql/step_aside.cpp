@@ -29,17 +29,16 @@ bool can_take_over(const DatabaseFacts& facts, const std::string& resource) {
 }  // namespace
 
 void step_aside(agents::Call& call, const Settings& settings, Cluster& cluster) {
-  const Record record = cluster.own_copy();
-  if (!settings.keeps_record() || record.primary != cluster.self() || record.in_sync.empty()) return;
+  const auto record = cluster.own_copy();
+  if (!settings.keeps_record() || !record || record->primary != cluster.self() || record->in_sync.empty()) return;
   const SharedRecord shared(call.environment(), call.log(), call.meta().resource());
   const Time deadline = Deadline(call.deadline()).within(tool_patience).at();
-  const DatabaseFacts facts{
-      .record = record, .notices = shared.notices(deadline), .troubles = shared.troubles(deadline)};
-  if (!can_take_over(facts, call.meta().resource())) return;
+  const auto facts = shared.facts(*record, deadline);
+  if (!facts || !can_take_over(*facts, call.meta().resource())) return;
   const auto set =
       agents::Attributes(call.environment()).set_transient(fail_count(call), "INFINITY", cluster.self(), deadline);
   if (!set) return call.log().warning("restarting the server here: {}", set.error().what);
-  call.log().notice("the server has ended; {} has every acknowledged write and takes over", record.in_sync);
+  call.log().notice("the server has ended; {} has every acknowledged write and takes over", record->in_sync);
 }
 
 void let_return(agents::Call& call, const std::string& node) {

@@ -64,12 +64,12 @@ Result<void> end(Call& call, const Settings& settings, const ServerProcess& proc
 /// Returns SIGKILL if commits wait for an acknowledgement. SIGTERM would commit them on this node alone; after SIGKILL
 /// they stay undecided, and are removed if another node is promoted meanwhile.
 int first_signal(Call& call, const Settings& settings, Cluster& cluster) {
-  const Record record = cluster.own_copy();
-  if (record.primary != cluster.self() || record.in_sync.empty()) return SIGTERM;
+  const auto record = cluster.own_copy();
+  if (record && (record->primary != cluster.self() || record->in_sync.empty())) return SIGTERM;
   const SeenServer seen = Sampler(settings).at(true, patience_of(call, settings.ack_timeout));
   if (seen.answers && seen.longest_wait == Duration::zero()) return SIGTERM;
-  call.log().warning("commits are waiting for the replica {}: killing the server, so that none of them is acknowledged",
-                     record.in_sync);
+  call.log().warning("commits are waiting for the replica{}: killing the server, so that none of them is acknowledged",
+                     record ? " " + record->in_sync : "");
   return SIGKILL;
 }
 
@@ -77,8 +77,8 @@ int first_signal(Call& call, const Settings& settings, Cluster& cluster) {
 int part_from_protocol(Call& call, const Settings& settings, Cluster& cluster) {
   // When a deleted resource is stopped, the manager may leave out the parameters by which it kept a record.
   if (const auto ended = end_helper(call); !ended) call.log().warning("the resident helper: {}", ended.error().what);
-  if (!settings.keeps_record() && !cluster.own_copy().exists()) return SIGTERM;
-  if (!ServerProcess::find(settings.place())) return SIGTERM;
+  if (const auto own = cluster.own_copy(); !settings.keeps_record() && own && !own->exists()) return SIGTERM;
+  if (is_absent(ServerProcess::find(settings.place()))) return SIGTERM;
   const Time deadline = Deadline(call.deadline()).within(patience_of(call, 5s)).at();
   give_up_place_before_stop(call, settings, cluster.self(), deadline);
   return first_signal(call, settings, cluster);
@@ -99,7 +99,8 @@ OcfCode MysqlAgent::stop(Call& call) {
   if (const auto ended = end_rejoin(call); !ended) call.log().warning("the rejoin: {}", ended.error().what);
   const int first = part_from_protocol(call, settings, cluster);
   // There can be more than one only if a second server was started by hand.
-  while (const auto process = ServerProcess::find(settings.place())) {
+  for (auto process = find_server(settings); !is_absent(process); process = find_server(settings)) {
+    if (!process) return without_server(call, process);
     const auto ended = end(call, settings, *process, first);
     if (!ended) return call.explain(OcfCode::error, ended.error().what);
     call.log().info("the server, pid {}, has exited", process->pid());
@@ -109,11 +110,7 @@ OcfCode MysqlAgent::stop(Call& call) {
   for (const std::string& file : {settings.pid, settings.socket})
     if (const auto gone = Owner(settings).remove_file(file); !gone) call.log().info("{}", gone.error().what);
   cluster.withdraw();
-  if (settings.keeps_record())
-    if (const auto told = SharedRecord(call.environment(), call.log(), call.meta().resource())
-                              .publish(down_notice(cluster.own_copy(), database_identity(settings)), call.deadline());
-        !told)
-      call.log().info("{}", told.error().what);
+  if (settings.keeps_record()) publish_down(call, settings, call.deadline());
   if (settings.promotable) flush_unrecovered_tables(call, settings);
   return OcfCode::ok;
 }

@@ -68,9 +68,8 @@ bool TroubleNotice::can_give_way(const Seen& seen) const {
   const Record& record = seen.record;
   if (record.primary != self_ || record.in_sync.empty()) return false;
   const Time deadline = boot_time() + tool_patience;
-  const DatabaseFacts facts{
-      .record = record, .notices = shared_.notices(deadline), .troubles = shared_.troubles(deadline)};
-  return !obstacle_to_takeover(facts, resource_, record.in_sync);
+  const auto facts = shared_.facts(record, deadline);
+  return facts && !obstacle_to_takeover(*facts, resource_, record.in_sync);
 }
 
 }  // namespace systole::mysql

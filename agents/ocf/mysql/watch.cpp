@@ -14,8 +14,8 @@ OcfCode MysqlAgent::extra(Call& call) {
 }
 
 OcfCode MysqlAgent::watch(Call& call) {
-  const auto process = ServerProcess::find(settings_of(call).place());
-  if (!process) return call.fail(OcfCode::not_running, "the database server is not running");
+  const auto process = find_server(settings_of(call));
+  if (!process) return without_server(call, process);
   while (!process->ended_by(Deadline::in(1s)))
     if (const std::string why = process->halted(); !why.empty()) return call.explain(OcfCode::error, why);
   return call.fail(OcfCode::not_running, "the server, pid {}, has exited", process->pid());

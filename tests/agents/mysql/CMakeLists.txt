@@ -15,6 +15,7 @@ mysql_agent_test(mysql_rejoin_crash_test)
 mysql_agent_test(mysql_copy_test)
 mysql_agent_test(mysql_file_position_test)
 mysql_agent_test(mysql_dialects_test)
+mysql_agent_test(mysql_errors_test)
 
 # Replaces MySQL's server, which Debian does not have.
 systole_program(fake_mysqld outer SOURCES fake_mysqld.cpp USES base fmt::fmt Threads::Threads)
@@ -23,6 +24,10 @@ add_dependencies(mysql_dialects_test fake_mysqld ocf_mysql-replication)
 set_tests_properties(mysql_rejoin_crash_test PROPERTIES COST 300 LABELS full TIMEOUT 3600 ENVIRONMENT "GTEST_FILTER=*step*")
 add_test(NAME mysql_rejoin_meddled_test COMMAND ${contained} $<TARGET_FILE:mysql_rejoin_crash_test> --gtest_filter=-*step*)
 set_tests_properties(mysql_rejoin_meddled_test PROPERTIES LABELS agents TIMEOUT 900)
+# These tests let each statement and each system call of an action fail once, which takes minutes.
+set_tests_properties(mysql_errors_test PROPERTIES ENVIRONMENT "GTEST_FILTER=-EachCall.*")
+add_test(NAME mysql_each_error_test COMMAND ${contained} $<TARGET_FILE:mysql_errors_test> --gtest_filter=EachCall.*)
+set_tests_properties(mysql_each_error_test PROPERTIES LABELS full TIMEOUT 1800)
 # This test kills a copy at each of its steps, which takes a minute.
 set_tests_properties(mysql_copy_test PROPERTIES ENVIRONMENT "GTEST_FILTER=-*may_die_at_any_step*")
 add_test(NAME mysql_copy_crash_test COMMAND ${contained} $<TARGET_FILE:mysql_copy_test> --gtest_filter=*may_die_at_any_step*)

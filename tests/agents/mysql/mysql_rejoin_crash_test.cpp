@@ -24,8 +24,8 @@ class Bench {
         call_(about_mysql(), env_, "rejoin", boot_time()),
         settings_(settings_of(call_)) {}
 
-  /// Runs the rejoin in a process of its own and returns the exit code; 128: it was killed. The process calls `at_step`
-  /// with the number of each step, and `told` with each progress message.
+  /// Runs the rejoin in a process of its own and returns the exit code; 2: it needs a copy; 128: it was killed. The
+  /// process calls `at_step` with the number of each step, and `told` with each progress message.
   int run(const std::function<void(int)>& at_step, const std::function<void(const std::string&)>& told = {}) {
     const pid_t child = ::fork();
     if (child == 0) {
@@ -41,7 +41,7 @@ class Bench {
                     log);
       const auto done = rejoin.run({.host = rig_.address("n1"), .port = rig_.port()}, Deadline::in(30s));
       if (!done) fmt::print(stderr, "rejoin: {}\n", done.error().what);
-      ::_exit(done ? 0 : 1);
+      ::_exit(!done ? 1 : done->needs_copy.empty() ? 0 : 2);
     }
     int status = 0;
     ::waitpid(child, &status, 0);

@@ -221,10 +221,13 @@ std::string Rig::slave(const std::string& node, const std::string& column) {
 }
 
 std::optional<ServerProcess> Rig::server(const std::string& node) const {
-  return ServerProcess::find({.binary = "/usr/sbin/mariadbd",
-                              .datadir = folder(node) + "/data",
-                              .pid_file = folder(node) + "/run/pid",
-                              .user = server_user().pw_name});
+  auto found = ServerProcess::find({.binary = "/usr/sbin/mariadbd",
+                                    .datadir = folder(node) + "/data",
+                                    .pid_file = folder(node) + "/run/pid",
+                                    .user = server_user().pw_name});
+  if (found) return std::move(*found);
+  EXPECT_TRUE(is_absent(found)) << found.error().what;
+  return std::nullopt;
 }
 
 void Rig::kill_server(const std::string& node) {

@@ -39,3 +39,6 @@ lossless_test(crmd_fencing --mode fencing --only power-primary power-replica cut
 # Three databases: the replica in sync loses its place behind a cut, and comes back.
 lossless_test(three --mode majority --databases 3 --only returning-in-sync)
 set_tests_properties(lossless_witness lossless_switchovers PROPERTIES COST 1200)
+
+add_test(NAME lossless_unknown COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/unknown_test.py ${product})
+set_tests_properties(lossless_unknown PROPERTIES COST 300 LABELS full TIMEOUT 3600)

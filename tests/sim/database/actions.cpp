@@ -83,7 +83,7 @@ PromotionFacts World::fresh_promotion_facts(int n) {
         .member = shows_member(n, other),
         .promoted = member(n, other) && (there.rsc == Rsc::promoted || there.was_promoted),
         .agrees = told != here.notices.end() && agrees_with(told->second, record_of(promotion_facts)),
-        .fenced = here.fenced.contains(other) && was_agreed_with(n, other),
+        .fenced = (here.fenced.contains(other) && was_agreed_with(n, other)) || here.rejoined.contains(other),
         .seen = was_agreed_with(n, other)};
   }
   for (int each = 0; each < databases_; ++each)

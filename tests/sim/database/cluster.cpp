@@ -177,6 +177,8 @@ void World::join(int a, int b) {
   const bool keeps_attributes = dice_.chance(1, 2);
   for (const auto& [viewer, other] : {std::pair(a, b), std::pair(b, a)}) {
     Node& here = node(viewer);
+    if (here.fenced.contains(other) && was_agreed_with(viewer, other) && !node(other).notice)
+      here.rejoined.insert(other);
     here.seen.insert(other);
     here.fenced.clear();
     here.heard.erase(other);
@@ -196,6 +198,7 @@ void World::join(int a, int b) {
 
 void World::part(int viewer, int lost) {
   node(viewer).notices.erase(lost);
+  node(viewer).rejoined.erase(lost);
   if (viewer == lost) node(viewer).notices.clear();
 }
 
@@ -252,6 +255,7 @@ void World::power_off(int n, bool comes_back) {
   lost.aside_until = {};
   lost.seen.clear();
   lost.fenced.clear();
+  lost.rejoined.clear();
   lost.operator_confirmed.reset();
   lost.notice.reset();
   lost.notices.clear();
@@ -342,7 +346,10 @@ void World::publish(int n, const Notice& notice) {
     const Node& from = node(n);
     if (from.power != power || !from.notice) return;
     for (int viewer = 0; viewer < databases_; ++viewer)
-      if (member(viewer, n)) node(viewer).heard[n] = node(viewer).notices[n] = *from.notice;
+      if (member(viewer, n)) {
+        node(viewer).heard[n] = node(viewer).notices[n] = *from.notice;
+        node(viewer).rejoined.erase(n);
+      }
   });
 }
 

@@ -247,7 +247,8 @@ SeenCluster World::seen_cluster(int n) {
     if (shows_member(n, other) && here.up) seen.members.push_back(name);
     if (was_agreed_with(n, other)) seen.seen.push_back(name);
     // Fencing counts only if the other node was a member since this node booted, and knew no newer record then.
-    if (here.fenced.contains(other) && was_agreed_with(n, other)) seen.fenced.push_back(name);
+    if ((here.fenced.contains(other) && was_agreed_with(n, other)) || here.rejoined.contains(other))
+      seen.fenced.push_back(name);
   }
   return seen;
 }

@@ -179,6 +179,7 @@ struct Node {
   Time next_start{}, next_promote{}, noticed_at = never;
   Time aside_until{};  // the instance does not run here until then, because the in-sync replica takes over
   std::set<int> seen, fenced;
+  std::set<int> rejoined;                    // fenced nodes that are members again, but have published nothing since
   std::optional<Record> operator_confirmed;  // the operator's confirmation, valid only for this record
   std::optional<Notice> notice;              // as published
   std::map<int, Notice> notices;             // as seen on this node

@@ -279,6 +279,28 @@ inline const std::vector<Scenario>& scenarios_of_membership() {
          shop.daemon.cluster.nodes[1].links[0].lasts_ms = 200;
          shop.daemon.cluster.nodes.push_back({3, "mon", false, false, true, {{"dead", 20'000}}});
        }},
+      {"the replica's acknowledged writes are lost, and the durability is crash-safe", 0,
+       [](Shop& shop) {
+         shop.record("n2");
+         shop.tell("n1", "lineage", "primary 3.7 crash-safe");
+         shop.tell("n2", "lineage", "replica 3.7 streams receipts=lost lossless");
+       }},
+      {"the cluster has an older record than the primary", 1,
+       [](Shop& shop) {
+         shop.record("n2");
+         shop.tell("n1", "lineage", "primary 3.8 lossless");
+       }},
+      {"this node has lost its files, and waits for the other one", 2,
+       [](Shop& shop) {
+         shop.daemon.change("<constraints/>", "constraints");
+         shop.daemon.change("<resources/>", "resources");
+         shop.lose("n2");
+         shop.daemon.status = {};
+         shop.daemon.cluster.mode = "fencing";
+         shop.daemon.cluster.leader.clear();
+         shop.daemon.cluster.lease_ms = 700;
+         shop.daemon.cluster.configuration = {};
+       }},
       {"this node has just joined, and does not hear the witness yet", 1,
        [](Shop& shop) {
          shop.record("n2");

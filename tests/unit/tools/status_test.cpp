@@ -287,5 +287,15 @@ TEST_F(StatusTest, advises_no_new_copy_for_a_full_disk) {
   EXPECT_TRUE(tests::each_has_facts(view().advice, {{"n2", "df -h"}}));
 }
 
+TEST(Status, is_not_well_until_the_promoted_database_has_reported) {
+  test::Shop shop;
+  shop.record("n2");
+  shop.tell("n1", "lineage", "replica 3.7");  // as the promotion leaves it
+  EXPECT_EQ(shop.view().exit_code(), 2);
+  EXPECT_FALSE(shop.view().healing.empty());
+  shop.daemon.attributes.erase({"n1", "db-lineage"});
+  EXPECT_EQ(shop.view().exit_code(), 2);
+}
+
 }  // namespace
 }  // namespace systole::tools

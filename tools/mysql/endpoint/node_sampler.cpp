@@ -33,7 +33,7 @@ std::string words_of(const Error& error, const mysql::Settings& settings, Durati
     return "the state of the database is unknown: the credentials file cannot be used; see the endpoint's log";
   if (error.code == Errc::not_connected) return fmt::format("no server listens at {}", settings.socket);
   if (error.code == Errc::timeout) return fmt::format("the server did not answer within {} ms", to_ms(patience));
-  if (error.code == Errc::refused) return "the server has no free connection";
+  if (error.code == sql::no_free_connection) return "the server has no free connection";
   if (error.code == Errc::permission)
     return "the server rejects the account in the resource's parameters; see the endpoint's log";
   return "the server closed the connection or sent an invalid answer; see the endpoint's log";

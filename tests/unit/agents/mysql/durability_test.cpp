@@ -109,6 +109,13 @@ TEST_F(Action, start_truncates_errant_transactions_only_after_another_nodes_prom
   EXPECT_FALSE(plan().value().cut_tail) << "the cluster has kept an older record than this disk";
 }
 
+TEST_F(Action, start_keeps_everything_that_a_lone_primary_has_written) {
+  keep("e=3 q=8 p=n1 s=-");
+  cluster_says("e=4 q=0 p=n2 s=-");
+  EXPECT_TRUE(plan().value().was_alone);
+  EXPECT_FALSE(plan().value().cut_tail);
+}
+
 TEST_F(Action, start_flushes_the_relay_log_only_in_sync_and_lossless) {
   EXPECT_TRUE(plan().value().in_sync);
   EXPECT_FALSE(plan().value().sync_relay_log) << "crash-safe";
@@ -169,6 +176,54 @@ TEST_F(Action, defaults_to_the_best_durability_that_the_cluster_supports) {
   EXPECT_EQ(durability_of(settings, shared(), soon()), Durability::crash_safe);
   settings.durability = Durability::available;
   EXPECT_EQ(durability_of(settings, shared(), soon()), Durability::available);
+}
+
+TEST_F(Action, takes_an_unknown_cluster_for_a_lossless_one) {
+  agents::Call now = call();
+  const Settings settings = settings_of(now);
+  fake("crm_attribute", "exit 102");
+  EXPECT_EQ(durability_of(settings, shared(), soon()), Durability::lossless);
+  env_["SYSTOLE_RUNDIR"] = folder_;
+  const SharedRecord lasting = shared();
+  for (const char* const answer : {"exit 102", "echo '{'", "echo '{\"mode\": null}'", "exec sleep 60"}) {
+    fake("systole", answer);
+    EXPECT_EQ(durability_of(settings, lasting, boot_time() + 200ms), Durability::lossless) << answer;
+  }
+  fake("systole", "echo '{\"mode\": \"ping\"}'");
+  EXPECT_EQ(durability_of(settings, lasting, soon()), Durability::crash_safe) << "it is asked again";
+}
+
+/// n2 is silent and has not been fenced, so it may still acknowledge writes.
+TEST_F(Action, is_never_granted_a_promotion_because_a_tool_fails) {
+  keep("e=3 q=7 p=n2 s=n1");
+  ASSERT_TRUE(promotion_facts().value().other.seen);
+  const std::string fails = "[ $(wc -l <$LOG) = $FAILING ] && exit 102\n";
+  fake("crm_attribute", fails + "case $* in *stonith-enabled*) echo true;; *) echo 'e=3 q=7 p=n2 s=n1';; esac");
+  fake("attrd_updater", fails + "exit 105");
+  fake("crm_node", fails + "echo n1");
+  fake("cibadmin", fails + R"(echo '<node_state in_ccm="false" crmd="offline" expected="down"/>')");
+  fake("stonith_admin", fails + "exit 0");
+  for (int failing = 1;; ++failing) {
+    std::filesystem::remove(folder_ + "/calls");
+    env_["FAILING"] = std::to_string(failing);
+    const Permission permission = may_promote(promotion_facts().value());
+    const bool has_failed = std::ranges::count(calls(), '\n') >= failing;
+    EXPECT_FALSE(permission.granted()) << "call " << failing << " of\n" << calls();
+    EXPECT_EQ(permission.passing, has_failed) << "call " << failing << " of\n" << calls();
+    if (has_failed) continue;
+    EXPECT_GT(failing, 5);
+    break;
+  }
+}
+
+TEST_F(Action, publishes_no_version_of_a_damaged_record) {
+  ASSERT_TRUE(agents::make_folder(folder_ + "/kept/lineage"));
+  ASSERT_TRUE(agents::write_file(folder_ + "/kept/lineage/db", "e=3 q", true));
+  agents::Call now = call();
+  const Settings settings = settings_of(now);
+  publish_down(now, settings, soon());
+  EXPECT_EQ(calls().find("down"), std::string::npos) << "version 0.0 would agree with every record: " << calls();
+  EXPECT_TRUE(Cluster(now, settings).has_authoritative_data(soon()));
 }
 
 class EndedPrimary : public Action {

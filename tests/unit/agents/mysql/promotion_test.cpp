@@ -245,5 +245,21 @@ TEST(Release, only_the_primary_may_release) {
   EXPECT_EQ(may_release(now), Evidence::none);
 }
 
+TEST(Promotion, waits_only_for_what_can_come_by_itself) {
+  PromotionFacts now = promotion_facts("e=3 q=1 p=n2 s=n1");
+  now.other = {.member = true};
+  EXPECT_TRUE(may_promote(now).passing);
+  now.other.disagrees = true;
+  EXPECT_FALSE(may_promote(now).passing);
+  now.other = {.member = true, .promoted = true};
+  EXPECT_FALSE(may_promote(now).passing);
+  now.other = silent;
+  EXPECT_FALSE(may_promote(now).passing);
+  now.partial = true;
+  EXPECT_TRUE(may_promote(now).passing);
+  now.shared.reset();
+  EXPECT_TRUE(may_promote(now).passing);
+}
+
 }  // namespace
 }  // namespace systole::mysql

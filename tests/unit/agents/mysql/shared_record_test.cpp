@@ -161,14 +161,57 @@ TEST_F(AfterALoss, a_tool_that_fails_does_not_look_like_silence) {
   EXPECT_TRUE(look().seen.empty()) << "seen and no member any more would be evidence in crash-safe mode";
 }
 
-TEST_F(AfterALoss, fencing_is_enabled_unless_disabled_or_unknown) {
-  EXPECT_TRUE(shared().fencing(soon()));
+TEST_F(AfterALoss, fencing_is_enabled_unless_it_is_disabled) {
+  EXPECT_TRUE(shared().safeguards(soon()).value().fencing);
   fake("crm_attribute", "exit 105");
-  EXPECT_TRUE(shared().fencing(soon())) << "Pacemaker's default";
+  EXPECT_TRUE(shared().safeguards(soon()).value().fencing) << "Pacemaker's default";
   fake("crm_attribute", "echo false");
-  EXPECT_FALSE(shared().fencing(soon()));
+  EXPECT_FALSE(shared().safeguards(soon()).value().fencing);
   fake("crm_attribute", "exit 102");
-  EXPECT_FALSE(shared().fencing(soon()));
+  EXPECT_FALSE(shared().safeguards(soon()));
+}
+
+TEST_F(AfterALoss, fencing_that_was_enabled_later_counts_at_the_next_loss) {
+  const SharedRecord lasting = shared();
+  const OwnCopy own(agents::paths_from(env_), "db");
+  fake("crm_attribute", "case $* in *stonith-enabled*) echo false;; *) echo 'e=3 q=7 p=n1 s=n2';; esac");
+  fake("crm_node", "echo n1 n2");
+  EXPECT_TRUE(look_at_cluster(lasting, own, soon()).unguarded);
+  fake("crm_attribute", "case $* in *stonith-enabled*) echo true;; *) echo 'e=3 q=7 p=n1 s=n2';; esac");
+  fake("crm_node", "echo n1");
+  EXPECT_FALSE(look_at_cluster(lasting, own, soon()).unguarded);
+}
+
+TEST_F(AfterALoss, a_fenced_node_stays_out_until_it_publishes_anything) {
+  tools_say("down", "success");
+  ASSERT_EQ(look().fenced, std::vector<std::string>{"n2"});
+  fake("crm_node", "echo n1 n2");
+  fake("attrd_updater", "echo 'name=\"db-lineage\" host=\"n1\" value=\"replica 3.7\"'");
+  EXPECT_EQ(look().fenced, std::vector<std::string>{"n2"});
+  fake("attrd_updater", "echo 'name=\"db-lineage\" host=\"n2\" value=\"down 4.0\"'");
+  EXPECT_TRUE(look().fenced.empty());
+  fake("attrd_updater", "exit 105");
+  EXPECT_TRUE(look().fenced.empty()) << "the agent has run there since";
+}
+
+TEST_F(InTheCluster, a_missing_tool_has_not_said_there_is_no_record) {
+  fake("crm_attribute", "");
+  ASSERT_TRUE(agents::write_file(folder_ + "/crm_attribute", "#!/no/such/interpreter\n", false, 0755));
+  EXPECT_FALSE(shared().read(soon()));
+}
+
+TEST_F(InTheCluster, a_primary_replaced_while_alone_remembers_that_until_it_rejoins) {
+  const OwnCopy own(agents::paths_from(env_), "db");
+  for (const auto& [record, alone] : {std::pair{"e=1 q=1 p=n1 s=n2", false},
+                                      {"e=2 q=0 p=n2 s=-", false},
+                                      {"e=3 q=0 p=n1 s=-", true},
+                                      {"e=4 q=0 p=n2 s=-", true},
+                                      {"e=5 q=0 p=n3 s=-", true},
+                                      {"e=5 q=1 p=n3 s=n1", false}}) {
+    ASSERT_TRUE(own.keep(parse_record(record).value()));
+    EXPECT_EQ(to_string(own.read().value()), record);
+    EXPECT_EQ(own.was_primary_alone("n1"), alone) << record;
+  }
 }
 
 TEST_F(InTheCluster, nothing_is_made_up_when_no_tool_answers) {

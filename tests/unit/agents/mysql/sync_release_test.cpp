@@ -167,5 +167,24 @@ TEST_F(ReleaseStory, a_restarted_helper_needs_evidence_for_an_existing_release) 
   EXPECT_FALSE(find<SetSource>(done)->on);
 }
 
+TEST_F(Story, silence_releases_writers_only_while_the_cluster_is_unguarded) {
+  begin("e=1 q=1 p=n1 s=n2", Durability::lossless, false);
+  coordinator_.emplace(SyncRules{.self = "n1", .durability = std::nullopt, .instances = 2}, own_, now_);
+  cluster_.unguarded = true;
+  make_primary();
+  EXPECT_EQ(coordinator_->promotion_facts().durability, Durability::crash_safe);
+  cluster_.unguarded = false;
+  cluster_.members = {"n1"};
+  server_.source_on = true;
+  server_.longest_wait = 5s;
+  for (int i = 0; i < 50; ++i) EXPECT_EQ(find<WriteRecord>(look()), nullptr);
+  cluster_.unguarded = true;
+  const Effects out = look(1s);
+  EXPECT_NE(find<WriteRecord>(out), nullptr);
+  ASSERT_NE(find<Publish>(out), nullptr);
+  const auto& published = std::get<Publish>(out.back()).notice;
+  EXPECT_EQ(parse_notice(to_string(published)).value().durability, Durability::crash_safe);
+}
+
 }  // namespace
 }  // namespace systole::mysql

@@ -52,18 +52,47 @@ TEST(MysqlForce, cannot_replace_a_vote) {
 /// After a power failure, and after a crash of the primary's server.
 TEST(MysqlStatus, advises_waiting_while_a_database_with_authoritative_data_may_start) {
   MysqlView view{.resource = "db", .self = "n1", .record = *mysql::parse_record("e=3 q=1 p=n1 s=n2")};
-  view.members = {"n1", "n2"};
+  view.shared = view.own = view.record;
+  view.cluster.members = {"n1", "n2"};
   std::string status = mysql_status_text(view);
+  EXPECT_TRUE(has(status, "NO PRIMARY yet")) << status;
+  EXPECT_FALSE(has(status, "every acknowledged write") || has(status, "force")) << status;
+  for (const char* const node : {"n1", "n2"}) view.cluster.notices[node] = mysql::down_notice(view.record, "");
+  status = mysql_status_text(view);
   EXPECT_TRUE(has(status, "NO PRIMARY yet: n1 and n2 have every acknowledged write, and the cluster promotes one"))
       << status;
   EXPECT_FALSE(has(status, "force")) << status;
-  view.members = {"n2"};
-  status = mysql_status_text(view);
-  EXPECT_TRUE(has(status, "if n1 is gone for good, run 'systole mysql force' on n2")) << status;
-  view.members.clear();
+  view.cluster = {};
   status = mysql_status_text(view);
   EXPECT_TRUE(has(status, "NO PRIMARY: n1 has the authoritative data, n2 has the same. Switch n1 on, or n2."))
       << status;
+}
+
+/// The record may be older than what the other node, which is off, has on its disk.
+TEST(MysqlForce, and_status_warn_unless_the_agent_has_proof) {
+  for (const char* const record : {"e=3 q=1 p=n2 s=n1", "e=3 q=1 p=n1 s=n2"}) {
+    MysqlView view{.resource = "db", .self = "n1", .record = *mysql::parse_record(record)};
+    view.shared = view.own = view.record;
+    const auto expect = [&](const mysql::SeenCluster& cluster, bool is_proven) {
+      view.cluster = cluster;
+      const std::string status = mysql_status_text(view), force = meaning_of_force(view).value();
+      EXPECT_EQ(has(status, "n1 has every acknowledged write"), is_proven) << status;
+      EXPECT_NE(has(status, "n1 MAY LACK"), is_proven) << status;
+      EXPECT_NE(has(force, "n1 MAY LACK"), is_proven) << force;
+    };
+    expect({.members = {"n1"}}, false);
+    expect({.members = {"n1"}, .seen = {"n2"}, .unguarded = true}, false);
+    expect({.members = {"n1"}, .seen = {"n2"}, .fenced = {"n2"}}, true);
+    expect({.members = {"n1"}, .majority = true}, true);
+  }
+}
+
+TEST(MysqlStatus, promises_nothing_if_the_cluster_does_not_answer) {
+  MysqlView view{.resource = "db", .self = "n1", .record = *mysql::parse_record("e=3 q=1 p=n1 s=n2")};
+  view.notices = {{"n1", *mysql::parse_notice("primary 3.1")}, {"n2", *mysql::parse_notice("replica 3.1 streams")}};
+  view.unknown = Error{Errc::timeout, "no answer"};
+  EXPECT_EQ(mysql_status_code(view), 2);
+  EXPECT_FALSE(has(mysql_status_text(view), "acknowledged write")) << mysql_status_text(view);
 }
 
 TEST(MysqlForce, is_refused_while_the_other_database_runs) {
