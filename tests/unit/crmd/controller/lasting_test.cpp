@@ -98,6 +98,17 @@ TEST_P(LastingOnEither, moves_when_its_node_shuts_down) {
   EXPECT_EQ((states[{other, "site"}]), 0);
 }
 
+TEST_P(LastingOnEither, waits_for_a_start_whose_result_is_lost) {
+  begin({of_agent("fs", "Filesystem", {{"target-role", "Stopped"}})}, owner);
+  cores.agent = [this, agent = cores.agent](std::uint32_t node, const executor::RunAgent& run) {
+    if (run.action == "start") cores.cut_off = {owner};
+    return agent(node, run);
+  };
+  reconfigure(other, {of_agent("fs", "Filesystem")});
+  cores.run(30s);
+  EXPECT_EQ(calls, Calls{fmt::format("start fs n{}", owner)});
+}
+
 TEST_F(LastingTest, is_stopped_by_its_agent_after_a_teardown) {
   begin_with_group();
   cores.cut_off = {1};
