@@ -51,6 +51,8 @@ void Core::Impl::take(Now now, std::vector<membership::Effect> effects) {
                    [&](const membership::QuorumChanged&) {},
                    [&](const membership::PeerUp& up) {
                      if (reexec) reexec->asked.reset();
+                     if (!is_witness(up.peer))
+                       successor_at = now.at + config.membership.deadtime + config.membership.takeover_delay;
                      greet(up.peer);
                      expect(up.peer, true);
                      announce_watchdog(up.peer);

@@ -192,6 +192,7 @@ struct Core::Impl {
   std::map<NodeId, wire::EntryNumbers> in_their;  // by node that is up: what its chronicle has
   std::map<NodeId, Time> last_heard;              // of lost nodes
   bool leaving = false, stopping_alone = false, ended = false;
+  Time successor_at{};                // until then, a node that has just come up may neither vote nor campaign
   std::optional<Time> departs_since;  // the leader has permitted it
   bool stops_rest = false;            // resources that the leader could not move are being stopped
   // Since then, this node's resources run without a cluster manager and without the guardian. Only during a shutdown.

@@ -188,13 +188,14 @@ void Core::Impl::may_leave(Now now, NodeId from, const MayLeave& leave) {
 /// A leader waits for its successor, which needs its vote. Otherwise the cluster would have no leader for a deadtime.
 void Core::Impl::look_at_departure(Now now) {
   if (!departs_since || ended || ((stops_rest || lapsed) && !runner.idle())) return;
+  if (leader && members.up().size() > 1 && now.at < successor_at) return;
   if (now.at < depart_at() && !led_by_another(now)) return;
   end(now, "all resources have left this node");
 }
 
 Time Core::Impl::depart_at() const {
-  return departs_since && !ended && !((stops_rest || lapsed) && !runner.idle()) ? *departs_since + departing_patience
-                                                                                : never;
+  if (!departs_since || ended || ((stops_rest || lapsed) && !runner.idle())) return never;
+  return std::max(*departs_since, successor_at) + departing_patience;
 }
 
 /// Returns when this node stops its resources without a leader; never: it is not leaving, or has already begun. The

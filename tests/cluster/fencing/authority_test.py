@@ -4,6 +4,7 @@
 files, and a witness with a forged term. No acknowledged change of the configuration may be lost."""
 import hashlib
 import os
+import re
 import shutil
 import time
 import unittest
@@ -18,6 +19,13 @@ FENCING = "mode: fencing\n"
 
 class Case(unittest.TestCase):
     def start(self, quorum, nodes=2, delay="n1:8s"):
+        self.prepare(quorum, nodes, delay)
+        for node in self.cluster.names:
+            self.rig.poweron(node)
+        self.cluster.configure(PATIENCE)
+        self.all_is_well()
+
+    def prepare(self, quorum, nodes, delay=""):
         self.cluster = cluster = SmallCluster(BUILD, f"auth{os.getpid() % 10000}", BUILD / "authority-logs" / self.id(),
                                               nodes=nodes, keepalive=500, deadtime=int(1000 * DEADTIME))
         self.addCleanup(cluster.stop)
@@ -28,10 +36,6 @@ class Case(unittest.TestCase):
         cluster.text = CIB.format(options=pairs("options", **{"stonith-enabled": str(fences).lower()}), topology="",
                                   devices=device("power", "fence_systole_test", pcmk_delay_base=delay) * fences)
         cluster.prepare()
-        for node in cluster.names:
-            self.rig.poweron(node)
-        cluster.configure(PATIENCE)
-        self.all_is_well()
 
     def run_at(self, node, command):
         return self.cluster.at(node, "sh", "-c", command, check=False)
@@ -171,6 +175,28 @@ class LostFiles(Case):
         self.rig.poweron("n2")
         self.expect_no_leader("n2", "waits for n1")
         self.rig.poweron("n1")
+        self.expect_the_change()
+
+    def test_a_new_witness_is_added_by_restarting_node_after_node(self):
+        self.prepare("mode: witness\n", nodes=3)
+        confs = {node: self.rig.disk(node, "etc/systole/cluster.conf") for node in ("n1", "n2")}
+        with_witness = confs["n1"].read_text()
+        for node, conf in confs.items():
+            conf.write_text(re.sub(r"node \{[^}]*witness: yes\s*\}", "", with_witness).replace("witness", "none"))
+            self.rig.poweron(node)
+        self.cluster.configure(PATIENCE)
+        self.wait_for_status("n1", "All is well")
+        self.change("n1")
+        self.rig.poweron("n3")
+        for node, other in (("n1", "n2"), ("n2", "n1")):
+            confs[node].write_text(with_witness)
+            self.run_at(node, "kill $(pidof crmd)")
+            wait_until(lambda: self.run_at(node, "pidof crmd").returncode != 0, PATIENCE, "crmd to exit", 0.5)
+            self.rig.poweroff(node)
+            self.change(other, f"without-{node}")
+            self.assertEqual(self.cluster.owners(), [other])
+            self.rig.poweron(node)
+            self.wait_for_status(node, "mode witness", f"{'n3':12} online", f"Started {other}")
         self.expect_the_change()
 
 
