@@ -18,6 +18,7 @@ namespace {
 using Argv = std::vector<std::string>;
 
 constexpr int no_such_object = 105;  // the exit code for "No such device or address"
+constexpr int never_set = 78;        // attrd_updater of Pacemaker 2.1.5, and ours, if no node has the attribute
 
 void add_node(Argv& argv, const std::string& node) {
   if (!node.empty()) argv.insert(argv.end(), {"-N", node});
@@ -163,9 +164,9 @@ Result<std::map<std::string, std::string>> Attributes::everywhere(const std::str
   env.erase("OCF_RESKEY_CRM_meta_on_node");
   const auto ran = read_with({"attrd_updater", "-Q", "-A", "-n", name}, env, deadline);
   if (!ran) return ran.error();
+  const bool is_unset = ran->code == exit_code::no_such || ran->code == never_set;
   if (ran->code != 0)
-    return Error{ran->code == exit_code::no_such ? Errc::not_found : Errc::io,
-                 fmt::format("attribute '{}': {}", name, trim(ran->err))};
+    return Error{is_unset ? Errc::not_found : Errc::io, fmt::format("attribute '{}': {}", name, trim(ran->err))};
   return values_by_host(ran->out);
 }
 

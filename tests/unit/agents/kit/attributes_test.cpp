@@ -82,6 +82,13 @@ TEST_F(Attribute, writes_transient_ones_through_the_attribute_daemon) {
   EXPECT_EQ(calls(), "attrd_updater -n gtid -U 0-1-5\nattrd_updater -n gtid -Q -N n2\n");
 }
 
+TEST_F(Attribute, that_is_unset_differs_from_a_failed_query) {
+  for (const int code : {78, 102, 105}) {
+    fake("attrd_updater", "exit " + std::to_string(code));
+    EXPECT_EQ(Attributes(env_).everywhere("gtid", soon()).error().code == Errc::not_found, code != 102) << code;
+  }
+}
+
 TEST_F(Attribute, names_the_node_for_permanent_ones) {
   EXPECT_TRUE(Attributes(env_).set_permanent("epoch", "3", "", soon()));
   EXPECT_TRUE(Attributes(env_).set_property("last_primary", "n1", "mysql", soon()));
