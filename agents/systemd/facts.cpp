@@ -39,6 +39,11 @@ Phase phase_of(std::string_view active) {
   return Phase::unknown;
 }
 
+Phase phase_of(const Facts& facts) {
+  const Phase phase = phase_of(facts.active);
+  return phase == Phase::off && facts.job != 0 ? Phase::changing : phase;
+}
+
 bool is_settled(const Facts& facts) {
   return facts.job == 0 && phase_of(facts.active) != Phase::changing;
 }

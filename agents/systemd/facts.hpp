@@ -28,6 +28,8 @@ struct Facts {
 
 enum class Phase { on, off, changing, unknown };
 Phase phase_of(std::string_view active);
+/// A unit that is inactive but has a job is not off: its start may only be waiting for another unit.
+Phase phase_of(const Facts& facts);
 /// Reports whether the unit has reached a state that does not change by itself.
 bool is_settled(const Facts& facts);
 

@@ -176,7 +176,7 @@ OcfCode Unit::start(Call& call) {
 OcfCode Unit::stop(Call& call) {
   Scene scene(call);
   auto facts = scene.look();
-  while (facts && !(is_settled(*facts) && phase_of(facts->active) == Phase::off)) {
+  while (facts && phase_of(*facts) != Phase::off) {
     const auto job = scene.bus().order("StopUnit", scene.unit(), mode_of_stop(scene));
     if (!job && job.error().code != Errc::not_connected)
       return call.fail(OcfCode::error, "{} cannot be stopped: {}", scene.unit(), job.error().what);
@@ -192,7 +192,7 @@ OcfCode Unit::monitor(Call& call) {
   Scene scene(call);
   const auto facts = scene.settled();
   if (!facts) return scene.cannot_ask(facts.error());
-  switch (phase_of(facts->active)) {
+  switch (phase_of(*facts)) {
     case Phase::on:
       // Others have started the unit. systemd must not restart it when the cluster or its guardian stops it.
       if (!scene.drop_in().is_there())

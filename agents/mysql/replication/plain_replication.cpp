@@ -305,9 +305,10 @@ Result<std::string> backlog_of(Server& server, const Settings& settings, Positio
     return Error{answer.error().code, fmt::format("{} (replication_user needs {} to check this)", answer.error().what,
                                                   other->dialect[Phrase::may_see_replication])};
   const auto status = replication_in(*answer, other->dialect);
-  if (!status) return std::string("it does not replicate");
-  if (status->applied_to == *end) return std::string{};
-  return fmt::format("it is at {}, not at {}", to_string(status->applied_to), to_string(*end));
+  if (!status) return status.error();
+  if (!*status) return std::string("it does not replicate");
+  if ((*status)->applied_to == *end) return std::string{};
+  return fmt::format("it is at {}, not at {}", to_string((*status)->applied_to), to_string(*end));
 }
 
 Result<Takeover> takeover_here(Server& server, const ClusterFacts& cluster, Deadline deadline) {

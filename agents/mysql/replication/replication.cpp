@@ -157,12 +157,14 @@ Result<PeerHistory> ask_peer(const Settings& settings, const PrimaryAddress& pee
       "pos, @@global.read_only AS read_only",
       deadline);
   if (!answer) return answer.error();
-  const auto list = [&](std::string_view column) { return parse_gtids(answer->text(0, column)).value_or(GtidList{}); };
-  PeerHistory history{.state = list("state"),
-                      .position = merged(list("slave_pos"), list("pos")),
+  const auto lists = gtid_lists_in(*answer, {"state", "slave_pos", "pos"});
+  if (!lists) return lists.error();
+  const auto& [state, replicated, position] = *lists;
+  PeerHistory history{.state = state,
+                      .position = merged(replicated, position),
                       .writable = answer->text(0, "read_only") == "0",
-                      .logged = list("pos")};
-  for (const Gtid& gtid : list("slave_pos")) history.state.push_back(gtid);
+                      .logged = position};
+  for (const Gtid& gtid : replicated) history.state.push_back(gtid);
   return history;
 }
 

@@ -16,10 +16,6 @@ namespace systole::mysql {
 
 namespace {
 
-GtidList gtids(const std::string& text) {
-  return parse_gtids(text).value_or(GtidList{});
-}
-
 IoThread io_state(const std::string& word) {
   if (word == "Yes") return IoThread::running;
   return word == "No" ? IoThread::stopped : IoThread::connecting;
@@ -43,12 +39,17 @@ std::string client_threads(const Dialect& dialect, bool spare_waiters) {
       waits);
 }
 
-GtidSet gtid_set(const std::string& text) {
-  return GtidSet::parse(text).value_or(GtidSet{});
+Error invalid_cell(const sql::Table& answer, std::string_view column) {
+  return {Errc::invalid,
+          fmt::format("the server reports an invalid position in the column {}: '{}'", column, answer.text(0, column))};
 }
 
-Coordinates coordinates(const std::string& host, const std::string& file, const std::string& position) {
-  return {.host = host, .file = file, .position = parse_int<std::uint64_t>(position).value_or(0)};
+/// The position does not matter as long as the replica knows no file.
+Result<Coordinates> coordinates_in(const sql::Table& answer, const Dialect& dialect, Phrase file, Phrase position) {
+  const std::string name = answer.text(0, dialect[file]);
+  const auto offset = parse_int<std::uint64_t>(answer.text(0, dialect[position]));
+  if (!offset && !name.empty()) return invalid_cell(answer, dialect[position]);
+  return Coordinates{.host = answer.text(0, dialect[Phrase::host]), .file = name, .position = offset.value_or(0)};
 }
 
 /// MySQL reports 1 or 0, MariaDB the kind of position or No.
@@ -57,6 +58,12 @@ bool follows_by_gtid(const Dialect& dialect, const std::string& word) {
 }
 
 }  // namespace
+
+Result<GtidList> gtids_in(const sql::Table& answer, std::string_view column) {
+  auto list = parse_gtids(answer.text(0, column));
+  if (!list || answer.rows.empty()) return invalid_cell(answer, column);
+  return std::move(*list);
+}
 
 Result<Dialect> dialect_of(sql::Connection& connection, Deadline deadline) {
   const std::string greeting = connection.server_version();
@@ -170,12 +177,15 @@ Result<Variables> Server::variables(Deadline deadline) {
   const auto number = [&](std::string_view column) { return parse_int<std::uint32_t>(answer->text(0, column)); };
   const auto read_only = number("ro");
   if (!read_only) return Error{Errc::invalid, "the server did not say whether it is read-only"};
+  const auto lists = gtid_lists_in(*answer, {"pos", "state", "slave_pos"});
+  if (!lists) return lists.error();
+  const auto& [position, state, replicated] = *lists;
   return Variables{.read_only = *read_only != 0,
                    .log_bin = number("log_bin").value_or(0) != 0,
                    .server_id = number("id").value_or(0),
-                   .binlog_position = gtids(answer->text(0, "pos")),
-                   .binlog_state = gtids(answer->text(0, "state")),
-                   .replicated = gtids(answer->text(0, "slave_pos")),
+                   .binlog_position = position,
+                   .binlog_state = state,
+                   .replicated = replicated,
                    .semi_sync_source = number("semi").value_or(0) != 0,
                    .dump_threads = number("dumps").value_or(0),
                    .events = answer->text(0, "events") == "ON",
@@ -188,14 +198,20 @@ Result<std::optional<Replication>> Server::replication(Deadline deadline) {
   return replication_in(*answer, dialect_);
 }
 
-std::optional<Replication> replication_in(const sql::Table& answer, const Dialect& dialect) {
-  if (answer.rows.empty()) return std::nullopt;
+Result<std::optional<Replication>> replication_in(const sql::Table& answer, const Dialect& dialect) {
+  if (answer.rows.empty()) return std::optional<Replication>{};
   const auto text = [&](std::string_view column) { return answer.text(0, column); };
   const auto said = [&](Phrase column) { return answer.text(0, dialect[column]); };
   const auto number = [](const std::string& word) { return parse_int<unsigned>(word).value_or(0); };
-  const std::string host = said(Phrase::host);
-  return Replication{
-      .host = host,
+  const auto received = parse_gtids(dialect.is_mysql() ? "" : said(Phrase::received_gtids));
+  const auto received_set = GtidSet::parse(dialect.is_mysql() ? said(Phrase::received_gtids) : "");
+  if (!received || !received_set) return invalid_cell(answer, dialect[Phrase::received_gtids]);
+  const auto received_to = coordinates_in(answer, dialect, Phrase::primary_log, Phrase::received_to);
+  if (!received_to) return received_to.error();
+  const auto applied_to = coordinates_in(answer, dialect, Phrase::applied_log, Phrase::applied_to);
+  if (!applied_to) return applied_to.error();
+  return std::optional(Replication{
+      .host = said(Phrase::host),
       .port = number(said(Phrase::port)),
       .io = io_state(said(Phrase::receiver_runs)),
       .sql_running = said(Phrase::applier_runs) == "Yes",
@@ -204,21 +220,24 @@ std::optional<Replication> replication_in(const sql::Table& answer, const Dialec
       .sql_errno = number(text("Last_SQL_Errno")),
       .io_error = text("Last_IO_Error"),
       .sql_error = text("Last_SQL_Error"),
-      .received = dialect.is_mysql() ? GtidList{} : gtids(said(Phrase::received_gtids)),
+      .received = *received,
       .behind_s = parse_int<long>(said(Phrase::behind)),
-      .received_set = dialect.is_mysql() ? gtid_set(said(Phrase::received_gtids)) : GtidSet{},
-      .received_to = coordinates(host, said(Phrase::primary_log), said(Phrase::received_to)),
-      .applied_to = coordinates(host, said(Phrase::applied_log), said(Phrase::applied_to)),
+      .received_set = *received_set,
+      .received_to = *received_to,
+      .applied_to = *applied_to,
       .gap = gap_in(text),
       .delays = number(text("SQL_Delay")) > 0,
-  };
+  });
 }
 
 Result<GtidList> Server::applied(Deadline deadline) {
   const auto answer =
-      ask("SELECT CONCAT_WS(',', NULLIF(@@global.gtid_slave_pos, ''), NULLIF(@@global.gtid_binlog_pos, ''))", deadline);
+      ask("SELECT CONCAT_WS(',', NULLIF(@@global.gtid_slave_pos, ''), NULLIF(@@global.gtid_binlog_pos, '')) AS pos",
+          deadline);
   if (!answer) return answer.error();
-  return position_of(gtids(answer->value()));
+  const auto both = gtids_in(*answer, "pos");
+  if (!both) return both.error();
+  return position_of(*both);
 }
 
 Result<unsigned> Server::disconnect_clients(Deadline deadline, bool spare_waiters, unsigned long also_spare) {

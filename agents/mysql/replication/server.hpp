@@ -2,6 +2,7 @@
 // Statements on this node's own server, over its unix socket, each with a deadline. No decisions are made here.
 #pragma once
 
+#include <array>
 #include <functional>
 #include <string>
 #include <vector>
@@ -71,8 +72,24 @@ class Server {
   std::function<void()> meanwhile_;
 };
 
-/// Returns the first row of an answer to show_replication; nullopt if there is none.
-std::optional<Replication> replication_in(const sql::Table& answer, const Dialect& dialect);
+/// Returns the GTIDs in a cell of the first row. An answer without a row, or with an invalid list, is an error: an
+/// empty list is part of every history, so it would pass every check.
+Result<GtidList> gtids_in(const sql::Table& answer, std::string_view column);
+
+/// Returns the lists in several columns, or the first error.
+template <std::size_t N>
+Result<std::array<GtidList, N>> gtid_lists_in(const sql::Table& answer, const char* const (&columns)[N]) {
+  std::array<GtidList, N> lists;
+  for (std::size_t i = 0; i < N; ++i) {
+    auto list = gtids_in(answer, columns[i]);
+    if (!list) return list.error();
+    lists[i] = std::move(*list);
+  }
+  return lists;
+}
+
+/// Returns the first row of an answer to show_replication; nullopt if there is none. Fails if a position is invalid.
+Result<std::optional<Replication>> replication_in(const sql::Table& answer, const Dialect& dialect);
 
 /// Reads all facts for the decisions. The caller says whether the server's process exists. A statement that fails is
 /// tried again on a new connection, because an administrator or a tool may have killed just this session.

@@ -251,6 +251,12 @@ OcfCode stop_address(const Place& place) {
     }
     call.log().info("deleted {}/{} from '{}'", to_text(entry.ip), entry.prefix, facts->interface(entry.index)->name);
   }
+  // The kernel also answers "no such address" if the entry differs from the request, for example in its peer.
+  const auto after = gather_facts(*route, options.ip.family, Depth::addresses);
+  if (!after) return call.explain(code_of(after.error()), after.error().what);
+  if (const auto left = served(options, *after); !left.empty())
+    return call.fail(OcfCode::error, "{} is still on '{}' after it was deleted: remove it with 'ip address del'",
+                     to_text(options.ip), after->interface(left.front().index)->name);
   if (!options.lvs) reset_clients(call, options.ip);
   if (options.addrlabel) static_cast<void>(delete_address_label(*route, options.ip, *options.addrlabel));
   if (options.flush_routes) {

@@ -14,7 +14,8 @@ Result<NetworkNamespace> NetworkNamespace::enter(const std::string& name) {
   NetworkNamespace here;
   if (name.empty()) return here;
   here.home_.reset(::open("/proc/self/ns/net", O_RDONLY | O_CLOEXEC));
-  if (!here.home_) return errno_error("open /proc/self/ns/net");
+  // Errc::not_found would say that the named namespace does not exist, and with it the address.
+  if (!here.home_) return Error{Errc::io, errno_error("open /proc/self/ns/net").what};
   const std::string path = "/run/netns/" + name;
   here.inside_.reset(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
   if (!here.inside_) return errno_error(fmt::format("network namespace '{}' ({})", name, path));

@@ -22,7 +22,7 @@ namespace systole::agents::ipaddr {
 namespace {
 
 constexpr std::size_t answer_bytes_max = 32 << 10;  // the largest message in a dump
-constexpr int dump_tries = 5;
+constexpr Duration dump_pause = 1ms;
 
 Error kernel_error(const std::string& tried, int code) {
   Error error = errno_error(tried, code);
@@ -49,15 +49,21 @@ int on_sequence(nl_msg* message, void* argument) {
   return nlmsg_hdr(message)->nlmsg_seq == Exchange::of(argument).sequence ? NL_OK : NL_SKIP;
 }
 
-int on_valid(nl_msg* message, void* argument) {
+Bytes body_of(nl_msg* message) {
   const nlmsghdr* const head = nlmsg_hdr(message);
-  Exchange::of(argument).take(head->nlmsg_type, {static_cast<const std::byte*>(nlmsg_data(head)),
-                                                 static_cast<std::size_t>(nlmsg_datalen(head))});
+  return {static_cast<const std::byte*>(nlmsg_data(head)), static_cast<std::size_t>(nlmsg_datalen(head))};
+}
+
+int on_valid(nl_msg* message, void* argument) {
+  Exchange::of(argument).take(nlmsg_hdr(message)->nlmsg_type, body_of(message));
   return NL_OK;
 }
 
-int on_end(nl_msg*, void* argument) {
-  Exchange::of(argument).done = true;
+/// If a dump fails halfway, the kernel reports that only in the body of its last message.
+int on_end(nl_msg* message, void* argument) {
+  Exchange& exchange = Exchange::of(argument);
+  if (const int code = peek<int>(body_of(message)).value_or(0); code < 0) exchange.error = -code;
+  exchange.done = true;
   return NL_STOP;
 }
 
@@ -119,8 +125,7 @@ Request& Request::attribute(int type, const Ip& ip) {
 }
 
 Bytes Request::body() const {
-  const nlmsghdr* const head = nlmsg_hdr(message());
-  return {static_cast<const std::byte*>(nlmsg_data(head)), static_cast<std::size_t>(nlmsg_datalen(head))};
+  return body_of(message());
 }
 
 Result<Netlink> Netlink::open(int protocol, Time deadline) {
@@ -170,11 +175,13 @@ Result<void> Netlink::ask(const Request& request, const std::string& tried) {
 
 Result<void> Netlink::dump(const Request& request, const std::string& tried, const std::function<void()>& forget,
                            const Take& take) {
-  for (int attempt = 1;; ++attempt) {
+  for (;;) {
     forget();
     const auto whole = converse(request, tried, take);
     if (!whole) return whole.error();
-    if (*whole || attempt == dump_tries) return {};  // the table changes all the time: accept the last result
+    if (*whole) return {};
+    if (!pause_for(dump_pause, deadline_))
+      return Error{Errc::timeout, fmt::format("{}: the list kept changing until the timeout", tried)};
   }
 }
 

@@ -108,7 +108,8 @@ class Netlink {
   /// (EADDRNOTAVAIL, ENODEV, ENOENT), invalid (EOPNOTSUPP), timeout, io.
   Result<void> ask(const Request& request, const std::string& tried);
   /// Sends the request and passes the type and the body of each answer to `take`, until the dump is complete. If the
-  /// kernel reports that the data has changed during the dump, it calls forget() and starts again.
+  /// kernel reports that the data has changed during the dump, it calls forget() and starts again, because entries
+  /// may be missing. Errc::timeout: no dump was complete before the deadline.
   Result<void> dump(const Request& request, const std::string& tried, const std::function<void()>& forget,
                     const Take& take);
 

@@ -13,16 +13,11 @@ namespace systole::mysql_replication {
 
 namespace {
 
-using mysql::GtidList;
 using mysql::IoThread;
 using mysql::Phrase;
 
 constexpr std::int64_t peer_is_old_ms = 60'000;
 constexpr Duration peer_patience = 2s;
-
-GtidList gtids(const std::string& text) {
-  return mysql::parse_gtids(text).value_or(GtidList{});
-}
 
 Contact contact_of(const Error& error) {
   if (error.code == Errc::not_connected) return Contact::down;
@@ -63,8 +58,11 @@ Result<void> ask_variables(mysql::Server& server, const Settings& settings, Fact
     const auto executed = mysql::GtidSet::parse(answer->text(0, "executed"));
     if (!executed) return Error{Errc::io, "gtid_executed is not a valid set of GTIDs"};
     facts.applied_set = *executed;
+  } else {
+    const auto lists = mysql::gtid_lists_in(*answer, {"slave_pos", "pos"});
+    if (!lists) return Error{Errc::io, lists.error().what};
+    facts.applied = mysql::merged(lists->front(), lists->back());
   }
-  facts.applied = mysql::merged(gtids(answer->text(0, "slave_pos")), gtids(answer->text(0, "pos")));
   const auto some = [&](std::string_view column) {
     return parse_int<unsigned>(answer->text(0, column)).value_or(0) > 0;
   };
@@ -111,8 +109,8 @@ std::int64_t boot_ms() {
   return to_ms(boot_time().time_since_epoch());
 }
 
-std::optional<Channel> channel_in(const sql::Table& answer, const mysql::Dialect& dialect, const Facts& facts) {
-  if (answer.rows.empty()) return std::nullopt;
+Result<std::optional<Channel>> channel_in(const sql::Table& answer, const mysql::Dialect& dialect, const Facts& facts) {
+  if (answer.rows.empty()) return std::optional<Channel>{};
   const std::string_view name_column = dialect.is_mysql() ? "Channel_Name" : "Connection_name";
   std::size_t row = 0;
   for (std::size_t each = 0; each < answer.rows.size(); ++each)
@@ -121,7 +119,9 @@ std::optional<Channel> channel_in(const sql::Table& answer, const mysql::Dialect
       break;
     }
   const sql::Table one{.columns = answer.columns, .rows = {answer.rows[row]}};
-  const auto common = mysql::replication_in(one, dialect);
+  const auto read = mysql::replication_in(one, dialect);
+  if (!read) return read.error();
+  const std::optional<mysql::Replication>& common = *read;
   const auto said = [&](Phrase column) { return one.text(0, dialect[column]); };
   Channel channel{.name = one.text(0, name_column),
                   .host = common->host,
@@ -145,7 +145,7 @@ std::optional<Channel> channel_in(const sql::Table& answer, const mysql::Dialect
                         : channel.by_gtid && !channel.received.empty()
                             ? mysql::contains(facts.applied, channel.received)
                             : common->applied_to == common->received_to;
-  return channel;
+  return std::optional(std::move(channel));
 }
 
 Seen look(const Settings& settings, Memory& memory, Deadline deadline) {
@@ -168,9 +168,10 @@ Seen look(const Settings& settings, Memory& memory, Deadline deadline) {
   facts.contact = Contact::answers;
   if (settings.type == ClusterType::replication) {
     const std::string question(server->dialect()[Phrase::show_connections]);
-    const auto status = facts.status_hangs
+    const auto answer = facts.status_hangs
                             ? Error{Errc::timeout, fmt::format("an earlier {} has no answer yet", question)}
                             : server->ask(question, bound);
+    const auto status = answer ? channel_in(*answer, server->dialect(), facts) : answer.error();
     facts.status_known = status.has_value();
     if (!status && status.error().code == Errc::permission) {
       silent(status.error());  // without SLAVE MONITOR, nothing is known about replication
@@ -180,7 +181,7 @@ Seen look(const Settings& settings, Memory& memory, Deadline deadline) {
       facts.silence = status.error().what;
       if (status.error().code == Errc::timeout || status.error().code == Errc::io) return seen;
     } else {
-      facts.channel = channel_in(*status, server->dialect(), facts);
+      facts.channel = *status;
     }
     if (settings.heartbeat && facts.channel) ask_heartbeat(*server, settings, facts, bound);
     if (const std::int64_t now = boot_ms(); wants_peer(facts, memory, settings, now)) {

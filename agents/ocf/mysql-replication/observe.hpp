@@ -23,7 +23,7 @@ Seen look(const Settings& settings, Memory& memory, Deadline deadline);
 
 /// Returns the replication connection without a name, or else the first one; nullopt if there is none. Of `facts`, only
 /// what is applied is used.
-std::optional<Channel> channel_in(const sql::Table& answer, const mysql::Dialect& dialect, const Facts& facts);
+Result<std::optional<Channel>> channel_in(const sql::Table& answer, const mysql::Dialect& dialect, const Facts& facts);
 
 std::int64_t wall_us();
 std::int64_t boot_ms();

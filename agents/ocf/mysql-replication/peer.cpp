@@ -36,12 +36,12 @@ Result<void> ask_history(sql::Connection& connection, const Facts& facts, Peer& 
     peer.errant = to_string(facts.applied_set.without(peer.executed));
     return {};
   }
-  const auto list = [&](std::string_view column) {
-    return mysql::parse_gtids(answer->text(0, column)).value_or(GtidList{});
-  };
-  peer.position = mysql::merged(list("slave_pos"), list("pos"));
-  GtidList state = list("state");
-  for (const mysql::Gtid& gtid : list("slave_pos")) state.push_back(gtid);
+  const auto lists = mysql::gtid_lists_in(*answer, {"state", "slave_pos", "pos"});
+  if (!lists) return lists.error();
+  const auto& [logged, replicated, position] = *lists;
+  peer.position = mysql::merged(replicated, position);
+  GtidList state = logged;
+  for (const mysql::Gtid& gtid : replicated) state.push_back(gtid);
   const auto errant = mysql::diverged(facts.applied, state);
   peer.errant = errant ? mysql::to_string(*errant) : "";
   return {};

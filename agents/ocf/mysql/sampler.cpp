@@ -137,8 +137,11 @@ Result<void> Sampler::source_facts(Server& server, SeenServer& seen, Deadline de
   seen.flushes = number("flush").value_or(0) == 1;
   seen.will_acknowledge = number("may").value_or(0) != 0;
   seen.clients = static_cast<unsigned>(number("clients").value_or(0));
-  seen.alone = number("alone").value_or(0);
-  seen.lapses = number("lapses").value_or(0);
+  // Counters that stay at 0 would prove that the replica has acknowledged every commit.
+  const auto alone = number("alone"), lapses = number("lapses");
+  if (!alone || !lapses) return Error{Errc::invalid, "the server did not report its semi-sync counters"};
+  seen.alone = *alone;
+  seen.lapses = *lapses;
   seen.readers = readers_in(answer->text(0, "readers"), settings_.replication.user);
   if (number("holds") != 1U) holder_.reset();
   seen.holds_writes = holder_.has_value();
@@ -185,8 +188,9 @@ Result<void> Sampler::replica_facts(Server& server, SeenServer& seen, Deadline d
   const auto text = [&](std::string_view column) { return answer->text(0, column); };
   seen.received = merged(seen.replicated, seen.logged);
   if (answer->rows.empty()) return {};
-  for (const char* const column : {"Gtid_IO_Pos", "Gtid_Slave_Pos"})
-    seen.received = merged(seen.received, parse_gtids(text(column)).value_or(GtidList{}));
+  const auto positions = gtid_lists_in(*answer, {"Gtid_IO_Pos", "Gtid_Slave_Pos"});
+  if (!positions) return positions.error();
+  for (const GtidList& position : *positions) seen.received = merged(seen.received, position);
   seen.delays = parse_int<unsigned>(text("SQL_Delay")).value_or(0) > 0;
   trouble_ = trouble_of_replication(text("Slave_IO_Running") == "Yes", {text("Last_IO_Errno"), text("Last_IO_Error")},
                                     {text("Last_SQL_Errno"), text("Last_SQL_Error")});
@@ -403,10 +407,11 @@ Result<PeerAnswer> ask_peer_state(const Settings& settings, const std::string& h
       "information_schema.GLOBAL_STATUS WHERE VARIABLE_NAME = 'RPL_SEMI_SYNC_SLAVE_STATUS') AS acks",
       deadline);
   if (!answer) return answer.error();
-  const auto list = [&](std::string_view column) { return parse_gtids(answer->text(0, column)).value_or(GtidList{}); };
-  return PeerAnswer{.applied = merged(list("slave_pos"), list("pos")),
-                    .acknowledges = answer->text(0, "acks") == "ON",
-                    .logged = list("state")};
+  const auto lists = gtid_lists_in(*answer, {"state", "slave_pos", "pos"});
+  if (!lists) return lists.error();
+  const auto& [state, replicated, position] = *lists;
+  return PeerAnswer{
+      .applied = merged(replicated, position), .acknowledges = answer->text(0, "acks") == "ON", .logged = state};
 }
 
 }  // namespace systole::mysql

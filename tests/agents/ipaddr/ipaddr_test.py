@@ -117,6 +117,20 @@ class IPaddr(Case):
         self.assertEqual(self.agent("a", "start", nic="eth0", cidr_netmask="24"), 0, self.last.stderr)
         self.assertEqual(self.monitor("a"), 0)
 
+    def test_stop_fails_while_the_address_is_still_there(self):
+        self.net.ip(self.net.name("a"), "addr", "add", VIP, "peer", "10.78.0.1", "dev", "eth0")
+        self.assertEqual(self.agent("a", "stop"), 1, self.last.stderr)
+        self.assertIn(VIP, self.net.addresses("a"))
+
+    def test_a_missing_proc_is_not_a_missing_namespace(self):
+        self.net.ip(self.net.name("a"), "addr", "add", f"{VIP}/24", "dev", "eth0")
+        env = self.environment("a", {}, {"network_namespace": self.net.name("a")})
+        for action in ("monitor", "stop"):
+            hidden = ["unshare", "-m", "sh", "-c", f'mount -t tmpfs none /proc && exec "{self.AGENT}" {action}']
+            done = self.net.run("client", hidden, env=env)
+            self.assertEqual(done.returncode, 1, done.stderr)
+            self.assertIn("/proc/self/ns/net", done.stderr)
+
     def test_stopping_a_primary_address_keeps_its_secondary_addresses(self):
         sysctl = "/proc/sys/net/ipv4/conf/eth0/promote_secondaries"
         self.net.run("a", ["sh", "-c", f"echo 0 >{sysctl}"])

@@ -36,6 +36,15 @@ TEST(UnitFacts, a_unit_that_changes_is_waited_for) {
   EXPECT_FALSE(is_settled(queued)) << "its start is queued";
 }
 
+TEST(UnitFacts, a_unit_whose_start_is_queued_is_not_off) {
+  Facts unit = facts("inactive");
+  EXPECT_EQ(phase_of(unit), Phase::off);
+  unit.job = 7;
+  EXPECT_EQ(phase_of(unit), Phase::changing);
+  unit.active = "active";
+  EXPECT_EQ(phase_of(unit), Phase::on);
+}
+
 TEST(UnitFacts, an_unknown_state_is_neither_on_nor_off) {
   EXPECT_EQ(phase_of("reloading"), Phase::on);
   EXPECT_EQ(phase_of("failed"), Phase::off);

@@ -101,15 +101,48 @@ TEST(Status, is_that_of_the_connection_without_a_name) {
   sql::Table table{.columns = {"Connection_name", "Master_Host", "Slave_IO_Running", "Slave_SQL_Running", "Using_Gtid"},
                    .rows = {{"other", "n9", "Yes", "Yes", "No"}, {"", "n1", "Connecting", "No", "Slave_Pos"}}};
   const mysql::Dialect dialect = mysql::Dialect::usual();
-  const auto channel = channel_in(table, dialect, {});
+  const auto channel = *channel_in(table, dialect, {});
   ASSERT_TRUE(channel);
   EXPECT_EQ(channel->host, "n1");
   EXPECT_EQ(channel->io, mysql::IoThread::connecting);
   EXPECT_TRUE(channel->by_gtid);
   table.rows.pop_back();
-  EXPECT_EQ(channel_in(table, dialect, {})->name, "other");
+  EXPECT_EQ((*channel_in(table, dialect, {}))->name, "other");
   table.rows.clear();
-  EXPECT_FALSE(channel_in(table, dialect, {}));
+  EXPECT_FALSE(*channel_in(table, dialect, {}));
+}
+
+TEST(Status, with_an_invalid_position_is_an_error) {
+  const auto is_valid = [](const mysql::Dialect& dialect, mysql::Phrase column, const std::string& cell) {
+    using mysql::Phrase;
+    sql::Table table{.columns = {std::string(dialect[column])}, .rows = {{cell}}};
+    for (const Phrase other : {Phrase::primary_log, Phrase::received_to, Phrase::applied_log, Phrase::applied_to}) {
+      table.columns.emplace_back(dialect[other]);
+      table.rows[0].emplace_back("4");
+    }
+    return channel_in(table, dialect, {}).has_value();
+  };
+  const mysql::Dialect mariadb = mysql::Dialect::usual(),
+                       oracle = *mysql::Dialect::of("8.4.0", "MySQL Community Server");
+  EXPECT_TRUE(is_valid(mariadb, mysql::Phrase::received_gtids, "0-1-5,7-2-9"));
+  EXPECT_TRUE(is_valid(oracle, mysql::Phrase::received_gtids, "3e11fa47-71ca-11e1-9e33-c80aa9429562:1-5"));
+  for (const mysql::Dialect& dialect : {mariadb, oracle}) {
+    EXPECT_TRUE(is_valid(dialect, mysql::Phrase::received_gtids, ""));
+    EXPECT_FALSE(is_valid(dialect, mysql::Phrase::received_gtids, "0-1-5,7-2"));
+    EXPECT_FALSE(is_valid(dialect, mysql::Phrase::received_to, ""));
+    EXPECT_FALSE(is_valid(dialect, mysql::Phrase::applied_to, "many"));
+  }
+}
+
+TEST(Gtids, are_empty_only_if_the_server_says_so) {
+  sql::Table table{.columns = {"pos", "state", "cut"}, .rows = {{"", "0-1-5,0-2-9", "0-1-5,0-"}}};
+  const auto lists = mysql::gtid_lists_in(table, {"pos", "state"});
+  ASSERT_TRUE(lists);
+  EXPECT_TRUE(lists->front().empty());
+  EXPECT_EQ(mysql::to_string(lists->back()), "0-1-5,0-2-9");
+  EXPECT_FALSE(mysql::gtid_lists_in(table, {"pos", "cut"}));
+  table.rows.clear();
+  EXPECT_FALSE(mysql::gtids_in(table, "pos"));
 }
 
 }  // namespace
