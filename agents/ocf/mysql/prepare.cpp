@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <filesystem>
 #include <set>
@@ -64,6 +65,32 @@ void end_servers(const Settings& settings, Deadline deadline) {
     if (!left->signal(SIGKILL) || !left->ended_by(deadline)) return;
 }
 
+// The first line of the mark while the agent creates a database. The others name what the datadir contained before.
+constexpr std::string_view creating = "mariadb-install-db is running";
+
+/// Removes what an unsuccessful creation has added to the datadir, and then its mark. Does nothing if the mark has
+/// another origin, or if the datadir has a schema that the installer does not make, because an administrator may have
+/// put a database there since.
+void undo_creation(const Settings& settings, Deadline deadline) {
+  const auto text = mark_of(settings).text();
+  const std::vector<std::string> before = text ? split(*text, '\n') : std::vector<std::string>{};
+  if (before.empty() || before.front() != creating) return;
+  end_servers(settings, deadline);
+  const auto rights = Owner(settings).rights();
+  if (!rights) return;
+  std::error_code failed;
+  std::vector<fs::path> added;
+  for (const std::string& name : names_in(settings.datadir)) {
+    const fs::path path = fs::path(settings.datadir) / name;
+    if (std::ranges::count(before, name) > 0 || path == mark_of(settings).path()) continue;
+    if (agents::is_folder(path) && name != "mysql" && name != "performance_schema" && name != "sys") return;
+    added.push_back(path);
+  }
+  for (const fs::path& path : added)
+    if (fs::remove_all(path, failed); failed) return;
+  fs::remove(mark_of(settings).path(), failed);
+}
+
 /// Marks a new database before it counts as complete. If the cluster had a primary before, it must not be promoted; if
 /// there is a record, it also needs a copy of the primary's.
 Result<void> mark_as_new(const Settings& settings, Call& call, Cluster& cluster, const Record& record) {
@@ -93,25 +120,21 @@ Result<void> create_database(const Settings& settings, Call& call, Cluster& clus
                  fmt::format("'{}' contains a part of a database (ibdata1), but not its directory mysql, so no new "
                              "database is created there: restore it, or empty the directory",
                              settings.datadir)};
-  const std::set<std::string> before = names_in(settings.datadir);
-  if (const auto marked = mark_of(settings).set(); !marked) return marked;
+  std::string mark = std::string(creating) + "\n";
+  for (const std::string& name : names_in(settings.datadir)) mark += name + "\n";
+  if (const auto marked = mark_of(settings).set(mark); !marked) return marked;
   call.log().notice("'{}' contains no database: creating one, because of enable_creation", settings.datadir);
   auto made =
       install_database(settings, settings.datadir, settings.additional, deadline.within(deadline.left() * 3 / 4));
   if (made) made = mark_as_new(settings, call, cluster, record);
-  if (!made) {
-    end_servers(settings, deadline);
-    const auto rights = Owner(settings).rights();
-    std::error_code none;
-    for (const std::string& name : names_in(settings.datadir))
-      if (!before.contains(name)) fs::remove_all(fs::path(settings.datadir) / name, none);
-    return made;
-  }
-  return mark_of(settings).remove();
+  if (made) return mark_of(settings).remove();
+  undo_creation(settings, deadline);
+  return made;
 }
 
 OcfCode provide_database(const Settings& settings, Call& call, Cluster& cluster, const Record& record,
                          Deadline deadline) {
+  if (settings.enable_creation) undo_creation(settings, deadline);
   if (mark_of(settings).may_be_set())
     return call.fail(OcfCode::error,
                      "'{}' contains a database whose creation was interrupted: empty the directory to create it again; "

@@ -279,6 +279,30 @@ TEST(MysqlCreation, that_fails_leaves_nothing_behind_and_says_why) {
   EXPECT_EQ(std::distance(fs::directory_iterator(datadir), {}), 1) << "lost+found was there before, and only that";
 }
 
+TEST(MysqlCreation, that_was_killed_is_repeated_unless_a_schema_appeared) {
+  Rig rig({"n1"});
+  const std::string datadir = rig.folder("n1") + "/new", bin = rig.folder("n1") + "/bin";
+  fs::create_directories(datadir + "/lost+found");
+  give_to_server(datadir);
+  const Extra fresh{{"datadir", datadir}, {"enable_creation", "1"}, {"CRM_meta_timeout", "120000"}};
+  // The installer saves the datadir as a power failure would leave it.
+  make_script(bin + "/mariadb-install-db",
+              "cd " + datadir + "; mkdir mysql; echo x > ibdata1; tar -cf lost+found/state.tar [ims]*; exit 3\n");
+  EXPECT_EQ(rig.call("n1", "start", with(programs_in(rig, bin), fresh)).code, 1);
+  ASSERT_EQ(std::system(("cd " + datadir + " && tar -xpf lost+found/state.tar").c_str()), 0);
+  ASSERT_TRUE(fs::exists(datadir + "/systole_unfinished"));
+
+  fs::create_directory(datadir + "/shop");
+  EXPECT_EQ(rig.call("n1", "start", fresh).code, 1);
+  EXPECT_EQ(fs::file_size(datadir + "/ibdata1"), 2U);
+
+  fs::remove(datadir + "/shop");
+  const Answer started = rig.call("n1", "start", fresh);
+  EXPECT_EQ(started.code, 0) << started.err;
+  EXPECT_TRUE(fs::exists(datadir + "/lost+found/state.tar"));
+  EXPECT_EQ(rig.call("n1", "stop", fresh).code, 0);
+}
+
 TEST(MysqlCreation, leaves_partial_and_unfinished_databases_untouched) {
   Rig rig({"n1"});
   const std::string datadir = rig.folder("n1") + "/new";
