@@ -21,6 +21,7 @@ constexpr Duration receiver_silence_max = 3s;
 constexpr Duration refusal_remembered = 5s, lock_remembered = 2s, short_lock = 1s, long_block = 3s;
 constexpr Duration connecting_pause = 5ms, connecting_patience = 1s;
 constexpr Duration barrier_grace = 1500ms;  // of several attempts together; a backup needs its lock for less
+constexpr int row_patience_s = 2;           // longer than any grace, so that a session with the lock is ended first
 
 std::string table_cells(const sql::Table& table, const std::vector<std::string_view>& columns) {
   std::string all;
@@ -358,12 +359,17 @@ Result<void> Sampler::repair_history(const RepairHistory& repair, const Record& 
 
 namespace {
 
-Result<void> write_row(Server& server, const Record& record, Deadline deadline) {
+/// Logs a transaction, if possible by writing the record to its row. A prepared XA transaction may have locked that
+/// row, and has no session that could be ended. So after `patience_s`, a statement that needs no row is logged instead.
+Result<void> log_transaction(Server& server, const Record& record, int patience_s, Deadline deadline) {
+  constexpr unsigned lock_wait_timeout = 1205;
   const std::string row = fmt::format(
-      "INSERT INTO systole.lineage VALUES (1, {0}, 0) ON DUPLICATE KEY UPDATE record = {0}, barrier = barrier + 1",
-      server.quoted(to_string(record)));
+      "SET STATEMENT innodb_lock_wait_timeout={1} FOR INSERT INTO systole.lineage VALUES (1, {0}, 0) ON DUPLICATE KEY "
+      "UPDATE record = {0}, barrier = barrier + 1",
+      server.quoted(to_string(record)), patience_s);
   const auto written = server.ask(row, deadline);
   if (written) return {};
+  if (written.error().number == lock_wait_timeout) return server.run("ANALYZE TABLE systole.lineage", deadline);
   if (!written.error().is_missing_table()) return written.error();
   // Only if needed, because even a statement that changes nothing is replicated.
   for (const char* const statement :
@@ -377,7 +383,7 @@ Result<void> write_row(Server& server, const Record& record, Deadline deadline) 
 }  // namespace
 
 Result<void> begin_history(Server& server, const Record& record, Deadline deadline) {
-  if (const auto written = write_row(server, record, deadline); !written) return written;
+  if (const auto written = log_transaction(server, record, row_patience_s, deadline); !written) return written;
   const auto id = server.take_fresh_server_id(deadline);
   return id ? Result<void>{} : id.error();
 }
@@ -386,10 +392,9 @@ Result<GtidList> Sampler::commit_barrier(const Record& record, SessionGuard& gua
   auto own = Server::connect(settings_, deadline);
   if (!own) return own.error();
   const Precedence precedence(*own, settings_, guard, barrier_grace);
-  // Any logged statement can be the barrier. This one needs no row, which a prepared XA transaction may have locked.
-  const auto written = guard.blockers().waits_for_prepared() ? own->run("ANALYZE TABLE systole.lineage", deadline)
-                                                             : write_row(*own, record, deadline);
-  if (!written) return written.error();
+  // The deadline may come before the patience ends. The next attempt then knows what this one has waited for.
+  const int patience_s = guard.blockers().waits_for_prepared() ? 0 : row_patience_s;
+  if (const auto written = log_transaction(*own, record, patience_s, deadline); !written) return written.error();
   guard.restart();
   const auto gtid = own->ask("SELECT @@last_gtid", deadline);
   if (!gtid) return gtid.error();

@@ -103,7 +103,8 @@ Result<PeerAnswer> ask_peer_state(const Settings& settings, const std::string& h
 
 /// Writes a row to the table systole.lineage, which is created if needed, and then takes a new server_id. This is the
 /// first transaction of each epoch. No later one has its server_id, so after RESET MASTER it is missing from
-/// gtid_binlog_state, however quickly clients reach the former numbers again.
+/// gtid_binlog_state, however quickly clients reach the former numbers again. If the row stays locked, it keeps the
+/// former record, and another statement is logged.
 Result<void> begin_history(Server& server, const Record& record, Deadline deadline);
 
 }  // namespace systole::mysql

@@ -134,6 +134,15 @@ class Promotion(Case):
                 self.switch_over()
                 self.assert_ended(node, session, user)
 
+    def test_a_replicated_prepared_transaction_is_bypassed_and_kept(self):
+        self.session(self.primary, "root", "XA START 'r'", "UPDATE systole.lineage SET barrier = barrier + 1",
+                     "XA END 'r'", "XA PREPARE 'r'").close()
+        self.wait(lambda: self.cluster.sql(self.replica, "XA RECOVER"), "the replica to prepare it")
+        self.fail_over()
+        self.sql(self.replica, "XA COMMIT 'r'")
+        self.setUp()
+        self.assertIn(f"p={self.primary}", self.sql(self.primary, "SELECT record FROM systole.lineage")[0][0])
+
     def test_locks_against_writers_are_ended_but_snapshots_stay(self):
         node, dump = self.replica, self.session(self.replica, "owner", *DUMP)
         snapshot = self.session(self.replica, "reader", *SNAPSHOT)
