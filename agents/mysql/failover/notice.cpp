@@ -138,6 +138,11 @@ bool casts_doubt(const Notice& notice, const Record& record) {
   return notice.doubts && notice.epoch == record.epoch && notice.sequence == record.sequence;
 }
 
+bool inherits_doubt(const Notice& last, const Record& own) {
+  return last.doubts && !own.in_sync.empty() &&
+         std::tie(last.epoch, last.sequence) >= std::tie(own.epoch, own.sequence);
+}
+
 bool agrees_with(const Notice& notice, const Record& record) {
   return std::tie(notice.epoch, notice.sequence) <= std::tie(record.epoch, record.sequence);
 }

@@ -46,7 +46,8 @@ SyncCoordinator::SyncCoordinator(SyncRules rules, Record own, Time begin)
       next_attempt_(begin),
       next_ending_(begin),
       back_off_(rules_.back_off_first),
-      next_complaint_(begin) {
+      next_complaint_(begin),
+      may_inherit_(own_.primary == rules_.self && !own_.in_sync.empty()) {
   right_left_at_ = begin;  // an earlier helper may have invited a replica
 }
 
@@ -108,6 +109,7 @@ void SyncCoordinator::on(Time now, const SeenCluster& seen, Effects& out) {
   read_at_ = now;
   next_read_ = now + rules_.read_every;
   reading_ = false;
+  inherit_doubt();
   note_release();
   agree_on_record(out);
   const Notice* const ours = notice_of(rules_.self);
@@ -477,6 +479,7 @@ Notice SyncCoordinator::notice() const {
 }
 
 void SyncCoordinator::publish(Effects& out) {
+  if (may_inherit_ && !doubts_) return;
   const Notice wanted = notice();
   if (published_ && *published_ == wanted) return;
   published_ = wanted;

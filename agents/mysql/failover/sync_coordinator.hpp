@@ -64,6 +64,9 @@ std::string words_for_notice(std::string_view text);
 Notice down_notice(const Record& own, const std::string& identity);
 /// Returns whether the notice doubts the in-sync replica of this version of the record.
 bool casts_doubt(const Notice& notice, const Record& record);
+/// Returns whether a node with this copy of the record must repeat the doubt of its own last notice. The notice can be
+/// ahead of the copy, which names a replica until its release is certain.
+bool inherits_doubt(const Notice& last, const Record& own);
 /// Returns the value of OtherNode::agrees.
 bool agrees_with(const Notice& notice, const Record& record);
 
@@ -259,6 +262,7 @@ class SyncCoordinator {
   bool go_alone(Time now, Effects& out);
   bool is_out(const std::string& node) const;
   void note_release();
+  void inherit_doubt();
   Durability durability() const { return durability_in_force(rules_.durability, cluster_.unguarded); }
   bool invite(Time now, Effects& out);
   void confirm(Time now, Effects& out);
@@ -336,6 +340,7 @@ class SyncCoordinator {
   };
   std::optional<Counters> counted_;  // at the last sample, if commits had to wait for a replica
   bool doubts_ = false;              // see Notice::doubts; lasts until commits no longer depend on that replica
+  bool may_inherit_;                 // the notice of an earlier helper may have a doubt, and was not read yet
   Acknowledgers acknowledgers_;
   std::optional<Time> unproven_since_;
   std::string outsiders_;

@@ -118,13 +118,26 @@ Result<StartPlan> plan_start(agents::Call& call, const Settings& settings, const
   return plan;
 }
 
-void publish_down(agents::Call& call, const Settings& settings, Time deadline) {
+Result<bool> still_doubts(const SharedRecord& shared, const Record& own, const std::string& self, Time deadline) {
+  if (own.primary != self || own.in_sync.empty()) return false;
+  const auto notices = shared.notices(deadline);
+  if (!notices) return notices.error();
+  return notices->contains(self) && inherits_doubt(notices->at(self), own);
+}
+
+void publish_down(agents::Call& call, const Settings& settings, const std::string& self, Time deadline) {
   const SharedRecord shared(call.environment(), call.log(), call.meta().resource());
   const auto own = OwnCopy(call.paths(), call.meta().resource()).read();
   if (!own) call.log().error("{}", own.error().what);
-  const auto told =
-      own ? shared.publish(down_notice(*own, database_identity(settings)), deadline) : shared.withdraw_notice(deadline);
-  if (!told) call.log().info("{}", told.error().what);
+  const auto publish = [&]() -> Result<void> {
+    const auto doubts = still_doubts(shared, *own, self, deadline);
+    if (!doubts) return doubts.error();
+    Notice notice = down_notice(*own, database_identity(settings));
+    notice.doubts = *doubts;
+    return shared.publish(notice, deadline);
+  };
+  if (const auto told = own ? publish() : shared.withdraw_notice(deadline); !told)
+    call.log().info("{}", told.error().what);
 }
 
 namespace {

@@ -40,8 +40,11 @@ struct StartPlan {
 Result<StartPlan> plan_start(agents::Call& call, const Settings& settings, const std::string& self, Time deadline);
 
 /// Publishes that no server runs here, with the version of this node's record, which is evidence for the others. A node
-/// that cannot read its record publishes nothing.
-void publish_down(agents::Call& call, const Settings& settings, Time deadline);
+/// that cannot read its record publishes nothing. If the last notice may have a doubt and cannot be read, it stays.
+void publish_down(agents::Call& call, const Settings& settings, const std::string& self, Time deadline);
+
+/// Returns whether this node's last notice has a doubt that the next one must repeat.
+Result<bool> still_doubts(const SharedRecord& shared, const Record& own, const std::string& self, Time deadline);
 
 /// Removes this node as the in-sync replica from the record, before its server is stopped on purpose. Then the primary
 /// does not wait for it. This is done only while the primary is a member and serves; otherwise this node may have to

@@ -290,7 +290,7 @@ OcfCode with_refusal(Call& call, const Settings& settings, const Server& server,
 
 OcfCode no_server(Call& call, const Settings& settings, Cluster& cluster) {
   if (settings.keeps_record() && call.is_probe()) {
-    publish_down(call, settings, Deadline(call.deadline()).within(5s).at());
+    publish_down(call, settings, cluster.self(), Deadline(call.deadline()).within(5s).at());
     give_up_awaited_place(call, settings, cluster.self(), Deadline(call.deadline()).within(5s).at());
   }
   if (!call.is_probe()) step_aside(call, settings, cluster);

@@ -162,10 +162,16 @@ Result<void> record_promotion(Call& call, const Settings& settings, const Promot
     return may_go_on(before, now);
   });
   if (!still) return still.error();
+  const auto doubts =
+      retried(call, [&] { return still_doubts(shared, before.own, before.self, deadline.within(5s).at()); });
+  if (!doubts) return doubts.error();
   // Publish this before the record is kept here. The last notice still refers to the previous record, and a node that
   // returns with that one would conclude that this node agrees with it.
-  const Notice notice{
-      .kind = Notice::Kind::replica, .epoch = next.epoch, .sequence = next.sequence, .identity = before.identity};
+  const Notice notice{.kind = Notice::Kind::replica,
+                      .epoch = next.epoch,
+                      .sequence = next.sequence,
+                      .identity = before.identity,
+                      .doubts = *doubts && !next.in_sync.empty()};
   const auto told = retried(call, [&] { return shared.publish(notice, deadline.within(5s).at()); });
   return told ? OwnCopy(call.paths(), call.meta().resource()).keep(next) : told;
 }

@@ -110,7 +110,7 @@ OcfCode MysqlAgent::stop(Call& call) {
   for (const std::string& file : {settings.pid, settings.socket})
     if (const auto gone = Owner(settings).remove_file(file); !gone) call.log().info("{}", gone.error().what);
   cluster.withdraw();
-  if (settings.keeps_record()) publish_down(call, settings, call.deadline());
+  if (settings.keeps_record()) publish_down(call, settings, cluster.self(), call.deadline());
   if (settings.promotable) flush_unrecovered_tables(call, settings);
   return OcfCode::ok;
 }

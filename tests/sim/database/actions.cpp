@@ -188,7 +188,8 @@ void World::promote_action(int n) {
     publish(n, {.kind = Notice::Kind::replica,
                 .epoch = next.epoch,
                 .sequence = next.sequence,
-                .identity = node(n).server.identity});
+                .identity = node(n).server.identity,
+                .doubts = !next.in_sync.empty() && node(n).notice && inherits_doubt(*node(n).notice, node(n).own)});
     return Go::next;
   };
   const auto take_id = [this, n] {

@@ -337,7 +337,10 @@ void World::keep_own(int n, const Record& record) {
 /// Publishes the version of this node's record, as the agent does while no helper runs.
 void World::tell_own_version(int n) {
   const Record& own = node(n).own;
-  publish(n, down_notice(own, node(n).server.identity));
+  const std::optional<Notice> last = node(n).notice;
+  Notice notice = down_notice(own, node(n).server.identity);
+  notice.doubts = last && inherits_doubt(*last, own);
+  publish(n, notice);
 }
 
 void World::publish(int n, const Notice& notice) {

@@ -221,9 +221,31 @@ TEST_F(Action, publishes_no_version_of_a_damaged_record) {
   ASSERT_TRUE(agents::write_file(folder_ + "/kept/lineage/db", "e=3 q", true));
   agents::Call now = call();
   const Settings settings = settings_of(now);
-  publish_down(now, settings, soon());
+  publish_down(now, settings, "n1", soon());
   EXPECT_EQ(calls().find("down"), std::string::npos) << "version 0.0 would agree with every record: " << calls();
   EXPECT_TRUE(Cluster(now, settings).has_authoritative_data(soon()));
+}
+
+TEST_F(Action, repeats_the_doubt_of_a_stopped_primary) {
+  keep("e=3 q=7 p=n1 s=n2");
+  const auto published = [&] {
+    std::filesystem::remove(folder_ + "/calls");
+    agents::Call now = call();
+    publish_down(now, settings_of(now), "n1", soon());
+    return calls();
+  };
+  for (const auto& [last, doubts] : {std::pair{"primary 3.7 doubts", true},
+                                     {"down 3.7 doubts", true},
+                                     {"primary 3.8 doubts", true},
+                                     {"primary 3.6 doubts", false},
+                                     {"primary 3.7", false}}) {
+    notices_are(last, "replica 3.7 streams");
+    const std::string told = published();
+    EXPECT_NE(told.find("down 3.7"), std::string::npos) << last;
+    EXPECT_EQ(told.find("doubts") != std::string::npos, doubts) << last;
+  }
+  fake("attrd_updater", "exit 102");
+  EXPECT_EQ(published().find("down"), std::string::npos) << "the last notice may have a doubt";
 }
 
 class EndedPrimary : public Action {

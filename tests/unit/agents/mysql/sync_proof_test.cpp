@@ -129,6 +129,41 @@ TEST_F(ProofStory, without_a_majority_writes_wait_until_the_replica_leaves) {
   EXPECT_EQ(cluster_.shared->in_sync, "");
 }
 
+TEST_F(ProofStory, a_new_helper_keeps_the_doubt_of_the_last_one) {
+  for (const bool demoted : {false, true}) {
+    cluster_.notices.clear();
+    lead_in_sync(false);
+    ++server_.alone;
+    run(200ms);
+    const auto last = std::exchange(notice_, {});
+    begin("e=1 q=1 p=n1 s=n2", Durability::lossless, false);
+    server_.writable = !demoted;
+    server_.holds_writes = false;
+    cluster_.notices.clear();
+    cluster_.shared.reset();
+    EXPECT_EQ(find<Publish>(run(2s)), nullptr) << "the notices cannot be read";
+    cluster_.shared = own_;
+    cluster_.notices["n1"] = last;
+    run(2s);
+    EXPECT_TRUE(casts_doubt(notice_, own_));
+    EXPECT_EQ(server_.holds_writes, !demoted);
+    cluster_.shared = with_in_sync(own_, "");
+    replica_streams(1);
+    cluster_.notices["n2"].sequence = cluster_.shared->sequence;
+    run(2s);
+    EXPECT_FALSE(notice_.doubts) << "the replica has given up its place";
+    EXPECT_FALSE(server_.holds_writes);
+  }
+}
+
+TEST_F(ProofStory, a_new_helper_ignores_a_doubt_about_an_earlier_record) {
+  cluster_.notices["n1"] = *parse_notice("primary 1.0 doubts");
+  lead_in_sync();
+  EXPECT_EQ(notice_.kind, Notice::Kind::primary);
+  EXPECT_FALSE(notice_.doubts);
+  EXPECT_EQ(cluster_.shared->in_sync, "n2");
+}
+
 TEST_F(ProofStory, commits_that_did_not_wait_end_sync) {
   for (const auto change : {+[](SeenServer& s) { s.source_on = false; }, +[](SeenServer& s) { ++s.lapses; },
                             +[](SeenServer& s) { ++s.alone; }}) {
