@@ -7,6 +7,7 @@
 #include "agents/kit/manager.hpp"
 #include "agents/mysql/replication/must_follow.hpp"
 #include "agents/mysql/replication/rejoin_mark.hpp"
+#include "agents/mysql/replication/server.hpp"
 #include "agents/mysql/server/copied_mark.hpp"
 #include "agents/mysql/server/database_identity.hpp"
 #include "agents/ocf/mysql/helper.hpp"
@@ -85,6 +86,32 @@ Result<void> keep_own(const OwnCopy& own, const Settings& settings, const std::s
   return own.keep(record);
 }
 
+bool has_forgotten(const Record& own, const std::optional<Record>& shared, const std::string& self,
+                   const std::string& identity) {
+  if (own.exists() || identity == no_database) return false;
+  if (!shared) return true;
+  return !shared->in_sync.empty() && (is_primary(*shared, self, identity) || is_in_sync(*shared, self, identity));
+}
+
+Result<Record> recover_own(const OwnCopy& own, const Settings& settings, const std::string& self, const Record& shared,
+                           Deadline deadline) {
+  const auto present = own.read();
+  if (!present || present->exists()) return present;
+  const auto identity = give_identity(settings);
+  if (!identity) return identity.error();
+  if (!has_forgotten(*present, shared, self, *identity)) return present;
+  auto server = Server::connect(settings, deadline);
+  if (!server) return server.error();
+  const auto row = server->ask("SELECT record FROM systole.lineage WHERE id = 1", deadline);
+  if (!row && !row.error().is_missing_table()) return row.error();
+  if (!row || row->rows.empty()) return present;
+  // Copies and dumps contain the row, too, so the identity must prove that this database wrote it.
+  const Record last = parse_record(row->value()).value_or(Record{});
+  if (last.primary != self || last.primary_id != *identity || !is_newer(last, shared)) return present;
+  if (const auto kept = own.keep(last); !kept) return kept.error();
+  return last;
+}
+
 Result<StartPlan> plan_start(agents::Call& call, const Settings& settings, const std::string& self, Time deadline) {
   const SharedRecord shared(call.environment(), call.log(), call.meta().resource());
   const OwnCopy own(call.paths(), call.meta().resource());
@@ -129,14 +156,20 @@ void publish_down(agents::Call& call, const Settings& settings, const std::strin
   const SharedRecord shared(call.environment(), call.log(), call.meta().resource());
   const auto own = OwnCopy(call.paths(), call.meta().resource()).read();
   if (!own) call.log().error("{}", own.error().what);
+  const std::string identity = database_identity(settings);
+  bool knows = own.has_value();
+  if (own && !own->exists()) {
+    const auto record = shared.read(deadline);
+    knows = !has_forgotten(*own, record ? std::optional(*record) : std::nullopt, self, identity);
+  }
   const auto publish = [&]() -> Result<void> {
     const auto doubts = still_doubts(shared, *own, self, deadline);
     if (!doubts) return doubts.error();
-    Notice notice = down_notice(*own, database_identity(settings));
+    Notice notice = down_notice(*own, identity);
     notice.doubts = *doubts;
     return shared.publish(notice, deadline);
   };
-  if (const auto told = own ? publish() : shared.withdraw_notice(deadline); !told)
+  if (const auto told = knows ? publish() : shared.withdraw_notice(deadline); !told)
     call.log().info("{}", told.error().what);
 }
 

@@ -2,6 +2,7 @@
 // The primary record during an operation of the agent: what the operation must know about it, and how it changes it.
 #pragma once
 
+#include <optional>
 #include <string>
 
 #include "agents/kit/agent.hpp"
@@ -27,6 +28,16 @@ Result<void> share_record(const SharedRecord& shared, const Record& from, const 
 /// as incomplete, because afterwards nothing shows that.
 Result<void> keep_own(const OwnCopy& own, const Settings& settings, const std::string& self, const Record& record);
 
+/// Returns whether this node has lost its copy of a record that relies on its database, or cannot exclude that. It may
+/// have acknowledged writes under a newer record then, so it publishes no notice, which would count as agreement.
+bool has_forgotten(const Record& own, const std::optional<Record>& shared, const std::string& self,
+                   const std::string& identity);
+
+/// If this node has_forgotten(), and its running database was the primary under a newer record than `shared`, that
+/// record becomes its copy again. Returns the copy as it is afterwards.
+Result<Record> recover_own(const OwnCopy& own, const Settings& settings, const std::string& self, const Record& shared,
+                           Deadline deadline);
+
 /// What the operation start must know.
 struct StartPlan {
   Record record = {};     // the newest known record
@@ -40,7 +51,8 @@ struct StartPlan {
 Result<StartPlan> plan_start(agents::Call& call, const Settings& settings, const std::string& self, Time deadline);
 
 /// Publishes that no server runs here, with the version of this node's record, which is evidence for the others. A node
-/// that cannot read its record publishes nothing. If the last notice may have a doubt and cannot be read, it stays.
+/// that cannot read its record, or has_forgotten() it, publishes nothing. If the last notice may have a doubt and
+/// cannot be read, it stays.
 void publish_down(agents::Call& call, const Settings& settings, const std::string& self, Time deadline);
 
 /// Returns whether this node's last notice has a doubt that the next one must repeat.

@@ -144,7 +144,13 @@ class Helper {
   using Answer = std::optional<SyncEvent>;
 
   Answer act(const ReadCluster&) {
-    const SeenCluster seen = look_at_cluster(shared_, own_, patience(tool_patience));
+    SeenCluster seen = look_at_cluster(shared_, own_, patience(tool_patience));
+    if (seen.shared && has_forgotten(sync_.promotion_facts().own, seen.shared, cluster_.self(), identity_)) {
+      // The cluster may have had no record at the start. This one must not be adopted before the database was asked.
+      const auto own = recover_own(own_, settings_, cluster_.self(), *seen.shared, Deadline::in(tool_patience));
+      if (own) seen.own = *own;
+      if (!own) seen.shared.reset();
+    }
     members_ = seen.members;
     ports_.hear(seen.notices);
     for (const auto& [node, notice] : seen.notices)
@@ -248,6 +254,8 @@ class Helper {
   }
 
   Answer act(const Publish& publish) {
+    if (const PromotionFacts now = sync_.promotion_facts(); has_forgotten(now.own, now.shared, now.self, identity_))
+      return done(shared_.withdraw_notice(patience(tool_patience)), "notice");
     return done(shared_.publish(publish.notice, patience(tool_patience)), "notice");
   }
 

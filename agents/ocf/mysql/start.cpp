@@ -150,11 +150,13 @@ Result<StartPlan> plan_of(Call& call, const Settings& settings, Cluster& cluster
 }
 
 /// Stores the record on this node's disk, unless it is of an incomplete promotion of this node, which needs its
-/// evidence again.
-Result<void> keep_record(Call& call, const Settings& settings, const StartPlan& plan, const std::string& self) {
+/// evidence again. If the running database knows a newer record, that one replaces the plan's.
+Result<void> keep_record(Call& call, const Settings& settings, StartPlan& plan, const std::string& self) {
   const OwnCopy own(call.paths(), call.meta().resource());
-  const auto present = own.read();
+  const auto present =
+      plan.record.exists() ? recover_own(own, settings, self, plan.record, Deadline(call.deadline())) : own.read();
   if (!present) return present.error();
+  if (plan.record.exists()) plan.record = newer(plan.record, *present);
   const bool promotes_us = plan.record.primary == self && plan.record.epoch > present->epoch;
   return plan.record.exists() && !promotes_us ? keep_own(own, settings, self, plan.record) : Result<void>();
 }
@@ -319,7 +321,7 @@ OcfCode MysqlAgent::start(Call& call) {
   if (settings.promotable)
     for (const std::string& overruled : overruled_options(configured_)) call.log().warning("{}", overruled);
   Cluster cluster(call, settings);
-  const auto plan = plan_of(call, settings, cluster, dialect_, deadline);
+  auto plan = plan_of(call, settings, cluster, dialect_, deadline);
   if (!plan) return call.explain(OcfCode::error, plan.error().what);
   if (const auto found = find_server(settings); !is_absent(found)) {
     if (!found) return without_server(call, found);

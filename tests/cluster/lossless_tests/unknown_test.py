@@ -3,6 +3,7 @@
 """What the database agent cannot find out must not cost an acknowledged write, and the status must not hide it. The
 tests share one pair in mode fencing, whose tools fail or hang on request."""
 import os
+import shutil
 import time
 import unittest
 from xml.etree import ElementTree
@@ -180,7 +181,27 @@ class UnknownTest(unittest.TestCase):
         for command in ("systole status", "systole mysql status", "systole mysql receipts"):
             self.wait_for(self.primary, command, "ACKNOWLEDGED WRITES ARE LOST")
 
-    def test_6_the_status_knows_a_database_without_a_record(self):
+    def write_alone_and_forget(self, survivor):
+        """The survivor acknowledges a write alone, and then loses all that it has stored except for its database."""
+        other = self.pair.other(survivor)
+        self.pair.rig.poweroff(other)
+        self.wait_for_primary(survivor)
+        table = f"demo.alone_{time.monotonic_ns()}"
+        self.assertIsNotNone(self.pair.sql(survivor, f"CREATE TABLE {table} (id INT PRIMARY KEY)", PATIENCE))
+        self.pair.rig.poweroff(survivor)
+        for entry in self.pair.rig.disk(survivor, "var/lib/systole").iterdir():
+            shutil.rmtree(entry) if entry.is_dir() else entry.unlink()
+        self.assertEqual(self.restore(), survivor)
+        for node in self.pair.names:
+            wait_until(lambda: self.pair.sql(node, f"SELECT COUNT(*) FROM {table}", 60), PATIENCE, "the table", 1)
+
+    def test_6_a_promoted_node_may_lose_its_record(self):
+        self.write_alone_and_forget(self.replica)
+
+    def test_7_a_primary_that_went_on_alone_may_lose_its_record(self):
+        self.write_alone_and_forget(self.primary)
+
+    def test_8_the_status_knows_a_database_without_a_record(self):
         change = ('<primitive id="db"><instance_attributes id="db-late"><nvpair id="db-late-durability" '
                   'name="durability" value="available"/></instance_attributes></primitive>')
         servers = {self.pair.server(node) for node in self.pair.names}

@@ -90,6 +90,19 @@ TEST_F(Action, honours_an_operators_override_only_for_its_record) {
   EXPECT_FALSE(promotion_facts().value().operator_confirmed);
 }
 
+TEST(OwnRecord, is_forgotten_only_if_a_record_relies_on_this_database) {
+  const Record both = parse_record("e=3 q=7 p=n2 s=n1 i=b j=a").value();
+  EXPECT_TRUE(has_forgotten({}, both, "n1", "a"));
+  EXPECT_TRUE(has_forgotten({}, both, "n2", "b"));
+  EXPECT_TRUE(has_forgotten({}, std::nullopt, "n1", "a")) << "the cluster's record is unknown";
+  EXPECT_FALSE(has_forgotten(both, both, "n1", "a"));
+  EXPECT_FALSE(has_forgotten({}, Record{}, "n1", "a")) << "a first start";
+  EXPECT_FALSE(has_forgotten({}, parse_record("e=1 q=0 p=n1 s=-"), "n1", "a")) << "a first promotion";
+  EXPECT_FALSE(has_forgotten({}, both, "n1", "c")) << "a copy";
+  EXPECT_FALSE(has_forgotten({}, both, "n3", "c")) << "a new node";
+  EXPECT_FALSE(has_forgotten({}, std::nullopt, "n1", "-")) << "an empty disk";
+}
+
 TEST_F(Action, stops_at_a_damaged_copy_of_the_record) {
   ASSERT_TRUE(agents::make_folder(folder_ + "/kept/lineage"));
   ASSERT_TRUE(agents::write_file(folder_ + "/kept/lineage/db", "e=3 q", true));
