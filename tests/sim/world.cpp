@@ -263,6 +263,7 @@ void World::write_once() {
   std::uint64_t last = 0;
   // A disk may still be busy with a write that it began during the faults, or a late one kills the client's daemon.
   for (int tries = 0; tries < 2 && !judge_.verdict() && !judge_.was_acknowledged(last); ++tries) {
+    if (tries > 0) wait_for_rest();
     last = next_write_++;
     client_write(last);
     const Time patience = now_ + plan_.deadtime + plan_.extra_time / 2;
