@@ -197,8 +197,10 @@ Permission may_promote(const PromotionFacts& promotion_facts) {
             .passing = may_follow_soon(promotion_facts)};
   // A replica that is not a member loses its place at once: it may lack what this server committed during crash
   // recovery, which clients will soon read. The higher sequence also makes this record newer than that of a promotion
-  // which the replica may have begun on the other side of a partition.
-  if (!next.in_sync.empty() && (by != Evidence::member || replaced)) next = with_in_sync(next, "");
+  // which the replica may have begun on the other side of a partition. A node that has lost its copy of the record may
+  // have released the replica before.
+  const bool vouches = by == Evidence::member && !replaced && promotion_facts.own.exists();
+  if (!next.in_sync.empty() && !vouches) next = with_in_sync(next, "");
   return {.by = by, .why = {}, .next = next};
 }
 

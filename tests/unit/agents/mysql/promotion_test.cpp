@@ -36,6 +36,13 @@ TEST(Promotion, a_primary_keeps_its_in_sync_replica_when_it_resumes) {
   EXPECT_EQ(to_string(permission.next), "e=4 q=0 p=n1 s=n2");
 }
 
+TEST(Promotion, a_primary_that_lost_its_record_drops_its_replica) {
+  PromotionFacts now = promotion_facts("e=3 q=1 p=n1 s=n2");
+  now.own = {};
+  now.other = member;
+  EXPECT_EQ(to_string(may_promote(now).next), "e=4 q=1 p=n1 s=-");
+}
+
 TEST(Promotion, a_resuming_primary_drops_its_absent_replica_from_the_record) {
   PromotionFacts now = promotion_facts("e=3 q=1 p=n1 s=n2");
   now.other = silent;
