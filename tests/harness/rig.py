@@ -331,13 +331,22 @@ class Rig:
 
     def pause(self, node):
         for _ in range(20):  # repeat until there is nothing to stop, because processes may fork
-            running = [p for p in self.node_pids(node) if self.process_state(p) not in "TZX"]
+            running = [p for p in self.node_pids(node) if self.process_state(p) not in "TZX" and not self.is_guest(p)]
             if not running:
                 return
             for pid in running:
                 self.signal(pid, signal.SIGSTOP)
             time.sleep(0.005)
         raise RigError(f"node '{node}' could not be paused: pids {running}")
+
+    @staticmethod
+    def is_guest(pid):
+        """Returns whether enter() has started the process. If it stopped, its parent nsenter would stop for good."""
+        try:
+            parent = pathlib.Path(f"/proc/{pid}/stat").read_text().rsplit(")", 1)[1].split()[1]
+            return pathlib.Path(f"/proc/{parent}/comm").read_text() == "nsenter\n"
+        except OSError:
+            return False
 
     def resume(self, node):
         for pid in self.node_pids(node):
