@@ -127,11 +127,11 @@ class DevicesTest(unittest.TestCase):
         self.command("n1", "systole fence enable")
         self.assertIn("was fenced by fence-n", self.fail_over(self.kill_daemon))
 
-    def start_with_watchdog(self, on="n[12]", boot=""):
-        """on: a pattern for the nodes that have the device. A witness needs none."""
+    def start_with_watchdog(self, boot=""):
+        """A witness needs no watchdog."""
         conf = ("mode: witness\n}\nguardian {\n"
                 "watchdog_device: /run/watchdog\nwatchdog_timeout: 3\nwatchdog_fencing: yes\n")
-        self.start(conf, f"case $HOSTNAME in {on}) {WATCHDOG}\nesac\n{boot}",
+        self.start(conf, f"case $HOSTNAME in n[12]) {WATCHDOG}\nesac\n{boot}",
                    pairs("options", **{"have-watchdog": "true", "stonith-watchdog-timeout": "1s"}))
 
     def test_a_watchdog_alone_fences_a_node_that_is_cut_off(self):
@@ -157,7 +157,11 @@ class DevicesTest(unittest.TestCase):
         self.assertIn("fenced by watchdog", self.fail_over(self.cluster.rig.cut))
 
     def test_a_node_without_its_watchdog_leaves_the_cluster(self):
-        self.start_with_watchdog(on="n1")
+        self.start_with_watchdog(boot="[ ! -e /etc/no-watchdog ] || rm /run/watchdog")
+        self.owner()  # the first election needs all nodes
+        self.cluster.rig.poweroff("n2")
+        self.cluster.rig.disk("n2", "etc/no-watchdog").touch()
+        self.cluster.rig.poweron("n2")
         wait_until(lambda: "Exit code 78" in self.cluster.file("n2", "var/log/console.log"), PATIENCE, "crmd to exit")
         self.assertIn("no working watchdog", self.cluster.file("n2", "var/log/systole.log"))
         self.assertEqual(wait_until(self.cluster.owners, PATIENCE, "the resource to start"), ["n1"])
