@@ -148,7 +148,8 @@ class DevicesTest(unittest.TestCase):
         self.cluster.rig.cut("n1")
         wait_until(lambda: "n1 cannot be fenced" in self.cluster.at("n2", "systole", "status", check=False).stdout,
                    PATIENCE, "fencing to fail", 0.5)
-        self.assertEqual(self.cluster.owners(), ["n1"])
+        wait_until(lambda: "n1" not in self.cluster.owners(), PATIENCE, "n1 to stop the resource")
+        self.assertEqual(self.cluster.owners(), [], "n2 has no evidence of that stop")
 
     def test_a_reexec_with_the_setting_replaces_the_guardian(self):
         self.start_with_old_setting_on_n1()
