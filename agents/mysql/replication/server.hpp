@@ -92,7 +92,7 @@ Result<std::array<GtidList, N>> gtid_lists_in(const sql::Table& answer, const ch
 Result<std::optional<Replication>> replication_in(const sql::Table& answer, const Dialect& dialect);
 
 /// Reads all facts for the decisions. The caller says whether the server's process exists. A statement that fails is
-/// tried again on a new connection, because an administrator or a tool may have killed just this session.
+/// tried again on a new connection, because an administrator or a tool may have killed just the connection.
 Facts gather(const Settings& settings, Deadline deadline, bool process_alive, std::optional<Server>* keep = nullptr);
 
 }  // namespace systole::mysql
