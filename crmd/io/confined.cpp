@@ -21,9 +21,6 @@ namespace {
 namespace asio = boost::asio;
 using boost::system::error_code;
 
-/// For a process that was stopped or hangs in the kernel; others end when they have used too much processor time.
-constexpr Duration patience = 20s;
-
 int nice_value(Urgency urgency) {
   switch (urgency) {
     case Urgency::failover:
@@ -52,8 +49,8 @@ struct Confined::Exchange {
   bool awaits_exit = false;  // the connection is closed
 };
 
-Confined::Confined(asio::io_context& context, Urgency urgency)
-    : socket_(context), patience_(context), urgency_(urgency), process_(context) {}
+Confined::Confined(asio::io_context& context, Urgency urgency, Duration timeout)
+    : socket_(context), timer_(context), urgency_(urgency), timeout_(timeout), process_(context) {}
 
 Confined::~Confined() {
   end();
@@ -61,7 +58,7 @@ Confined::~Confined() {
 
 void Confined::end() {
   exchange_.reset();
-  patience_.cancel();
+  timer_.cancel();
   kill_process();
 }
 
@@ -92,8 +89,8 @@ Result<void> Confined::ask(std::string_view question, OnAnswer on_answer) {
   const std::uint64_t size = question.size();
   exchange_->question.assign(reinterpret_cast<const char*>(&size), sizeof size);
   exchange_->question += question;
-  patience_.expires_after(patience);
-  patience_.async_wait([this, exchange = exchange_](const error_code& stopped) {
+  timer_.expires_after(timeout_);
+  timer_.async_wait([this, exchange = exchange_](const error_code& stopped) {
     if (stopped || exchange != exchange_) return;
     kill_process();
     answered(Error{Errc::timeout, "the process did not answer in time"});
@@ -130,7 +127,7 @@ void Confined::broken() {
 }
 
 void Confined::answered(Result<std::string> answer) {
-  patience_.cancel();
+  timer_.cancel();
   const auto exchange = std::exchange(exchange_, nullptr);
   exchange->on_answer(std::move(answer));
 }

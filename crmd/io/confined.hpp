@@ -32,7 +32,9 @@ class Confined {
  public:
   using OnAnswer = std::function<void(Result<std::string>)>;
 
-  explicit Confined(boost::asio::io_context& context, Urgency urgency = Urgency::normal);
+  /// A question fails after 3 s of processor time. `timeout` ends it earlier if the process does not get that much: it
+  /// was stopped, hangs in the kernel, or the machine is overloaded.
+  explicit Confined(boost::asio::io_context& context, Urgency urgency = Urgency::normal, Duration timeout = 20s);
   ~Confined();
   Confined(const Confined&) = delete;
   Confined& operator=(const Confined&) = delete;
@@ -53,8 +55,9 @@ class Confined {
   void kill_process();
 
   boost::asio::local::stream_protocol::socket socket_;
-  boost::asio::steady_timer patience_;
+  boost::asio::steady_timer timer_;
   const Urgency urgency_;
+  const Duration timeout_;
   Subprocess process_;
   int exit_status_ = 0;                 // of the last process
   std::shared_ptr<Exchange> exchange_;  // the pending question

@@ -30,6 +30,7 @@ std::string obey(std::string_view question) {
   if (question == "crash") __builtin_trap();
   if (question == "run on")
     for (volatile bool on = true; on;) continue;
+  if (char byte = 0; question == "hang") return result_of(::read(STDIN_FILENO, &byte, 1));
   if (question == "recurse") {
     volatile char top = 1;
     return std::to_string(depth_of(&top, 100'000'000));
@@ -73,12 +74,18 @@ TEST(Confined, has_no_rights) {
 
 TEST(Confined, answers_again_after_a_crash_endless_loop_or_endless_recursion) {
   boost::asio::io_context context;
-  Confined process(context);
+  Confined process(context, Urgency::normal, 1h);
   EXPECT_NE(ask(process, context, "crash").find("crashed"), std::string::npos);
   EXPECT_EQ(ask(process, context, "hello"), "hello");
   EXPECT_NE(ask(process, context, "run on").find("CPU time"), std::string::npos);
   EXPECT_TRUE(ask(process, context, "recurse").starts_with("error: "));
   EXPECT_EQ(ask(process, context, "hello"), "hello");
+}
+
+TEST(Confined, times_out_if_the_process_hangs) {
+  boost::asio::io_context context;
+  Confined process(context, Urgency::normal, 50ms);
+  EXPECT_NE(ask(process, context, "hang").find("in time"), std::string::npos);
 }
 
 TEST(Confined, a_new_question_cancels_the_pending_one) {
