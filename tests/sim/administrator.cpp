@@ -54,9 +54,11 @@ void World::add_node() {
   for (Node& node : nodes_) node.edit_at = now_ + some({}, 3s);
 }
 
-/// The daemon leaves the cluster first, and the machine is switched off, as the documentation demands.
+/// As the documentation demands, the new node has the configuration first. Then the daemon leaves the cluster, and the
+/// machine is switched off.
 void World::remove_node() {
   if (!going_) {
+    if (const auto& disk = nodes_.back().disk; membership::is_blank_store(disk.vote, disk.document.stamp)) return;
     const Node& chosen = nodes_[dice_.below(nodes_.size() - 1)];
     if (chosen.id == plan_.witness) return;
     going_ = chosen.id;
