@@ -86,12 +86,13 @@ Result<Placement> place(const Options& options, const Facts& facts) {
 }
 
 std::vector<Address> served(const Options& options, const Facts& facts) {
+  const bool anywhere = options.nic.empty() || facts.interface(options.nic) == nullptr;
   std::vector<Address> entries;
   for (const Address& address : facts.addresses) {
     if (address.ip != options.ip) continue;
     const Interface* const nic = facts.interface(address.index);
     if (nic == nullptr) continue;
-    if (options.nic.empty() ? !nic->loopback : nic->is_called(options.nic)) entries.push_back(address);
+    if (anywhere ? !nic->loopback : nic->is_called(options.nic)) entries.push_back(address);
   }
   return entries;
 }

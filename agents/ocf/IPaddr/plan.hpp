@@ -23,7 +23,8 @@ struct Placement {
 /// is `cidr_netmask`, or that of the route or of the address. Errc::not_found: no such interface, or no route.
 Result<Placement> place(const Options& options, const Facts& facts);
 
-/// Returns the address's entries that the agent manages: those on `nic`, or else on all but loopback interfaces.
+/// Returns the address's entries that the agent manages: those on `nic`, or else on all but loopback interfaces. An
+/// interface keeps its addresses when it is renamed, so a `nic` that does not exist counts as not given.
 std::vector<Address> served(const Options& options, const Facts& facts);
 
 struct Verdict {

@@ -197,6 +197,16 @@ TEST(IPaddrServed, looks_past_loopback_unless_it_is_named) {
   EXPECT_EQ(served(options, facts).size(), 1U);
 }
 
+TEST(IPaddrServed, finds_the_address_on_a_renamed_interface) {
+  Facts facts = machine();
+  facts.addresses.push_back(entry(2, "10.0.0.9", 24, "eth0"));
+  Options options = asks("10.0.0.9");
+  options.nic = "eth1";
+  EXPECT_TRUE(served(options, facts).empty());
+  options.nic = "old0";
+  EXPECT_EQ(served(options, facts).size(), 1U);
+}
+
 struct MonitorCase {
   const char* sentence;
   bool there = true, carrier = true, nic_exists = true, check_link = true, probe = false;
