@@ -324,11 +324,13 @@ void Leader::add_fencing(Progress& progress) const {
   for (const auto& [node, attributes] : unstopped()) progress.to_fence.push_back(node.value);
   for (const auto& [node, attempts] : to_fence_) {
     progress.to_fence.push_back(node);
-    if (!attempts.why.empty())
-      progress.problems.push_back(
-          fmt::format("{0} cannot be fenced, so nothing is taken over from it. Switch it off, then run 'systole "
-                      "confirm-lost {0}'. The reason: {1}",
-                      node, attempts.why));
+    if (attempts.why.empty()) continue;
+    // A node that is no longer in cluster.conf exists only in the CIB.
+    const char* const command =
+        id_of(NodeName{node}) ? "systole confirm-lost" : "/usr/lib/systole/bin/crm_node --force --remove";
+    progress.problems.push_back(fmt::format(
+        "{0} cannot be fenced, so nothing is taken over from it. Switch it off, then run '{1} {0}'. The reason: {2}",
+        node, command, attempts.why));
   }
   for (const auto& [node, attempts] : to_unfence_)
     if (!attempts.why.empty())
