@@ -16,6 +16,7 @@
 #include "common/base/exit_codes.hpp"
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
+#include "tools/mysql/local_network.hpp"
 #include "tools/mysql/steps.hpp"
 
 namespace systole::tools {
@@ -122,7 +123,14 @@ Result<void> let_both_in(const Renewal& it) {
   auto hosts = client.ask(
       fmt::format("SELECT Host FROM mysql.global_priv WHERE User = {}", sql_literal(replication_user)), tool_patience);
   if (!hosts) return hosts.error();
-  if (hosts->empty()) hosts->push_back({"%"});  // the account was deleted
+  if (hosts->empty()) {  // the account was deleted
+    const auto network = network_of(addresses_with_networks(), it.cluster.address);
+    if (!network)
+      return Error{Errc::not_found, fmt::format("the account '{0}' is missing, and the network of the other nodes is "
+                                                "unknown: run CREATE USER '{0}'@'NETWORK', then try again",
+                                                replication_user)};
+    hosts->push_back({account_pattern(*network)});
+  }
   std::string statements = "SET SESSION sql_mode='';\n";
   for (const auto& row : *hosts) {
     const std::string account = fmt::format("{}@{}", sql_literal(replication_user), sql_literal(row.front()));
