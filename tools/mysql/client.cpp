@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "agents/mysql/server/option_file.hpp"
+#include "agents/mysql/sql/connection.hpp"
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
 
@@ -70,7 +71,7 @@ Result<Rows> MysqlClient::ask(std::string_view statements, Duration patience) co
   if (!options) return options.error();
   const std::string where = login_.socket.empty() ? fmt::format("{}:{}", login_.host, login_.port) : login_.socket;
   const Command command{.argv = {"mariadb", "--defaults-file=" + options->path(), "--batch", "--skip-column-names",
-                                 "--connect-timeout=10"},
+                                 "--connect-timeout=10", fmt::format("--init-command={}", sql::session_settings)},
                         .inherits = {options->fd()},
                         .as = login_.as};
   const auto ran = run_child(command, boot_time() + patience, statements);

@@ -311,7 +311,10 @@ Result<Connection> Connection::open(const Endpoint& endpoint, const Account& acc
     abandon(mysql);
     return Error{greeted.error().code, fmt::format("connecting to {}: {}", place(endpoint), greeted.error().what)};
   }
-  if (connected != nullptr) return made;
+  if (connected != nullptr) {
+    if (const auto set = made.query(std::string(session_settings), deadline); !set) return set.error();
+    return made;
+  }
   Error error = error_of(mysql, fmt::format("connecting to {} as '{}'", place(endpoint), account.user));
   if (local && error.code == Errc::not_connected && has_full_backlog(endpoint.socket)) error.code = Errc::timeout;
   return error;

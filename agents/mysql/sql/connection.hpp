@@ -35,6 +35,16 @@ namespace systole::sql {
 
 inline constexpr Errc no_free_connection = Errc::too_big;
 
+/// The first statement of every session. A session inherits the server's global settings, which are made for the
+/// application: they could hide rows from the agent, end its statements, change their meaning or leave them
+/// uncommitted. MariaDB runs the comment with M, MySQL the one with a version.
+inline constexpr std::string_view session_settings =
+    "SET SESSION autocommit = 1, completion_type = 0, sql_mode = 'STRICT_TRANS_TABLES,NO_ENGINE_SUBSTITUTION', "
+    "sql_select_limit = 18446744073709551615, max_join_size = 18446744073709551615, sql_safe_updates = 0, "
+    "wait_timeout = 28800 /*M! , max_statement_time = 0, tx_read_only = 0 */ "
+    "/*M!100300 , idle_transaction_timeout = 0, idle_readonly_transaction_timeout = 0, "
+    "idle_write_transaction_timeout = 0 */ /*!50720 , max_execution_time = 0, transaction_read_only = 0 */";
+
 /// The error of a statement.
 struct Failure : Error {
   Failure() = default;
@@ -94,6 +104,7 @@ using Reply = boost::system::result<Table, Failure>;
 
 class Connection {
  public:
+  /// Logs in and applies session_settings.
   static Result<Connection> open(const Endpoint& endpoint, const Account& account, Deadline deadline);
   Connection(Connection&&) noexcept = default;
   Connection& operator=(Connection&&) noexcept = default;
