@@ -19,7 +19,8 @@ EventPlan plan_events(const std::vector<EventState>& events, const std::vector<E
     if (noted && found.mapped().status == event.status) continue;
     const bool inherited = event.originator != server_id;
     // The scheduler disables an event after its last run, and that does not make a new version.
-    if (noted && inherited && event.status != "DISABLED") {
+    const bool may_have_run = noted && event.is_due && found.mapped().status == "ENABLED";
+    if (noted && inherited && event.status != "DISABLED" && !may_have_run) {
       plan.restore.push_back(found.mapped());
     } else if (inherited && event.status == "SLAVESIDE_DISABLED") {
       plan.left_off.push_back(event);

@@ -16,6 +16,7 @@ struct EventState {
   // These identify the event's version. Replicas have the same values as the primary.
   std::int64_t altered_s = 0;
   std::uint32_t originator = 0;  // the server_id of the primary that last altered it
+  bool is_due = false;           // it runs only once, and its time has come; not part of a note
   bool operator==(const EventState&) const = default;
 };
 

@@ -31,7 +31,8 @@ std::vector<EventState> states_in(const sql::Table& answer) {
                    .name = answer.text(row, "name"),
                    .status = answer.text(row, "status"),
                    .altered_s = parse_int<std::int64_t>(answer.text(row, "altered")).value_or(0),
-                   .originator = parse_int<std::uint32_t>(answer.text(row, "originator")).value_or(0)});
+                   .originator = parse_int<std::uint32_t>(answer.text(row, "originator")).value_or(0),
+                   .is_due = answer.text(row, "due") == "1"});
   return all;
 }
 
@@ -121,7 +122,8 @@ Result<KeptEvents> keep_event_states(const Settings& settings, Deadline deadline
   if (!notes) return notes.error();
   const auto events = server->ask(
       "SELECT EVENT_SCHEMA AS db, EVENT_NAME AS name, STATUS, UNIX_TIMESTAMP(LAST_ALTERED) AS altered, ORIGINATOR, "
-      "DEFINER, CHARACTER_SET_CLIENT, COLLATION_CONNECTION, DATABASE_COLLATION FROM information_schema.EVENTS",
+      "DEFINER, CHARACTER_SET_CLIENT, COLLATION_CONNECTION, DATABASE_COLLATION, "
+      "CONVERT_TZ(EXECUTE_AT, TIME_ZONE, '+00:00') <= NOW() AS due FROM information_schema.EVENTS",
       deadline);
   if (!events) return events.error();
   if (events->rows.empty()) return KeptEvents{};  // they may only be unreadable, so the notes stay

@@ -251,6 +251,34 @@ class IntoSync(Case):
         self.assert_ended(self.primary, session, "owner")
 
 
+class Defaults(Case):
+    """The global settings of the servers are made for the application, and the agent's sessions inherit them."""
+    HOSTILE = {"autocommit": 0, "completion_type": 2, "sql_select_limit": 1, "sql_safe_updates": 1, "wait_timeout": 2,
+               "idle_transaction_timeout": 2,
+               "sql_mode": "'ORACLE,EMPTY_STRING_IS_NULL,NO_BACKSLASH_ESCAPES,ONLY_FULL_GROUP_BY'"}
+
+    def setUp(self):
+        ask = self.cluster.ask
+        own = ("--init-command=SET autocommit = 1, completion_type = 0, sql_select_limit = 1000, "
+               "sql_safe_updates = 0, sql_mode = ''")
+        self.cluster.ask = lambda node, *words, **more: ask(node, own, *words, **more)
+        super().setUp()
+
+    def set_defaults(self):
+        for node in (self.primary, self.replica):
+            self.sql(node, "".join(f"SET GLOBAL {name} = {value};" for name, value in self.HOSTILE.items()))
+
+    def test_global_settings_do_not_change_the_agents_sessions(self):
+        self.set_defaults()
+        with self.out_of_sync():
+            pass
+        self.wait_for_redundancy()
+        self.switch_over()
+        self.set_defaults()
+        self.fail_over()
+        self.setUp()
+
+
 class Copies(Case):
     def test_analyze_on_the_replica_needs_no_copy(self):
         before = self.copies(self.replica)
@@ -321,6 +349,20 @@ class Events(Case):
                 self.wait(lambda: self.sql(self.primary, "SELECT @@event_scheduler") == [["ON"]], "the scheduler")
                 self.assertEqual(self.sql(self.primary, self.STATES), states)
                 self.assertNotIn("ALTER EVENT", self.status())
+
+    def test_an_event_whose_time_has_come_is_not_repeated(self):
+        self.sql(self.primary, "SET GLOBAL event_scheduler = OFF")  # so that the note stays as it is before a run
+        self.session(self.primary, "owner", "SET time_zone = '+13:00'", *(
+            f"CREATE EVENT demo.{name} ON SCHEDULE AT NOW() + INTERVAL {delay} ON COMPLETION PRESERVE DO DO 1"
+            for name, delay in (("due", "3 SECOND"), ("coming", "1 HOUR"))))
+        self.wait_for_notes()
+        self.wait(lambda: self.cluster.sql(self.primary, "SELECT 1 FROM mysql.event WHERE execute_at < UTC_TIMESTAMP"),
+                  "the time of the event")
+        self.fail_over()
+        self.wait(lambda: "demo.due" in self.status(), "the status to name the event")
+        self.assertEqual(self.sql(self.replica, "SELECT status FROM mysql.event WHERE execute_at ORDER BY name"),
+                         [["ENABLED"], ["SLAVESIDE_DISABLED"]])
+        self.sql(self.replica, "DROP EVENT demo.due; DROP EVENT demo.coming")
 
     def copy_and_switch_over(self):
         before = self.copies(self.replica)

@@ -40,6 +40,15 @@ TEST(EventStates, does_not_enable_an_event_after_its_last_run) {
   EXPECT_EQ(plan_for(event_with("ENABLED"), plan.note).restore, plan.note) << "on the primary before";
 }
 
+TEST(EventStates, does_not_repeat_an_event_that_may_have_run) {
+  EventState once = event_with("SLAVESIDE_DISABLED");
+  once.is_due = true;
+  const EventPlan plan = plan_for(once, {event_with("ENABLED")});
+  EXPECT_TRUE(plan.restore.empty());
+  EXPECT_EQ(plan.left_off, Events{once});
+  EXPECT_EQ(plan_for(once, {event_with("DISABLED")}).restore, Events{event_with("DISABLED")});
+}
+
 TEST(EventStates, notes_a_change_only_when_its_second_is_over) {
   const EventPlan early = plan_for(event_with("ENABLED", 200, present_id), {});
   EXPECT_TRUE(early.unsettled && early.note.empty());
