@@ -14,7 +14,7 @@ from harness.programs import build_folder
 from harness.waiting import wait_until
 
 BUILD = build_folder()
-PATIENCE = 200
+PATIENCE = 600  # s: a switchover makes dozens of calls, and each may hang for 6 s
 DEVICE_TAKES_S = 4  # longer than a commit waits before the primary looks for evidence
 TOOLS = ("systole", "cibadmin", "crm_attribute", "attrd_updater", "crm_node")
 # /run/fault contains a pattern and a command. For each action and its helper, the first call of each kind that

@@ -107,6 +107,7 @@ class Living(PairTest):
         self.wait_for_status("n2", "table demo.old differs", 300, 1)
         wait_until(lambda: self.pair.redundant() == "n2", 300, "a new copy")
         self.assertEqual(self.pair.sql("n1", "SELECT COUNT(*) FROM demo.old"), [["2"]])
+        self.pair.sql("n2", "DROP TABLE demo.old")  # the status would name it as a problem
 
     def test_f_an_administrator_replaces_a_replica_without_a_known_fault(self):
         code, said = self.systole("n2", "reseed", "--yes")
