@@ -42,4 +42,20 @@ Result<std::set<TableName>> created_with_rows(std::span<const LogFile> logs) {
   return created;
 }
 
+Result<std::map<Xid, bool>> logged_xa(std::span<const LogFile> logs) {
+  std::map<Xid, bool> prepared;
+  std::optional<XaStep> begun;
+  const auto take = [&](const LogEvent& event) {
+    if (event.type == event_stop) prepared.clear();
+    if (event.type == event_gtid) begun = xa_step_of(event);
+    // A step counts with its last event, because a crash may have cut it off.
+    if (begun && event.type == (begun->prepares ? event_xa_prepare : event_query))
+      prepared[begun->xid] = begun->prepares;
+    return true;
+  };
+  for (const LogFile& log : logs)
+    if (const auto end = read_events(log, take); !end) return end.error();
+  return prepared;
+}
+
 }  // namespace systole::mysql

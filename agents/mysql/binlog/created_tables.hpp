@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Finds tables that crash recovery may have removed although the binary log contains them. CREATE TABLE … SELECT is a
-// single transaction in the log. If the server is killed after writing it there and before committing it, the next
-// start removes the table but keeps the GTID. The replicas have the table, and the positions do not show the
-// difference.
+// Finds what crash recovery may have undone although the binary log contains it: CREATE TABLE … SELECT, and the steps
+// of XA transactions. If the server is killed after writing one of them to the log and before committing it, the next
+// start undoes it but keeps the GTID. The replicas have it, and the positions do not show the difference.
 #pragma once
 
+#include <map>
 #include <set>
 #include <span>
 
@@ -15,5 +15,8 @@ namespace systole::mysql {
 /// Returns the tables that were created together with rows since the last clean shutdown, and that no later statement
 /// mentions. `logs` are the last ones before a start, oldest first.
 Result<std::set<TableName>> created_with_rows(std::span<const LogFile> logs);
+
+/// Returns the XA transactions since the last clean shutdown, and for each whether the logs leave it prepared.
+Result<std::map<Xid, bool>> logged_xa(std::span<const LogFile> logs);
 
 }  // namespace systole::mysql

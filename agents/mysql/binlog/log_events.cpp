@@ -29,6 +29,20 @@ std::optional<GtidEvent> gtid_of(const LogEvent& event) {
                    .standalone = (std::to_integer<unsigned>(event.body[12]) & 1U) != 0};
 }
 
+std::optional<XaStep> xa_step_of(const LogEvent& event) {
+  constexpr unsigned has_commit_id = 2, prepares = 64, completes = 128;
+  const unsigned flags = event.body.size() < 13 ? 0 : std::to_integer<unsigned>(event.body[12]);
+  const std::size_t at = (flags & has_commit_id) != 0 ? 21 : 13, data_at = at + 6;
+  if ((flags & (prepares | completes)) == 0 || event.body.size() < data_at) return std::nullopt;
+  const auto gtrid = std::to_integer<std::size_t>(event.body[at + 4]);
+  const std::size_t length = gtrid + std::to_integer<std::size_t>(event.body[at + 5]);
+  if (event.body.size() < data_at + length) return std::nullopt;
+  return XaStep{.xid = {.format = little_endian<std::uint32_t>(event.body, at),
+                        .gtrid_bytes = gtrid,
+                        .data = {reinterpret_cast<const char*>(event.body.data()) + data_at, length}},
+                .prepares = (flags & prepares) != 0};
+}
+
 std::optional<GtidList> gtid_list_of(const LogEvent& event) {
   if (event.body.size() < 4) return std::nullopt;
   const std::size_t count = little_endian<std::uint32_t>(event.body, 0) & listed_count_mask;

@@ -6,6 +6,8 @@
 // little-endian. A GTID event (162) contains {sequence 8, domain 4, flags2 1}; its server_id is that of the header. If
 // bit 0 of flags2 is set (standalone: DDL), the transaction ends with the event after the GTID event. Otherwise it ends
 // with Xid (16), XA prepare (38), or a Query (2) COMMIT or ROLLBACK. An event may end with a checksum of four bytes.
+// After flags2 follow {commit id 8} if its bit 1 is set, and {format 4, gtrid length 1, bqual length 1, both} if bit 6
+// (XA PREPARE) or bit 7 (XA COMMIT or ROLLBACK) is set.
 #pragma once
 
 #include <cstddef>
@@ -70,6 +72,19 @@ struct GtidEvent {
 };
 /// nullopt: the event is too short.
 std::optional<GtidEvent> gtid_of(const LogEvent& event);
+/// The name of an XA transaction, as XA RECOVER shows it.
+struct Xid {
+  std::uint32_t format = 0;
+  std::size_t gtrid_bytes = 0;
+  std::string data;  // gtrid, then bqual
+  auto operator<=>(const Xid&) const = default;
+};
+struct XaStep {
+  Xid xid;
+  bool prepares = false;  // otherwise it commits or rolls back
+};
+/// Returns the step that a GTID event begins; nullopt: none, or the event is too short.
+std::optional<XaStep> xa_step_of(const LogEvent& event);
 /// Returns what the log contained before this file: the last transaction of each domain and server; nullopt: the event
 /// is damaged.
 std::optional<GtidList> gtid_list_of(const LogEvent& event);

@@ -21,6 +21,7 @@
 #include "agents/mysql/server/dump.hpp"
 #include "agents/mysql/server/option_file.hpp"
 #include "agents/mysql/server/owner.hpp"
+#include "agents/mysql/server/server_config.hpp"
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
 #include "common/process/process.hpp"
@@ -94,11 +95,19 @@ std::span<const std::byte> bytes_of(std::string_view text) {
   return std::as_bytes(std::span(text.data(), text.size()));
 }
 
-/// Returns the option file for mariadb-backup, which contains the password.
-std::string backup_options(const Settings& settings, const std::string& socket) {
-  std::string text =
-      fmt::format("!include {}\n[mariadb-backup]\nsocket={}\ndatadir={}\nuser={}\n", settings.config,
-                  quoted_option(socket), quoted_option(settings.datadir), quoted_option(settings.control.user));
+/// Returns the option file for mariadb-backup, which contains the password. Of the configuration it has only the
+/// server's options: those for the user's own backups could leave out tables.
+Result<std::string> backup_options(const Settings& settings, const std::string& socket) {
+  const auto configured = configured_options(settings, agents::process_environment(), Deadline::in(silence_max));
+  if (!configured) return configured.error();
+  std::string text = "[mysqld]\n";
+  for (const std::string& option : *configured) {
+    const std::size_t equals = option.find('=');
+    const std::string value = equals == std::string::npos ? "" : "=" + quoted_option(option.substr(equals + 1));
+    text += fmt::format("{}{}\n", option.substr(0, equals).substr(2), value);
+  }
+  text += fmt::format("[mariadb-backup]\nsocket={}\ndatadir={}\nuser={}\n", quoted_option(socket),
+                      quoted_option(settings.datadir), quoted_option(settings.control.user));
   if (!settings.control.password.empty())
     text += fmt::format("password={}\n", quoted_option(settings.control.password));
   return text;
@@ -209,8 +218,9 @@ Result<void> give_copy(CopyChannel& channel, const Settings& settings, const Cop
   const auto relay = LoginRelay::open(settings, scratch);
   if (!relay) return relay.error();
   const sql::Endpoint server{.socket = relay->socket(), .host = {}, .port = 0, .tls = {}};
-  const auto options = agents::SecretText::of(
-      dump ? client_options(server, settings.control) : backup_options(settings, relay->socket()), *user);
+  const auto text = dump ? client_options(server, settings.control) : backup_options(settings, relay->socket());
+  if (!text) return text.error();
+  const auto options = agents::SecretText::of(*text, *user);
   if (!options) return options.error();
   auto out = make_large_pipe();
   if (!out) return out.error();

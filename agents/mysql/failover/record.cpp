@@ -129,6 +129,17 @@ Record deposed_alone(const Record& deposed, const Record& before, const Record& 
   return is_left_out(deposed) ? deposed : is_left_out(before) ? before : Record{};
 }
 
+bool has_forgotten(const Record& own, const std::optional<Record>& shared, const std::string& self,
+                   const std::string& identity) {
+  if (own.exists() || identity == no_database) return false;
+  if (!shared) return true;
+  return !shared->in_sync.empty() && (is_primary(*shared, self, identity) || is_in_sync(*shared, self, identity));
+}
+
+bool restores_copy(const Record& row, const Record& shared, const std::string& self, const std::string& identity) {
+  return is_primary(row, self, identity) && is_newer(row, shared);
+}
+
 Record written_again(const Record& before) {
   Record after = before;
   after.sequence += 1;

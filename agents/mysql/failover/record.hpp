@@ -18,6 +18,9 @@
 
 namespace systole::mysql {
 
+/// The identity of a database that does not exist.
+inline constexpr std::string_view no_database = "-";
+
 struct Record {
   std::uint64_t epoch = 0;  // 0: there is no record
   std::uint64_t sequence = 0;
@@ -65,6 +68,13 @@ bool missed_rewind(const Record& own, const Record& record, const std::string& n
 /// Returns the last record of a primary that was replaced while no replica was in sync, until that node is in a record
 /// again; otherwise none. `deposed` is the previous result, and `after` replaces `before`.
 Record deposed_alone(const Record& deposed, const Record& before, const Record& after);
+/// Returns whether this node has lost its copy of a record that relies on its database, or cannot exclude that. It may
+/// have acknowledged writes under a newer record then, so it publishes no notice, which would count as agreement.
+bool has_forgotten(const Record& own, const std::optional<Record>& shared, const std::string& self,
+                   const std::string& identity);
+/// Returns whether `row`, the record in this node's database, replaces a forgotten copy. Copies and dumps contain the
+/// row, too, so it must not mean another database.
+bool restores_copy(const Record& row, const Record& shared, const std::string& self, const std::string& identity);
 /// Returns the same record with the next sequence number.
 Record written_again(const Record& before);
 

@@ -90,6 +90,7 @@ struct SeenServer {
   std::vector<Reader> readers = {};       // of the binary log
   bool holds_writes = false;              // see HoldWrites
   GtidList logged = {}, replicated = {};  // gtid_binlog_state, gtid_slave_pos
+  bool log_closed = false;                // after an error, it commits without its binary log until it is restarted
   GtidList received = {};                 // as a replica: what it has applied or can apply from its relay log
   bool delays = false;                    // as a replica: MASTER_DELAY is set
   // These are only passed on in the notice.
@@ -348,6 +349,7 @@ class SyncCoordinator {
   struct History {
     GtidList logged, replicated;  // at the last sample; as it must stay
     bool rewound = false;         // and not repaired yet
+    bool closed = false;          // see SeenServer::log_closed
   };
   std::optional<History> history_;
   std::uint64_t rewinds_ = 0;  // the record must count at least so many

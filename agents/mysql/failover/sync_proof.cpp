@@ -98,6 +98,12 @@ void SyncCoordinator::check_history(Time now, Effects& out) {
                                           "PURGE BINARY LOGS instead",
                                           to_string(*lost))});
     doubt(now, "the history went backwards", out);
+  } else if (server_.log_closed && !std::exchange(history_->closed, true)) {
+    rewinds_ = record().rewinds + 1;
+    out.push_back(Say{.level = Say::Level::error,
+                      .text = "the server has closed its binary log after an error, see its own log. All replicas lack "
+                              "the writes since then, and need a new copy"});
+    doubt(now, "the binary log is closed", out);
   } else if (position_of(server_.replicated) != position_of(history_->replicated)) {
     doubt(now, "gtid_slave_pos was set on the primary", out);
   }
@@ -105,6 +111,12 @@ void SyncCoordinator::check_history(Time now, Effects& out) {
 
 /// Returns whether the history is not sound yet. Call this only while commits wait for no replica.
 bool SyncCoordinator::repair_history(Effects& out) {
+  if (history_ && history_->closed) {
+    // The restart hides the gap in the log, so the cluster's record must show it first.
+    if (cluster_.shared && cluster_.shared->rewinds >= rewinds_)
+      out.push_back(KillServer{"the server must be restarted, because only that opens its binary log again"});
+    return true;
+  }
   if (history_ && (history_->rewound || position_of(server_.replicated) != position_of(history_->replicated))) {
     out.push_back(
         RepairHistory{.replicated = history_->replicated, .rewound = std::exchange(history_->rewound, false)});

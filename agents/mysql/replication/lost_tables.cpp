@@ -21,15 +21,11 @@
 
 namespace systole::mysql {
 
-Result<void> look_for_lost_tables(Server& server, const Settings& settings, bool replica, Deadline deadline) {
-  const auto index = server.ask("SELECT @@global.log_bin_index", deadline);
-  if (!index) return index.error();
-  const auto logs = map_logs(index->value(), settings);
-  if (!logs) return logs.error();
-  // The newest log belongs to this start, and the one before it may belong to a failed start.
-  const std::span<const LogFile> all(logs->files);
-  const std::size_t before = all.empty() ? 0 : all.size() - 1, looked_at = std::min<std::size_t>(before, 2);
-  const auto created = created_with_rows(all.subspan(before - looked_at, looked_at));
+namespace {
+
+Result<void> look_for_lost_tables(Server& server, const Settings& settings, std::span<const LogFile> logs, bool replica,
+                                  Deadline deadline) {
+  const auto created = created_with_rows(logs);
   if (!created) return created.error();
   std::vector<std::string> lost;
   for (const auto& [schema, table] : *created) {
@@ -44,6 +40,42 @@ Result<void> look_for_lost_tables(Server& server, const Settings& settings, bool
   if (replica)
     if (const auto marked = MustFollow(settings).set(); !marked) return marked;
   return LostTables(settings).set(join(lost, ", ") + "\n");
+}
+
+Result<void> look_for_lost_xa(Server& server, const Settings& settings, std::span<const LogFile> logs,
+                              Deadline deadline) {
+  const auto logged = logged_xa(logs);
+  if (!logged) return logged.error();
+  if (logged->empty()) return {};
+  const auto answer = server.ask("XA RECOVER", deadline);
+  if (!answer) return answer.error();
+  std::set<Xid> prepared;
+  for (std::size_t row = 0; row < answer->rows.size(); ++row) {
+    const auto number = [&](const char* column) { return parse_int<std::uint32_t>(answer->text(row, column)); };
+    const auto format = number("formatID"), gtrid_bytes = number("gtrid_length");
+    if (!format || !gtrid_bytes) return Error{Errc::invalid, "the answer to XA RECOVER is not valid"};
+    prepared.insert({.format = *format, .gtrid_bytes = *gtrid_bytes, .data = answer->text(row, "data")});
+  }
+  const auto agrees = [&](const auto& each) { return prepared.contains(each.first) == each.second; };
+  const IncompleteMark mark(settings);
+  if (std::ranges::all_of(*logged, agrees) || mark.is_set()) return {};
+  return mark.set("crash recovery has undone a step of an XA transaction that its binary log contains\n");
+}
+
+}  // namespace
+
+Result<void> check_recovery(Server& server, const Settings& settings, bool replica, Deadline deadline) {
+  const auto index = server.ask("SELECT @@global.log_bin_index", deadline);
+  if (!index) return index.error();
+  const auto logs = map_logs(index->value(), settings);
+  if (!logs) return logs.error();
+  // The newest log belongs to this start, and the one before it may belong to a failed start.
+  const std::span<const LogFile> all(logs->files);
+  const std::size_t before = all.empty() ? 0 : all.size() - 1, looked_at = std::min<std::size_t>(before, 2);
+  const auto last = all.subspan(before - looked_at, looked_at);
+  if (settings.keeps_record())
+    if (const auto looked = look_for_lost_xa(server, settings, last, deadline); !looked) return looked;
+  return look_for_lost_tables(server, settings, last, replica, deadline);
 }
 
 Result<void> drop_lost_tables(Server& server, const Settings& settings, Deadline deadline) {

@@ -21,9 +21,10 @@ class LostTables : public DatadirMark {
   explicit LostTables(const Settings& settings) : DatadirMark(settings, "lost_tables") {}
 };
 
-/// Call this once after each launch of the server. `replica`: the primary may have acknowledged the statement, so this
+/// Compares the database with the end of its binary log; call this once after each launch of the server. A lost step of
+/// an XA transaction marks it as incomplete. `replica`: the primary may have acknowledged a lost table, so this
 /// database must not be promoted.
-Result<void> look_for_lost_tables(Server& server, const Settings& settings, bool replica, Deadline deadline);
+Result<void> check_recovery(Server& server, const Settings& settings, bool replica, Deadline deadline);
 /// Call this on a new primary before clients can write.
 Result<void> drop_lost_tables(Server& server, const Settings& settings, Deadline deadline);
 

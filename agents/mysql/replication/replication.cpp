@@ -3,7 +3,9 @@
 // wait after the applier has failed.
 #include "agents/mysql/replication/replication.hpp"
 
+#include <fcntl.h>
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <filesystem>
@@ -13,6 +15,7 @@
 #include "agents/mysql/replication/mapped_file.hpp"
 #include "agents/mysql/replication/must_follow.hpp"
 #include "agents/mysql/server/owner.hpp"
+#include "common/base/handles.hpp"
 #include "common/clock/clock.hpp"
 
 namespace systole::mysql {
@@ -141,6 +144,31 @@ Result<MappedLogs> map_relay_logs(const Variables& variables, const Settings& se
   return map_logs(index_path, settings);
 }
 
+/// Without its replication settings the server ignores the relay log. RESET SLAVE deletes both, so a relay log that is
+/// left means that the settings were damaged.
+Result<GtidList> drain_without_settings(Server& server, const Settings& settings, Deadline deadline) {
+  const auto variables = server.variables(deadline);
+  if (!variables) return variables.error();
+  const auto scan = read_relay_log(*variables, variables->applied(), settings);
+  if (!scan && scan.error().code != Errc::not_found) return scan.error();
+  if (!scan || !scan->resume) return variables->applied();
+  return Error{Errc::corrupt, fmt::format("{} received transactions cannot be applied, because master.info is damaged. "
+                                          "Start the former primary, or discard them with RESET SLAVE ALL",
+                                          scan->unapplied)};
+}
+
+/// CHANGE MASTER does not flush the files without which the server cannot apply its relay log.
+Result<void> flush_replication_settings(const Settings& settings) {
+  const auto rights = Owner(settings).rights();
+  if (!rights) return rights.error();
+  for (const char* const name : {"/master.info", "/relay-log.info", "/."}) {
+    const std::string path = settings.datadir + name;
+    const Fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
+    if (file ? ::fsync(file.get()) != 0 : errno != ENOENT) return errno_error(fmt::format("flushing '{}'", path));
+  }
+  return {};
+}
+
 Error divergence(const Gtid& errant, const PrimaryAddress& primary) {
   return {Errc::refused, fmt::format("this database has transaction {}, which the primary {} never had, so it cannot "
                                      "follow it. Save what you need, then give this node a new copy of the primary",
@@ -237,7 +265,7 @@ Result<bool> logged_only_maintenance(Server& server, const Settings& settings, c
 Result<GtidList> drain_received(Server& server, const Settings& settings, Deadline deadline) {
   auto status = server.replication(deadline);
   if (!status) return status.error();
-  if (!*status) return server.applied(deadline);
+  if (!*status) return drain_without_settings(server, settings, deadline);
   if (const auto stopped = server.stop_receiver(deadline); !stopped) return stopped.error();
   if (!(*status)->sql_running) return apply_from_files(server, settings, (*status)->received, deadline);
   status = server.replication(deadline);  // includes what arrived while the receiver was stopping
@@ -335,6 +363,7 @@ Result<GtidList> follow(Server& server, const Settings& settings, const PrimaryA
     changed = server.ask(change, deadline);
   }
   if (!changed) return changed.error();
+  if (const auto flushed = flush_replication_settings(settings); !flushed) return flushed.error();
   // Not earlier, because the helper revokes the right while an old connection is up; and not later: the replica in sync
   // never acknowledges what it has received without the right, and after two such commits the primary's writers would
   // wait forever.

@@ -142,8 +142,8 @@ Result<Credentials> load_credentials(const std::string& path) {
   return parsed;
 }
 
-bool shows_new_machine(const std::optional<Error>& fault) {
-  return fault && fault->code == Errc::not_found && fault->what.find("'/etc/systole/mysql-") != std::string::npos;
+bool shows_new_machine(const std::string& path, const Error& fault) {
+  return fault.code == Errc::not_found && path.starts_with("/etc/systole/mysql-");
 }
 
 }  // namespace systole::mysql

@@ -38,6 +38,6 @@ Result<Credentials> parse_credentials(std::string_view text);
 Result<Credentials> load_credentials(const std::string& path);
 
 /// Returns whether load_credentials() failed because `systole mysql join` has not written the file on this machine yet.
-bool shows_new_machine(const std::optional<Error>& fault);
+bool shows_new_machine(const std::string& path, const Error& fault);
 
 }  // namespace systole::mysql

@@ -4,13 +4,11 @@
 #pragma once
 
 #include <string>
-#include <string_view>
 
+#include "agents/mysql/failover/record.hpp"
 #include "agents/mysql/server/settings.hpp"
 
 namespace systole::mysql {
-
-inline constexpr std::string_view no_database = "-";
 
 /// no_database: there is no database, or it has no identity yet.
 std::string database_identity(const Settings& settings);

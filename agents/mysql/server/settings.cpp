@@ -360,6 +360,7 @@ void take_accounts(const agents::Values& values, Settings& settings) {
   const auto found = load_credentials(values.text("credentials"));
   if (!found) {
     settings.credentials_fault = found.error();
+    settings.awaits_join = shows_new_machine(values.text("credentials"), found.error());
     return;
   }
   for (const auto& [from, into] :
@@ -453,6 +454,7 @@ void refresh_accounts(Settings& settings, const agents::Values& values) {
   settings.control = std::move(now.control);
   settings.replication = std::move(now.replication);
   settings.credentials_fault.reset();
+  settings.awaits_join = false;
 }
 
 std::vector<std::string> value_faults(const Settings& settings, const agents::Values& values) {

@@ -46,6 +46,7 @@ struct Settings {
   bool enable_creation = false;                 // start creates a database if there is none
   bool evict_outdated = false;                  // the monitor of a replica that is too far behind fails
   std::optional<Error> credentials_fault = {};  // why the file of the parameter credentials is ignored
+  bool awaits_join = false;                     // that file is missing because 'systole mysql join' has not run here
   bool binary_was_wrapper = false;              // the parameter `binary` named mysqld_safe
 
   /// Returns whether the protocol of sync_coordinator.hpp applies.

@@ -86,13 +86,6 @@ Result<void> keep_own(const OwnCopy& own, const Settings& settings, const std::s
   return own.keep(record);
 }
 
-bool has_forgotten(const Record& own, const std::optional<Record>& shared, const std::string& self,
-                   const std::string& identity) {
-  if (own.exists() || identity == no_database) return false;
-  if (!shared) return true;
-  return !shared->in_sync.empty() && (is_primary(*shared, self, identity) || is_in_sync(*shared, self, identity));
-}
-
 Result<Record> recover_own(const OwnCopy& own, const Settings& settings, const std::string& self, const Record& shared,
                            Deadline deadline) {
   const auto present = own.read();
@@ -105,11 +98,10 @@ Result<Record> recover_own(const OwnCopy& own, const Settings& settings, const s
   const auto row = server->ask("SELECT record FROM systole.lineage WHERE id = 1", deadline);
   if (!row && !row.error().is_missing_table()) return row.error();
   if (!row || row->rows.empty()) return present;
-  // Copies and dumps contain the row, too, so the identity must prove that this database wrote it.
-  const Record last = parse_record(row->value()).value_or(Record{});
-  if (last.primary != self || last.primary_id != *identity || !is_newer(last, shared)) return present;
-  if (const auto kept = own.keep(last); !kept) return kept.error();
-  return last;
+  const auto last = parse_record(row->value());
+  if (!last || !restores_copy(*last, shared, self, *identity)) return present;
+  if (const auto kept = own.keep(*last); !kept) return kept.error();
+  return *last;
 }
 
 Result<StartPlan> plan_start(agents::Call& call, const Settings& settings, const std::string& self, Time deadline) {

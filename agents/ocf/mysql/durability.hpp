@@ -28,11 +28,6 @@ Result<void> share_record(const SharedRecord& shared, const Record& from, const 
 /// as incomplete, because afterwards nothing shows that.
 Result<void> keep_own(const OwnCopy& own, const Settings& settings, const std::string& self, const Record& record);
 
-/// Returns whether this node has lost its copy of a record that relies on its database, or cannot exclude that. It may
-/// have acknowledged writes under a newer record then, so it publishes no notice, which would count as agreement.
-bool has_forgotten(const Record& own, const std::optional<Record>& shared, const std::string& self,
-                   const std::string& identity);
-
 /// If this node has_forgotten(), and its running database was the primary under a newer record than `shared`, that
 /// record becomes its copy again. Returns the copy as it is afterwards.
 Result<Record> recover_own(const OwnCopy& own, const Settings& settings, const std::string& self, const Record& shared,

@@ -19,7 +19,6 @@
 #include "agents/mysql/record/receipt_list.hpp"
 #include "agents/mysql/replication/must_follow.hpp"
 #include "agents/mysql/replication/rejoin_mark.hpp"
-#include "agents/mysql/server/credentials.hpp"
 #include "agents/mysql/server/danger_words.hpp"
 #include "agents/mysql/server/database_identity.hpp"
 #include "agents/ocf/mysql/client_ports.hpp"
@@ -462,8 +461,7 @@ class Helper {
     std::optional<Trouble> trouble = leads || !sampler_.trouble() ? not_asked_ : sampler_.trouble();
     if (!leads && !trouble && settings_.credentials_fault)
       trouble = Trouble{.kind = Trouble::Kind::login,
-                        .text = shows_new_machine(settings_.credentials_fault) ? std::string(not_joined)
-                                                                               : settings_.credentials_fault->what};
+                        .text = settings_.awaits_join ? std::string(not_joined) : settings_.credentials_fault->what};
     const bool is_specific = trouble && trouble->kind != Trouble::Kind::applier;
     if (!leads && !is_specific && !rejoin_obstacle_.empty())
       trouble = Trouble{.kind = Trouble::Kind::rejoin, .text = rejoin_obstacle_};

@@ -204,7 +204,7 @@ std::string how_to_let_in(const Call& call) {
 /// A replica's machine without the accounts is new: the server there has another database than the cluster's.
 std::optional<OcfCode> not_joined_yet(Call& call, const Settings& settings, OcfCode role) {
   const bool replica = role == OcfCode::ok && call.meta().is_promotable() && !call.is_probe();
-  if (!replica || !shows_new_machine(settings.credentials_fault)) return std::nullopt;
+  if (!replica || !settings.awaits_join) return std::nullopt;
   return call.fail(OcfCode::degraded, "{}: run 'systole mysql join {} --yes' here", not_joined, call.meta().resource());
 }
 

@@ -35,7 +35,8 @@ std::string behind(Server& server, const std::string& host, const Settings& sett
                    Deadline deadline) {
   for (;;) {
     // The last query gets as much time as the others; otherwise a replica that lags would seem not to answer.
-    const auto peer = ask_peer(settings, {.host = host, .port = settings.peer_port()}, Deadline::in(1s));
+    const auto peer =
+        ask_peer(settings, {.host = host, .port = settings.peer_port()}, Deadline::in(settings.sql_timeout));
     if (!peer) return fmt::format("{} does not answer: {}", host, peer.error().what);
     // Read after the replica's answer, so that this history includes everything that the replica can have.
     const auto now = server.variables(Deadline::in(settings.sql_timeout));

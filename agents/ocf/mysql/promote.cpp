@@ -111,18 +111,39 @@ Result<void> become_writable(Server& server, const Settings& settings, bool comm
   return server.run(Phrase::set_writable, deadline);
 }
 
+/// Compares this node's history with those that the others have published.
+Result<Election> election_against(const std::vector<std::string>& others, Server& server, const Settings& settings,
+                                  Call& call, Cluster& cluster, Deadline deadline) {
+  if (others.empty()) return Election{};
+  const auto published = retried(call, [&] { return cluster.progress_of(others); });
+  if (!published) return published.error();
+  std::vector<Candidate> candidates;
+  for (const auto& [node, text] : *published) {
+    auto history = parse_gtids(text);
+    if (!history)
+      return Error{Errc::invalid, fmt::format("{} may have received more: its position '{}' is not a valid list of "
+                                              "GTIDs. Stop the instance there if its data is not needed",
+                                              node, text)};
+    candidates.push_back({.node = node, .history = std::move(*history)});
+  }
+  return hold_election(server, settings, cluster, candidates, deadline);
+}
+
 /// Compares the histories of all live nodes, for when no record says which database is the true one.
 OcfCode compare_histories(Server& server, const Settings& settings, Call& call, Cluster& cluster, Deadline deadline) {
-  const std::vector<std::string> others = cluster.live_others();
-  if (others.empty()) return OcfCode::ok;
-  const auto published = retried(call, [&] { return cluster.progress_of(others); });
-  if (!published) return call.explain(OcfCode::error, published.error().what);
-  std::vector<Candidate> candidates;
-  for (const auto& [node, text] : *published)
-    if (auto history = parse_gtids(text)) candidates.push_back({.node = node, .history = std::move(*history)});
-  const auto election = hold_election(server, settings, cluster, candidates, deadline);
+  const auto election = election_against(cluster.live_others(), server, settings, call, cluster, deadline);
   if (!election) return call.explain(OcfCode::error, election.error().what);
   return election->may_promote ? OcfCode::ok : stand_back(*election, call, cluster);
+}
+
+/// A primary that resumes yields to its in-sync replica if that has its whole history and more. The record cannot show
+/// that a disk was restored from a snapshot. If the histories contradict each other, the record decides.
+OcfCode yield_to_replica(const Record& record, Server& server, const Settings& settings, Call& call, Cluster& cluster,
+                         Deadline deadline) {
+  if (record.primary != cluster.self() || !has(cluster.live_others(), record.in_sync)) return OcfCode::ok;
+  const auto election = election_against({record.in_sync}, server, settings, call, cluster, deadline);
+  if (!election) return call.explain(OcfCode::error, election.error().what);
+  return election->better.empty() ? OcfCode::ok : stand_back(*election, call, cluster);
 }
 
 /// Keeps the resident helper ended while the role changes, whether or not that succeeds.
@@ -228,9 +249,11 @@ OcfCode MysqlAgent::promote_by_record(Call& call, const Settings& settings, Serv
   auto allowed = await_permission(call, settings, cluster.self(), may_promote);
   if (!allowed) return call.fail(OcfCode::error, "not promoted: {}", allowed.error().what);
   auto& [promotion_facts, permission] = *allowed;
-  if (permission.by == Evidence::founding || permission.by == Evidence::operator_confirmed)
-    if (const OcfCode compared = compare_histories(server, settings, call, cluster, deadline); compared != OcfCode::ok)
-      return compared;
+  const OcfCode compared =
+      permission.by == Evidence::founding || permission.by == Evidence::operator_confirmed
+          ? compare_histories(server, settings, call, cluster, deadline)
+          : yield_to_replica(record_of(promotion_facts), server, settings, call, cluster, deadline);
+  if (compared != OcfCode::ok) return compared;
   const auto drained = drain(server, settings, deadline);
   if (!drained) return call.fail(OcfCode::error, "not promoted, as data would be lost: {}", drained.error().what);
   if (const auto written = record_promotion(call, settings, promotion_facts, permission.next, deadline); !written)

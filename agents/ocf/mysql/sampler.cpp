@@ -69,6 +69,15 @@ std::vector<Reader> readers_in(const std::string& text, const std::string& repli
   return all;
 }
 
+/// A server that cannot open its next binary log continues without one: commits no longer wait for a replica, and no
+/// variable or counter shows it. SHOW MASTER STATUS would, but waits for blocked commits.
+Result<bool> is_log_closed(Server& server, Deadline deadline) {
+  constexpr unsigned no_binary_logging = 1381;
+  const auto answer = server.ask("SELECT BINLOG_GTID_POS('none', 4)", deadline);
+  if (answer || answer.error().number == no_binary_logging) return answer.has_error();
+  return answer.error();
+}
+
 }  // namespace
 
 Server* Sampler::server(Deadline deadline) {
@@ -150,11 +159,15 @@ Result<void> Sampler::source_facts(Server& server, SeenServer& seen, Deadline de
   if (!logged || !replicated) return Error{Errc::invalid, "the server's GTID position is not valid"};
   seen.logged = *logged;
   seen.replicated = *replicated;
+  const bool log_grew = *logged != applier_.logged;
   applier_ = {.applier = number("applier").value_or(0),
               .server_id = static_cast<std::uint32_t>(number("id").value_or(0)),
               .end = {.file = answer->text(0, "file"), .position = number("size").value_or(0)},
               .replicated = *replicated,
               .logged = *logged};
+  const auto closed = log_grew ? Result<bool>(false) : is_log_closed(server, deadline);
+  if (!closed) return closed.error();
+  seen.log_closed = *closed;
   seen.longest_wait = std::chrono::milliseconds(number("wait").value_or(0));
   const Time now = boot_time();
   if (const std::uint64_t refused = number("refused").value_or(0); refused != refused_) {
@@ -177,7 +190,8 @@ Result<void> Sampler::source_facts(Server& server, SeenServer& seen, Deadline de
   has_clients_ = number("remote").value_or(0) > 0;
   const auto text = [&](std::string_view column) { return answer->text(0, column); };
   changes_ = changes_in(text);
-  if (!seen.writable) seen.why_incomplete = gap_in(text);
+  if (!seen.writable)
+    seen.why_incomplete = seen.log_closed ? "its server has closed the binary log after an error" : gap_in(text);
   waits_for_room_ = number("room").value_or(0);
   log_ = logs;
   return {};

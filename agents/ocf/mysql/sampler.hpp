@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Queries the helper's own server over one connection, which stays open. A sample usually takes at most two statements,
-// and neither waits for a blocked commit. If the answer is late, the connection is closed, and the next sample opens a
-// new one.
+// Queries the helper's own server over one connection, which stays open. A sample takes a few statements, and none
+// waits for a blocked commit. If the answer is late, the connection is closed, and the next sample opens a new one.
 #pragma once
 
 #include <optional>

@@ -361,8 +361,10 @@ OcfCode MysqlAgent::start(Call& call) {
     return call.explain(OcfCode::error, kept.error().what);
   if (call.meta().is_promotable() && !dialect_.is_mysql()) {
     const bool replica = plan->record.exists() && plan->record.primary != cluster.self();
-    if (const auto looked = look_for_lost_tables(*server, settings, replica, deadline); !looked)
-      call.log().warning("cannot determine whether crash recovery removed a table: {}", looked.error().what);
+    if (const auto looked = check_recovery(*server, settings, replica, deadline); !looked)
+      call.log().warning("cannot determine whether crash recovery has undone a transaction: {}", looked.error().what);
+    if (plan->record.primary == cluster.self() && IncompleteMark(settings).is_set())
+      cluster.publish_score(score_lagging, true);
   }
   return ready(*server, settings, call, cluster, deadline);
 }

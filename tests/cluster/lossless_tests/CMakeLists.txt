@@ -42,3 +42,5 @@ set_tests_properties(lossless_witness lossless_switchovers PROPERTIES COST 1200)
 
 add_test(NAME lossless_unknown COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/unknown_test.py ${product})
 set_tests_properties(lossless_unknown PROPERTIES COST 300 LABELS full TIMEOUT 3600)
+add_test(NAME lossless_server_faults COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/server_faults_test.py ${product})
+set_tests_properties(lossless_server_faults PROPERTIES COST 300 LABELS full TIMEOUT 3600)

@@ -44,5 +44,20 @@ TEST(CreatedTables, are_empty_after_a_clean_shutdown) {
   EXPECT_TRUE(found_in(log).empty());
 }
 
+TEST(LoggedXa, is_the_last_complete_step_of_each_transaction) {
+  LogMaker log;
+  const auto found = [&] {
+    const LogFile file = log.file("bin.1");
+    return logged_xa({&file, 1}).value();
+  };
+  log.xa(64, "open").rows().statement("XA END").event(event_xa_prepare, 7, "");
+  log.xa(66, "done").rows().statement("XA END").event(event_xa_prepare, 7, "").xa(131, "done").statement("XA COMMIT");
+  log.event(event_gtid, 7, std::string(12, '\0') + "@\1\1\1\1\77\77 too short").event(event_xa_prepare, 7, "");
+  log.xa(64, "half").rows().statement("XA END").xa(129, "open");
+  EXPECT_EQ(found(), (std::map<Xid, bool>{{{1, 4, "open"}, true}, {{1, 4, "done"}, false}}));
+  log.event(event_stop, 7, "");
+  EXPECT_TRUE(found().empty());
+}
+
 }  // namespace
 }  // namespace systole::mysql

@@ -86,8 +86,8 @@ TEST_F(CredentialsFile, says_what_is_wrong_with_it_and_where) {
   ASSERT_FALSE(missing);
   EXPECT_EQ(missing.error().code, Errc::not_found);
   EXPECT_NE(missing.error().what.find(path_), std::string::npos);
-  EXPECT_FALSE(shows_new_machine(missing.error())) << "'systole mysql join' does not write this file";
-  EXPECT_TRUE(shows_new_machine(load_credentials("/etc/systole/mysql-no-such-database.cnf").error()));
+  EXPECT_FALSE(shows_new_machine(path_, missing.error())) << "'systole mysql join' does not write this file";
+  EXPECT_TRUE(shows_new_machine("/etc/systole/mysql-db.cnf", missing.error()));
   write("[systole-control]\n\nhidden\n", 0600);
   EXPECT_NE(load_credentials(path_).error().what.find("line 3"), std::string::npos);
   write(std::string(100'000, '#'), 0600);

@@ -103,6 +103,17 @@ TEST(OwnRecord, is_forgotten_only_if_a_record_relies_on_this_database) {
   EXPECT_FALSE(has_forgotten({}, std::nullopt, "n1", "-")) << "an empty disk";
 }
 
+TEST(OwnRecord, is_restored_from_a_newer_row_of_this_database) {
+  const auto restores = [](const char* shared, const char* row) {
+    return restores_copy(parse_record(row).value(), parse_record(shared).value(), "n1", "a");
+  };
+  EXPECT_TRUE(restores("e=3 q=7 p=n2 s=n1 i=b j=a", "e=4 q=0 p=n1 s=- i=a"));
+  EXPECT_TRUE(restores("e=3 q=7 p=n2 s=n1", "e=4 q=0 p=n1 s=-")) << "a record without identities";
+  EXPECT_FALSE(restores("e=3 q=7 p=n2 s=n1 i=b j=a", "e=4 q=0 p=n1 s=- i=c")) << "a dump of an earlier database";
+  EXPECT_FALSE(restores("e=3 q=7 p=n2 s=n1 i=b j=a", "e=2 q=0 p=n1 s=- i=a")) << "an older row";
+  EXPECT_FALSE(restores("e=3 q=7 p=n2 s=n1 i=b j=a", "e=4 q=0 p=n2 s=- i=b")) << "a replicated row";
+}
+
 TEST_F(Action, stops_at_a_damaged_copy_of_the_record) {
   ASSERT_TRUE(agents::make_folder(folder_ + "/kept/lineage"));
   ASSERT_TRUE(agents::write_file(folder_ + "/kept/lineage/db", "e=3 q", true));

@@ -31,6 +31,12 @@ class LogMaker {
     const std::string body = little(sequence, 8) + little(domain, 4) + static_cast<char>(standalone ? 1 : 0);
     return event(162, server, body + std::string(6, '\0'));
   }
+  /// Adds the GTID event of a step of the XA transaction `name`. `flags`: 64 prepares, 128 completes, 2 adds a commit
+  /// id.
+  LogMaker& xa(unsigned flags, const std::string& name) {
+    const std::string head = little(1, 12) + static_cast<char>(flags) + std::string((flags & 2) != 0 ? 8 : 0, '\7');
+    return event(162, 7, head + little(1, 4) + little(name.size(), 2) + name);
+  }
   LogMaker& rows() { return event(23, 1, "rows"); }
   /// Adds a row event of a table with `columns` columns. `there` has one bit per logged column, twice for an update.
   LogMaker& rows(std::uint8_t type, unsigned columns, const std::string& there) {

@@ -185,6 +185,20 @@ TEST_F(ProofStory, a_rewound_history_is_recorded_and_repaired) {
   }
 }
 
+TEST_F(ProofStory, a_closed_log_is_recorded_before_the_restart) {
+  lead_in_sync();
+  server_.log_closed = true;
+  const Effects out = run(1s);
+  EXPECT_EQ(to_string(*cluster_.shared), "e=1 q=3 p=n1 s=- r=1");
+  EXPECT_LT(index_of<HoldWrites>(out), index_of<WriteRecord>(out));
+  EXPECT_LT(index_of<WriteRecord>(out), index_of<KillServer>(out));
+
+  lead_in_sync(false);
+  server_.log_closed = true;
+  EXPECT_EQ(find<KillServer>(run(5s)), nullptr) << "the replica still has its place";
+  EXPECT_TRUE(notice_.doubts);
+}
+
 TEST_F(ProofStory, a_new_helper_notices_an_earlier_rewind) {
   begin("e=1 q=0 p=n1 s=-");
   server_ = {.answers = true, .writable = true, .logged = {{0, 9, 6}}, .replicated = {{0, 7, 200}}};

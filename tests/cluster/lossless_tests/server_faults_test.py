@@ -1,0 +1,137 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Faults after which a server's data differs from what its position says, while the server reports no error. Each test
+ends with the same rows on both servers.
+
+usage: server_faults_test.py BUILD_FOLDER [unittest's arguments]"""
+import os
+import shutil
+import signal
+import subprocess
+import unittest
+
+from harness.lossless import harm
+from harness.lossless.grounds import CrmdGrounds
+from harness.mariadb import DATABASE_SQL
+from harness.programs import build_folder
+from harness.sql_session import Session
+from harness.waiting import wait_until
+
+BUILD = build_folder()
+PATIENCE = 180
+ROWS = "SELECT id FROM demo.t ORDER BY id"
+
+
+class Pair(CrmdGrounds):
+    database_sql = DATABASE_SQL + "CREATE TABLE demo.t (id INT AUTO_INCREMENT PRIMARY KEY);\n"
+
+    def write_settings(self, node, *more):
+        """Every copy is made although the user's own backups leave the data out."""
+        super().write_settings(node, *more)
+        with open(self.rig.disk(node, "etc/mysql/my.cnf"), "a") as settings:
+            settings.write("\n[mariabackup]\ndatabases-exclude = demo\n")
+
+
+class ServerFaults(unittest.TestCase):
+    def setUp(self):
+        self.pair = Pair(BUILD, f"sf{os.getpid() % 10000}", BUILD / "server-faults" / self._testMethodName, "witness",
+                         3000, 2)
+        self.addCleanup(self.pair.stop)
+        self.pair.build_up()
+        self.primary = self.wait(self.pair.redundant, "a replica in sync")
+        self.replica = self.pair.other(self.primary)
+        self.acknowledged = []
+        self.write(self.primary)
+
+    def wait(self, condition, what):
+        return wait_until(condition, PATIENCE, what, 0.3, self.pair.summary)
+
+    def write(self, node):
+        self.acknowledged += self.pair.sql(node, "INSERT INTO demo.t VALUES () RETURNING id", PATIENCE) or []
+
+    def session(self, node, *statements):
+        session = Session(self.pair, node, "root", *statements)
+        self.addCleanup(session.close)
+        return session
+
+    def assert_both_have_everything(self):
+        def are_equal():
+            one, other = ([self.pair.sql(node, query) for query in (ROWS, "XA RECOVER")] for node in self.pair.names)
+            return self.pair.redundant() and one == other and one[0]
+        rows = self.wait(are_equal, "equal servers in sync")
+        self.assertEqual([row for row in self.acknowledged if row not in rows], [])
+
+    def close_log(self, node):
+        """Lets a rotation of the binary log fail, and writes at once."""
+        obstacle = self.pair.rig.disk(node, "var/lib/mysql/binlog.~rec~")
+        session = self.session(node)
+        obstacle.mkdir()
+        self.assertRaises(OSError, session.run, "FLUSH LOCAL BINARY LOGS")
+        obstacle.rmdir()
+        self.write(self.primary)
+        self.wait(lambda: "binary log after an error" in self.pair.log_of(node), "the log to name the fault")
+
+    def test_the_primary_closes_its_binary_log(self):
+        self.close_log(self.primary)
+        self.assert_both_have_everything()
+
+    def test_the_replica_closes_its_binary_log(self):
+        self.close_log(self.replica)
+        self.wait(lambda: self.pair.sql(self.replica, "SHOW MASTER STATUS"), "a new binary log")
+        self.assert_both_have_everything()
+
+    def crash_during(self, step, *before):
+        """The primary loses power when the replica has the step, and its acknowledgement has not arrived."""
+        session = self.session(self.primary, "XA START 'x'", "INSERT INTO demo.t VALUES (100)", "XA END 'x'", *before)
+        position = self.pair.sql(self.primary, "SELECT @@gtid_binlog_pos")
+        self.wait(lambda: self.pair.sql(self.replica, "SELECT @@gtid_slave_pos") == position, "the replica")
+        self.pair.at(self.primary, "nft", "-f", "-", data=(
+            "table inet acks {\n chain in {\n type filter hook input priority 0\n"
+            f" ip saddr {self.pair.rig.address(self.replica)} tcp dport {{ 3306, 3307 }} drop\n }}\n}}\n"))
+        # The helper would release the replica, and the step would be completed.
+        self.pair.at(self.primary, "sh", "-c", f"read pid rest <{harm.HELPER_FILE}; kill -STOP $pid")
+        session.send(0, b"\x03" + step)
+        self.wait(lambda: self.pair.sql(self.replica, "SELECT @@gtid_slave_pos") != position, "the step")
+        self.pair.rig.poweroff(self.primary)
+        self.wait(lambda: self.pair.primary() == self.replica, "the failover")
+        self.pair.rig.poweron(self.primary)
+        self.assert_both_have_everything()
+
+    def test_the_primary_crashes_during_xa_prepare(self):
+        self.crash_during(b"XA PREPARE 'x'")
+
+    def test_the_primary_crashes_during_xa_commit(self):
+        self.crash_during(b"XA COMMIT 'x'", "XA PREPARE 'x'")
+
+    def test_the_primary_is_restored_from_a_snapshot(self):
+        datadir, snapshot = self.pair.rig.disk(self.primary, "var/lib/mysql"), self.pair.rig.dir / "snapshot"
+        server = self.pair.server(self.primary)
+        os.kill(server, signal.SIGSTOP)
+        subprocess.run(["cp", "-a", datadir, snapshot], check=True)
+        os.kill(server, signal.SIGCONT)
+        self.assertEqual(self.wait(self.pair.redundant, "a replica in sync"), self.primary)
+        self.write(self.primary)
+        for node in ("n3", self.primary, self.replica):
+            self.pair.rig.poweroff(node)
+        shutil.rmtree(datadir)
+        snapshot.rename(datadir)
+        for node in self.pair.names:  # without the witness, a promotion needs both
+            self.pair.rig.poweron(node)
+        self.assert_both_have_everything()
+
+    def test_the_replicas_settings_are_empty_after_a_power_failure(self):
+        self.session(self.replica, "FLUSH TABLES WITH READ LOCK")
+        self.write(self.primary)
+        for node in ("n3", self.primary, self.replica):
+            self.pair.rig.poweroff(node)
+        for name in ("master.info", "relay-log.info"):
+            self.pair.rig.disk(self.replica, f"var/lib/mysql/{name}").write_bytes(b"")
+        for node in ("n3", self.replica):
+            self.pair.rig.poweron(node)
+        self.wait(lambda: "not promoted" in self.pair.log_of(self.replica) or self.pair.primary(), "a decision")
+        self.pair.rig.poweron(self.primary)
+        self.assert_both_have_everything()
+
+
+if __name__ == "__main__":
+    unittest.main()
