@@ -11,7 +11,9 @@ fi
 exec "$0-real" "${0##*/}" "$@"  # the program works as the agent whose name is its first argument
 """
 
+# The agent's helper is stopped, because it would hold the writes and take the replica out of sync.
 KEEP_ASYNC = """while :; do
+  read -r helper _ </run/resource-agents/systole-mysql-db.helper.pid; kill -STOP "$helper"
   mariadb --no-defaults -S /run/mysqld/mysqld.sock -e 'SET GLOBAL rpl_semi_sync_master_enabled=OFF'
   sleep 0.05
 done"""

@@ -44,7 +44,7 @@ class ClusterWithAlerts(Cluster):
 
 class AlertsTest(unittest.TestCase):
     def setUp(self):
-        logs = pathlib.Path(BUILD, "alerts-logs")
+        logs = pathlib.Path(BUILD, "alerts-logs", self._testMethodName)
         # The nodes must not lose each other on a busy machine.
         self.cluster = ClusterWithAlerts(BUILD, f"alert{os.getpid() % 10000}", logs, keepalive=500, deadtime=3000)
         self.addCleanup(self.cluster.stop)
