@@ -56,8 +56,8 @@ bool waits_for_confirmation(const Situation& now);
 inline constexpr std::string_view why_lasting_waits =
     "the guardian cannot stop it, so it is taken over from a silent node only after 'systole confirm-lost'";
 inline constexpr std::string_view how_to_end_lasting =
-    "set up fencing or a watchdog that fences (see fencing.md), or set the meta attribute guardian-can-stop=true for "
-    "a resource that consists only of its processes";
+    "set up fencing or a watchdog that fences, or set the meta attribute guardian-can-stop=true for a resource that "
+    "consists only of its processes (fencing.md has the commands)";
 
 /// Returns advice for the administrator.
 std::string how_to_end_standby(const std::string& node);

@@ -287,15 +287,20 @@ class Teller {
     }
   }
 
-  /// Takes the nodes out of facts_ that did not hear each other: neither was lost more than the other.
+  /// Takes the nodes out of facts_ that did not hear each other: neither was lost more than the other. Nor was a node
+  /// lost that one of them still heard.
   std::vector<std::string> take_parted() {
     std::vector<std::string> parted;
     for (const auto& [by, node] : silent_)
       if (silent_.contains({node, by})) parted.push_back(node);
-    silent_.clear();
+    const auto silent = std::exchange(silent_, {});
     const auto lost = std::ranges::find(facts_, Fact::lost, &Facts::value_type::first);
     if (lost == facts_.end()) return parted;
-    std::erase_if(lost->second, [&](const std::string& node) { return has(parted, node); });
+    std::erase_if(lost->second, [&](const std::string& node) {
+      const auto has_lost_it = [&](const std::string& by) { return silent.contains({by, node}); };
+      return has(parted, node) ||
+             (std::ranges::any_of(parted, has_lost_it) && !std::ranges::all_of(parted, has_lost_it));
+    });
     if (lost->second.empty()) facts_.erase(lost);
     return parted;
   }

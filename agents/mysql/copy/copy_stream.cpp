@@ -18,6 +18,7 @@
 #include "agents/kit/agent.hpp"
 #include "agents/kit/child.hpp"
 #include "agents/mysql/copy/login_relay.hpp"
+#include "agents/mysql/replication/server.hpp"
 #include "agents/mysql/server/dump.hpp"
 #include "agents/mysql/server/option_file.hpp"
 #include "agents/mysql/server/owner.hpp"
@@ -111,6 +112,24 @@ Result<std::string> backup_options(const Settings& settings, const std::string& 
   if (!settings.control.password.empty())
     text += fmt::format("password={}\n", quoted_option(settings.control.password));
   return text;
+}
+
+/// Call this after a dump. Fails if the dump may lack data although its tool has reported no error. A transaction that
+/// was prepared only for a part of that time stops the applier of the copy.
+Result<void> check_dump(const Settings& settings) {
+  const Deadline deadline = Deadline::in(settings.sql_timeout);
+  auto server = Server::connect(settings, deadline);
+  if (!server) return server.error();
+  for (const auto& [question, lack] :
+       {std::pair{"XA RECOVER", "prepared XA transactions"},
+        std::pair{"SELECT 1 FROM DUAL WHERE @@global.sql_select_limit < @@session.sql_select_limit",
+                  "the rows beyond the global sql_select_limit"}}) {
+    const auto answer = server->ask(question, deadline);
+    if (!answer) return answer.error();
+    if (!answer->rows.empty())
+      return Error{Errc::invalid, fmt::format("a dump lacks {}: install mariadb-backup on all nodes", lack)};
+  }
+  return {};
 }
 
 /// Sends the program's output until it ends.
@@ -242,6 +261,8 @@ Result<void> give_copy(CopyChannel& channel, const Settings& settings, const Cop
     ended = not_started(command.argv.front(), begun.error());
   else if (code != 0)
     ended = failure(command.argv.front(), code, *words);
+  else if (dump)
+    ended = check_dump(settings);
   const std::string last = ended ? "ok\n" : fmt::format("failed: {}\n", ended.error().what);
   if (auto sent = channel.send(big_endian(0), Deadline::in(silence_max)); !sent) return sent;
   if (auto sent = channel.send(bytes_of(last), Deadline::in(silence_max)); !sent) return sent;

@@ -18,7 +18,7 @@ namespace {
 using SessionState = Session::State;
 
 constexpr Duration calm_after = 3s;  // without a wait; shorter pauses do not renew the grace
-constexpr Duration named_after = 1s, offence_remembered = 30s;
+constexpr Duration named_after = 1s, offence_remembered = 30s, deadlocked_after = 5s;
 constexpr unsigned extra_connections_needed = 2;  // by a replica: for its questions, and for its receiver
 
 bool can_be_ended(const Session& session, const SeenSessions& seen) {
@@ -131,9 +131,12 @@ std::vector<Session> in_the_way_of_logins(const SeenSessions& seen) {
 
 std::vector<Session> Blockers::step(Time now, const SeenSessions& seen, Duration grace) {
   std::erase_if(offences_, [&](const auto& each) { return now - each.second.at >= offence_remembered; });
+  const bool was_prepared = prepared_;
   prepared_ = seen.row_waits > 0 && std::ranges::any_of(seen.all, [](const Session& session) {
                 return session.works && std::ranges::count(session.row_blockers, SessionId{0}) > 0;
               });
+  if (std::exchange(replicated_, seen.replicated) != seen.replicated || !was_prepared) progressed_at_ = now;
+  deadlocked_ = prepared_ && now - progressed_at_ >= deadlocked_after;
   const std::vector<Suspect> suspects = suspects_in(seen);
   const std::vector<SessionId> before = std::exchange(suspects_, {});
   const bool was_blocked = std::exchange(blocked_, !suspects.empty());

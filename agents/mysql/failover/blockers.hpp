@@ -53,8 +53,9 @@ std::string to_string(const Session& session);
 struct SeenSessions {
   std::vector<Session> all = {};
   bool read_only = true;
-  bool shows_locks = true;  // the server reports metadata locks
-  unsigned row_waits = 0;   // the number of threads that wait for a row now
+  bool shows_locks = true;      // the server reports metadata locks
+  unsigned row_waits = 0;       // the number of threads that wait for a row now
+  std::string replicated = {};  // gtid_slave_pos
   unsigned connections_max = 0, extra_connections_max = 0;
 };
 
@@ -73,6 +74,9 @@ class Blockers {
   bool holds_up() const { return blocked_; }
   /// Returns whether it waited for a prepared XA transaction, which has no session and which only its owner may end.
   bool waits_for_prepared() const { return prepared_; }
+  /// Returns whether it has waited for one for long, and nothing was applied meanwhile. On a replica that wait cannot
+  /// end, because the transaction's commit comes later in the relay log.
+  bool is_deadlocked() const { return deadlocked_; }
   /// Names the session that has held up the work for a while; "": there is none.
   std::string culprit() const;
   /// Returns the users whose sessions had to be ended repeatedly. A read-only server should refuse them for now.
@@ -83,8 +87,9 @@ class Blockers {
     Time at{};
     bool repeated = false;
   };
-  bool blocked_ = false, prepared_ = false;
-  Time blocked_at_{};
+  bool blocked_ = false, prepared_ = false, deadlocked_ = false;
+  Time blocked_at_{}, progressed_at_{};
+  std::string replicated_;  // of the last step
   Duration waited_{};
   std::vector<SessionId> suspects_;  // of the last step
   std::string culprit_;

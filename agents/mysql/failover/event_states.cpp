@@ -16,8 +16,13 @@ EventPlan plan_events(const std::vector<EventState>& events, const std::vector<E
     const auto found = unused.extract({event.schema, event.name});
     const bool noted =
         !found.empty() && found.mapped().altered_s == event.altered_s && found.mapped().originator == event.originator;
-    if (noted && found.mapped().status == event.status) continue;
     const bool inherited = event.originator != server_id;
+    if (inherited && event.is_due && event.status == "ENABLED") {  // another primary may have run it meanwhile
+      plan.restore.emplace_back(event).status = "SLAVESIDE_DISABLED";
+      plan.left_off.push_back(event);
+      continue;
+    }
+    if (noted && found.mapped().status == event.status) continue;
     // The scheduler disables an event after its last run, and that does not make a new version.
     const bool may_have_run = noted && event.is_due && found.mapped().status == "ENABLED";
     if (noted && inherited && event.status != "DISABLED" && !may_have_run) {

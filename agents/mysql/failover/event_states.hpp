@@ -16,7 +16,8 @@ struct EventState {
   // These identify the event's version. Replicas have the same values as the primary.
   std::int64_t altered_s = 0;
   std::uint32_t originator = 0;  // the server_id of the primary that last altered it
-  bool is_due = false;           // it runs only once, and its time has come; not part of a note
+  /// It runs only once, its time has come, and no scheduler is about to run it here. Not part of a note.
+  bool is_due = false;
   bool operator==(const EventState&) const = default;
 };
 

@@ -123,7 +123,8 @@ Result<KeptEvents> keep_event_states(const Settings& settings, Deadline deadline
   const auto events = server->ask(
       "SELECT EVENT_SCHEMA AS db, EVENT_NAME AS name, STATUS, UNIX_TIMESTAMP(LAST_ALTERED) AS altered, ORIGINATOR, "
       "DEFINER, CHARACTER_SET_CLIENT, COLLATION_CONNECTION, DATABASE_COLLATION, "
-      "CONVERT_TZ(EXECUTE_AT, TIME_ZONE, '+00:00') <= NOW() AS due FROM information_schema.EVENTS",
+      "CONVERT_TZ(EXECUTE_AT, TIME_ZONE, '+00:00') <= NOW() AND "
+      "(STATUS <> 'ENABLED' OR @@global.event_scheduler <> 'ON') AS due FROM information_schema.EVENTS",
       deadline);
   if (!events) return events.error();
   if (events->rows.empty()) return KeptEvents{};  // they may only be unreadable, so the notes stay

@@ -22,6 +22,8 @@ namespace systole::mysql {
 
 namespace {
 
+constexpr unsigned er_master_info = 1201;  // the files with the replication settings are damaged
+
 /// Returns the position up to which `wanted` is applied. What clients have written here does not count, although it has
 /// the same sequence numbers.
 GtidList applied_of(const Variables& variables, const GtidList& wanted) {
@@ -75,15 +77,17 @@ Result<void> follows_without_gap(const Variables& variables, const RelayScan& sc
           scan.gap->applied ? to_string(*scan.gap->applied) : "nothing", to_string(scan.gap->next))};
 }
 
-/// Applies the relay log from the place that the scan has found.
-Result<GtidList> apply_scanned(Server& server, const RelayScan& scan, const GtidList& known, Deadline deadline) {
+/// Applies the relay log from the place that the scan has found. `more` begins the options of CHANGE MASTER.
+Result<GtidList> apply_scanned(Server& server, const RelayScan& scan, const GtidList& known, Deadline deadline,
+                               std::string_view more = {}) {
   // MASTER_LOG_FILE has no effect here, but the parallel applier of 10.11 crashes if it is empty: it compares the
   // numbers after the dots in the names.
   const std::string change = fmt::format(
-      "CHANGE MASTER TO MASTER_USE_GTID=NO, MASTER_LOG_FILE='none.000001', MASTER_LOG_POS=4, "
+      "CHANGE MASTER TO {}MASTER_USE_GTID=NO, MASTER_LOG_FILE='none.000001', MASTER_LOG_POS=4, "
       "RELAY_LOG_FILE={}, RELAY_LOG_POS={}",
-      server.quoted(std::filesystem::path(scan.resume->path).filename().string()), scan.resume->offset);
-  if (const auto changed = server.run(change, deadline); !changed) return changed.error();
+      more, server.quoted(std::filesystem::path(scan.resume->path).filename().string()), scan.resume->offset);
+  if (const auto changed = server.ask(change, deadline); !changed)
+    return Error{changed.error().number == er_master_info ? Errc::corrupt : changed.error().code, changed.error().what};
   if (const auto started = server.run("START SLAVE SQL_THREAD", deadline); !started) return started.error();
   const auto applied = wait_applied(server, merged(scan.received, known), deadline);
   if (!applied) return applied;
@@ -127,7 +131,7 @@ Result<GtidList> apply_from_files(Server& server, const Settings& settings, cons
     const std::uint64_t left = missing(applied_of(*variables, known), known);
     if (left == 0) return variables->applied();
     return Error{
-        Errc::refused,
+        Errc::corrupt,
         fmt::format("{} received transactions are not applied, and the relay log contains none of them", left)};
   }
   if (const auto whole = follows_without_gap(*variables, *scan); !whole) return whole.error();
@@ -152,9 +156,8 @@ Result<GtidList> drain_without_settings(Server& server, const Settings& settings
   const auto scan = read_relay_log(*variables, variables->applied(), settings);
   if (!scan && scan.error().code != Errc::not_found) return scan.error();
   if (!scan || !scan->resume) return variables->applied();
-  return Error{Errc::corrupt, fmt::format("{} received transactions cannot be applied, because master.info is damaged. "
-                                          "Start the former primary, or discard them with RESET SLAVE ALL",
-                                          scan->unapplied)};
+  if (const auto whole = follows_without_gap(*variables, *scan); !whole) return whole.error();
+  return apply_scanned(server, *scan, {}, deadline, "MASTER_HOST='none.invalid', ");  // the applier needs a host
 }
 
 /// CHANGE MASTER does not flush the files without which the server cannot apply its relay log.
@@ -262,6 +265,15 @@ Result<bool> logged_only_maintenance(Server& server, const Settings& settings, c
   return errant && errant->is_only_maintenance();  // logs that are incomplete or encrypted prove nothing
 }
 
+Result<void> remove_empty_settings(const Settings& settings) {
+  for (const char* const name : {"/master.info", "/relay-log.info"}) {
+    std::error_code missing;
+    if (std::filesystem::file_size(settings.datadir + name, missing) != 0) continue;
+    if (const auto removed = Owner(settings).remove_file(settings.datadir + name); !removed) return removed;
+  }
+  return {};
+}
+
 Result<GtidList> drain_received(Server& server, const Settings& settings, Deadline deadline) {
   auto status = server.replication(deadline);
   if (!status) return status.error();
@@ -355,8 +367,7 @@ Result<GtidList> follow(Server& server, const Settings& settings, const PrimaryA
   std::string change = change_primary(server, settings, primary, server.dialect()[Phrase::by_gtid]);
   if (settings.keeps_record()) change += ", MASTER_DELAY=0";
   auto changed = server.ask(change, deadline);
-  // After a power failure, the files with the old replication settings can be empty. They are not needed any more.
-  constexpr unsigned er_master_info = 1201;
+  // After a power failure, the files with the old replication settings can be damaged. They are not needed any more.
   if (!changed && changed.error().number == er_master_info) {
     log.warning("the server's replication settings are damaged; creating them again: {}", changed.error().what);
     if (const auto reset = server.run(Phrase::forget_replication, deadline); !reset) return reset.error();

@@ -56,9 +56,13 @@ Result<GtidList> history_here(Server& server, const Settings& settings, Deadline
 Result<bool> logged_only_maintenance(Server& server, const Settings& settings, const GtidList& known,
                                      Deadline deadline);
 
+/// Call this before the server is launched. After a power failure, the files with its replication settings can be
+/// empty, and would keep it from applying its relay log.
+Result<void> remove_empty_settings(const Settings& settings);
+
 /// Stops the receiver and applies everything received. Returns what is applied then; the applier may still run. Error:
 /// something received could not be applied by the deadline; nothing is deleted. Errc::corrupt: it can never be applied,
-/// because a crash has removed the transactions before it (RelayGap).
+/// because it was deleted, or a crash has removed the transactions before it (RelayGap).
 Result<GtidList> drain_received(Server& server, const Settings& settings, Deadline deadline);
 
 /// Follows the primary by GTID, and returns the position that the primary reported. `acknowledges` says whether this

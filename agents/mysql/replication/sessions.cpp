@@ -75,12 +75,14 @@ std::string without_refusal(const std::string& text) {
 Result<SeenSessions> SessionGuard::read(Server& server, Deadline deadline) {
   const auto threads = server.ask(
       "SELECT ID, USER, HOST, COMMAND, STATE, @@global.read_only AS ro, @@global.max_connections AS most, "
+      "@@global.gtid_slave_pos AS replicated, "
       "@@global.extra_max_connections AS extra, (SELECT VARIABLE_VALUE FROM information_schema.GLOBAL_STATUS WHERE "
       "VARIABLE_NAME = 'INNODB_ROW_LOCK_CURRENT_WAITS') AS waits FROM information_schema.PROCESSLIST",
       deadline);
   if (!threads) return threads.error();
   SeenSessions seen{.read_only = threads->text(0, "ro") == "1",
                     .row_waits = number_in<unsigned>(*threads, 0, "waits"),
+                    .replicated = threads->text(0, "replicated"),
                     .connections_max = number_in<unsigned>(*threads, 0, "most"),
                     .extra_connections_max = number_in<unsigned>(*threads, 0, "extra")};
   for (std::size_t row = 0; row < threads->rows.size(); ++row) {

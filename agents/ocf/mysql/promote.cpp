@@ -254,7 +254,12 @@ OcfCode MysqlAgent::promote_by_record(Call& call, const Settings& settings, Serv
           ? compare_histories(server, settings, call, cluster, deadline)
           : yield_to_replica(record_of(promotion_facts), server, settings, call, cluster, deadline);
   if (compared != OcfCode::ok) return compared;
-  const auto drained = drain(server, settings, deadline);
+  auto drained = drain(server, settings, deadline);
+  if (!drained && drained.error().code == Errc::corrupt) {
+    // The restart after a failed promotion would forget what was received, and the next attempt would succeed.
+    IncompleteMark(settings).note(drained.error().what);
+    if (promotion_facts.operator_confirmed) drained = server.applied(deadline);
+  }
   if (!drained) return call.fail(OcfCode::error, "not promoted, as data would be lost: {}", drained.error().what);
   if (const auto written = record_promotion(call, settings, promotion_facts, permission.next, deadline); !written)
     return call.fail(OcfCode::error, "not promoted: {}", written.error().what);

@@ -76,7 +76,7 @@ class Worker {
     while (!process.ended_by(Deadline::in(Duration::zero()))) {
       const CopyFacts facts = copy_facts();
       if (const std::string wait = why_copy_waits(facts); !wait.empty()) {
-        if (const std::string text = fmt::format("{}. Cause: {}", wait, why); text != obstacle_) {
+        if (const std::string text = fmt::format("{}. The copy is needed because {}", wait, why); text != obstacle_) {
           call_.log().error("{}", obstacle_ = text);
           note({.needs_copy = true, .text = text + ". 'systole mysql reseed' starts it now"});
         }

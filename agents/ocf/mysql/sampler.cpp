@@ -165,7 +165,7 @@ Result<void> Sampler::source_facts(Server& server, SeenServer& seen, Deadline de
               .end = {.file = answer->text(0, "file"), .position = number("size").value_or(0)},
               .replicated = *replicated,
               .logged = *logged};
-  const auto closed = log_grew ? Result<bool>(false) : is_log_closed(server, deadline);
+  const auto closed = log_grew || logs.empty() ? Result<bool>(false) : is_log_closed(server, deadline);
   if (!closed) return closed.error();
   seen.log_closed = *closed;
   seen.longest_wait = std::chrono::milliseconds(number("wait").value_or(0));

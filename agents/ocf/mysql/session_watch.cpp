@@ -11,6 +11,7 @@
 
 #include "agents/kit/paths.hpp"
 #include "agents/mysql/replication/events.hpp"
+#include "agents/mysql/replication/rejoin_mark.hpp"
 #include "agents/ocf/mysql/full_disk.hpp"
 #include "common/base/text.hpp"
 
@@ -96,6 +97,9 @@ Result<void> SessionWatch::watch_sessions(Server& server, bool writable, bool ur
   if (std::exchange(was_urgent_, urgent) && !urgent) applier_.restart();  // also admits the refused users
   // A replica that is not needed now can wait for a backup, but not until it is too far behind to take over.
   applier_.enforce(server, *seen, urgent ? one_copy_grace : std::chrono::seconds(settings_.max_slave_lag_s), deadline);
+  if (applier_.blockers().is_deadlocked())
+    IncompleteMark(settings_).note(
+        "its applier is blocked by a prepared XA transaction; give each table a primary key");
   if (may_be_full) note_extra_port(*seen, settings_.extra_port);
   std::vector<Session> crowd = in_the_way_of_logins(*seen);
   std::erase_if(crowd, [&](const Session& session) { return !urgent && session.on_extra_port; });

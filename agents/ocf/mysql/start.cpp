@@ -125,6 +125,7 @@ Result<Server> launch_in_role(const Settings& settings, const std::vector<std::s
                         .certificate = {}};
   if (settings.promotable && !dialect.is_mysql())
     options.certificate = certificate_for(call, settings, configured, cluster);
+  if (const auto removed = remove_empty_settings(settings); !removed) return removed.error();
   if (plan.cut_tail || plan.was_alone)
     if (const auto marked = MustFollow(settings).set(); !marked) return marked.error();
   auto server = launch_with_certificate(settings, options, call, deadline);

@@ -103,6 +103,17 @@ class ServerFaults(unittest.TestCase):
     def test_the_primary_crashes_during_xa_commit(self):
         self.crash_during(b"XA COMMIT 'x'", "XA PREPARE 'x'")
 
+    def test_a_prepared_transaction_blocks_the_applier(self):
+        """Without a key, the applier scans the row that is locked until a later commit."""
+        unlocking = "SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED"
+        self.session(self.primary, "CREATE TABLE demo.k (a INT, b INT)", "INSERT INTO demo.k VALUES (1, 0), (2, 0)")
+        first = self.session(self.primary, unlocking, "XA START 'x'", "UPDATE demo.k SET b = 1 WHERE a = 1",
+                             "XA END 'x'", "XA PREPARE 'x'")
+        self.session(self.primary, unlocking, "UPDATE demo.k SET b = 1 WHERE a = 2")
+        first.run("XA COMMIT 'x'")
+        self.write(self.primary)
+        self.assert_both_have_everything()
+
     def test_the_primary_is_restored_from_a_snapshot(self):
         datadir, snapshot = self.pair.rig.disk(self.primary, "var/lib/mysql"), self.pair.rig.dir / "snapshot"
         server = self.pair.server(self.primary)
@@ -119,7 +130,8 @@ class ServerFaults(unittest.TestCase):
             self.pair.rig.poweron(node)
         self.assert_both_have_everything()
 
-    def test_the_replicas_settings_are_empty_after_a_power_failure(self):
+    def test_a_relay_log_is_applied_without_its_settings(self):
+        """All machines lose power while the replica has a write only in its relay log."""
         self.session(self.replica, "FLUSH TABLES WITH READ LOCK")
         self.write(self.primary)
         for node in ("n3", self.primary, self.replica):
@@ -128,8 +140,20 @@ class ServerFaults(unittest.TestCase):
             self.pair.rig.disk(self.replica, f"var/lib/mysql/{name}").write_bytes(b"")
         for node in ("n3", self.replica):
             self.pair.rig.poweron(node)
-        self.wait(lambda: "not promoted" in self.pair.log_of(self.replica) or self.pair.primary(), "a decision")
+        self.wait(self.pair.primary, "the promotion")
         self.pair.rig.poweron(self.primary)
+        self.assert_both_have_everything()
+
+    def test_a_dump_that_lacks_data_is_refused(self):
+        for node in self.pair.names:
+            self.pair.at(node, "mount", "--bind", "/dev/null", "/usr/bin/mbstream")
+        self.session(self.primary, "XA START 'x'", "INSERT INTO demo.t VALUES (100)", "XA END 'x'",
+                     "XA PREPARE 'x'").close()
+        self.pair.at(self.replica, "systole", "mysql", "reseed", "--yes")
+        self.wait(lambda: "lacks prepared XA" in self.pair.log_of(self.replica), "the refusal")
+        self.pair.sql(self.primary, "SET GLOBAL sql_select_limit = 1; XA COMMIT 'x'", PATIENCE)
+        self.wait(lambda: "sql_select_limit" in self.pair.log_of(self.replica), "the next refusal")
+        self.pair.sql(self.primary, "SET GLOBAL sql_select_limit = DEFAULT")
         self.assert_both_have_everything()
 
 

@@ -362,7 +362,11 @@ class Events(Case):
         self.wait(lambda: "demo.due" in self.status(), "the status to name the event")
         self.assertEqual(self.sql(self.replica, "SELECT status FROM mysql.event WHERE execute_at ORDER BY name"),
                          [["ENABLED"], ["SLAVESIDE_DISABLED"]])
-        self.sql(self.replica, "DROP EVENT demo.due; DROP EVENT demo.coming")
+        self.setUp()
+        self.switch_over()  # back to the node on which it is still enabled
+        self.assertEqual(self.sql(self.primary, "SELECT status FROM mysql.event WHERE execute_at ORDER BY name"),
+                         [["ENABLED"], ["SLAVESIDE_DISABLED"]])
+        self.sql(self.primary, "DROP EVENT demo.due; DROP EVENT demo.coming")
 
     def copy_and_switch_over(self):
         before = self.copies(self.replica)

@@ -84,6 +84,9 @@ TEST(Events, say_that_a_cut_network_parted_two_nodes) {
             (std::vector<std::string>{"n2 and n1 lost contact with each other"}));
   EXPECT_EQ(headlines({lost(0, "n1", "n2"), lost(4, "n2", "n1")}), (std::vector<std::string>{"n2 was lost"}))
       << "n2 was frozen, and knows nothing of n1";
+  EXPECT_EQ(headlines({lost(0, "n1", "n2"), lost(0, "n1", "mon"), lost(1, "n2", "n1")}),
+            (std::vector<std::string>{"n2 and n1 lost contact with each other"}))
+      << "n2 still heard the witness";
 }
 
 TEST(Events, do_not_call_a_node_lost_that_was_shut_down) {

@@ -62,6 +62,22 @@ TEST(Blockers, believes_the_cache_of_row_locks_unless_it_is_old) {
   EXPECT_EQ(ended_after_grace(seen), (Ids{5, 6}));
 }
 
+TEST(Blockers, finds_an_applier_that_a_prepared_transaction_stops) {
+  SeenSessions seen{.all = {applier_that(Session::State::running)}, .row_waits = 1};
+  seen.all[0].row_blockers = {0};
+  Blockers blockers;
+  const auto is_deadlocked_at = [&](Duration time, const char* replicated) {
+    seen.replicated = replicated;
+    blockers.step(Time{time}, seen, 1s);
+    return blockers.is_deadlocked();
+  };
+  EXPECT_FALSE(is_deadlocked_at(100s, ""));
+  EXPECT_FALSE(is_deadlocked_at(110s, "0-1-2")) << "it makes progress";
+  EXPECT_TRUE(is_deadlocked_at(120s, "0-1-2"));
+  seen.row_waits = 0;
+  EXPECT_FALSE(is_deadlocked_at(130s, "0-1-2"));
+}
+
 TEST(Blockers, ends_the_agents_account_last_if_locks_are_unknown) {
   SeenSessions seen{
       .all = {applier_that(Session::State::for_lock), {.id = 4, .ours = true}, {.id = 5, .like_ours = true}, {.id = 6}},

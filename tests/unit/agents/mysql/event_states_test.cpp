@@ -47,6 +47,10 @@ TEST(EventStates, does_not_repeat_an_event_that_may_have_run) {
   EXPECT_TRUE(plan.restore.empty());
   EXPECT_EQ(plan.left_off, Events{once});
   EXPECT_EQ(plan_for(once, {event_with("DISABLED")}).restore, Events{event_with("DISABLED")});
+  EventState on_former_primary = once;
+  on_former_primary.status = "ENABLED";
+  for (const Events& notes : {Events{}, Events{event_with("ENABLED")}})
+    EXPECT_EQ(plan_for(on_former_primary, notes).restore, Events{once});
 }
 
 TEST(EventStates, notes_a_change_only_when_its_second_is_over) {
