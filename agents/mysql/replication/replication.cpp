@@ -33,7 +33,8 @@ GtidList applied_of(const Variables& variables, const GtidList& wanted) {
   return applied;
 }
 
-/// Waits until `wanted` is applied. If the applier stops before that, the error has its message.
+/// Waits until `wanted` is applied, while the receiver is stopped. If the applier stops before that, the error has its
+/// message.
 Result<GtidList> wait_applied(Server& server, const GtidList& wanted, Deadline deadline) {
   for (;;) {
     const auto status = server.replication(deadline);  // first: it may stop after the last transaction
@@ -48,6 +49,8 @@ Result<GtidList> wait_applied(Server& server, const GtidList& wanted, Deadline d
                                *status && (*status)->sql_errno != 0
                                    ? fmt::format("error {}: {}", (*status)->sql_errno, (*status)->sql_error)
                                    : "the applier has stopped")};
+    if ((*status)->io != IoThread::stopped)
+      return Error{Errc::refused, fmt::format("replication was started before {} transactions were applied", left)};
     if (!agents::pause_for(poll_pause, deadline.at()))
       return Error{Errc::timeout, fmt::format("{} received transactions were not applied in time", left)};
   }
@@ -127,13 +130,10 @@ Result<GtidList> apply_from_files(Server& server, const Settings& settings, cons
   }
   const auto scan = read_relay_log(*variables, variables->applied(), settings);
   if (!scan && scan.error().code != Errc::not_found) return scan.error();
-  if (!scan || !scan->resume) {
-    const std::uint64_t left = missing(applied_of(*variables, known), known);
-    if (left == 0) return variables->applied();
-    return Error{
-        Errc::corrupt,
-        fmt::format("{} received transactions are not applied, and the relay log contains none of them", left)};
-  }
+  const GtidList within_reach = merged(applied_of(*variables, known), scan ? scan->received : GtidList{});
+  if (const std::uint64_t left = missing(within_reach, known); left > 0)
+    return Error{Errc::corrupt, fmt::format("{} received transactions are neither applied nor in the relay log", left)};
+  if (!scan || !scan->resume) return variables->applied();
   if (const auto whole = follows_without_gap(*variables, *scan); !whole) return whole.error();
   return apply_scanned(server, *scan, known, deadline);
 }
@@ -285,7 +285,10 @@ Result<GtidList> drain_received(Server& server, const Settings& settings, Deadli
   if (!*status) return server.applied(deadline);
   const auto applied = wait_applied(server, (*status)->received, deadline);
   if (applied || applied.error().code != Errc::refused) return applied;
-  // A session may have stopped the applier, by a lock or by a statement that was logged here.
+  // A session may have stopped the applier, by a lock or by a statement that was logged here. Or it has started both
+  // threads again, which deletes the relay log.
+  if (const auto stopped = server.stop_receiver(deadline); !stopped) return stopped.error();
+  if (const auto stopped = server.run("STOP SLAVE", deadline); !stopped) return stopped.error();
   return apply_from_files(server, settings, (*status)->received, deadline);
 }
 

@@ -203,6 +203,17 @@ void warn_of_dialect(const Server& server, const Settings& settings, const Varia
         dialect[Phrase::semi_sync_source_plugin], dialect[Phrase::semi_sync_replica_plugin]);
 }
 
+/// Applies what was received before this start. Until then, START SLAVE would delete it.
+void apply_received(Server& server, const Settings& settings, PositionKind track, Log& log, Deadline deadline) {
+  if (RejoinMark(settings).may_be_set()) return;  // the rejoin continues when there is a primary
+  SessionGuard guard(settings, log, "the received transactions");
+  const Precedence precedence(server, settings, guard, rejoin_grace);
+  const auto saved = track == PositionKind::mariadb_gtid ? without_value(drain_received(server, settings, deadline))
+                                                         : drain_plain(server, settings, track, deadline);
+  if (!saved)
+    log.warning("the transactions that were received before the start could not be applied: {}", saved.error().what);
+}
+
 OcfCode join_replication(Server& server, const Settings& settings, Call& call, Cluster& cluster, Deadline deadline) {
   const std::string host = primary_to_follow(call, settings, cluster);
   const auto variables = server.variables(deadline);
@@ -210,6 +221,9 @@ OcfCode join_replication(Server& server, const Settings& settings, Call& call, C
   const auto track = position_kind_of(settings, server, *variables);
   if (!track) return call.explain(OcfCode::bad_arguments, track.error().what);
   if (!host.empty()) {
+    // The primary may be gone, and the replica in sync then has the only copy.
+    if (const auto own = settings.keeps_record() ? cluster.own_copy() : Record{}; own && own->in_sync == cluster.self())
+      apply_received(server, settings, *track, call.log(), deadline.within(deadline.left() / 3));
     const PrimaryAddress primary{.host = host, .port = settings.peer_port()};
     const auto followed = follow_and_wait(server, settings, cluster, primary, deadline, 2s, call.log());
     if (!followed && followed.error().code == Errc::refused) {
@@ -226,15 +240,7 @@ OcfCode join_replication(Server& server, const Settings& settings, Call& call, C
       call.log().warning("replication is not set up yet: {}; the monitor tries again", followed.error().what);
     return OcfCode::ok;
   }
-  if (RejoinMark(settings).may_be_set()) return OcfCode::ok;  // the rejoin continues when there is a primary
-  // There is no primary. Apply what was received before this start now, before anything can delete it.
-  SessionGuard guard(settings, call.log(), "the received transactions");
-  const Precedence precedence(server, settings, guard, rejoin_grace);
-  const auto saved = *track == PositionKind::mariadb_gtid ? without_value(drain_received(server, settings, deadline))
-                                                          : drain_plain(server, settings, *track, deadline);
-  if (!saved)
-    call.log().warning("the transactions that were received before the start could not be applied: {}",
-                       saved.error().what);
+  apply_received(server, settings, *track, call.log(), deadline);
   return OcfCode::ok;
 }
 

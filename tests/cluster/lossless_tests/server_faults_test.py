@@ -46,8 +46,8 @@ class ServerFaults(unittest.TestCase):
     def wait(self, condition, what):
         return wait_until(condition, PATIENCE, what, 0.3, self.pair.summary)
 
-    def write(self, node):
-        self.acknowledged += self.pair.sql(node, "INSERT INTO demo.t VALUES () RETURNING id", PATIENCE) or []
+    def write(self, node, count=1):
+        self.acknowledged += self.pair.sql(node, "INSERT INTO demo.t VALUES () RETURNING id;" * count, PATIENCE) or []
 
     def session(self, node, *statements):
         session = Session(self.pair, node, "root", *statements)
@@ -130,12 +130,44 @@ class ServerFaults(unittest.TestCase):
             self.pair.rig.poweron(node)
         self.assert_both_have_everything()
 
-    def test_a_relay_log_is_applied_without_its_settings(self):
+    def lose_power_with_a_backlog(self):
         """All machines lose power while the replica has a write only in its relay log."""
         self.session(self.replica, "FLUSH TABLES WITH READ LOCK")
         self.write(self.primary)
         for node in ("n3", self.primary, self.replica):
             self.pair.rig.poweroff(node)
+
+    def test_a_start_applies_the_backlog_before_anyone_deletes_it(self):
+        self.lose_power_with_a_backlog()
+        for node in ("n3", self.replica):
+            self.pair.rig.poweron(node)
+        starts = self.pair.log_of(self.replica).count("start of db: rc 0")
+        self.wait(lambda: self.pair.log_of(self.replica).count("start of db: rc 0") > starts, "the start")
+        self.pair.sql(self.replica, "START SLAVE")
+        self.wait(self.pair.primary, "the promotion")
+        self.pair.rig.poweron(self.primary)
+        self.assert_both_have_everything()
+
+    def test_a_backlog_that_is_deleted_during_the_promotion_counts(self):
+        self.session(self.primary, "CREATE TABLE demo.slow (a INT PRIMARY KEY)")
+        self.session(self.primary, "SET binlog_format = STATEMENT",
+                     "INSERT INTO demo.slow VALUES (SLEEP(20 * @@read_only))")
+        self.write(self.primary, 100)  # more than the parallel applier takes at once
+        self.pair.rig.poweroff(self.primary)
+        self.wait(lambda: "IO_Running: No" in self.pair.ask(self.replica, "-Ee", "SHOW SLAVE STATUS", seconds=PATIENCE),
+                  "the drain")
+        promotion = self.pair.at(self.replica, "pgrep", "-f", "mysql promote$").stdout.split()
+        self.pair.at(self.replica, "kill", "-STOP", *promotion)  # it would often be faster than START SLAVE
+        self.pair.sql(self.replica, "STOP SLAVE; START SLAVE", PATIENCE)
+        self.pair.at(self.replica, "kill", "-CONT", *promotion)
+        self.wait(lambda: self.pair.primary() or "not promoted" in self.pair.log_of(self.replica), "a decision")
+        self.wait(lambda: self.pair.primary() or self.pair.file(self.replica, "var/lib/mysql/systole_incomplete"),
+                  "the mark")
+        self.pair.rig.poweron(self.primary)
+        self.assert_both_have_everything()
+
+    def test_a_relay_log_is_applied_without_its_settings(self):
+        self.lose_power_with_a_backlog()
         for name in ("master.info", "relay-log.info"):
             self.pair.rig.disk(self.replica, f"var/lib/mysql/{name}").write_bytes(b"")
         for node in ("n3", self.replica):
