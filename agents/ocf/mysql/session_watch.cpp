@@ -97,9 +97,11 @@ Result<void> SessionWatch::watch_sessions(Server& server, bool writable, bool ur
   if (std::exchange(was_urgent_, urgent) && !urgent) applier_.restart();  // also admits the refused users
   // A replica that is not needed now can wait for a backup, but not until it is too far behind to take over.
   applier_.enforce(server, *seen, urgent ? one_copy_grace : std::chrono::seconds(settings_.max_slave_lag_s), deadline);
-  if (applier_.blockers().is_deadlocked())
-    IncompleteMark(settings_).note(
-        "its applier is blocked by a prepared XA transaction; give each table a primary key");
+  // A transaction that crash recovery is still rolling back has no session either.
+  const auto prepared = applier_.blockers().is_deadlocked() ? server.ask("XA RECOVER", deadline) : sql::Table{};
+  if (!prepared) return prepared.error();
+  if (!prepared->rows.empty())
+    IncompleteMark(settings_).note("a prepared XA transaction blocks its applier; give each table a primary key");
   if (may_be_full) note_extra_port(*seen, settings_.extra_port);
   std::vector<Session> crowd = in_the_way_of_logins(*seen);
   std::erase_if(crowd, [&](const Session& session) { return !urgent && session.on_extra_port; });
