@@ -80,6 +80,7 @@ TEST(Core, nodes_that_shut_down_together_leave_their_resources_running) {
 
 TEST(Core, a_witness_can_shut_down_while_it_joins) {
   Cores cluster(3, membership::Mode::majority, {3});
+  cluster.run(3s);  // the first election needs the witness
   cluster.kill(3);
   cluster.run(20s);
   cluster.start(3);
