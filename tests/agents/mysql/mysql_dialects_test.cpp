@@ -10,6 +10,7 @@
 #include <filesystem>
 #include <fstream>
 
+#include "agents/mysql/sql/connection.hpp"
 #include "common/base/text.hpp"
 #include "tests/agents/mysql/rig.hpp"
 #include "tests/golden/facts.hpp"
@@ -86,8 +87,8 @@ class OnMysql : public ::testing::TestWithParam<Series> {
         if (line.find("NOT STATE IN") != std::string::npos)
           continue;  // only asked if the server does not close at once
         line = plain(line);
-        const bool asks = line.starts_with("SELECT") || line.starts_with("SHOW");
-        if (!asks || !has(said, line)) said.push_back(line);  // an agent that waits repeats its queries
+        const bool asks = line.starts_with("SELECT") || line.starts_with("SHOW") || line == sql::session_settings;
+        if (!asks || !has(said, line)) said.push_back(line);  // an agent that waits repeats its logins and queries
       }
       in.close();
       fs::remove(home(node) + "/statements");

@@ -65,12 +65,12 @@ TEST(MysqlReplication, is_set_up_when_a_replica_starts_later) {
   EXPECT_EQ(rig.sql("n1", "SELECT @@rpl_semi_sync_master_enabled"), "1");
 }
 
-TEST(MysqlReplication, continues_after_a_power_failure_that_emptied_its_settings) {
+TEST(MysqlReplication, continues_after_a_power_failure_that_damaged_its_settings) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
   rig.kill_server("n2");
   for (const char* const name : {"master.info", "relay-log.info", "multi-master.info"})
-    std::ofstream(rig.folder("n2") + "/data/" + name, std::ios::trunc).close();
+    std::ofstream(rig.folder("n2") + "/data/" + name, std::ios::trunc) << '\0';
   EXPECT_EQ(rig.sql("n1", "INSERT INTO d.t VALUES (1)"), "");
   const Extra joining{{"CRM_meta_notify_promoted_uname", "n1"}, {"CRM_meta_notify_active_uname", "n1"}};
   ASSERT_EQ(rig.call("n2", "start", joining).code, 0);
