@@ -17,6 +17,7 @@
 #include "agents/ocf/mysql/rejoin_process.hpp"
 #include "agents/ocf/mysql/sampler.hpp"
 #include "agents/ocf/mysql/step_aside.hpp"
+#include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
 
 namespace systole::mysql {
