@@ -14,9 +14,9 @@ set_tests_properties(conformance conformance_production conformance_renamed conf
                      RESOURCE_LOCK conformance_cases) # the first of them fetches the cases
 # Random clusters beside Debian's own crm_simulate: a short slice here, more by hand.
 add_test(NAME conformance_differential
-  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/differential --binary ${product}/lib/systole/bin/crm_simulate --seeds 1..40 --floor 97)
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/differential --binary ${product}/lib/systole/bin/crm_simulate --seeds 1..40 --floor 97 --floor-3 92)
 add_test(NAME conformance_events
-  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/differential --binary ${product}/lib/systole/bin/crm_simulate --seeds 1..40 --events --floor 95)
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/differential --binary ${product}/lib/systole/bin/crm_simulate --seeds 1..40 --events --floor 95 --floor-3 87)
 add_test(NAME conformance_random_production
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/differential --binary ${product}/lib/systole/bin/crm_simulate --seeds 1..40 --production)
 set_tests_properties(conformance_differential conformance_events conformance_random_production PROPERTIES LABELS conformance TIMEOUT 900 SKIP_RETURN_CODE 77)

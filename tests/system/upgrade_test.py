@@ -39,6 +39,10 @@ APT_SECONDS = 3600
 ANSWERS = """APT::Get::Assume-Yes "true";
 Dpkg::Options { "--force-confdef"; "--force-confold"; "--force-unsafe-io"; };
 """
+# mariadb-upgrade must rebuild a system-versioned table, and 10.11 cannot apply what 11.8 writes to it.
+SCHEMA = """TRUNCATE shop.orders; CREATE PROCEDURE shop.p() SELECT 1;
+CREATE TABLE shop.sold (id INT PRIMARY KEY, items INT) WITH SYSTEM VERSIONING; INSERT INTO shop.sold VALUES (1, 0);
+CREATE TRIGGER shop.sell AFTER INSERT ON shop.orders FOR EACH ROW UPDATE shop.sold SET items = items + 1"""
 HISTORY = "SELECT @@gtid_binlog_state"
 
 
@@ -181,7 +185,7 @@ class Upgrade(ShopCase):
         self.add_witness()
         self.shop.stop_writing()
         (self.shop.client / "ledger").write_text("")  # the restarts for the witness have interrupted the customer
-        self.sql(self.until_well()[0], "TRUNCATE shop.orders; CREATE PROCEDURE shop.p() SELECT 1")
+        self.sql(self.until_well()[0], SCHEMA)
         if self.until_well()[0] != "db1":
             self.at("db2", "systole mysql switch")
         self.shop.write()
@@ -222,15 +226,13 @@ class Upgrade(ShopCase):
         self.refused("db2", "systole mysql switch", "systole mysql upgrade")
         self.until_in_sync("db1")
 
-    def test_e_the_mixed_pair_survives_a_failover(self):
+    def test_e_the_upgraded_replica_survives_a_crash(self):
         with self.during(self.disturbances):
-            self.at("db1", "kill -9 $(pidof mariadbd)")
-            self.until_in_sync("db2")
-            self.assertEqual(self.sql("db2", "CALL shop.p()"), "1")
-            self.until_ordered()
-            self.nothing_lost("db2")
-            self.at("db2", "systole cleanup && systole mysql switch")
+            self.at("db2", "kill -9 $(pidof mariadbd)")
+            self.until_status("db2", 1, "Failures")
+            self.at("db2", "systole cleanup")
             self.until_in_sync("db1")
+            self.assertEqual(self.sql("db2", "CALL shop.p()"), "1")
 
     def test_f_the_primary_is_upgraded(self):
         self.type(self.STEPS[4][:-1])
@@ -240,6 +242,9 @@ class Upgrade(ShopCase):
         self.assertIn("Next, on db1", self.type(self.STEPS[4][-1:]))
         self.assertIn("MariaDB 11.8", self.type(self.STEPS[4][-1:]), "repeated before the packages are replaced")
         self.assertIn("Next, on db1", self.at("db2", "systole mysql upgrade --yes"))
+        self.at("db1", "systole standby --off")
+        self.until_status("db1", 1, r"10\.11 cannot follow")
+        self.assertIn("Next, on db1", self.type(self.STEPS[4][-1:]))
         self.replace_packages("db1", self.STEPS[5])
         self.assertIn("no upgrade is under way", self.type(self.STEPS[6][:1]))
         self.until_well("db2")
@@ -265,6 +270,9 @@ class Upgrade(ShopCase):
         count = "SELECT COUNT(*) FROM shop.orders"
         wait_until(lambda: self.sql("db1", count) == self.sql("db2", count), PATIENCE, "the replica to apply all")
         self.nothing_lost("db1")
+        for name in NODES.values():
+            self.assertEqual(self.sql(name, "SELECT items FROM shop.sold"), self.sql(name, count))
+            self.assertNotIn("needs a new copy", self.at(name, "journalctl --no-pager"))
 
     def test_i_the_longest_gap_is_that_of_a_switchover(self):
         account = shop_ledger.Account(self.shop.client / "ledger")

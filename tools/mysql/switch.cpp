@@ -237,6 +237,7 @@ int switch_over(ToolContext& here, const MysqlOptions& options, MysqlView view,
   if (const auto fit = check_moment(view, *target, options.yes); !fit) return refuse(fit.error());
   const auto move = Move::of(view.resource);
   if (!move) return refuse(move.error());
+  const bool will_follow = why_versions_forbid_switch(with_versions(view), *target).empty();
   const InterruptMark mark;
   const Time begin = boot_time(), deadline = begin + switch_patience;
   // The manager may learn only a moment later that the replica can be promoted.
@@ -246,7 +247,7 @@ int switch_over(ToolContext& here, const MysqlOptions& options, MysqlView view,
   const bool moved = told && await(look, deadline, [&](const MysqlView& now) { return leads(now, *target); });
   const Time arrived = boot_time();
   std::string in_sync;
-  const bool whole = moved && await(look, deadline, [&](const MysqlView& now) {
+  const bool whole = moved && will_follow && await(look, deadline, [&](const MysqlView& now) {
                        in_sync = now.record.in_sync;
                        return is_switched(now, *target);
                      });
@@ -272,10 +273,9 @@ int switch_over(ToolContext& here, const MysqlOptions& options, MysqlView view,
     return InterruptMark::is_set() ? interrupted_exit_code : exit_code::error;
   }
   here.out += fmt::format("{} is the primary, {} ms after the command.\n", *target, to_ms(arrived - begin));
-  if (whole) {
-    here.out += fmt::format("{} follows it and is in sync.\n", in_sync);
-    return exit_code::ok;
-  }
+  if (whole) here.out += fmt::format("{} follows it and is in sync.\n", in_sync);
+  if (!will_follow) here.out += fmt::format("{} will follow it when it has been upgraded.\n", from);
+  if (whole || !will_follow) return exit_code::ok;
   here.err += fmt::format("{}: no replica is in sync with it yet: see 'systole mysql status'\n", switch_tool);
   return exit_code::error;
 }

@@ -20,6 +20,7 @@
 #include "tools/agent/verbs.hpp"
 #include "tools/child/child.hpp"
 #include "tools/commands.hpp"
+#include "tools/mysql/datadir.hpp"
 #include "tools/mysql/steps.hpp"
 #include "tools/mysql/switch.hpp"
 #include "tools/mysql/versions.hpp"
@@ -151,7 +152,9 @@ class Upgrade {
   /// enabled it. The cluster's server does not run now, so stopping a service cannot affect it.
   Result<void> retire_services() const {
     const OwnServer stock = look_at_server("");
-    if (stock.layout_known && stock.settings.datadir != server_.settings.datadir) return {};  // another server
+    // A service whose configuration cannot be read might start on the cluster's data once that is corrected.
+    if (stock.layout_known && real_datadir(stock.settings.datadir) != real_datadir(server_.settings.datadir))
+      return {};  // it is another server
     const auto services = find_services();
     if (!services) return services.error();
     for (const OwnService& each : *services) {
@@ -223,7 +226,10 @@ std::string step_in_words(UpgradeStep step, const UpgradeFacts& facts) {
     case UpgradeStep::switch_over:
       return fmt::format("make {} the primary, which interrupts the clients for a moment", facts.view.record.in_sync);
     case UpgradeStep::enter_standby:
-      return fmt::format("put {} into standby: its server stops, and it cannot take over until it returns", self);
+      return fmt::format(
+          "put {} into standby: its server stops, and it cannot take over until it returns; disable mariadb.service if "
+          "it has this data",
+          self);
     case UpgradeStep::leave_standby:
       return fmt::format("let {} run resources again, and start MariaDB {} there", self, to_string(*facts.installed));
     case UpgradeStep::catch_up:

@@ -48,7 +48,7 @@ std::string why_versions_forbid_switch(const MysqlView& view, const std::string&
   const auto present = releases[from].running, next = releases[to].running;
   if (!present || !next || next->series() <= present->series()) return {};
   return fmt::format(
-      "{0} runs MariaDB {1}, and may fail to apply the writes of {2}, which runs {3}. Run 'systole mysql upgrade' on "
+      "{0} runs MariaDB {1}, and could not follow {2}, which runs {3}. Run 'systole mysql upgrade' on "
       "{0} instead, which includes the switchover",
       from, series_of(*present), to, series_of(*next));
 }

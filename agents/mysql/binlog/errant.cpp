@@ -14,7 +14,7 @@ namespace systole::mysql {
 
 namespace {
 
-constexpr std::size_t rows_fixed_bytes = 8, table_map_fixed_bytes = 8;  // 6 bytes for the table's id, 2 for flags
+constexpr std::size_t table_id_bytes = 6, rows_fixed_bytes = 8, table_map_fixed_bytes = 8;  // the id, and flags
 constexpr std::size_t statement_shown = 200, statements_kept = 20;
 
 /// Reads a packed integer; nullopt if it is incomplete or NULL.
@@ -30,25 +30,31 @@ std::optional<std::uint64_t> packed(std::span<const std::byte> bytes, std::size_
   return value;
 }
 
-bool all_set(std::span<const std::byte> bitmap, std::uint64_t columns) {
-  for (std::uint64_t column = 0; column < columns; ++column)
-    if ((std::to_integer<unsigned>(bitmap[column / 8]) >> (column % 8) & 1U) == 0) return false;
-  return true;
-}
-
-bool has_whole_rows(const LogEvent& event) {
+/// Returns the columns that the rows of the event lack, counted from 0; nullopt if the event is damaged, or if the rows
+/// before and after an update differ in this: the flashback swaps these rows, but not their lists of columns.
+std::optional<std::set<std::size_t>> unlogged_in(const LogEvent& event) {
   std::size_t at = rows_fixed_bytes;
   const auto columns = packed(event.body, at);
-  if (!columns || *columns > 4096) return false;
+  if (!columns || *columns > 4096) return std::nullopt;
   const std::size_t bitmap = (*columns + 7) / 8, images = event.type == event_update_rows ? 2 : 1;
-  if (bitmap * images > event.body.size() - at) return false;
-  for (std::size_t image = 0; image < images; ++image)
-    if (!all_set(event.body.subspan(at + image * bitmap, bitmap), *columns)) return false;
-  return true;
+  if (bitmap * images > event.body.size() - at) return std::nullopt;
+  const auto is_logged = [&](std::size_t image, std::size_t column) {
+    return (std::to_integer<unsigned>(event.body[at + image * bitmap + column / 8]) >> (column % 8) & 1U) != 0;
+  };
+  std::set<std::size_t> unlogged;
+  for (std::size_t column = 0; column < *columns; ++column) {
+    if (is_logged(0, column) != is_logged(images - 1, column)) return std::nullopt;
+    if (!is_logged(0, column)) unlogged.insert(column);
+  }
+  return unlogged;
 }
 
 std::string text_of(std::span<const std::byte> bytes) {
   return {reinterpret_cast<const char*>(bytes.data()), bytes.size()};
+}
+
+std::string table_id_of(const LogEvent& event) {
+  return text_of(event.body.first(std::min(event.body.size(), table_id_bytes)));
 }
 
 /// Returns the text for people, without control characters and cut to `limit`.
@@ -143,6 +149,7 @@ class ErrantScanner {
       case event_table_map:
         if (auto table = table_of(event)) {
           if (table->first == "mysql") hinder("it changes the server's own tables");
+          mapped_[table_id_of(event)] = *table;
           transaction.tables.insert(std::move(*table));
         } else {
           hinder("an event that names a table is damaged");
@@ -151,13 +158,20 @@ class ErrantScanner {
       case event_write_rows:
       case event_update_rows:
       case event_delete_rows:
-        if (!has_whole_rows(event)) hinder("its rows were not logged completely (binlog_row_image is not FULL)");
-        return;
+        return look_at_rows(event);
       case event_query:
         return look_at_statement(event, transaction);
       default:
         hinder(fmt::format("it has an event of type {}, which cannot be undone", event.type));
     }
+  }
+
+  void look_at_rows(const LogEvent& event) {
+    auto unlogged = unlogged_in(event);
+    const auto table = mapped_.find(table_id_of(event));
+    if (!unlogged || table == mapped_.end())
+      return hinder("its rows were not logged completely (binlog_row_image is not FULL)");
+    if (!unlogged->empty()) errant_.unlogged_columns[table->second].merge(*unlogged);
   }
 
   void look_at_statement(const LogEvent& event, ErrantTransaction& transaction) {
@@ -177,6 +191,7 @@ class ErrantScanner {
 
   const GtidList& primary_;
   ErrantTransactions errant_;
+  std::map<std::string, TableName> mapped_;  // by the id of the table
   bool open_ = false, standalone_ = false, ours_ = false;
 };
 

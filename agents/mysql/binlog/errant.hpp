@@ -10,6 +10,7 @@
 // "Rows_event_v1" {table 6, flags 2, columns (packed), one bit per column that is there (twice for an update), …}.
 #pragma once
 
+#include <map>
 #include <set>
 #include <span>
 #include <string>
@@ -43,6 +44,9 @@ struct ErrantTransactions {
   std::optional<LogPlace> begin = {};                // where its first transaction begins; nullopt: there is no tail
   std::vector<ErrantTransaction> transactions = {};  // in their order
   std::string obstacle = {};                         // why undoing the row changes is not enough; "": it is
+  /// The columns that some logged rows lack, counted from 0. Each is an obstacle unless the server computes it, which
+  /// the log does not say. MariaDB 11.8 leaves out generated columns even if binlog_row_image is FULL.
+  std::map<TableName, std::set<std::size_t>> unlogged_columns = {};
   std::set<TableName> tables() const;
   /// Whether there is a tail, and it has not changed any data.
   bool is_only_maintenance() const;

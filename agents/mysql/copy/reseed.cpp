@@ -103,7 +103,9 @@ Result<void> Reseed::look_at_server(Deadline deadline) {
       "COALESCE(@@global.innodb_undo_directory, '') AS innodb_undo_directory",
       deadline.within(settings_.sql_timeout));
   if (!told) return told.error();
-  series_ = series_of(server->dialect().version());
+  const auto version = running_version(server->connection(), deadline.within(settings_.sql_timeout));
+  if (!version) return version.error();
+  series_ = series_of(*version);
   for (const char* const name : {"innodb_data_home_dir", "innodb_log_group_home_dir", "innodb_undo_directory"}) {
     const std::string folder = told->text(0, name);
     if (!is_within(folder, settings_.datadir))
@@ -136,6 +138,8 @@ Result<void> answer_copy_request(const Settings& settings, const CopyRequest& re
                                  const std::function<Result<void>(const std::string&)>& publish, Log& log) {
   auto server = Server::connect(settings, Deadline::in(settings.sql_timeout));
   if (!server) return server.error();
+  const auto version = running_version(server->connection(), Deadline::in(settings.sql_timeout));
+  if (!version) return version.error();
   const auto half = KeyHalf::draw();
   if (!half) return half.error();
   const auto key = half->with(request.half, settings.replication.password);
@@ -145,7 +149,7 @@ Result<void> answer_copy_request(const Settings& settings, const CopyRequest& re
   if (!channel) return channel.error();
   const bool files = !request.dump_only && agents::find_in_path("mariadb-backup", agents::process_environment());
   const CopyHead head{.bytes = size_of_database(settings),
-                      .series = series_of(server->dialect().version()),
+                      .series = series_of(*version),
                       .kind = files ? CopyKind::files : CopyKind::dump};
   const SessionId first_session = server->session_id();  // those of the tool come later
   SessionGuard guard(settings, log, "the copy for another node");

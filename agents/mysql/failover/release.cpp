@@ -74,7 +74,7 @@ std::vector<std::string> release_warnings(const Releases& releases, std::string_
         std::ranges::find(releases, *versions.begin(), [](const auto& each) { return each.second.running; });
     all.push_back(
         fmt::format("the servers run different release series ({}), so a new copy is impossible, and the "
-                    "older one may fail to apply the writes of the newer one: run {} on {}",
+                    "older one cannot follow the newer one: run {} on {}",
                     versions_in_words(releases), command, oldest->first));
   }
   for (const auto& [node, release] : releases) {

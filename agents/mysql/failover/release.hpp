@@ -13,12 +13,14 @@ namespace systole::mysql {
 
 struct Version {
   unsigned major = 0, minor = 0, patch = 0;
+  /// From MariaDB's own notation, such as 101106.
+  static Version of_number(unsigned number) { return {number / 10000, number / 100 % 100, number % 100}; }
   auto operator<=>(const Version&) const = default;
   /// Returns the version without its last number, to compare series.
   Version series() const { return {major, minor, 0}; }
 };
 std::string to_string(const Version& version);
-/// Returns a series such as "10.11". Servers of one series can replicate from each other, and use each other's files.
+/// Returns a series such as "10.11". Only servers of one series can follow each other, and use each other's files.
 std::string series_of(const Version& version);
 /// Parses "8.0.36-28" as 8.0.36; anything may follow the digits. MariaDB's greeting can begin with "5.5.5-".
 std::optional<Version> parse_version(std::string_view text);

@@ -54,6 +54,21 @@ bool is_irreversible(const sql::Failure& failure) {
   return says_other_data(failure.number) || std::ranges::count(rejected, failure.number) > 0;
 }
 
+/// Returns the name of one of these columns that is not generated; "" if there is none. The hash columns of long unique
+/// keys are generated and come last, but are not listed.
+Result<std::string> stored_column_among(const std::set<std::size_t>& unlogged, Server& server, const std::string& where,
+                                        Deadline deadline) {
+  const auto columns = server.ask(
+      "SELECT COLUMN_NAME, IS_GENERATED FROM information_schema.COLUMNS WHERE " + where + " ORDER BY ORDINAL_POSITION",
+      deadline);
+  if (!columns) return columns.error();
+  if (columns->rows.empty()) return Error{Errc::invalid, "the server does not show the columns of a table"};
+  for (const std::size_t column : unlogged)
+    if (column < columns->rows.size() && columns->text(column, "IS_GENERATED") != "ALWAYS")
+      return columns->text(column, "COLUMN_NAME");
+  return std::string();
+}
+
 Result<RejoinOutcome> ready_if(const Result<void>& done) {
   if (!done) return done.error();
   return RejoinOutcome{};
@@ -215,8 +230,8 @@ Result<RejoinOutcome> Rejoin::roll_back_errant(Server& server, const PrimaryAddr
   return RejoinOutcome{};
 }
 
-/// Finds obstacles that the log does not show: rows that the server changed because of foreign keys, and engines that
-/// cannot roll back.
+/// Finds obstacles that the log does not show: rows that the server changed because of foreign keys, engines that
+/// cannot roll back, and columns that are neither logged nor generated.
 Result<std::string> Rejoin::obstacle_in_schema(Server& server, const ErrantTransactions& errant, Deadline deadline) {
   for (const auto& [schema, table] : errant.tables()) {
     const std::string where =
@@ -231,6 +246,13 @@ Result<std::string> Rejoin::obstacle_in_schema(Server& server, const ErrantTrans
                          kind->text(0, "engine"));
     if (kind->text(0, "type") != "BASE TABLE")
       return fmt::format("{} is a {}, whose changes cannot be rolled back", name, lower(kind->text(0, "type")));
+    if (const auto unlogged = errant.unlogged_columns.find({schema, table});
+        unlogged != errant.unlogged_columns.end()) {
+      const auto column = stored_column_among(unlogged->second, server, where, deadline);
+      if (!column) return column;
+      if (!column->empty())
+        return fmt::format("the column {} of {} was not logged (binlog_row_image is not FULL)", *column, name);
+    }
     const auto cascades = server.ask(
         fmt::format(
             "SELECT CONCAT(CONSTRAINT_SCHEMA, '.', TABLE_NAME) FROM information_schema.REFERENTIAL_CONSTRAINTS "

@@ -178,6 +178,17 @@ Error divergence(const Gtid& errant, const PrimaryAddress& primary) {
                                      to_string(errant), primary.host)};
 }
 
+Result<void> check_series(Server& server, const PeerHistory& peer, const PrimaryAddress& primary, Deadline deadline) {
+  if (server.dialect().version().series() >= peer.version.series()) return {};
+  const auto own = running_version(server.connection(), deadline);
+  if (!own) return own.error();
+  if (own->series() >= peer.version.series()) return {};
+  return Error{
+      Errc::protocol,
+      fmt::format("MariaDB {} cannot follow the primary {}, which runs {}: run 'systole mysql upgrade' on this node",
+                  series_of(*own), primary.host, series_of(peer.version))};
+}
+
 }  // namespace
 
 Result<PeerHistory> ask_peer(const Settings& settings, const PrimaryAddress& peer, Deadline deadline) {
@@ -185,16 +196,19 @@ Result<PeerHistory> ask_peer(const Settings& settings, const PrimaryAddress& pee
   if (!connection) return connection.error();
   const auto answer = connection->query(
       "SELECT @@global.gtid_binlog_state AS state, @@global.gtid_slave_pos AS slave_pos, @@global.gtid_binlog_pos AS "
-      "pos, @@global.read_only AS read_only",
+      "pos, @@global.read_only AS read_only, @@global.version AS version",
       deadline);
   if (!answer) return answer.error();
   const auto lists = gtid_lists_in(*answer, {"state", "slave_pos", "pos"});
   if (!lists) return lists.error();
   const auto& [state, replicated, position] = *lists;
+  const auto version = parse_version(answer->text(0, "version"));
+  if (!version) return Error{Errc::invalid, fmt::format("{} does not report a valid version", peer.host)};
   PeerHistory history{.state = state,
                       .position = merged(replicated, position),
                       .writable = answer->text(0, "read_only") == "0",
-                      .logged = position};
+                      .logged = position,
+                      .version = *version};
   for (const Gtid& gtid : replicated) history.state.push_back(gtid);
   return history;
 }
@@ -351,6 +365,7 @@ Result<GtidList> follow(Server& server, const Settings& settings, const PrimaryA
   // Also check what was written here since the start: transactions of the primary may have been applied after it.
   for (const Gtid& own : variables->binlog_state)
     if (own.server == variables->server_id && !has_transaction(peer->state, own)) return divergence(own, primary);
+  if (const auto fit = check_series(server, *peer, primary, deadline); !fit) return fit.error();
 
   if (const auto done = settle_received(server, settings, *peer, primary, receipts, deadline, log); !done)
     return done.error();

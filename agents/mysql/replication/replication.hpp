@@ -29,6 +29,7 @@ struct PeerHistory {
   GtidList position = {};  // everything that it has applied or written
   bool writable = false;   // it is a primary, and not just a server that answers
   GtidList logged = {};    // gtid_binlog_pos: what it can send to a replica
+  Version version = {};
 };
 
 /// Asks the other server over TCP, as replication_user.
@@ -68,8 +69,9 @@ Result<GtidList> drain_received(Server& server, const Settings& settings, Deadli
 /// Follows the primary by GTID, and returns the position that the primary reported. `acknowledges` says whether this
 /// replica may acknowledge; nullopt leaves that as it is. Received transactions that the primary does not have are
 /// saved in a receipt. Error refused: this server's history is not a part of the primary's; the replication settings
-/// are unchanged. Any other error: the primary cannot be asked now, or is read-only because an address in the CIB is
-/// older than the last failover; try again later.
+/// are unchanged. Error protocol: the primary is of a newer series, whose rows this server may misread without an
+/// error (system-versioned tables of 11.8 in 10.11). Any other error: the primary cannot be asked now, or is read-only
+/// because an address in the CIB is older than the last failover; try again later.
 Result<GtidList> follow(Server& server, const Settings& settings, const PrimaryAddress& primary,
                         const ReceiptPlace& receipts, std::optional<bool> acknowledges, Deadline deadline, Log& log);
 

@@ -99,6 +99,17 @@ Result<Dialect> dialect_of(sql::Connection& connection, Deadline deadline) {
   return Dialect::of(asked->text(0, "version"), asked->text(0, "comment"));
 }
 
+Result<Version> running_version(sql::Connection& connection, Deadline deadline) {
+  const auto asked = connection.query(
+      "SELECT VERSION() AS shown, SUBSTRING_INDEX(PLUGIN_TYPE_VERSION, '.', 1) AS built "
+      "FROM information_schema.PLUGINS WHERE PLUGIN_NAME = 'InnoDB'",
+      deadline);
+  if (!asked) return asked.error();
+  const auto built = parse_int<unsigned>(asked->text(0, "built"));
+  if (!built) return Error{Errc::invalid, "the server does not report its release"};
+  return std::max(Version::of_number(*built), parse_version(asked->text(0, "shown")).value_or(Version{}));
+}
+
 namespace {
 
 /// Returns the accounts in the order in which they are tried.
@@ -313,13 +324,12 @@ Result<void> Server::stop_receiver(Deadline deadline) {
     }
   }
   if (!waits) return run(Phrase::stop_receiver, deadline);
-  const auto status = replication(deadline);
-  if (!status) return status.error();
+  const auto status = replication(deadline);  // only to stop sooner, so it may fail
   const auto pid = connection_.server_pid();
   const Deadline patience = Deadline::in(100ms);
   const auto stopped = connection_.query(std::string(dialect_[Phrase::stop_receiver]), deadline, 20ms, [&] {
     if (meanwhile_) meanwhile_();
-    if (patience.over() && pid && *status) end_connections(*pid, (*status)->port);
+    if (patience.over() && pid && status && *status) end_connections(*pid, (*status)->port);
   });
   return stopped ? Result<void>() : stopped.error();
 }

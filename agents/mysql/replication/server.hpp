@@ -17,6 +17,9 @@ namespace systole::mysql {
 
 /// Returns the dialect of the connected server. Runs a query if the greeting does not name the product.
 Result<Dialect> dialect_of(sql::Connection& connection, Deadline deadline);
+/// Returns the release that the connected server was built from. Its greeting can name an older one, because the option
+/// `version` serves to deceive applications.
+Result<Version> running_version(sql::Connection& connection, Deadline deadline);
 
 class Server {
  public:

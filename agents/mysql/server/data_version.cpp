@@ -25,7 +25,7 @@ std::optional<Version> version_in_definition(std::string_view frm) {
   if (frm.size() < offset + size || !frm.starts_with("\xfe\x01")) return std::nullopt;
   std::uint32_t number = 0;
   for (std::size_t i = size; i-- > 0;) number = number << 8U | static_cast<unsigned char>(frm[offset + i]);
-  return Version{number / 10000, number / 100 % 100, number % 100};
+  return Version::of_number(number);
 }
 
 }  // namespace
@@ -47,9 +47,11 @@ Result<DataVersion> read_data_version(const Settings& settings) {
   if (definition) found.checked = found.system_tables = version_in_definition(*definition);
   for (const char* const name : {upgrade_info, old_upgrade_info}) {
     const auto text = owner.read_file(settings.datadir + name);
-    if (!text && text.error().code != Errc::not_found) return text.error();
-    if (!text) continue;
-    const auto version = parse_version(*text);  // mariadb-upgrade creates an empty file when it begins
+    if (!text && text.error().code == Errc::not_found) continue;
+    if (!text && text.error().code != Errc::permission) return text.error();
+    // mariadb-upgrade creates an empty file when it begins. If root has run it, the file may be private, and also
+    // proves nothing.
+    const auto version = text ? parse_version(*text) : std::nullopt;
     found.checked = version.value_or(Version{});
     if (version) break;
   }

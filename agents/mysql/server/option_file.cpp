@@ -26,6 +26,8 @@ std::string client_options(const sql::Endpoint& endpoint, const sql::Account& ac
   if (endpoint.tls.required) text += "ssl=1\n";
   if (!endpoint.tls.ca.empty()) text += fmt::format("ssl-ca={}\n", quoted_option(endpoint.tls.ca));
   if (endpoint.tls.verifies_host) text += "ssl-verify-server-cert=1\n";
+  // Since 11.4 the clients verify by default, and so refuse a server without TLS.
+  if (endpoint.socket.empty() && !endpoint.tls.encrypts()) text += "ssl-verify-server-cert=0\n";
   text += fmt::format("user={}\n", quoted_option(account.user));
   if (!account.password.empty()) text += fmt::format("password={}\n", quoted_option(account.password));
   return text;

@@ -60,14 +60,15 @@ class Comparer {
 
   int tell_difference() {
     std::string difference = comparison_.difference();
-    if (settings_.keeps_record() && !comparison_.primary_is_right()) {
+    const bool undecided = settings_.keeps_record() && !comparison_.primary_is_right();
+    if (undecided)
       difference += fmt::format(", and {}, because the primary has changed since they were equal", either_may_be_right);
-      if (const auto marked = UndecidedMark(settings_).set(); !marked) call_.log().warning("{}", marked.error().what);
-    }
     call_.log().error("this database is not a complete copy of the primary's: {}", difference);
-    // The helper reads this mark, and the replica is no longer in sync.
+    // The helper reads the second mark, and the replica is no longer in sync. Without the first, it would be replaced.
     for (bool reported = false;; reported = true) {
-      const auto marked = IncompleteMark(settings_).set_once(difference);
+      auto marked = undecided ? UndecidedMark(settings_).set() : Result<void>();
+      if (marked)
+        if (const auto set = IncompleteMark(settings_).set_once(difference); !set) marked = set.error();
       if (marked) return 0;
       if (!reported) call_.log().error("{}; retrying", marked.error().what);
       if (!agents::may_be_running(run_file(call_, "pid"))) return 1;

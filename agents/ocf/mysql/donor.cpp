@@ -6,12 +6,11 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <filesystem>
 
 #include "agents/kit/attributes.hpp"
 #include "agents/kit/resident.hpp"
 #include "agents/mysql/copy/reseed.hpp"
-#include "agents/mysql/server/labels.hpp"
+#include "agents/mysql/server/scratch_folder.hpp"
 #include "agents/ocf/mysql/helper.hpp"
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
@@ -25,19 +24,16 @@ std::string pid_file(const agents::Call& call) {
 }
 
 int give(agents::Call& own, const Settings& settings, const std::string& node, const CopyRequest& request) {
-  std::string scratch = own.paths().state + "/systole-copy-XXXXXX";  // for small files of the tool
-  if (::mkdtemp(scratch.data()) == nullptr) return 1;
-  if (const auto labelled = restore_label(scratch); !labelled) own.log().warning("{}", labelled.error().what);
   own.log().notice("sending a copy of this database to {}", node);
   const agents::Attributes attributes(own.environment());
   const std::string name = copy_answer_name(own.meta().resource());
   const auto publish = [&](const std::string& text) {
     return attributes.set_private(name, text, {}, boot_time() + tool_patience);
   };
-  const auto given = answer_copy_request(settings, request, scratch, publish, own.log());
+  const auto scratch = ScratchFolder::in(own.paths().state, "systole-copy");
+  const auto given =
+      scratch ? answer_copy_request(settings, request, scratch->path(), publish, own.log()) : scratch.error();
   if (const auto withdrawn = publish(""); !withdrawn) own.log().info("{}", withdrawn.error().what);
-  std::error_code none;
-  std::filesystem::remove_all(scratch, none);
   if (given) {
     own.log().notice("{} has received its copy", node);
   } else {

@@ -14,7 +14,8 @@ namespace systole::mysql {
 
 namespace {
 
-constexpr std::uint64_t room_to_spare = 16ULL << 20;  // for transactions in memory, and for new ones
+constexpr std::uint64_t room_to_spare = 16ULL << 20;         // for transactions in memory, and for new ones
+constexpr const char* cache_folder = "#binlog_cache_files";  // beside the binary log, since MariaDB 11.7
 
 }  // namespace
 
@@ -23,7 +24,8 @@ std::uint64_t unwritten_bytes(pid_t server) {
   std::error_code none;
   for (const auto& entry : std::filesystem::directory_iterator(fmt::format("/proc/{}/fd", server), none)) {
     struct stat file {};
-    if (::stat(entry.path().c_str(), &file) == 0 && S_ISREG(file.st_mode) && file.st_nlink == 0)
+    if (::stat(entry.path().c_str(), &file) != 0 || !S_ISREG(file.st_mode)) continue;
+    if (file.st_nlink == 0 || std::filesystem::read_symlink(entry, none).parent_path().filename() == cache_folder)
       all += static_cast<std::uint64_t>(file.st_size);
   }
   return all;

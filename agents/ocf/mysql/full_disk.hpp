@@ -13,7 +13,7 @@
 
 namespace systole::mysql {
 
-/// The size of the server's unlinked files in bytes. They contain the transactions that are not in its binary log yet.
+/// The size of the server's temporary files in bytes. They contain the transactions that are not in its binary log yet.
 std::uint64_t unwritten_bytes(pid_t server);
 
 /// Whether the file system of the binary log has enough space for these bytes. `log` is the log's base name.

@@ -178,6 +178,8 @@ void repair(Call& call, const Settings& settings, Cluster& cluster, Server& serv
   if (repaired) return;
   if (repaired.error().code == Errc::refused) {
     see_to_rejoin(call, settings, server, facts, repaired.error(), verdict, deadline);
+  } else if (repaired.error().code == Errc::protocol) {  // neither waiting nor a restart helps
+    verdict = {.code = static_cast<int>(OcfCode::degraded), .reason = repaired.error().what};
   } else {
     call.log().warning("replication has not been repaired yet: {}", repaired.error().what);
   }

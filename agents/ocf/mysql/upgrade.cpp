@@ -6,17 +6,14 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <cstdlib>
-#include <filesystem>
-
 #include "agents/kit/child.hpp"
 #include "agents/kit/paths.hpp"
 #include "agents/mysql/copy/login_relay.hpp"
 #include "agents/mysql/record/shared_record.hpp"
 #include "agents/mysql/server/data_version.hpp"
-#include "agents/mysql/server/labels.hpp"
 #include "agents/mysql/server/option_file.hpp"
 #include "agents/mysql/server/owner.hpp"
+#include "agents/mysql/server/scratch_folder.hpp"
 #include "agents/ocf/mysql/mysql_agent.hpp"
 #include "common/base/text.hpp"
 
@@ -63,14 +60,8 @@ Result<void> run_upgrade_in(const std::string& scratch, const Settings& settings
 Result<void> run_upgrade(agents::Call& call, const Settings& settings, const Version& from, UpgradeScope scope,
                          Deadline deadline) {
   if (auto noted = note_checked_version(settings, from); !noted) return noted;
-  if (auto made = agents::make_folder(call.paths().state); !made) return made;
-  std::string scratch = call.paths().state + "/systole-upgrade-XXXXXX";
-  if (::mkdtemp(scratch.data()) == nullptr) return errno_error(fmt::format("creating '{}'", scratch));
-  auto done = restore_label(scratch);
-  if (done) done = run_upgrade_in(scratch, settings, scope, deadline);
-  std::error_code none;
-  std::filesystem::remove_all(scratch, none);
-  return done;
+  const auto scratch = ScratchFolder::in(call.paths().state, "systole-upgrade");
+  return scratch ? run_upgrade_in(scratch->path(), settings, scope, deadline) : scratch.error();
 }
 
 /// mariadb-upgrade exits with 0 also if it could not rebuild a table.
@@ -87,9 +78,9 @@ Result<void> check_upgraded(const Settings& settings, Deadline deadline) {
     const std::string name = tables->text(table, "name");
     const auto checked = server->ask(fmt::format("CHECK TABLE {} FOR UPGRADE", name), deadline);
     if (!checked) return checked.error();
-    for (std::size_t row = 0; row < checked->rows.size(); ++row)
-      if (checked->text(row, "Msg_type") == "error")  // a table that was dropped meanwhile has the type "Error"
-        return Error{Errc::io, fmt::format("mariadb-upgrade has left {}: {}", name, checked->text(row, "Msg_text"))};
+    const std::size_t rows = checked->rows.size();                   // the last one has the verdict, the others details
+    if (rows > 0 && checked->text(rows - 1, "Msg_type") == "error")  // for a table that was just dropped: "status"
+      return Error{Errc::io, fmt::format("mariadb-upgrade has left {}: {}", name, checked->text(0, "Msg_text"))};
   }
   return {};
 }
@@ -122,12 +113,14 @@ OcfCode MysqlAgent::upgrade(agents::Call& call) {
   const Settings settings = settings_of(call);
   const Deadline deadline(call.deadline());
   if (const auto process = find_server(settings); !process) return without_server(call, process);
-  const auto server = Server::connect(settings, deadline.within(settings.sql_timeout));
+  auto server = Server::connect(settings, deadline.within(settings.sql_timeout));
   if (!server) return call.explain(OcfCode::error, server.error().what);
   if (server->dialect().is_mysql()) return call.fail(OcfCode::error, "this action works only with MariaDB");
   const auto data = read_data_version(settings);
   if (!data) return call.explain(OcfCode::error, data.error().what);
-  if (!data->needs_upgrade_for(server->dialect().version())) return OcfCode::ok;
+  const auto running = running_version(server->connection(), deadline.within(settings.sql_timeout));
+  if (!running) return call.explain(OcfCode::error, running.error().what);
+  if (!data->needs_upgrade_for(*running)) return OcfCode::ok;
   auto done = run_upgrade(call, settings, *data->checked, UpgradeScope::all_tables, deadline);
   if (done) done = check_upgraded(settings, deadline);
   if (done) return OcfCode::ok;
@@ -140,8 +133,13 @@ const Release& ReleaseWatch::look(const ServerProcess& process, const SeenServer
   const Time now = boot_time();
   if (now < next_look_ || !seen.answers) return release_;
   next_look_ = now + 1s;
-  if (const Server* const server = release_.running ? nullptr : sampler_.server(Deadline::in(settings_.ack_timeout)))
-    release_.running = server->dialect().version();
+  const Deadline deadline = Deadline::in(settings_.ack_timeout);
+  if (Server* const server = release_.running ? nullptr : sampler_.server(deadline)) {
+    if (const auto running = running_version(server->connection(), deadline))
+      release_.running = *running;
+    else
+      sampler_.disconnect();
+  }
   if (!release_.running || seen.longest_wait > settings_.ack_timeout / 4) return release_;
   if (const auto data = read_data_version(settings_)) release_.old_tables = data->needs_upgrade_for(*release_.running);
   release_.replaced = release_.replaced || process.runs_replaced_program();
@@ -171,7 +169,7 @@ std::string why_versions_forbid_copy(agents::Call& call, const Settings& setting
   if (const auto installed = installed_version(settings, soon())) releases[self].installed = *installed;
   if (releases[donor].running) return why_no_copy(releases, self, donor);
   if (auto connection = sql::Connection::open(primary, settings.replication, soon()))
-    if (const auto dialect = dialect_of(*connection, soon())) releases[donor].running = dialect->version();
+    if (const auto running = running_version(*connection, soon())) releases[donor].running = *running;
   return why_no_copy(releases, self, donor);
 }
 

@@ -35,6 +35,7 @@ class Situation:
     meta: dict = dataclasses.field(default_factory=dict)
     nobody: bool = False
     differs: dict = dataclasses.field(default_factory=dict)
+    differs_in_4_16: dict = None  # instead, if IPaddr2 is that of Debian 13 or later
 
 
 SERVED = f"addr add {VIP}/24 brd + dev eth0"
@@ -50,6 +51,7 @@ UNLIKE = "no such address can have been started: a stop that fails gets the node
 NO_EFFECT = "the parameter has no effect here"
 UNSUPPORTED = "one address on several nodes at once is not offered; IPaddr2 looks for iptables, which are not here"
 PASSES = "an interface may be missing only for a moment"
+CAN_BE_SERVED = "nothing keeps the address from being served"
 BY_NOBODY = "nothing to do that would need a privilege"
 
 
@@ -65,11 +67,11 @@ SITUATIONS = (
     Situation("there with another netmask", (0, 0, 0, 0, 0), {"cidr_netmask": "24"}, (f"addr add {VIP}/32 dev eth0",),
               differs=at_all(7, SERVES, ("probe", "monitor"))),
     Situation("there with another label", (1, 1, 0, 0, 0), {"nic": "eth0", "iflabel": "db"}, (SERVED,),
-              differs=at_all(0, NEWER, ("probe", "monitor"))),
+              differs=at_all(0, NEWER, ("probe", "monitor")), differs_in_4_16={"start": (1, CAN_BE_SERVED)}),
     Situation("on another interface", (7, 7, 0, 0, 0), ON_ETH0,
               ("link add eth1 type veth peer name peer1", "link set eth1 up", f"addr add {VIP}/32 dev eth1")),
     Situation("an alternative name of the interface", (7, 7, 0, 0, 0), {**ON_ETH0, "nic": "enp2s5"},
-              ("link property add dev eth0 altname enp2s5",)),
+              ("link property add dev eth0 altname enp2s5",), differs_in_4_16={"start": (1, CAN_BE_SERVED)}),
     Situation("blanks around the values", (7, 7, 0, 0, 0), {"ip": f" {VIP} ", "nic": "eth0 ", "cidr_netmask": "24 "},
               differs={"start": (1, "IPaddr2 accepts blanks around ip, but not around nic and cidr_netmask")}),
     Situation("a loopback address", (7, 7, 0, 0, 0), {"ip": "127.0.0.5", "nic": "lo", "cidr_netmask": "8"}),
@@ -103,7 +105,8 @@ SITUATIONS = (
     Situation("lvs_support with IPv6", (6, 6, 6, 0, 6), {**V6_ON_ETH0, "lvs_support": "true"},
               differs={"stop": (6, UNLIKE)}),
     Situation("an address label for IPv4", (7, 7, 0, 0, 0), {"lvs_ipv6_addrlabel": "true"},
-              differs=at_all(6, "newer IPaddr2 has it on by default and leaves it out for IPv4")),
+              differs=at_all(6, "newer IPaddr2 has it on by default and leaves it out for IPv4"),
+              differs_in_4_16={}),
     Situation("a negative address label", (6, 6, 6, 0, 6),
               {**V6_ON_ETH0, "lvs_ipv6_addrlabel": "true", "lvs_ipv6_addrlabel_value": "-1"},
               differs={"stop": (6, UNLIKE)}),
@@ -172,8 +175,12 @@ class Codes(Case):
         return tuple(found[action] for action in ACTIONS)
 
     def test_every_situation_has_the_code_that_managers_know(self):
+        version = subprocess.check_output(["dpkg-query", "--show", "--showformat=${Version}", "resource-agents"])
+        is_newer = subprocess.call(["dpkg", "--compare-versions", version, "ge", "1:4.16"]) == 0
         for situation in SITUATIONS:
-            theirs = tuple(situation.differs.get(action, (code,))[0] for action, code in zip(ACTIONS, situation.codes))
+            newer = situation.differs_in_4_16 if is_newer else None
+            differs = situation.differs if newer is None else newer
+            theirs = tuple(differs.get(action, (code,))[0] for action, code in zip(ACTIONS, situation.codes))
             found = {"ours": self.codes("a", self.AGENT, situation), "theirs": self.codes("b", SHELL_AGENT, situation)}
             if SHOW:
                 print(f"{situation.name:60}{found['ours']} {found['theirs']}", flush=True)

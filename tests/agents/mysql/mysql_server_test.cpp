@@ -302,8 +302,11 @@ TEST(MysqlServer, resumes_writes_promptly_when_a_full_disk_has_space_again) {
   ASSERT_EQ(rig.call("n1", "start", logs_there).code, 0);
   ASSERT_EQ(rig.call("n1", "promote", Rig::promotion("n1", "n1")).code, 0);
   ASSERT_EQ(rig.sql("n1", "CREATE TABLE d.big (k INT PRIMARY KEY, b LONGBLOB)"), "");
-  std::ofstream(small + "/fill") << std::string(24 << 20, 'x');  // fills the file system
-  std::thread big([&] { rig.sql("n1", "INSERT INTO d.big VALUES (1, REPEAT('x', 1000000))"); });
+  // There is space for the transaction once, but not twice: newer servers keep it beside the log until it commits.
+  constexpr std::uintmax_t size = 1000000;
+  const bool beside = fs::exists(small + "/#binlog_cache_files");
+  std::ofstream(small + "/fill") << std::string(fs::space(small).available - size / 2 - (beside ? size : 0), 'x');
+  std::jthread big([&] { rig.sql("n1", "INSERT INTO d.big VALUES (1, REPEAT('x', 1000000))"); });
 
   const agents::Environment env = rig.environment("n1", "monitor");
   const agents::Call call(about_mysql(), env, "monitor", boot_time());
@@ -311,6 +314,7 @@ TEST(MysqlServer, resumes_writes_promptly_when_a_full_disk_has_space_again) {
   Sampler sampler(settings);
   ASSERT_TRUE(eventually([&] { return sampler.at(true, 1s).answers && sampler.waits_for_room() != 0; }));
   const pid_t pid = rig.server("n1")->pid();
+  EXPECT_GE(unwritten_bytes(pid), size);
   EXPECT_FALSE(has_room_again(pid, sampler.log()));
   fs::remove(small + "/fill");
   EXPECT_TRUE(has_room_again(pid, sampler.log()));

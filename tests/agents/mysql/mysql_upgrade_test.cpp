@@ -10,6 +10,7 @@
 #include "agents/kit/paths.hpp"
 #include "agents/mysql/copy/login_relay.hpp"
 #include "agents/mysql/failover/sync_coordinator.hpp"
+#include "agents/mysql/replication/server.hpp"
 #include "agents/mysql/server/data_version.hpp"
 #include "agents/mysql/server/option_file.hpp"
 #include "tests/agents/mysql/rejoin_rig.hpp"
@@ -112,6 +113,43 @@ TEST(MysqlUpgrade, that_was_interrupted_is_still_needed) {
   EXPECT_TRUE(read_data_version(settings)->needs_upgrade_for(installed));
 }
 
+TEST(MysqlUpgrade, an_older_series_does_not_follow_a_newer_one) {
+  Rig rig({"n1", "n2"});
+  ASSERT_EQ(rig.call("n1", "start", {{"additional_parameters", "--version=99.1.2-MariaDB"}}).code, 0);
+  ASSERT_EQ(rig.call("n2", "start").code, 0);
+  ASSERT_EQ(rig.call("n1", "promote", Rig::promotion("n1", "n1 n2")).code, 0);
+  ASSERT_EQ(rig.call("n2", "notify", Rig::after_promotion("n1", "n1 n2")).code, 0);
+  const Answer monitored = rig.call("n2", "monitor");
+  EXPECT_EQ(monitored.code, 190);
+  EXPECT_NE(monitored.err.find("99.1"), std::string::npos) << monitored.err;
+  EXPECT_EQ(rig.sql("n2", "SHOW SLAVE STATUS"), "");
+}
+
+TEST(MysqlUpgrade, is_not_simulated_by_a_disguised_version) {
+  Rig rig({"n1", "n2"});
+  std::ofstream(rig.folder("n2") + "/my.cnf", std::ios::app) << "version=10.6.1-MariaDB\n";
+  ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
+  auto server = Server::connect(settings_on(rig, "n2"), Deadline::in(30s));
+  ASSERT_TRUE(server);
+  EXPECT_EQ(*running_version(server->connection(), Deadline::in(30s)),
+            *installed_version(settings_on(rig, "n2"), Deadline::in(30s)));
+}
+
+TEST(MysqlUpgrade, is_needed_if_its_note_cannot_be_read) {
+  Rig rig({"n1"});
+  Settings settings = settings_on(rig, "n1");
+  make_data_of(rig, "n1", 101106);
+  settings.user = "nobody";
+  for (fs::path path = settings.datadir + "/mysql/proc.frm";
+       path != fs::path(rig.folder("n1")).parent_path().parent_path(); path = path.parent_path())
+    fs::permissions(path, fs::perms::others_read | fs::perms::others_exec, fs::perm_options::add);
+  ASSERT_TRUE(agents::write_file(settings.datadir + "/mysql_upgrade_info", "10.11.6-MariaDB", false, 0));
+  const auto data = read_data_version(settings);
+  ASSERT_TRUE(data) << data.error().what;
+  EXPECT_EQ(data->system_tables, (Version{10, 11, 6}));
+  EXPECT_TRUE(data->needs_upgrade_for({10, 11, 6}));
+}
+
 TEST(MysqlUpgrade, cannot_be_undone_by_starting_an_older_server) {
   Rig rig({"n1"});
   make_data_of(rig, "n1", 990102);
@@ -135,7 +173,8 @@ TEST(MysqlUpgrade, of_the_program_alone_is_published) {
 
 TEST(MysqlUpgrade, of_the_primary_keeps_a_copy_from_beginning) {
   Rig rig({"n1", "n2"});
-  std::ofstream(rig.folder("n1") + "/my.cnf", std::ios::app) << "version=99.1.2-MariaDB\n";
+  for (const char* const node : {"n1", "n2"})
+    std::ofstream(rig.folder(node) + "/my.cnf", std::ios::app) << "version=99.1.2-MariaDB\n";
   ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
   ASSERT_EQ(rig.sql("n2", "SET STATEMENT sql_log_bin=0 FOR DROP TABLE d.t"), "");
   ASSERT_EQ(rig.sql("n1", "INSERT INTO d.t VALUES (1)"), "");

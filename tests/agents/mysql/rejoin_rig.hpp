@@ -32,7 +32,8 @@ inline void make_pair_with_tables(Rig& rig) {
       rig, "n1",
       {"CREATE TABLE d.keyless (a INT, j JSON) ENGINE=InnoDB",
        "CREATE TABLE d.wide (id INT PRIMARY KEY AUTO_INCREMENT, v INT, twice INT AS (v * 2) VIRTUAL, b MEDIUMBLOB, at "
-       "TIMESTAMP(6) DEFAULT CURRENT_TIMESTAMP(6)) ENGINE=InnoDB",
+       "TIMESTAMP(6) DEFAULT CURRENT_TIMESTAMP(6), next INT AS (v + 1) STORED, label TEXT DEFAULT (UUID()), "
+       "KEY (twice), UNIQUE (label)) ENGINE=InnoDB",
        "INSERT INTO d.t VALUES (1), (2), (3)", "INSERT INTO d.keyless VALUES (1, '{}'), (1, '{}'), (2, '[1]')",
        "INSERT INTO d.wide (v, b) VALUES (1, REPEAT('x', 70000)), (2, NULL), (3, '')"}));
   ASSERT_TRUE(eventually([&] { return checksums(rig, "n1") == checksums(rig, "n2"); }));

@@ -56,7 +56,7 @@ cat /proc/sys/kernel/random/uuid >"$root/run/boot_id"
 mount --bind "$root/run/boot_id" "$root/proc/sys/kernel/random/boot_id"; rm "$root/run/boot_id"
 mount -t tmpfs -o mode=1777 tmp "$root/tmp"
 while [ $# -gt 0 ]; do
-  mkdir -p "$root$2"; mount --bind "$1" "$root$2"; mount -o "remount,bind,$3" "$root$2"
+  mkdir -p "$root$2"; mount --rbind "$1" "$root$2"; mount -o "remount,bind,$3" "$root$2"
   shift 3
 done
 mount -t tmpfs -o mode=755 dev "$root/dev"

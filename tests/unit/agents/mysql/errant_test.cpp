@@ -135,6 +135,17 @@ TEST(ErrantTransactions, interleaved_by_a_parallel_applier_cannot_be_rolled_back
   EXPECT_FALSE(find_errant(files, list("0-7-4")));
 }
 
+TEST(ErrantTransactions, list_the_columns_that_were_not_logged) {
+  LogMaker log;
+  log.before(list("0-7-1"));
+  log.gtid(7, 2).table("d", "t").rows(24, 3, "\5\5").rows(23, 3, "\3").xid();
+  log.gtid(7, 3).table("d", "whole").rows(23, 3, "\7").xid();
+  log.gtid(7, 4).table("d", "wide").rows(25, 9, std::string("\xff\0", 2)).xid();
+  const ErrantTransactions found = errant({log.file("b")}, "0-7-1");
+  EXPECT_EQ(found.obstacle, "");
+  EXPECT_EQ(found.unlogged_columns, (decltype(found.unlogged_columns){{{"d", "t"}, {1, 2}}, {{"d", "wide"}, {8}}}));
+}
+
 TEST(ErrantTransactions, without_full_row_images_cannot_be_rolled_back) {
   const auto obstacle = [](const std::function<void(LogMaker&)>& fill) {
     LogMaker log;
@@ -148,9 +159,9 @@ TEST(ErrantTransactions, without_full_row_images_cannot_be_rolled_back) {
   EXPECT_EQ(obstacle(rows(23, 3, "\7")), "");
   EXPECT_EQ(obstacle(rows(24, 3, "\7\7")), "");
   EXPECT_EQ(obstacle(rows(25, 9, "\xff\1")), "");
-  EXPECT_NE(obstacle(rows(23, 3, "\3")), "");
   EXPECT_NE(obstacle(rows(24, 3, "\7\3")), "") << "the image after the change";
-  EXPECT_NE(obstacle(rows(25, 9, std::string("\xff\0", 2))), "");
+  EXPECT_NE(obstacle(rows(24, 3, "\3\7")), "") << "the image before the change";
+  EXPECT_NE(obstacle([](LogMaker& log) { log.gtid(7, 2).rows(23, 3, "\7").xid(); }), "") << "of no table";
   EXPECT_NE(obstacle(rows(166, 3, "\7")), "") << "compressed";
   EXPECT_NE(obstacle(rows(30, 3, "\7")), "") << "of another dialect";
   const std::string ddl = obstacle([](LogMaker& log) { log.gtid(7, 2, true).statement("DROP TABLE t"); });

@@ -327,7 +327,8 @@ TEST(MysqlClient, a_password_of_any_characters_comes_through_the_option_file) {
   EXPECT_EQ(option_file({.socket = "/run/s", .user = "a", .password = "x\"#\\"}),
             "[client]\nprotocol=socket\nsocket=\"/run/s\"\nuser=\"a\"\npassword=\"x\\\"#\\\\\"\n");
   EXPECT_EQ(option_file({.host = "h", .port = 3307}),
-            "[client]\nprotocol=tcp\nhost=\"h\"\nport=3307\nplugin-dir=/nonexistent\nuser=\"root\"\n");
+            "[client]\nprotocol=tcp\nhost=\"h\"\nport=3307\nplugin-dir=/"
+            "nonexistent\nssl-verify-server-cert=0\nuser=\"root\"\n");
 }
 
 TEST(MysqlClient, a_literal_escapes_quotes_and_backslashes) {
