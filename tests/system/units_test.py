@@ -257,12 +257,14 @@ class WithCluster(unittest.TestCase):
     def test_when_powering_off_the_unit_stops_before_crmd_exits(self):
         system.write("/etc/systemd/system/sound.service.d/seen.conf",
                      f"[Service]\nExecStopPost=/bin/sh -c 'systemctl is-active systole >{SEEN}/systole'\n")
+        system.write("/etc/systemd/system/systole.service.d/seen.conf",
+                     f"[Service]\nExecStopPost=+/bin/touch {SEEN}/stopped\n")
         system.run("systemctl", "daemon-reload")
-        begun = time.monotonic()
+        begun = time.time()
         system.run("systemctl", "poweroff", check=False)
-        system.holder.wait(60)
-        self.assertLess(time.monotonic() - begun, 9, "two services waited for each other")
+        system.holder.wait(600)  # at its end, systemd flushes all disks of the host
         here = next(pathlib.Path(here) for here, (there, _) in system.shares.items() if there == str(SEEN))
+        self.assertLess((here / "stopped").stat().st_mtime - begun, 9, "two services waited for each other")
         self.assertEqual((here / "systole").read_text(), "deactivating\n", "crmd had exited before the unit stopped")
 
 

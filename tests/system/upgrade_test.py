@@ -39,7 +39,8 @@ APT_SECONDS = 3600
 ANSWERS = """APT::Get::Assume-Yes "true";
 Dpkg::Options { "--force-confdef"; "--force-confold"; "--force-unsafe-io"; };
 """
-# mariadb-upgrade must rebuild a system-versioned table, and 10.11 cannot apply what 11.8 writes to it.
+# mariadb-upgrade must rebuild a system-versioned table before 11.8 can apply changes to it, and
+# 10.11 cannot apply what 11.8 writes to it.
 SCHEMA = """TRUNCATE shop.orders; CREATE PROCEDURE shop.p() SELECT 1;
 CREATE TABLE shop.sold (id INT PRIMARY KEY, items INT) WITH SYSTEM VERSIONING; INSERT INTO shop.sold VALUES (1, 0);
 CREATE TRIGGER shop.sell AFTER INSERT ON shop.orders FOR EACH ROW UPDATE shop.sold SET items = items + 1"""

@@ -125,7 +125,8 @@ class Upgrade {
     std::string hopeless;
     const auto ended = await_cluster(names_, catch_up_timeout, look_, [&](const MysqlView& view) {
       if (const std::string lacks = own_notice(view).why_incomplete; !lacks.empty() && is_primary(view))
-        if (const auto why = mysql::why_no_copy(mysql::releases_of(facts_of(view)), self_, view.record.primary);
+        if (const auto why =
+                mysql::why_no_copy(mysql::releases_of(facts_of(with_versions(view))), self_, view.record.primary);
             !why.empty())
           hopeless = fmt::format("{} needs a new copy ({}). {}", self_, lacks, why);
       return !hopeless.empty() || has_caught_up(view);

@@ -37,13 +37,15 @@ class UpgradePlanner {
     UpgradePlan plan;
     if (facts_.data.needs_upgrade_for(*facts_.installed)) plan.steps = {upgrade_tables};
     if (in_standby || !releases_.contains(view_.self)) {
-      plan.steps.insert(plan.steps.begin(), {leave_standby, catch_up});
+      plan.steps.insert(plan.steps.begin(), leave_standby);
+      plan.steps.push_back(catch_up);
     } else if (const mysql::Release& own = releases_.at(view_.self);
                own.replaced || (own.running && own.running != facts_.installed)) {
-      plan.steps.insert(plan.steps.begin(), {enter_standby, leave_standby, catch_up});
+      plan.steps.insert(plan.steps.begin(), {enter_standby, leave_standby});
+      plan.steps.push_back(catch_up);
       return take_out(plan);
     } else if (!plan.steps.empty() && !leads()) {
-      plan.steps.insert(plan.steps.begin(), catch_up);
+      plan.steps.push_back(catch_up);
     } else if (const auto first = unfinished_replica(); first && !plan.steps.empty()) {
       return replicas_first(*first);
     }

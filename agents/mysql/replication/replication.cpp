@@ -14,6 +14,7 @@
 #include "agents/mysql/binlog/errant.hpp"
 #include "agents/mysql/replication/mapped_file.hpp"
 #include "agents/mysql/replication/must_follow.hpp"
+#include "agents/mysql/server/data_version.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "common/base/handles.hpp"
 #include "common/clock/clock.hpp"
@@ -189,7 +190,36 @@ Result<void> check_series(Server& server, const PeerHistory& peer, const Primary
                   series_of(*own), primary.host, series_of(peer.version))};
 }
 
+/// The applier converts the rows that it receives from an older primary, and would not find them in such a table.
+Result<void> check_versioned_tables(Server& server, const Settings& settings, Deadline deadline) {
+  if (const auto data = read_data_version(settings); data && !data->needs_upgrade_for(server.dialect().version()))
+    return {};
+  const auto table = find_outdated_table(server, "'SYSTEM VERSIONED'", deadline);
+  if (!table) return table.error();
+  if (table->empty()) return {};
+  return Error{Errc::protocol, "replication begins when 'systole mysql upgrade' has rebuilt " + *table};
+}
+
 }  // namespace
+
+Result<std::string> find_outdated_table(Server& server, std::string_view types, Deadline deadline) {
+  const auto tables = server.ask(
+      fmt::format(
+          "SELECT CONCAT('`', REPLACE(TABLE_SCHEMA, '`', '``'), '`.`', REPLACE(TABLE_NAME, '`', '``'), '`') AS name "
+          "FROM information_schema.TABLES WHERE TABLE_TYPE IN ({}) AND TABLE_SCHEMA <> 'performance_schema'",
+          types),
+      deadline);
+  if (!tables) return tables.error();
+  for (std::size_t table = 0; table < tables->rows.size(); ++table) {
+    const std::string name = tables->text(table, "name");
+    const auto checked = server.ask(fmt::format("CHECK TABLE {} FOR UPGRADE", name), deadline);
+    if (!checked) return checked.error();
+    const std::size_t rows = checked->rows.size();                   // the last one has the verdict, the others details
+    if (rows > 0 && checked->text(rows - 1, "Msg_type") == "error")  // for a table that was just dropped: "status"
+      return fmt::format("{}: {}", name, checked->text(0, "Msg_text"));
+  }
+  return std::string();
+}
 
 Result<PeerHistory> ask_peer(const Settings& settings, const PrimaryAddress& peer, Deadline deadline) {
   auto connection = sql::Connection::open(settings.peer(peer.host, peer.port), settings.replication, deadline);
@@ -366,6 +396,7 @@ Result<GtidList> follow(Server& server, const Settings& settings, const PrimaryA
   for (const Gtid& own : variables->binlog_state)
     if (own.server == variables->server_id && !has_transaction(peer->state, own)) return divergence(own, primary);
   if (const auto fit = check_series(server, *peer, primary, deadline); !fit) return fit.error();
+  if (const auto fit = check_versioned_tables(server, settings, deadline); !fit) return fit.error();
 
   if (const auto done = settle_received(server, settings, *peer, primary, receipts, deadline, log); !done)
     return done.error();

@@ -66,11 +66,16 @@ Result<void> remove_empty_settings(const Settings& settings);
 /// because it was deleted, or a crash has removed the transactions before it (RelayGap).
 Result<GtidList> drain_received(Server& server, const Settings& settings, Deadline deadline);
 
+/// Returns the name of a table that the server wants rebuilt or repaired, with the reason; "" if there is none. `types`
+/// is an SQL list of values of TABLE_TYPE.
+Result<std::string> find_outdated_table(Server& server, std::string_view types, Deadline deadline);
+
 /// Follows the primary by GTID, and returns the position that the primary reported. `acknowledges` says whether this
 /// replica may acknowledge; nullopt leaves that as it is. Received transactions that the primary does not have are
 /// saved in a receipt. Error refused: this server's history is not a part of the primary's; the replication settings
-/// are unchanged. Error protocol: the primary is of a newer series, whose rows this server may misread without an
-/// error (system-versioned tables of 11.8 in 10.11). Any other error: the primary cannot be asked now, or is read-only
+/// are unchanged. Error protocol: this node must be upgraded first, because the primary is of a newer series, or a
+/// system-versioned table of an older one; MariaDB 11.5 has changed how such a table marks its current rows.
+/// Any other error: the primary cannot be asked now, or is read-only
 /// because an address in the CIB is older than the last failover; try again later.
 Result<GtidList> follow(Server& server, const Settings& settings, const PrimaryAddress& primary,
                         const ReceiptPlace& receipts, std::optional<bool> acknowledges, Deadline deadline, Log& log);

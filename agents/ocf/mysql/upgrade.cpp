@@ -10,6 +10,7 @@
 #include "agents/kit/paths.hpp"
 #include "agents/mysql/copy/login_relay.hpp"
 #include "agents/mysql/record/shared_record.hpp"
+#include "agents/mysql/replication/replication.hpp"
 #include "agents/mysql/server/data_version.hpp"
 #include "agents/mysql/server/option_file.hpp"
 #include "agents/mysql/server/owner.hpp"
@@ -68,21 +69,9 @@ Result<void> run_upgrade(agents::Call& call, const Settings& settings, const Ver
 Result<void> check_upgraded(const Settings& settings, Deadline deadline) {
   auto server = Server::connect(settings, deadline.within(settings.sql_timeout));
   if (!server) return server.error();
-  const auto tables = server->ask(
-      "SELECT CONCAT('`', REPLACE(TABLE_SCHEMA, '`', '``'), '`.`', REPLACE(TABLE_NAME, '`', '``'), '`') AS name "
-      "FROM information_schema.TABLES WHERE TABLE_TYPE IN ('BASE TABLE', 'SYSTEM VERSIONED') AND "
-      "TABLE_SCHEMA <> 'performance_schema'",
-      deadline);
-  if (!tables) return tables.error();
-  for (std::size_t table = 0; table < tables->rows.size(); ++table) {
-    const std::string name = tables->text(table, "name");
-    const auto checked = server->ask(fmt::format("CHECK TABLE {} FOR UPGRADE", name), deadline);
-    if (!checked) return checked.error();
-    const std::size_t rows = checked->rows.size();                   // the last one has the verdict, the others details
-    if (rows > 0 && checked->text(rows - 1, "Msg_type") == "error")  // for a table that was just dropped: "status"
-      return Error{Errc::io, fmt::format("mariadb-upgrade has left {}: {}", name, checked->text(0, "Msg_text"))};
-  }
-  return {};
+  const auto left = find_outdated_table(*server, "'BASE TABLE', 'SYSTEM VERSIONED'", deadline);
+  if (!left) return left.error();
+  return left->empty() ? Result<void>() : Error{Errc::io, "mariadb-upgrade has left " + *left};
 }
 
 }  // namespace

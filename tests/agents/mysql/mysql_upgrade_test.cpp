@@ -125,6 +125,23 @@ TEST(MysqlUpgrade, an_older_series_does_not_follow_a_newer_one) {
   EXPECT_EQ(rig.sql("n2", "SHOW SLAVE STATUS"), "");
 }
 
+TEST(MysqlUpgrade, of_versioned_tables_comes_before_replication) {
+  Rig rig({"n1", "n2"});
+  ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
+  ASSERT_NO_FATAL_FAILURE(run_each(
+      rig, "n2",
+      {"STOP SLAVE", "SET STATEMENT sql_log_bin=0 FOR CREATE TABLE d.old (a INT) ENGINE=MyISAM WITH SYSTEM VERSIONING",
+       "FLUSH LOCAL TABLES"}));
+  fs::resize_file(rig.folder("n2") + "/data/d/old.MYI", 100);  // CHECK TABLE fails, as for a table of an older series
+  make_data_of(rig, "n2", 100611);
+  const Answer monitored = rig.call("n2", "monitor");
+  EXPECT_EQ(monitored.code, 190);
+  EXPECT_NE(monitored.err.find("`d`.`old`"), std::string::npos) << monitored.err;
+  EXPECT_FALSE(flows(rig, "n2"));
+  ASSERT_EQ(rig.sql("n2", "SET STATEMENT sql_log_bin=0 FOR DROP TABLE d.old"), "");
+  EXPECT_TRUE(eventually([&] { return rig.call("n2", "monitor").code == 0 && flows(rig, "n2"); }));
+}
+
 TEST(MysqlUpgrade, is_not_simulated_by_a_disguised_version) {
   Rig rig({"n1", "n2"});
   std::ofstream(rig.folder("n2") + "/my.cnf", std::ios::app) << "version=10.6.1-MariaDB\n";

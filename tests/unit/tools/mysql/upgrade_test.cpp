@@ -101,9 +101,9 @@ TEST(MysqlUpgrade, refuses_if_the_cluster_cannot_act) {
 TEST(MysqlUpgrade, returns_the_replica_with_its_new_packages) {
   UpgradeFacts facts = with_n2_in_standby(pair_on("n2", v10, v10));
   facts.installed = v11;
-  EXPECT_EQ(steps_for(facts), (Steps{Step::leave_standby, Step::catch_up, Step::upgrade_tables}));
+  EXPECT_EQ(steps_for(facts), (Steps{Step::leave_standby, Step::upgrade_tables, Step::catch_up}));
   facts.standby.clear();
-  EXPECT_EQ(steps_for(facts), (Steps{Step::leave_standby, Step::catch_up, Step::upgrade_tables})) << "start failed";
+  EXPECT_EQ(steps_for(facts), (Steps{Step::leave_standby, Step::upgrade_tables, Step::catch_up})) << "start failed";
   facts = with_n2_in_standby(pair_on("n2", v10, v10));
   facts.installed = v10_patched;
   EXPECT_EQ(steps_for(facts), (Steps{Step::leave_standby, Step::catch_up}));
@@ -121,7 +121,7 @@ TEST(MysqlUpgrade, stays_in_standby_while_packages_are_incomplete) {
 TEST(MysqlUpgrade, completes_a_server_that_was_started_without_it) {
   UpgradeFacts facts = pair_on("n2", v10, v11);
   facts.data.checked = v10;
-  EXPECT_EQ(steps_for(facts), (Steps{Step::catch_up, Step::upgrade_tables}));
+  EXPECT_EQ(steps_for(facts), (Steps{Step::upgrade_tables, Step::catch_up}));
   facts = pair_on("n1", v11, v11);
   facts.data.checked = v10;
   EXPECT_EQ(steps_for(facts), Steps{Step::upgrade_tables});
@@ -171,7 +171,7 @@ TEST(MysqlUpgrade, restarts_a_replaced_program_as_a_replica) {
   facts = pair_on("n1", v10, v11);
   facts.installed = v11;
   EXPECT_EQ(steps_for(facts),
-            (Steps{Step::switch_over, Step::enter_standby, Step::leave_standby, Step::catch_up, Step::upgrade_tables}));
+            (Steps{Step::switch_over, Step::enter_standby, Step::leave_standby, Step::upgrade_tables, Step::catch_up}));
   facts.view.notices["n2"].release.running = v10;
   EXPECT_TRUE(has_facts(refusal_for(facts), {"on n2"}));
 }
