@@ -144,7 +144,9 @@ class Rig:
 
     def build_wiring(self, links):
         """Creates the switch, the client and the gateway, but no nodes."""
-        self.dir.mkdir(parents=True)
+        with contextlib.suppress(FileNotFoundError):  # another rig has just removed the empty parent
+            self.dir.mkdir(parents=True)
+        self.dir.mkdir(parents=True, exist_ok=True)
         if os.environ.get("SYSTOLE_RIG_IN_MEMORY") == "1":
             run("mount", "-t", "tmpfs", "-o", "mode=755", "systole-rig", self.dir)
         (self.dir / "links").write_text(str(links))
