@@ -244,7 +244,7 @@ class Upgrade(ShopCase):
         self.assertIn("MariaDB 11.8", self.type(self.STEPS[4][-1:]), "repeated before the packages are replaced")
         self.assertIn("Next, on db1", self.at("db2", "systole mysql upgrade --yes"))
         self.at("db1", "systole standby --off")
-        self.until_status("db1", 1, r"10\.11 cannot follow")
+        self.until_status("db1", 1, "db1 cannot follow db2 before its upgrade")
         self.assertIn("Next, on db1", self.type(self.STEPS[4][-1:]))
         self.replace_packages("db1", self.STEPS[5])
         self.assertIn("no upgrade is under way", self.type(self.STEPS[6][:1]))

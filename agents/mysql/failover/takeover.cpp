@@ -98,6 +98,13 @@ std::optional<Obstacle> objection_of_primary(const DatabaseFacts& facts) {
   return Obstacle{fmt::format("{} may have acknowledged writes without its replica", primary), "", true};
 }
 
+bool awaits_upgrade(const DatabaseFacts& facts, const Notice& replica) {
+  if (replica.streams || !replica.release.running) return false;
+  const auto primary = facts.notices.find(facts.record.primary);
+  const auto theirs = primary == facts.notices.end() ? std::nullopt : primary->second.release.running;
+  return replica.release.old_tables || (theirs && replica.release.running->series() < theirs->series());
+}
+
 }  // namespace
 
 std::string to_string(const std::optional<Trouble>& trouble) {
@@ -233,6 +240,9 @@ std::optional<Obstacle> obstacle_to_takeover(const DatabaseFacts& facts, std::st
   const bool can_work = own == nullptr || concerns_connection(*own);
   if (record.in_sync == node && can_work) return std::nullopt;
   if (own != nullptr) return explain(*own, resource, node, record.primary);
+  if (awaits_upgrade(facts, notice))
+    return Obstacle{fmt::format("{} cannot follow {} before its upgrade is complete", node, record.primary),
+                    fmt::format("on {}, run 'systole mysql upgrade {}'", node, resource)};
   if (!record.in_sync.empty() && record.in_sync != node)
     return Obstacle{fmt::format("{} is not the in-sync replica; {} is", node, record.in_sync), ""};
   if (!notice.held_up_by.empty())

@@ -62,8 +62,8 @@ void diverge(Rig& rig) {
 }
 
 void expect_equal_again(Rig& rig, const std::string& what) {
-  ASSERT_EQ(rig.call("n2", "monitor").code, 0) << what;  // sets up replication
-  ASSERT_TRUE(eventually([&] { return flows(rig, "n2") && checksums(rig, "n1") == checksums(rig, "n2"); })) << what;
+  ASSERT_TRUE(eventually([&] { return rig.call("n2", "monitor").code == 0 && flows(rig, "n2"); })) << what;
+  ASSERT_TRUE(eventually([&] { return checksums(rig, "n1") == checksums(rig, "n2"); })) << what;
   ASSERT_EQ(rig.sql("n2", "SHOW TABLES IN systole LIKE 'rejoin'"), "") << what;
 }
 

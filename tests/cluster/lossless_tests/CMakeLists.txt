@@ -28,6 +28,8 @@ function(lossless_test name)
     --logs ${CMAKE_BINARY_DIR}/lossless-${name}-trixie --page ${CMAKE_BINARY_DIR}/lossless-${name}-trixie.md ${ARGN})
   set_tests_properties(lossless_${name}_trixie PROPERTIES COST 300 LABELS full TIMEOUT 7200 SKIP_RETURN_CODE 77
     FAIL_REGULAR_EXPRESSION "\n  skipped: not installed")
+  # Their clients write as fast as they can, so ten of them at once would starve each other and all other tests.
+  set_tests_properties(lossless_${name} lossless_${name}_trixie PROPERTIES PROCESSORS 3)
 endfunction()
 lossless_test(witness --mode witness)
 lossless_test(switchovers --mode witness --full --only switch-over switch-over-helpers-killed)

@@ -58,6 +58,20 @@ TEST(Takeover, is_not_for_a_partial_copy) {
   EXPECT_TRUE(has_facts(why(known), {"n2", "n1", "replicate-do-db"}));
 }
 
+TEST(Takeover, by_an_older_series_needs_its_upgrade) {
+  DatabaseFacts known = facts("", "replica 3.7");
+  known.notices["n1"].release.running = Version{11, 8, 9};
+  known.notices["n2"].release.running = Version{11, 8, 2};
+  EXPECT_TRUE(obstacle_to_takeover(known, "db", "n2").value().heals);
+  for (const Release& release :
+       {Release{.running = Version{10, 11, 6}}, Release{.running = Version{11, 8, 9}, .old_tables = true}}) {
+    known.notices["n2"].release = release;
+    const Obstacle obstacle = obstacle_to_takeover(known, "db", "n2").value();
+    EXPECT_FALSE(obstacle.heals);
+    EXPECT_TRUE(has_facts(obstacle.advice, {"on n2", "systole mysql upgrade db"}));
+  }
+}
+
 TEST(Takeover, by_a_replaced_machine_needs_a_join) {
   DatabaseFacts known = facts("");
   known.troubles["n2"] = {.kind = Kind::login, .text = std::string(not_joined)};
