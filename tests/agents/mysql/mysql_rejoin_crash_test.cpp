@@ -101,6 +101,15 @@ TEST(MysqlRejoinCrash, does_not_follow_after_a_write_during_the_rollback) {
   EXPECT_NE(bench.run([](int) {}), 0) << "the second time it follows";
 }
 
+TEST(MysqlRejoinCrash, needs_a_copy_if_stored_columns_were_not_logged) {
+  Rig rig({"n1", "n2"});
+  ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));
+  ASSERT_NO_FATAL_FAILURE(
+      run_each(rig, "n2", {"STOP SLAVE", "SET STATEMENT binlog_row_image=MINIMAL FOR DELETE FROM d.wide"}));
+  EXPECT_EQ(Bench(rig).run([](int) {}), 2);
+  EXPECT_EQ(rig.sql("n2", "SELECT COUNT(*) FROM d.wide"), "0") << "no incomplete row was restored";
+}
+
 /// A client may write several statements to a replica. The first one can stop replication, but the rejoin must wait for
 /// the last.
 TEST(MysqlRejoinCrash, waits_until_local_writes_have_stopped) {
