@@ -3,3 +3,8 @@
 // header-only mode, so that they are compiled once for all files.
 #define FMT_HEADER_ONLY
 #include <fmt/format.h>
+
+#include <locale>
+
+// fmt/chrono.h calls this template without seeing its definition. An optimized build would only inline it here.
+template std::locale fmt::detail::locale_ref::get<std::locale>() const;
