@@ -261,7 +261,9 @@ class WithCluster(unittest.TestCase):
                      f"[Service]\nExecStopPost=+/bin/touch {SEEN}/stopped\n")
         system.run("systemctl", "daemon-reload")
         begun = time.time()
-        system.run("systemctl", "poweroff", check=False)
+        # Not `systemctl poweroff`, which asks logind first: that may not answer after another test has stopped the bus.
+        system.run("systemctl", "start", "--no-block", "--job-mode=replace-irreversibly", "poweroff.target",
+                   check=False)
         system.holder.wait(600)  # at its end, systemd flushes all disks of the host
         here = next(pathlib.Path(here) for here, (there, _) in system.shares.items() if there == str(SEEN))
         self.assertLess((here / "stopped").stat().st_mtime - begun, 9, "two services waited for each other")
