@@ -151,6 +151,7 @@ class Units(unittest.TestCase):
         self.started("sound")
         watch = subprocess.Popen(system.command(*command("watch", "sound")), stderr=subprocess.PIPE, text=True)
         self.addCleanup(lambda: (watch.kill(), watch.communicate()))
+        wait_until(lambda: "systole-unit" in system.run("busctl", "list").stdout, PATIENCE, "the watch to connect")
         time.sleep(0.5)
         system.run("systemctl", "restart", "dbus.service")
         time.sleep(1.5)
