@@ -196,13 +196,21 @@ void Election::answered(Time now, NodeId from, const Ballot& reply) {
   if (is_elected() && (witnesses_.empty() || heeds_witnesses(now) || nodes_suffice(not_ahead_))) request_votes(now);
 }
 
-/// Counts the votes that were granted, and this node's own. The blank voters and the nodes that have not voted must be
-/// too few to have committed a change among themselves.
+/// The blank voters and the nodes that have not voted must be too few to have committed a change among themselves.
+bool Election::elects(std::size_t votes, std::size_t blank_votes) const {
+  return votes == nodes_ || (enough(votes) && !enough(nodes_ - votes + blank_votes));
+}
+
+/// Counts the votes that were granted, and this node's own.
 bool Election::is_elected() const {
   const auto blank = std::ranges::count_if(blank_, [&](NodeId id) { return id == self_ || granted_.contains(id); });
-  const std::size_t votes = granted_.size() + 1;
-  const std::size_t unknown = nodes_ - votes + static_cast<std::size_t>(blank);
-  return votes == nodes_ || (enough(votes) && !enough(unknown));
+  return elects(granted_.size() + 1, static_cast<std::size_t>(blank));
+}
+
+/// A node that cannot win does not campaign, because its requests would postpone the campaigns of the others. Those
+/// learn only from the replies to their own requests whose store is blank.
+bool Election::could_win() const {
+  return !holds_back() && elects(up_.size() + 1, is_blank() ? 1 : 0);
 }
 
 bool Election::holds_back() const {
@@ -458,7 +466,7 @@ void Election::ask_for_help(Time now) {
 }
 
 void Election::campaign(Time now) {
-  if (holds_back() || !enough(up_.size() + 1)) return leaderless();
+  if (!could_win()) return leaderless();
   if (campaign_at_ == never) {
     if (nodes_ == 1)  // there is no other node to wait for or to collide with
       campaign_at_ = std::max(quiet_until_, now);
@@ -481,7 +489,7 @@ Time Election::next_deadline() const {
   // What else keeps this node from leading alone ends with an event.
   const bool needs_only_time = !store_damaged_ && !is_blank() && mode_ == Mode::none && has_evidence(started_);
   if (two_nodes() && up_.empty()) return needs_only_time ? alone_at() : help;
-  if (holds_back() || !enough(up_.size() + 1)) return help;
+  if (!could_win()) return help;
   const Time campaign = std::min(help, std::max(campaign_at_, quiet_until_));
   return phase_ == Phase::voting ? std::min(campaign, ask_again_at_) : campaign;
 }

@@ -95,7 +95,9 @@ class Election {
   enum class Phase { following, asking, voting, solo, leading };
 
   bool enough(std::size_t votes) const { return votes >= majority_; }
+  bool elects(std::size_t votes, std::size_t blank_votes) const;
   bool is_elected() const;
+  bool could_win() const;
   bool is_blank() const { return blank_.contains(self_); }
   bool holds_back() const;
   void ask_for_help(Time now);

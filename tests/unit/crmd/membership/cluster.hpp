@@ -39,7 +39,7 @@ class Cluster {
     Config config = config_;
     config.self = NodeId{id};
     config.may_have_forgotten = damaged.contains(id);
-    votes[id] = std::max(votes[id], Vote{documents[id].term.number, {}});
+    if (!without_vote.contains(id)) votes[id] = std::max(votes[id], Vote{documents[id].term.number, {}});
     ++boots_;
     nodes_[id] = std::make_unique<Membership>(config, boots_ * 1000 + id, votes[id], documents[id],
                                               Dice(boots_ * 7919 + id), Now{now, 0});
@@ -138,9 +138,10 @@ class Cluster {
   }
 
   Time now{1h};
-  std::vector<Vote> votes;          // on disk, by node
-  std::vector<Stamp> documents;     // on disk at start, by node
-  std::set<std::uint32_t> damaged;  // nodes whose documents replace damaged ones
+  std::vector<Vote> votes;               // on disk, by node
+  std::vector<Stamp> documents;          // on disk at start, by node
+  std::set<std::uint32_t> damaged;       // nodes whose documents replace damaged ones
+  std::set<std::uint32_t> without_vote;  // nodes that have lost the file with their vote
   std::vector<Transmit> on_wire;
   std::map<std::uint32_t, std::vector<std::pair<Time, Effect>>> told;
   std::function<bool(const Transmit&)> lose;

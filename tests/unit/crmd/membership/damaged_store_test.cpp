@@ -29,6 +29,19 @@ TEST(DamagedStore, prevents_votes_for_a_document_older_than_one_it_acknowledged)
   EXPECT_EQ(cluster.leader(), 1U);
 }
 
+TEST(BlankStore, is_known_to_a_peer_with_an_older_document) {
+  for (int restarts = 0; restarts < 8; ++restarts) {  // each start has other random delays
+    Cluster cluster = cluster_of(3, Mode::majority, {});
+    cluster.documents[2] = old_one;
+    cluster.without_vote = {3};
+    for (int each = 0; each <= restarts; ++each) cluster.start(3);
+    cluster.start(2);
+    cluster.run(1min);
+    EXPECT_EQ(cluster.leader(), 0U);
+    EXPECT_EQ(cluster.node(2).blank_nodes(), std::set{NodeId{3}}) << restarts;
+  }
+}
+
 TEST(DamagedStore, does_not_keep_the_sound_majority_from_electing_a_leader) {
   Cluster cluster = cluster_of(3, Mode::majority, {2});
   cluster.start_all();
