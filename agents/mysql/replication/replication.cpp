@@ -17,6 +17,7 @@
 #include "agents/mysql/server/data_version.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "common/base/handles.hpp"
+#include "common/base/sql_identifier.hpp"
 #include "common/clock/clock.hpp"
 
 namespace systole::mysql {
@@ -192,8 +193,9 @@ Result<void> check_series(Server& server, const PeerHistory& peer, const Primary
 
 /// The applier converts the rows that it receives from an older primary, and would not find them in such a table.
 Result<void> check_versioned_tables(Server& server, const Settings& settings, Deadline deadline) {
-  if (const auto data = read_data_version(settings); data && !data->needs_upgrade_for(server.dialect().version()))
-    return {};
+  const auto running = running_version(server.connection(), deadline);
+  if (!running) return running.error();
+  if (const auto data = read_data_version(settings); data && !data->needs_upgrade_for(*running)) return {};
   const auto table = find_outdated_table(server, "'SYSTEM VERSIONED'", deadline);
   if (!table) return table.error();
   if (table->empty()) return {};
@@ -203,19 +205,20 @@ Result<void> check_versioned_tables(Server& server, const Settings& settings, De
 }  // namespace
 
 Result<std::string> find_outdated_table(Server& server, std::string_view types, Deadline deadline) {
-  const auto tables = server.ask(
-      fmt::format(
-          "SELECT CONCAT('`', REPLACE(TABLE_SCHEMA, '`', '``'), '`.`', REPLACE(TABLE_NAME, '`', '``'), '`') AS name "
-          "FROM information_schema.TABLES WHERE TABLE_TYPE IN ({}) AND TABLE_SCHEMA <> 'performance_schema'",
-          types),
-      deadline);
+  const auto tables =
+      server.ask(fmt::format("SELECT TABLE_SCHEMA AS db, TABLE_NAME AS name FROM information_schema.TABLES "
+                             "WHERE TABLE_TYPE IN ({}) AND TABLE_SCHEMA <> 'performance_schema'",
+                             types),
+                 deadline);
   if (!tables) return tables.error();
   for (std::size_t table = 0; table < tables->rows.size(); ++table) {
-    const std::string name = tables->text(table, "name");
+    const std::string name =
+        sql_identifier(tables->text(table, "db")) + "." + sql_identifier(tables->text(table, "name"));
     const auto checked = server.ask(fmt::format("CHECK TABLE {} FOR UPGRADE", name), deadline);
     if (!checked) return checked.error();
-    const std::size_t rows = checked->rows.size();                   // the last one has the verdict, the others details
-    if (rows > 0 && checked->text(rows - 1, "Msg_type") == "error")  // for a table that was just dropped: "status"
+    if (checked->rows.empty()) return Error{Errc::protocol, "CHECK TABLE has returned no verdict for " + name};
+    // The last row has the verdict. For a table that was just dropped, it is "status".
+    if (checked->text(checked->rows.size() - 1, "Msg_type") == "error")
       return fmt::format("{}: {}", name, checked->text(0, "Msg_text"));
   }
   return std::string();
