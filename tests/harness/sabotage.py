@@ -3,9 +3,10 @@
 person could. The product itself has no such functions."""
 
 # Replaces the agent on every node. Before the real agent promotes, the wrapper drops the writes that were received but
-# not yet applied.
+# not yet applied. The agent's helper would notice that, and prevent the promotion.
 NO_DRAIN_WRAPPER = """#!/bin/sh
 if [ "$1" = promote ]; then
+  read -r helper _ </run/resource-agents/systole-mysql-db.helper.pid; kill -STOP "$helper"
   timeout 30 mariadb --no-defaults -S /run/mysqld/mysqld.sock -e 'STOP SLAVE; RESET SLAVE ALL'
 fi
 exec "$0-real" "${0##*/}" "$@"  # the program works as the agent whose name is its first argument

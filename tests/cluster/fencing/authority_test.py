@@ -59,7 +59,7 @@ class Case(unittest.TestCase):
 
     def expect_the_change(self):
         for node in self.cluster.names:
-            wait_until(lambda: "leader none" not in self.status(node) and "Nodes" in self.status(node), PATIENCE,
+            wait_until(lambda: re.search(r"; leader (?!none)", self.status(node)), PATIENCE,
                        f"{node} to know a leader", 0.5)
         self.change("n2", "last")
         for node in self.cluster.names:

@@ -71,7 +71,7 @@ class LogMaker {
  private:
   static std::string little(std::uint64_t value, int width) {
     std::string text;
-    for (int i = 0; i < width; ++i) text += static_cast<char>((value >> (8 * i)) & 0xff);
+    for (int i = 0; i < width; ++i, value >>= 8) text += static_cast<char>(value & 0xff);
     return text;
   }
   void add(const std::string& text) {
