@@ -396,8 +396,8 @@ void say_next(const Creation& it) {
       "There is ONLY ONE COPY of the data until another node has joined. Next, on {}:\n  systole mysql join{}{}\n",
       others.empty() ? "a further node" : join(others, " or "), it.names.resource == "db" ? "" : " ",
       it.names.resource == "db" ? "" : it.names.resource));
-  say(fmt::format("Open TCP ports {} and {} between the nodes.\n", it.server.settings.replication_port,
-                  extra_port_of(it.server.settings)));
+  say(fmt::format("Open TCP ports {}, {} and {} between the nodes.\n", it.server.settings.replication_port,
+                  extra_port_of(it.server.settings), it.server.settings.copy_port));
   if (it.address) say(fmt::format("Clients find the database at {}.\n", it.address->ip));
 }
 
