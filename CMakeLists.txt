@@ -11,7 +11,7 @@ set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 
 include(CMakeDependentOption)
 option(SYSTOLE_MANAGER "Build crmd and the command line; OFF builds the agents alone" ON)
-cmake_dependent_option(SYSTOLE_WEB "Build the web page and the metrics" ON SYSTOLE_MANAGER OFF)
+cmake_dependent_option(SYSTOLE_WEB "Build the web page, the metrics and the health checks" ON SYSTOLE_MANAGER OFF)
 cmake_dependent_option(BUILD_TESTING "Build the tests, which need all parts" ON SYSTOLE_WEB OFF)
 set(SYSTOLE_PORTABLE OFF CACHE STRING "Bundle the libraries that differ between distributions: ON, OFF, or AUTO (on Debian 12)")
 
@@ -21,11 +21,11 @@ include(cmake/systole.cmake)
 include(cmake/libraries.cmake)
 include(cmake/precompiled.cmake)
 
-set(folders common/base common/clock common/icmp common/log common/multicall common/process common/tls
+set(folders common/base common/clock common/net common/log common/multicall common/process common/tls
             agents/kit agents/mysql agents/ocf agents/lsb docs)
 if(SYSTOLE_MANAGER)
   list(APPEND folders
-       common/bzip2 common/config common/wire common/invite common/listener common/pattern common/subprocess cib/model cib/xml cib/store
+       common/bzip2 common/config common/wire common/invite common/pattern common/subprocess cib/model cib/xml cib/store
        crmd/membership crmd/replica crmd/attributes crmd/chronicle crmd/executor crmd/fencer crmd/scheduler crmd/controller
        guardian/core guardian/process crmd/io crmd/main pacemaker/protocol pacemaker/server agents/systemd tools system)
   install(DIRECTORY docs/examples DESTINATION ${CMAKE_INSTALL_DOCDIR})

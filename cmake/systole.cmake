@@ -25,6 +25,8 @@ if(SYSTOLE_SANITIZE)
                          -fno-sanitize-recover=undefined -fno-omit-frame-pointer)
   # A call for each check of an address compiles a fifth faster than the check itself.
   target_compile_options(house INTERFACE $<$<CXX_COMPILER_ID:Clang>:-fsanitize-address-outline-instrumentation>)
+  # libFuzzer learns from these counters which inputs reach new code.
+  target_compile_options(house INTERFACE $<$<CXX_COMPILER_ID:Clang>:-fsanitize-coverage=inline-8bit-counters,pc-table>)
   target_link_options(house INTERFACE -fsanitize=address,undefined)
 else()
   if(SYSTOLE_ASSERTIONS)
@@ -107,7 +109,8 @@ function(systole_link target how)
     target_link_options(${target} PRIVATE -static-pie)
     # These functions load modules of the name service, which crashes a static program. A call fails to link: "undefined reference to
     # __wrap_getpwuid".
-    foreach(function getpwnam getpwuid getgrnam getgrgid getpwnam_r getpwuid_r getgrnam_r getgrgid_r getgrouplist initgroups gethostbyname)
+    foreach(function getpwnam getpwuid getgrnam getgrgid getpwnam_r getpwuid_r getgrnam_r getgrgid_r getgrouplist initgroups gethostbyname
+                     getaddrinfo getprotobyname getprotobynumber)
       target_link_options(${target} PRIVATE -Wl,--wrap=${function})
     endforeach()
   else()

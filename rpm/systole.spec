@@ -244,7 +244,9 @@ fi
 %exclude %{vendor_lib}/systole-agents
 %exclude %{vendor_lib}/systole-database-agents
 %exclude %{vendor_lib}/systole-resource.d
-%exclude %{vendor_lib}/systole-mysql-endpoint
+%if %{with web}
+%exclude %{vendor_lib}/systole-web
+%endif
 %{_prefix}/lib/pacemaker
 %{sbin}/corosync-*
 %{units}/corosync.service
@@ -286,7 +288,9 @@ fi
 
 %files tools
 %license LICENSE %{?systole_bundled:bundled/systole-tools/bundled-libraries}
-%{vendor_lib}/systole-mysql-endpoint
+%if %{with web}
+%{vendor_lib}/systole-web
+%endif
 %{sbin}/systole
 %{_datadir}/bash-completion/completions/systole
 %{_mandir}/man8/systole.8*

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See add.hpp.
 #include "tools/add.hpp"
 
 #include <fmt/format.h>
@@ -10,10 +9,10 @@
 #include "cib/model/lasting.hpp"
 #include "cib/xml/cib_xml.hpp"
 #include "common/base/text.hpp"
+#include "tools/commands.hpp"
 #include "tools/failures.hpp"
 #include "tools/resource_xml.hpp"
 #include "tools/status.hpp"
-#include "tools/xml_bits.hpp"
 
 namespace systole::tools {
 namespace {

@@ -11,8 +11,9 @@
 #include <string>
 
 #include "common/multicall/multicall.hpp"
+#include "tools/arguments.hpp"
+#include "tools/daemon_link.hpp"
 #include "tools/program.hpp"
-#include "tools/sandbox.hpp"
 
 namespace {
 
@@ -32,11 +33,11 @@ int run_on_file(std::string name, char** argv) {
 }
 
 int crm_attribute_anywhere(int argc, char** argv) {
-  return sandbox_file().empty() ? run_program(crm_attribute, argc, argv) : run_on_file("crm_attribute", argv);
+  return sandbox_file().empty() ? run_main(crm_attribute, argc, argv) : run_on_file("crm_attribute", argv);
 }
 
 int crm_master_anywhere(int argc, char** argv) {
-  return sandbox_file().empty() ? run_program(crm_master, argc, argv) : run_on_file("crm_master", argv);
+  return sandbox_file().empty() ? run_main(crm_master, argc, argv) : run_on_file("crm_master", argv);
 }
 
 }  // namespace

@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See alert_commands.hpp. The recipients are an alert in the CIB, so that crmsh and pcs can change them, too.
+// The recipients are an alert in the CIB, so that crmsh and pcs can change them, too.
 #include "tools/alert_commands.hpp"
-
 #include <fmt/format.h>
-
 #include <algorithm>
-
+#include "common/base/names.hpp"
 #include "common/base/text.hpp"
-#include "tools/helper_program.hpp"
-#include "tools/xml_bits.hpp"
+#include "common/net/address.hpp"
+#include "tools/commands.hpp"
+#include "tools/program.hpp"
 
 namespace systole::tools {
 namespace {
@@ -37,7 +36,7 @@ int change_alerts(ToolContext& here, cib::Request request) {
 std::string id_for(const std::string& recipient, const std::vector<cib::Recipient>& known) {
   if (const auto same = std::ranges::find(known, recipient, &cib::Recipient::value); same != known.end())
     return same->id;
-  const std::string stem = safe_id("tell-" + webhook_host(recipient).value_or(recipient));
+  const std::string stem = safe_id("tell-" + cib::webhook_host(recipient).value_or(recipient));
   std::string id = stem;
   for (int number = 2; std::ranges::count(known, id, &cib::Recipient::id) > 0; ++number)
     id = fmt::format("{}-{}", stem, number);
@@ -49,28 +48,18 @@ std::string pair_xml(const std::string& id, std::string_view name, const std::st
   return fmt::format(R"(<nvpair id="{0}-{1}" name="{1}" value="{2}"/>)", id, name, escape_xml(value));
 }
 
+constexpr std::string_view web_tool = "systole web";
+
+int change(ToolContext& here, cib::Request request) {
+  request.scope = "crm_config";
+  request.client = request.change == cib::Change::erase ? "systole web disable" : "systole web enable";
+  return change_cib(here, web_tool, std::move(request));
+}
+
 }  // namespace
 
-Result<std::vector<cib::Alert>> configured_alerts(DaemonLink& daemon) {
-  ipc::QueryCib query;
-  query.scope = "alerts";
-  const auto reply = daemon.ask(query);
-  if (!reply) return reply.error();
-  if (reply->exit_code == exit_code::no_such) return std::vector<cib::Alert>{};
-  if (reply->exit_code != exit_code::ok) return refusal(*reply);
-  return cib::parse_alerts(reply->text);
-}
-
-std::optional<std::string> webhook_host(const std::string& recipient) {
-  if (!recipient.starts_with("http://") && !recipient.starts_with("https://")) return std::nullopt;
-  std::string host = recipient.substr(recipient.find("//") + 2);
-  host = host.substr(0, host.find_first_of("/?#"));
-  host = host.substr(host.rfind('@') + 1);
-  return lower(host.substr(0, host.find(':', host.rfind(']') + 1)));
-}
-
 int add_recipient(ToolContext& here, const AlertOptions& options) {
-  if (!webhook_host(options.recipient) && options.recipient.find('@') == std::string::npos)
+  if (!cib::webhook_host(options.recipient) && options.recipient.find('@') == std::string::npos)
     return usage(here, alert_tool, fmt::format("'{}' is neither a mail address nor a URL", options.recipient));
   const auto known = recipients(*here.daemon);
   if (!known) return fail(here, alert_tool, known.error());
@@ -113,6 +102,37 @@ int list_recipients(ToolContext& here) {
 
 int test_alerts(ToolContext& here) {
   return become_program(here, alert_tool, "systole-alerts", {"--test"});
+}
+
+// crmd runs systole-web while the CIB has this property set.
+
+int enable_web(ToolContext& here, const std::string& listen) {
+  if (!SYSTOLE_WEB) return fail(here, web_tool, {Errc::not_found, "this build of Systole has no web page"});
+  const auto at = net::parse_endpoint(listen, web_default_port);
+  if (!at) return usage(here, web_tool, at.error().what);
+  const std::string address = to_text(*at);
+  const bool everywhere = at->ip.is_unspecified();
+  const int code =
+      change(here, {.change = cib::Change::modify,
+                    .xml = fmt::format(R"(<crm_config><cluster_property_set id="systole-web">)"
+                                       R"(<nvpair id="systole-web-listen" name="systole-web-listen" value="{}"/>)"
+                                       R"(</cluster_property_set></crm_config>)",
+                                       escape_xml(address)),
+                    .allow_create = true});
+  if (code == exit_code::ok)
+    here.out += fmt::format(
+        "The web page is on port {} of {}, as in https://{}:{}\n"
+        "Members of the group haclient can log in with their password for this machine.\n",
+        at->port, everywhere ? "every node" : "the node with that address", everywhere ? "NODE" : to_text(at->ip),
+        at->port);
+  return code;
+}
+
+int disable_web(ToolContext& here) {
+  // Not by XPath, which finds nothing to delete if ACLs hide the set from this user.
+  const int code = change(here, {.change = cib::Change::erase, .xml = R"(<cluster_property_set id="systole-web"/>)"});
+  if (code == exit_code::ok) here.out += "The web page is off.\n";
+  return code;
 }
 
 }  // namespace systole::tools

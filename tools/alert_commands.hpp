@@ -4,16 +4,12 @@
 
 #include <string>
 #include <vector>
-
 #include "cib/xml/alerts.hpp"
 #include "common/base/result.hpp"
 #include "tools/daemon_link.hpp"
 #include "tools/program.hpp"
 
 namespace systole::tools {
-
-/// Returns the alerts in the CIB: those of `systole alert`, and those for other programs.
-Result<std::vector<cib::Alert>> configured_alerts(DaemonLink& daemon);
 
 struct AlertOptions {
   std::string recipient;   // a mail address, or the URL of a webhook
@@ -26,7 +22,10 @@ int list_recipients(ToolContext& here);
 /// Sends a test message to all recipients, from this node.
 int test_alerts(ToolContext& here);
 
-/// Returns the host in the URL of a webhook, without login and port; nullopt if the recipient is not a webhook.
-std::optional<std::string> webhook_host(const std::string& recipient);
+// `systole web`: turns the web page on and off, on all nodes.
+
+/// `listen`: an address with or without a port, as in "192.0.2.1:7630"; "*" for all.
+int enable_web(ToolContext& here, const std::string& listen);
+int disable_web(ToolContext& here);
 
 }  // namespace systole::tools

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See arguments.hpp.
 #include "tools/arguments.hpp"
 
 #include <fmt/format.h>

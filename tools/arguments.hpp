@@ -9,8 +9,8 @@
 #include <string>
 #include <string_view>
 #include <vector>
-
 #include "common/base/result.hpp"
+#include "tools/program.hpp"
 
 namespace systole::tools {
 
@@ -47,5 +47,10 @@ class Arguments {
 };
 
 std::string help_text(std::string_view usage, const std::vector<Option>& options);
+
+int crm_attribute(ToolContext& here);
+int crm_master(ToolContext& here);
+int attrd_updater(ToolContext& here);
+int crm_node(ToolContext& here);
 
 }  // namespace systole::tools

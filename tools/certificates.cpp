@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See certificates.hpp.
 #include "tools/certificates.hpp"
 
 #include <fmt/format.h>
 
 #include "common/base/limits.hpp"
+#include "common/base/names.hpp"
 #include "common/base/text.hpp"
 #include "tools/local_time.hpp"
-#include "tools/web_commands.hpp"
 
 namespace systole::tools {
 

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See cib_file.hpp.
 #include "tools/cib_file.hpp"
 
 #include <fcntl.h>
@@ -13,9 +12,8 @@
 #include "common/base/limits.hpp"
 #include "common/base/text.hpp"
 #include "common/bzip2/bzip2.hpp"
-#include "tools/xml_bits.hpp"
 
-namespace systole::tools {
+namespace systole {
 namespace {
 
 namespace ipc = wire::ipc;
@@ -33,9 +31,9 @@ ipc::Reply answer(const Error& error) {
 
 cib::Header header_of(const std::string& cib) {
   cib::Header header;
-  header.have_quorum = find_attribute(cib, "cib", "have-quorum") == "1";
-  header.dc_uuid = find_attribute(cib, "cib", "dc-uuid").value_or("");
-  header.num_updates = parse_int<std::int64_t>(find_attribute(cib, "cib", "num_updates").value_or("")).value_or(0);
+  header.have_quorum = cib::select_first(cib, "//cib", "have-quorum") == "1";
+  header.dc_uuid = cib::select_first(cib, "//cib", "dc-uuid").value_or("");
+  header.num_updates = parse_int<std::int64_t>(cib::select_first(cib, "//cib", "num_updates").value_or("")).value_or(0);
   return header;
 }
 
@@ -52,7 +50,7 @@ Result<void> overwrite(int fd, std::string_view text) {
 }
 
 /// Reserves the space before it overwrites the file, so that a full disk does not destroy the content.
-Result<void> write_file(const std::string& path, std::string_view before, std::string_view after) {
+Result<void> write_in_place(const std::string& path, std::string_view before, std::string_view after) {
   const Fd fd(::open(path.c_str(), O_WRONLY | O_CLOEXEC));
   if (!fd) return errno_error(fmt::format("cannot write '{}'", path));
   struct stat about {};
@@ -85,7 +83,7 @@ ipc::Reply change(const std::string& path, const std::string& cib, const cib::Re
     ++header.num_updates;
   const auto rendered = cib::render(changed->document, header, changed->status.value_or(*status));
   if (!rendered) return answer(rendered.error());
-  if (const auto written = write_file(path, cib, *rendered); !written) return answer(written.error());
+  if (const auto written = write_in_place(path, cib, *rendered); !written) return answer(written.error());
   return answer(0, changed->output);
 }
 
@@ -140,4 +138,4 @@ Result<ipc::Reply> CibFile::ask(const ipc::Request& request) {
                   path_)};
 }
 
-}  // namespace systole::tools
+}  // namespace systole

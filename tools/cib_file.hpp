@@ -9,7 +9,7 @@
 
 #include "tools/program.hpp"
 
-namespace systole::tools {
+namespace systole {
 
 /// Returns the content of a file, decompressed if it is in bzip2 format. "-" is standard input.
 Result<std::string> read_whole(const std::string& path);
@@ -33,4 +33,4 @@ int on_cib_file(ToolContext& here) {
   return program(here);
 }
 
-}  // namespace systole::tools
+}  // namespace systole

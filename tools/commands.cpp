@@ -1,19 +1,20 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See commands.hpp: move, standby, maintenance, cleanup, why, keygen, wait.
 #include "tools/commands.hpp"
-
 #include <fmt/format.h>
-
+#include <algorithm>
+#include <ctime>
 #include "cib/xml/cib_xml.hpp"
+#include "common/base/exit_codes.hpp"
+#include "common/base/names.hpp"
 #include "common/base/text.hpp"
-#include "common/config/key_change.hpp"
-#include "common/config/key_file.hpp"
+#include "common/base/time.hpp"
+#include "common/clock/clock.hpp"
+#include "common/wire/codec.hpp"
+#include "tools/agent/manager.hpp"
 #include "tools/failures.hpp"
 #include "tools/resource_xml.hpp"
-#include "tools/staged_files.hpp"
 #include "tools/status.hpp"
 #include "tools/stored_attribute.hpp"
-#include "tools/xml_bits.hpp"
 
 namespace systole::tools {
 namespace {
@@ -139,6 +140,22 @@ int wait_for_service(ToolContext& here, Duration patience, const Pause& pause, c
       if (std::ranges::find(before.outages, outage) == before.outages.end()) return outage;
     return {};
   });
+}
+
+namespace ipc = wire::ipc;
+
+/// Returns, by node, the values of a private attribute.
+Result<std::map<std::string, std::string>> told(DaemonLink& daemon, const std::string& attribute) {
+  ipc::QueryAttribute query;
+  query.name = attribute;
+  query.all_nodes = true;
+  const auto reply = daemon.ask(query);
+  if (!reply) return reply.error();
+  std::map<std::string, std::string> values;
+  if (reply->exit_code == exit_code::no_such) return values;
+  if (reply->exit_code != 0) return refusal(*reply);
+  for (const ipc::AttributeValue& each : reply->attributes) values[each.node] = without_controls(each.value);
+  return values;
 }
 
 }  // namespace
@@ -369,79 +386,6 @@ int why(ToolContext& here, const std::string& resource) {
   return exit_code::ok;
 }
 
-namespace {
-
-Result<std::string> next_text(KeyStep step, const std::string& content, const std::string& path) {
-  switch (step) {
-    case KeyStep::add: {
-      const auto key = config::random_key();
-      if (!key) return key.error();
-      return config::with_added_key(content, *key, path);
-    }
-    case KeyStep::use_new:
-      return config::with_last_key_first(content, path);
-    case KeyStep::drop_old:
-      return config::with_first_key_only(content, path);
-    case KeyStep::first:
-    case KeyStep::for_witness:
-      break;
-  }
-  return Error{Errc::invalid, "invalid step of a key change"};
-}
-
-Result<void> change_keys(KeyStep step, const std::string& path) {
-  const auto content = config::read_key_text(path);
-  if (!content) return content.error();
-  const auto text = next_text(step, *content, path);
-  if (!text) return text.error();
-  StagedFiles files;
-  if (const auto done = files.replace(path, *text); !done) return done;
-  return files.put();
-}
-
-std::string_view words_of(KeyStep step) {
-  switch (step) {
-    case KeyStep::add:
-      return "Added a new key to {0}. It is accepted, but not used for sending yet.\n"
-             "Copy {0} to every node (mode 0400, owner root) and run 'systole reload' on each. Then: systole keygen "
-             "--use-new\n";
-    case KeyStep::use_new:
-      return "The new key is now used for sending. The old one is still accepted.\n"
-             "Copy {0} to every node and run 'systole reload' on each. Then: systole keygen --drop-old\n";
-    case KeyStep::drop_old:
-      return "Removed the old keys.\n"
-             "Copy {0} to every node and run 'systole reload' on each. After that, the old keys are no longer "
-             "accepted.\n";
-    case KeyStep::first:
-      return "Created a key in {0}. Copy the file to every node of the cluster (mode 0400, owner root).\n";
-    case KeyStep::for_witness:
-      return "";
-  }
-  return "";
-}
-
-}  // namespace
-
-int keygen(ToolContext& here, const std::string& path, KeyStep step) {
-  if (step == KeyStep::for_witness) {
-    const auto keys = config::read_key_file(path);
-    if (!keys) return fail(here, systole_tool, keys.error());
-    here.out += config::witness_key_text(*keys);
-    return 0;
-  }
-  if (step != KeyStep::first) {
-    if (const auto done = change_keys(step, path); !done) return fail(here, systole_tool, done.error());
-    here.out += fmt::format(fmt::runtime(words_of(step)), path);
-    return 0;
-  }
-  if (const auto done = config::generate_key_file(path); !done) {
-    here.err += fmt::format("{}: {}\n", systole_tool, done.error().what);
-    return done.error().code == Errc::exists ? exit_code::exists : exit_code::cannot_create;
-  }
-  here.out += fmt::format(fmt::runtime(words_of(step)), path);
-  return 0;
-}
-
 int wait_until_ready(ToolContext& here, Duration patience, const Pause& pause, const Tell& tell) {
   std::string verdict;
   int code = 0;
@@ -454,6 +398,83 @@ int wait_until_ready(ToolContext& here, Duration patience, const Pause& pause, c
   if (waited != exit_code::ok) return waited;
   if (code != 0) here.err += verdict;
   return code;
+}
+
+Result<void> wait_until_idle(bool crmd, Duration limit) {
+  constexpr int out_of_service = 2;  // the exit code if the cluster is idle, but a resource does not run
+  const auto pause = [](Duration duration) { pause_for(duration, boot_time() + duration); };
+  if (crmd) return run_command([&](ToolContext& here) { return wait_until_ready(here, limit, pause); }, out_of_service);
+  const std::string seconds = std::to_string(to_ms(limit) / 1000);
+  const auto waited = run_tool({"crm_resource", "--wait", "--timeout", seconds + "s"}, limit + 20s);
+  return waited ? Result<void>() : waited.error();
+}
+
+// Asks the daemon for everything that make_status() judges; see status.hpp.
+
+Result<Situation> gather_situation(DaemonLink& daemon) {
+  auto cluster = daemon.ask(ipc::QueryCluster{});
+  if (!cluster) return cluster.error();
+  if (!cluster->cluster) return refusal(*cluster);
+  const auto cib = daemon.ask(ipc::QueryCib{});
+  if (!cib) return cib.error();
+  if (cib->exit_code != 0) return refusal(*cib);
+  auto whole = cib::parse_whole(cib->text);
+  if (!whole) return whole.error();
+  const std::int64_t now = std::time(nullptr);
+  if (auto timed = cib::at_time(whole->configuration, {now, utc_offset(now)}))
+    whole->configuration = std::move(timed->configuration);
+  Situation situation{.cluster = std::move(*cluster->cluster),
+                      .configuration = std::move(whole->configuration),
+                      .status = std::move(whole->status),
+                      .databases = {},
+                      .now_s = now};
+  // The scheduler counts what ran on a lost node as active until the node is fenced. For clients, it is gone.
+  for (auto& [name, node] : situation.status.nodes)
+    if (!node.online) node.history.clear();
+  situation.databases = recorded_databases(situation.configuration);
+  for (auto& [resource, facts] : situation.databases) {
+    const auto notices = told(daemon, mysql::notice_attribute(resource));
+    const auto troubles = told(daemon, mysql::trouble_attribute(resource));
+    const auto figures = told(daemon, mysql::figures_attribute(resource));
+    if (!figures) return figures.error();
+    for (const auto& [node, text] : *figures) facts.figures[node] = mysql::parse_figures(text);
+    if (!notices) return notices.error();
+    if (!troubles) return troubles.error();
+    for (const auto& [node, text] : *notices)
+      if (const auto notice = mysql::parse_notice(text)) facts.notices[node] = *notice;
+    for (const auto& [node, text] : *troubles)
+      if (const auto trouble = mysql::parse_trouble(text)) facts.troubles[node] = *trouble;
+  }
+  if (std::ranges::count(situation.configuration.cluster_properties, web_properties, &cib::AttributeSet::id) > 0)
+    if (auto web = told(daemon, web_attribute)) situation.web = std::move(*web);
+  return situation;
+}
+
+Result<StatusView> gather_status(DaemonLink& daemon) {
+  const auto situation = gather_situation(daemon);
+  if (!situation) return situation.error();
+  return make_status(*situation);
+}
+
+Result<bool> update_chronicle(DaemonLink& daemon, wire::ipc::ChronicleReply& known) {
+  const auto reply = daemon.ask(wire::ipc::QueryChronicle{known.mark});
+  if (!reply) return reply.error();
+  if (reply->exit_code != 0) return refusal(*reply);
+  auto chronicle = wire::decode<wire::ipc::ChronicleReply>(reply->text);
+  if (!chronicle) return Error{Errc::protocol, "crmd runs another version, whose events are unknown here"};
+  if (chronicle->mark == known.mark) return false;
+  known = std::move(*chronicle);
+  return true;
+}
+
+Result<std::vector<cib::Alert>> configured_alerts(DaemonLink& daemon) {
+  ipc::QueryCib query;
+  query.scope = "alerts";
+  const auto reply = daemon.ask(query);
+  if (!reply) return reply.error();
+  if (reply->exit_code == exit_code::no_such) return std::vector<cib::Alert>{};
+  if (reply->exit_code != exit_code::ok) return refusal(*reply);
+  return cib::parse_alerts(reply->text);
 }
 
 }  // namespace systole::tools

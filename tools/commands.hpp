@@ -4,13 +4,11 @@
 
 #include <functional>
 #include <string>
-
+#include "cib/xml/alerts.hpp"
 #include "tools/program.hpp"
+#include "tools/status.hpp"
 
 namespace systole::tools {
-
-struct Situation;
-struct StatusView;
 
 /// Waits between two queries of the daemon. Tests pass a function that only counts.
 using Pause = std::function<void(Duration)>;
@@ -48,10 +46,6 @@ int reexec(ToolContext& here, const Pause& pause);
 /// Makes crmd read cluster.conf and the keys again, without a restart.
 int reload(ToolContext& here);
 int why(ToolContext& here, const std::string& resource);
-/// The steps of replacing the cluster's key. `first` creates a key file; `for_witness` prints the key file for
-/// witnesses.
-enum class KeyStep { first, add, use_new, drop_old, for_witness };
-int keygen(ToolContext& here, const std::string& path, KeyStep step);
 
 /// Prints a line at once, while a command is still running.
 using Tell = std::function<void(const std::string&)>;
@@ -62,10 +56,17 @@ int wait_until(ToolContext& here, Duration patience, const Pause& pause,
 /// Waits until the cluster is idle and no replica is still catching up. Returns the exit code of `systole status`.
 int wait_until_ready(ToolContext& here, Duration patience, const Pause& pause, const Tell& tell = {});
 
-struct VerifyOptions {
-  std::string config = "/etc/systole/cluster.conf", node, cib_file;
-  std::string units = "/etc/systemd/system";  // where systemd keeps the links to units that start at boot
-};
-int verify(ToolContext& here, const VerifyOptions& options);
+// ---- queries
+
+/// Asks the daemon for everything that health/ judges.
+Result<Situation> gather_situation(DaemonLink& daemon);
+Result<StatusView> gather_status(DaemonLink& daemon);
+/// Brings `known` up to date, which is cheap if nothing has happened. Returns whether it has changed.
+Result<bool> update_chronicle(DaemonLink& daemon, wire::ipc::ChronicleReply& known);
+/// Returns the alerts in the CIB: those of `systole alert`, and those for other programs.
+Result<std::vector<cib::Alert>> configured_alerts(DaemonLink& daemon);
+
+/// Waits until whichever cluster manager runs here has completed all actions.
+Result<void> wait_until_idle(bool crmd, Duration limit);
 
 }  // namespace systole::tools

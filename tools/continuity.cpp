@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See continuity.hpp.
 #include "tools/continuity.hpp"
 
 #include <fmt/format.h>
@@ -11,7 +10,6 @@
 #include "common/base/text.hpp"
 #include "crmd/fencer/devices.hpp"
 #include "crmd/scheduler/scheduler.hpp"
-#include "crmd/scheduler/snapshot.hpp"
 
 namespace systole::tools {
 namespace {
@@ -334,7 +332,7 @@ class Judge {
         ending.heals = true;
         return fmt::format("{} on {} is not ready to take over yet", id, node);
       }
-    if (!in_full_) in_full_ = scheduler::schedule_in_full(after_.view()).transition;
+    if (!in_full_) in_full_ = scheduler::schedule_in_full(after_.view());
     for (const scheduler::Decision& decision : in_full_->decisions)
       for (const auto& [other, why] : decision.elsewhere)
         if (plain(decision.resource) == id && other.value == node) return fmt::format("not on {}: {}", node, why);
@@ -465,8 +463,8 @@ std::string how_to_end_standby(const std::string& node) {
 }
 
 std::string how_to_end_standby(const Situation& now, const std::string& node) {
-  for (const scheduler::ShownNode& each : scheduler::snapshot_of(case_of(now).view()).nodes)
-    if (each.name.value == node && each.standby_on_fail)
+  for (const scheduler::NodeFitness& each : scheduler::observe_nodes(case_of(now).view()))
+    if (each.node.value == node && each.standby_on_fail)
       return fmt::format("to let {} run resources again, fix the failure (on-fail=standby), then run 'systole cleanup'",
                          node);
   return how_to_end_standby(node);

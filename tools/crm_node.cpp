@@ -8,7 +8,6 @@
 #include "common/base/text.hpp"
 #include "tools/arguments.hpp"
 #include "tools/program.hpp"
-#include "tools/xml_bits.hpp"
 
 namespace systole::tools {
 namespace {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See daemon_link.hpp. The calls block, with poll(2) for deadlines, because a tool does only one thing.
+// The calls block, with poll(2) for deadlines, because a tool does only one thing.
 #include "tools/daemon_link.hpp"
-
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <grp.h>
@@ -10,21 +9,18 @@
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <unistd.h>
-
 #include <algorithm>
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
 #include <memory>
-
 #include "common/base/exit_codes.hpp"
 #include "common/base/handles.hpp"
 #include "common/clock/clock.hpp"
 #include "common/config/cluster_conf.hpp"
-#include "common/wire/ipc_frame.hpp"
-#include "tools/sandbox.hpp"
+#include "common/wire/ipc.hpp"
 
-namespace systole::tools {
+namespace systole {
 namespace {
 
 namespace ipc = wire::ipc;
@@ -63,6 +59,11 @@ std::string explain_refusal(const std::string& path) {
       "let root run: {1}usermod --append --groups haclient {0}{2}, and log in again. Members of this group can run any "
       "program as root through the cluster",
       user, has_group ? "" : "groupadd --system haclient; ", has_group ? "" : "; systole daemon reexec");
+}
+
+std::string value_of(const char* name) {
+  const char* const value = std::getenv(name);
+  return value == nullptr ? "" : value;
 }
 
 }  // namespace
@@ -180,4 +181,25 @@ Error refusal(const ipc::Reply& reply) {
   return {Errc::refused, reply.text};
 }
 
-}  // namespace systole::tools
+std::string sandbox_file() {
+  return value_of("CIB_file");
+}
+
+Result<void> check_no_sandbox() {
+  if (const std::string shadow = value_of("CIB_shadow"); !shadow.empty())
+    return Error{Errc::not_found,
+                 fmt::format("CIB_shadow is '{}', but shadow CIBs are not supported: nothing was changed. Unset it to "
+                             "work on the running cluster, or set CIB_file to the path of a copy",
+                             shadow)};
+  if (const std::string file = sandbox_file(); !file.empty())
+    return Error{Errc::not_connected, fmt::format("CIB_file is '{}', but this command works only on the running "
+                                                  "cluster: nothing was changed. Unset CIB_file first",
+                                                  file)};
+  return {};
+}
+
+Result<void> check_no_sandbox(const wire::ipc::Request& request) {
+  return std::holds_alternative<wire::ipc::QueryCluster>(request) ? Result<void>{} : check_no_sandbox();
+}
+
+}  // namespace systole

@@ -1,18 +1,39 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See events.hpp. Names in the JSON output must not change; new ones may be added.
+// Names in the JSON output must not change; new ones may be added.
 #include "tools/events.hpp"
-
 #include <fmt/format.h>
-
+#include <cmath>
 #include <ctime>
-
 #include "common/base/text.hpp"
 #include "common/wire/codec.hpp"
+#include "tools/commands.hpp"
 #include "tools/json.hpp"
 #include "tools/local_time.hpp"
 #include "tools/status.hpp"
 
 namespace systole::tools {
+namespace {
+
+namespace ipc = wire::ipc;
+
+std::string round_trip_text(const ipc::LinkInfo& link) {
+  if (!link.round_trip) return "-";
+  const auto ms = [](std::int64_t us) { return static_cast<double>(us) / 1000; };
+  return fmt::format("{:.2f} / {:.2f} / {:.2f}", ms(link.round_trip->least_us), ms(link.round_trip->average_us),
+                     ms(link.round_trip->most_us));
+}
+
+std::string age(std::int64_t ms) {
+  return to_text(std::chrono::seconds(ms / 1000));
+}
+
+std::string line(std::string_view peer, std::size_t index, const ipc::LinkInfo& link) {
+  const std::string loss = link.expected == 0 || link.state != "up" ? "-" : fmt::format("{:.1f} %", loss_percent(link));
+  return fmt::format("{:<12} {:>4}  {:<22} {:<5} {:>10} {:>8}  {:>22} {:>5}\n", peer, index, link.address, link.state,
+                     age(link.lasts_ms), loss, round_trip_text(link), link.flaps);
+}
+
+}  // namespace
 
 using wire::ChronicleEntry;
 using wire::Happened;
@@ -99,17 +120,6 @@ Json entry_json(const ChronicleEntry& entry) {
 
 }  // namespace
 
-Result<bool> update_chronicle(DaemonLink& daemon, wire::ipc::ChronicleReply& known) {
-  const auto reply = daemon.ask(wire::ipc::QueryChronicle{known.mark});
-  if (!reply) return reply.error();
-  if (reply->exit_code != 0) return refusal(*reply);
-  auto chronicle = wire::decode<wire::ipc::ChronicleReply>(reply->text);
-  if (!chronicle) return Error{Errc::protocol, "crmd runs another version, whose events are unknown here"};
-  if (chronicle->mark == known.mark) return false;
-  known = std::move(*chronicle);
-  return true;
-}
-
 int events(ToolContext& here, const EventsOptions& options, std::int64_t now_ms) {
   const auto since = parse_since(options.since, now_ms);
   if (!since) return usage(here, "systole", invalid_since(options.since));
@@ -129,6 +139,37 @@ int events(ToolContext& here, const EventsOptions& options, std::int64_t now_ms)
     here.out += fmt::format("Nothing has happened since {}.\n", local_time(*since / 1000, "%Y-%m-%d %H:%M"));
   here.out += fmt::format("{}Now: {}", stories.empty() ? "\n" : "", verdict_with_problems(*view));
   return exit_code::ok;
+}
+
+// Names in the JSON output must not change; new ones may be added.
+
+std::string links_text(const ipc::ClusterInfo& cluster) {
+  std::string text = fmt::format("{:<12} {:>4}  {:<22} {:<5} {:>10} {:>8}  {:>22} {:>5}\n", "Peer", "Link", "Address",
+                                 "State", "for", "Loss", "Round trip (ms) *", "Flaps");
+  for (const ipc::NodeInfo& node : cluster.nodes)
+    for (std::size_t i = 0; i < node.links.size(); ++i) text += line(node.name, i, node.links[i]);
+  text +=
+      "* minimum / average / maximum of the last packets, which go out over the fastest link and return over this "
+      "one\n";
+  const std::vector<std::string> troubles = link_troubles(cluster);
+  for (const std::string& trouble : troubles) text += trouble + "\n";
+  return text + (troubles.empty() ? fmt::format("All links of {} work.\n", cluster.self) : "");
+}
+
+std::string links_json(const ipc::ClusterInfo& cluster) {
+  Json peers = Json::array();
+  for (const ipc::NodeInfo& node : cluster.nodes)
+    if (node.name != cluster.self)
+      peers.push_back({{"name", node.name}, {"up", node.up}, {"links", array(node.links, link_json)}});
+  return printed({{"cluster", cluster.cluster}, {"self", cluster.self}, {"peers", peers}});
+}
+
+int link_status(ToolContext& here, bool json) {
+  const auto reply = here.daemon->ask(ipc::QueryCluster{});
+  if (!reply) return fail(here, "systole", reply.error());
+  if (!reply->cluster) return fail(here, "systole", refusal(*reply));
+  here.out += json ? links_json(*reply->cluster) : links_text(*reply->cluster);
+  return link_troubles(*reply->cluster).empty() ? exit_code::ok : exit_code::error;
 }
 
 }  // namespace systole::tools

@@ -7,8 +7,9 @@
 #include <string>
 #include <string_view>
 #include <vector>
-
 #include "common/wire/chronicle_entry.hpp"
+#include "common/wire/ipc.hpp"
+#include "tools/json.hpp"
 #include "tools/program.hpp"
 #include "tools/story.hpp"
 
@@ -20,13 +21,27 @@ std::optional<std::int64_t> parse_since(const std::string& text, std::int64_t no
 /// Returns the error message for a text that parse_since() refuses.
 std::string invalid_since(const std::string& text);
 
-/// Brings `known` up to date, which is cheap if nothing has happened. Returns whether it has changed.
-Result<bool> update_chronicle(DaemonLink& daemon, wire::ipc::ChronicleReply& known);
-
 struct EventsOptions {
   std::string since = "yesterday";
   bool json = false;
 };
 int events(ToolContext& here, const EventsOptions& options, std::int64_t now_ms);
+
+// `systole link status` shows each link to each peer, as crmd on the local node measures it.
+
+std::string links_text(const wire::ipc::ClusterInfo& cluster);
+std::string links_json(const wire::ipc::ClusterInfo& cluster);
+
+/// Returns exit code 1 if a link has a problem.
+int link_status(ToolContext& here, bool json);
+
+struct VerifyOptions {
+  std::string config = "/etc/systole/cluster.conf", node, cib_file;
+  std::string units = "/etc/systemd/system";  // where systemd keeps the links to units that start at boot
+};
+int verify(ToolContext& here, const VerifyOptions& options);
+
+/// Waits until whichever cluster manager runs here has completed all actions.
+Result<void> wait_until_idle(bool crmd, Duration limit);
 
 }  // namespace systole::tools

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See failures.hpp.
 #include "tools/failures.hpp"
 
 #include <fmt/format.h>

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See fence_commands.hpp.
 #include "tools/fence_commands.hpp"
 
 #include <fmt/format.h>
@@ -7,10 +6,10 @@
 #include <algorithm>
 
 #include "common/base/text.hpp"
+#include "tools/commands.hpp"
 #include "tools/resource_xml.hpp"
 #include "tools/status.hpp"
 #include "tools/stored_attribute.hpp"
-#include "tools/xml_bits.hpp"
 
 namespace systole::tools {
 namespace {

@@ -4,24 +4,18 @@
 #pragma once
 
 #include <sys/types.h>
-
 #include <cstdint>
 #include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
-
 #include "common/base/time.hpp"
 #include "common/config/cluster_conf.hpp"
 #include "common/config/write_cluster_conf.hpp"
+#include "tools/program.hpp"
 
 namespace systole::tools {
-
-/// Prints immediately: `out` for output that a script may read, `err` for messages.
-struct Console {
-  std::function<void(std::string_view)> out, err;
-};
 
 struct FoundingPaths {
   std::string config{config::default_cluster_conf};
@@ -62,9 +56,6 @@ int join_cluster(const Console& console, JoinOptions options);
 
 // ---- shared by the three commands
 
-/// Prints "systole: …" to `err` and returns the exit code of the error.
-int fail(const Console& console, const Error& error);
-std::string host_name();
 /// Returns the command that starts crmd: its systemd unit, or the init script if systemd is not running. A witness has
 /// its own unit with fewer privileges.
 std::string start_command(bool witness = false, const std::string& config = "");
@@ -81,5 +72,11 @@ std::uint16_t port_above(std::uint16_t cluster_port);
 std::string first_cib(std::string_view cluster_name);
 /// Formats a node as "n1 (192.0.2.1)".
 std::string title_of(const config::NodeConf& node);
+
+/// The steps of replacing the cluster's key. `first` creates a key file; `for_witness` prints the key file for
+/// witnesses.
+enum class KeyStep { first, add, use_new, drop_old, for_witness };
+
+int keygen(ToolContext& here, const std::string& path, KeyStep step);
 
 }  // namespace systole::tools

@@ -3,16 +3,14 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <sys/utsname.h>
-
 #include <algorithm>
 #include <filesystem>
-
 #include "cib/xml/cib_xml.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/base/text.hpp"
 #include "common/config/key_file.hpp"
-#include "common/config/local_addresses.hpp"
-#include "common/process/kernel.hpp"
+#include "common/net/address.hpp"
+#include "common/process/process.hpp"
 #include "tools/founding.hpp"
 #include "tools/staged_files.hpp"
 
@@ -68,6 +66,55 @@ Result<void> write_all_files(const InitOptions& options) {
   return files.put();
 }
 
+Result<std::string> next_text(KeyStep step, const std::string& content, const std::string& path) {
+  switch (step) {
+    case KeyStep::add: {
+      const auto key = config::random_key();
+      if (!key) return key.error();
+      return config::with_added_key(content, *key, path);
+    }
+    case KeyStep::use_new:
+      return config::with_last_key_first(content, path);
+    case KeyStep::drop_old:
+      return config::with_first_key_only(content, path);
+    case KeyStep::first:
+    case KeyStep::for_witness:
+      break;
+  }
+  return Error{Errc::invalid, "invalid step of a key change"};
+}
+
+Result<void> change_keys(KeyStep step, const std::string& path) {
+  const auto content = config::read_key_text(path);
+  if (!content) return content.error();
+  const auto text = next_text(step, *content, path);
+  if (!text) return text.error();
+  StagedFiles files;
+  if (const auto done = files.replace(path, *text); !done) return done;
+  return files.put();
+}
+
+std::string_view words_of(KeyStep step) {
+  switch (step) {
+    case KeyStep::add:
+      return "Added a new key to {0}. It is accepted, but not used for sending yet.\n"
+             "Copy {0} to every node (mode 0400, owner root) and run 'systole reload' on each. Then: systole keygen "
+             "--use-new\n";
+    case KeyStep::use_new:
+      return "The new key is now used for sending. The old one is still accepted.\n"
+             "Copy {0} to every node and run 'systole reload' on each. Then: systole keygen --drop-old\n";
+    case KeyStep::drop_old:
+      return "Removed the old keys.\n"
+             "Copy {0} to every node and run 'systole reload' on each. After that, the old keys are no longer "
+             "accepted.\n";
+    case KeyStep::first:
+      return "Created a key in {0}. Copy the file to every node of the cluster (mode 0400, owner root).\n";
+    case KeyStep::for_witness:
+      return "";
+  }
+  return "";
+}
+
 }  // namespace
 
 int init(const Console& console, InitOptions options) {
@@ -80,7 +127,7 @@ int init(const Console& console, InitOptions options) {
         console,
         {Errc::invalid,
          fmt::format("choose the address of this machine that the cluster shall use with --address; available: {}",
-                     fmt::join(config::local_addresses(), ", "))});
+                     fmt::join(net::local_addresses(), ", "))});
   if (const auto here = all_local(founding.addresses); !here) return fail(console, here.error());
   if (const auto none = belongs_to_no_cluster(paths); !none) return fail(console, none.error());
   if (const auto done = write_all_files(options); !done) return fail(console, done.error());
@@ -100,17 +147,6 @@ std::string FoundingPaths::folder() const {
 
 std::string FoundingPaths::first_cib() const {
   return folder() + "/first-cib.xml";
-}
-
-int fail(const Console& console, const Error& error) {
-  console.err(fmt::format("systole: {}\n", error.what));
-  return exit_code_of(error);
-}
-
-std::string host_name() {
-  utsname machine{};
-  ::uname(&machine);
-  return machine.nodename;
 }
 
 std::string start_command(bool witness, const std::string& config) {
@@ -152,7 +188,7 @@ Result<void> belongs_to_no_cluster(const FoundingPaths& paths) {
 }
 
 Result<void> all_local(const std::vector<std::string>& addresses) {
-  const auto local = config::local_addresses();
+  const auto local = net::local_addresses();
   for (const std::string& address : addresses)
     if (std::ranges::find(local, address) == local.end())
       return Error{Errc::invalid, fmt::format("no interface of this machine has the address '{}'; available: {}",
@@ -180,6 +216,26 @@ std::string first_cib(std::string_view cluster_name) {
 
 std::string title_of(const config::NodeConf& node) {
   return fmt::format("{} ({})", node.name, fmt::join(node.addresses, ", "));
+}
+
+int keygen(ToolContext& here, const std::string& path, KeyStep step) {
+  if (step == KeyStep::for_witness) {
+    const auto keys = config::read_key_file(path);
+    if (!keys) return fail(here, "systole", keys.error());
+    here.out += config::witness_key_text(*keys);
+    return 0;
+  }
+  if (step != KeyStep::first) {
+    if (const auto done = change_keys(step, path); !done) return fail(here, "systole", done.error());
+    here.out += fmt::format(fmt::runtime(words_of(step)), path);
+    return 0;
+  }
+  if (const auto done = config::generate_key_file(path); !done) {
+    here.err += fmt::format("{}: {}\n", "systole", done.error().what);
+    return done.error().code == Errc::exists ? exit_code::exists : exit_code::cannot_create;
+  }
+  here.out += fmt::format(fmt::runtime(words_of(step)), path);
+  return 0;
 }
 
 }  // namespace systole::tools

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// `systole invite` waits for one machine that has the token, and adds it to cluster.conf. Callers that have not shown
-// the token remain pending (pending_callers.hpp), so that they cannot delay or end the invitation.
+// `systole invite` waits for one machine that has the token, and adds it to cluster.conf.
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -15,20 +14,18 @@
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
 #include "common/config/key_file.hpp"
-#include "common/config/local_addresses.hpp"
-#include "common/invite/host.hpp"
+#include "common/invite/conversation.hpp"
+#include "common/net/address.hpp"
+#include "common/process/process.hpp"
 #include "tools/cib_file.hpp"
 #include "tools/daemon_link.hpp"
 #include "tools/founding.hpp"
-#include "tools/pending_callers.hpp"
 #include "tools/staged_files.hpp"
-#include "tools/tcp.hpp"
 
 namespace systole::tools {
 namespace {
 
 constexpr std::size_t first_cib_bytes_max = 2 << 20;  // all files must fit into one frame
-constexpr Duration talk_patience = 30s;               // for each step after the proof of the token
 
 /// What the local node passes on to the guest.
 struct Cluster {
@@ -57,7 +54,7 @@ Result<Cluster> read_cluster(const InviteOptions& options) {
   if (!text) return text.error();
   auto keys = config::read_key_text(parsed->key_file);
   if (!keys) return keys.error();
-  const auto self = config::find_self(*parsed, options.node, host_name(), config::local_addresses());
+  const auto self = config::find_self(*parsed, options.node, host_name(), net::local_addresses());
   if (!self) return Error{self.error().code, fmt::format("{}: {}", path, self.error().what)};
   cluster.conf_text = std::move(*text);
   cluster.conf = std::move(*parsed);
@@ -109,25 +106,20 @@ class Invitation {
   Invitation(const Console& console, const InviteOptions& options, Cluster cluster)
       : console_(console), options_(options), cluster_(std::move(cluster)) {}
 
-  enum class End { no_guest, joined };
-  End talk_to(PendingCallers::Guest guest);
-  const config::Newcomer& newcomer() const { return newcomer_; }
+  /// Returns whether the guest was added.
+  bool talk_to(invite::Conversation guest);
   void say_what_is_left() const;
   void note(std::string_view who, std::string_view what) const { console_.err(fmt::format("{}: {}\n", who, what)); }
 
  private:
-  using What = invite::Host::What;
   Result<std::string> judge(const invite::Request& request);
   Result<void> write();
-  std::optional<End> step(invite::Host& host, const invite::Host::Event& event, std::string& reply);
 
   const Console& console_;
   const InviteOptions& options_;
   Cluster cluster_;
   config::Newcomer newcomer_;
   config::Grown grown_;
-  std::string peer_;
-  bool committed_ = false;
 };
 
 /// Checks the request and returns the new cluster.conf.
@@ -159,63 +151,24 @@ Result<void> Invitation::write() {
   return files.put();
 }
 
-/// Handles an event and sets `reply`. A returned End ends the conversation.
-std::optional<Invitation::End> Invitation::step(invite::Host& host, const invite::Host::Event& event,
-                                                std::string& reply) {
-  switch (event.what) {
-    case What::asked: {
-      const auto conf = judge(event.request);
-      if (!conf) {
-        note(peer_, conf.error().what);
-        reply = host.refuse(conf.error().what);
-        return End::no_guest;
-      }
-      reply = host.offer({cluster_.here().name, *conf, cluster_.keys, cluster_.first_cib});
-      return {};
-    }
-    case What::prepared: {
-      const auto written = write();
-      committed_ = static_cast<bool>(written);
-      if (!written) note(peer_, written.error().what);
-      reply = written ? host.commit() : host.refuse(written.error().what);
-      return written ? std::optional<End>() : End::no_guest;
-    }
-    case What::arrived:
-      return End::joined;
-    case What::failed:
-      note(peer_, event.why);
-      return End::no_guest;
-  }
-  return End::no_guest;
-}
-
-Invitation::End Invitation::talk_to(PendingCallers::Guest guest) {
-  peer_ = guest.connection.peer();
-  committed_ = false;
-  invite::Host::Heard heard{"", invite::Host::Event{What::asked, std::move(guest.request), ""}};
-  Time until = boot_time() + talk_patience;
-  for (;;) {
-    std::optional<End> end;
-    if (heard.event) {
-      until = boot_time() + talk_patience;
-      end = step(guest.host, *heard.event, heard.reply);
-    }
-    if (const auto sent = guest.connection.send(heard.reply, boot_time() + talk_patience); !sent) break;
-    if (end && (*end != End::no_guest || !committed_)) return *end;
-    if (end) break;
-    const auto bytes = guest.connection.receive(until);
-    if (!bytes) {
-      note(peer_, bytes.error().what);
-      break;
-    }
-    heard = guest.host.hear(*bytes);
-  }
-  if (!committed_) return End::no_guest;
-  // The guest has the files, but has not confirmed that it moved them into place.
-  note(peer_, fmt::format("'{0}' was added to {1}, but did not confirm that it saved its files. If 'systole join' "
-                          "there did not report success, run: systole invite --again {0}",
-                          newcomer_.name, options_.paths.config));
-  return End::joined;
+bool Invitation::talk_to(invite::Conversation guest) {
+  const std::string peer = to_text(guest.channel().peer().ip);
+  const auto failed = [&](const Error& error) {
+    note(peer, error.what);
+    static_cast<void>(guest.send(invite::Refused{error.what}));
+    return false;
+  };
+  const auto request = guest.receive<invite::Request>();
+  const auto conf = request ? judge(*request) : request.error();
+  if (!conf) return failed(conf.error());
+  const auto prepared =
+      guest.ask<invite::Prepared>(invite::Offer{cluster_.here().name, *conf, cluster_.keys, cluster_.first_cib});
+  if (const auto written = prepared ? write() : prepared.error(); !written) return failed(written.error());
+  if (!guest.ask<invite::Arrived>(invite::Committed{}))
+    note(peer, fmt::format("'{0}' was added to {1}, but did not confirm that it saved its files. If 'systole join' "
+                           "there did not report success, run: systole invite --again {0}",
+                           newcomer_.name, options_.paths.config));
+  return true;
 }
 
 /// Prints to `err`, because `out` must contain only the line for the shell of the other machine.
@@ -254,21 +207,28 @@ void Invitation::say_what_is_left() const {
     console_.err("Then run 'systole reload' on each of them where systole is running.\n");
 }
 
-Result<int> wait_for_guest(const InviteOptions& options, Invitation& invitation, PendingCallers& callers) {
-  const Time end = boot_time() + options.patience;
-  for (;;) {
-    auto guest = callers.next(end);
-    if (!guest) return guest.error();
-    if (!*guest)
+Result<void> wait_for_guest(const InviteOptions& options, Invitation& invitation, const Fd& listener,
+                            const invite::Token& token) {
+  constexpr int notes_max = 20;  // a flood must not scroll the command that the administrator copies off the screen
+  int notes = 0;
+  const auto refused = [&](const net::Address& caller, const Error& why) {
+    if (++notes > notes_max) return;
+    invitation.note(to_text(caller.ip),
+                    notes == notes_max             ? "further connections without a valid token will not be reported"
+                    : why.code == Errc::permission ? "it uses another token"
+                                                   : "the connection did not come from 'systole join'");
+  };
+  net::TlsAcceptor acceptor(listener, invite::key_of(token), options.proof_patience, refused);
+  for (const Deadline end = Deadline::in(options.patience);;) {
+    auto guest = acceptor.accept(end);
+    if (!guest && guest.error().code != Errc::timeout) return guest.error();
+    if (!guest)
       return Error{
           Errc::timeout,
           fmt::format(
               "no machine joined within {}, and the token has expired. Run 'systole invite' again for a new one",
               to_text(options.patience))};
-    if (invitation.talk_to(std::move(**guest)) == Invitation::End::joined) {
-      invitation.say_what_is_left();
-      return exit_code::ok;
-    }
+    if (invitation.talk_to(invite::Conversation(std::move(*guest)))) return {};
   }
 }
 
@@ -286,27 +246,31 @@ int invite(const Console& console, const InviteOptions& options) {
   auto cluster = read_cluster(options);
   if (!cluster) return fail(console, cluster.error());
   if (const auto room = check_room(*cluster, options); !room) return fail(console, room.error());
-  Endpoint at;
-  at.address = options.address.empty() ? cluster->here().addresses.front() : options.address;
-  at.port = options.port != 0 ? options.port : port_above(cluster->conf.links.front().port);
+  const auto at = net::parse_endpoint(options.address.empty() ? cluster->here().addresses.front() : options.address,
+                                      options.port != 0 ? options.port : port_above(cluster->conf.links.front().port));
+  if (!at) return fail(console, at.error());
   invite::Token token{};
   if (::getrandom(token.data(), token.size(), 0) != static_cast<ssize_t>(token.size()))
     return fail(console, errno_error("cannot get random bytes from the kernel"));
-  auto listener = Listener::open(at);
+  const auto listener = net::listen_on(*at);
   if (!listener) {
-    console.err(fmt::format("systole: {}\n", listener.error().what));
+    console.err(fmt::format(
+        "systole: {}{}\n", listener.error().what,
+        listener.error().code != Errc::exists
+            ? ""
+            : "; another program, or another 'systole invite', is using this port: choose one with --port"));
     return exit_code::unavailable;
   }
   console.err(fmt::format("Waiting for the new {}. Run this there within {} (it connects to TCP port {} here):\n\n",
-                          options.witness ? "witness" : "node", to_text(options.patience), at.port));
+                          options.witness ? "witness" : "node", to_text(options.patience), at->port));
   // Other users can read a program's arguments, but not those of the shell's built-in 'echo'.
-  console.out(fmt::format("echo {} | systole join {}\n", invite::to_text(token), text_of(at)));
+  console.out(fmt::format("echo {} | systole join {}\n", invite::to_text(token), to_text(*at)));
   console.err("\n");
   Invitation invitation(console, options, std::move(*cluster));
-  PendingCallers callers(std::move(*listener), token, options.proof_patience,
-                         [&](std::string_view peer, std::string_view what) { invitation.note(peer, what); });
-  const auto code = wait_for_guest(options, invitation, callers);
-  return code ? *code : fail(console, code.error());
+  if (const auto joined = wait_for_guest(options, invitation, *listener, token); !joined)
+    return fail(console, joined.error());
+  invitation.say_what_is_left();
+  return exit_code::ok;
 }
 
 }  // namespace systole::tools

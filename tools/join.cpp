@@ -3,7 +3,6 @@
 // side adds this machine, and are moved into place afterwards. A failure in between leaves this machine unchanged.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
-#include <sys/random.h>
 
 #include <algorithm>
 #include <iostream>
@@ -11,27 +10,22 @@
 #include "common/base/exit_codes.hpp"
 #include "common/clock/clock.hpp"
 #include "common/config/key_file.hpp"
-#include "common/invite/guest.hpp"
-#include "common/process/kernel.hpp"
+#include "common/invite/conversation.hpp"
+#include "common/process/process.hpp"
 #include "tools/founding.hpp"
 #include "tools/staged_files.hpp"
-#include "tools/tcp.hpp"
 
 namespace systole::tools {
 namespace {
 
-constexpr Duration patience = 30s;
-
 class Joining {
  public:
   Joining(const Console& console, const JoinOptions& options) : console_(console), options_(options) {}
-  int talk(Connection connection, const invite::Token& token);
+  int talk(invite::Conversation host);
 
  private:
-  using What = invite::Guest::What;
   Result<void> prepare(const invite::Offer& offer);
-  std::optional<int> step(invite::Guest& guest, const invite::Guest::Event& event, std::string& reply);
-  int broken(const Error& error) const;
+  int not_joined(const Error& error, std::string_view advice) const;
   void say_what_is_left() const;
 
   const Console& console_;
@@ -39,7 +33,6 @@ class Joining {
   StagedFiles files_;
   config::ClusterConf conf_;
   std::string host_name_;
-  bool prepared_ = false, placed_ = false;
 };
 
 Result<void> Joining::prepare(const invite::Offer& offer) {
@@ -58,61 +51,51 @@ Result<void> Joining::prepare(const invite::Offer& offer) {
   return files_.add_new(paths.config, offer.cluster_conf, 0644);
 }
 
-/// Handles an event and sets `reply`. A returned exit code ends the program.
-std::optional<int> Joining::step(invite::Guest& guest, const invite::Guest::Event& event, std::string& reply) {
-  switch (event.what) {
-    case What::offered: {
-      const auto done = prepare(event.offer);
-      prepared_ = static_cast<bool>(done);
-      reply =
-          done ? guest.prepared() : guest.refuse(fmt::format("'{}' cannot join: {}", options_.name, done.error().what));
-      if (done) return {};
-      return fail(console_, done.error());
-    }
-    case What::committed: {
-      const auto done = files_.put();
-      placed_ = static_cast<bool>(done);
-      if (done) {
-        reply = guest.arrived();
-        say_what_is_left();
-        return exit_code::ok;
-      }
-      console_.err(
-          fmt::format("systole: '{}' has added this machine to the cluster, but {}\n"
-                      "Fix this, then run there: systole invite --again {}\n",
-                      host_name_, done.error().what, options_.name));
-      return exit_code_of(done.error());
-    }
-    case What::failed:
-      return fail(console_, {Errc::refused, fmt::format("not joined: {}. Nothing was changed here", event.why)});
-  }
-  return exit_code::error;
+/// `advice` is for a connection that broke.
+int Joining::not_joined(const Error& error, std::string_view advice) const {
+  return fail(console_, {error.code, fmt::format("not joined: {}. Nothing was changed here{}", error.what,
+                                                 error.code == Errc::refused ? "" : advice)});
 }
 
-int Joining::broken(const Error& error) const {
-  const std::string where =
-      prepared_ ? fmt::format(". If '{}' has added this machine to the cluster, run there: systole invite --again {}",
-                              host_name_, options_.name)
-                : ". Either that node ended the invitation, or the network failed; run 'systole invite' there again";
-  return fail(console_, {error.code, fmt::format("not joined: {}. Nothing was changed here{}", error.what, where)});
+int Joining::talk(invite::Conversation host) {
+  const auto offer = host.ask<invite::Offer>(invite::Request{SYSTOLE_VERSION, options_.name, options_.addresses});
+  if (!offer)
+    return not_joined(
+        offer.error(),
+        ". Either that node ended the invitation, or the network failed; run 'systole invite' there again");
+  if (const auto prepared = prepare(*offer); !prepared) {
+    static_cast<void>(
+        host.send(invite::Refused{fmt::format("'{}' cannot join: {}", options_.name, prepared.error().what)}));
+    return fail(console_, prepared.error());
+  }
+  if (const auto committed = host.ask<invite::Committed>(invite::Prepared{}); !committed)
+    return not_joined(
+        committed.error(),
+        fmt::format(". If '{}' has added this machine to the cluster, run there: systole invite --again {}", host_name_,
+                    options_.name));
+  if (const auto placed = files_.put(); !placed) {
+    console_.err(
+        fmt::format("systole: '{}' has added this machine to the cluster, but {}\n"
+                    "Fix this, then run there: systole invite --again {}\n",
+                    host_name_, placed.error().what, options_.name));
+    return exit_code_of(placed.error());
+  }
+  static_cast<void>(host.send(invite::Arrived{}));
+  say_what_is_left();
+  return exit_code::ok;
 }
 
-int Joining::talk(Connection connection, const invite::Token& token) {
-  invite::Random own{};
-  if (::getrandom(own.data(), own.size(), 0) != static_cast<ssize_t>(own.size()))
-    return fail(console_, errno_error("cannot get random bytes from the kernel"));
-  invite::Guest guest(token, own, {SYSTOLE_VERSION, options_.name, options_.addresses});
-  if (const auto sent = connection.send(guest.hello(), boot_time() + patience); !sent) return broken(sent.error());
-  for (;;) {
-    const auto bytes = connection.receive(boot_time() + patience);
-    if (!bytes) return broken(bytes.error());
-    auto heard = guest.hear(*bytes);
-    std::optional<int> code;
-    if (heard.event) code = step(guest, *heard.event, heard.reply);
-    const auto sent = connection.send(heard.reply, boot_time() + patience);
-    if (code) return *code;
-    if (!sent) return broken(sent.error());
-  }
+Error explain(const Error& error, const net::Address& host) {
+  if (error.code == Errc::permission)
+    return {Errc::refused,
+            "not joined: the other node does not know this token: it belongs to an earlier invitation or to another "
+            "node. Copy the line that 'systole invite' printed last"};
+  if (error.code == Errc::protocol || error.code == Errc::io)
+    return {Errc::refused,
+            "not joined: the address or port belong to another program than 'systole invite', or to another version"};
+  return {Errc::not_connected,
+          fmt::format("{}. Check that 'systole invite' is running there and that its firewall allows TCP port {}",
+                      error.what, host.port)};
 }
 
 void Joining::say_what_is_left() const {
@@ -143,7 +126,7 @@ Result<invite::Token> read_token(const Console& console, const JoinOptions& opti
 }  // namespace
 
 int join_cluster(const Console& console, JoinOptions options) {
-  const auto host = parse_endpoint(options.host, port_above(config::default_port));
+  const auto host = net::parse_endpoint(options.host, port_above(config::default_port));
   if (!host) return fail(console, host.error());
   // Check this before the other side is waiting.
   if (const auto kernel = check_kernel(); !kernel) return fail(console, kernel.error());
@@ -151,11 +134,11 @@ int join_cluster(const Console& console, JoinOptions options) {
   if (const auto here = all_local(options.addresses); !here) return fail(console, here.error());
   const auto token = read_token(console, options);
   if (!token) return fail(console, token.error());
-  auto connection = Connection::open(*host, boot_time() + 10s);
-  if (!connection) return fail(console, connection.error());
+  auto connection = net::TlsChannel::connect(*host, invite::key_of(*token), Deadline::in(30s));
+  if (!connection) return fail(console, explain(connection.error(), *host));
   if (options.name.empty()) options.name = host_name();
-  if (options.addresses.empty()) options.addresses.push_back(connection->own_address());
-  return Joining(console, options).talk(std::move(*connection), *token);
+  if (options.addresses.empty()) options.addresses.push_back(to_text(connection->own().ip));
+  return Joining(console, options).talk(invite::Conversation(std::move(*connection)));
 }
 
 }  // namespace systole::tools

@@ -5,7 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <string>
 
-namespace systole::tools {
+namespace systole {
 
 using Json = nlohmann::ordered_json;
 
@@ -24,4 +24,4 @@ inline std::string printed(const Json& json, Layout layout = Layout::lines) {
   return json.dump(layout == Layout::lines ? 1 : -1, ' ', false, Json::error_handler_t::replace) + "\n";
 }
 
-}  // namespace systole::tools
+}  // namespace systole

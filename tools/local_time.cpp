@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See local_time.hpp.
 #include "tools/local_time.hpp"
 
 #include <array>
 #include <chrono>
 #include <ctime>
 
-namespace systole::tools {
+namespace systole {
 
 std::int64_t epoch_ms() {
   using namespace std::chrono;
@@ -21,4 +20,4 @@ std::string local_time(std::int64_t epoch_s, const char* form) {
   return {text.data(), std::strftime(text.data(), text.size(), form, &parts)};
 }
 
-}  // namespace systole::tools
+}  // namespace systole

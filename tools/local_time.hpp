@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <string>
 
-namespace systole::tools {
+namespace systole {
 
 /// Returns the milliseconds since 1970.
 std::int64_t epoch_ms();
@@ -13,4 +13,4 @@ std::int64_t epoch_ms();
 /// Returns the time in this machine's time zone. `form`: see strftime(3). "" if the result is longer than 255 bytes.
 std::string local_time(std::int64_t epoch_s, const char* form);
 
-}  // namespace systole::tools
+}  // namespace systole

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The program systole: command line and main(). The same executable is cibadmin and crm_simulate, and, for a CIB in a
+// The program systole: command line and main(). The same executable is cibadmin and, for a CIB in a
 // file, crm_attribute and crm_master.
 #include <fmt/format.h>
 #include <poll.h>
@@ -12,32 +12,30 @@
 #include <cstdlib>
 
 #include "common/base/exit_codes.hpp"
-#include "common/base/printable.hpp"
+#include "common/base/text.hpp"
 #include "common/multicall/multicall.hpp"
 #include "tools/add.hpp"
 #include "tools/agent/manager.hpp"
 #include "tools/agent/verbs.hpp"
 #include "tools/alert_commands.hpp"
+#include "tools/arguments.hpp"
 #include "tools/cib_file.hpp"
 #include "tools/cibadmin.hpp"
 #include "tools/commands.hpp"
+#include "tools/daemon_link.hpp"
 #include "tools/events.hpp"
 #include "tools/fence_commands.hpp"
 #include "tools/founding.hpp"
 #include "tools/heartbeat/commands.hpp"
 #include "tools/heartbeat/ha_log.hpp"
 #include "tools/heartbeat/import.hpp"
-#include "tools/helper_program.hpp"
-#include "tools/link_status.hpp"
 #include "tools/local_time.hpp"
 #include "tools/mysql/commands.hpp"
 #include "tools/pacemaker_migration/grow.hpp"
+#include "tools/program.hpp"
 #include "tools/report/report.hpp"
-#include "tools/sandbox.hpp"
-#include "tools/simulate/crm_simulate.hpp"
 #include "tools/simulate/what_if.hpp"
 #include "tools/status.hpp"
-#include "tools/web_commands.hpp"
 
 namespace {
 
@@ -110,7 +108,6 @@ struct Command {
   InviteOptions invite;
   JoinOptions join;
   AgentOptions agent;
-  LsbCheckOptions lsb_check;
   MysqlOptions mysql;
   int deadtime_ms = 1000, patience_s = 900;
   WhatIfOptions what_if;
@@ -347,7 +344,6 @@ void describe(CLI::App& app, Command& command) {
   describe_founding(app, command);
   describe_grow(app, command.grow);
   describe_agent(app, command.agent);
-  describe_lsb_check(app, command.lsb_check);
   describe_mysql(app, command.mysql);
   describe_looks(app, command);
   describe_alert(app, command.alert);
@@ -441,7 +437,6 @@ int perform(const CLI::App& app, Command& command, ToolContext& here) {
   if (verb == "grow") return grow(own_console(), command.grow);
   if (verb == "import") return import_heartbeat(here, command.import);
   if (verb == "agent") return agent(here, *app.get_subcommands().front(), command.agent);
-  if (verb == "lsb-check") return lsb_check(here, command.lsb_check);
   if (verb == "mysql") {
     put_own_tools_into_path();
     return mysql_command(here, *app.get_subcommands().front(), command.mysql);
@@ -512,9 +507,8 @@ int run_systole(int argc, char** argv) {
 }  // namespace
 
 int main(int argc, char** argv) {
-  constexpr std::array<Applet, 9> applets{{{"systole", run_systole},
+  constexpr std::array<Applet, 8> applets{{{"systole", run_systole},
                                            {"cibadmin", run_as<cibadmin>},
-                                           {"crm_simulate", run_as<crm_simulate>},
                                            {"crm_attribute", run_as<on_cib_file<crm_attribute>>},
                                            {"crm_master", run_as<on_cib_file<crm_master>>},
                                            {"cl_status", run_as<cl_status>},

@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See program.hpp.
 #include "tools/program.hpp"
-
 #include <fmt/format.h>
 #include <unistd.h>
-
+#include <cerrno>
 #include <cstdlib>
+#include "common/process/process.hpp"
 
-namespace systole::tools {
+namespace systole {
 namespace {
 
 void print_all(int fd, std::string_view text) {
@@ -26,7 +25,7 @@ std::optional<std::string> own_environment(std::string_view name) {
   return std::string(value);
 }
 
-int run_program(Program program, int argc, char** argv) {
+int run_main(Program program, int argc, char** argv) {
   SocketLink daemon;
   ToolContext here;
   here.words.assign(argv + 1, argv + argc);
@@ -60,4 +59,19 @@ std::string node_of_environment(const ToolContext& here) {
   return here.environment("OCF_RESKEY_CRM_meta_on_node").value_or("");
 }
 
-}  // namespace systole::tools
+int fail(const Console& console, const Error& error) {
+  console.err(fmt::format("systole: {}\n", error.what));
+  return exit_code_of(error);
+}
+
+int become_program(ToolContext& here, std::string_view tool, const std::string& program,
+                   std::vector<std::string> words) {
+  const std::string path = find_beside(program, {".", "../lib/systole"});
+  if (path.empty())
+    return fail(here, tool, {Errc::not_found, fmt::format("'{}' is not in /usr/lib/systole: install it", program)});
+  words.insert(words.begin(), program);
+  ::execv(path.c_str(), c_strings(words).data());
+  return fail(here, tool, errno_error(fmt::format("cannot run '{}'", path)));
+}
+
+}  // namespace systole

@@ -9,11 +9,10 @@
 #include <string>
 #include <string_view>
 #include <vector>
-
 #include "common/base/exit_codes.hpp"
 #include "tools/daemon_link.hpp"
 
-namespace systole::tools {
+namespace systole {
 
 struct ToolContext {
   std::vector<std::string> words;  // the arguments, without the program's name
@@ -28,18 +27,13 @@ using Program = int (*)(ToolContext& here);
 std::optional<std::string> own_environment(std::string_view name);
 
 /// Runs a tool with the real arguments, environment and daemon; for main().
-int run_program(Program program, int argc, char** argv);
+int run_main(Program program, int argc, char** argv);
 
 /// The same as a template, for programs that contain several tools.
 template <Program program>
 int run_as(int argc, char** argv) {
-  return run_program(program, argc, argv);
+  return run_main(program, argc, argv);
 }
-
-int crm_attribute(ToolContext& here);
-int crm_master(ToolContext& here);
-int attrd_updater(ToolContext& here);
-int crm_node(ToolContext& here);
 
 /// Prints "TOOL: …" to `err` and returns the exit code of the error.
 int fail(ToolContext& here, std::string_view tool, const Error& error);
@@ -50,4 +44,19 @@ int usage(ToolContext& here, std::string_view tool, std::string_view problem);
 /// Returns the node that an agent means if it names none (OCF_RESKEY_CRM_meta_on_node); "" is the local one.
 std::string node_of_environment(const ToolContext& here);
 
-}  // namespace systole::tools
+/// Prints immediately: `out` for output that a script may read, `err` for messages.
+struct Console {
+  std::function<void(std::string_view)> out, err;
+};
+
+/// Prints "systole: …" to `err` and returns the exit code of the error.
+int fail(const Console& console, const Error& error);
+
+// Some commands of `systole` are programs of their own, because they need libraries that the others do not.
+
+/// Replaces this process by the program, which is in lib/systole. Returns an exit code only if that fails. `tool` is
+/// the command's name for the message.
+int become_program(ToolContext& here, std::string_view tool, const std::string& program,
+                   std::vector<std::string> words);
+
+}  // namespace systole

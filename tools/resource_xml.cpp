@@ -1,17 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See resource_xml.hpp.
 #include "tools/resource_xml.hpp"
 
-#include <arpa/inet.h>
 #include <fmt/chrono.h>
 #include <fmt/format.h>
 
 #include <array>
 #include <ctime>
 
+#include "common/base/ip.hpp"
 #include "common/base/text.hpp"
 
-namespace systole::tools {
+namespace systole {
 
 std::string operations_xml(std::string_view resource, const std::vector<WantedOperation>& operations) {
   std::string text = "<operations>";
@@ -35,12 +34,11 @@ std::string pairs_xml(std::string_view element, std::string_view id, const std::
 std::optional<WantedAddress> parse_wanted_address(std::string_view text) {
   const std::size_t slash = text.find('/');
   WantedAddress wanted{.ip = std::string(text.substr(0, slash))};
-  std::array<unsigned char, sizeof(in6_addr)> bytes{};
-  const bool four = ::inet_pton(AF_INET, wanted.ip.c_str(), bytes.data()) == 1;
-  if (!four && ::inet_pton(AF_INET6, wanted.ip.c_str(), bytes.data()) != 1) return {};
+  const auto ip = parse_ip(wanted.ip);
+  if (!ip) return {};
   if (slash == std::string_view::npos) return wanted;
   wanted.prefix = parse_int<unsigned>(text.substr(slash + 1));
-  if (!wanted.prefix || *wanted.prefix < 1 || *wanted.prefix > (four ? 32U : 128U)) return {};
+  if (!wanted.prefix || *wanted.prefix < 1 || *wanted.prefix > static_cast<unsigned>(ip->bits())) return {};
   return wanted;
 }
 
@@ -70,4 +68,4 @@ std::string address_xml(std::string_view id, const WantedAddress& address) {
          operations_xml(id, {{"start", "0", "20s"}, {"stop", "0", "20s"}, {"monitor", "2s", "20s"}}) + "</primitive>";
 }
 
-}  // namespace systole::tools
+}  // namespace systole

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-namespace systole::tools {
+namespace systole {
 
 struct WantedOperation {
   std::string_view name, interval, timeout;
@@ -42,4 +42,4 @@ std::string location_xml(const WantedLocation& wanted);
 
 std::string address_xml(std::string_view id, const WantedAddress& address);
 
-}  // namespace systole::tools
+}  // namespace systole

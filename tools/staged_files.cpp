@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See staged_files.hpp. New files are moved into place by link(2), which, unlike rename(2), never replaces a file that
-// was created in the meantime.
+// New files are moved into place by link(2), which, unlike rename(2), never replaces a file that was created in the
+// meantime.
 #include "tools/staged_files.hpp"
 
 #include <fcntl.h>
@@ -14,7 +14,7 @@
 #include "common/base/durable.hpp"
 #include "common/base/handles.hpp"
 
-namespace systole::tools {
+namespace systole {
 namespace {
 
 Error exists(const std::string& path) {
@@ -99,4 +99,4 @@ Result<void> StagedFiles::put() {
   return done;
 }
 
-}  // namespace systole::tools
+}  // namespace systole

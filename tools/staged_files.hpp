@@ -11,7 +11,7 @@
 
 #include "common/base/result.hpp"
 
-namespace systole::tools {
+namespace systole {
 
 class StagedFiles {
  public:
@@ -40,4 +40,4 @@ class StagedFiles {
   std::vector<File> files_;
 };
 
-}  // namespace systole::tools
+}  // namespace systole

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See status.hpp: collects and evaluates the data. The scheduler's own functions derive from the history where
-// resources run.
+// Collects and evaluates the data. The scheduler's own functions derive from the history where resources run.
 #include "tools/status.hpp"
 
 #include <fmt/format.h>
@@ -11,13 +10,11 @@
 #include "cib/xml/cib_xml.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/base/text.hpp"
-#include "common/base/time_zone.hpp"
+#include "common/base/time.hpp"
 #include "common/config/cluster_conf.hpp"
 #include "crmd/scheduler/scheduler.hpp"
 #include "tools/certificates.hpp"
 #include "tools/failures.hpp"
-#include "tools/link_status.hpp"
-#include "tools/web_commands.hpp"
 
 namespace systole::tools {
 namespace {
@@ -559,12 +556,6 @@ std::string unread_nodes(const config::ClusterConf& file, const ipc::ClusterInfo
       "{} was added to cluster.conf, but is not in the cluster yet: copy the file to all nodes, then run 'systemctl "
       "restart systole' and 'systole wait' on one node after the other",
       join(added, " and "));
-}
-
-Result<StatusView> gather_status(DaemonLink& daemon) {
-  const auto situation = gather_situation(daemon);
-  if (!situation) return situation.error();
-  return make_status(*situation);
 }
 
 }  // namespace systole::tools

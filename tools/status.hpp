@@ -5,11 +5,10 @@
 
 #include <string>
 #include <vector>
-
 #include "common/config/cluster_conf.hpp"
 #include "common/wire/ipc.hpp"
 #include "tools/continuity.hpp"
-#include "tools/daemon_link.hpp"
+#include "tools/json.hpp"
 
 namespace systole::tools {
 
@@ -85,9 +84,6 @@ std::string silent_nodes(const wire::ipc::ClusterInfo& cluster);
 /// Names nodes in cluster.conf that the daemon does not know, because it has not read the new file; "" if none.
 std::string unread_nodes(const config::ClusterConf& file, const wire::ipc::ClusterInfo& cluster);
 
-Result<Situation> gather_situation(DaemonLink& daemon);
-Result<StatusView> gather_status(DaemonLink& daemon);
-
 std::string status_text(const StatusView& view, bool colours);
 /// Return single lines of that text, without colours.
 std::string node_text(const StatusView& view, const NodeView& node);
@@ -97,5 +93,12 @@ std::string verdict_with_problems(const StatusView& view);
 /// Returns the last lines of the status: what is wrong and what to do.
 std::string verdict_text(const StatusView& view);
 std::string status_json(const StatusView& view);
+
+/// All commands print links in this format.
+Json link_json(const wire::ipc::LinkInfo& link);
+/// Returns a line for each link with a problem: "link 0 to n2 (192.0.2.2): loses 12 % of the packets".
+std::vector<std::string> link_troubles(const wire::ipc::ClusterInfo& cluster);
+
+double loss_percent(const wire::ipc::LinkInfo& link);
 
 }  // namespace systole::tools

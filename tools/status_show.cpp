@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See status.hpp: formats the result. The text fits into 80 columns in ordinary clusters. JSON names must not change;
-// new ones may be added.
+// Formats the result. The text fits into 80 columns in ordinary clusters. JSON names must not change; new ones may be
+// added.
 #include <fmt/format.h>
-
 #include <algorithm>
+#include <cmath>
 #include <map>
-
 #include "common/base/text.hpp"
 #include "tools/json.hpp"
-#include "tools/link_status.hpp"
 #include "tools/status.hpp"
 
 namespace systole::tools {
@@ -255,6 +253,39 @@ std::string status_json(const StatusView& view) {
                   {"cut_off", view.cut_off},
                   {"exit_code", view.exit_code()},
                   {"version", cluster.daemon_version}});
+}
+
+std::vector<std::string> link_troubles(const ipc::ClusterInfo& cluster) {
+  std::vector<std::string> troubles;
+  for (const ipc::NodeInfo& node : cluster.nodes)
+    for (std::size_t i = 0; i < node.links.size(); ++i)
+      if (const ipc::LinkInfo& link = node.links[i]; !link.trouble.empty())
+        troubles.push_back(fmt::format("link {} to {} ({}): {}", i, node.name, link.address, link.trouble));
+  return troubles;
+}
+
+Json link_json(const ipc::LinkInfo& link) {
+  Json trip;
+  if (link.round_trip)
+    trip = {{"min_us", link.round_trip->least_us},
+            {"avg_us", link.round_trip->average_us},
+            {"max_us", link.round_trip->most_us}};
+  return {{"address", link.address},
+          {"state", link.state},
+          {"silent_ms", link.silent_ms},
+          {"state_ms", link.lasts_ms},
+          {"ever_heard", link.ever_heard},
+          {"lost", link.lost},
+          {"expected", link.expected},
+          {"loss_percent", std::round(loss_percent(link) * 10) / 10},
+          {"round_trip", trip},
+          {"flaps", link.flaps},
+          {"carries_messages", link.carries},
+          {"trouble", link.trouble}};
+}
+
+double loss_percent(const ipc::LinkInfo& link) {
+  return link.expected == 0 ? 0 : 100.0 * link.lost / link.expected;
 }
 
 }  // namespace systole::tools

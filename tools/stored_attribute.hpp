@@ -5,12 +5,25 @@
 
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
-
 #include "tools/program.hpp"
-#include "tools/xml_bits.hpp"
 
-namespace systole::tools {
+namespace systole {
+
+// Just enough XML for the attribute tools: libxml2 would triple their start-up time. Reads attributes of elements that
+// the daemon printed.
+
+struct Nvpair {
+  std::string id, name, value;
+  bool operator==(const Nvpair&) const = default;
+};
+
+/// Returns all <nvpair> start tags in XML from libxml2.
+std::vector<Nvpair> find_nvpairs(std::string_view xml);
+
+/// Returns an attribute of the first start tag with this name; nullopt if there is no such tag or attribute.
+std::optional<std::string> find_attribute(std::string_view xml, std::string_view tag, std::string_view attribute);
 
 struct StoredAttribute {
   enum class Where { nodes, utilization, status, crm_config, rsc_defaults, op_defaults } where = Where::nodes;
@@ -37,4 +50,4 @@ Result<Done> store(DaemonLink& daemon, const StoredAttribute& attribute, const s
 /// Deletes the attribute. `text` is the id of the deleted nvpair; "" if there was none.
 Result<Done> erase(DaemonLink& daemon, const StoredAttribute& attribute, const std::string& client);
 
-}  // namespace systole::tools
+}  // namespace systole

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See story.hpp.
 #include "tools/story.hpp"
 
 #include <fmt/format.h>

@@ -12,17 +12,16 @@
 #include "cib/model/lasting.hpp"
 #include "cib/xml/cib_xml.hpp"
 #include "common/base/text.hpp"
-#include "common/base/time_zone.hpp"
-#include "common/base/units.hpp"
+#include "common/base/time.hpp"
 #include "common/config/cluster_conf.hpp"
 #include "common/config/key_file.hpp"
 #include "common/config/timing.hpp"
-#include "common/process/kernel.hpp"
+#include "common/process/process.hpp"
 #include "crmd/fencer/devices.hpp"
 #include "crmd/scheduler/scheduler.hpp"
 #include "tools/cib_file.hpp"
-#include "tools/commands.hpp"
 #include "tools/continuity.hpp"
+#include "tools/events.hpp"
 
 namespace systole::tools {
 namespace {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See agent.hpp. This selects the action, checks whether the parameters allow it, and reports why not.
+// This selects the action, checks whether the parameters allow it, and reports why not.
 #include "agents/kit/agent.hpp"
 
 #include <fmt/format.h>
@@ -19,7 +19,7 @@
 #include "agents/kit/overtime.hpp"
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
-#include "common/process/kernel.hpp"
+#include "common/process/process.hpp"
 
 namespace systole::agents {
 
@@ -151,17 +151,6 @@ void print(std::FILE* to, std::string_view text) {
 }
 
 }  // namespace
-
-bool pause_for(Duration duration, Time deadline) {
-  const Time until = std::min(boot_time() + duration, deadline);
-  for (Time at = boot_time(); at < until; at = boot_time()) {
-    const Duration rest = until - at;
-    const timespec wait{.tv_sec = std::chrono::duration_cast<std::chrono::seconds>(rest).count(),
-                        .tv_nsec = static_cast<long>(rest.count() % 1'000'000'000)};
-    static_cast<void>(::ppoll(nullptr, 0, &wait, nullptr));
-  }
-  return until < deadline;
-}
 
 Call::Call(const About& about, const Environment& env, std::string action, Time now)
     : about_(about), env_(env), action_(std::move(action)), params_(about, env), meta_(env), paths_(paths_from(env)) {

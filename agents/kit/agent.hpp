@@ -23,9 +23,6 @@
 
 namespace systole::agents {
 
-/// Sleeps, but never past the deadline. Returns false if the deadline has come. Signals do not shorten the sleep.
-bool pause_for(Duration duration, Time deadline);
-
 /// One call of an agent, with everything that an action may know.
 class Call {
  public:

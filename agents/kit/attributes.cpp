@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See attributes.hpp. This file has all command lines of the attribute tools.
+// This file has all command lines of the attribute tools.
 #include "agents/kit/attributes.hpp"
 
 #include <fmt/format.h>

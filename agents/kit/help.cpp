@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See help.hpp.
 #include "agents/kit/help.hpp"
 
 #include <fmt/format.h>

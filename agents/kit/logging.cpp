@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See logging.hpp.
 #include "agents/kit/logging.hpp"
 
 #include <fmt/format.h>

@@ -15,7 +15,6 @@
 
 #include "agents/kit/values.hpp"
 #include "common/log/log.hpp"
-#include "common/log/sinks.hpp"
 
 namespace systole::agents {
 

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See manager.hpp.
 #include "agents/kit/manager.hpp"
 
 #include <fmt/format.h>
@@ -10,7 +9,7 @@
 
 #include "agents/kit/attributes.hpp"
 #include "agents/kit/process.hpp"
-#include "common/base/agent_events.hpp"
+#include "common/base/names.hpp"
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See overtime.hpp. SIGALRM interrupts most system calls, and a thread would slow down the start of each agent.
+// SIGALRM interrupts most system calls, and a thread would slow down the start of each agent.
 #include "agents/kit/overtime.hpp"
 
 #include <signal.h>

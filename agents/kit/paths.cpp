@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See paths.hpp. Files are read and written as a whole.
+// Files are read and written as a whole.
 #include "agents/kit/paths.hpp"
 
 #include <fcntl.h>
@@ -13,14 +13,9 @@
 
 #include "common/base/handles.hpp"
 
-namespace systole::agents {
+namespace systole {
 
 namespace {
-
-std::string or_default(const Environment& env, std::string_view name, std::string_view otherwise) {
-  const auto value = lookup(env, name);
-  return std::string(value && !value->empty() ? *value : otherwise);
-}
 
 Result<void> write_all(int fd, const std::string& path, std::string_view bytes) {
   while (!bytes.empty()) {
@@ -33,12 +28,6 @@ Result<void> write_all(int fd, const std::string& path, std::string_view bytes) 
 }
 
 }  // namespace
-
-Paths paths_from(const Environment& env) {
-  return {.state = or_default(env, "HA_RSCTMP", "/run/resource-agents"),
-          .rundir = or_default(env, "SYSTOLE_RUNDIR", "/run/systole"),
-          .kept = or_default(env, "SYSTOLE_STATEDIR", "/var/lib/systole")};
-}
 
 std::string folder_of(const std::string& path) {
   const std::size_t slash = path.rfind('/');
@@ -113,4 +102,4 @@ Result<void> write_file(const std::string& path, std::string_view text, bool dur
   return durable ? flush_folder(folder_of(path)) : Result<void>();
 }
 
-}  // namespace systole::agents
+}  // namespace systole

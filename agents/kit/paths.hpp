@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The directories of agents, and functions for small files in them.
+// Paths, directories and small files.
 #pragma once
 
 #include <sys/types.h>
@@ -7,18 +7,9 @@
 #include <string>
 #include <string_view>
 
-#include "agents/kit/values.hpp"
 #include "common/base/result.hpp"
 
-namespace systole::agents {
-
-struct Paths {
-  std::string state;   // HA_RSCTMP, default /run/resource-agents: pid files and the like; emptied at boot
-  std::string rundir;  // SYSTOLE_RUNDIR, default /run/systole: has the manager's socket
-  std::string kept;    // SYSTOLE_STATEDIR, default /var/lib/systole: files that survive a reboot
-};
-
-Paths paths_from(const Environment& env);
+namespace systole {
 
 /// Returns "/run/x" for "/run/x/y", "/" for "/y", and "." for "y".
 std::string folder_of(const std::string& path);
@@ -41,4 +32,4 @@ Result<void> write_file(const std::string& path, std::string_view text, bool dur
 /// Returns the name of that temporary file, which a killed writer leaves behind.
 std::string temporary_of(const std::string& path, pid_t writer);
 
-}  // namespace systole::agents
+}  // namespace systole

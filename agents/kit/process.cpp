@@ -1,21 +1,21 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See process.hpp. Pidfds and start times identify processes.
+// Pidfds and start times identify processes.
 #include "agents/kit/process.hpp"
-
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <poll.h>
 #include <signal.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
-
 #include <algorithm>
 #include <array>
 #include <cerrno>
 #include <climits>
-
-#include "agents/kit/agent.hpp"
+#include <utility>
+#include "agents/kit/paths.hpp"
 #include "common/base/handles.hpp"
 #include "common/base/limits.hpp"
 #include "common/base/text.hpp"
@@ -23,8 +23,7 @@
 #include "common/process/launch.hpp"
 #include "common/process/process.hpp"
 
-namespace systole::agents {
-
+namespace systole {
 namespace {
 
 /// Collects the output until the program exits. Returns false if the deadline came first. Only the program's own exit
@@ -43,6 +42,9 @@ bool collect(int pidfd, Pipe& out, Pipe& err, Ran& ran, Time deadline) {
     if (wait[0].revents != 0 && quiet) return true;
   }
 }
+
+constexpr Duration poll_pause = 20ms;
+constexpr int first_free_fd = 10;  // above the standard ones and those that a child rearranges
 
 }  // namespace
 
@@ -91,7 +93,7 @@ Result<Ran> run_program(const std::vector<std::string>& argv, const Environment&
   while (::waitpid(child.pid, &status, 0) < 0 && errno == EINTR) {
   }
   if (!ended) return Error{Errc::timeout, fmt::format("'{}' did not finish in time and was killed", shown(argv))};
-  ran.code = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+  ran.code = exit_code_of_status(status);
   return ran;
 }
 
@@ -158,4 +160,99 @@ Result<void> end_background(const std::string& pid_file) {
   return {};
 }
 
-}  // namespace systole::agents
+Result<SecretText> SecretText::of(std::string_view text, const std::optional<ProcessUser>& reader) {
+  const Fd low(::memfd_create("systole", MFD_CLOEXEC));
+  if (!low) return errno_error("make a file in memory");
+  Fd fd(::fcntl(low.get(), F_DUPFD_CLOEXEC, first_free_fd));
+  // Clients refuse the file if others can read it.
+  if (!fd || ::fchmod(fd.get(), 0600) != 0) return errno_error("make a file in memory");
+  if (reader && ::geteuid() == 0 && ::fchown(fd.get(), reader->user, reader->group) != 0)
+    return errno_error("give a file in memory to its reader");
+  if (::write(fd.get(), text.data(), text.size()) != static_cast<ssize_t>(text.size()))
+    return errno_error("write a file in memory");
+  return SecretText(std::move(fd));
+}
+
+std::string SecretText::path() const {
+  return fmt::format("/proc/self/fd/{}", fd_.get());
+}
+
+Child::Child(Child&& other) noexcept : pid_(std::exchange(other.pid_, 0)), code_(other.code_) {}
+
+Child::~Child() {
+  if (pid_ <= 0) return;
+  ::kill(-pid_, SIGKILL);
+  ::kill(pid_, SIGKILL);  // it may not have its own process group yet
+  reap();
+}
+
+Result<void> Child::begin(const Command& command, const std::array<int, 3>& standard) {
+  const std::string& name = command.argv.front();
+  const auto program = find_in_path(name, process_environment());
+  if (!program)
+    return Error{Errc::not_found, fmt::format("the program '{}' cannot be started: is it installed?", name)};
+  std::vector<std::string> words = command.argv, settings = command.environment;
+  if (settings.empty()) settings = assignments(without_secrets(process_environment()));
+  // A group of its own: Ctrl-C reaches only this process, which ends the child.
+  const Launched child = launch_and_wait({.program = program->c_str(),
+                                          .arguments = c_strings(words).data(),
+                                          .environment = c_strings(settings).data(),
+                                          .standard = standard,
+                                          .inherits = command.inherits,
+                                          .dies_with_caller = true,
+                                          .user = command.as ? &*command.as : nullptr});
+  if (child.error != 0) return errno_error(fmt::format("start '{}'", name), child.error);
+  pid_ = child.pid;
+  return {};
+}
+
+Result<void> Child::signal(int number) const {
+  if (pid_ <= 0 || ::kill(pid_, number) == 0) return {};  // not reaped yet, so the pid is still its own
+  return errno_error(fmt::format("send signal {} to process {}", number, pid_));
+}
+
+bool Child::ended_by(Time deadline) {
+  for (;;) {
+    int status = 0;
+    if (pid_ <= 0) return true;
+    if (::waitpid(pid_, &status, WNOHANG) == pid_) {
+      pid_ = 0;
+      code_ = exit_code_of_status(status);
+      return true;
+    }
+    if (!pause_for(poll_pause, deadline)) return false;
+  }
+}
+
+int Child::reap() {
+  int status = 0;
+  if (pid_ <= 0) return code_;
+  while (::waitpid(pid_, &status, 0) < 0 && errno == EINTR) {
+  }
+  pid_ = 0;
+  code_ = exit_code_of_status(status);
+  return code_;
+}
+
+Result<Ran> run_with_input(const Command& command, std::string_view input, Time deadline) {
+  // Use a file in memory instead of a pipe: a program that does not read its input must not block this one.
+  const auto text = SecretText::of(input);
+  if (!text) return text.error();
+  ::lseek(text->fd(), 0, SEEK_SET);
+  auto output = make_pipe();
+  auto errors = make_pipe();
+  if (!output) return output.error();
+  if (!errors) return errors.error();
+  Child child;
+  if (const auto begun = child.begin(command, {text->fd(), output->write.get(), errors->write.get()}); !begun)
+    return begun.error();
+  output->write.reset();
+  errors->write.reset();
+  Ran ran;
+  if (!collect(open_pidfd(child.pid()).get(), *output, *errors, ran, deadline))
+    return Error{Errc::timeout, fmt::format("'{}' did not finish in time and was killed", command.argv.front())};
+  ran.code = child.reap();
+  return ran;
+}
+
+}  // namespace systole

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See rehearsal.hpp. A record that cannot be written causes a warning, never a failure.
+// A record that cannot be written causes a warning, never a failure.
 #include "agents/kit/rehearsal.hpp"
 
 #include <fcntl.h>

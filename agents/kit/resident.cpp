@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See resident.hpp.
 #include "agents/kit/resident.hpp"
 
 #include <fcntl.h>

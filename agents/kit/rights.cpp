@@ -1,27 +1,46 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See rights.hpp. This uses raw system calls, because the functions of the C library change all threads. If root
-// changes the effective user, the effective capabilities are lost; changing it back restores them.
+// This uses raw system calls, because the functions of the C library change all threads. If root changes the effective
+// user, the effective capabilities are lost; changing it back restores them.
 #include "agents/kit/rights.hpp"
-
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <limits.h>
 #include <signal.h>
 #include <sys/prctl.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
-
 #include <algorithm>
+#include <array>
+#include <deque>
 #include <utility>
-
-#include "common/base/ensure.hpp"
+#include "common/base/result.hpp"
+#include "common/base/text.hpp"
 #include "common/process/launch.hpp"
 
 namespace systole::agents {
-
 namespace {
 
 constexpr unsigned unchanged = ~0U;
 
 bool set_groups(const std::vector<gid_t>& groups) {
   return ::syscall(SYS_setgroups, groups.size(), groups.data()) == 0;
+}
+
+constexpr int links_max = 40;  // as in the kernel
+
+void put_first(std::deque<std::string>& parts, const std::string& path) {
+  const std::vector<std::string> names = split(path, '/');
+  parts.insert(parts.begin(), names.begin(), names.end());
+}
+
+/// In a folder with the sticky bit, such as /tmp, other users cannot replace what root has created.
+bool can_change(const struct stat& folder, const ProcessUser& user) {
+  if (folder.st_uid != 0) return true;
+  if ((folder.st_mode & S_ISVTX) != 0) return false;
+  const bool in_group =
+      folder.st_gid == user.group || std::ranges::find(user.groups, folder.st_gid) != user.groups.end();
+  return (folder.st_mode & S_IWOTH) != 0 || ((folder.st_mode & S_IWGRP) != 0 && in_group);
 }
 
 }  // namespace
@@ -52,6 +71,39 @@ Rights::~Rights() {
   if (signal == 0) return;
   ::prctl(PR_SET_PDEATHSIG, signal);
   if (::getppid() != before_->parent) ::raise(signal);  // it has died meanwhile
+}
+
+Result<Fd> open_trusted_folder(const std::string& path, const ProcessUser& user) {
+  if (!path.starts_with('/')) return Error{Errc::invalid, fmt::format("'{}' is not an absolute path", path)};
+  const auto refuse = [&] {
+    return Error{Errc::permission, fmt::format("'{}' is in a folder that root does not control", path)};
+  };
+  Fd folder(::open("/", O_PATH | O_DIRECTORY | O_CLOEXEC));
+  std::deque<std::string> parts;
+  put_first(parts, path);
+  for (int links = 0; !parts.empty();) {
+    const std::string name = parts.front();
+    parts.pop_front();
+    if (name.empty() || name == ".") continue;
+    struct stat about {};
+    if (::fstat(folder.get(), &about) != 0 || can_change(about, user)) return refuse();
+    Fd next(::openat(folder.get(), name.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC));
+    if (!next || ::fstat(next.get(), &about) != 0) return errno_error(fmt::format("opening '{}'", path));
+    if (S_ISLNK(about.st_mode)) {
+      if (about.st_uid != 0) return refuse();
+      std::array<char, PATH_MAX> target{};
+      const ssize_t size = ::readlinkat(next.get(), "", target.data(), target.size());
+      if (size <= 0 || ++links > links_max) return errno_error(fmt::format("following '{}'", path));
+      if (target.front() == '/') folder.reset(::open("/", O_PATH | O_DIRECTORY | O_CLOEXEC));
+      put_first(parts, std::string(target.data(), static_cast<std::size_t>(size)));
+      continue;
+    }
+    if (!S_ISDIR(about.st_mode)) return Error{Errc::invalid, fmt::format("'{}' is not a folder", path)};
+    folder = std::move(next);
+  }
+  struct stat about {};
+  if (::fstat(folder.get(), &about) != 0 || can_change(about, user)) return refuse();
+  return folder;
 }
 
 }  // namespace systole::agents

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See table.hpp. The XML is written without a library, which would double the start-up time of every agent. The only
-// risk is a forgotten escape; therefore all text goes through one function.
+// The XML is written without a library, which would double the start-up time of every agent. The only risk is a
+// forgotten escape; therefore all text goes through one function.
 #include "agents/kit/table.hpp"
 
 #include <fmt/format.h>
 
 #include <iterator>
 
-#include "common/base/ensure.hpp"
+#include "common/base/result.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::agents {

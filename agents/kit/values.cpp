@@ -1,18 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See values.hpp. All invalid values are reported at once, so that users need not find them one by one.
+// All invalid values are reported at once, so that users need not find them one by one.
 #include "agents/kit/values.hpp"
-
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <unistd.h>
-
 #include <algorithm>
-
-#include "common/base/ensure.hpp"
+#include "common/base/result.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::agents {
-
 namespace {
 
 constexpr std::string_view reskey = "OCF_RESKEY_";
@@ -70,37 +66,12 @@ std::optional<std::string> fault_of(const Param& p, std::string_view text) {
   return std::nullopt;
 }
 
-}  // namespace
-
-Environment process_environment() {
-  Environment env;
-  for (char** at = environ; at != nullptr && *at != nullptr; ++at) {
-    const std::string_view entry(*at);
-    const auto equals = entry.find('=');
-    if (equals != std::string_view::npos) env.emplace(entry.substr(0, equals), entry.substr(equals + 1));
-  }
-  return env;
-}
-
-Environment without_secrets(const Environment& env) {
-  Environment rest = env;
-  std::erase_if(rest, [](const auto& variable) {
-    return std::string_view(variable.first).starts_with(reskey) &&
-           lower(variable.first).find("passw") != std::string::npos;
-  });
-  return rest;
-}
-
-std::optional<std::string_view> lookup(const Environment& env, std::string_view name) {
-  const auto found = env.find(name);
-  if (found == env.end()) return std::nullopt;
-  return std::string_view(found->second);
-}
-
-std::string_view value_or(const Environment& env, std::string_view name, std::string_view otherwise) {
+std::string or_default(const Environment& env, std::string_view name, std::string_view otherwise) {
   const auto value = lookup(env, name);
-  return value && !value->empty() ? *value : otherwise;
+  return std::string(value && !value->empty() ? *value : otherwise);
 }
+
+}  // namespace
 
 std::vector<std::string> Values::faults(const About& about, const Environment& env) {
   std::vector<std::string> all;
@@ -128,8 +99,12 @@ std::vector<std::string> Values::notices(const About& about, const Environment& 
     }
   }
   for (const auto& [variable, value] : env) {
-    if (const auto name = unknown_parameter(about, variable); !name.empty() && !value.empty())
-      all.push_back(fmt::format("parameter '{}' is not a parameter of {}; ignoring it", name, about.name));
+    const auto name = unknown_parameter(about, variable);
+    if (name.empty() || value.empty()) continue;
+    const auto retired = std::ranges::find(about.retired, name, &RetiredParam::name);
+    all.push_back(retired == about.retired.end()
+                      ? fmt::format("parameter '{}' is not a parameter of {}; ignoring it", name, about.name)
+                      : fmt::format("parameter '{}' no longer exists, and is ignored: {}", name, retired->instead));
   }
   return all;
 }
@@ -244,6 +219,12 @@ std::vector<std::string> Meta::notify_resources(std::string_view what) const {
   if (names.empty() && what == "promoted") names = list("notify_master_resource");
   if (names.empty() && what == "unpromoted") names = list("notify_slave_resource");
   return names;
+}
+
+Paths paths_from(const Environment& env) {
+  return {.state = or_default(env, "HA_RSCTMP", "/run/resource-agents"),
+          .rundir = or_default(env, "SYSTOLE_RUNDIR", "/run/systole"),
+          .kept = or_default(env, "SYSTOLE_STATEDIR", "/var/lib/systole")};
 }
 
 }  // namespace systole::agents

@@ -8,29 +8,15 @@
 #include <string>
 #include <string_view>
 #include <vector>
-
 #include "agents/kit/table.hpp"
 #include "common/base/result.hpp"
 #include "common/base/time.hpp"
+#include "common/process/process.hpp"
 
 namespace systole::agents {
 
-using Environment = std::map<std::string, std::string, std::less<>>;
-
-/// Returns the environment of this process.
-Environment process_environment();
-
-/// Returns the environment without the secrets of the agent (OCF_RESKEY_*passw*), for programs that it starts. Other
-/// processes of the same user can read the environment of a program, and the program may print it or pass it on.
-Environment without_secrets(const Environment& env);
-
 /// Values for parameters that were not given, by name, as the agent found them on the machine.
 using Fallbacks = std::map<std::string, std::string, std::less<>>;
-
-/// Returns nullopt if the variable is not set. An empty value counts as set.
-std::optional<std::string_view> lookup(const Environment& env, std::string_view name);
-/// Returns `otherwise` if the variable is not set or is empty.
-std::string_view value_or(const Environment& env, std::string_view name, std::string_view otherwise);
 
 /// The typed parameters. Every name must be in the table; otherwise the program ends, because that is a bug.
 class Values {
@@ -97,5 +83,13 @@ class Meta {
  private:
   const Environment& env_;
 };
+
+struct Paths {
+  std::string state;   // HA_RSCTMP, default /run/resource-agents: pid files and the like; emptied at boot
+  std::string rundir;  // SYSTOLE_RUNDIR, default /run/systole: has the manager's socket
+  std::string kept;    // SYSTOLE_STATEDIR, default /var/lib/systole: files that survive a reboot
+};
+
+Paths paths_from(const Environment& env);
 
 }  // namespace systole::agents

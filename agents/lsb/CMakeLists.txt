@@ -1,6 +1,5 @@
 systole_library(lsb KIND outer
-  SOURCES agent_name.cpp assignments.cpp call.cpp codes.cpp header.cpp install.cpp link_name.cpp positional.cpp service.cpp
-          settings.cpp
+  SOURCES agent_name.cpp assignments.cpp call.cpp install.cpp positional.cpp service.cpp
   USES kit base)
 
 function(systole_front_end target name main folder)

@@ -1,28 +1,21 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See agent_name.hpp.
 #include "agents/lsb/agent_name.hpp"
-
 #include <dirent.h>
 #include <fmt/format.h>
 #include <sys/stat.h>
 #include <unistd.h>
-
 #include <algorithm>
+#include <cctype>
 #include <climits>
 #include <cstdlib>
 #include <memory>
 #include <optional>
-
 #include "agents/kit/paths.hpp"
 #include "common/base/handles.hpp"
-#include "common/base/nearest.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::lsb {
 namespace {
-
-using agents::folder_of;
-using agents::last_part;
 
 constexpr std::string_view known_providers[] = {"systole", "heartbeat", "pacemaker"};
 
@@ -69,6 +62,15 @@ Result<FoundAgent> at_path(const AgentName& name, const std::vector<std::string>
   return found;
 }
 
+bool is_digit(char c) {
+  return c >= '0' && c <= '9';
+}
+
+/// Reports whether this is one of rc0.d … rc6.d and rcS.d.
+bool is_run_level(std::string_view folder) {
+  return folder.size() == 5 && folder.starts_with("rc") && folder.ends_with(".d");
+}
+
 }  // namespace
 
 Result<AgentName> parse_agent_name(std::string_view text) {
@@ -96,8 +98,8 @@ std::string FoundAgent::id() const {
   return fmt::format("ocf:{}:{}", provider, type);
 }
 
-std::vector<std::string> ocf_roots(const agents::Environment& env) {
-  if (const auto root = agents::lookup(env, "OCF_ROOT"); root && !root->empty()) return {std::string(*root)};
+std::vector<std::string> ocf_roots(const Environment& env) {
+  if (const auto root = lookup(env, "OCF_ROOT"); root && !root->empty()) return {std::string(*root)};
   std::vector<std::string> roots{"/usr/lib/ocf"};
   const auto self = real_path("/proc/self/exe");
   if (!self) return roots;
@@ -156,6 +158,16 @@ Result<FoundAgent> find_agent(const AgentName& name, const std::vector<std::stri
   const std::string near = nearest(name.provider.empty() ? "ocf:systole:" + name.type : wanted, types);
   return Error{Errc::not_found, fmt::format("there is no agent '{}' in resource.d of {}{}", wanted, join(roots, ", "),
                                             near.empty() ? "" : fmt::format("; did you mean {}?", near))};
+}
+
+std::string service_of_link(std::string_view argv0) {
+  const std::size_t slash = argv0.rfind('/');
+  std::string_view name = argv0.substr(slash + 1);
+  if (slash == std::string_view::npos) return std::string(name);
+  const std::string_view above = argv0.substr(0, slash);
+  const bool ordered = name.size() > 3 && (name[0] == 'S' || name[0] == 'K') && is_digit(name[1]) && is_digit(name[2]);
+  if (ordered && is_run_level(above.substr(above.rfind('/') + 1))) name.remove_prefix(3);
+  return std::string(name);
 }
 
 }  // namespace systole::lsb

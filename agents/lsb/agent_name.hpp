@@ -6,7 +6,6 @@
 #include <string>
 #include <string_view>
 #include <vector>
-
 #include "agents/kit/values.hpp"
 #include "common/base/result.hpp"
 
@@ -35,7 +34,7 @@ struct FoundAgent {
 
 /// Returns the directories that may contain resource.d: only OCF_ROOT of the environment if it is set; otherwise
 /// /usr/lib/ocf and the lib/ocf beside our own programs, without duplicates.
-std::vector<std::string> ocf_roots(const agents::Environment& env);
+std::vector<std::string> ocf_roots(const Environment& env);
 
 /// Sorts the providers into the order in which a type without a provider is looked up.
 std::vector<std::string> in_provider_order(std::vector<std::string> providers);
@@ -45,5 +44,10 @@ std::vector<FoundAgent> agents_of(const std::vector<std::string>& roots);
 
 /// Errc::not_found says what was looked for and where, and suggests the most similar name.
 Result<FoundAgent> find_agent(const AgentName& name, const std::vector<std::string>& roots);
+
+// Finds out under which name a program was called. Pure.
+
+/// Returns the last part of argv[0]; for a link of a run level, /etc/rc2.d/S20vip, without letter and number.
+std::string service_of_link(std::string_view argv0);
 
 }  // namespace systole::lsb

@@ -5,11 +5,14 @@
 #pragma once
 
 #include <cstddef>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
-
+#include "agents/lsb/agent_name.hpp"
+#include "agents/lsb/positional.hpp"
 #include "common/base/result.hpp"
+#include "common/base/time.hpp"
 
 namespace systole::lsb {
 
@@ -27,5 +30,19 @@ Result<std::vector<Assignment>> parse_assignments(std::string_view text, std::st
 
 /// Returns the value in single quotes. Any shell, and parse_assignments, reads it back unchanged.
 std::string shell_quoted(std::string_view value);
+
+// Reads and writes /etc/default/NAME, which describes the resource behind an init script. Pure.
+
+struct Settings {
+  AgentName agent;                  // OCF_AGENT=
+  std::optional<Duration> timeout;  // OCF_TIMEOUT=
+  Parameters parameters;            // all other names, without a leading OCF_RESKEY_
+};
+
+/// `file` is the name for messages. Errc::invalid: a line is invalid, OCF_AGENT is missing, or OCF_TIMEOUT is invalid.
+Result<Settings> parse_settings(std::string_view text, std::string_view file);
+
+/// Returns the text of such a file, as parse_settings reads it.
+std::string make_settings(std::string_view agent, const Parameters& parameters);
 
 }  // namespace systole::lsb

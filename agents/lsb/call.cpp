@@ -1,12 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See call.hpp.
 #include "agents/lsb/call.hpp"
-
 #include <fmt/format.h>
-
+#include <algorithm>
+#include <array>
 #include <cstdio>
-
-#include "agents/lsb/codes.hpp"
 #include "agents/kit/agent.hpp"
 #include "agents/kit/process.hpp"
 #include "common/clock/clock.hpp"
@@ -25,6 +22,33 @@ int code_of(const Error& error) {
   return static_cast<int>(error.code == Errc::permission ? OcfCode::permission : OcfCode::error);
 }
 
+struct Row {
+  OcfCode code;
+  std::string_view words;
+  Lsb lsb;
+  LsbStatus status;
+};
+
+constexpr std::array rows{
+    Row{OcfCode::ok, "ok", Lsb::ok, LsbStatus::running},
+    Row{OcfCode::error, "error", Lsb::generic, LsbStatus::unknown},
+    Row{OcfCode::bad_arguments, "wrong arguments for this machine", Lsb::args, LsbStatus::unknown},
+    Row{OcfCode::unimplemented, "action not implemented", Lsb::unimplemented, LsbStatus::unknown},
+    Row{OcfCode::permission, "insufficient privileges", Lsb::permission, LsbStatus::unknown},
+    Row{OcfCode::not_installed, "not installed", Lsb::installed, LsbStatus::stopped},
+    Row{OcfCode::not_configured, "not configured", Lsb::configured, LsbStatus::unknown},
+    Row{OcfCode::not_running, "not running", Lsb::not_running, LsbStatus::stopped},
+    Row{OcfCode::promoted, "running, promoted", Lsb::ok, LsbStatus::running},
+    Row{OcfCode::failed_promoted, "promoted, but failed", Lsb::generic, LsbStatus::unknown},
+    Row{OcfCode::degraded, "running, degraded", Lsb::ok, LsbStatus::running},
+    Row{OcfCode::degraded_promoted, "promoted, degraded", Lsb::ok, LsbStatus::running},
+};
+
+const Row* row_of(int code) {
+  const auto found = std::ranges::find(rows, code, [](const Row& row) { return static_cast<int>(row.code); });
+  return found == rows.end() ? nullptr : &*found;
+}
+
 }  // namespace
 
 void say(std::string_view text) {
@@ -35,8 +59,8 @@ void complain(std::string_view text) {
   print(stderr, text);
 }
 
-agents::Environment environment_for(const Resource& resource, const agents::Environment& env) {
-  agents::Environment all;
+Environment environment_for(const Resource& resource, const Environment& env) {
+  Environment all;
   for (const auto& [name, value] : env)
     if (!name.starts_with("OCF_RESKEY_")) all[name] = value;
   all.try_emplace("PATH", "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin");
@@ -53,10 +77,10 @@ agents::Environment environment_for(const Resource& resource, const agents::Envi
   return all;
 }
 
-int call_agent(const Resource& resource, const std::string& action, const agents::Environment& env) {
+int call_agent(const Resource& resource, const std::string& action, const Environment& env) {
   const Time deadline = resource.timeout ? boot_time() + *resource.timeout : never;
-  const auto ran = agents::run_program({resource.agent.program, action}, environment_for(resource, env), deadline,
-                                       agents::Secrets::handed_on);
+  const auto ran =
+      run_program({resource.agent.program, action}, environment_for(resource, env), deadline, Secrets::handed_on);
   if (!ran) {
     complain(fmt::format("{} {}: {}\n", resource.instance, action, ran.error().what));
     return code_of(ran.error());
@@ -64,6 +88,41 @@ int call_agent(const Resource& resource, const std::string& action, const agents
   complain(ran->out);
   complain(ran->err);
   return ran->code;
+}
+
+bool is_ocf_code(int code) {
+  return row_of(code) != nullptr;
+}
+
+std::string in_words(int ocf_code) {
+  const Row* const row = row_of(ocf_code);
+  return std::string(row == nullptr ? "no OCF code" : row->words);
+}
+
+Lsb lsb_code(int ocf_code) {
+  const Row* const row = row_of(ocf_code);
+  return row == nullptr ? Lsb::generic : row->lsb;
+}
+
+LsbStatus lsb_status(int ocf_code) {
+  const Row* const row = row_of(ocf_code);
+  return row == nullptr ? LsbStatus::unknown : row->status;
+}
+
+std::string_view heartbeat_word(int ocf_code) {
+  switch (lsb_status(ocf_code)) {
+    case LsbStatus::running:
+      return "running";
+    case LsbStatus::stopped:
+      return "stopped";
+    case LsbStatus::unknown:
+      break;
+  }
+  // The agent could not check the resource. Heartbeat then calls start, which reports the reason.
+  static constexpr std::array unasked{OcfCode::bad_arguments, OcfCode::unimplemented, OcfCode::permission,
+                                      OcfCode::not_configured};
+  const bool asked = std::ranges::find(unasked, static_cast<OcfCode>(ocf_code)) == unasked.end();
+  return asked ? "running, with a fault" : "unknown";
 }
 
 }  // namespace systole::lsb

@@ -1,17 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See install.hpp.
 #include "agents/lsb/install.hpp"
-
 #include <fmt/format.h>
 #include <sys/stat.h>
 #include <unistd.h>
-
+#include <algorithm>
 #include <cerrno>
-
-#include "agents/lsb/assignments.hpp"
-#include "agents/lsb/header.hpp"
-#include "agents/lsb/settings.hpp"
 #include "agents/kit/paths.hpp"
+#include "agents/lsb/assignments.hpp"
 
 namespace systole::lsb {
 namespace {
@@ -19,7 +14,7 @@ namespace {
 constexpr std::string_view mark = "# Written by systole-lsb --install; systole-lsb --remove takes it away.\n";
 
 Result<bool> is_ours(const std::string& path) {
-  const auto text = agents::read_file(path);
+  const auto text = read_file(path);
   if (!text && text.error().code == Errc::not_found) return text.error();
   return text && text->find(mark) != std::string::npos;
 }
@@ -52,7 +47,7 @@ Result<void> remove_file(const std::string& path) {
 
 /// Writes a file with exactly this mode. write_file applies the process's umask, so that the mode must be set again.
 Result<void> write(const std::string& path, const std::string& text, unsigned mode) {
-  if (auto done = agents::write_file(path, text, true, mode); !done) return done;
+  if (auto done = write_file(path, text, true, mode); !done) return done;
   if (::chmod(path.c_str(), mode) != 0) return errno_error(fmt::format("cannot set the mode of '{}'", path));
   return {};
 }
@@ -88,7 +83,7 @@ Result<void> install(const Installation& wanted) {
   const std::string settings = settings_path(wanted.folder, wanted.name);
   if (auto free = is_free(script, settings); !free) return free;
   for (const char* const part : {"/init.d", "/default"})
-    if (auto made = agents::make_folder(wanted.folder + part); !made) return made;
+    if (auto made = make_folder(wanted.folder + part); !made) return made;
   if (auto done = write(settings, make_settings(wanted.agent, wanted.parameters), 0600); !done) return done;
   return write(script, make_script(wanted), 0755);
 }
@@ -103,6 +98,27 @@ Result<void> uninstall(const std::string& folder, const std::string& name) {
                  fmt::format("'{}' was not created by systole-lsb --install and is not removed", script)};
   if (auto done = remove_file(script); !done) return done;
   return remove_file(settings_path(folder, name));
+}
+
+bool is_script_name(std::string_view name) {
+  const auto fits = [](char c) {
+    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' || c == '_';
+  };
+  return !name.empty() && name.size() <= 64 && name[0] != '-' && std::ranges::all_of(name, fits);
+}
+
+std::string make_header(std::string_view name, std::string_view brief, std::string_view description) {
+  return fmt::format(
+      "### BEGIN INIT INFO\n"
+      "# Provides:          {}\n"
+      "# Required-Start:    $remote_fs $network $syslog\n"
+      "# Required-Stop:     $remote_fs $network $syslog\n"
+      "# Default-Start:     2 3 4 5\n"
+      "# Default-Stop:      0 1 6\n"
+      "# Short-Description: {}\n"
+      "# Description:       {}\n"
+      "### END INIT INFO\n",
+      name, brief, description);
 }
 
 }  // namespace systole::lsb

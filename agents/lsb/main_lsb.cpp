@@ -9,14 +9,12 @@
 #include <optional>
 #include <vector>
 
-#include "agents/lsb/call.hpp"
-#include "agents/lsb/codes.hpp"
-#include "agents/lsb/header.hpp"
-#include "agents/lsb/install.hpp"
-#include "agents/lsb/link_name.hpp"
-#include "agents/lsb/service.hpp"
-#include "agents/lsb/settings.hpp"
 #include "agents/kit/paths.hpp"
+#include "agents/lsb/agent_name.hpp"
+#include "agents/lsb/assignments.hpp"
+#include "agents/lsb/call.hpp"
+#include "agents/lsb/install.hpp"
+#include "agents/lsb/service.hpp"
 
 namespace {
 
@@ -73,7 +71,7 @@ Result<std::string> trusted(const std::string& path) {
         fmt::format("'{}' decides what is run, but users other than root can change it: chown root, chmod 600", path)};
   if (::access(path.c_str(), R_OK) != 0)
     return Error{Errc::permission, fmt::format("you are not allowed to read '{}'; only its owner and root are", path)};
-  return agents::read_file(path);
+  return read_file(path);
 }
 
 /// Returns the exit code if the service cannot be called. For status this is "unknown".
@@ -95,7 +93,7 @@ int serve(const std::string& name, const std::vector<std::string>& words, const 
     return unready(text.error(), text.error().code == Errc::permission ? Lsb::permission : Lsb::configured, status);
   const auto settings = parse_settings(*text, file);
   if (!settings) return unready(settings.error(), Lsb::configured, status);
-  const agents::Environment env = agents::process_environment();
+  const Environment env = process_environment();
   const auto agent = find_agent(settings->agent, ocf_roots(env));
   if (!agent) return unready(agent.error(), Lsb::installed, status);
   const Resource resource{*agent, name, settings->parameters, settings->timeout};
@@ -113,7 +111,7 @@ std::string own_path() {
 
 int add(const std::vector<std::string>& words, const std::string& folder) {
   if (words.size() < 2) return complain_of({Errc::invalid, "--install NAME AGENT [PARAMETER=VALUE…]"}, Lsb::args);
-  const agents::Environment env = agents::process_environment();
+  const Environment env = process_environment();
   const auto name = parse_agent_name(words[1]);
   if (!name) return complain_of(name.error(), Lsb::args);
   const auto agent = find_agent(*name, ocf_roots(env));

@@ -6,9 +6,8 @@
 
 #include <vector>
 
+#include "agents/lsb/agent_name.hpp"
 #include "agents/lsb/call.hpp"
-#include "agents/lsb/codes.hpp"
-#include "agents/lsb/link_name.hpp"
 #include "agents/lsb/positional.hpp"
 
 namespace {
@@ -45,7 +44,7 @@ int serve(const std::string& name, const std::vector<std::string>& words) {
   const bool status = call->action == "status";
   const auto agent_name = parse_agent_name(call->agent);
   if (!agent_name) return wrong(agent_name.error(), OcfCode::bad_arguments);
-  const agents::Environment env = agents::process_environment();
+  const Environment env = process_environment();
   const auto agent = find_agent(*agent_name, ocf_roots(env));
   if (!agent) return wrong(agent.error(), OcfCode::not_installed);
   const Resource resource{*agent, call->instance, call->parameters, {}};

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See positional.hpp.
 #include "agents/lsb/positional.hpp"
 
 #include <fmt/format.h>

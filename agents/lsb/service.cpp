@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See service.hpp. OCF's reload is LSB's: the service reads its configuration again. reload-agent is different.
+// OCF's reload is LSB's: the service reads its configuration again. reload-agent is different.
 #include "agents/lsb/service.hpp"
 
-#include "agents/lsb/codes.hpp"
+#include "agents/lsb/call.hpp"
 #include "common/base/text.hpp"
 
 #include <algorithm>

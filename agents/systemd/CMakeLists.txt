@@ -1,4 +1,4 @@
-systole_library(systemd_units KIND outer SOURCES bus.cpp drop_in.cpp facts.cpp unit.cpp USES kit base libsystemd)
+systole_library(systemd_units KIND outer SOURCES bus.cpp facts.cpp unit.cpp USES kit base libsystemd)
 
 # The one program that links libsystemd: crmd, which calls it like an agent, must not depend on a bus that hangs.
 systole_program(systole_unit outer SOURCES main.cpp USES systemd_units)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See bus.hpp, org.freedesktop.systemd1(5) and sd-bus(3).
+// See org.freedesktop.systemd1(5) and sd-bus(3).
 #include "agents/systemd/bus.hpp"
 
 #include <fmt/format.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See facts.hpp; org.freedesktop.systemd1(5).
+// See org.freedesktop.systemd1(5).
 #include "agents/systemd/facts.hpp"
 
 #include <fmt/format.h>

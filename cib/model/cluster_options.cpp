@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See cluster_options.hpp.
 #include "cib/model/cluster_options.hpp"
 
 #include <array>

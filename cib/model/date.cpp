@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See date.hpp. Uses the calendar of std::chrono, but no clock and no time zone.
+// Uses the calendar of std::chrono, but no clock and no time zone.
 #include "cib/model/date.hpp"
 
 #include <algorithm>

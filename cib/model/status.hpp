@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "cib/model/configuration.hpp"
-#include "common/base/ocf_code.hpp"
+#include "common/base/exit_codes.hpp"
 
 namespace systole::cib {
 

@@ -7,7 +7,7 @@
 
 #include <array>
 
-#include "common/base/ensure.hpp"
+#include "common/base/result.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::cib {

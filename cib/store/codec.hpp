@@ -12,8 +12,8 @@
 #include <string>
 #include <string_view>
 
+#include "common/base/ids.hpp"
 #include "common/base/result.hpp"
-#include "common/base/term.hpp"
 
 namespace systole::cib {
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See decisions.hpp. The next number is written first: a crash in between leaves a gap, and nothing is overwritten.
+// The next number is written first: a crash in between leaves a gap, and nothing is overwritten.
 #include "cib/store/decisions.hpp"
 
 #include <fmt/format.h>

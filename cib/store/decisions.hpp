@@ -2,7 +2,7 @@
 // Saves the inputs of the leader's decisions, so that an administrator can examine them later. Uses a Disk port, like
 // the store.
 //
-// Files are named as in Pacemaker: pe-input-N.bz2 is a whole CIB, with which crm_simulate repeats the decision. N
+// Files are named as in Pacemaker: pe-input-N.bz2 is a whole CIB, with which `systole simulate` repeats the decision. N
 // counts up to the length of the series and then starts at 0 again, so that the newest files remain. pe-input.last has
 // the next number. Nothing waits for these files or depends on them: after a power failure, the last ones may be
 // missing or empty.

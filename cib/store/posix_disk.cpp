@@ -13,8 +13,8 @@
 #include <cstdio>
 #include <memory>
 
-#include "common/base/ensure.hpp"
 #include "common/base/limits.hpp"
+#include "common/base/result.hpp"
 
 namespace systole::cib {
 

@@ -9,7 +9,6 @@
 #include <string_view>
 #include <unordered_map>
 #include <vector>
-
 #include "cib/xml/tree.hpp"
 
 namespace systole::cib::xml {
@@ -45,5 +44,12 @@ bool hide_unreadable(const Tree& cib, const std::vector<Permission>& permissions
 /// The one check for every way to write. Errc::permission names the first element that must not be changed, or a
 /// reserved attribute.
 Result<void> check_changes(const Tree& before, const Tree& after, const std::vector<Permission>& permissions);
+
+// Reserved attributes and cluster properties give orders to crmd or to an agent, which carry them out as root. They are
+// stored among the ordinary ones, so a permission for their section is not enough to change them: see ADR 49.
+
+/// Compares two whole CIBs as crmd reads them, with references resolved. Returns the name of a reserved attribute or
+/// property that differs in its value or in the conditions of its set; nullopt if none does.
+Result<std::optional<std::string>> reserved_difference(const Tree& before, const Tree& after);
 
 }  // namespace systole::cib::xml

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See agent_meta_data.hpp. Names follow OCF Resource Agent API 1.0 and 1.1.
+// Names follow OCF Resource Agent API 1.0 and 1.1.
 #include "cib/xml/agent_meta_data.hpp"
 
 #include <fmt/format.h>

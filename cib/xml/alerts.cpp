@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See alerts.hpp.
 #include "cib/xml/alerts.hpp"
-
 #include "cib/xml/tree.hpp"
 #include "common/base/limits.hpp"
+#include "common/base/text.hpp"
 
 namespace systole::cib {
 namespace {
@@ -52,6 +51,14 @@ Result<std::vector<Alert>> parse_alerts(std::string_view section) {
     alerts.push_back(std::move(alert));
   }
   return alerts;
+}
+
+std::optional<std::string> webhook_host(const std::string& recipient) {
+  if (!recipient.starts_with("http://") && !recipient.starts_with("https://")) return std::nullopt;
+  std::string host = recipient.substr(recipient.find("//") + 2);
+  host = host.substr(0, host.find_first_of("/?#"));
+  host = host.substr(host.rfind('@') + 1);
+  return lower(host.substr(0, host.find(':', host.rfind(']') + 1)));
 }
 
 }  // namespace systole::cib

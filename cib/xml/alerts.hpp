@@ -5,7 +5,6 @@
 #include <string>
 #include <string_view>
 #include <vector>
-
 #include "cib/model/configuration.hpp"
 #include "common/base/result.hpp"
 
@@ -28,5 +27,8 @@ struct Alert {
 /// `section` is what a query of the section returns: <alerts>…</alerts>. Rules in attribute sets are not supported;
 /// such sets are ignored.
 Result<std::vector<Alert>> parse_alerts(std::string_view section);
+
+/// Returns the host in the URL of a webhook, without login and port; nullopt if the recipient is not a webhook.
+std::optional<std::string> webhook_host(const std::string& recipient);
 
 }  // namespace systole::cib

@@ -209,7 +209,14 @@ Result<Whole> parse_whole(std::string_view cib) {
   auto configuration = read_configuration(*tree);
   if (!configuration) return configuration.error();
   StatusRead read = read_status(child(root_of(*tree), "status"), &histories);
-  return Whole{std::move(*configuration), std::move(read.status), std::move(read.order)};
+  const auto value = [&](const char* name) { return attribute(root_of(*tree), name).value_or(""); };
+  return Whole{std::move(*configuration),
+               std::move(read.status),
+               std::move(read.order),
+               {.have_quorum = parse_bool(value("have-quorum")).value_or(false),
+                .dc_uuid = value("dc-uuid"),
+                .num_updates = parse_int<std::int64_t>(value("num_updates")).value_or(0),
+                .decided_at_s = parse_int<std::int64_t>(value("execution-date"))}};
 }
 
 Result<std::string> render(std::string_view document, const Header& header, const Status& status) {
@@ -323,6 +330,30 @@ std::string settings_in(std::string_view document) {
 bool has_same_settings(std::string_view one, std::string_view other) {
   const std::string settings = settings_in(one);
   return !settings.empty() && settings == settings_in(other);
+}
+
+std::vector<Pairs> select(std::string_view xml, std::string_view xpath) {
+  if (const std::size_t end = xml.find("?>"); xml.starts_with("<?xml") && end != std::string_view::npos)
+    xml.remove_prefix(end + 2);
+  const auto tree = xml::parse(fmt::format("<all>{}</all>", xml), limits::cib_bytes_max, "the CIB");
+  const auto found = tree ? xml::find_xpath(*tree, xpath) : tree.error();
+  std::vector<Pairs> all;
+  for (std::size_t i = 0; found && i < found->size(); ++i) {
+    const auto attributes = xml::attributes((*found)[i]);
+    all.emplace_back(attributes.begin(), attributes.end());
+  }
+  return all;
+}
+
+std::vector<std::string> select(std::string_view xml, std::string_view xpath, const std::string& attribute) {
+  std::vector<std::string> values;
+  for (Pairs& each : select(xml, xpath)) values.push_back(each[attribute]);
+  return values;
+}
+
+std::optional<std::string> select_first(std::string_view xml, std::string_view xpath, const std::string& attribute) {
+  const auto values = select(xml, xpath, attribute);
+  return values.empty() ? std::nullopt : std::optional(values.front());
 }
 
 }  // namespace systole::cib

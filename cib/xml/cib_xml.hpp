@@ -42,6 +42,7 @@ struct Whole {
   Status status;
   /// The nodes of the status section, each with the resources in its history, in the order of the document.
   StatusOrder order;
+  Header header;
 };
 /// Combines parse_configuration() and parse_status().
 Result<Whole> parse_whole(std::string_view cib);
@@ -74,5 +75,13 @@ Result<std::string> diff(std::string_view from, std::string_view to, bool with_v
 /// Returns whether two documents differ at most in what nodes write by themselves: the attributes of the header, and
 /// the properties in which database agents keep their state. Returns false if one of them cannot be parsed.
 bool has_same_settings(std::string_view one, std::string_view other);
+
+/// Returns the attributes of each element that matches. `xml` is what a cluster manager has printed: a CIB, or any
+/// number of its elements. Nothing matches in a text that is not XML.
+std::vector<Pairs> select(std::string_view xml, std::string_view xpath);
+/// Returns one attribute of each such element; "" if it has none.
+std::vector<std::string> select(std::string_view xml, std::string_view xpath, const std::string& attribute);
+/// Returns it of the first one; nullopt if nothing matches.
+std::optional<std::string> select_first(std::string_view xml, std::string_view xpath, const std::string& attribute);
 
 }  // namespace systole::cib

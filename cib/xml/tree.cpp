@@ -12,8 +12,8 @@
 #include <array>
 #include <unordered_set>
 
-#include "common/base/ensure.hpp"
 #include "common/base/limits.hpp"
+#include "common/base/result.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::cib::xml {

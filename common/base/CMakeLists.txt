@@ -1,1 +1,1 @@
-systole_library(base SOURCES checksum.cpp error.cpp exit_codes.cpp ip.cpp ensure.cpp durable.cpp lock_file.cpp nearest.cpp text.cpp time_zone.cpp units.cpp duration.cpp dice.cpp utf8.cpp USES Boost::headers)
+systole_library(base SOURCES bytes.cpp result.cpp exit_codes.cpp ip.cpp durable.cpp lock_file.cpp text.cpp time.cpp dice.cpp USES Boost::headers)

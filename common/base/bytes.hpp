@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <cstring>
 #include <optional>
 #include <span>
@@ -20,5 +21,10 @@ requires std::is_trivially_copyable_v<T> std::optional<T> peek(Bytes bytes) {
   std::memcpy(&value, bytes.data(), sizeof value);
   return value;
 }
+
+// The checksum of the Internet protocols (RFC 1071).
+
+/// Returns the checksum in host order. `begin` is the sum of a pseudo-header.
+std::uint16_t internet_checksum(Bytes bytes, std::uint32_t begin = 0);
 
 }  // namespace systole

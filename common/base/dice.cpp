@@ -4,7 +4,7 @@
 
 #include <bit>
 
-#include "common/base/ensure.hpp"
+#include "common/base/result.hpp"
 
 namespace systole {
 

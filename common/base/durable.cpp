@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See durable.hpp.
 #include "common/base/durable.hpp"
 
 #include <fmt/format.h>

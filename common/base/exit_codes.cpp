@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See exit_codes.hpp.
 #include "common/base/exit_codes.hpp"
 
 namespace systole {

@@ -4,6 +4,7 @@
 // daemon or the tool detected it.
 #pragma once
 
+#include <cstdint>
 #include "common/base/result.hpp"
 
 namespace systole {
@@ -37,5 +38,23 @@ inline constexpr int timeout = 124;
 }  // namespace exit_code
 
 int exit_code_of(const Error& error);
+
+// The exit codes of resource agents: OCF resource agent API 1.1, and Pacemaker's 190, 191 and 193.
+
+enum class OcfCode : std::int32_t {
+  ok = 0,
+  error = 1,           // soft: the resource is restarted, and moved at its migration-threshold
+  bad_arguments = 2,   // hard: the values are invalid on this machine, but perhaps not on another
+  unimplemented = 3,   // no such action
+  permission = 4,      // hard
+  not_installed = 5,   // hard: a program or kernel feature is missing on this machine
+  not_configured = 6,  // fatal: the values are invalid on every machine
+  not_running = 7,     // cleanly stopped
+  promoted = 8,
+  failed_promoted = 9,
+  degraded = 190,
+  degraded_promoted = 191,
+  pending = 193,  // only in histories: the operation has not ended
+};
 
 }  // namespace systole

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <functional>
 #include <string>
+#include <vector>
 
 namespace systole {
 
@@ -32,6 +33,56 @@ struct NodeId {
   template <class Archive>
   void fields(Archive& a) {
     a(value);
+  }
+};
+
+// Terms identify the leader that made a decision. Stamps order the versions of the configuration.
+
+/// The period of one leader. It contains the node, so that two that lead separately at the same time never share a
+/// term. Number 0 means none.
+struct Term {
+  std::uint64_t number = 0;
+  NodeId node;  // the leader of this term
+  auto operator<=>(const Term&) const = default;
+  template <class Archive>
+  void fields(Archive& a) {
+    a(number)(node);
+  }
+};
+
+/// The version of a configuration document: the term in which a leader last stamped it, and a count of the writes. A
+/// higher stamp is newer.
+struct Stamp {
+  Term term;
+  std::uint64_t index = 0;
+  auto operator<=>(const Stamp&) const = default;
+  template <class Archive>
+  void fields(Archive& a) {
+    a(term)(index);
+  }
+};
+
+/// A document with its version. `history` has the last stamp of each earlier term from which it descends, oldest first,
+/// up to a maximum number. It distinguishes an ancestor from a document with a different history.
+struct Stamped {
+  Stamp stamp;
+  std::string document;
+  std::vector<Stamp> history = {};
+  bool operator==(const Stamped&) const = default;
+  template <class Archive>
+  void fields(Archive& a) {
+    a(stamp)(document)(history);
+  }
+};
+
+/// What a voter must never forget: the highest term it knows, and its vote in it.
+struct Vote {
+  std::uint64_t number = 0;
+  NodeId voted_for;  // 0 if it has not voted in this term
+  auto operator<=>(const Vote&) const = default;
+  template <class Archive>
+  void fields(Archive& a) {
+    a(number)(voted_for);
   }
 };
 

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See ip.hpp.
 #include "common/base/ip.hpp"
 
 #include <arpa/inet.h>

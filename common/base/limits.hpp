@@ -7,7 +7,7 @@
 namespace systole::limits {
 
 inline constexpr std::size_t nodes_max = 32;       // in one of our clusters
-inline constexpr std::size_t cib_nodes_max = 256;  // crm_simulate also reads CIBs of larger clusters
+inline constexpr std::size_t cib_nodes_max = 256;  // simulations also read CIBs of larger clusters
 inline constexpr std::size_t links_max = 8;
 inline constexpr std::size_t packet_bytes_max = 1'400;      // an encrypted datagram; fits into an Ethernet frame
 inline constexpr std::size_t message_bytes_max = 16 << 20;  // one message between nodes, with all its fragments

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See lock_file.hpp. Earlier releases made these files readable for all users, so that any user may still have one open
-// or locked. Such a file is replaced, and a lock on it counts only if the process id in it belongs to a living process
-// of the same user.
+// Earlier releases made these files readable for all users, so that any user may still have one open or locked. Such a
+// file is replaced, and a lock on it counts only if the process id in it belongs to a living process of the same user.
 #include "common/base/lock_file.hpp"
 
 #include <fcntl.h>

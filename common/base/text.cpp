@@ -1,24 +1,22 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See text.hpp. Also converts scores (score.hpp).
+// Also converts scores (score.hpp).
 #include "common/base/text.hpp"
-
 #include <fmt/format.h>
-
 #include <algorithm>
 #include <array>
 #include <cctype>
-
 #include "common/base/score.hpp"
 
 namespace systole {
-
 namespace {
+
 bool is_blank(char c) {
   return c == ' ' || c == '\t' || c == '\n' || c == '\r' || c == '\f' || c == '\v';
 }
 char to_lower(char c) {
   return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
 }
+
 }  // namespace
 
 std::string_view trim(std::string_view text) {
@@ -150,6 +148,63 @@ std::optional<std::string> between(std::string_view text, std::string_view befor
   const std::string_view rest = text.substr(begin + before.size());
   const std::size_t end = rest.find(after);
   return end == std::string_view::npos ? std::nullopt : std::optional<std::string>(rest.substr(0, end));
+}
+
+std::optional<std::string> xpath_literal(std::string_view text) {
+  const char quote = text.find('\'') == std::string_view::npos ? '\'' : '"';
+  if (text.find(quote) != std::string_view::npos) return {};
+  return quote + std::string(text) + quote;
+}
+
+std::string safe_id(std::string_view text) {
+  std::string id(text);
+  for (char& c : id) {
+    const auto byte = static_cast<unsigned char>(c);
+    if (std::isalnum(byte) == 0 && c != '-' && c != '_' && c != '.') c = '.';
+  }
+  return id;
+}
+
+std::string_view utf8_prefix(std::string_view text, std::size_t bytes) {
+  if (bytes >= text.size()) return text;
+  for (std::size_t back = 0; back <= 3 && back <= bytes; ++back) {
+    const bool continues = (static_cast<unsigned char>(text[bytes - back]) & 0xc0) == 0x80;
+    if (!continues) return text.substr(0, bytes - back);
+  }
+  return text.substr(0, bytes);
+}
+
+// This is the distance of Damerau (optimal string alignment); three rows of the table are enough.
+
+std::size_t distance(std::string_view one, std::string_view other) {
+  const std::string a = lower(one), b = lower(other);
+  std::vector<std::size_t> before(b.size() + 1), last(b.size() + 1), row(b.size() + 1);
+  for (std::size_t j = 0; j <= b.size(); ++j) last[j] = j;
+  for (std::size_t i = 1; i <= a.size(); ++i) {
+    row[0] = i;
+    for (std::size_t j = 1; j <= b.size(); ++j) {
+      row[j] = std::min({last[j] + 1, row[j - 1] + 1, last[j - 1] + (a[i - 1] == b[j - 1] ? 0 : 1)});
+      if (i > 1 && j > 1 && a[i - 1] == b[j - 2] && a[i - 2] == b[j - 1]) row[j] = std::min(row[j], before[j - 2] + 1);
+    }
+    before = last;
+    last = row;
+  }
+  return last[b.size()];
+}
+
+std::string nearest(std::string_view name, const std::vector<std::string>& candidates) {
+  std::string best;
+  std::size_t least = std::string_view::npos;
+  for (const std::string& candidate : candidates) {
+    const bool begins =
+        name.size() >= 2 && (starts_with_ignoring_case(candidate, name) || starts_with_ignoring_case(name, candidate));
+    const std::size_t apart = distance(name, candidate);
+    const std::size_t allowed = std::max<std::size_t>(1, std::max(name.size(), candidate.size()) / 3);
+    if ((apart > allowed && !begins) || apart >= least) continue;
+    least = apart;
+    best = candidate;
+  }
+  return best;
 }
 
 }  // namespace systole

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See bzip2.hpp. The text is decompressed piece by piece, because a small file may expand enormously.
+// The text is decompressed piece by piece, because a small file may expand enormously.
 #include "common/bzip2/bzip2.hpp"
 
 #include <bzlib.h>
@@ -9,8 +9,8 @@
 #include <limits>
 #include <memory>
 
-#include "common/base/ensure.hpp"
 #include "common/base/handles.hpp"
+#include "common/base/result.hpp"
 
 namespace systole::bzip2 {
 

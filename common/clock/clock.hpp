@@ -3,12 +3,11 @@
 // it. The clock, CLOCK_BOOTTIME, continues while the machine is suspended, and never jumps.
 #pragma once
 
+#include <poll.h>
 #include <time.h>
-
 #include <algorithm>
 #include <climits>
 #include <cstdint>
-
 #include "common/base/time.hpp"
 
 namespace systole {
@@ -43,5 +42,17 @@ class Deadline {
  private:
   Time at_;
 };
+
+/// Sleeps, but never past the deadline. Returns false if the deadline has come. Signals do not shorten the sleep.
+inline bool pause_for(Duration duration, Time deadline) {
+  const Time until = std::min(boot_time() + duration, deadline);
+  for (Time at = boot_time(); at < until; at = boot_time()) {
+    const Duration rest = until - at;
+    const timespec wait{.tv_sec = std::chrono::duration_cast<std::chrono::seconds>(rest).count(),
+                        .tv_nsec = static_cast<long>(rest.count() % 1'000'000'000)};
+    static_cast<void>(::ppoll(nullptr, 0, &wait, nullptr));
+  }
+  return until < deadline;
+}
 
 }  // namespace systole

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See conf_draft.hpp.
-#include <arpa/inet.h>
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <string>
 
+#include "common/base/ip.hpp"
 #include "common/base/limits.hpp"
 #include "common/base/text.hpp"
 #include "common/config/conf_draft.hpp"
@@ -68,10 +67,7 @@ Result<void> check_nodes(const ClusterConf& conf, std::string_view file) {
 }
 
 bool is_multicast(const std::string& address) {
-  in_addr four{};
-  if (inet_pton(AF_INET, address.c_str(), &four) == 1) return IN_MULTICAST(ntohl(four.s_addr));
-  in6_addr six{};
-  return inet_pton(AF_INET6, address.c_str(), &six) == 1 && IN6_IS_ADDR_MULTICAST(&six) != 0;
+  return parse_ip(address).value_or(Ip{}).is_multicast();
 }
 
 bool is_v6(const std::string& address) {

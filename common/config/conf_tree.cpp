@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See conf_tree.hpp.
 #include "common/config/conf_tree.hpp"
 
 #include <fmt/format.h>

@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See conf_words.hpp.
 #include "common/config/conf_words.hpp"
 
-#include <arpa/inet.h>
-
 #include <algorithm>
+#include "common/net/address.hpp"
 
 namespace systole::config {
 namespace {
@@ -43,11 +41,8 @@ Setter into_duration(std::optional<Duration>& target, Duration least, Duration m
 }  // namespace
 
 bool is_address(const std::string& text) {
-  in6_addr space{};
-  // A link-local address must name its interface, as in fe80::1%eth0.
-  if (const auto percent = text.find('%'); percent != std::string::npos && percent + 1 < text.size())
-    return inet_pton(AF_INET6, text.substr(0, percent).c_str(), &space) == 1 && IN6_IS_ADDR_LINKLOCAL(&space) != 0;
-  return inet_pton(AF_INET, text.c_str(), &space) == 1 || inet_pton(AF_INET6, text.c_str(), &space) == 1;
+  const auto address = net::parse_address(text);
+  return address && (address->zone.empty() || address->ip.is_link_local());
 }
 
 Result<void> apply(const Section& section, const Table& table, std::string_view file) {

@@ -2,17 +2,18 @@
 // Reads through one descriptor, so that the checks apply to what is read. A new file is created by link(2), which,
 // unlike rename(2), never replaces an existing key.
 #include "common/config/key_file.hpp"
-
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <sodium.h>
 #include <sys/random.h>
 #include <sys/stat.h>
 #include <unistd.h>
-
 #include <algorithm>
+#include <array>
+#include <cerrno>
 #include <optional>
-
+#include <string>
+#include <vector>
 #include "common/base/durable.hpp"
 #include "common/base/handles.hpp"
 #include "common/base/text.hpp"
@@ -78,6 +79,59 @@ std::string to_hex(const Key& key) {
   std::string text;
   for (const unsigned char byte : key) text += fmt::format("{:02x}", byte);
   return text;
+}
+
+/// A file of raw bytes becomes a text with the same key.
+std::string as_text(std::string_view content, const Key& first) {
+  std::string text = content.size() == key_bytes ? first_key_text(first) : std::string(content);
+  if (text.back() != '\n') text += '\n';
+  return text;
+}
+
+bool is_key(std::string_view line) {
+  const std::string_view bare = trim(line);
+  return !bare.empty() && bare.front() != '#';
+}
+
+struct KeyLines {
+  std::vector<std::string> all;   // without line feeds
+  std::vector<std::size_t> keys;  // the indexes of lines that contain a key; at least two
+};
+
+Result<KeyLines> lines_of_several(std::string_view content, std::string_view file) {
+  const auto keys = parse_keys(content, file);
+  if (!keys) return keys.error();
+  if (keys->size() < 2)
+    return Error{Errc::refused,
+                 fmt::format("{} contains only one key; run 'systole keygen --add' to begin a change of keys", file)};
+  KeyLines lines;
+  std::string text = as_text(content, keys->front());
+  text.pop_back();
+  lines.all = split(text, '\n');
+  for (std::size_t i = 0; i < lines.all.size(); ++i)
+    if (is_key(lines.all[i])) lines.keys.push_back(i);
+  return lines;
+}
+
+std::string put_together(const std::vector<std::string>& lines) {
+  return join(lines, "\n") + "\n";
+}
+
+constexpr std::size_t secret_bytes = 32;
+using Digest = std::array<unsigned char, secret_bytes>;
+
+Digest hash(std::string_view text, const Digest* key) {
+  Digest digest{};
+  crypto_generichash(digest.data(), digest.size(), reinterpret_cast<const unsigned char*>(text.data()), text.size(),
+                     key != nullptr ? key->data() : nullptr, key != nullptr ? key->size() : 0);
+  return digest;
+}
+
+std::string base64url(const Digest& bytes) {
+  constexpr int variant = sodium_base64_VARIANT_URLSAFE_NO_PADDING;
+  std::array<char, sodium_base64_ENCODED_LEN(secret_bytes, variant)> text{};
+  sodium_bin2base64(text.data(), text.size(), bytes.data(), bytes.size(), variant);
+  return text.data();
 }
 
 }  // namespace
@@ -205,6 +259,61 @@ Result<void> generate_key_file(const std::string& path) {
   }
   ::unlink(temporary.c_str());
   return done;
+}
+
+Result<std::string> with_last_key_first(std::string_view content, std::string_view file) {
+  auto lines = lines_of_several(content, file);
+  if (!lines) return lines.error();
+  const auto at = [&](std::size_t line) { return lines->all.begin() + static_cast<std::ptrdiff_t>(line); };
+  std::rotate(at(lines->keys.front()), at(lines->keys.back()), at(lines->keys.back()) + 1);
+  return put_together(lines->all);
+}
+
+Result<std::string> with_first_key_only(std::string_view content, std::string_view file) {
+  auto lines = lines_of_several(content, file);
+  if (!lines) return lines.error();
+  for (std::size_t i = lines->keys.size(); --i > 0;)
+    lines->all.erase(lines->all.begin() + static_cast<std::ptrdiff_t>(lines->keys[i]));
+  return put_together(lines->all);
+}
+
+std::string derived_secret(std::string_view key, std::string_view purpose) {
+  // The hash function needs a key of this length.
+  Digest sized = hash(key, nullptr);
+  const Digest secret = hash(purpose, &sized);
+  sodium_memzero(sized.data(), sized.size());
+  return base64url(secret);
+}
+
+bool is_derived_secret(const std::vector<Key>& keys, std::string_view purpose, std::string_view secret) {
+  bool found = false;
+  for (const Key& key : keys) {
+    const std::string ours = derived_secret({reinterpret_cast<const char*>(key.data()), key.size()}, purpose);
+    if (ours.size() == secret.size() && sodium_memcmp(ours.data(), secret.data(), ours.size()) == 0) found = true;
+  }
+  return found;
+}
+
+Result<std::string> read_foreign_key(const std::string& path) {
+  constexpr std::size_t least = 32, most = 4096;
+  const Fd fd(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
+  if (!fd) {
+    const int why = errno;
+    if (why == ENOENT) return Error{Errc::not_found, fmt::format("there is no key file {}", path)};
+    return errno_error(fmt::format("cannot open the key file {}", path), why);
+  }
+  struct stat about {};
+  if (::fstat(fd.get(), &about) != 0) return errno_error(fmt::format("cannot access the key file {}", path));
+  if (!S_ISREG(about.st_mode) || (about.st_mode & 077) != 0 || (about.st_uid != 0 && about.st_uid != ::geteuid()))
+    return Error{
+        Errc::permission,
+        fmt::format("users other than root can access the key file {}: run chown root and chmod 400 on it", path)};
+  std::array<char, most> content{};
+  const ssize_t size = ::read(fd.get(), content.data(), content.size());
+  if (size < 0) return errno_error(fmt::format("cannot read the key file {}", path));
+  if (static_cast<std::size_t>(size) < least)
+    return Error{Errc::invalid, fmt::format("the key file {} has fewer than {} bytes", path, least)};
+  return std::string(content.data(), static_cast<std::size_t>(size));
 }
 
 }  // namespace systole::config

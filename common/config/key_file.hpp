@@ -9,7 +9,6 @@
 #include <string>
 #include <string_view>
 #include <vector>
-
 #include "common/base/result.hpp"
 
 namespace systole::config {
@@ -43,5 +42,28 @@ Result<std::string> with_added_key(std::string_view content, const Key& key, std
 
 /// Creates the file atomically, with a random key and mode 0400. Errc::exists: an existing file is never replaced.
 Result<void> generate_key_file(const std::string& path);
+
+// Replaces the cluster's key without an interruption. Every node must load the result of a step before the next one.
+// First, a new key at the end can only decrypt (with_added_key() in key_file.hpp). Moved to the top, it encrypts. When
+// all nodes encrypt with it, the others are removed. Pure functions from one key file's text to the next; comments are
+// kept.
+
+/// The last key becomes the first, and encrypts from now on. Errc::refused: there is only one.
+Result<std::string> with_last_key_first(std::string_view content, std::string_view file);
+
+/// Removes all keys but the first. Errc::refused: there is only one.
+Result<std::string> with_first_key_only(std::string_view content, std::string_view file);
+
+// Secrets that every node derives from the cluster's key, so that none must be transferred. They are keyed hashes, and
+// reveal nothing about the key or each other.
+
+/// Returns 43 letters, digits, "-" and "_" (256 bits, base64url), the same on each node.
+std::string derived_secret(std::string_view key, std::string_view purpose);
+
+/// Returns whether one of the keys gives this secret. The time taken does not depend on the answer.
+bool is_derived_secret(const std::vector<Key>& keys, std::string_view purpose, std::string_view secret);
+
+/// Returns corosync's key, which may be any bytes. Checks owner and mode like read_key_file().
+Result<std::string> read_foreign_key(const std::string& path);
 
 }  // namespace systole::config

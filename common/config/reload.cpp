@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See reload.hpp.
 #include "common/config/reload.hpp"
 
 #include <fmt/format.h>

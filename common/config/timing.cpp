@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See timing.hpp.
 #include "common/config/timing.hpp"
 
 #include <fmt/format.h>

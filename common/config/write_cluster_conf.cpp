@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See write_cluster_conf.hpp. The parser's own tree says where lines are inserted, so that the syntax is not
-// implemented twice.
+// The parser's own tree says where lines are inserted, so that the syntax is not implemented twice.
 #include "common/config/write_cluster_conf.hpp"
 
 #include <fmt/format.h>

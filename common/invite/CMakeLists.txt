@@ -1,1 +1,1 @@
-systole_library(invite SOURCES channel.cpp guest.cpp host.cpp token.cpp USES wire base libsodium)
+systole_library(invite KIND outer SOURCES conversation.cpp token.cpp USES tls_channel wire libsodium)

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See token.hpp.
 #include "common/invite/token.hpp"
 
 #include <fmt/format.h>

@@ -1,1 +1,1 @@
-systole_library(log SOURCES log.cpp sinks.cpp USES base)
+systole_library(log SOURCES log.cpp USES base)

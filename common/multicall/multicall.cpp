@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See multicall.hpp: finds the applet by the name of the program and by symbolic links.
+// Finds the applet by the name of the program and by symbolic links.
 #include "common/multicall/multicall.hpp"
 
 #include <fmt/format.h>

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See pattern.hpp.
 #include "common/pattern/pattern.hpp"
 
 #include <fmt/format.h>

@@ -1,1 +1,1 @@
-systole_library(process KIND outer SOURCES beside.cpp cgroup.cpp kernel.cpp launch.cpp process.cpp USES base)
+systole_library(process KIND outer SOURCES cgroup.cpp launch.cpp process.cpp USES base)

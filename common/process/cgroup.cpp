@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See cgroup.hpp, cgroups(7) and proc(5). systemd mounts cgroup2 at /sys/fs/cgroup, or at /sys/fs/cgroup/unified if
-// controllers of version 1 are also in use. Therefore the mount point is looked up.
+// See cgroups(7) and proc(5). systemd mounts cgroup2 at /sys/fs/cgroup, or at /sys/fs/cgroup/unified if controllers of
+// version 1 are also in use. Therefore the mount point is looked up.
 #include "common/process/cgroup.hpp"
 
 #include <fcntl.h>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See launch.hpp. Between the creation of the child and execve(2), only async-signal-safe functions are allowed: other
-// threads may have held locks, which are never released in the child.
+// Between the creation of the child and execve(2), only async-signal-safe functions are allowed: other threads may have
+// held locks, which are never released in the child.
 #include "common/process/launch.hpp"
 
 #include <fcntl.h>

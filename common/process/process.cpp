@@ -1,20 +1,45 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See process.hpp.
 #include "common/process/process.hpp"
-
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <linux/close_range.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
+#include <sys/utsname.h>
 #include <unistd.h>
-
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <filesystem>
 #include <string_view>
-
 #include "common/base/text.hpp"
 
 namespace systole {
+namespace {
+
+/// ENOSYS: unknown call; EINVAL: unknown flag; EPERM: forbidden by a filter.
+bool is_unsupported(long result) {
+  return result < 0 && (errno == ENOSYS || errno == EINVAL || errno == EPERM);
+}
+
+/// Returns "" if nothing is missing.
+std::string_view missing_feature() {
+  // Linux 5.3 and 5.1. Without them, no process can be watched or stopped safely.
+  const Fd self = open_pidfd(::getpid());
+  if (is_unsupported(self.get())) return "pidfd_open";
+  if (self && is_unsupported(::syscall(SYS_pidfd_send_signal, self.get(), 0, nullptr, 0))) return "pidfd_send_signal";
+  // Linux 5.8. Without it, a copy of a database cannot replace a datadir that is a mount point.
+  struct statx root {};
+  const int looked = ::statx(AT_FDCWD, "/", 0, STATX_TYPE, &root);
+  if (is_unsupported(looked) || (looked == 0 && (root.stx_attributes_mask & STATX_ATTR_MOUNT_ROOT) == 0))
+    return "statx with STATX_ATTR_MOUNT_ROOT";
+  // Linux 5.11. Without it, servers inherit the sockets and locks of the process that starts them.
+  if (is_unsupported(::syscall(SYS_close_range, ~0U, ~0U, CLOSE_RANGE_CLOEXEC)))
+    return "close_range with CLOSE_RANGE_CLOEXEC";
+  return {};
+}
+
+}  // namespace
 
 std::optional<ProcessStat> read_process_stat(pid_t pid) {
   const Fd file(pid > 0 ? ::open(fmt::format("/proc/{}/stat", pid).c_str(), O_RDONLY | O_CLOEXEC) : -1);
@@ -64,6 +89,65 @@ std::vector<char*> c_strings(std::vector<std::string>& strings) {
   for (std::string& text : strings) all.push_back(text.data());
   all.push_back(nullptr);
   return all;
+}
+
+std::string find_beside(const std::string& program, std::initializer_list<const char*> folders) {
+  std::error_code code;
+  const auto self = std::filesystem::read_symlink("/proc/self/exe", code);
+  if (code) return {};
+  for (const char* const folder : folders) {
+    const auto path = (self.parent_path() / folder / program).lexically_normal();
+    if (std::filesystem::is_regular_file(path, code)) return path.string();
+  }
+  return {};
+}
+
+// clone3(2) and cgroup.kill are not probed, because their users have a fallback.
+
+Result<void> check_kernel() {
+  const std::string_view missing = missing_feature();
+  if (missing.empty()) return {};
+  utsname machine{};
+  ::uname(&machine);
+  return Error{Errc::refused, fmt::format("this kernel (Linux {}) does not provide the system call {}: use Linux 5.11 "
+                                          "or later, and in a container, allow the call",
+                                          static_cast<const char*>(machine.release), missing)};
+}
+
+Environment process_environment() {
+  Environment env;
+  for (char** at = environ; at != nullptr && *at != nullptr; ++at) {
+    const std::string_view entry(*at);
+    const auto equals = entry.find('=');
+    if (equals != std::string_view::npos) env.emplace(entry.substr(0, equals), entry.substr(equals + 1));
+  }
+  return env;
+}
+
+Environment without_secrets(const Environment& env) {
+  Environment rest = env;
+  std::erase_if(rest, [](const auto& variable) {
+    return std::string_view(variable.first).starts_with("OCF_RESKEY_") &&
+           lower(variable.first).find("passw") != std::string::npos;
+  });
+  return rest;
+}
+
+std::optional<std::string_view> lookup(const Environment& env, std::string_view name) {
+  const auto found = env.find(name);
+  if (found == env.end()) return std::nullopt;
+  return std::string_view(found->second);
+}
+
+std::string_view value_or(const Environment& env, std::string_view name, std::string_view otherwise) {
+  const auto value = lookup(env, name);
+  return value && !value->empty() ? *value : otherwise;
+}
+
+std::string host_name() {
+  utsname machine{};
+  ::uname(&machine);
+  return machine.nodename;
 }
 
 }  // namespace systole

@@ -3,12 +3,11 @@
 #pragma once
 
 #include <sys/types.h>
-
+#include <initializer_list>
 #include <map>
 #include <optional>
 #include <string>
 #include <vector>
-
 #include "common/base/handles.hpp"
 #include "common/base/result.hpp"
 
@@ -43,11 +42,37 @@ Result<Pipe> make_pipe();
 /// the stream.
 bool read_available(int fd, std::string& text, std::size_t bytes_max);
 
+using Environment = std::map<std::string, std::string, std::less<>>;
+
 /// Returns NAME=VALUE for each variable.
-std::vector<std::string> assignments(const std::map<std::string, std::string, std::less<>>& variables);
+std::vector<std::string> assignments(const Environment& variables);
 
 /// Returns the strings in the form that C needs, with nullptr at the end. The pointers are valid as long as the
 /// strings.
 std::vector<char*> c_strings(std::vector<std::string>& strings);
+
+// Finds our other programs, installed or in a build folder.
+
+/// Returns the path of the program. The folders are relative to that of the running program. "": not found.
+std::string find_beside(const std::string& program, std::initializer_list<const char*> folders);
+
+// Checks that the kernel has what Systole needs. Distributions add features to old kernels, and containers forbid
+// system calls of new ones, so the features are probed and the version is only reported.
+
+/// Errc::refused: a feature is missing. The text names it, the running kernel and the oldest suitable one. A probe that
+/// fails for a passing reason, such as a lack of descriptors, is not an error.
+Result<void> check_kernel();
+
+/// Returns the environment of this process.
+Environment process_environment();
+/// Returns the environment without the secrets of the agent (OCF_RESKEY_*passw*), for programs that it starts. Other
+/// processes of the same user can read the environment of a program, and the program may print it or pass it on.
+Environment without_secrets(const Environment& env);
+/// Returns nullopt if the variable is not set. An empty value counts as set.
+std::optional<std::string_view> lookup(const Environment& env, std::string_view name);
+/// Returns `otherwise` if the variable is not set or is empty.
+std::string_view value_or(const Environment& env, std::string_view name, std::string_view otherwise);
+
+std::string host_name();
 
 }  // namespace systole

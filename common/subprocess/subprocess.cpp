@@ -1,22 +1,21 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See subprocess.hpp. Boost.Process owns each child from its launch until it is reaped. Three of its functions can
-// block in waitpid(2) and are therefore not used: terminate(), the destructor of an attached process, and async_wait(),
-// which takes every event on the pidfd for the exit.
+// Boost.Process owns each child from its launch until it is reaped. Three of its functions can block in waitpid(2) and
+// are therefore not used: terminate(), the destructor of an attached process, and async_wait(), which takes every event
+// on the pidfd for the exit.
 #include "common/subprocess/subprocess.hpp"
-
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <signal.h>
 #include <sys/ioctl.h>
+#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
-
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/posix/stream_descriptor.hpp>
 #include <boost/process/v2/process.hpp>
 #include <optional>
 #include <utility>
-
+#include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
 #include "common/process/process.hpp"
 
@@ -57,6 +56,90 @@ class Collector {
   Descriptor pipe_;
   std::string& text_;
 };
+
+/// Gets the output so far, several times a second. An error ends the program.
+using OutputCheck = std::function<Result<void>(std::string_view out)>;
+
+/// Collects the program's output, which replaces descriptors 1 and 2 of `program.standard`. At the deadline it is
+/// killed with its process group.
+Result<Ran> run_to_end(Launch program, Time deadline, const OutputCheck& check) {
+  auto out = make_pipe();
+  auto err = make_pipe();
+  if (!out) return out.error();
+  if (!err) return err.error();
+  program.standard = {program.standard[0], out->write.get(), err->write.get()};
+  asio::io_context context;
+  std::optional<Subprocess::Exit> exit;
+  Subprocess child(context);
+  const std::string tried = fmt::format("cannot run '{}'", program.program);
+  const int error = child.start(program, [&](const Subprocess::Exit& how) {
+    exit = how;
+    context.stop();
+  });
+  if (error != 0) return errno_error(tried, error);
+  out->write.reset();
+  err->write.reset();
+  Ran finished;
+  Collector output(context, std::move(out->read), finished.out), errors(context, std::move(err->read), finished.err);
+  for (;;) {
+    context.run_for(Deadline(deadline).within(check_interval).left());
+    if (exit) break;
+    Result<void> continues = check ? check(finished.out) : Result<void>();
+    if (continues && boot_time() >= deadline)
+      continues = Error{Errc::timeout, fmt::format("'{}' did not finish in time and was killed", program.arguments[0])};
+    if (continues) continue;
+    child.kill();
+    context.run_for(time_to_die);
+    return continues.error();
+  }
+  if (exit->not_executed != 0) return errno_error(tried, exit->not_executed);
+  output.take_the_rest();
+  errors.take_the_rest();
+  finished.code = exit_code_of_status(exit->status);
+  return finished;
+}
+
+constexpr Duration look_for_orphans_every = 10ms, orphans_patience = 30s;
+constexpr Duration watched_time_max = 24h * 365;  // the watcher decides when it has taken too long
+
+std::string last_complete_line(std::string_view text) {
+  const std::string_view complete = trim(text.substr(0, text.rfind('\n') + 1));
+  return std::string(complete.substr(complete.rfind('\n') + 1));
+}
+
+/// Orphans of the started program become children of this process, and the destructor waits for them: they must not
+/// write files while a failed step is undone.
+class AdoptsOrphans {
+ public:
+  AdoptsOrphans() { ::prctl(PR_SET_CHILD_SUBREAPER, 1); }
+  ~AdoptsOrphans() {
+    const Time deadline = boot_time() + orphans_patience;
+    while (::waitpid(-1, nullptr, WNOHANG) >= 0 && pause_for(look_for_orphans_every, deadline)) continue;
+    ::prctl(PR_SET_CHILD_SUBREAPER, 0);
+  }
+  AdoptsOrphans(const AdoptsOrphans&) = delete;
+  AdoptsOrphans& operator=(const AdoptsOrphans&) = delete;
+};
+
+Result<Ran> find_and_run(Command command, const Environment& env, Time deadline, std::string_view input,
+                         const OutputCheck& check) {
+  if (command.argv.empty()) return Error{Errc::invalid, "no program was named"};
+  const auto program = find_in_path(command.argv.front(), env);
+  if (!program) return Error{Errc::not_found, fmt::format("program '{}' is not in PATH", command.argv.front())};
+  if (command.environment.empty()) command.environment = assignments(without_secrets(env));
+  // A file in memory instead of a pipe: a program that does not read its input must not block this one.
+  const auto text = SecretText::of(input);
+  if (!text) return text.error();
+  ::lseek(text->fd(), 0, SEEK_SET);
+  return run_to_end({.program = program->c_str(),
+                     .arguments = c_strings(command.argv).data(),
+                     .environment = c_strings(command.environment).data(),
+                     .standard = {text->fd(), -1, -1},
+                     .inherits = command.inherits,
+                     .dies_with_caller = true,
+                     .user = command.as ? &*command.as : nullptr},
+                    deadline, check);
+}
 
 }  // namespace
 
@@ -135,41 +218,18 @@ void Subprocess::forget() {
   if (const auto running = std::exchange(running_, nullptr)) running->on_exit = nullptr;
 }
 
-Result<Finished> run_to_end(Launch program, Time deadline, const OutputCheck& check) {
-  auto out = make_pipe();
-  auto err = make_pipe();
-  if (!out) return out.error();
-  if (!err) return err.error();
-  program.standard = {program.standard[0], out->write.get(), err->write.get()};
-  asio::io_context context;
-  std::optional<Subprocess::Exit> exit;
-  Subprocess child(context);
-  const std::string tried = fmt::format("cannot run '{}'", program.program);
-  const int error = child.start(program, [&](const Subprocess::Exit& how) {
-    exit = how;
-    context.stop();
-  });
-  if (error != 0) return errno_error(tried, error);
-  out->write.reset();
-  err->write.reset();
-  Finished finished;
-  Collector output(context, std::move(out->read), finished.out), errors(context, std::move(err->read), finished.err);
-  for (;;) {
-    context.run_for(Deadline(deadline).within(check_interval).left());
-    if (exit) break;
-    Result<void> continues = check ? check(finished.out) : Result<void>();
-    if (continues && boot_time() >= deadline)
-      continues = Error{Errc::timeout, fmt::format("'{}' did not finish in time and was killed", program.arguments[0])};
-    if (continues) continue;
-    child.kill();
-    context.run_for(time_to_die);
-    return continues.error();
-  }
-  if (exit->not_executed != 0) return errno_error(tried, exit->not_executed);
-  output.take_the_rest();
-  errors.take_the_rest();
-  finished.code = WIFEXITED(exit->status) ? WEXITSTATUS(exit->status) : 128 + WTERMSIG(exit->status);
-  return finished;
+Result<Ran> run_child(const Command& command, Time deadline, std::string_view input) {
+  return find_and_run(command, process_environment(), deadline, input, {});
+}
+
+Result<Ran> run_child(const std::vector<std::string>& argv, const Environment& env, Time deadline) {
+  return find_and_run({.argv = argv}, env, deadline, {}, {});
+}
+
+Result<Ran> run_watched(const Command& command, const std::function<Result<void>(const std::string&)>& look) {
+  const AdoptsOrphans scope;
+  return find_and_run(command, process_environment(), boot_time() + watched_time_max, {},
+                      [&](std::string_view out) { return look(last_complete_line(out)); });
 }
 
 }  // namespace systole

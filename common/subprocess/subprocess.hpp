@@ -4,13 +4,12 @@
 #pragma once
 
 #include <sys/types.h>
-
 #include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
-
+#include "agents/kit/process.hpp"
 #include "common/base/result.hpp"
 #include "common/base/time.hpp"
 #include "common/process/launch.hpp"
@@ -59,16 +58,17 @@ class Subprocess {
   std::shared_ptr<Running> running_;
 };
 
-struct Finished {
-  int code = 0;  // the exit code, or 128 + signal if a signal ended the program
-  std::string out, err;
-};
+// How the tools run other programs: without a shell, and never past a deadline. Secrets go through a file descriptor
+// (SecretText) or standard input, never through arguments or the environment, which others can read. The programs end
+// with this process, even if it is killed.
 
-/// Gets the output so far, several times a second. An error ends the program.
-using OutputCheck = std::function<Result<void>(std::string_view out)>;
+/// Errors: not_found (no such program), timeout (killed at the deadline), but not an exit code other than 0.
+Result<Ran> run_child(const Command& command, Time deadline, std::string_view input = {});
+/// The same with this environment, from which passwords are removed, and with its PATH.
+Result<Ran> run_child(const std::vector<std::string>& argv, const Environment& env, Time deadline);
 
-/// Runs a program until it exits, and collects its output, which replaces descriptors 1 and 2 of `program.standard`. At
-/// the deadline it is killed with its process group (Errc::timeout). An exit code other than 0 is not an Error.
-Result<Finished> run_to_end(Launch program, Time deadline, const OutputCheck& check = {});
+/// Calls `look` with the last line of output several times a second. Its error ends the program with all descendants,
+/// and is returned.
+Result<Ran> run_watched(const Command& command, const std::function<Result<void>(const std::string&)>& look);
 
 }  // namespace systole

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See certificate.hpp. The key is an elliptic-curve key (P-256): the database's clients see this certificate, too, and
-// not all of their libraries support Ed25519.
+// The key is an elliptic-curve key (P-256): the database's clients see this certificate, too, and not all of their
+// libraries support Ed25519.
 #include "common/tls/certificate.hpp"
 
-#include <arpa/inet.h>
 #include <fmt/format.h>
 #include <openssl/bio.h>
 #include <openssl/ec.h>
@@ -19,6 +18,7 @@
 #include <memory>
 
 #include "common/base/handles.hpp"
+#include "common/base/ip.hpp"
 #include "common/base/text.hpp"
 
 namespace systole {
@@ -61,12 +61,10 @@ bool extend(X509* certificate, int kind, const std::string& value) {
 
 /// MariaDB 10.11 compares the host that it connects to only with DNS names, even if it is an address.
 std::string names_for(const std::vector<std::string>& hosts) {
-  std::array<unsigned char, sizeof(in6_addr)> bytes{};
   std::vector<std::string> names;
   for (const std::string& host : hosts) {
     names.push_back("DNS:" + host);
-    if (::inet_pton(AF_INET, host.c_str(), bytes.data()) == 1 || ::inet_pton(AF_INET6, host.c_str(), bytes.data()) == 1)
-      names.push_back("IP:" + host);
+    if (parse_ip(host)) names.push_back("IP:" + host);
   }
   return join(names, ",");
 }

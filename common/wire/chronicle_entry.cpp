@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See chronicle_entry.hpp.
 #include "common/wire/chronicle_entry.hpp"
 
 #include <algorithm>

@@ -77,6 +77,9 @@ class Writer {
   void put(const T& value) {
     const_cast<T&>(value).fields(*this);  // fields() serves both directions; a Writer only reads
   }
+  template <class T>
+  requires std::is_empty_v<T>
+  void put(const T& /*empty*/) {}
   void put_list(const auto& list) {
     put(static_cast<std::uint32_t>(list.size()));
     for (const auto& item : list) put(item);
@@ -157,6 +160,9 @@ class Reader {
   requires requires(T& value, Reader& reader) { value.fields(reader); }
   void get(T& value) { value.fields(*this); }
 
+  template <class T>
+  requires std::is_empty_v<T>
+  void get(T& /*empty*/) {}
   template <class Variant, std::size_t... indices>
   bool choose(Variant& value, std::size_t index, std::index_sequence<indices...>) {
     return ((index == indices ? (get(value.template emplace<indices>()), true) : false) || ...);

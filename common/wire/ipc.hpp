@@ -5,13 +5,15 @@
 // both versions.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <variant>
 #include <vector>
-
 #include "cib/model/change.hpp"
-#include "common/base/term.hpp"
+#include "common/base/ids.hpp"
+#include "common/base/result.hpp"
 #include "common/base/time.hpp"
 #include "common/wire/chronicle_entry.hpp"
 #include "common/wire/codec.hpp"
@@ -64,10 +66,7 @@ struct QueryAttribute {
 };
 
 /// Returns the members, the leader, the links, and the actions in progress.
-struct QueryCluster {
-  template <class Archive>
-  void fields(Archive&) {}
-};
+struct QueryCluster {};
 
 /// Explains why each resource (or one) is where it is, by the last decision.
 struct Why {
@@ -107,16 +106,10 @@ struct ConfirmLost {
 };
 
 /// The daemon hands over its leadership and replaces itself by the installed version; its resources keep running.
-struct Reexec {
-  template <class Archive>
-  void fields(Archive&) {}
-};
+struct Reexec {};
 
 /// The daemon reads cluster.conf and the keys again. All changes take effect, or none.
-struct Reload {
-  template <class Archive>
-  void fields(Archive&) {}
-};
+struct Reload {};
 
 /// All later requests on this connection are made by this user. Only root and hacluster may say so.
 struct ActAs {
@@ -155,10 +148,7 @@ struct WriteChronicle {
 };
 
 /// Exit code 0: the ACLs let this user change something. For front ends that offer only what is allowed.
-struct QueryRights {
-  template <class Archive>
-  void fields(Archive&) {}
-};
+struct QueryRights {};
 
 /// Asks the leader to use fencing devices. The reply comes when they have succeeded or failed, which can take minutes.
 struct Fence {
@@ -253,5 +243,23 @@ struct Reply {
     a(exit_code)(text)(cluster)(attributes);
   }
 };
+
+// Frames on the Unix socket between the tools and the daemon: a 32-bit length (little-endian, of the rest), a 16-bit
+// protocol version, a body. This only converts; crmd/io and the tools read and write.
+
+inline constexpr std::size_t frame_head_bytes = 6;
+
+struct FrameHead {
+  std::size_t body_bytes = 0;
+  std::uint16_t version = 0;
+  bool operator==(const FrameHead&) const = default;
+};
+
+/// Needs at least frame_head_bytes. Fails if the length is too short for the version, or beyond
+/// limits::ipc_frame_bytes_max.
+Result<FrameHead> read_frame_head(std::string_view bytes);
+
+/// Returns head and body. Errc::too_big: beyond the limit.
+Result<std::string> make_frame(std::string_view body);
 
 }  // namespace systole::wire::ipc

@@ -17,7 +17,6 @@
 #include "common/base/ids.hpp"
 #include "common/base/limits.hpp"
 #include "common/base/result.hpp"
-#include "common/base/term.hpp"
 #include "common/base/time.hpp"
 
 namespace systole::wire {

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See chronicle.hpp.
 #include "crmd/chronicle/chronicle.hpp"
 
 #include <algorithm>
@@ -10,8 +9,7 @@
 #include <tuple>
 #include <utility>
 
-#include "common/base/printable.hpp"
-#include "common/base/utf8.hpp"
+#include "common/base/text.hpp"
 
 namespace systole::chronicle {
 namespace {

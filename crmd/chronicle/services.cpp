@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See services.hpp.
 #include "crmd/chronicle/services.hpp"
 
 #include <algorithm>

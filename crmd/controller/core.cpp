@@ -5,11 +5,11 @@
 
 #include <algorithm>
 
-#include "common/base/ensure.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/base/message_ids.hpp"
 #include "common/base/overloaded.hpp"
 #include "common/base/probe.hpp"
+#include "common/base/result.hpp"
 #include "crmd/controller/core_impl.hpp"
 #include "crmd/controller/mode.hpp"
 

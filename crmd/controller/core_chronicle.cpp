@@ -5,9 +5,9 @@
 
 #include <algorithm>
 
-#include "common/base/agent_events.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/base/message_ids.hpp"
+#include "common/base/names.hpp"
 #include "crmd/controller/core_impl.hpp"
 
 namespace systole::controller {

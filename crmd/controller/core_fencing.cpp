@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Each node's part in fencing: it runs fence agents for the leader, and keeps track of which nodes are known to run
 // nothing (cib::NodeState::expected). A node that becomes the leader relies on that.
-#include "common/base/fencing.hpp"
+#include "common/base/names.hpp"
 #include "crmd/controller/core_impl.hpp"
 
 namespace systole::controller {

@@ -6,10 +6,10 @@
 
 #include <algorithm>
 
-#include "common/base/ensure.hpp"
-#include "common/base/fencing.hpp"
 #include "common/base/message_ids.hpp"
+#include "common/base/names.hpp"
 #include "common/base/probe.hpp"
+#include "common/base/result.hpp"
 #include "common/base/text.hpp"
 #include "crmd/scheduler/scheduler.hpp"
 

@@ -6,8 +6,8 @@
 #include <algorithm>
 
 #include "common/base/exit_codes.hpp"
-#include "common/base/fencing.hpp"
 #include "common/base/limits.hpp"
+#include "common/base/names.hpp"
 #include "common/base/probe.hpp"
 #include "common/base/text.hpp"
 #include "crmd/controller/leader.hpp"

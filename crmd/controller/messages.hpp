@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "cib/model/status.hpp"
-#include "common/base/term.hpp"
+#include "common/base/ids.hpp"
 #include "common/wire/ipc.hpp"
 #include "crmd/attributes/attributes.hpp"
 #include "crmd/chronicle/chronicle.hpp"
@@ -183,10 +183,7 @@ struct Forget {
 };
 
 /// Member to leader: done. What the member reported before is deleted as well.
-struct Forgotten {
-  template <class Archive>
-  void fields(Archive&) {}
-};
+struct Forgotten {};
 
 /// Leader to member: other nodes will run your resources. The member drops them all and waits for the next offer.
 struct Expelled {
@@ -238,10 +235,7 @@ struct ForwardReply {
 };
 
 /// Member to leader: this node shuts down; clear it of resources.
-struct Leaving {
-  template <class Archive>
-  void fields(Archive&) {}
-};
+struct Leaving {};
 /// Leader to member: nothing runs on you any longer.
 struct MayLeave {
   Term term;
@@ -306,15 +300,9 @@ struct StoppedHere {
   }
 };
 /// To all nodes: this daemon exits and leaves nothing running, so its node need not be fenced.
-struct Farewell {
-  template <class Archive>
-  void fields(Archive&) {}
-};
+struct Farewell {};
 /// To each node that comes up: this node has watchdog_fencing, so its watchdog resets it when its lease ends.
-struct ResetsItself {
-  template <class Archive>
-  void fields(Archive&) {}
-};
+struct ResetsItself {};
 
 using Message = std::variant<JoinOffer, JoinRequest, Welcome, RunOperation, ResultOf, Updates, AttributesWanted, Forget,
                              Forward, ForwardReply, Leaving, MayLeave, Expelled, replica::Message, Restarting,

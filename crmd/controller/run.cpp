@@ -6,8 +6,8 @@
 
 #include <algorithm>
 
-#include "common/base/ensure.hpp"
 #include "common/base/limits.hpp"
+#include "common/base/result.hpp"
 
 namespace systole::controller {
 

@@ -6,7 +6,7 @@
 #include <algorithm>
 
 #include "cib/model/digest.hpp"
-#include "common/base/ensure.hpp"
+#include "common/base/result.hpp"
 
 namespace systole::executor {
 

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See devices.hpp.
 #include "crmd/fencer/devices.hpp"
 
 #include <algorithm>

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See fencer.hpp.
 #include "crmd/fencer/fencer.hpp"
 
 #include <fmt/format.h>

@@ -1,6 +1,6 @@
 systole_library(io KIND shell
-  SOURCES clock.cpp seal.cpp beats.cpp replays.cpp source_filter.cpp groups.cpp kept_sockets.cpp links.cpp worker.cpp agent_rules.cpp agent_call.cpp
+  SOURCES clock.cpp seal.cpp beats.cpp groups.cpp kept_sockets.cpp links.cpp worker.cpp agent_rules.cpp agent_call.cpp
           agents.cpp ipc_server.cpp peer_identity.cpp
-          run_directory.cpp privileges.cpp service_manager.cpp pinger.cpp cgroups.cpp guardian_client.cpp
-          confined.cpp confinement.cpp
-  USES subprocess wire config icmp log executor guardian Boost::headers libsodium Threads::Threads)
+ privileges.cpp service_manager.cpp pinger.cpp cgroups.cpp guardian_client.cpp
+          confined.cpp
+  USES subprocess wire config net log executor guardian Boost::headers libsodium Threads::Threads)

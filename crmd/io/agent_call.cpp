@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See agent_call.hpp.
 #include "crmd/io/agent_call.hpp"
 
 #include <fcntl.h>

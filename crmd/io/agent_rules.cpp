@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See agent_rules.hpp.
 #include "crmd/io/agent_rules.hpp"
 
 #include <fmt/format.h>
@@ -12,10 +11,8 @@
 #include <cstring>
 #include <map>
 
-#include "common/base/printable.hpp"
 #include "common/base/text.hpp"
-#include "common/base/units.hpp"
-#include "common/base/utf8.hpp"
+#include "common/base/time.hpp"
 #include "common/process/process.hpp"
 
 namespace systole::io {

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See agents.hpp.
 #include "crmd/io/agents.hpp"
 
 #include <unistd.h>

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See beats.hpp.
 #include "crmd/io/beats.hpp"
 
 #include <algorithm>

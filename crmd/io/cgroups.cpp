@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See cgroups.hpp.
 #include "crmd/io/cgroups.hpp"
 
 #include <fcntl.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See clock.hpp. The descriptor's number of expirations is read only to reset it.
+// The descriptor's number of expirations is read only to reset it.
 #include "crmd/io/clock.hpp"
 
 #include <unistd.h>

@@ -1,15 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See groups.hpp.
 #include "crmd/io/groups.hpp"
 
 #include <fmt/format.h>
-#include <ifaddrs.h>
 #include <net/if.h>
 
 #include <boost/asio/ip/multicast.hpp>
-#include <memory>
 
-#include "common/base/handles.hpp"
+#include <algorithm>
+#include "common/net/address.hpp"
 
 namespace systole::io {
 namespace {
@@ -17,39 +15,14 @@ namespace {
 namespace asio = boost::asio;
 namespace multicast = asio::ip::multicast;
 
-std::optional<asio::ip::address> address_in(const sockaddr* from) {
-  if (from == nullptr) return {};
-  if (from->sa_family == AF_INET)
-    return asio::ip::address_v4(ntohl(reinterpret_cast<const sockaddr_in*>(from)->sin_addr.s_addr));
-  if (from->sa_family != AF_INET6) return {};
-  const auto& six = *reinterpret_cast<const sockaddr_in6*>(from);
-  asio::ip::address_v6::bytes_type bytes;
-  std::copy(std::begin(six.sin6_addr.s6_addr), std::end(six.sin6_addr.s6_addr), bytes.begin());
-  return asio::ip::address_v6(bytes, six.sin6_scope_id);
-}
-
-/// The interface that has this node's address.
-struct Interface {
-  std::uint32_t index = 0;
-  std::optional<asio::ip::address> broadcast;
-  bool has_carrier = false;
-};
-
-Result<Interface> interface_with(const std::string& address) {
-  boost::system::error_code code;
-  const auto wanted = asio::ip::make_address(address, code);
-  if (code) return Error{Errc::invalid, fmt::format("'{}' is not a valid IP address", address)};
-  ifaddrs* list = nullptr;
-  if (::getifaddrs(&list) != 0) return errno_error("cannot list this machine's addresses");
-  const std::unique_ptr<ifaddrs, Release<::freeifaddrs>> owner(list);
-  for (const ifaddrs* at = list; at != nullptr; at = at->ifa_next) {
-    if (address_in(at->ifa_addr) != wanted) continue;
-    Interface found;
-    found.index = ::if_nametoindex(at->ifa_name);
-    found.has_carrier = (at->ifa_flags & IFF_RUNNING) != 0;
-    if ((at->ifa_flags & IFF_BROADCAST) != 0) found.broadcast = address_in(at->ifa_broadaddr);
-    return found;
-  }
+/// Returns the interface that has this node's address.
+Result<net::LocalAddress> interface_with(const std::string& address) {
+  const auto wanted = net::parse_address(address);
+  if (!wanted) return Error{Errc::invalid, fmt::format("'{}' is not a valid IP address", address)};
+  const auto all = net::interface_addresses();
+  if (!all) return all.error();
+  if (const auto found = std::ranges::find(*all, *wanted, &net::LocalAddress::address); found != all->end())
+    return *found;
   return Error{Errc::refused,
                fmt::format("{} cannot be used: no interface of this machine has this address now (see: ip "
                            "addr). Is the network up, and is this the right node?",
@@ -77,7 +50,7 @@ Result<std::optional<asio::ip::address>> group_of(const LinkSetup& setup) {
     if (!interface->broadcast)
       return Error{Errc::refused,
                    fmt::format("the interface of {} does not support broadcast; set a mcastaddr", setup.address)};
-    return interface->broadcast;
+    return Group{asio::ip::make_address(to_text(*interface->broadcast))};
   }
   boost::system::error_code code;
   auto group = asio::ip::make_address(setup.group, code);
@@ -85,7 +58,7 @@ Result<std::optional<asio::ip::address>> group_of(const LinkSetup& setup) {
     return Error{Errc::invalid, fmt::format("'{}' is not a multicast address", setup.group)};
   if (group.is_v6()) {
     asio::ip::address_v6 there = group.to_v6();
-    there.scope_id(interface->index);
+    there.scope_id(::if_nametoindex(interface->interface.c_str()));
     group = there;
   }
   return Group{group};

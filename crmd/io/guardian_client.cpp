@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See guardian_client.hpp.
 #include "crmd/io/guardian_client.hpp"
 
 #include <fcntl.h>

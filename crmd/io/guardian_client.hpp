@@ -22,8 +22,7 @@
 #include "common/base/handles.hpp"
 #include "common/log/log.hpp"
 #include "common/subprocess/subprocess.hpp"
-#include "guardian/core/conversation.hpp"
-#include "guardian/core/lease_page.hpp"
+#include "guardian/core/protocol.hpp"
 
 namespace systole::io {
 

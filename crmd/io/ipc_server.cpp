@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See ipc_server.hpp. This file uses callbacks instead of coroutines, because g++ 12 may destroy objects in a
-// coroutine's frame twice. A session is shared by its pending operations.
+// This file uses callbacks instead of coroutines, because g++ 12 may destroy objects in a coroutine's frame twice. A
+// session is shared by its pending operations.
 #include "crmd/io/ipc_server.hpp"
 
 #include <fmt/format.h>
@@ -18,7 +18,7 @@
 #include "common/base/exit_codes.hpp"
 #include "common/base/limits.hpp"
 #include "common/clock/clock.hpp"
-#include "common/wire/ipc_frame.hpp"
+#include "common/wire/ipc.hpp"
 #include "crmd/io/peer_identity.hpp"
 
 namespace systole::io {
@@ -37,7 +37,7 @@ constexpr std::size_t connections_of_users_max = limits::clients_max / 2;  // of
 /// request by 15 ms. Changes also wait for disks and other nodes, so the pause after them is shorter.
 constexpr int pause_per_work = 3;
 constexpr Duration pause_after_query_max = 10s, pause_after_change_max = 2s;
-constexpr Duration unanswered_max = 60s;             // a request that takes longer does not block the user's next one
+constexpr Duration unanswered_max = 60s;  // a request that takes longer does not block the user's next one
 // Of all requests of a user other than root. A change is sent to the leader, and others have to wait for that.
 constexpr std::size_t bytes_of_user_max = 2 << 20;
 constexpr std::size_t names_max = 1'000;
@@ -117,9 +117,9 @@ class IpcServer::Session : public std::enable_shared_from_this<Session> {
     auto request = wire::decode<ipc::Request>(body_);
     forget_body();
     if (!request)
-      return send(answer(exit_code::protocol,
-                          "crmd cannot decode the request: the tool and crmd belong to different releases"),
-                  true);
+      return send(
+          answer(exit_code::protocol, "crmd cannot decode the request: the tool and crmd belong to different releases"),
+          true);
     if (const auto* const as = std::get_if<ipc::ActAs>(&*request)) return act_as(as->user);
     const std::uint64_t number = server_->next_request_++;
     server_->pending_[number] = {.session = weak_from_this(),
@@ -160,8 +160,8 @@ class IpcServer::Session : public std::enable_shared_from_this<Session> {
     if (head->version != ipc::protocol_version)
       return send(
           answer(exit_code::protocol, fmt::format("this tool uses protocol version {}, but crmd uses {}: they belong "
-                                                   "to different releases. Restart crmd after an upgrade",
-                                                   head->version, ipc::protocol_version)),
+                                                  "to different releases. Restart crmd after an upgrade",
+                                                  head->version, ipc::protocol_version)),
           true);
     read_body(head->body_bytes);
   }
@@ -174,7 +174,7 @@ class IpcServer::Session : public std::enable_shared_from_this<Session> {
     if (use().bytes + piece > most) {
       forget_body();
       return send(answer(exit_code::error,
-                          fmt::format("unfinished requests of this user already take {} bytes; try again", most)),
+                         fmt::format("unfinished requests of this user already take {} bytes; try again", most)),
                   true);
     }
     use().bytes += piece;

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See kept_sockets.hpp.
 #include "crmd/io/kept_sockets.hpp"
 
 #include <fcntl.h>

@@ -19,7 +19,6 @@
 #include "common/wire/packet.hpp"
 #include "crmd/io/beats.hpp"
 #include "crmd/io/kept_sockets.hpp"
-#include "crmd/io/replays.hpp"
 #include "crmd/io/seal.hpp"
 
 namespace systole::io {

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See peer_identity.hpp.
 #include "crmd/io/peer_identity.hpp"
 
 #include <fmt/format.h>

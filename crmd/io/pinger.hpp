@@ -14,6 +14,7 @@
 #include "common/base/result.hpp"
 #include "common/base/time.hpp"
 #include "common/log/log.hpp"
+#include "common/net/icmp.hpp"
 
 namespace systole::io {
 
@@ -34,16 +35,15 @@ class Pinger {
 
  private:
   struct Family {
-    Family(boost::asio::io_context& context, bool six) : socket(context), is_v6(six) {}
-    boost::asio::posix::stream_descriptor socket;
-    bool is_v6;
+    ~Family() { events.release(); }
+    net::EchoSocket socket;
+    boost::asio::posix::stream_descriptor events;  // of the same descriptor
   };
   Pinger(std::uint64_t cookie, Log& log, OnAnswer on_answer)
       : cookie_(cookie), log_(log), on_answer_(std::move(on_answer)) {}
-  Result<Family*> family(boost::asio::io_context& context, bool six);
+  Result<Family*> family_of(const net::Address& address);
   void ask(const std::string& address, bool of_peer);
   void listen(Family& family);
-  void receive(Family& family);
 
   boost::asio::io_context* context_ = nullptr;
   std::uint64_t cookie_;
@@ -52,7 +52,7 @@ class Pinger {
   std::vector<std::string> targets_;
   std::unique_ptr<Family> four_, six_;
   std::uint16_t next_ = 0;
-  int last_error_ = 0;  // errno of the last request to a target
+  std::string last_error_;  // of the last request to a target
 };
 
 }  // namespace systole::io

@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See privileges.hpp. Without MCL_ONFAULT, libxml2 and its libraries alone would lock 40 MB.
+// Without MCL_ONFAULT, libxml2 and its libraries alone would lock 40 MB.
 #include "crmd/io/privileges.hpp"
-
 #include <fcntl.h>
+#include <fmt/format.h>
 #include <linux/capability.h>
 #include <sched.h>
 #include <signal.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
-
 #include <cstdint>
 #include <cstring>
 #include <string>
@@ -90,6 +90,20 @@ void drop_capabilities(Log& log) {
 void restore_limits_for_child() {
   if (limit_raised) ::setrlimit(RLIMIT_NOFILE, &first_descriptor_limit);
   if (score_changed) write_oom_score("0");
+}
+
+Result<void> make_directory(const std::string& path, unsigned mode) {
+  for (std::size_t at = path.find('/', 1);; at = path.find('/', at + 1)) {
+    const bool last = at == std::string::npos;
+    const std::string part = path.substr(0, at);
+    if (::mkdir(part.c_str(), last ? mode : 0755) != 0 && errno != EEXIST)
+      return errno_error(fmt::format("cannot create the directory {}", part));
+    if (last) break;
+  }
+  struct stat about {};
+  if (::stat(path.c_str(), &about) != 0) return errno_error(fmt::format("cannot access {}", path));
+  if (!S_ISDIR(about.st_mode)) return Error{Errc::invalid, fmt::format("{} is not a directory", path)};
+  return {};
 }
 
 }  // namespace systole::io

@@ -2,6 +2,8 @@
 // Requests privileges from the kernel for the daemon, and removes them from its children.
 #pragma once
 
+#include <string>
+#include "common/base/result.hpp"
 #include "common/log/log.hpp"
 
 namespace systole::io {
@@ -17,5 +19,10 @@ void drop_capabilities(Log& log);
 
 /// Restores the OOM score and the descriptor limit in a child before exec. It is async-signal-safe.
 void restore_limits_for_child();
+
+// Creates the run directory (default /run/systole), which has the lock and the socket, and the state directory.
+
+/// Creates a directory with this mode, and its missing parents. An existing directory is not changed.
+Result<void> make_directory(const std::string& path, unsigned mode);
 
 }  // namespace systole::io

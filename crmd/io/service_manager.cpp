@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See service_manager.hpp.
 #include "crmd/io/service_manager.hpp"
 
 #include <sys/socket.h>

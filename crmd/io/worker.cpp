@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See worker.hpp.
 #include "crmd/io/worker.hpp"
 
 #include <signal.h>

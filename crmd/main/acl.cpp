@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See acl.hpp. A request that changes the status is judged by its effect, as if the user had made it with cibadmin. For
-// what is not in the CIB, such as private attributes and the daemon itself, a user needs all rights.
+// A request that changes the status is judged by its effect, as if the user had made it with cibadmin. For what is not
+// in the CIB, such as private attributes and the daemon itself, a user needs all rights.
 #include "crmd/main/acl.hpp"
 
 #include <fmt/format.h>

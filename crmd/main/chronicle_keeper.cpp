@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See chronicle_keeper.hpp.
 #include "crmd/main/chronicle_keeper.hpp"
 
 #include <fcntl.h>

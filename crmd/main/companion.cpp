@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See companion.hpp.
 #include "crmd/main/companion.hpp"
 
 #include <utility>
 
 #include "cib/xml/cib_xml.hpp"
-#include "common/listener/listener.hpp"
-#include "common/process/beside.hpp"
-#include "tools/web_commands.hpp"
+#include "common/base/names.hpp"
+#include "common/net/tcp.hpp"
+#include "common/process/process.hpp"
 
 namespace systole {
 namespace {
@@ -74,18 +73,18 @@ Result<WantedCompanions> companions_in(const std::string& document) {
     if (!found && found.error().code != Errc::not_found) return found.error();
     if (found) wanted.alerts.emplace();
   }
-  if (document.find(tools::web_properties) == std::string::npos) return wanted;
+  if (document.find(web_properties) == std::string::npos) return wanted;
   const auto configuration = cib::parse_configuration(document);
   if (!configuration) return configuration.error();
   for (const cib::AttributeSet& set : configuration->cluster_properties)
-    if (const auto listen = set.pairs.find("systole-web-listen");
-        set.id == tools::web_properties && listen != set.pairs.end())
+    if (const auto listen = set.pairs.find("systole-web-listen"); set.id == web_properties && listen != set.pairs.end())
       wanted.web = std::vector{listen->second};
   return wanted;
 }
 
 Result<int> WebPort::open(const std::string& address) {
-  auto opened = listen_on(address, tools::web_default_port, PortUse::replaces_own);
+  const auto at = net::parse_endpoint(address, web_default_port);
+  auto opened = at ? net::listen_on(*at, net::PortUse::replaces_own) : at.error();
   replace(opened ? std::move(*opened) : Fd());
   if (!opened) return opened.error();
   return socket_.get();

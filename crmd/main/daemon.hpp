@@ -27,8 +27,6 @@
 #include "crmd/main/companion.hpp"
 #include "crmd/main/deciders.hpp"
 #include "crmd/main/decision_keeper.hpp"
-#include "crmd/main/options.hpp"
-#include "crmd/main/own_attributes.hpp"
 #include "crmd/main/startup.hpp"
 
 namespace systole {

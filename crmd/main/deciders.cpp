@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See deciders.hpp.
 #include "crmd/main/deciders.hpp"
 
 #include <fmt/format.h>

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See decision_keeper.hpp.
 #include "crmd/main/decision_keeper.hpp"
 
 #include <fmt/format.h>

@@ -11,11 +11,10 @@
 #include <exception>
 
 #include "common/base/exit_codes.hpp"
-#include "common/process/kernel.hpp"
+#include "common/process/process.hpp"
 #include "crmd/io/privileges.hpp"
 #include "crmd/main/daemon.hpp"
 #include "crmd/main/deciders.hpp"
-#include "crmd/main/options.hpp"
 #include "crmd/main/startup.hpp"
 
 namespace {

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See queries.hpp.
 #include "crmd/main/queries.hpp"
 
 #include <fmt/format.h>

@@ -4,8 +4,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "common/base/ensure.hpp"
 #include "common/base/exit_codes.hpp"
+#include "common/base/result.hpp"
 #include "common/config/reload.hpp"
 #include "crmd/main/daemon.hpp"
 

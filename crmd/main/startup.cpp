@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See startup.hpp.
 #include "crmd/main/startup.hpp"
-
+#include <fcntl.h>
 #include <fmt/format.h>
+#include <linux/close_range.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/time.h>
@@ -10,20 +10,29 @@
 #include <sys/utsname.h>
 #include <time.h>
 #include <unistd.h>
-
+#include <CLI/CLI.hpp>
 #include <algorithm>
+#include <cstdio>
+#include <cstring>
 #include <filesystem>
 #include <fstream>
 #include <sstream>
 #include <stdexcept>
 #include <thread>
-
 #include "cib/xml/cib_xml.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/base/handles.hpp"
 #include "common/base/limits.hpp"
-#include "common/config/local_addresses.hpp"
-#include "common/log/sinks.hpp"
+#include "common/base/text.hpp"
+#include "common/clock/clock.hpp"
+#include "common/log/log.hpp"
+#include "common/net/address.hpp"
+#include "common/process/process.hpp"
+#include "common/subprocess/subprocess.hpp"
+#include "common/wire/codec.hpp"
+#include "crmd/io/kept_sockets.hpp"
+#include "guardian/core/protocol.hpp"
+#include "guardian/process/lease_file.hpp"
 
 namespace systole {
 namespace {
@@ -77,6 +86,17 @@ Started<std::string> read_first_cib(const std::string& path) {
   return text.str();
 }
 
+constexpr const char* kept_in = "attributes";
+
+/// Reports whether the lease is valid, as the guardian does. The page is only read: creating it is up to the guardian.
+bool goes_on(const std::string& bytes, Time now) {
+  alignas(guardian::LeasePage) char memory[sizeof(guardian::LeasePage)];
+  if (bytes.size() < sizeof memory) return false;
+  std::memcpy(memory, bytes.data(), sizeof memory);
+  const auto& page = *reinterpret_cast<const guardian::LeasePage*>(memory);
+  return belongs_to(page, guardian::boot_id()) && Time(std::chrono::nanoseconds(page.until_ns.load())) > now;
+}
+
 }  // namespace
 
 void throw_exception_from_error(const Failure& failure, const boost::source_location&) {
@@ -90,7 +110,7 @@ Started<Setting> read_again(const Options& options) {
   setting.conf = std::move(*conf);
   utsname machine{};
   ::uname(&machine);
-  const auto self = config::find_self(setting.conf, options.node, machine.nodename, config::local_addresses());
+  const auto self = config::find_self(setting.conf, options.node, machine.nodename, net::local_addresses());
   if (!self) return Failure{exit_code::configuration, fmt::format("{}: {}", options.config, self.error().what)};
   setting.self = *self;
   const config::NodeConf& node = setting.conf.nodes[*self];
@@ -289,6 +309,100 @@ std::string file_stamp() {
   char text[32];
   const std::size_t size = ::strftime(text, sizeof text, "%Y%m%d-%H%M%S", &parts);
   return {text, size};
+}
+
+std::optional<Options> read_options(int argc, char** argv, int* exit_code) {
+  Options options;
+  CLI::App app(
+      "crmd: the daemon of a Systole cluster. Runs in the foreground until SIGTERM, then leaves the cluster in an "
+      "orderly way.",
+      "crmd");
+  app.set_version_flag("--version", std::string("crmd ") + SYSTOLE_VERSION);
+  app.add_option("--config", options.config, "configuration file of the cluster")->capture_default_str();
+  app.add_option("--node", options.node, "name of this node (default: by host name, then by address)");
+  app.add_option("--state-dir", options.state_directory, "where the CIB and the vote are stored")
+      ->capture_default_str();
+  app.add_option("--run-dir", options.run_directory, "directory of the socket and the pid file")
+      ->envname("SYSTOLE_RUNDIR")
+      ->capture_default_str();
+  app.add_option("--ocf-root", options.ocf_root, "directory whose subdirectory resource.d contains the OCF agents")
+      ->envname("OCF_ROOT")
+      ->capture_default_str();
+  app.add_option("--first-cib", options.first_cib,
+                 "initial CIB, used only if none is stored yet (default: first-cib.xml beside the configuration file, "
+                 "if it exists)");
+  app.add_flag("--foreground", options.foreground,
+               "ignored, because crmd always stays in the foreground; accepted for compatibility");
+  app.add_flag("--witness", options.witness,
+               "start only if the configuration says 'witness: yes' for this node, which then votes and stores the CIB "
+               "but runs no resources");
+  app.add_flag("--check", options.check, "check the configuration, print a summary, and exit");
+  app.add_flag("--accept-loss", options.accept_loss,
+               "after damage to the state directory, or its loss: let this node vote and lead with the newest "
+               "configuration that is "
+               "left, even if newer changes are lost, and exit. Use this only if no undamaged node can be started");
+  app.footer(
+      "Exit codes: 0 success, 64 usage, 65 invalid CIB, 66 file missing, 69 port or address unavailable,\n74 directory "
+      "unusable, 77 key file or privileges, 78 cluster.conf, 108 already running.");
+  try {
+    app.parse(argc, argv);
+  } catch (const CLI::ParseError& problem) {
+    *exit_code = app.exit(problem) == 0 ? exit_code::ok : exit_code::usage;
+    return {};
+  }
+  std::error_code code;
+  const auto program = std::filesystem::read_symlink("/proc/self/exe", code);
+  options.command_line.push_back(code ? std::string(argv[0]) : program.string());
+  options.command_line.insert(options.command_line.end(), argv + 1, argv + argc);
+  return options;
+}
+
+// All descriptors except the sockets that keep a port are closed on exec; the successor opens others.
+
+Result<void> try_successor(std::vector<std::string> command_line) {
+  command_line.emplace_back("--check");
+  const auto ran =
+      run_child({.argv = command_line, .environment = assignments(process_environment())}, boot_time() + 10s);
+  if (!ran) return ran.error();
+  const std::string output = ran->err + ran->out;
+  if (ran->code != 0)
+    return Error{Errc::invalid, fmt::format("{} --check exited with code {}: {}", command_line.front(), ran->code,
+                                            output.empty() ? "no output" : trim(output))};
+  return {};
+}
+
+Error become_successor(const std::vector<std::string>& command_line, const std::vector<int>& sockets) {
+  std::vector<char*> words;
+  for (const std::string& word : command_line) words.push_back(const_cast<char*>(word.c_str()));
+  words.push_back(nullptr);
+  // Asio creates sockets without close-on-exec.
+  if (::close_range(STDERR_FILENO + 1, ~0U, CLOSE_RANGE_CLOEXEC) != 0)
+    return errno_error("cannot mark the open files of this process as close-on-exec");
+  io::hand_over(sockets);
+  ::execv(command_line.front().c_str(), words.data());
+  const int why = errno;
+  io::keep_for_ourselves(sockets);
+  return errno_error(fmt::format("cannot run {}", command_line.front()), why);
+}
+
+OwnAttributes::OwnAttributes(const std::string& run_directory, Log& log) : log_(log) {
+  if (auto opened = cib::PosixDisk::open(run_directory)) disk_ = std::move(*opened);
+}
+
+attributes::OfNode OwnAttributes::left(Time now) {
+  if (!disk_) return {};
+  const auto lease = disk_->read("lease");
+  const auto bytes = disk_->read(kept_in);
+  if (!lease || !bytes || !goes_on(*lease, now)) return {};
+  return wire::decode<attributes::OfNode>(*bytes).value_or(attributes::OfNode{});
+}
+
+void OwnAttributes::keep(const attributes::OfNode& values) {
+  if (!disk_) return;
+  if (const auto written = disk_->write_soon(kept_in, wire::encode(values)); !written)
+    log_.warning(
+        "cannot save this node's attributes: {}; if crmd is killed now, its databases may move to another node",
+        written.error().what);
 }
 
 }  // namespace systole

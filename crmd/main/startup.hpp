@@ -5,23 +5,44 @@
 
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
-
 #include "cib/store/posix_disk.hpp"
 #include "cib/store/store.hpp"
 #include "common/base/lock_file.hpp"
+#include "common/base/result.hpp"
+#include "common/base/time.hpp"
 #include "common/config/cluster_conf.hpp"
 #include "common/config/key_file.hpp"
 #include "common/config/timing.hpp"
 #include "common/log/log.hpp"
+#include "crmd/attributes/attributes.hpp"
 #include "crmd/controller/core.hpp"
-#include "crmd/io/run_directory.hpp"
+#include "crmd/io/privileges.hpp"
 #include "crmd/io/seal.hpp"
-#include "crmd/main/options.hpp"
 
 namespace systole {
+
+// The command line of crmd.
+
+struct Options {
+  std::string config = "/etc/systole/cluster.conf";
+  std::string node;  // "": found by host name or address
+  std::string state_directory = "/var/lib/systole";
+  std::string run_directory = "/run/systole";
+  std::string ocf_root = "/usr/lib/ocf";
+  std::string first_cib;
+  std::vector<std::string> command_line;  // for the re-exec: all arguments, after the program's path
+  bool witness = false;                   // this node must be a witness
+  bool check = false;
+  bool accept_loss = false;
+  bool foreground = true;  // always true; the option is accepted for compatibility
+};
+
+/// Returns nullopt if the program must exit with *exit_code. Then the help, the version or the error was printed.
+std::optional<Options> read_options(int argc, char** argv, int* exit_code);
 
 struct Failure {
   int exit_code = 0;
@@ -84,5 +105,29 @@ Started<config::Timing> timing_of(const Setting& setting, bool realtime);
 
 /// Returns the present time as in "20260102-030405", for the names of files that are kept.
 std::string file_stamp();
+
+// The re-exec: replaces this process by the installed program, which may be another version.
+
+/// Runs the program with --check, to see whether it starts and accepts the configuration. Blocks for ten seconds at
+/// most. An error has the output of the program, or the reason why it cannot be run.
+Result<void> try_successor(std::vector<std::string> command_line);
+
+/// Replaces this process; returns only on failure. The successor gets these sockets (see kept_sockets.hpp).
+Error become_successor(const std::vector<std::string>& command_line, const std::vector<int>& sockets);
+
+// OwnAttributes stores this node's attributes in the run directory, so that the next daemon knows as much about the
+// databases as a killed one. They expire with its lease, because then everything that they describe is stopped.
+
+class OwnAttributes {
+ public:
+  OwnAttributes(const std::string& run_directory, Log& log);
+  /// Returns the attributes from the previous daemon; none if its lease has expired.
+  attributes::OfNode left(Time now);
+  void keep(const attributes::OfNode& values);
+
+ private:
+  std::optional<cib::PosixDisk> disk_;
+  Log& log_;
+};
 
 }  // namespace systole

@@ -30,7 +30,6 @@
 
 #include "common/base/dice.hpp"
 #include "common/base/ids.hpp"
-#include "common/base/term.hpp"
 #include "common/base/time.hpp"
 #include "common/wire/packet.hpp"
 #include "crmd/membership/membership.hpp"

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See lease.hpp for the rules.
 #include "crmd/membership/lease.hpp"
 
 #include <algorithm>

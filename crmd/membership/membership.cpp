@@ -3,20 +3,21 @@
 // (election.hpp) and the streams (stream.hpp); at the end of each step, everything due is sent. The order of the
 // effects matters to the caller: first which nodes are up, then which one leads, then messages.
 #include "crmd/membership/membership.hpp"
-
 #include <fmt/format.h>
-
 #include <algorithm>
+#include <map>
+#include <string>
 #include <utility>
-
-#include "common/base/ensure.hpp"
+#include <vector>
 #include "common/base/limits.hpp"
 #include "common/base/probe.hpp"
-#include "crmd/membership/membership_impl.hpp"
+#include "common/base/result.hpp"
+#include "crmd/membership/election.hpp"
+#include "crmd/membership/lease.hpp"
 #include "crmd/membership/node_list.hpp"
+#include "crmd/membership/peer.hpp"
 
 namespace systole::membership {
-
 namespace {
 
 constexpr Duration complaint_every = 60s;  // each kind of bad packet is logged at most once in this time
@@ -39,7 +40,70 @@ std::size_t piece_bytes(const Config& config) {
   return wire::fragment_room(fullest) - wire::fragment_header_bytes;
 }
 
+constexpr int lossy_keepalives = 100;  // how long a link is distrusted after a late echo
+
 }  // namespace
+
+struct Membership::Impl {
+  Impl(Config&& configuration, std::uint64_t boot_id, Vote stored, Stamp document, Dice chance, Now now);
+
+  std::vector<Effect> step(Now now, const Event& event);
+  void packet_in(Time now, const PacketIn& in);
+  void complain(Time now, const char* kind, std::string text);
+  bool ours(Time now, const PacketIn& in);
+  bool is_plausible(Time now, Peer& witness, const wire::Packet& packet);
+  void of_session(Time now, Peer& peer, const wire::Packet& packet, bool newest);
+  void echoed(Time now, Peer& peer, const wire::Packet& packet);
+  void begin(Time now, Peer& peer, const PacketIn& in);
+  void lose(Peer& peer, const std::string& reason, Time released);
+  void forgive_own_stall(Time now);
+  void expire(Time now);
+  void look_at_links(Time now, Peer& peer);
+  void reconfigure(Time now, const std::vector<Member>& nodes);
+  Peer unheard(const Member& member);
+  void announce(Time now);
+  void count_silent_nodes();
+  Time granted_until(const Peer& peer) const;
+  void flush(Time now);
+  void flush(Time now, Peer& peer, bool heartbeat);
+  void urge(Time now);
+  bool hopes_for_echo(const Peer& peer) const;
+  Time urge_at(const Session& session) const;
+  Duration trusting() const;
+  void follower_confirms(Time now, Peer& peer, Time sent);
+  void look_for_desertion(const Peer& peer, const wire::Packet& packet);
+  bool deserts(Time now, const Peer& peer);
+  void desert(Time now);
+  Time desert_at() const;
+  bool deserted() const { return deserted_term != 0 && deserted_term == election.term().number; }
+  void keep_time_with(Time now, const Peer& peer, const wire::Packet& packet);
+  void transmit(Time now, Peer& peer, wire::Packet packet);
+  wire::Packet blank(Time now) const;
+  std::uint64_t fresh_number();
+  Peer* find(NodeId id);
+  Time next_deadline() const;
+  void say(Note::Level level, std::string text) { effects.push_back(Note{level, std::move(text)}); }
+
+  Config config;
+  std::uint64_t boot;
+  Dice dice;
+  Time started;
+  Duration lost_after;
+  Election election;
+  Lease lease;
+  std::vector<Peer> peers;
+  Counters counters;
+  Time keepalive_at;
+  Time beat_at{};                   // when the last heartbeat to all peers was sent
+  Time wake_at;                     // when the last step asked to be called again; if it is later, this process stalled
+  Time led_since{};                 // when this node began to lead told_term
+  std::uint64_t deserted_term = 0;  // the term in which this node deserted the leader; 0: none
+  Time confirms_again_at{};         // until then, leases that this deserter granted may last
+  Term told_term;
+  bool told_quorate = false;
+  std::map<std::string, Time> complained;
+  std::vector<Effect> effects;
+};
 
 Membership::Impl::Impl(Config&& configuration, std::uint64_t boot_id, Vote stored, Stamp document, Dice chance, Now now)
     : config(std::move(configuration)),
@@ -569,6 +633,107 @@ std::vector<PeerView> Membership::peers(Time now) const {
 
 const Counters& Membership::counters() const {
   return impl_->counters;
+}
+
+// Decides which echo renews which lease, when a follower deserts its leader, and when to ask for an echo. See
+// lease.hpp.
+
+/// The peer has received our packet of the time packet.echo. If it may grant our lease, the lease is renewed from then
+/// on.
+void Membership::Impl::echoed(Time now, Peer& peer, const wire::Packet& packet) {
+  const Time sent{packet.echo};
+  if (packet.echo <= Duration::zero() || sent > now) return;
+  peer.session->echoed = std::max(peer.session->echoed, sent);
+  const Term term = election.term();
+  // A witness that leads speaks for a majority only if it is one together with this node.
+  const bool grants = packet.grants && (!peer.witness || config.nodes.size() <= 3);
+  if (config.mode == Mode::ping)
+    lease.granted(sent);
+  else if (packet.term == term && term.node == config.self && !packet.deserts)
+    follower_confirms(now, peer, sent);
+  else if (packet.term.number == term.number && packet.deserts && deserted() && election.followed_in_term())
+    lease.deserter_heard(peer.id, sent);
+  else if (packet.term == term && term.node == peer.id && packet.role == wire::Role::leader && grants)
+    lease.granted(sent);
+}
+
+/// Counts a follower's confirmation, unless its daemon may have restarted after it had deserted us: it would have
+/// forgotten that. If the lease is too short for desertion, every confirmation counts.
+void Membership::Impl::follower_confirms(Time now, Peer& peer, Time sent) {
+  Session& session = *peer.session;
+  const Duration silence = desertion_after(config);
+  const Time deserts = std::max(peer.confirmed, led_since) + silence;
+  const bool never_turned_away = silence == Duration::zero() || session.begun <= deserts;
+  session.trusted = session.trusted || never_turned_away || now >= session.begun + lost_after;
+  if (!session.trusted && config.mode == Mode::majority) return;
+  peer.confirmed = std::max(peer.confirmed, sent);
+  lease.follower_heard(peer.id, sent);
+}
+
+/// A follower may desert this leader, and the leader of a deserter may be back.
+void Membership::Impl::look_for_desertion(const Peer& peer, const wire::Packet& packet) {
+  const Term term = election.term();
+  if (term.node == config.self && packet.term.number == term.number) election.deserted_by(peer.id, packet.deserts);
+  if (term.node == peer.id && packet.term == term && packet.role == wire::Role::leader) deserted_term = 0;
+}
+
+/// Returns true if this peer must hear that we have deserted the leader. A leader that is back is confirmed only when
+/// the leases granted without it are over.
+bool Membership::Impl::deserts(Time now, const Peer& peer) {
+  if (peer.id == election.term().node) return deserted() || now < confirms_again_at;
+  if (deserted()) confirms_again_at = now + lost_after;
+  return deserted();
+}
+
+Time Membership::Impl::desert_at() const {
+  const NodeId leader = election.term().node;
+  const Duration silence = desertion_after(config);
+  if (!leader || leader == config.self || silence == Duration{} || deserted()) return never;
+  const auto peer = std::ranges::find(peers, leader, &Peer::id);
+  return peer == peers.end() || !peer->session ? never : peer->session->heard_at + silence;
+}
+
+/// Deserts a silent leader. All peers are told at once, because a lease of theirs may be about to expire.
+void Membership::Impl::desert(Time now) {
+  if (now < desert_at()) return;
+  deserted_term = election.term().number;
+  keepalive_at = std::min(keepalive_at, now);
+}
+
+// ---- requests for echoes
+
+/// Returns true if this peer's echo matters for our lease or the state of the link.
+bool Membership::Impl::hopes_for_echo(const Peer& peer) const {
+  if (!peer.session) return false;
+  const NodeId leader = election.term().node;
+  if (config.mode != Mode::majority) return config.mode == Mode::ping;
+  return leader == config.self || leader == peer.id || (deserted() && election.followed_in_term());
+}
+
+/// Returns when to ask for an echo. It normally comes with the peer's next heartbeat, at most two keepalives after our
+/// packet. A later one may be lost: we then ask repeatedly, so that packet loss alone does not end a lease, and earlier
+/// if this has happened recently.
+Time Membership::Impl::urge_at(const Session& session) const {
+  const Duration patience = session.lossy ? std::min(trusting(), config.lease / 2) : trusting();
+  return std::max(session.echoed + patience, session.urge_again);
+}
+
+/// How old the newest echo may be before we suspect the link.
+Duration Membership::Impl::trusting() const {
+  return std::min(config.keepalive * 9 / 4, config.lease * 3 / 4);
+}
+
+void Membership::Impl::urge(Time now) {
+  const Duration pause = std::max<Duration>(std::min(config.keepalive / 8, config.lease / 16), 1ms);
+  for (Peer& peer : peers) {
+    if (!hopes_for_echo(peer)) continue;
+    Session& session = *peer.session;
+    if (now >= session.echoed + trusting()) session.lossy_until = now + lossy_keepalives * config.keepalive;
+    session.lossy = now < session.lossy_until;
+    if (now < urge_at(session)) continue;
+    session.urge_again = now + pause;
+    session.answer_due = session.urging = true;
+  }
 }
 
 }  // namespace systole::membership

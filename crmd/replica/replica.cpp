@@ -9,7 +9,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/base/ensure.hpp"
+#include "common/base/result.hpp"
 
 namespace systole::replica {
 

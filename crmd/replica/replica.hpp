@@ -23,7 +23,6 @@
 #include <vector>
 
 #include "common/base/ids.hpp"
-#include "common/base/term.hpp"
 #include "crmd/membership/membership.hpp"
 
 namespace systole::replica {

@@ -7,15 +7,13 @@
 // first.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
-
 #include <algorithm>
 #include <utility>
-
+#include "cib/model/lasting.hpp"
 #include "common/base/text.hpp"
 #include "crmd/scheduler/plan.hpp"
 
 namespace systole::scheduler {
-
 namespace {
 
 using cib::OperationResult;
@@ -404,6 +402,155 @@ bool forgotten(const Plan& plan, const ResourceId& id, const cib::ResourceHistor
   return with_history(plan, id).empty() && cib::shows_inactive(history);
 }
 
+using cib::OperationResult;
+using cib::OpStatus;
+
+bool succeeded(const OperationResult& result) {
+  return result.status == OpStatus::done && result.rc == int(OcfCode::ok);
+}
+
+/// One half of a migration, if it is known, and its node.
+struct Half {
+  const OperationResult* result = nullptr;
+  int node = nowhere;
+};
+
+class Migration {
+ public:
+  /// result: one of the halves, found in the history of `node`.
+  Migration(const Plan& plan, const Item& item, const OperationResult& result, int node)
+      : plan_(plan), item_(item), source_{nullptr, at(result.migrated_from)}, target_{nullptr, at(result.migrated_to)} {
+    Half& own = result.operation == "migrate_to" ? source_ : target_;
+    Half& other = result.operation == "migrate_to" ? target_ : source_;
+    if (own.node != node || other.node == nowhere) return;
+    known_ = true;
+    own.result = &result;
+    const std::string_view wanted = result.operation == "migrate_to" ? "migrate_from" : "migrate_to";
+    for (const OperationResult* each : entries(other.node))
+      if (each->operation == wanted && each->migrated_from == result.migrated_from &&
+          each->migrated_to == result.migrated_to)
+        other.result = each;
+  }
+
+  bool known() const { return known_; }
+  const Half& source() const { return source_; }
+  const Half& target() const { return target_; }
+  bool has_history(const Half& half) const { return !entries(half.node).empty(); }
+  bool is_up(const Half& half) const { return plan_.nodes[std::size_t(half.node)].online; }
+
+  /// Monitors do not count.
+  bool acted_since(const Half& half) const {
+    return since(half, [](const OperationResult& each) {
+      return each.operation == "start" || each.operation == "stop" || each.operation.starts_with("migrate_");
+    });
+  }
+  bool known_better_since(const Half& half) const {
+    return acted_since(half) || since(half, [](const OperationResult& each) {
+             return each.operation == "monitor" && each.status == OpStatus::done &&
+                    each.rc == int(OcfCode::not_running);
+           });
+  }
+
+ private:
+  int at(const std::string& name) const { return name.empty() ? nowhere : plan_.node_index(NodeName{name}); }
+
+  std::vector<const OperationResult*> entries(int node) const {
+    const cib::NodeState* state = plan_.nodes[std::size_t(node)].state;
+    if (state == nullptr) return {};
+    const auto found = state->history.find(item_.history_id);
+    return found == state->history.end() ? std::vector<const OperationResult*>{} : cib::in_order(found->second);
+  }
+
+  /// Calls are numbered on each node. Between two nodes, there are only their clocks.
+  template <class Matches>
+  bool since(const Half& half, const Matches& matches) const {
+    const OperationResult* const then = half.result ? half.result : &half == &source_ ? target_.result : source_.result;
+    return std::ranges::any_of(entries(half.node), [&](const OperationResult* each) {
+      if (each == then || !matches(*each)) return false;
+      return half.result ? each->pending() || each->call_id > then->call_id
+                         : each->last_rc_change > then->last_rc_change;
+    });
+  }
+
+  const Plan& plan_;
+  const Item& item_;
+  Half source_, target_;
+  bool known_ = false;
+};
+
+Migrated after_success(const Migration& migration) {
+  const Half &source = migration.source(), &target = migration.target();
+  const bool gone_on = migration.acted_since(source);
+  if (gone_on && target.result != nullptr) return {.counts = false};
+  const bool known_better = migration.known_better_since(target);
+  if (gone_on && known_better) return {.counts = false};
+  if (target.result != nullptr && succeeded(*target.result)) return {.left_over = true};
+  if (!known_better && migration.is_up(target)) return {.also_on = target.node};
+  return {.failed = !gone_on};
+}
+
+Migrated after_failure(const Migration& migration, bool at_source) {
+  const Half &own = at_source ? migration.source() : migration.target(),
+             &other = at_source ? migration.target() : migration.source();
+  // A node without a history will be probed.
+  if (migration.has_history(other) && !migration.known_better_since(other))
+    return {.also_on = migration.is_up(other) ? other.node : nowhere};
+  return {.left_over = at_source && !migration.acted_since(own)};
+}
+
+/// Returns the absent nodes on which a part of the item may be active, or promoted.
+std::vector<std::string> absent_with(const Plan& plan, Item& item, bool promoted) {
+  std::vector<std::string> names;
+  for (const PlanNode& node : plan.nodes) {
+    const auto is_there = [&](const Item* leaf) {
+      if (leaf->orphan) return false;
+      const auto role = node.attributes.find(cib::unstopped_attribute(leaf->primitive->id));
+      return role != node.attributes.end() && (!promoted || role->second == to_words(Role::promoted));
+    };
+    if (!node.online && std::ranges::any_of(leaves(item), is_there)) names.push_back(node.name.value);
+  }
+  return names;
+}
+
+std::string why_not_taken_over(const std::vector<std::string>& nodes, std::string_view state) {
+  return fmt::format("it may still be {} on {}, where the guardian cannot stop it", state, join(nodes, " and "));
+}
+
+/// Waits for the probes, which may find the resource on a node that is online.
+void report_wait(Plan& plan, Item& item, const std::vector<std::string>& nodes, std::string_view state) {
+  if (item.target == Role::stopped) return;
+  if (std::ranges::none_of(leaves(item), [](const Item* leaf) { return !leaf->known_on.empty(); })) return;
+  plan.problems.push_back(fmt::format(
+      "{0} is not taken over: {1}. If {2} cannot rejoin, switch it off, then run 'systole confirm-lost {2}'", item.id,
+      why_not_taken_over(nodes, state), nodes.front()));
+}
+
+/// It is not known which instances of a unique clone an absent node has.
+void reserve_instances(Plan& plan, Item& clone) {
+  const std::vector<std::string> nodes = absent_with(plan, clone, false);
+  if (nodes.empty()) return;
+  std::vector<Item*> idle;
+  for (Item* instance : clone.children)
+    if (!instance->orphan &&
+        std::ranges::all_of(leaves(*instance), [](Item* leaf) { return leaf->running_on.empty(); }))
+      idle.push_back(instance);
+  const std::size_t most = nodes.size() * std::size_t(std::max(1, clone.clone_node_max));
+  if (!clone.unique && idle.size() > most) idle.erase(idle.begin(), idle.end() - std::ptrdiff_t(most));
+  for (Item* instance : idle)
+    add_score(plan, *instance, nowhere, Score::minus_infinity(), why_not_taken_over(nodes, "active"));
+  const auto can_run = std::ranges::count_if(plan.nodes, &PlanNode::can_run);
+  if (!idle.empty() && (clone.unique || clone.clone_max - std::ssize(idle) < can_run))
+    report_wait(plan, clone, nodes, "active");
+}
+
+void reserve_promotions(Plan& plan, Item& clone) {
+  const std::vector<std::string> nodes = absent_with(plan, clone, true);
+  const auto promoted = std::ranges::count_if(
+      clone.children, [](Item* instance) { return leaves(*instance).front()->role == Role::promoted; });
+  clone.promoted_elsewhere = std::max(0, std::min(int(nodes.size()), clone.promoted_max - int(promoted)));
+  if (clone.promoted_elsewhere > 0) report_wait(plan, clone, nodes, "promoted");
+}
+
 }  // namespace
 
 namespace {
@@ -476,6 +623,137 @@ void observe_status(Plan& plan) {
     } else {
       for (const ResourceId& id : ordered->resources)
         if (const auto history = all.find(id); history != all.end()) observe(plan, index, id, history->second);
+    }
+  }
+}
+
+// Evaluates failures: the fail count that remains after failure-timeout, and the reaction that the configuration
+// requests (on-fail, with its defaults). The controller keeps the fail counts as node attributes.
+
+Score effective_fail_count(const Plan& plan, const Item& item, int node) {
+  const cib::NodeState* state = plan.nodes[std::size_t(node)].state;
+  if (state == nullptr) return {};
+  const Score count = cib::fail_count(*state, item.history_id);
+  if (count.points <= 0 || item.failure_timeout_s <= 0) return count;
+  const std::int64_t last = cib::last_failure(*state, item.history_id);
+  return last > 0 && plan.view.epoch_s >= last + item.failure_timeout_s && !item.blocked ? Score{} : count;
+}
+
+std::string failures_are_over(const Item& item) {
+  return fmt::format("failure-timeout of {} s has expired", item.failure_timeout_s);
+}
+
+namespace {
+const cib::Operation* find_configured(const Item& item, std::string_view name, Duration interval, bool disabled_too) {
+  for (const cib::Operation& operation : item.primitive->operations) {
+    if (operation.name != name || operation.interval != interval) continue;
+    const auto enabled = operation.attributes.find("enabled");
+    const bool disabled = enabled != operation.attributes.end() && !parse_bool(enabled->second).value_or(true);
+    if (!disabled || disabled_too) return &operation;
+  }
+  return nullptr;
+}
+}  // namespace
+
+const cib::Operation* find_operation(const Item& item, std::string_view name, Duration interval) {
+  return find_configured(item, name, interval, false);
+}
+
+std::optional<std::string> operation_value(const Plan& plan, const cib::Operation* operation, std::string_view name) {
+  if (operation != nullptr) {
+    const auto found = operation->attributes.find(std::string(name));
+    if (found != operation->attributes.end()) return found->second;
+    if (auto value = cib::value_of(operation->meta, name)) return value;
+  }
+  return cib::value_of(plan.configuration.operation_defaults, name);
+}
+
+namespace {
+std::optional<OnFail> parse_on_fail(std::string_view text) {
+  if (text == "ignore" || text == "nothing") return OnFail::ignore;
+  if (text == "demote") return OnFail::demote;
+  if (text == "restart") return OnFail::restart;
+  if (text == "block") return OnFail::block;
+  if (text == "stop") return OnFail::stop;
+  if (text == "standby") return OnFail::standby;
+  if (text == "fence") return OnFail::fence;
+  return std::nullopt;
+}
+
+/// A failed demotion is treated like a failed monitor of the promoted role.
+const cib::Operation* promoted_monitor(const Item& item) {
+  for (const cib::Operation& operation : item.primitive->operations) {
+    const auto role = operation.attributes.find("role");
+    if (operation.name == "monitor" && operation.interval != Duration{} && role != operation.attributes.end() &&
+        cib::modern_role(role->second) == "Promoted" && operation.attributes.contains("on-fail")) {
+      return &operation;
+    }
+  }
+  return nullptr;
+}
+}  // namespace
+
+OnFail on_fail_of(const Plan& plan, const Item& item, std::string_view operation, Duration interval) {
+  const cib::Operation* configured = find_configured(item, operation, interval, true);
+  auto text = operation_value(plan, configured, "on-fail");
+  if (!text && operation == "demote") text = operation_value(plan, promoted_monitor(item), "on-fail");
+  std::optional<OnFail> asked = text ? parse_on_fail(*text) : std::nullopt;
+  if (asked == OnFail::fence && !plan.options.stonith) asked = operation == "stop" ? OnFail::block : OnFail::stop;
+  if (asked == OnFail::demote && operation == "stop") asked.reset();
+  if (asked) return *asked;
+  if (operation == "stop") return plan.options.stonith ? OnFail::fence : OnFail::block;
+  if (operation == "notify") return OnFail::ignore;
+  return OnFail::restart;
+}
+
+std::string_view to_words(OnFail on_fail) {
+  switch (on_fail) {
+    case OnFail::ignore:
+      return "ignore";
+    case OnFail::demote:
+      return "demote";
+    case OnFail::restart:
+      return "restart";
+    case OnFail::block:
+      return "block";
+    case OnFail::stop:
+      return "stop";
+    case OnFail::standby:
+      return "standby";
+    case OnFail::fence:
+      return "fence";
+  }
+  return "restart";
+}
+
+// Evaluates live migrations. This cluster does not perform any, but the history of a Pacemaker cluster may contain
+// them, with each half on another node: migrate_to on the source, migrate_from on the target. Until both have
+// succeeded, the resource may be active on either node or on both; after that, it must still be stopped on the source.
+// Later operations on a node supersede what its half says.
+
+Migrated migrated(const Plan& plan, const Item& item, int node, const OperationResult& result) {
+  const Migration migration(plan, item, result, node);
+  if (!migration.known()) return {};
+  const bool at_source = result.operation == "migrate_to";
+  if (!succeeded(result)) return after_failure(migration, at_source);
+  return at_source ? after_success(migration) : Migrated{};
+}
+
+// Keeps resources from being taken over while they may still be active on an absent node. The leader says which ones
+// these are, in attributes of that node (cib/model/lasting.hpp). What may be there counts towards the limits of a
+// clone.
+
+void ban_unstopped(Plan& plan) {
+  if (std::ranges::all_of(plan.nodes, &PlanNode::online)) return;
+  for (Item& item : plan.items) {
+    if (item.kind == Kind::clone) {
+      reserve_instances(plan, item);
+      if (item.promotable) reserve_promotions(plan, item);
+    } else if (item.leaf() && clone_of(item) == nullptr) {
+      const std::vector<std::string> nodes = absent_with(plan, item, false);
+      if (nodes.empty()) continue;
+      add_score(plan, item, nowhere, Score::minus_infinity(), why_not_taken_over(nodes, "active"));
+      report_wait(plan, item, nodes, "active");
     }
   }
 }

@@ -2,14 +2,135 @@
 // Turns ordering constraints into edges. "start A then start B" means: B's start waits for A's; B restarts when A does,
 // and cannot run if A cannot; and, because it is symmetrical, B stops before A. For a group or clone, the first half
 // ends with its "started", and the second begins with its "start".
-#include <fmt/format.h>
-
-#include <algorithm>
-
-#include "common/base/text.hpp"
 #include "crmd/scheduler/order.hpp"
+#include <fmt/format.h>
+#include <algorithm>
+#include <set>
+#include "common/base/text.hpp"
 
 namespace systole::scheduler {
+namespace {
+
+/// Follows a start to everything that it would restart.
+class Restarts {
+ public:
+  explicit Restarts(Plan& plan) : plan_(plan), out_(plan.acts.size()), seen_for_(plan.acts.size()) {
+    for (std::size_t at = 0; at < plan.edges.size(); ++at) out_[plan.edges[at].first->index].push_back(at);
+  }
+
+  void wait_for(PlanAction& probe) {
+    probe_ = &probe;
+    for (const std::size_t at : out_[probe.index]) {
+      PlanAction& up = *plan_.edges[at].then;
+      if ((up.task == Task::start || up.task == Task::promote) && within(*probe.item, *up.item)) visit(up);
+    }
+  }
+
+ private:
+  void visit(PlanAction& after) {
+    std::vector<PlanAction*> open{&after};
+    while (!open.empty()) {
+      PlanAction& act = *open.back();
+      open.pop_back();
+      if (seen_for_[act.index] == probe_) continue;
+      seen_for_[act.index] = probe_;
+      if (act.item->leaf() && act.item != probe_->item) order_after_probe(act);
+      for (const std::size_t at : out_[act.index])
+        if (goes_on(plan_.edges[at])) open.push_back(plan_.edges[at].then);
+    }
+  }
+
+  void order_after_probe(const PlanAction& up) {
+    if (up.task != Task::start && up.task != Task::promote) return;
+    for (PlanAction* down : find_actions(*up.item, opposite(up.task)))
+      if (!down->pseudo) add_edge(plan_, *probe_, *down, edge::order);
+  }
+
+  bool goes_on(const Edge& each) const {
+    if ((each.flags & edge::implies_then) != 0) return true;
+    const Item &from = *each.first->item, &to = *each.then->item;
+    if (each.first->task == Task::boundary || each.then->task == Task::boundary) return false;
+    // The end of a member implies that of the whole.
+    if (from.parent == &to) return each.then->task == completion(each.first->task);
+    if (from.leaf() || to.parent != &from || to.kind == Kind::clone || probe_->item->parent == &from) return false;
+    return from.kind != Kind::clone || !from.interleave ||
+           instance_at(from, probe_->item->allocated, Task::start) == &to;
+  }
+
+  Plan& plan_;
+  std::vector<std::vector<std::size_t>> out_;
+  std::vector<const PlanAction*> seen_for_;  // by action: the last probe for which it was visited
+  PlanAction* probe_ = nullptr;
+};
+
+/// Returns each member once.
+std::vector<Item*> members_of(Plan& plan, const cib::Order& order, const cib::ResourceSet& set) {
+  std::vector<Item*> members;
+  std::set<const Item*> known;
+  for (const ResourceId& id : set.members) {
+    Item* item = find_item(plan, id.value);
+    if (item != nullptr) {
+      if (known.insert(item).second) members.push_back(item);
+    } else {
+      plan.problems.push_back(fmt::format("order {}: {} does not exist and is left out", order.id, id.value));
+    }
+  }
+  return members;
+}
+
+Task task_of(const cib::ResourceSet& set, Symmetry symmetry) {
+  const Task task = parse_task(set.action).value_or(Task::start);
+  return symmetry == Symmetry::inverse ? opposite(task) : task;
+}
+
+Symmetry symmetry_within(const cib::Order& order, const cib::ResourceSet& set) {
+  const bool serial = set.kind.value_or(order.kind) == cib::OrderKind::serialize;
+  return set.symmetrical.value_or(order.symmetrical) && !serial ? Symmetry::forward : Symmetry::none;
+}
+
+void order_members(Plan& plan, const cib::Order& order, const cib::ResourceSet& set) {
+  const std::vector<Item*> members = members_of(plan, order, set);
+  const cib::OrderKind kind = set.kind.value_or(order.kind);
+  const Symmetry symmetry = symmetry_within(order, set);
+  const Task task = task_of(set, Symmetry::forward), back = opposite(task);
+  const Flags flags = flags_of(kind, task, symmetry), flags_back = flags_of(kind, back, Symmetry::inverse);
+  for (std::size_t i = 0; i < members.size(); ++i) {
+    if (kind == cib::OrderKind::serialize) {
+      for (std::size_t j = i + 1; j < members.size(); ++j)
+        add_ordering(plan, {members[i], members[j], task, task, flags});
+    } else if (set.sequential.value_or(true) && i > 0) {
+      add_ordering(plan, {members[i - 1], members[i], task, task, flags});
+      if (symmetry != Symmetry::none) add_inverse(plan, {members[i], members[i - 1], back, back, flags_back});
+    }
+  }
+}
+
+/// One member represents an explicitly sequential set: the last one before another set, the first one after it.
+std::vector<Item*> edge_of(std::vector<Item*> members, const cib::ResourceSet& set, bool last) {
+  if (!set.sequential.value_or(false) || members.empty()) return members;
+  return {last ? members.back() : members.front()};
+}
+
+void order_sets(Plan& plan, const cib::Order& order, const cib::ResourceSet& first, const cib::ResourceSet& then,
+                Symmetry symmetry) {
+  const Task first_task = task_of(first, symmetry), then_task = task_of(then, symmetry);
+  const Flags flags = flags_of(order.kind, then_task, symmetry);
+  const bool goes_up = first_task == Task::start || first_task == Task::promote;
+  if (!first.require_all && goes_up) {
+    PlanAction& point = add_some_of(plan, "one-or-more:" + first.id, 1, members_of(plan, order, first), first_task);
+    for (Item* item : members_of(plan, order, then)) add_after(plan, point, *item, then_task, flags);
+    return;
+  }
+  const bool inverse = symmetry == Symmetry::inverse;
+  for (Item* one : edge_of(members_of(plan, order, first), first, !inverse)) {
+    for (Item* other : edge_of(members_of(plan, order, then), then, inverse)) {
+      const Ordering pair{one, other, first_task, then_task, flags};
+      inverse ? add_inverse(plan, pair) : add_ordering(plan, pair);
+    }
+  }
+}
+
+}  // namespace
 
 std::optional<Task> parse_task(const std::string& action) {
   if (action == "start") return Task::start;
@@ -238,6 +359,49 @@ void create_orders(Plan& plan) {
   apart_orders(plan);
   user_orders(plan);
   create_probe_restarts(plan);
+}
+
+// Determines what waits for probes: a start, because they may find the resource active somewhere, and the stops of what
+// this start would restart, because the probes may show that no restart is needed.
+
+/// Instances of a clone are alike: none starts before all nodes have answered, and none that runs is promoted, because
+/// a node that has not been asked may have a promoted one (Pacemaker does not wait for that). A node that is present
+/// but cannot be asked yet blocks a resource that runs nowhere.
+void create_probe_orders(Plan& plan) {
+  for (Item& item : plan.items) {
+    if (!item.leaf()) continue;
+    for (PlanAction* probe : find_actions(item, Task::probe)) {
+      Item* clone = clone_of(item);
+      for (const Task task : {Task::start, Task::promote, Task::reload}) {
+        if (task == Task::promote && !plan.view.can.guard_promotion) continue;
+        const bool holds_up = !probe->runnable && item.running_on.empty();
+        for (PlanAction* up : find_actions(clone != nullptr ? *clone : item, task))
+          add_edge(plan, *probe, *up, holds_up ? edge::needs_first : edge::order);
+      }
+    }
+  }
+}
+
+void create_probe_restarts(Plan& plan) {
+  Restarts restarts(plan);
+  for (std::size_t at = 0; at < plan.acts.size(); ++at)
+    if (plan.acts[at].task == Task::probe) restarts.wait_for(plan.acts[at]);
+}
+
+// Ordering constraints with sets: the members of a set are ordered one after the other (unless sequential=false), and
+// so are the sets. With require-all=false, one member of a set is enough for the next set.
+
+void add_set_orders(Plan& plan, const cib::Order& order) {
+  const Symmetry symmetry = order.symmetrical ? Symmetry::forward : Symmetry::none;
+  const cib::ResourceSet* before = nullptr;
+  for (const cib::ResourceSet& set : order.sets) {
+    order_members(plan, order, set);
+    if (before != nullptr) {
+      order_sets(plan, order, *before, set, symmetry);
+      if (symmetry == Symmetry::forward) order_sets(plan, order, set, *before, Symmetry::inverse);
+    }
+    before = &set;
+  }
 }
 
 }  // namespace systole::scheduler

@@ -20,8 +20,7 @@
 #include <set>
 #include <string>
 #include <vector>
-
-#include "crmd/scheduler/snapshot.hpp"
+#include "crmd/scheduler/scheduler.hpp"
 
 namespace systole::scheduler {
 
@@ -246,6 +245,15 @@ struct Seen {
   ResourceId id = {};  // its id in that history
 };
 
+/// A score at the time when it was used to choose a node or a role.
+struct ShownScore {
+  enum class For { clone, group, primitive, promotion };
+  For what = For::primitive;
+  std::string resource;
+  NodeName node;  // empty: an instance without a node, which cannot be promoted
+  Score score;
+};
+
 struct Plan {
   explicit Plan(const View& v)
       : view(v),
@@ -307,7 +315,10 @@ Transition prune(Plan& plan);
 void explain(const Plan& plan, Transition& transition);
 /// Returns true if the action is part of the transition.
 bool stays(const PlanAction& act);
-PlanSnapshot draw(const Plan& plan);
+/// Runs the steps up to observe_status(), which only read the present state.
+void observe(Plan& plan);
+/// Runs all steps.
+Transition decide(Plan& plan);
 
 // Functions that several steps share.
 /// Sets and patterns are resolved to pairs of resources, and to single ones.

@@ -3,14 +3,12 @@
 // an explanation of what the step decides.
 #include "crmd/scheduler/scheduler.hpp"
 
-#include "common/base/ensure.hpp"
+#include "common/base/result.hpp"
 #include "crmd/scheduler/plan.hpp"
-#include "crmd/scheduler/snapshot.hpp"
 
 namespace systole::scheduler {
 
-namespace {
-void look(Plan& plan) {
+void observe(Plan& plan) {
   read_options(plan);
   judge_nodes(plan);
   build_items(plan);
@@ -18,7 +16,7 @@ void look(Plan& plan) {
 }
 
 Transition decide(Plan& plan) {
-  look(plan);
+  observe(plan);
   apply_scores(plan);
   ban_after_failures(plan);
   ban_unstopped(plan);
@@ -37,7 +35,6 @@ Transition decide(Plan& plan) {
   transition.recheck_at = plan.recheck_at;
   return transition;
 }
-}  // namespace
 
 Transition schedule(const View& view) {
   ensure(view.configuration != nullptr && view.status != nullptr);
@@ -45,19 +42,11 @@ Transition schedule(const View& view) {
   return decide(plan);
 }
 
-Planned schedule_in_full(const View& view) {
-  ensure(view.configuration != nullptr && view.status != nullptr);
-  Plan made(view);
-  made.in_full = true;
-  Transition transition = decide(made);
-  return {std::move(transition), draw(made)};
-}
-
-PlanSnapshot snapshot_of(const View& view) {
+Transition schedule_in_full(const View& view) {
   ensure(view.configuration != nullptr && view.status != nullptr);
   Plan plan(view);
-  look(plan);
-  return draw(plan);
+  plan.in_full = true;
+  return decide(plan);
 }
 
 std::string_view to_words(Role role) {
@@ -77,7 +66,7 @@ std::string_view to_words(Role role) {
 std::vector<Active> observe_active(const View& view) {
   ensure(view.configuration != nullptr && view.status != nullptr);
   Plan plan(view);
-  look(plan);
+  observe(plan);
   std::vector<Active> active;
   for (const Item& item : plan.items) {
     if (!item.leaf()) continue;
@@ -97,11 +86,11 @@ std::vector<Active> observe_active(const View& view) {
 std::vector<NodeFitness> observe_nodes(const View& view) {
   ensure(view.configuration != nullptr && view.status != nullptr);
   Plan plan(view);
-  look(plan);
+  observe(plan);
   std::vector<NodeFitness> fitness;
   for (const PlanNode& node : plan.nodes) {
     fitness.push_back({node.name, node.online, node.standby || node.standby_on_fail,
-                       node.maintenance || plan.options.maintenance, node.unclean, node.pending});
+                       node.maintenance || plan.options.maintenance, node.unclean, node.pending, node.standby_on_fail});
   }
   return fitness;
 }

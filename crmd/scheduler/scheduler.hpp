@@ -16,8 +16,8 @@
 
 namespace systole::scheduler {
 
-/// Where crmd decides differently from Pacemaker 2.1.5; ADR 41 has the reasons. crm_simulate turns them off for a CIB
-/// of Pacemaker.
+/// Where crmd decides differently from Pacemaker 2.1.5; ADR 41 has the reasons. The conformance tests turn them off
+/// for a CIB of Pacemaker.
 struct Capabilities {
   /// The leader admits and dismisses nodes itself: no shutdown actions, and a node counts before it is in the CIB.
   bool manage_nodes = true;
@@ -121,6 +121,8 @@ struct Transition {
 };
 
 Transition schedule(const View& view);
+/// Also says why each resource is not on the other nodes, which takes much longer in a large cluster.
+Transition schedule_in_full(const View& view);
 
 /// The role of a resource or instance.
 enum class Role { stopped, started, unpromoted, promoted };
@@ -142,6 +144,7 @@ std::vector<Active> observe_active(const View& view);
 struct NodeFitness {
   NodeName node;
   bool online = false, standby = false, maintenance = false, unclean = false, pending = false;
+  bool standby_on_fail = false;  // a failure with on-fail=standby is the reason for `standby`
 };
 std::vector<NodeFitness> observe_nodes(const View& view);
 

@@ -166,4 +166,4 @@ cibadmin --delete --xpath "//nodes/node[@uname='n3']"
 
 # SEE ALSO
 
-*systole*(8), *crm_attribute*(8), *crm_simulate*(8)
+*systole*(8), *crm_attribute*(8)

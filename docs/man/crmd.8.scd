@@ -94,7 +94,7 @@ _/var/lib/systole/chronicle_
 	What happened in the cluster, for *systole events*.
 
 _/var/lib/systole/pengine/pe-input-N.bz2_
-	The CIBs on which the leader based its decisions. *crm_simulate*(8) repeats such a decision and explains it.
+	The CIBs on which the leader based its decisions. *systole simulate --cib* repeats such a decision and explains it.
 
 _/run/systole/crmd.sock_, _/run/systole/crmd.pid_
 	The socket for the command-line tools, and the PID file.

@@ -13,7 +13,7 @@ systole-mysql-endpoint - answer health checks for a node's database over HTTP or
 Load balancers such as HAProxy send HTTP requests to this program to find out whether the database server on this node is the primary or a
 working replica. Run one instance on each node that has a database, either as a systemd service or with the agent
 *ocf_systole_mysql-endpoint*(7). The program stays in the foreground until it receives SIGTERM. The command *systole mysql endpoint* runs
-_/usr/lib/systole/systole-mysql-endpoint_.
+_/usr/lib/systole/systole-web_.
 
 The response is 200 if the condition for the path is met:
 

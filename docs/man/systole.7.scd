@@ -129,5 +129,5 @@ n2# echo TOKEN | systole join 192.0.2.1:5408
 
 # SEE ALSO
 
-*systole*(8), *crmd*(8), *cibadmin*(8), *crm_simulate*(8), *systole-cluster.conf*(5), *systole-authkey*(5), *ocf_systole_mysql*(7),
+*systole*(8), *crmd*(8), *cibadmin*(8), *systole-cluster.conf*(5), *systole-authkey*(5), *ocf_systole_mysql*(7),
 *ocf_systole_IPaddr*(7), *systole-lsb*(8)

@@ -12,8 +12,8 @@ systole - monitor and control a Systole cluster
 
 *systole* is the command-line tool for Systole clusters. If something is wrong with a cluster, see *systole*(7).
 
-Most commands talk to the daemon *crmd*(8) on this node, which must be running. The commands *init*, *invite*, *join*, *keygen*, *agent*
-and *lsb-check* work without it, and so do *simulate* and *verify* with the option *--cib*. Root, the user _hacluster_ and members of the
+Most commands talk to the daemon *crmd*(8) on this node, which must be running. The commands *init*, *invite*, *join*, *keygen* and
+*agent* work without it, and so do *simulate* and *verify* with the option *--cib*. Root, the user _hacluster_ and members of the
 group _haclient_ can use *systole*; see *PERMISSIONS* below.
 
 # OPTIONS
@@ -96,7 +96,8 @@ order in which you give them. Each of them can be given several times.
 	This much time passes, as in _10min_. Failures expire according to *failure-timeout*.
 
 *--cib* _FILE_
-	Start from this CIB file instead of the running cluster's CIB.
+	Start from this CIB file instead of the running cluster's CIB. With a file of _/var/lib/systole/pengine_, this repeats a
+	decision of the leader.
 
 *--quorum* *yes* | *no*
 	Whether the cluster has quorum, regardless of the events. Default: the current state.
@@ -443,7 +444,7 @@ Makes the MariaDB server on this node, with its data, the primary of a new datab
 ## systole mysql join [RESOURCE]
 
 Copies the primary's data to the MariaDB server on this node, and makes it a replica. Clients can write meanwhile. The data is sent
-encrypted. Install *mariadb-backup* on both nodes: without it, the data is sent as a dump, which takes several times longer.
+encrypted. Both nodes need *mariadb-backup*.
 
 The command refuses to replace a database that contains data, unless you add *--discard-data*.
 
@@ -699,31 +700,6 @@ The exit status is that of the agent. It is 64 if the agent does not have such a
 *--unchecked*
 	Accept parameters that are not in the agent's metadata.
 
-## systole agent test AGENT [NAME=VALUE...]
-
-Tests whether an agent follows the rules of the OCF standard. *This starts and stops the resource.* The exit status is 1 if the agent
-breaks a rule.
-
-*--instance* _ID_, *--meta* _NAME_=_VALUE_, *--tools-dir* _DIRECTORY_
-	The same as for *systole agent run*.
-
-*--stand-ins*
-	Replace *crm_attribute* and similar tools by programs that store the values in files, so that the test does not need a cluster.
-
-*--quiet*
-	Print only broken rules and the summary.
-
-## systole lsb-check SCRIPT
-
-Tests whether an init script is suitable for a cluster. _SCRIPT_ is a file, or the name of a script in _/etc/init.d_. The exit status is 1
-if the script breaks a rule.
-
-*--run*
-	Start and stop the service to test it. Without this option, the script is only read.
-
-*--timeout* _TIME_
-	With *--run*: the timeout for each action. Default: _20s_.
-
 # PERMISSIONS
 
 Anyone who can change the configuration can run any program as root on every node. Every member of the group _haclient_ is therefore as
@@ -810,4 +786,4 @@ systole simulate --node-dies n1 --node-returns n1
 
 # SEE ALSO
 
-*systole*(7), *crmd*(8), *cibadmin*(8), *crm_simulate*(8), *systole-cluster.conf*(5), *ocf_systole_mysql*(7), *ocf_systole_IPaddr*(7)
+*systole*(7), *crmd*(8), *cibadmin*(8), *systole-cluster.conf*(5), *ocf_systole_mysql*(7), *ocf_systole_IPaddr*(7)

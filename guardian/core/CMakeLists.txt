@@ -1,1 +1,1 @@
-systole_library(guardian SOURCES guardian.cpp protocol.cpp conversation.cpp USES base)
+systole_library(guardian SOURCES guardian.cpp protocol.cpp USES base)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See guardian.hpp. Each event changes what is known; act() then does what is due. RunTeardown always comes before any
-// message about it, so that nothing delays the removal of the addresses after the end of the lease.
+// Each event changes what is known; act() then does what is due. RunTeardown always comes before any message about it,
+// so that nothing delays the removal of the addresses after the end of the lease.
 #include "guardian/core/guardian.hpp"
 
 #include <fmt/format.h>
@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "common/base/text.hpp"
-#include "guardian/core/lease_page.hpp"
+#include "guardian/core/protocol.hpp"
 
 namespace systole::guardian {
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Addresses removes IP addresses through rtnetlink, from every interface that has them: one dump finds them, and one
-// datagram deletes them all. The `ip` command is not used, because it might have to be loaded from a failing disk.
+// Addresses removes IP addresses through rtnetlink, from every interface that has them. The `ip` command is not used,
+// because it might have to be loaded from a failing disk.
 #pragma once
 
 #include <cstddef>
@@ -9,9 +9,9 @@
 #include <string_view>
 #include <vector>
 
-#include "common/base/handles.hpp"
 #include "common/base/ip.hpp"
 #include "common/base/result.hpp"
+#include "common/net/netlink.hpp"
 
 namespace systole::guardian {
 
@@ -25,20 +25,8 @@ class Addresses {
   Result<unsigned> drop(const std::vector<Ip>& unwanted);
 
  private:
-  struct Found {
-    Ip ip;
-    unsigned char prefix = 0;
-    std::uint32_t interface = 0;
-  };
-  explicit Addresses(Fd socket) : socket_(std::move(socket)), buffer_(32 << 10) {}
-  Result<std::vector<Found>> find(const std::vector<Ip>& wanted);
-  Result<void> remove(const std::vector<Found>& addresses);
-  template <class Take>
-  Result<void> receive(const Take& take);
-
-  Fd socket_;
-  std::vector<std::byte> buffer_;
-  std::uint32_t sequence_ = 0;
+  explicit Addresses(net::Netlink route) : route_(std::move(route)) {}
+  net::Netlink route_;
 };
 
 }  // namespace systole::guardian

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See filter_rules.hpp. Numbers are big-endian, as nf_tables requires.
+// Numbers are big-endian, as nf_tables requires.
 #include "guardian/process/filter_rules.hpp"
 
 #include <arpa/inet.h>
@@ -13,6 +13,7 @@
 #include <algorithm>
 #include <cstring>
 #include <string_view>
+#include "common/net/netlink.hpp"
 
 namespace systole::guardian {
 namespace {
@@ -46,84 +47,47 @@ Layout layout_of(FilterFamily family) {
 
 class Batch {
  public:
-  explicit Batch(std::uint8_t family) : family_(family) {
-    begin(NFNL_MSG_BATCH_BEGIN, 0, AF_UNSPEC, NFNL_SUBSYS_NFTABLES);
-    end();
+  Batch(std::uint8_t family, std::size_t addresses) : bytes_max_(1024 + 64 * addresses), family_(family) {
+    add_mark(NFNL_MSG_BATCH_BEGIN);
   }
 
-  template <class Body>
-  void command(std::uint16_t type, std::uint16_t flags, const Body& body) {
-    last_command_ = out_.bytes.size();
-    begin(static_cast<std::uint16_t>(NFNL_SUBSYS_NFTABLES << 8 | type), flags, family_, 0);
-    out_.last = sequence_;
-    body();
-    end();
+  /// `fill` adds the attributes with the functions below.
+  void command(std::uint16_t type, std::uint16_t flags, const std::function<void()>& fill) {
+    add(static_cast<std::uint16_t>(NFNL_SUBSYS_NFTABLES << 8 | type), flags, {family_, NFNETLINK_V0, 0});
+    fill();
   }
-
-  void put(std::uint16_t type, const void* data, std::size_t size) {
-    const nlattr head{static_cast<std::uint16_t>(sizeof(nlattr) + size), type};
-    append(&head, sizeof head);
-    append(data, size);
-    out_.bytes.resize((out_.bytes.size() + 3) & ~std::size_t{3});
-  }
-  void put(std::uint16_t type, std::string_view text) {
-    char name[32] = {};
-    text.copy(name, sizeof name - 1);
-    put(type, name, text.size() + 1);
-  }
-  void put(std::uint16_t type, std::uint32_t number) {
-    const std::uint32_t big = htonl(number);
-    put(type, &big, sizeof big);
-  }
-  void put_ms(std::uint16_t type, Duration duration) {
+  void put(int type, const void* data, std::size_t size) { messages_.back().attribute(type, data, size); }
+  void put(int type, std::string_view text) { messages_.back().attribute(type, text); }
+  void put(int type, std::uint32_t number) { messages_.back().attribute(type, htonl(number)); }
+  void put_ms(int type, Duration duration) {
     const std::uint64_t big = htobe64(static_cast<std::uint64_t>(std::max<std::int64_t>(to_ms(duration), 1)));
     put(type, &big, sizeof big);
   }
-  template <class Body>
-  void nest(std::uint16_t type, const Body& body) {
-    const std::size_t at = out_.bytes.size();
-    const nlattr head{0, static_cast<std::uint16_t>(type | NLA_F_NESTED)};
-    append(&head, sizeof head);
-    body();
-    const auto size = static_cast<std::uint16_t>(out_.bytes.size() - at);
-    std::memcpy(out_.bytes.data() + at, &size, sizeof size);
-  }
+  void nest(int type, const std::function<void()>& fill) { messages_.back().nest(type, fill); }
 
   /// Completes the batch. The last command is marked so that the kernel answers it even if it succeeds.
   FilterBatch finish() && {
-    nlmsghdr head{};
-    std::memcpy(&head, out_.bytes.data() + last_command_, sizeof head);
-    head.nlmsg_flags |= NLM_F_ACK;
-    std::memcpy(out_.bytes.data() + last_command_, &head, sizeof head);
-    begin(NFNL_MSG_BATCH_END, 0, AF_UNSPEC, NFNL_SUBSYS_NFTABLES);
-    end();
-    return std::move(out_);
+    FilterBatch batch{{}, static_cast<std::uint32_t>(messages_.size())};
+    nlmsg_hdr(messages_.back().message())->nlmsg_flags |= NLM_F_ACK;
+    add_mark(NFNL_MSG_BATCH_END);
+    for (const net::Request& each : messages_) {
+      const nlmsghdr* const head = nlmsg_hdr(each.message());
+      const auto* const begin = reinterpret_cast<const std::byte*>(head);
+      batch.bytes.insert(batch.bytes.end(), begin, begin + head->nlmsg_len);
+    }
+    return batch;
   }
 
  private:
-  void append(const void* data, std::size_t size) {
-    const auto* const from = static_cast<const std::byte*>(data);
-    out_.bytes.insert(out_.bytes.end(), from, from + size);
+  void add(std::uint16_t type, std::uint16_t flags, nfgenmsg head) {
+    nl_msg* const message = messages_.emplace_back(type, flags, bytes_max_).fixed(head).message();
+    nlmsg_hdr(message)->nlmsg_seq = static_cast<std::uint32_t>(messages_.size());
   }
-  void begin(std::uint16_t type, std::uint16_t flags, std::uint8_t family, std::uint16_t resource) {
-    message_ = out_.bytes.size();
-    nlmsghdr head{};
-    head.nlmsg_type = type;
-    head.nlmsg_flags = static_cast<std::uint16_t>(NLM_F_REQUEST | flags);
-    head.nlmsg_seq = ++sequence_;
-    append(&head, sizeof head);
-    const nfgenmsg body{family, NFNETLINK_V0, htons(resource)};
-    append(&body, sizeof body);
-  }
-  void end() {
-    const auto size = static_cast<std::uint32_t>(out_.bytes.size() - message_);
-    std::memcpy(out_.bytes.data() + message_, &size, sizeof size);
-  }
+  void add_mark(std::uint16_t type) { add(type, 0, {AF_UNSPEC, NFNETLINK_V0, htons(NFNL_SUBSYS_NFTABLES)}); }
 
-  FilterBatch out_;
-  std::uint8_t family_;
-  std::uint32_t sequence_ = 0;
-  std::size_t message_ = 0, last_command_ = 0;
+  const std::size_t bytes_max_;
+  const std::uint8_t family_;
+  std::vector<net::Request> messages_;
 };
 
 void name_table(Batch& batch, std::uint16_t type, std::uint16_t flags) {
@@ -206,7 +170,7 @@ void make_rule(Batch& batch, const Layout& layout, const Direction& direction) {
       });
       look_up(batch, held_set, 0);
       look_up(batch, leased_set, NFT_LOOKUP_F_INV);
-      add_expression(batch, "counter", [] {});
+      batch.nest(NFTA_LIST_ELEM, [&] { batch.put(NFTA_EXPR_NAME, "counter"); });
       add_expression(batch, "immediate", [&] {
         batch.put(NFTA_IMMEDIATE_DREG, std::uint32_t{NFT_REG_VERDICT});
         batch.nest(NFTA_IMMEDIATE_DATA, [&] {
@@ -221,7 +185,7 @@ void make_rule(Batch& batch, const Layout& layout, const Direction& direction) {
 
 FilterBatch make_filter(FilterFamily family, const std::vector<Ip>& active, Duration left) {
   const Layout layout = layout_of(family);
-  Batch batch(layout.family);
+  Batch batch(layout.family, active.size());
   remove_table(batch);
   name_table(batch, NFT_MSG_NEWTABLE, NLM_F_CREATE);
   make_set(batch, layout, held_set, 1, 0);
@@ -237,7 +201,7 @@ FilterBatch make_filter(FilterFamily family, const std::vector<Ip>& active, Dura
 
 FilterBatch renew_filter(FilterFamily family, const std::vector<Ip>& active, Duration left) {
   const Layout layout = layout_of(family);
-  Batch batch(layout.family);
+  Batch batch(layout.family, active.size());
   batch.command(NFT_MSG_DELSETELEM, 0, [&] {  // no list: removes all; naming an expired element would fail
     batch.put(NFTA_SET_ELEM_LIST_TABLE, table);
     batch.put(NFTA_SET_ELEM_LIST_SET, leased_set);
@@ -247,7 +211,7 @@ FilterBatch renew_filter(FilterFamily family, const std::vector<Ip>& active, Dur
 }
 
 FilterBatch remove_filter(FilterFamily family) {
-  Batch batch(layout_of(family).family);
+  Batch batch(layout_of(family).family, 0);
   remove_table(batch);
   return std::move(batch).finish();
 }

@@ -6,10 +6,11 @@
 #include <optional>
 #include <string>
 #include <utility>
-
+#include <vector>
 #include "common/base/result.hpp"
 #include "common/base/time.hpp"
-#include "guardian/core/lease_page.hpp"
+#include "guardian/core/guardian.hpp"
+#include "guardian/core/protocol.hpp"
 
 namespace systole::guardian {
 
@@ -34,6 +35,23 @@ class LeaseFile {
   LeaseFile(LeasePage* page, bool is_new) : page_(page), new_(is_new) {}
   LeasePage* page_;
   bool new_;
+};
+
+// StateFile stores what must be stopped at the end of the lease, for the next guardian: if this one is killed together
+// with crmd, no other process knows. It is in the same tmpfs as the lease page, in the format of the protocol.
+
+class StateFile {
+ public:
+  explicit StateFile(std::string path) : path_(std::move(path)) {}
+
+  /// Replaces the file atomically.
+  Result<void> save(const std::vector<ActiveResource>& active) const;
+  /// Returns an empty list if there is no file. Errc::protocol: the file is invalid.
+  Result<std::vector<ActiveResource>> load() const;
+  void remove() const;
+
+ private:
+  std::string path_;
 };
 
 }  // namespace systole::guardian

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See lease_filter.hpp.
 #include "guardian/process/lease_filter.hpp"
 
 #include <fmt/format.h>

@@ -17,7 +17,7 @@
 #include "common/base/exit_codes.hpp"
 #include "common/base/lock_file.hpp"
 #include "common/base/text.hpp"
-#include "common/log/sinks.hpp"
+#include "common/log/log.hpp"
 #include "guardian/process/server.hpp"
 
 namespace {

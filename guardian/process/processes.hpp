@@ -4,11 +4,9 @@
 #pragma once
 
 #include <sys/types.h>
-
 #include <string>
 #include <string_view>
 #include <vector>
-
 #include "common/base/result.hpp"
 #include "guardian/core/guardian.hpp"
 
@@ -39,5 +37,22 @@ Result<pid_t> read_pid_file(const std::string& path);
 
 /// Returns why a resource cannot be stopped as described; "" if it can.
 std::string complaint_about(const ActiveResource& resource);
+
+// Stops a systemd unit through two directories, without systemd or D-Bus, which may hang: it withdraws the permit to
+// start the unit, and then looks for the unit's cgroup. See common/base/units.hpp.
+
+/// What was found of a unit when its permit was withdrawn.
+struct Forbidden {
+  std::vector<std::string> cgroups;
+  /// The unit had a permit and has no cgroup: systemd may just have checked the permit, and may start the unit now.
+  bool may_start_yet = false;
+  std::string failure;  // why the permit may still be there, or a cgroup may be missing from the list; "": none
+};
+
+/// Withdraws the permit. `folder` is unit_folder(unit); `root` is systemd_root(), or a directory of a test.
+Forbidden forbid(const std::string& unit, const std::string& folder, const std::string& root);
+
+/// Returns the cgroup2 file system that systemd uses; "" if there is none.
+std::string systemd_root();
 
 }  // namespace systole::guardian

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See server.hpp.
 #include "guardian/process/server.hpp"
 
 #include <fmt/format.h>

@@ -14,10 +14,9 @@
 
 #include "common/base/handles.hpp"
 #include "common/log/log.hpp"
-#include "guardian/core/conversation.hpp"
+#include "guardian/core/protocol.hpp"
 #include "guardian/process/lease_file.hpp"
 #include "guardian/process/lease_filter.hpp"
-#include "guardian/process/state_file.hpp"
 #include "guardian/process/teardown.hpp"
 #include "guardian/process/watchdog.hpp"
 

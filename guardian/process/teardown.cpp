@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See teardown.hpp.
 #include "guardian/process/teardown.hpp"
 
 #include <fmt/format.h>

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See watchdog.hpp.
 #include "guardian/process/watchdog.hpp"
 
 #include <fcntl.h>

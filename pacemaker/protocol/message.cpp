@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See message.hpp.
 #include "pacemaker/protocol/message.hpp"
 
 #include <fmt/format.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See crmd_connection.hpp. An exchange is shared by its pending operations, which do nothing once it is abandoned.
+// An exchange is shared by its pending operations, which do nothing once it is abandoned.
 #include "pacemaker/server/crmd_connection.hpp"
 
 #include <array>
@@ -11,7 +11,7 @@
 
 #include "common/base/exit_codes.hpp"
 #include "common/wire/codec.hpp"
-#include "common/wire/ipc_frame.hpp"
+#include "common/wire/ipc.hpp"
 
 namespace systole::pacemaker {
 

@@ -9,7 +9,7 @@
 #include <csignal>
 
 #include "common/base/exit_codes.hpp"
-#include "common/log/sinks.hpp"
+#include "common/log/log.hpp"
 #include "crmd/io/service_manager.hpp"
 #include "pacemaker/server/qb_server.hpp"
 #include "pacemaker/server/shown_conf.hpp"

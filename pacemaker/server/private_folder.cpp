@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See private_folder.hpp.
 #include "pacemaker/server/private_folder.hpp"
 
 #include <endian.h>

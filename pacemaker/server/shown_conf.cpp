@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See shown_conf.hpp.
 #include "pacemaker/server/shown_conf.hpp"
 
 #include <fmt/format.h>

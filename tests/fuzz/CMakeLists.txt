@@ -1,13 +1,37 @@
-# Each program tests one parser of foreign bytes for a few seconds with mutated samples. A failure prints the seed, and
-# `PROGRAM SEED` repeats it. `PROGRAM FIRST SECONDS` runs for that time, beginning with the seed FIRST. Builds with the
-# address sanitizer (presets dev and sanitized) find more errors.
+# Each program tests one parser of foreign bytes, starting from its samples and from corpus/NAME. With Clang and the sanitizers, libFuzzer
+# then searches for a few seconds, always with the same seed. CONTRIBUTING.md says how to search for longer, and to keep what was found.
+if(SYSTOLE_SANITIZE AND CMAKE_CXX_COMPILER_ID STREQUAL Clang)
+  set(libfuzzer ON)
+endif()
+systole_library(fuzz_target KIND outer SOURCES target.cpp USES base)
+if(libfuzzer)
+  target_compile_definitions(fuzz_target PRIVATE SYSTOLE_LIBFUZZER)
+  target_link_options(fuzz_target INTERFACE -fsanitize=fuzzer)
+endif()
+
+# systole_fuzz(NAME LIBRARY…)
 function(systole_fuzz name)
-  cmake_parse_arguments(arg "" "" "SOURCES;USES" ${ARGN})
-  systole_program(${name} outer SOURCES ${arg_SOURCES} USES base ${arg_USES})
+  systole_program(${name} outer SOURCES ${name}.cpp USES fuzz_target ${ARGN})
   systole_check_heap(${name})
-  add_test(NAME ${name} COMMAND ${name})
+  set(arguments ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name})
+  if(libfuzzer)  # it writes new inputs to the first folder
+    file(MAKE_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}/found/${name})
+    list(PREPEND arguments -seed=1 -max_total_time=5 -verbosity=0 found/${name})
+  endif()
+  add_test(NAME ${name} COMMAND ${name} ${arguments})
   set_tests_properties(${name} PROPERTIES LABELS fuzz TIMEOUT 900)
 endfunction()
 
-systole_fuzz(fuzz_cib SOURCES fuzz_cib.cpp USES cib_xml)
-systole_fuzz(fuzz_stored SOURCES fuzz_stored.cpp USES cib_store)
+systole_fuzz(fuzz_cib cib_xml)
+systole_fuzz(fuzz_config config)
+systole_fuzz(fuzz_endpoint endpoint)
+systole_fuzz(fuzz_guardian guardian)
+systole_fuzz(fuzz_invite invite)
+systole_fuzz(fuzz_ipc wire agent_tools io)
+systole_fuzz(fuzz_lsb lsb cib_xml)
+systole_fuzz(fuzz_mysql agent_mysql mysql_replication_rules)
+systole_fuzz(fuzz_netlink agent_IPaddr)
+systole_fuzz(fuzz_pacemaker pacemaker_protocol)
+systole_fuzz(fuzz_packet wire controller io)
+systole_fuzz(fuzz_params agent_ping agent_IPaddr agent_Dummy)
+systole_fuzz(fuzz_stored cib_store)

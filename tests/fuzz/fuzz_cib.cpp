@@ -6,7 +6,7 @@
 
 #include "cib/xml/cib_xml.hpp"
 #include "cib/xml/reader.hpp"
-#include "tests/fuzz/hammer.hpp"
+#include "tests/fuzz/target.hpp"
 
 namespace {
 
@@ -122,9 +122,12 @@ void try_change(Dice& dice, const std::string& document, const std::string& frag
           "a difference leads elsewhere: " + *patch + document);
 }
 
-void one_round(Dice& dice) {
-  static const fuzz::Mutator cib_maker(cibs, words), fragment_maker(fragments, words), xpath_maker(xpaths, words);
-  const std::string text = cib_maker.make(dice), fragment = fragment_maker.make(dice), xpath = xpath_maker.make(dice);
+}  // namespace
+
+void fuzz_one(Dice& dice) {
+  static const fuzz::Format cib_format(cibs, words), fragment_format(fragments, words), xpath_format(xpaths, words);
+  const std::string text = cib_format.input(dice), fragment = fragment_format.input(dice),
+                    xpath = xpath_format.input(dice);
   (void)parse_configuration(text);
   if (const auto status = parse_status(text)) {
     const auto tree = xml::parse(text, text.size(), "the same");
@@ -138,10 +141,4 @@ void one_round(Dice& dice) {
     try_change(dice, *document, fragment, xpath);
   }
   try_change(dice, to_document(cibs[dice.below(cibs.size())]).value(), fragment, xpath);
-}
-
-}  // namespace
-
-int main(int argc, char** argv) {
-  return systole::fuzz::hammer(argc, argv, one_round);
 }

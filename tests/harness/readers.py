@@ -38,7 +38,7 @@ class WithReaders:
 
     def stage_programs(self):
         super().stage_programs()
-        for folder, name in ((self.endpoint_folder, "systole-mysql-endpoint"), ("agents", "mysql-endpoint")):
+        for folder, name in ((self.endpoint_folder, "systole-web"), ("agents", "mysql-endpoint")):
             need_programs(self.build, name)
             shutil.copy2(find_program(self.build, name), self.stage / folder / name)
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See places.hpp. CMakeLists.txt defines the paths.
+// CMakeLists.txt defines the paths.
 #include "tests/places/places.hpp"
 
 namespace systole::tests {

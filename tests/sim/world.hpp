@@ -15,7 +15,7 @@
 
 #include "common/base/dice.hpp"
 #include "common/base/probe.hpp"
-#include "guardian/core/conversation.hpp"
+#include "guardian/core/protocol.hpp"
 #include "tests/sim/editor.hpp"
 #include "tests/sim/judge.hpp"
 #include "tests/sim/liar.hpp"

@@ -57,10 +57,9 @@ class Arm64(unittest.TestCase):
 
     def test_the_scheduler_decides_as_on_this_machine(self):
         shutil.copytree(CASES, self.root / "root/cases")
-        options = ("--simulate", "--show-scores", "--xml-file")
         for case in sorted(CASES.glob("*.xml")):
-            self.assertEqual(self.at("/usr/lib/systole/bin/crm_simulate", *options, f"/root/cases/{case.name}"),
-                             run(SOURCES / "build/quick/lib/systole/bin/crm_simulate", *options, case), case.name)
+            self.assertEqual(self.at("systole", "simulate", "--cib", f"/root/cases/{case.name}"),
+                             run(SOURCES / "build/quick/sbin/systole", "simulate", "--cib", case), case.name)
 
 
 if __name__ == "__main__":

@@ -127,7 +127,6 @@ class Confined(ShopCase):
         self.reseed("db2")
         self.at("db1", "systole mysql switch")
         self.until_well("db2")
-        self.at("db1", "rm /usr/bin/mbstream")  # the next copy is a dump
         self.reseed("db1")
         self.until_ordered()
         self.shop.stop_writing()

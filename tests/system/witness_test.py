@@ -114,8 +114,10 @@ class Witness(unittest.TestCase):
 
     def test_f_the_init_script_is_fit_for_a_cluster(self):
         self.node.run("systemctl", "stop", "systole")
-        done = self.node.run("env", WITHOUT_SYSTEMD, "systole", "lsb-check", "--run", "systole", check=False)
-        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        for action, code in (("status", 3), ("stop", 0), ("start", 0), ("status", 0), ("start", 0), ("stop", 0),
+                             ("status", 3)):
+            done = self.node.run("env", WITHOUT_SYSTEMD, "/etc/init.d/systole", action, check=False)
+            self.assertEqual(done.returncode, code, f"{action}: {done.stdout}{done.stderr}")
         self.node.run("env", WITHOUT_SYSTEMD, "/etc/init.d/systole", "start")
         self.expect_both()
         self.assertNotEqual(self.node.run("systemctl", "is-active", "systole", check=False).returncode, 0)

@@ -10,7 +10,7 @@ import pathlib
 import re
 import sys
 
-LINE_MAX, FUNCTION_MAX, FILE_MAX = 120, 70, 600
+LINE_MAX, FUNCTION_MAX = 120, 70
 SHELL = ("crmd/io", "crmd/main", "guardian/process", "pacemaker/server", "common/clock", "common/log", "common/config",
          "agents", "tools", "tests")
 PURE = ("agents/mysql/binlog", "agents/mysql/data_comparison", "agents/mysql/failover")  # although they are in `agents`
@@ -149,8 +149,6 @@ def check_lines(name, raw):
             yield f"{name}:{number}: {len(line)} columns; at most {LINE_MAX}"
         if re.search(r"\b(?:TODO|FIXME|XXX)\b", line) and not name.startswith("tests/tidy/"):
             yield f"{name}:{number}: a mark of unfinished work"
-    if raw.count("\n") > FILE_MAX:
-        yield f"{name}:1: {raw.count(chr(10))} lines; at most {FILE_MAX}: one file, one subject"
 
 
 def check_head(name, raw):
@@ -158,8 +156,10 @@ def check_head(name, raw):
     at = 1 if lines[0].startswith("#!") else 0
     if len(lines) <= at or lines[at] != f"{comment} SPDX-License-Identifier: GPL-2.0-or-later":
         yield f"{name}:{at + 1}: the SPDX line is missing"
-    elif comment == "//" and not lines[1].startswith("// "):
-        yield f"{name}:2: no comment that says what the file is for"
+    elif name.endswith(".hpp") and not lines[1].startswith("// "):
+        yield f"{name}:2: no comment that says what the header is for"
+    elif re.match(r"// See \S+\.hpp\.", lines[1]):
+        yield f"{name}:2: a reference to the header says nothing"
     if name.endswith(".hpp") and "\n#pragma once\n" not in raw:
         yield f"{name}:1: the header has no #pragma once"
 

@@ -45,9 +45,6 @@ class Rules(unittest.TestCase):
     def test_braces_in_strings_and_comments_do_not_count(self):
         self.holds('int f() { return g("{", \'{\', R"x({{{)x"); }  // {\n/* { */\n' + "int a;\n" * 80)
 
-    def test_a_file_over_600_lines(self):
-        self.breaks("at most 600", "int a;\n" * 600)
-
     def test_an_include_against_the_table(self):
         self.holds('#include "cib/model/status.hpp"\n#include "common/base/ids.hpp"\n#include "crmd/scheduler/b.hpp"\n')
         self.breaks("crmd/scheduler must not use common/wire", '#include "common/wire/packet.hpp"\n')
@@ -91,7 +88,10 @@ class Rules(unittest.TestCase):
 
     def test_a_source_without_its_head(self):
         self.breaks("SPDX", "int a;\n", head="")
-        self.breaks("no comment", "int a;\n", head="// SPDX-License-Identifier: GPL-2.0-or-later\n")
+        licence = "// SPDX-License-Identifier: GPL-2.0-or-later\n"
+        self.breaks("no comment", "#pragma once\n", head=licence, name="cib/model/a.hpp")
+        self.breaks("says nothing", "int a;\n", head=licence + "// See a.hpp.\n")
+        self.holds("int a;\n", head=licence)
         self.breaks("#pragma once", "int a;\n", name="cib/model/a.hpp")
         self.holds("#pragma once\nint a;\n", name="cib/model/a.hpp")
 

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See interrupt.hpp.
 #include "tools/agent/interrupt.hpp"
 
-namespace systole::tools {
+namespace systole {
 namespace {
 
 volatile sig_atomic_t mark = 0;
@@ -46,4 +45,4 @@ TerminalMayGo::~TerminalMayGo() {
   ::sigaction(SIGPIPE, &before_pipe_, nullptr);
 }
 
-}  // namespace systole::tools
+}  // namespace systole

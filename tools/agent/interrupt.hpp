@@ -5,7 +5,7 @@
 
 #include <signal.h>
 
-namespace systole::tools {
+namespace systole {
 
 /// While this object exists, SIGINT and SIGTERM only set a flag.
 class InterruptMark {
@@ -38,4 +38,4 @@ class TerminalMayGo {
 /// The exit code that shells report for a program ended by Ctrl-C.
 inline constexpr int interrupted_exit_code = 130;
 
-}  // namespace systole::tools
+}  // namespace systole

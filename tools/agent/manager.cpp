@@ -1,26 +1,41 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See manager.hpp.
 #include "tools/agent/manager.hpp"
-
 #include <fmt/format.h>
 #include <unistd.h>
-
 #include <cstdlib>
-
-#include "agents/kit/agent.hpp"
+#include <filesystem>
 #include "agents/kit/process.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
-#include "tools/agent/verbs.hpp"
-#include "tools/child/child.hpp"
-#include "tools/commands.hpp"
+#include "common/subprocess/subprocess.hpp"
 #include "tools/daemon_link.hpp"
 
-namespace systole::tools {
+namespace systole {
 namespace {
 
 constexpr Duration patience = 20s;
+
+bool has_crmd() {
+  return ::access((SocketLink::default_run_directory() + "/crmd.sock").c_str(), F_OK) == 0;
+}
+
+/// `for_pacemaker` is the command line with the same meaning.
+Result<std::string> ask(const wire::ipc::Request& request, const std::vector<std::string>& for_pacemaker) {
+  if (!has_crmd()) return run_tool(for_pacemaker);
+  SocketLink daemon;
+  daemon.set_patience(patience);
+  const auto reply = daemon.ask(request);
+  if (!reply) return reply.error();
+  if (reply->exit_code == exit_code::ok) return reply->cluster ? reply->cluster->self : reply->text;
+  return Error{reply->exit_code == exit_code::no_such ? Errc::not_found : Errc::io, reply->text};
+}
+
+Result<void> change(cib::Request request, const std::vector<std::string>& for_pacemaker) {
+  request.client = "systole";
+  const auto done = ask(wire::ipc::ChangeCib{std::move(request)}, for_pacemaker);
+  return done ? Result<void>() : done.error();
+}
 
 }  // namespace
 
@@ -31,22 +46,40 @@ void put_own_tools_into_path() {
   if (own.empty()) return;
   std::erase(folders, own);
   const std::string path = join(folders, ":");
-  const bool crmd = ::access((SocketLink::default_run_directory() + "/crmd.sock").c_str(), F_OK) == 0;
-  ::setenv("PATH", (crmd ? own + ":" + path : path + ":" + own).c_str(), 1);
+  ::setenv("PATH", (has_crmd() ? own + ":" + path : path + ":" + own).c_str(), 1);
 }
 
 Result<std::string> run_tool(const std::vector<std::string>& argv, Duration limit) {
-  const auto ran = run_child(argv, agents::process_environment(), boot_time() + limit);
+  const auto ran = run_child(argv, process_environment(), boot_time() + limit);
   if (!ran) return ran.error();
   if (ran->code == 0) return ran->out;
   return Error{ran->code == exit_code::no_such ? Errc::not_found : Errc::io,
-               fmt::format("'{}' exited with code {}: {}", agents::shown(argv), ran->code,
+               fmt::format("'{}' exited with code {}: {}", shown(argv), ran->code,
                            trim(ran->err.empty() ? ran->out : ran->err))};
 }
 
+Result<std::string> query_cib(const std::string& xpath) {
+  return ask(wire::ipc::QueryCib{.scope = {}, .xpath = xpath}, {"cibadmin", "--query", "--xpath", xpath});
+}
+
+Result<void> delete_from_cib(const std::string& xpath) {
+  return change({.change = cib::Change::erase, .xpath = xpath, .force = true, .all_matches = true},
+                {"cibadmin", "--delete-all", "--force", "--xpath", xpath});
+}
+
+Result<void> modify_cib(const std::string& xml) {
+  return change({.scope = "configuration", .xml = xml},
+                {"cibadmin", "--modify", "--scope", "configuration", "--xml-text", xml});
+}
+
 Result<void> add_to_cib(const std::string& section, const std::string& xml) {
-  const auto done = run_tool({"cibadmin", "--modify", "--allow-create", "--scope", section, "--xml-text", xml});
-  return done ? Result<void>() : done.error();
+  return change({.scope = section, .xml = xml, .allow_create = true},
+                {"cibadmin", "--modify", "--allow-create", "--scope", section, "--xml-text", xml});
+}
+
+Result<std::string> own_node_name() {
+  const auto name = ask(wire::ipc::QueryCluster{}, {"crm_node", "-n"});
+  return name ? Result<std::string>(std::string(trim(*name))) : name;
 }
 
 Result<void> run_command(const std::function<int(ToolContext& here)>& command, int code_max) {
@@ -61,15 +94,6 @@ Result<void> run_command(const std::function<int(ToolContext& here)>& command, i
                std::string(trim(here.err.empty() ? here.out : here.err))};
 }
 
-Result<void> wait_until_idle(bool crmd, Duration limit) {
-  constexpr int out_of_service = 2;  // the exit code if the cluster is idle, but a resource does not run
-  const auto pause = [](Duration duration) { agents::pause_for(duration, boot_time() + duration); };
-  if (crmd) return run_command([&](ToolContext& here) { return wait_until_ready(here, limit, pause); }, out_of_service);
-  const std::string seconds = std::to_string(to_ms(limit) / 1000);
-  const auto waited = run_tool({"crm_resource", "--wait", "--timeout", seconds + "s"}, limit + patience);
-  return waited ? Result<void>() : waited.error();
-}
-
 bool crmd_answers() {
   SocketLink daemon;
   daemon.set_patience(patience);
@@ -77,4 +101,12 @@ bool crmd_answers() {
   return reply && reply->cluster;
 }
 
-}  // namespace systole::tools
+std::string own_tools_folder() {
+  namespace fs = std::filesystem;
+  std::error_code ignored;
+  const fs::path beside = fs::read_symlink("/proc/self/exe", ignored).parent_path() / "../lib/systole/bin";
+  const fs::path real = fs::canonical(beside, ignored);
+  return fs::exists(real / "crm_attribute", ignored) ? real.string() : "";
+}
+
+}  // namespace systole

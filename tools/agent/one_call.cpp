@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See one_call.hpp.
 #include "tools/agent/one_call.hpp"
 
 #include <fmt/format.h>
@@ -7,18 +6,15 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <functional>
-#include <map>
 
-#include "agents/lsb/codes.hpp"
+#include "agents/lsb/call.hpp"
 #include "crmd/io/agent_call.hpp"
 
 namespace systole::tools {
 namespace {
 
 constexpr std::size_t calls_at_once = 4;
-constexpr Duration reaping_interval = 20ms;
 
 executor::Request order_for(const AgentRequest& request) {
   utsname machine{};
@@ -28,7 +24,7 @@ executor::Request order_for(const AgentRequest& request) {
   order.resource = ResourceId{request.instance};
   order.operation = request.action;
   order.interval = request.interval;
-  order.standard = request.init_script ? "lsb" : "ocf";
+  order.standard = "ocf";
   order.provider = request.agent.provider;
   order.type = request.agent.type;
   order.parameters = request.parameters;
@@ -60,7 +56,6 @@ class Calls {
 
   std::vector<AgentAnswer> run() {
     for (std::size_t n = 0; n < calls_at_once; ++n) begin_next();
-    if (std::ranges::any_of(requests_, &AgentRequest::adopted)) reap_orphans();
     context_.run();
     return std::move(answers_);
   }
@@ -77,7 +72,7 @@ class Calls {
                              .cgroup = ""};
     auto call = std::make_shared<io::AgentCall>(context_, std::move(run),
                                                 [this, at](const io::AgentCall::Ended& ended) { take(at, ended); });
-    calls_[at] = call;
+    calls_.push_back(call);
     call->begin(std::move(command));
   }
 
@@ -88,32 +83,11 @@ class Calls {
     answer.output = ended.output;
     answer.errors = ended.errors;
     if (ended.wait_status && WIFEXITED(*ended.wait_status)) answer.code = WEXITSTATUS(*ended.wait_status);
-    calls_.erase(at);
     begin_next();
-    if (calls_.empty()) timer_.cancel();
-  }
-
-  bool is_call(pid_t pid) const {
-    return std::ranges::any_of(calls_, [&](const auto& call) { return call.second->pid() == pid; });
-  }
-
-  /// Reaps processes that an agent started earlier. As a zombie, such a process would make stop wait forever.
-  void reap_orphans() {
-    for (;;) {
-      siginfo_t ended{};
-      const int seen = ::waitid(P_ALL, 0, &ended, WEXITED | WNOHANG | WNOWAIT);
-      if (seen != 0 || ended.si_pid == 0 || is_call(ended.si_pid)) break;
-      ::waitpid(ended.si_pid, nullptr, WNOHANG);
-    }
-    timer_.expires_after(reaping_interval);
-    timer_.async_wait([this](const boost::system::error_code& stopped) {
-      if (!stopped && !calls_.empty()) reap_orphans();
-    });
   }
 
   boost::asio::io_context context_;
-  boost::asio::steady_timer timer_{context_};
-  std::map<std::size_t, std::shared_ptr<io::AgentCall>> calls_;  // the running ones, by request
+  std::vector<std::shared_ptr<io::AgentCall>> calls_;
   const std::vector<AgentRequest>& requests_;
   std::vector<AgentAnswer> answers_;
   std::size_t next_ = 0;

@@ -21,8 +21,6 @@ struct AgentRequest {
   Duration timeout = 20s;       // then the process group is killed
   Duration interval{};          // of a monitor; 0 is a probe
   std::string tools_folder;     // first in PATH; "" is none
-  bool init_script = false;     // agent.program is an init script, without parameters and OCF exit codes
-  bool adopted = false;         // orphans become children of this process (leaks.hpp) and are reaped
 };
 
 struct AgentAnswer {

@@ -1,19 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The commands `list`, `info` and `run` of `systole agent`; `test` is in agent_test.cpp.
+// The commands `list`, `info` and `run` of `systole agent`.
 #include "tools/agent/verbs.hpp"
-
 #include <fmt/format.h>
-
+#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <filesystem>
-
-#include "agents/lsb/positional.hpp"
 #include "agents/kit/attributes.hpp"
+#include "agents/lsb/positional.hpp"
+#include "cib/xml/cib_xml.hpp"
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
-#include "tools/agent/about_agent.hpp"
 #include "tools/agent/manager.hpp"
-#include "tools/xml_bits.hpp"
 
 namespace systole::tools {
 namespace {
@@ -114,7 +111,7 @@ Result<AgentRequest> request_of(ToolContext& here, const AgentOptions& options) 
 Result<lsb::FoundAgent> find_named(const std::string& name) {
   const auto parsed = lsb::parse_agent_name(name);
   if (!parsed) return parsed.error();
-  return lsb::find_agent(*parsed, lsb::ocf_roots(agents::process_environment()));
+  return lsb::find_agent(*parsed, lsb::ocf_roots(process_environment()));
 }
 
 Result<AgentRequest> request_for_resource(const std::string& agent, const std::string& resource,
@@ -127,28 +124,19 @@ Result<AgentRequest> request_for_resource(const std::string& agent, const std::s
   request.agent = std::move(*found);
   request.action = action;
   request.instance = resource;
-  const auto listed =
-      run_tool({"cibadmin", "--query", "--xpath", fmt::format("//primitive[@id={}]/instance_attributes", *literal)});
+  const auto listed = query_cib(fmt::format("//primitive[@id={}]/instance_attributes", *literal));
   if (listed)
-    for (const Nvpair& each : find_nvpairs(*listed)) request.parameters[each.name] = each.value;
-  const agents::Environment env = agents::process_environment();
+    for (cib::Pairs& each : cib::select(*listed, "//nvpair")) request.parameters[each["name"]] = each["value"];
+  const Environment env = process_environment();
   request.meta["on_node"] = agents::Attributes(env).local_node(boot_time() + tool_patience);
   request.tools_folder = default_tools_folder();
   return request;
 }
 
-std::string own_tools_folder() {
-  namespace fs = std::filesystem;
-  std::error_code ignored;
-  const fs::path beside = fs::read_symlink("/proc/self/exe", ignored).parent_path() / "../lib/systole/bin";
-  const fs::path real = fs::canonical(beside, ignored);
-  return fs::exists(real / "crm_attribute", ignored) ? real.string() : "";
-}
-
 std::string default_tools_folder() {
   // The caller's tools belong to the running manager. Those in /usr/sbin may belong to another one.
-  const agents::Environment env = agents::process_environment();
-  const auto path = agents::lookup(env, "PATH");
+  const Environment env = process_environment();
+  const auto path = lookup(env, "PATH");
   std::error_code ignored;
   for (const std::string& folder : split(path.value_or(""), ':'))
     if (folder.starts_with('/') && std::filesystem::exists(folder + "/crm_attribute", ignored))
@@ -157,7 +145,7 @@ std::string default_tools_folder() {
 }
 
 int agent_list(ToolContext& here, const AgentOptions& options) {
-  auto all = lsb::agents_of(lsb::ocf_roots(agents::process_environment()));
+  auto all = lsb::agents_of(lsb::ocf_roots(process_environment()));
   if (!options.provider.empty())
     std::erase_if(all, [&](const lsb::FoundAgent& one) { return one.provider != options.provider; });
   if (all.empty()) return fail(here, agent_tool, {Errc::not_found, "there are no OCF agents on this machine"});
@@ -209,6 +197,78 @@ int agent_run(ToolContext& here, const AgentOptions& options) {
   if (answer.code && !reason.empty()) here.err += fmt::format("reason: {}\n", reason);
   if (answer.timed_out()) return exit_code::timeout;
   return answer.code.value_or(answer.outcome.rc);
+}
+
+AgentRequest meta_data_request(const lsb::FoundAgent& agent) {
+  AgentRequest request;
+  request.agent = agent;
+  request.action = "meta-data";
+  request.timeout = meta_data_timeout;
+  return request;
+}
+
+Result<cib::AgentMetaData> read_meta_data(const lsb::FoundAgent& agent, const AgentAnswer& answer) {
+  if (answer.code != 0)
+    return Error{Errc::invalid, fmt::format("{}: meta-data failed: {}", agent.id(), answer.in_words())};
+  return cib::parse_agent_meta_data(answer.output, fmt::format("the meta-data of {}", agent.id()));
+}
+
+Result<cib::AgentMetaData> ask_meta_data(const lsb::FoundAgent& agent) {
+  return read_meta_data(agent, call_agent(meta_data_request(agent)));
+}
+
+Duration timeout_of(const cib::AgentMetaData& data, std::string_view action) {
+  constexpr Duration otherwise = 20s;
+  const auto found = std::ranges::find(data.actions, action, &cib::AgentAction::name);
+  if (found == data.actions.end()) return otherwise;
+  const Duration advertised = parse_duration(found->timeout).value_or(otherwise);
+  return advertised > Duration{} ? advertised : otherwise;
+}
+
+bool offers(const cib::AgentMetaData& data, std::string_view action) {
+  return std::ranges::find(data.actions, action, &cib::AgentAction::name) != data.actions.end();
+}
+
+std::vector<std::string> unknown_parameters(const cib::AgentMetaData& data, const cib::Pairs& parameters) {
+  std::vector<std::string> names, faults;
+  for (const auto& parameter : data.parameters) names.push_back(parameter.name);
+  for (const auto& [name, value] : parameters) {
+    if (name == "OCF_CHECK_LEVEL" || std::ranges::find(names, name) != names.end()) continue;
+    const std::string near = nearest(name, names);
+    faults.push_back(fmt::format("{} has no parameter '{}'{}", data.name, name,
+                                 near.empty() ? std::string() : fmt::format("; did you mean '{}'?", near)));
+  }
+  return faults;
+}
+
+// The command line of `systole agent`.
+
+void describe_agent(CLI::App& app, AgentOptions& options) {
+  auto* const agent = app.add_subcommand("agent", "list, describe and run OCF agents without a cluster");
+  agent->require_subcommand(1);
+  auto* const list = agent->add_subcommand("list", "list the OCF agents on this machine");
+  list->add_option("provider", options.provider, "list only the agents of this provider");
+  auto* const info = agent->add_subcommand("info", "show the description, parameters and actions of an agent");
+  auto* const run =
+      agent->add_subcommand("run", "run one action, as the cluster would; the exit code is that of the agent");
+  for (auto* const verb : {info, run})
+    verb->add_option("agent", options.name, "IPaddr, systole:IPaddr, ocf:systole:IPaddr or a path")->required();
+  run->add_option("action", options.action, "start, stop, monitor, promote, …")->required();
+  run->add_option("parameters", options.parameters, "name=value");
+  run->add_option("--instance", options.instance, "the ID of the resource")->capture_default_str();
+  run->add_option("--meta", options.meta,
+                  "name=value: a meta attribute that the cluster manager would pass, as in clone_max=2")
+      ->allow_extra_args(false);
+  run->add_option("--tools-dir", options.tools_folder, "put this directory first in the agent's PATH");
+  run->add_option("--timeout", options.timeout,
+                  "kill the action after this time (default: the timeout in the meta-data)");
+  run->add_option("--interval", options.interval, "run a recurring monitor with this interval (default: a probe)");
+  run->add_flag("--unchecked", options.unchecked, "accept parameters that are not in the meta-data");
+}
+
+int agent(ToolContext& here, const CLI::App& chosen, const AgentOptions& options) {
+  if (chosen.got_subcommand("list")) return agent_list(here, options);
+  return chosen.got_subcommand("info") ? agent_info(here, options) : agent_run(here, options);
 }
 
 }  // namespace systole::tools

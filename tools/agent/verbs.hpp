@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// `systole agent` and `systole lsb-check` run and test OCF agents and init scripts without a cluster.
+// `systole agent` runs OCF agents without a cluster.
 #pragma once
 
 #include <string>
 #include <vector>
-
 #include "agents/lsb/agent_name.hpp"
+#include "cib/xml/agent_meta_data.hpp"
 #include "tools/agent/one_call.hpp"
 #include "tools/program.hpp"
 
@@ -25,30 +25,17 @@ struct AgentOptions {
   std::string timeout, interval;  // "" is the agent's own timeout, and a probe
   std::string tools_folder;       // first in the agent's PATH
   bool unchecked = false;         // do not check parameters against the meta-data
-  bool stand_ins = false;         // test: keep attributes in files, so that no cluster is needed
-  bool quiet = false;             // test: show only broken rules
-};
-
-struct LsbCheckOptions {
-  std::string script;
-  bool run = false;
-  std::string timeout = "20s";
 };
 
 void describe_agent(CLI::App& app, AgentOptions& options);
-void describe_lsb_check(CLI::App& app, LsbCheckOptions& options);
 
-/// `run` returns the agent's exit code, or 124 on a timeout; `test` returns 0 if all rules hold, and else 1.
+/// `run` returns the agent's exit code, or 124 on a timeout.
 int agent(ToolContext& here, const CLI::App& chosen, const AgentOptions& options);
-int lsb_check(ToolContext& here, const LsbCheckOptions& options);
 
 int agent_list(ToolContext& here, const AgentOptions& options);
 int agent_info(ToolContext& here, const AgentOptions& options);
 int agent_run(ToolContext& here, const AgentOptions& options);
-int agent_test(ToolContext& here, const AgentOptions& options);
 
-/// Returns the directory of our own crm_attribute etc.; "" if there is none next to this program.
-std::string own_tools_folder();
 /// Returns the directory of the tools in the caller's PATH, or else of those next to this program. "": agents find them
 /// by themselves.
 std::string default_tools_folder();
@@ -59,5 +46,23 @@ Result<lsb::FoundAgent> find_named(const std::string& name);
 /// The resource's parameters come from the cluster's configuration.
 Result<AgentRequest> request_for_resource(const std::string& agent, const std::string& resource,
                                           const std::string& action);
+
+// The meta-data of an agent, and checks of the user's parameters against it.
+
+inline constexpr Duration meta_data_timeout = 10s;
+
+AgentRequest meta_data_request(const lsb::FoundAgent& agent);
+
+/// Parses the answer. The error names the agent and says what it did instead.
+Result<cib::AgentMetaData> read_meta_data(const lsb::FoundAgent& agent, const AgentAnswer& answer);
+
+Result<cib::AgentMetaData> ask_meta_data(const lsb::FoundAgent& agent);
+
+/// Returns the first timeout that the meta-data gives for this action, or 20 s.
+Duration timeout_of(const cib::AgentMetaData& data, std::string_view action);
+bool offers(const cib::AgentMetaData& data, std::string_view action);
+
+/// Returns a sentence for each unknown parameter, with the most similar name.
+std::vector<std::string> unknown_parameters(const cib::AgentMetaData& data, const cib::Pairs& parameters);
 
 }  // namespace systole::tools

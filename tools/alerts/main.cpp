@@ -11,12 +11,13 @@
 #include <boost/asio/io_context.hpp>
 #include <string_view>
 
+#include "cib/xml/alerts.hpp"
 #include "common/base/exit_codes.hpp"
-#include "common/process/beside.hpp"
+#include "common/process/process.hpp"
 #include "common/subprocess/subprocess.hpp"
-#include "tools/alert_commands.hpp"
 #include "tools/alerts/reporter.hpp"
 #include "tools/alerts/send.hpp"
+#include "tools/commands.hpp"
 #include "tools/local_time.hpp"
 
 namespace {

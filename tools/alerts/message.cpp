@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See message.hpp.
 #include "tools/alerts/message.hpp"
 
 #include <fmt/format.h>
@@ -9,10 +8,9 @@
 #include <ctime>
 
 #include "common/base/text.hpp"
-#include "common/base/utf8.hpp"
-#include "tools/events.hpp"
 #include "tools/json.hpp"
 #include "tools/local_time.hpp"
+#include "tools/story.hpp"
 
 namespace systole::tools {
 namespace {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See programs.hpp. The names of the variables are those in Pacemaker Explained, "Alerts".
+// The names of the variables are those in Pacemaker Explained, "Alerts".
 #include "tools/alerts/programs.hpp"
 
 #include <fmt/format.h>
@@ -12,7 +12,7 @@
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
 #include "common/process/process.hpp"
-#include "tools/child/child.hpp"
+#include "common/subprocess/subprocess.hpp"
 #include "tools/local_time.hpp"
 #include "tools/story.hpp"
 
@@ -82,10 +82,10 @@ Result<void> run_call(const std::vector<std::string>& call) {
 
 }  // namespace
 
-std::optional<agents::Environment> alert_environment(const Occasion& occasion, const cib::Alert& alert,
-                                                     const cib::Recipient& recipient) {
+std::optional<Environment> alert_environment(const Occasion& occasion, const cib::Alert& alert,
+                                             const cib::Recipient& recipient) {
   const ChronicleEntry& entry = occasion.entry;
-  agents::Environment about;
+  Environment about;
   if (!occasion.attribute.empty()) {
     if (!alert.attributes || !(alert.attribute_names.empty() || has(alert.attribute_names, occasion.attribute)))
       return std::nullopt;
@@ -122,7 +122,7 @@ std::optional<agents::Environment> alert_environment(const Occasion& occasion, c
   about["timestamp"] = time_text(meta(recipient, "timestamp-format", "%H:%M:%S.%06N"), entry.at_ms);
   about["timestamp_epoch"] = std::to_string(entry.at_ms / 1000);
   about["timestamp_usec"] = std::to_string(entry.at_ms % 1000 * 1000);
-  agents::Environment all(recipient.instance.begin(), recipient.instance.end());
+  Environment all(recipient.instance.begin(), recipient.instance.end());
   for (const auto& [name, value] : about) all["CRM_alert_" + name] = all["CRM_notify_" + name] = value;
   return all;
 }
@@ -134,7 +134,7 @@ Result<void> queue_programs(int runner, const std::vector<Occasion>& occasions, 
       for (const cib::Recipient& recipient : alert.recipients) {
         auto environment = alert_environment(occasion, alert, recipient);
         if (!environment) continue;
-        environment->merge(agents::process_environment());
+        environment->merge(process_environment());
         const Duration timeout = parse_duration(meta(recipient, "timeout", "")).value_or(default_timeout);
         std::string call = std::to_string(to_ms(timeout)) + '\0' + alert.path;
         for (const std::string& variable : assignments(*environment)) (call += '\0') += variable.c_str();

@@ -26,8 +26,8 @@ struct Occasion {
 };
 
 /// Returns the environment for the recipient; nullopt if the alert does not want this kind of event. Pure.
-std::optional<agents::Environment> alert_environment(const Occasion& occasion, const cib::Alert& alert,
-                                                     const cib::Recipient& recipient);
+std::optional<Environment> alert_environment(const Occasion& occasion, const cib::Alert& alert,
+                                             const cib::Recipient& recipient);
 
 /// Sends the calls to the runner, and does not wait for them. `runner` is a socket of the type SOCK_SEQPACKET.
 Result<void> queue_programs(int runner, const std::vector<Occasion>& occasions, const std::vector<cib::Alert>& alerts);

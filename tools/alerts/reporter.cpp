@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See reporter.hpp.
 #include "tools/alerts/reporter.hpp"
 
 #include <fmt/format.h>
 
-#include "tools/alert_commands.hpp"
-#include "tools/events.hpp"
+#include "cib/xml/alerts.hpp"
+#include "tools/commands.hpp"
+#include "tools/story.hpp"
 
 namespace systole::tools {
 namespace {

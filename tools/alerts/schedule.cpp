@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See schedule.hpp.
 #include "tools/alerts/schedule.hpp"
 
 #include "agents/mysql/failover/takeover.hpp"
 #include "common/base/text.hpp"
-#include "tools/link_status.hpp"
 #include "tools/story.hpp"
 
 #include <algorithm>

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See send.hpp.
 #include "tools/alerts/send.hpp"
 
 #define CURL_DISABLE_DEPRECATION  // curl before 7.85 would ignore the successor of CURLOPT_PROTOCOLS
@@ -10,11 +9,12 @@
 #include <array>
 #include <memory>
 
+#include "cib/xml/alerts.hpp"
 #include "common/base/handles.hpp"
 #include "common/clock/clock.hpp"
-#include "tools/alert_commands.hpp"
-#include "tools/child/child.hpp"
-#include "tools/founding.hpp"
+#include "common/process/process.hpp"
+#include "common/subprocess/subprocess.hpp"
+#include "tools/program.hpp"
 
 namespace systole::tools {
 namespace {
@@ -63,7 +63,7 @@ Result<void> post(const Message& message, const std::string& url) {
   const Curl transfer(curl_easy_init());
   const Words headers(curl_slist_append(nullptr, "Content-Type: application/json"));
   if (!transfer || !headers) return Error{Errc::io, "not enough memory"};
-  const std::string body = webhook_json(message, webhook_host(url).value_or(""));
+  const std::string body = webhook_json(message, cib::webhook_host(url).value_or(""));
   curl_easy_setopt(transfer.get(), CURLOPT_URL, url.c_str());
   curl_easy_setopt(transfer.get(), CURLOPT_PROTOCOLS, long{CURLPROTO_HTTP | CURLPROTO_HTTPS});
   curl_easy_setopt(transfer.get(), CURLOPT_HTTPHEADER, headers.get());
@@ -92,7 +92,7 @@ Result<void> send_by_smtp(const std::string& mail, const std::string& server, co
 }
 
 Result<void> send_by_sendmail(const std::string& mail, const std::string& from, const std::string& to) {
-  const agents::Command command{.argv = {sendmail, "-i", "-f", from, "--", to}};
+  const Command command{.argv = {sendmail, "-i", "-f", from, "--", to}};
   const auto ran = run_child(command, boot_time() + patience, mail);
   if (!ran)
     return Error{Errc::io, fmt::format("{}; name a mail server instead: systole alert add {} --smtp smtp://SERVER",
@@ -105,7 +105,7 @@ Result<void> send_by_sendmail(const std::string& mail, const std::string& from, 
 
 Result<void> send(const Message& message, const cib::Recipient& recipient, std::int64_t now_s) {
   const std::string &to = recipient.value, server = value_of(recipient, "smtp");
-  if (webhook_host(to)) return post(message, to);
+  if (cib::webhook_host(to)) return post(message, to);
   std::string from = value_of(recipient, "from");
   if (from.empty()) from = "systole@" + host_name();
   if (to.empty() || !is_one_line(to) || !is_one_line(from))

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See front_ends.hpp.
 #include "tools/crmsh_pcs_support/front_ends.hpp"
 
 #include <array>

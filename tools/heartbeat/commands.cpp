@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See commands.hpp.
 #include "tools/heartbeat/commands.hpp"
 
 #include <fmt/format.h>
@@ -140,7 +139,7 @@ int client_status(const StatusQuery& query) {
 /// Prints a value of ha.cf, as it is written there.
 int parameter(const StatusQuery& query) {
   const std::string name = query.words.empty() ? "" : lower(query.words.back());
-  const auto text = agents::read_file("/etc/ha.d/ha.cf");
+  const auto text = read_file("/etc/ha.d/ha.cf");
   if (text)
     for (const HaDirective& directive : parse_ha_cf(*text).directives)
       if (directive.word == name) return print(query, join(directive.values, " "));

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See ha_cf.hpp. The valid words are those that Heartbeat 3.0.6 accepts.
+// The valid words are those that Heartbeat 3.0.6 accepts.
 #include "tools/heartbeat/ha_cf.hpp"
 
 #include <fmt/format.h>
@@ -10,7 +10,6 @@
 #include <functional>
 #include <map>
 
-#include "common/base/nearest.hpp"
 #include "common/base/text.hpp"
 #include "common/config/conf_words.hpp"
 

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See ha_log.hpp.
 #include "tools/heartbeat/ha_log.hpp"
 
 #include <fmt/chrono.h>
@@ -9,6 +8,7 @@
 #include <cstdio>
 #include <thread>
 
+#include "tools/commands.hpp"
 #include "tools/heartbeat/commands.hpp"
 
 namespace systole::tools {

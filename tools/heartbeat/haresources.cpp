@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See haresources.hpp.
 #include "tools/heartbeat/haresources.hpp"
 
 #include <fmt/format.h>

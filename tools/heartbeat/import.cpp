@@ -1,26 +1,99 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See import.hpp.
 #include "tools/heartbeat/import.hpp"
-
 #include <fmt/format.h>
 #include <unistd.h>
-
 #include <algorithm>
 #include <filesystem>
-
+#include <string>
+#include <vector>
 #include "agents/kit/paths.hpp"
 #include "cib/xml/cib_xml.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/base/text.hpp"
 #include "common/config/key_file.hpp"
+#include "common/process/process.hpp"
 #include "crmd/fencer/devices.hpp"
-#include "tools/heartbeat/machine.hpp"
+#include "tools/agent/manager.hpp"
+#include "tools/founding.hpp"
 #include "tools/heartbeat/merge.hpp"
+#include "tools/heartbeat/translation.hpp"
+#include "tools/mysql/client.hpp"
 #include "tools/mysql/setup.hpp"
 #include "tools/staged_files.hpp"
 
 namespace systole::tools {
 namespace {
+
+// Finds what the translation must know about this machine.
+
+constexpr Duration patience = 5s;
+constexpr const char* server_socket = "/run/mysqld/mysqld.sock";
+
+std::vector<std::string> programs_in(const std::string& folder) {
+  std::vector<std::string> names;
+  std::error_code code;
+  for (const auto& entry : std::filesystem::directory_iterator(folder, code))
+    if (entry.is_regular_file(code) && ::access(entry.path().c_str(), X_OK) == 0)
+      names.push_back(entry.path().filename());
+  return names;
+}
+
+/// A script that never mentions the action "status" has none. Programs that are not text are believed to have it.
+bool has_status(const std::string& path) {
+  const auto text = read_file(path);
+  return !text || !text->starts_with("#!") || text->find("status") != std::string::npos;
+}
+
+bool is_unit(const std::string& name) {
+  for (const char* const folder : {"/etc/systemd/system/", "/lib/systemd/system/", "/usr/lib/systemd/system/"})
+    if (name.find('/') == std::string::npos && ::access((folder + name + ".service").c_str(), F_OK) == 0) return true;
+  return false;
+}
+
+std::vector<std::string> addresses_of(const std::string& name) {
+  std::vector<std::string> addresses;
+  const auto lines = run_tool({"getent", "ahosts", name}, patience);
+  for (const std::string& line : split(lines ? *lines : "", '\n'))
+    if (const auto fields = words(line); !fields.empty() && !has(addresses, fields.front()))
+      addresses.push_back(fields.front());
+  return addresses;
+}
+
+/// A primary whose replica is off has only an account for it.
+HaMachine::Replication replication() {
+  const MysqlClient client({.socket = server_socket});
+  bool answers = false;
+  for (const char* const question :
+       {"SHOW ALL SLAVES STATUS", "SHOW SLAVE HOSTS",
+        "SELECT User FROM mysql.user WHERE Repl_slave_priv = 'Y' AND Super_priv = 'N' AND @@log_bin LIMIT 1"}) {
+    const auto rows = client.ask(question, patience);
+    if (rows && !rows->empty()) return HaMachine::Replication::yes;
+    answers = answers || rows;
+  }
+  return answers ? HaMachine::Replication::no : HaMachine::Replication::unknown;
+}
+
+/// `folder` has Heartbeat's files and its resource.d. Asks the name service for the nodes, and the database server
+/// for its replicas.
+HaMachine look_at_machine(const std::string& folder, const HaCf& conf, const std::vector<HaGroup>& groups) {
+  HaMachine machine;
+  machine.host = host_name();
+  machine.addresses = addresses_with_networks();
+  for (const std::string& node : conf.nodes)
+    if (lower(node) != lower(machine.host)) machine.resolved[node] = addresses_of(node);
+  using Kind = HaScript::Kind;
+  const std::string scripts = folder + "/resource.d";
+  for (const std::string& name : programs_in(scripts))
+    machine.scripts[name] = {Kind::resource_d, has_status(scripts + "/" + name)};
+  for (const std::string& name : programs_in("/etc/init.d"))
+    machine.scripts.insert({name, {Kind::init_script, has_status("/etc/init.d/" + name)}});
+  for (const HaGroup& group : groups)
+    for (const HaResource& resource : group.resources)
+      if (is_unit(resource.script)) machine.scripts.insert({resource.script, {Kind::unit, true}});
+  for (std::string& name : programs_in("/usr/lib/ocf/resource.d/heartbeat")) machine.ocf_agents.insert(std::move(name));
+  machine.replication = replication();
+  return machine;
+}
 
 using Strings = std::vector<std::string>;
 
@@ -33,11 +106,11 @@ struct Files {
 
 Result<Files> read_files(const std::string& folder) {
   Files files;
-  const auto text = agents::read_file(folder + "/ha.cf");
+  const auto text = read_file(folder + "/ha.cf");
   if (!text) return Error{Errc::not_found, fmt::format("cannot read Heartbeat's files: {}", text.error().what)};
   files.conf = parse_ha_cf(*text);
   if (files.conf.managed_by_pacemaker) return files;  // haresources has no effect
-  if (const auto resources = agents::read_file(folder + "/haresources"))
+  if (const auto resources = read_file(folder + "/haresources"))
     files.resources = parse_haresources(*resources, files.conf.nodes);
   else
     files.conf.faults.push_back(resources.error().what);
@@ -190,7 +263,7 @@ Strings missing_lines(const std::string& one, const std::string& other) {
 }
 
 void compare_conf(ToolContext& here, const ImportOptions& options, const HaTranslation& translation) {
-  const auto current = agents::read_file(options.paths.config);
+  const auto current = read_file(options.paths.config);
   if (!current) return;
   Strings missing = missing_lines(translation.cluster_conf, *current);
   if (const auto conf = config::parse_cluster_conf(*current, options.paths.config); conf && conf->has_witness())

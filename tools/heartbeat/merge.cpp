@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See merge.hpp.
 #include "tools/heartbeat/merge.hpp"
 
 #include <fmt/format.h>
@@ -10,7 +9,6 @@
 #include "cib/model/digest.hpp"
 #include "cib/xml/cib_xml.hpp"
 #include "common/base/text.hpp"
-#include "tools/xml_bits.hpp"
 
 namespace systole::tools {
 namespace {
@@ -68,9 +66,8 @@ struct LastImport {
 
 LastImport last_import(std::string_view document) {
   LastImport last;
-  for (const Nvpair& pair : find_nvpairs(document)) {
-    if (pair.name != memory) continue;
-    for (const std::string& entry : words(pair.value)) {
+  for (const std::string& value : cib::select(document, fmt::format("//nvpair[@name='{}']", memory), "value")) {
+    for (const std::string& entry : words(value)) {
       const std::size_t colon = entry.rfind(':');
       if (colon == std::string::npos)
         last.node = entry;
@@ -120,7 +117,7 @@ Result<void> replace(Document& document, const std::vector<std::string>& old, co
     const auto found = cib::query_paths(document.text(), path);
     for (std::size_t i = 0; found && i < found->size(); ++i)
       if (auto xml = cib::query(document.text(), "", (*found)[i], false))
-        others.push_back({between(*xml, "id=\"", "\"").value_or(""), "constraints", std::move(*xml)});
+        others.push_back({cib::select_first(*xml, "/*/*", "id").value_or(""), "constraints", std::move(*xml)});
     const auto done = document.apply(
         {.change = cib::Change::erase,
          .xpath = fmt::format("//resources/*[{0}]|//constraints/*[{0} or {1}]", with_ids(old), naming(old)),

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See translation.hpp. Heartbeat needs no address of the other node if it broadcasts, but Systole sends to addresses.
-// They come from the options, from ucast, or from the names of the nodes; and only if they are in the link's network.
+// Heartbeat needs no address of the other node if it broadcasts, but Systole sends to addresses. They come from the
+// options, from ucast, or from the names of the nodes; and only if they are in the link's network.
 #include <fmt/format.h>
 
 #include <algorithm>

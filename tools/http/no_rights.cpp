@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See no_rights.hpp.
 #include "tools/http/no_rights.hpp"
 
 #include <signal.h>

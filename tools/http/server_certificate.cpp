@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See server_certificate.hpp.
 #include "tools/http/server_certificate.hpp"
 
 #include <fmt/format.h>
@@ -26,7 +25,7 @@ ssl::context new_context() {
 }
 
 Result<void> use_key(ssl::context& context, const std::string& path) {
-  const auto text = agents::read_file(path);
+  const auto text = read_file(path);
   if (!text) return text.error();
   if (text->find("ENCRYPTED") != std::string::npos)  // OpenSSL would ask for the passphrase on the terminal
     return Error{Errc::invalid, fmt::format("the private key in '{}' is encrypted. Remove its passphrase", path)};
@@ -38,7 +37,7 @@ Result<void> use_key(ssl::context& context, const std::string& path) {
 
 /// Returns when the certificate expires, in seconds since 1970.
 Result<std::int64_t> use_certificate(ssl::context& context, const std::string& path) {
-  const auto text = agents::read_file(path);
+  const auto text = read_file(path);
   if (!text) return text.error();
   boost::system::error_code error;
   context.use_certificate_chain(boost::asio::buffer(*text), error);

@@ -3,16 +3,27 @@
 // when they change, without a restart.
 #pragma once
 
+#include <sys/stat.h>
 #include <array>
 #include <boost/asio/ssl/context.hpp>
 #include <cstdint>
 #include <functional>
 #include <string>
-
 #include "common/base/result.hpp"
-#include "tools/http/file_version.hpp"
 
 namespace systole::http {
+
+// Notices that a file has changed, without reading it.
+
+/// The inode, the size, and the time of the last change. A missing file has zeros.
+using FileVersion = std::array<std::int64_t, 3>;
+
+inline FileVersion version_of_file(const std::string& path) {
+  struct stat file {};
+  static_cast<void>(::stat(path.c_str(), &file));
+  return {static_cast<std::int64_t>(file.st_ino), file.st_size,
+          file.st_ctim.tv_sec * 1'000'000'000 + file.st_ctim.tv_nsec};
+}
 
 class ServerCertificate {
  public:

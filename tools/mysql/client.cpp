@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See client.hpp.
 #include "tools/mysql/client.hpp"
 
 #include <fmt/format.h>
 
-#include "agents/mysql/server/option_file.hpp"
+#include "agents/mysql/server/credentials.hpp"
 #include "agents/mysql/sql/connection.hpp"
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"

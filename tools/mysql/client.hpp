@@ -10,7 +10,7 @@
 
 #include "agents/mysql/sql/connection.hpp"
 #include "common/process/launch.hpp"
-#include "tools/child/child.hpp"
+#include "common/subprocess/subprocess.hpp"
 
 namespace systole::tools {
 

@@ -1,56 +1,128 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See commands.hpp.
 #include "tools/mysql/commands.hpp"
-
 #include <fmt/format.h>
 #include <unistd.h>
-
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <ctime>
-
+#include <optional>
+#include <string>
+#include <vector>
+#include "agents/kit/attributes.hpp"
 #include "agents/kit/logging.hpp"
+#include "agents/kit/paths.hpp"
 #include "agents/kit/process.hpp"
-#include "agents/mysql/record/receipt_list.hpp"
+#include "agents/kit/values.hpp"
+#include "agents/mysql/binlog/receipt.hpp"
+#include "agents/mysql/failover/facts.hpp"
+#include "agents/mysql/record/helper_state.hpp"
 #include "agents/mysql/record/shared_record.hpp"
+#include "cib/xml/cib_xml.hpp"
+#include "common/base/result.hpp"
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
+#include "common/subprocess/subprocess.hpp"
 #include "tools/agent/manager.hpp"
-#include "tools/child/child.hpp"
-#include "tools/mysql/endpoint.hpp"
-#include "tools/mysql/receipts.hpp"
+#include "tools/mysql/endpoint/options.hpp"
 #include "tools/mysql/reseed.hpp"
 #include "tools/mysql/setup.hpp"
 #include "tools/mysql/switch.hpp"
-#include "tools/mysql/unrecorded.hpp"
 #include "tools/mysql/upgrade.hpp"
 #include "tools/mysql/versions.hpp"
+#include "tools/program.hpp"
 
 namespace systole::tools {
 namespace {
+
+// `systole mysql status` for a database with durability available. It has neither a primary record nor helpers, so all
+// that is known about it is what its monitors publish for the cluster manager.
+
+/// Returns the ids of all resources of ocf:systole:mysql in clones.
+Result<std::vector<std::string>> configured_databases() {
+  const auto found = query_cib("//resources/*/primitive[@provider='systole'][@type='mysql'][not(parent::group)]");
+  if (found) return cib::select(*found, "//primitive", "id");
+  if (found.error().code == Errc::not_found) return std::vector<std::string>{};
+  return found.error();
+}
+
+/// Shows the status and returns its exit code: 0 with a primary and a replica that follows it, 1 with a primary alone,
+/// and otherwise 2. Returns nullopt unless the resource is configured to keep no record.
+std::optional<int> show_unrecorded(ToolContext& here, const std::string& resource, const Environment& env) {
+  const auto id = xpath_literal(resource);
+  if (!id) return std::nullopt;
+  const auto xml = query_cib(fmt::format("//primitive[@id={}]/instance_attributes", *id));
+  if (!xml) return std::nullopt;  // the usual status says what is unknown
+  const auto parameter = [&](std::string_view name, const std::string& otherwise = "") {
+    return cib::select_first(*xml, fmt::format("//nvpair[@name='{}']", name), "value").value_or(otherwise);
+  };
+  if (mysql::keeps_record(parameter("durability"), parameter("semi_sync"))) return std::nullopt;
+
+  const agents::Attributes attributes(env);
+  const auto scores = attributes.everywhere("master-" + resource, boot_time() + tool_patience);
+  const auto readable = attributes.everywhere(parameter("reader_attribute", "readable"), boot_time() + tool_patience);
+  here.out += fmt::format("Database {}\n\n  {:<12} available: there is no primary record\n", resource, "durability");
+  if (!scores || !readable || is_cut_off(here)) {
+    here.out += "\nUNKNOWN: no monitor has reported a server, or the cluster does not answer. See 'systole status'.\n";
+    return 2;
+  }
+  std::vector<std::string> primaries, replicas;
+  for (const auto& [node, value] : *readable) {
+    const bool leads = scores->contains(node) && parse_int<int>(scores->at(node)) == mysql::score_promoted;
+    if (value == "1") (leads ? primaries : replicas).push_back(node);
+    here.out += fmt::format("  {:<12} {}\n", node,
+                            value != "1" ? "not readable"
+                            : leads      ? "primary"
+                                         : "replica, replication runs");
+  }
+  if (primaries.empty()) {
+    here.out += "\nNO PRIMARY: 'systole status' says why.\n";
+    return 2;
+  }
+  here.out +=
+      replicas.empty()
+          ? fmt::format("\nONLY ONE COPY: new writes are stored only on {}.\n", primaries.front())
+          : fmt::format(
+                "\nWrites on {0} are replicated to {1}. If {0} fails, those that no replica has received are lost.\n",
+                primaries.front(), join(replicas, " and "));
+  return replicas.empty() ? 1 : 0;
+}
+
+// `systole mysql receipts` lists errant transactions that were removed from this node's databases, so that they could
+// follow their primary again.
+
+/// Returns the text for the receipts below `folder`, oldest first; "" is all resources.
+std::string receipts_text(const std::string& folder, const std::string& resource) {
+  std::string text;
+  for (const std::string& name : mysql::receipts_in(folder, resource)) {
+    const auto receipt = read_file(fmt::format("{}/{}/receipt", folder, name));
+    const std::string headline = receipt ? mysql::receipt_headline(*receipt) : std::string{};
+    text += fmt::format("{}\n  {}\n", name, headline.empty() ? "its receipt cannot be read" : headline);
+  }
+  if (text.empty()) return "No transactions were ever rolled back on this node.\n";
+  return text + fmt::format("\nComplete receipts, with the rows and the commands that apply them again: {}/\n", folder);
+}
+
+// `systole mysql endpoint` executes systole-web, which needs the database's client
+// library.
+
+/// Returns the exit code, and only if it fails.
+int become_endpoint(ToolContext& here, const endpoint::Options& options) {
+  return become_program(here, "systole mysql endpoint", "systole-web", endpoint::words_of(options));
+}
 
 constexpr std::string_view mysql_tool = "systole mysql";
 constexpr Duration stall_patience = 3s;
 
 /// Returns the databases with a primary record.
-Result<std::vector<std::string>> recorded(const agents::Environment& env) {
-  const auto ran = run_child({"cibadmin", "--query", "--xpath", "//cluster_property_set[@id='systole-lineage']/nvpair"},
-                             env, boot_time() + tool_patience);
-  if (!ran) return ran.error();
-  std::vector<std::string> names;
-  if (ran->code == 105) return names;
-  if (ran->code != 0) return Error{Errc::not_connected, std::string(trim(ran->err))};
-  constexpr std::string_view mark = " name=\"";
-  std::string_view rest = ran->out;
-  for (std::size_t at = rest.find(mark); at != std::string_view::npos; at = rest.find(mark)) {
-    rest.remove_prefix(at + mark.size());
-    names.emplace_back(rest.substr(0, rest.find('"')));
-  }
-  return names;
+Result<std::vector<std::string>> recorded() {
+  const auto found = query_cib("//cluster_property_set[@id='systole-lineage']/nvpair");
+  if (!found && found.error().code != Errc::not_found) return Error{Errc::not_connected, found.error().what};
+  return cib::select(found ? *found : "", "//nvpair", "name");
 }
 
-Result<std::string> resource_of(const MysqlOptions& options, const agents::Environment& env) {
+Result<std::string> resource_of(const MysqlOptions& options) {
   if (!options.resource.empty()) return options.resource;
-  auto names = recorded(env);
+  auto names = recorded();
   if (names && names->empty()) names = configured_databases();
   if (!names) return names.error();
   if (names->size() == 1) return names->front();
@@ -205,7 +277,7 @@ std::string sentence(const MysqlView& view) {
 }
 
 /// Adds what the agent needs for its judgement of a promotion.
-MysqlView with_evidence(MysqlView view, agents::Environment env, Log& log) {
+MysqlView with_evidence(MysqlView view, Environment env, Log& log) {
   if (is_primary(view) && !is_stalled(view)) return view;
   const agents::Paths paths = agents::paths_from(env);
   if (crmd_answers()) env["SYSTOLE_RUNDIR"] = paths.rundir;  // as crmd sets it for its agents
@@ -215,8 +287,7 @@ MysqlView with_evidence(MysqlView view, agents::Environment env, Log& log) {
   return view;
 }
 
-int force(ToolContext& here, const MysqlView& view, const MysqlOptions& options, const agents::Environment& env,
-          Log& log) {
+int force(ToolContext& here, const MysqlView& view, const MysqlOptions& options, const Environment& env, Log& log) {
   const std::string& resource = view.resource;
   const auto meaning = meaning_of_force(view, options.restored);
   if (!meaning) return fail(here, mysql_tool, meaning.error());
@@ -246,7 +317,7 @@ int force(ToolContext& here, const MysqlView& view, const MysqlOptions& options,
 
 }  // namespace
 
-MysqlView look_at_database(const std::string& resource, const agents::Environment& env, Log& log) {
+MysqlView look_at_database(const std::string& resource, const Environment& env, Log& log) {
   const agents::Paths paths = agents::paths_from(env);
   const mysql::SharedRecord shared(env, log, resource);
   const mysql::OwnCopy own(paths, resource);
@@ -272,7 +343,7 @@ MysqlView look_at_database(const std::string& resource, const agents::Environmen
   view.helper = mysql::read_helper_state(paths, resource);
   view.rejoin = mysql::rejoin_state(paths, resource);
   if (view.helper && view.record.primary != view.self)
-    if (const auto kept = agents::read_file(mysql::helper_file(paths, resource, "compared")))
+    if (const auto kept = read_file(mysql::helper_file(paths, resource, "compared")))
       view.comparison = mysql::parse_comparison(*kept);
   view.receipts = mysql::receipts_in(mysql::receipts_folder(paths), resource);
   return view;
@@ -509,7 +580,7 @@ int mysql_command(ToolContext& here, const CLI::App& verb, const MysqlOptions& o
   if (name == "leave") return mysql_leave(options.setup);
   if (name == "password") return mysql_password(options.setup);
   if (name == "endpoint") return become_endpoint(here, options.endpoint);
-  const agents::Environment env = agents::process_environment();
+  const Environment env = process_environment();
   if (name == "receipts") {
     const std::string folder = mysql::receipts_folder(agents::paths_from(env));
     here.out += receipts_text(folder, options.resource);
@@ -518,7 +589,7 @@ int mysql_command(ToolContext& here, const CLI::App& verb, const MysqlOptions& o
         return fail(here, mysql_tool, marked.error());
     return 0;
   }
-  const auto resource = resource_of(options, env);
+  const auto resource = resource_of(options);
   if (!resource) return fail(here, mysql_tool, resource.error());
   if (name == "status")
     if (const auto code = show_unrecorded(here, *resource, env)) return *code;

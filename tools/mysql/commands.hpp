@@ -14,7 +14,6 @@
 #include "agents/mysql/data_comparison/comparison.hpp"
 #include "agents/mysql/failover/takeover.hpp"
 #include "agents/mysql/record/helper_state.hpp"
-#include "agents/mysql/record/rejoin_state.hpp"
 #include "common/log/log.hpp"
 #include "tools/mysql/endpoint/options.hpp"
 #include "tools/program.hpp"
@@ -73,7 +72,7 @@ struct MysqlView {
   bool maintenance = false;                               // of the cluster; only known without a primary
   bool cut_off = false;                                   // set by `status`: knowledge of other nodes may be outdated
 };
-MysqlView look_at_database(const std::string& resource, const agents::Environment& env, Log& log);
+MysqlView look_at_database(const std::string& resource, const Environment& env, Log& log);
 mysql::DatabaseFacts facts_of(const MysqlView& view);
 /// Returns whether the recorded primary says that it is the primary.
 bool is_primary(const MysqlView& view);

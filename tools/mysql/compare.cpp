@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See compare.hpp.
 #include "tools/mysql/compare.hpp"
 
 #include <fmt/format.h>
@@ -10,7 +9,7 @@
 #include "agents/kit/process.hpp"
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
-#include "tools/child/child.hpp"
+#include "common/subprocess/subprocess.hpp"
 #include "tools/mysql/commands.hpp"
 
 namespace systole::tools {
@@ -63,7 +62,7 @@ std::vector<std::string> compare_settings(const OwnServer& server, const MysqlCl
       tool_patience);
   const auto printed =
       run_child({server.settings.binary, "--defaults-file=" + server.settings.config, "--verbose", "--help"},
-                agents::process_environment(), boot_time() + tool_patience);
+                process_environment(), boot_time() + tool_patience);
   if (!rows || !printed) return {};
   ServerSettings there;
   for (const auto& row : *rows)

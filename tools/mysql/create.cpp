@@ -2,24 +2,78 @@
 // `systole mysql create` makes the existing server, with its data, the first instance of a promotable clone.
 #include <fmt/format.h>
 #include <unistd.h>
-
 #include <algorithm>
-
+#include <optional>
+#include <string>
 #include "agents/kit/logging.hpp"
 #include "agents/kit/process.hpp"
 #include "agents/mysql/server/danger_words.hpp"
 #include "agents/mysql/server/options.hpp"
+#include "cib/xml/cib_xml.hpp"
 #include "common/base/exit_codes.hpp"
+#include "common/base/result.hpp"
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
 #include "tools/agent/interrupt.hpp"
 #include "tools/agent/manager.hpp"
-#include "tools/mysql/cluster_address.hpp"
 #include "tools/mysql/datadir.hpp"
 #include "tools/mysql/steps.hpp"
 
 namespace systole::tools {
 namespace {
+
+// An address that the cluster manages already, and that is to follow the primary from now on. Its resource is replaced
+// by the one that `systole mysql create` makes.
+
+struct ClusterAddress {
+  std::string resource;  // the id
+  std::string saved;     // a <configuration> with the resource and its constraints, to restore them
+};
+
+/// Returns the matches without the element that surrounds several of them; "" if there are none.
+Result<std::string> elements(const std::string& xpath) {
+  auto found = query_cib(xpath);
+  if (!found) return found.error().code == Errc::not_found ? Result<std::string>(std::string()) : found.error();
+  const auto several = between(*found, "<xpath-query>", "</xpath-query>");
+  return several ? *several : *found;
+}
+
+std::string constraints_of(const std::string& resource) {
+  return fmt::format("//constraints/*[@rsc='{0}' or @with-rsc='{0}' or @first='{0}' or @then='{0}']", resource);
+}
+
+/// Returns nullopt if no resource has this address. Errc::refused: it belongs to a group or clone.
+Result<std::optional<ClusterAddress>> find_cluster_address(const std::string& ip) {
+  const std::string has_address = fmt::format("[instance_attributes/nvpair[@name='ip' and @value='{}']]", ip);
+  const auto inner = elements("//resources/*//primitive" + has_address);
+  if (!inner) return inner.error();
+  if (const auto id = cib::select_first(*inner, "//primitive", "id"))
+    return Error{Errc::refused,
+                 fmt::format("{} is the address of '{}', which belongs to a group or clone. Remove it from "
+                             "there first, or use another address",
+                             ip, *id)};
+  const auto single = elements("//resources/primitive" + has_address);
+  if (!single) return single.error();
+  const auto id = cib::select_first(*single, "//primitive", "id");
+  if (!id) return std::optional<ClusterAddress>();
+  const auto constraints = elements(constraints_of(*id));
+  if (!constraints) return constraints.error();
+  return std::optional(ClusterAddress{
+      *id, fmt::format("<configuration><resources>{}</resources><constraints>{}</constraints></configuration>", *single,
+                       *constraints)});
+}
+
+/// Removes the resource with its constraints, so that the cluster removes the address.
+Result<void> remove_from_cluster(const ClusterAddress& address) {
+  const auto done = delete_from_cib(
+      fmt::format("//resources/primitive[@id='{}']|{}", address.resource, constraints_of(address.resource)));
+  if (!done) return done.error();
+  return {};
+}
+
+Result<void> restore_in_cluster(const ClusterAddress& address) {
+  return add_to_cib("configuration", address.saved);
+}
 
 constexpr Duration primary_patience = 180s;
 constexpr std::string_view no_home = "none";  // --home
@@ -66,7 +120,7 @@ Result<void> set_home(const Creation& it) {
   const std::string& home = it.options.home;
   if (home.empty()) return {};
   if (home == no_home) {
-    const auto removed = run_tool({"cibadmin", "--delete", "--xpath", home_xpath(it.names)});
+    const auto removed = delete_from_cib(home_xpath(it.names));
     if (!removed && removed.error().code != Errc::not_found) return removed.error();
     say("  - the primary stays where it is, also after a failover\n");
     return {};
@@ -355,7 +409,7 @@ Result<void> act(const Creation& it, Undo& undo, Log& log) {
   SetupSteps steps(it.names, it.server, undo);
   if (const auto done = steps.publish(it.names.address_attribute(), it.cluster.self, it.cluster.address); !done)
     return done;
-  const auto look_again = [&] { return look_at_database(it.names.resource, agents::process_environment(), log); };
+  const auto look_again = [&] { return look_at_database(it.names.resource, process_environment(), log); };
   const Time begin = boot_time();
   if (!it.cluster.cib.resource) {
     const unsigned id = server_id_of(it.cluster.cib, it.cluster.self);
@@ -411,7 +465,7 @@ int mysql_create(const SetupOptions& options) {
   const auto lock = lock_setup();
   if (!lock) return refuse("create", {lock.error().what});
   Log log;
-  agents::open_log(log, agents::process_environment(), "mysql", {.stderr_is_terminal = false});
+  agents::open_log(log, process_environment(), "mysql", {.stderr_is_terminal = false});
   const Creation it = prepare_creation(options, log);
   for (const std::string& warning : it.warnings) say(fmt::format("Note: {}\n", warning));
   if (!it.faults.empty()) return refuse("create", it.faults);

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See datadir.hpp.
 #include "tools/mysql/datadir.hpp"
 
 #include <fcntl.h>
@@ -71,9 +70,9 @@ DataDir look_at_datadir(const std::string& path) {
   found.own_mount =
       ::stat(path.c_str(), &own) == 0 && ::stat((path + "/..").c_str(), &parent) == 0 && own.st_dev != parent.st_dev;
   // The agent's mark is empty. Databases next to it belong to the administrator.
-  const auto mark = agents::read_file(unfinished_mark(path));
+  const auto mark = read_file(unfinished_mark(path));
   if (mark && trim(*mark).empty() && !found.databases.empty()) found.state = DataDir::State::in_use;
-  if (const auto note = agents::read_file(seeded_mark(path))) found.note = trim(*note);
+  if (const auto note = read_file(seeded_mark(path))) found.note = trim(*note);
   return found;
 }
 

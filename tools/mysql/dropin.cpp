@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See dropin.hpp.
 #include "tools/mysql/dropin.hpp"
 
 #include <fmt/format.h>

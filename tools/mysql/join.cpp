@@ -4,33 +4,82 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
-
 #include <algorithm>
 #include <cerrno>
 #include <filesystem>
-
+#include <string>
 #include "agents/kit/attributes.hpp"
 #include "agents/kit/logging.hpp"
 #include "agents/kit/paths.hpp"
 #include "agents/kit/process.hpp"
+#include "agents/kit/values.hpp"
+#include "agents/mysql/record/copy_request.hpp"
 #include "agents/mysql/record/own_copy.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/mysql/server/dialect.hpp"
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "common/base/exit_codes.hpp"
+#include "common/base/result.hpp"
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
+#include "common/subprocess/subprocess.hpp"
+#include "crmd/io/agent_rules.hpp"
 #include "tools/agent/interrupt.hpp"
 #include "tools/agent/manager.hpp"
+#include "tools/agent/one_call.hpp"
+#include "tools/agent/verbs.hpp"
 #include "tools/commands.hpp"
 #include "tools/mysql/compare.hpp"
-#include "tools/mysql/copy.hpp"
 #include "tools/mysql/datadir.hpp"
+#include "tools/mysql/setup.hpp"
 #include "tools/mysql/steps.hpp"
 
 namespace systole::tools {
 namespace {
+
+// Copies the primary's database for `systole mysql join`. The agent does that with its action "copy", as for a replica
+// that needs a new copy.
+
+constexpr Duration copy_patience = 24h, tell_every = 10s;
+
+/// Prints the agent's latest line from time to time.
+class Progress {
+ public:
+  Result<void> look(const std::string& line) {
+    if (InterruptMark::is_set()) return Error{Errc::refused, "interrupted"};
+    if (line == shown_ || boot_time() - told_ < tell_every) return {};
+    told_ = boot_time();
+    shown_ = line;
+    say(fmt::format("     {}\n", line));
+    return {};
+  }
+
+ private:
+  Time told_ = boot_time();
+  std::string shown_;
+};
+
+/// The empty datadir must have the mark of an incomplete copy, and has that of a complete one afterwards
+/// (datadir.hpp). Prints the progress. After an error or Ctrl-C, no process is left, and no node is asked for a
+/// copy.
+Result<void> fetch_copy(const std::string& resource) {
+  auto request = request_for_resource("ocf:systole:mysql", resource, "copy");
+  if (!request) return request.error();
+  request->timeout = copy_patience;
+  const Command command{.argv = {request->agent.program, request->action}, .environment = environment_of(*request)};
+  Progress progress;
+  const auto ran = run_watched(command, [&](const std::string& line) { return progress.look(line); });
+  if (ran && ran->code == 0) return {};
+  // The agent withdraws its request itself, unless it was killed.
+  const Environment env = process_environment();
+  const auto withdrawn =
+      mysql::publish_first_request(agents::Attributes(env), resource, "", boot_time() + tool_patience);
+  if (!withdrawn) complain(fmt::format("systole mysql join: {}\n", withdrawn.error().what));
+  if (!ran) return ran.error();
+  const std::string why = io::exit_reason_of(ran->err);
+  return Error{Errc::io, why.empty() ? fmt::format("'{}' exited with code {}", shown(command.argv), ran->code) : why};
+}
 
 using State = DataDir::State;
 
@@ -59,7 +108,7 @@ std::uint64_t free_bytes_for(std::string path) {
   struct statvfs about {};
   while (::statvfs(path.c_str(), &about) != 0) {
     if (errno != ENOENT || path.size() <= 1) return UINT64_MAX;  // the free space is unknown
-    path = agents::folder_of(path);
+    path = folder_of(path);
   }
   return static_cast<std::uint64_t>(about.f_bavail) * about.f_frsize;
 }
@@ -92,7 +141,7 @@ void look_at_cib(Joining& it) {
 /// Finds the password that the primary accepts.
 void log_in(Joining& it) {
   const std::string node = it.cluster.view.record.primary;
-  const agents::Environment env = agents::process_environment();
+  const Environment env = process_environment();
   const auto primary = login_at(node, it.names, it.server);
   if (!primary) return it.faults.push_back(primary.error().what);
   it.primary = *primary;
@@ -263,16 +312,6 @@ std::string what_becomes_of_data(const Joining& it) {
   return {};
 }
 
-std::string way_of_copy(const std::string& primary) {
-  const agents::Environment env = agents::process_environment();
-  if (agents::find_in_path("mariadb-backup", env) && agents::find_in_path("mbstream", env))
-    return fmt::format(
-        "as files, with mariadb-backup (if {} does not have that program: as a dump, which takes several times longer)",
-        primary);
-  return "as a dump, because mariadb-backup is not installed here. With tens of GB this takes hours; to copy the files "
-         "instead, install the package mariadb-backup on both nodes first";
-}
-
 std::vector<std::string> plan_of(const Joining& it) {
   const std::string& primary = it.cluster.view.record.primary;
   std::vector<std::string> plan;
@@ -289,8 +328,8 @@ std::vector<std::string> plan_of(const Joining& it) {
   if (!names.empty()) plan.push_back(fmt::format("{}: stopped and disabled", join(names, ", ")));
   plan.push_back(what_becomes_of_data(it));
   if (it.data.state != State::seeded)
-    plan.push_back(fmt::format("all databases and accounts of {}, about {}, are copied to it while clients write: {}",
-                               primary, size_in_words(it.primary_bytes), way_of_copy(primary)));
+    plan.push_back(fmt::format("all databases and accounts of {}, about {}, are copied to it while clients write",
+                               primary, size_in_words(it.primary_bytes)));
   plan.push_back(fmt::format("the cluster runs an instance of '{}' on {}, too, which follows {}", it.names.clone(),
                              it.cluster.self, primary));
   return plan;
@@ -357,15 +396,14 @@ Result<std::string> clear_datadir(const Joining& it, Undo& undo) {
 /// wrong.
 Result<void> enter_cluster(const SetupNames& names, const std::string& self) {
   for (std::size_t told = 0;;) {
-    const auto cib = run_tool({"cibadmin", "--query", "--scope", "configuration"});
+    const auto cib = query_cib("/cib/configuration");
     if (!cib) return cib.error();
     const CibFacts now = read_cib(*cib, names);
     const bool listed = std::ranges::find(now.databases, self) != now.databases.end();
     const std::size_t instances = now.databases.size() + (listed ? 0 : 1);
     if (listed && instances == told) return {};
     told = instances;
-    const auto set = run_tool(
-        {"cibadmin", "--modify", "--scope", "configuration", "--xml-text", joined_xml(names, self, instances)});
+    const auto set = modify_cib(joined_xml(names, self, instances));
     if (!set) return set.error();
   }
 }
@@ -416,7 +454,7 @@ Result<void> prepare(const Joining& it, Undo& undo, std::string& aside) {
       [&] { return steps.retire_services(it.services, it.before); },
       [&] { return seed_here(it, undo, aside); },
       // A record that this node has kept is that of its former database.
-      [&] { return mysql::OwnCopy(agents::paths_from(agents::process_environment()), it.names.resource).remove(); },
+      [&] { return mysql::OwnCopy(agents::paths_from(process_environment()), it.names.resource).remove(); },
       [&] {
         undo.add(
             fmt::format("remove {} from the nodes of the database", it.cluster.self),
@@ -448,7 +486,7 @@ bool is_whole(const MysqlView& view) {
 /// A failure is not rolled back: the node has a complete copy, and the cluster knows it.
 int wait_for_sync(const Joining& it, Log& log) {
   const Time begin = boot_time();
-  const auto look_again = [&] { return look_at_database(it.names.resource, agents::process_environment(), log); };
+  const auto look_again = [&] { return look_at_database(it.names.resource, process_environment(), log); };
   say(fmt::format("  - waiting until {} is in sync\n", it.cluster.self));
   const auto reached = await_cluster(it.names, sync_patience, look_again, is_whole);
   if (!reached) {
@@ -500,7 +538,7 @@ int mysql_join(const SetupOptions& options) {
   const auto lock = lock_setup();
   if (!lock) return refuse("join", {lock.error().what});
   Log log;
-  agents::open_log(log, agents::process_environment(), "mysql", {.stderr_is_terminal = false});
+  agents::open_log(log, process_environment(), "mysql", {.stderr_is_terminal = false});
   const Joining it = prepare_joining(options, log);
   if (!it.faults.empty()) return refuse("join", it.faults);
   if (!it.differences.empty())
@@ -524,7 +562,7 @@ int mysql_join(const SetupOptions& options) {
 
 int mysql_join_again(SetupOptions options) {
   Log log;
-  agents::open_log(log, agents::process_environment(), "mysql", {.stderr_is_terminal = false});
+  agents::open_log(log, process_environment(), "mysql", {.stderr_is_terminal = false});
   const SetupNames names{options.resource};
   const ClusterSeen cluster = look_at_cluster(options, names, log);
   const OwnServer server = look_at_server(names.credentials_file());

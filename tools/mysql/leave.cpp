@@ -9,7 +9,8 @@
 #include "agents/kit/logging.hpp"
 #include "agents/kit/paths.hpp"
 #include "agents/kit/process.hpp"
-#include "agents/mysql/record/receipt_list.hpp"
+#include "agents/kit/values.hpp"
+#include "agents/mysql/record/helper_state.hpp"
 #include "agents/mysql/record/shared_record.hpp"
 #include "agents/mysql/server/options.hpp"
 #include "common/base/exit_codes.hpp"
@@ -59,7 +60,7 @@ Leaving prepare_leaving(const SetupOptions& options, Log& log) {
   it.last = it.listed && std::ranges::none_of(databases, [&](const std::string& node) {
               return node != it.cluster.self && it.cluster.view.notices.contains(node);  // the node is online
             });
-  const agents::Environment env = agents::process_environment();  // the attributes refer to it
+  const Environment env = process_environment();  // the attributes refer to it
   const auto events =
       agents::Attributes(env).property(mysql::events_property(it.names.resource),
                                        std::string(mysql::replication_properties), boot_time() + tool_patience);
@@ -128,7 +129,7 @@ Result<void> forget_replication(const Leaving& it) {
 
 std::vector<std::string> left_behind(const Leaving& it) {
   std::vector<std::string> all = old_databases(it.server.settings.datadir);
-  const std::string receipts = mysql::receipts_folder(agents::paths_from(agents::process_environment()));
+  const std::string receipts = mysql::receipts_folder(agents::paths_from(process_environment()));
   if (!mysql::receipts_in(receipts, "").empty()) all.push_back(receipts);
   return all;
 }
@@ -186,7 +187,7 @@ int mysql_leave(const SetupOptions& options) {
   const auto lock = lock_setup();
   if (!lock) return refuse("leave", {lock.error().what});
   Log log;
-  agents::open_log(log, agents::process_environment(), "mysql", {.stderr_is_terminal = false});
+  agents::open_log(log, process_environment(), "mysql", {.stderr_is_terminal = false});
   const Leaving it = prepare_leaving(options, log);
   if (!it.faults.empty()) return refuse("leave", it.faults);
   say(fmt::format("Database '{}' on {}, {} in {}:\n{}", it.names.resource, it.cluster.self, it.server.version,

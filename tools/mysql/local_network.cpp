@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See local_network.hpp.
 #include "tools/mysql/local_network.hpp"
 
 #include <arpa/inet.h>
 #include <fmt/format.h>
-#include <ifaddrs.h>
 #include <net/if.h>
 #include <net/if_arp.h>
 #include <poll.h>
@@ -13,7 +11,6 @@
 
 #include <algorithm>
 #include <array>
-#include <bit>
 #include <cstdint>
 #include <cstring>
 #include <memory>
@@ -22,59 +19,18 @@
 #include "agents/kit/paths.hpp"
 #include "common/base/handles.hpp"
 #include "common/base/text.hpp"
+#include "common/net/address.hpp"
 
-namespace systole::tools {
+namespace systole {
 namespace {
 
-using Bytes = std::vector<unsigned char>;
-
-Bytes bytes_of(std::string_view address) {
-  const std::string text(address.substr(0, address.find('%')));
-  Bytes four(4), six(16);
-  if (::inet_pton(AF_INET, text.c_str(), four.data()) == 1) return four;
-  if (::inet_pton(AF_INET6, text.c_str(), six.data()) == 1) return six;
-  return {};
-}
-
-bool same_network(const Bytes& a, const Bytes& b, unsigned prefix) {
-  if (a.empty() || a.size() != b.size()) return false;
-  for (unsigned bit = 0; bit < prefix && bit / 8 < a.size(); ++bit) {
-    const unsigned mask = 0x80U >> (bit % 8);
-    if (((a[bit / 8] ^ b[bit / 8]) & mask) != 0) return false;
-  }
-  return true;
-}
-
-/// Returns 4 or 16 bytes; empty for other address families.
-Bytes raw(const sockaddr* address) {
-  if (address == nullptr) return {};
-  const void* from = nullptr;
-  std::size_t size = 0;
-  sockaddr_in four{};
-  sockaddr_in6 six{};
-  if (address->sa_family == AF_INET) {
-    std::memcpy(&four, address, sizeof four);
-    from = &four.sin_addr;
-    size = 4;
-  } else if (address->sa_family == AF_INET6) {
-    std::memcpy(&six, address, sizeof six);
-    from = &six.sin6_addr;
-    size = 16;
-  }
-  Bytes bytes(size);
-  if (size != 0) std::memcpy(bytes.data(), from, size);
-  return bytes;
-}
-
-std::string text_of(const Bytes& bytes) {
-  std::array<char, INET6_ADDRSTRLEN> text{};
-  ::inet_ntop(bytes.size() == 4 ? AF_INET : AF_INET6, bytes.data(), text.data(), text.size());
-  return text.data();
+std::optional<Ip> ip_of(std::string_view address) {
+  return parse_ip(address.substr(0, address.find('%')));
 }
 
 /// In "10.0.0.1 0x1 0x2 02:00:… * eth0", the flag 0x2 means a complete entry.
 bool known_to_arp(const std::string& address) {
-  const auto table = agents::read_file("/proc/net/arp");
+  const auto table = read_file("/proc/net/arp");
   if (!table) return false;
   for (const std::string& line : split(*table, '\n')) {
     const auto fields = words(line);
@@ -94,37 +50,30 @@ void forget_arp(int fd, const sockaddr_in& address, const std::string& interface
 }  // namespace
 
 std::vector<LocalAddress> addresses_with_networks() {
-  ifaddrs* listed = nullptr;
-  if (::getifaddrs(&listed) != 0) return {};
-  const std::unique_ptr<ifaddrs, Release<::freeifaddrs>> owner(listed);
   std::vector<LocalAddress> all;
-  for (const ifaddrs* each = listed; each != nullptr; each = each->ifa_next) {
-    if ((each->ifa_flags & IFF_UP) == 0 || (each->ifa_flags & IFF_LOOPBACK) != 0) continue;
-    const Bytes bytes = raw(each->ifa_addr);
-    if (bytes.empty()) continue;
-    unsigned prefix = 0;
-    for (const unsigned char byte : raw(each->ifa_netmask)) prefix += static_cast<unsigned>(std::popcount(byte));
-    all.push_back({.interface = each->ifa_name, .address = text_of(bytes), .prefix = prefix});
-  }
+  if (const auto listed = net::interface_addresses())
+    for (const net::LocalAddress& each : *listed)
+      if (each.is_up && !each.is_loopback)
+        all.push_back({each.interface, to_text(each.address.ip), static_cast<unsigned>(each.prefix)});
   return all;
 }
 
 std::optional<LocalAddress> network_of(const std::vector<LocalAddress>& all, std::string_view address) {
   std::optional<LocalAddress> best;
-  const Bytes wanted = bytes_of(address);
+  const auto wanted = ip_of(address);
   for (const LocalAddress& each : all)
-    if (same_network(wanted, bytes_of(each.address), each.prefix) && (!best || each.prefix > best->prefix)) best = each;
+    if (const auto own = ip_of(each.address); wanted && own &&
+                                              same_network(*wanted, *own, static_cast<int>(each.prefix)) &&
+                                              (!best || each.prefix > best->prefix))
+      best = each;
   return best;
 }
 
 std::string account_pattern(const LocalAddress& local) {
-  const Bytes bytes = bytes_of(local.address);
-  if (bytes.size() != 4) return {};
-  Bytes mask(4), network(4);
-  for (unsigned bit = 0; bit < local.prefix && bit < 32; ++bit)
-    mask[bit / 8] = static_cast<unsigned char>(mask[bit / 8] | (0x80U >> (bit % 8)));
-  for (std::size_t i = 0; i < 4; ++i) network[i] = static_cast<unsigned char>(bytes[i] & mask[i]);
-  return fmt::format("{}/{}", text_of(network), text_of(mask));
+  const auto ip = ip_of(local.address);
+  if (!ip || ip->is_v6()) return {};
+  const int prefix = static_cast<int>(local.prefix);
+  return fmt::format("{}/{}", to_text(first_of(*ip, prefix)), to_text(first_of(last_of(*ip, 0), prefix)));
 }
 
 std::string own_ring_address(std::string_view configuration, const std::vector<LocalAddress>& ours) {
@@ -132,9 +81,9 @@ std::string own_ring_address(std::string_view configuration, const std::vector<L
     const std::string_view line = trim(raw_line);
     constexpr std::string_view word = "ring0_addr:";
     if (!line.starts_with(word)) continue;
-    const Bytes address = bytes_of(trim(line.substr(word.size())));
+    const auto address = ip_of(trim(line.substr(word.size())));
     for (const LocalAddress& each : ours)
-      if (!address.empty() && bytes_of(each.address) == address) return each.address;
+      if (address && ip_of(each.address) == address) return each.address;
   }
   return {};
 }
@@ -156,4 +105,4 @@ bool answers_arp(const std::string& address, const std::string& interface) {
   return false;
 }
 
-}  // namespace systole::tools
+}  // namespace systole

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-namespace systole::tools {
+namespace systole {
 
 struct LocalAddress {
   std::string interface, address;
@@ -29,4 +29,4 @@ std::string own_ring_address(std::string_view configuration, const std::vector<L
 /// Returns whether a machine in this network answers ARP requests for the IPv4 address. Takes up to half a second.
 bool answers_arp(const std::string& address, const std::string& interface);
 
-}  // namespace systole::tools
+}  // namespace systole

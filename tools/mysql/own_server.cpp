@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See own_server.hpp.
 #include "tools/mysql/own_server.hpp"
 
 #include <fmt/format.h>
@@ -15,7 +14,7 @@
 #include "agents/mysql/server/server_config.hpp"
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
-#include "tools/child/child.hpp"
+#include "common/subprocess/subprocess.hpp"
 #include "tools/mysql/commands.hpp"
 #include "tools/mysql/dropin.hpp"
 
@@ -37,7 +36,7 @@ void take_version(OwnServer& server, std::string_view printed) {
                                       mysql::series_of(oldest), dialect ? server.version : dialect.error().what));
 }
 
-void find_layout(OwnServer& server, agents::Values values, const agents::Environment& env) {
+void find_layout(OwnServer& server, agents::Values values, const Environment& env) {
   const auto asked = mysql::configured_options(server.settings, env, Deadline::in(tool_patience));
   if (!asked) {
     server.faults.push_back(asked.error().what);
@@ -50,7 +49,7 @@ void find_layout(OwnServer& server, agents::Values values, const agents::Environ
 }
 
 void find_include_folder(OwnServer& server) {
-  const auto text = agents::read_file(server.settings.config);
+  const auto text = read_file(server.settings.config);
   if (!text) {
     server.faults.push_back(fmt::format("the server's configuration '{}' cannot be read", server.settings.config));
     return;
@@ -78,8 +77,8 @@ void take_control_account(OwnServer& server, const std::string& credentials) {
 
 }  // namespace
 
-OwnServer look_at_server(const std::string& credentials, const agents::Environment& parameters) {
-  const agents::Environment env = agents::process_environment();
+OwnServer look_at_server(const std::string& credentials, const Environment& parameters) {
+  const Environment env = process_environment();
   const agents::Values values(mysql::about_mysql(), parameters);
   OwnServer server{.settings = mysql::settings_from(values)};
   if (::access(server.settings.binary.c_str(), X_OK) != 0) {
@@ -94,9 +93,9 @@ OwnServer look_at_server(const std::string& credentials, const agents::Environme
   if (::getpwnam(server.settings.user.c_str()) == nullptr)
     server.faults.push_back(
         fmt::format("the user '{}', as which the server would run, does not exist", server.settings.user));
-  for (const char* const program : {"mariadb", "mariadb-dump"})
-    if (const auto ran = run_child({program, "--version"}, env, boot_time() + tool_patience); !ran)
-      server.faults.push_back(fmt::format("{}: install the package mariadb-client", ran.error().what));
+  for (const auto& [program, package] : {std::pair{"mariadb", "mariadb-client"}, {"mariadb-backup", "mariadb-backup"}})
+    if (!find_in_path(program, env))
+      server.faults.push_back(fmt::format("'{}' is not installed: install the package {}", program, package));
   for (std::string& fault : mysql::unsafe_options(server.options)) server.faults.push_back(std::move(fault));
   if (mysql::sets_option(server.options, "wsrep-on") && !mysql::is_switched_off(server.options, "wsrep-on"))
     server.faults.emplace_back(

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See own_service.hpp.
 #include "tools/mysql/own_service.hpp"
 
 #include <fmt/format.h>
@@ -12,7 +11,7 @@
 #include "agents/kit/process.hpp"
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
-#include "tools/child/child.hpp"
+#include "common/subprocess/subprocess.hpp"
 
 namespace systole::tools {
 namespace {
@@ -31,15 +30,15 @@ bool systemd_runs() {
   return ::access("/run/systemd/system", F_OK) == 0;
 }
 
-Result<Finished> run(const std::vector<std::string>& argv) {
-  return run_child(argv, agents::process_environment(), boot_time() + service_patience);
+Result<Ran> run(const std::vector<std::string>& argv) {
+  return run_child(argv, process_environment(), boot_time() + service_patience);
 }
 
 Result<std::string> output_of(const std::vector<std::string>& argv) {
   const auto ran = run(argv);
   if (!ran) return ran.error();
   if (ran->code == 0) return ran->out;
-  return Error{Errc::io, fmt::format("'{}' exited with code {}: {}", agents::shown(argv), ran->code,
+  return Error{Errc::io, fmt::format("'{}' exited with code {}: {}", shown(argv), ran->code,
                                      trim(ran->err.empty() ? ran->out : ran->err))};
 }
 

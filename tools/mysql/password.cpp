@@ -12,6 +12,7 @@
 #include "agents/kit/logging.hpp"
 #include "agents/kit/paths.hpp"
 #include "agents/kit/process.hpp"
+#include "agents/kit/values.hpp"
 #include "agents/mysql/server/peer_tls.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/base/text.hpp"
@@ -41,7 +42,7 @@ struct Renewal {
 
 /// Returns "" before the first change.
 Result<std::string> round_of(const SetupNames& names, const std::string& node) {
-  static const agents::Environment env = agents::process_environment();
+  static const Environment env = process_environment();
   const auto round = agents::Attributes(env).permanent(names.password_attribute(), node, boot_time() + tool_patience);
   return round || round.error().code != Errc::not_found ? round : std::string{};
 }
@@ -73,7 +74,7 @@ void choose_round(Renewal& it) {
 
 void look_at_tls(Renewal& it) {
   auto login = login_at(it.primary(), it.names, it.server);
-  const agents::Environment env = agents::process_environment();
+  const Environment env = process_environment();
   const auto offers = mysql::PeerTls(agents::paths_from(env), it.names.resource)
                           .offers(agents::Attributes(env), boot_time() + tool_patience);
   if (!login || !offers) return it.faults.push_back(login ? offers.error().what : login.error().what);
@@ -157,7 +158,7 @@ Result<void> wait_until_applied(const MysqlClient& client) {
         tool_patience);
     if (!busy) return busy.error();
     if (*busy == "0") return {};
-    if (!agents::pause_for(10ms, deadline)) return Error{Errc::timeout, "the replica has not applied what it received"};
+    if (!pause_for(10ms, deadline)) return Error{Errc::timeout, "the replica has not applied what it received"};
   }
 }
 
@@ -180,7 +181,7 @@ Result<void> renew_receiver(const Renewal& it) {
 }
 
 Result<void> note_round(const Renewal& it) {
-  static const agents::Environment env = agents::process_environment();
+  static const Environment env = process_environment();
   return agents::Attributes(env).set_permanent(it.names.password_attribute(), it.round, it.cluster.self,
                                                boot_time() + tool_patience);
 }
@@ -202,13 +203,13 @@ int finish(const Renewal& it) {
   return exit_code::ok;
 }
 
-Result<void> write_file(const Renewal& it) {
+Result<void> write_credentials(const Renewal& it) {
   Undo undo(complain);
   return SetupSteps(it.names, it.server, undo).write_credentials(it.password);
 }
 
 int begin_on_primary(const Renewal& it) {
-  for (const auto& step : {let_both_in, write_file, note_round})
+  for (const auto& step : {let_both_in, write_credentials, note_round})
     if (const auto done = step(it); !done) return fail_with(done.error());
   const auto others = behind(it, it.round);
   if (others.empty()) return finish(it);
@@ -222,9 +223,9 @@ int begin_on_primary(const Renewal& it) {
 int go_over_to_it(const Renewal& it, Log& log) {
   const MysqlClient primary(it.at_primary);
   if (const auto in = primary.run("SELECT 1", tool_patience); !in) return fail_with(in.error());
-  for (const auto& step : {write_file, renew_receiver})
+  for (const auto& step : {write_credentials, renew_receiver})
     if (const auto done = step(it); !done) return fail_with(done.error());
-  const auto look_again = [&] { return look_at_database(it.names.resource, agents::process_environment(), log); };
+  const auto look_again = [&] { return look_at_database(it.names.resource, process_environment(), log); };
   const auto follows = await_cluster(it.names, resync_patience, look_again, [&](const MysqlView& view) {
     const auto own = view.notices.find(view.self);
     return own != view.notices.end() && own->second.streams && !view.record.in_sync.empty() && !is_stalled(view);
@@ -255,7 +256,7 @@ int mysql_password(const SetupOptions& options) {
   const auto lock = lock_setup();
   if (!lock) return refuse("password", {lock.error().what});
   Log log;
-  agents::open_log(log, agents::process_environment(), "mysql", {.stderr_is_terminal = false});
+  agents::open_log(log, process_environment(), "mysql", {.stderr_is_terminal = false});
   const Renewal it = prepare_renewal(options, log);
   if (!it.faults.empty()) return refuse("password", it.faults);
   if (!options.yes) {

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See reseed.hpp.
 #include "tools/mysql/reseed.hpp"
 
 #include <fmt/format.h>
 
 #include "agents/kit/process.hpp"
-#include "agents/mysql/record/rejoin_state.hpp"
+#include "agents/mysql/record/helper_state.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
@@ -26,11 +25,11 @@ bool needs_copy(const MysqlView& view) {
 }
 
 /// The helper withdraws a request that it refuses, and leaves the reason in its state.
-std::optional<Error> why_refused(const MysqlView& view, const agents::Environment& env) {
+std::optional<Error> why_refused(const MysqlView& view, const Environment& env) {
   const agents::Paths paths = agents::paths_from(env);
   const Time end = boot_time() + answer_patience;
   while (mysql::copy_is_asked_for(paths, view.resource)) {
-    if (mysql::rejoin_state(paths, view.resource) || !agents::pause_for(100ms, end)) return std::nullopt;
+    if (mysql::rejoin_state(paths, view.resource) || !pause_for(100ms, end)) return std::nullopt;
   }
   const auto helper = mysql::read_helper_state(paths, view.resource);
   const std::string told = helper ? helper->undone : std::string{};
@@ -64,7 +63,7 @@ Result<std::string> meaning_of_reseed(const MysqlView& view) {
       view.self, primary);
 }
 
-int reseed(ToolContext& here, const MysqlView& view, const MysqlOptions& options, const agents::Environment& env) {
+int reseed(ToolContext& here, const MysqlView& view, const MysqlOptions& options, const Environment& env) {
   if (is_primary(view) && view.record.primary != view.self) {
     const std::string why = why_versions_forbid_reseed(with_versions(view), server_of(view.resource).mariadb);
     if (!why.empty()) return fail(here, reseed_tool, {Errc::refused, "nothing was changed: " + why});
@@ -87,7 +86,7 @@ int reseed(ToolContext& here, const MysqlView& view, const MysqlOptions& options
     }
     reason = fmt::format("a new copy was requested on {}", view.self);
   }
-  const auto asked = agents::write_file(mysql::rejoin_file(agents::paths_from(env), view.resource, "asked"), reason);
+  const auto asked = write_file(mysql::rejoin_file(agents::paths_from(env), view.resource, "asked"), reason);
   if (!asked) return fail(here, reseed_tool, asked.error());
   if (const auto refused = why_refused(view, env)) return fail(here, reseed_tool, *refused);
   here.out += fmt::format("{} gets a new copy now; 'systole mysql status' shows the progress.\n", view.self);

@@ -12,6 +12,6 @@ namespace systole::tools {
 /// Explains what happens if a replica without a known fault gets a new copy. Error: it must not be replaced now.
 Result<std::string> meaning_of_reseed(const MysqlView& view);
 
-int reseed(ToolContext& here, const MysqlView& view, const MysqlOptions& options, const agents::Environment& env);
+int reseed(ToolContext& here, const MysqlView& view, const MysqlOptions& options, const Environment& env);
 
 }  // namespace systole::tools

@@ -29,22 +29,21 @@ class Ban {
  public:
   Ban(const std::string& clone, const std::string& node)
       : id_(fmt::format("{}-restart-on-{}", clone, node)),
-        set_(run_tool({"cibadmin", "--modify", "--scope", "configuration", "--allow-create", "--xml-text",
-                       "<configuration><constraints>" +
-                           location_xml({.id = id_,
-                                         .resource = clone,
-                                         .node = node,
-                                         .score = "-INFINITY",
-                                         .until_s = std::time(nullptr) + 600}) +
-                           "</constraints></configuration>"})) {}
+        set_(add_to_cib("configuration", "<configuration><constraints>" +
+                                             location_xml({.id = id_,
+                                                           .resource = clone,
+                                                           .node = node,
+                                                           .score = "-INFINITY",
+                                                           .until_s = std::time(nullptr) + 600}) +
+                                             "</constraints></configuration>")) {}
   ~Ban() { static_cast<void>(lift()); }
   Ban(const Ban&) = delete;
   Ban& operator=(const Ban&) = delete;
 
-  const Result<std::string>& set() const { return set_; }
+  const Result<void>& set() const { return set_; }
   Result<void> lift() {
     if (lifted_) return {};
-    const auto gone = run_tool({"cibadmin", "--delete", "--xpath", fmt::format("//rsc_location[@id='{}']", id_)});
+    const auto gone = delete_from_cib(fmt::format("//rsc_location[@id='{}']", id_));
     if (!gone && gone.error().code != Errc::not_found)
       return Error{gone.error().code,
                    fmt::format("cannot remove the constraint '{}', which keeps the database away from the node: {}",
@@ -55,7 +54,7 @@ class Ban {
 
  private:
   std::string id_;
-  Result<std::string> set_;
+  Result<void> set_;
   bool lifted_ = false;
 };
 

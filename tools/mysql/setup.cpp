@@ -1,23 +1,20 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // What `create` and `join` have in common: examining the cluster, the password, messages.
 #include "tools/mysql/setup.hpp"
-
 #include <fmt/format.h>
-
 #include <algorithm>
 #include <cstdio>
 #include <ctime>
-
 #include "agents/kit/attributes.hpp"
 #include "agents/kit/paths.hpp"
 #include "agents/kit/process.hpp"
+#include "agents/kit/values.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "agents/mysql/server/peer_tls.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
 #include "common/config/cluster_conf.hpp"
-#include "common/config/derived_secret.hpp"
 #include "common/config/key_file.hpp"
 #include "tools/agent/interrupt.hpp"
 #include "tools/agent/manager.hpp"
@@ -46,12 +43,12 @@ Error no_manager(const Error& why) {
 
 /// Returns the given address, or else the node's attribute, or else the address of its first link.
 std::string address_of_self(const SetupOptions& options, const SetupNames& names, const ClusterSeen& seen,
-                            const agents::Environment& env) {
+                            const Environment& env) {
   const auto set = agents::Attributes(env).permanent(names.address_attribute(), seen.self, boot_time() + tool_patience);
   if (!options.address.empty()) return options.address;
   if (set && !set->empty()) return *set;
   const std::string path = seen.crmd ? std::string(config::default_cluster_conf) : corosync_conf;
-  const auto text = agents::read_file(path);
+  const auto text = read_file(path);
   return text ? own_ring_address(*text, addresses_with_networks()) : std::string{};
 }
 
@@ -60,7 +57,7 @@ std::string purpose_of(const SetupOptions& options, const std::string& round) {
 }
 
 Result<std::vector<std::string>> password_in(const std::string& path) {
-  const auto text = agents::read_file(path, 4096);
+  const auto text = read_file(path, 4096);
   if (!text)
     return Error{text.error().code, fmt::format("cannot read the password file '{}': {}", path, text.error().what)};
   const std::string password(trim(text->substr(0, text->find('\n'))));
@@ -84,9 +81,9 @@ void complain(std::string_view text) {
 }
 
 ClusterSeen look_at_cluster(const SetupOptions& options, const SetupNames& names, Log& log) {
-  const agents::Environment env = agents::process_environment();
+  const Environment env = process_environment();
   ClusterSeen seen;
-  const auto cib = run_tool({"cibadmin", "--query", "--scope", "configuration"});
+  const auto cib = query_cib("/cib/configuration");
   if (!cib) {
     seen.faults.push_back(no_manager(cib.error()).what);
     return seen;
@@ -149,7 +146,7 @@ Result<std::vector<std::string>> possible_passwords(const SetupOptions& options,
 }
 
 Result<Login> login_at(const std::string& node, const SetupNames& names, const OwnServer& server) {
-  const agents::Environment env = agents::process_environment();
+  const Environment env = process_environment();
   const agents::Attributes attributes(env);
   const auto address = attributes.permanent(names.address_attribute(), node, boot_time() + tool_patience);
   Login login{.host = address && !address->empty() ? *address : node,
@@ -160,7 +157,7 @@ Result<Login> login_at(const std::string& node, const SetupNames& names, const O
   // A node that was lost for a moment announces its certificate again when it has rejoined.
   const Time until = boot_time() + tool_patience;
   auto learned = peers.learn(attributes, until);
-  while (!learned && agents::pause_for(500ms, until)) learned = peers.learn(attributes, until);
+  while (!learned && pause_for(500ms, until)) learned = peers.learn(attributes, until);
   if (!learned)
     return Error{learned.error().code, fmt::format("cannot get the certificate of {}: {}", node, learned.error().what)};
   login.tls = peers.towards(login.host);
@@ -204,6 +201,22 @@ int take_back(std::string_view verb, const Error& why, Undo& undo) {
 
 std::string time_for_names() {
   return local_time(std::time(nullptr), "%Y%m%d-%H%M%S");
+}
+
+bool Undo::all() {
+  bool whole = true;
+  while (!steps_.empty()) {
+    const Step step = std::move(steps_.back());
+    steps_.pop_back();
+    const auto done = step.act();
+    whole = whole && done;
+    say_(done ? fmt::format("  rollback: {}\n", step.what)
+              : fmt::format("  rollback FAILED: {}: {}\n", step.what, done.error().what));
+    if (done || step.weight != Weight::decides) continue;
+    for (const Step& left : steps_) say_(fmt::format("  rollback skipped: {}\n", left.what));
+    steps_.clear();
+  }
+  return whole;
 }
 
 }  // namespace systole::tools

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See setup_cib.hpp.
 #include "tools/mysql/setup_cib.hpp"
 
 #include <fmt/format.h>
@@ -8,8 +7,8 @@
 #include <array>
 #include <set>
 
+#include "cib/xml/cib_xml.hpp"
 #include "common/base/text.hpp"
-#include "tools/xml_bits.hpp"
 
 namespace systole::tools {
 namespace {
@@ -73,18 +72,10 @@ std::string expression_xml(const SetupNames& names, std::string_view node) {
                      escape_xml(node));
 }
 
-/// Returns the text from the start tag with this id to the end tag; "" if there is none.
-std::string_view element_of(std::string_view xml, std::string_view tag, std::string_view id) {
-  const std::size_t begin = xml.find(fmt::format(R"(<{} id="{}")", tag, id));
-  if (begin == std::string_view::npos) return {};
-  const std::size_t end = xml.find(fmt::format("</{}>", tag), begin);
-  return end == std::string_view::npos ? std::string_view{} : xml.substr(begin, end - begin);
-}
-
-std::string property(std::string_view cib, std::string_view name, std::string_view otherwise) {
-  for (const Nvpair& each : find_nvpairs(cib))
-    if (each.name == name) return each.value;
-  return std::string(otherwise);
+/// Returns the value of the first nvpair with this name below the elements that `path` selects.
+std::string value_in(std::string_view cib, std::string_view path, std::string_view name,
+                     const std::string& otherwise = "") {
+  return cib::select_first(cib, fmt::format("{}//nvpair[@name='{}']", path, name), "value").value_or(otherwise);
 }
 
 }  // namespace
@@ -117,11 +108,7 @@ std::string joined_xml(const SetupNames& names, std::string_view node, std::size
 
 std::string connectivity_xml(const SetupNames& names, std::string_view address_xml) {
   // Other constraints of the address have rules, too, such as a move that ends.
-  const std::size_t at = address_xml.find("score-attribute=");
-  if (at == std::string_view::npos) return "";
-  const std::size_t begin = address_xml.rfind("<rule", at);
-  address_xml = address_xml.substr(begin, address_xml.find("</rsc_location>", begin) - begin);
-  const auto followed = find_attribute(address_xml, "rule", "score-attribute");
+  const auto followed = cib::select_first(address_xml, "//rule[@score-attribute]", "score-attribute");
   if (!followed) return "";
   const std::string id = connectivity_id(names);
   const auto rule = [&](std::string_view operation, const std::string& score) {
@@ -132,7 +119,8 @@ std::string connectivity_xml(const SetupNames& names, std::string_view address_x
         id, operation, score, escape_xml(*followed), names.resource, of_a_replica_in_sync);
   };
   std::string rules = rule("defined", fmt::format(R"(score-attribute="{}")", escape_xml(*followed)));
-  for (const std::string& score : find_attributes(address_xml, "rule", "score"))
+  for (const std::string& score :
+       cib::select(address_xml, "(//rule[@score-attribute])[1]/following-sibling::rule", "score"))
     if (!score.empty()) rules += rule("not_defined", fmt::format(R"(score="{}")", escape_xml(score)));
   return fmt::format(R"(<rsc_location id="{}" rsc="{}">{}</rsc_location>)", id, names.clone(), rules);
 }
@@ -182,9 +170,9 @@ std::vector<std::string> foreign_constraints(std::string_view configuration, con
                                    connectivity_id(names)};
   std::vector<std::string> found;
   for (const std::string_view tag : {"rsc_location", "rsc_colocation", "rsc_order"}) {
-    const auto ids = find_attributes(configuration, tag, "id");
+    const auto ids = cib::select(configuration, fmt::format("//{}", tag), "id");
     for (const std::string_view attribute : references) {
-      const auto named = find_attributes(configuration, tag, attribute);
+      const auto named = cib::select(configuration, fmt::format("//{}", tag), std::string(attribute));
       for (std::size_t i = 0; i < named.size(); ++i)
         if (has(std::vector{names.clone(), names.resource, names.vip()}, named[i]) && !ours.contains(ids[i]) &&
             !has(found, ids[i]))
@@ -197,8 +185,8 @@ std::vector<std::string> foreign_constraints(std::string_view configuration, con
 /// Returns others' resources that are placed relative to the database, such as an address for readers.
 std::vector<std::string> companions(std::string_view configuration, const SetupNames& names) {
   const std::vector ours{names.clone(), names.resource, names.vip()};
-  const auto placed = find_attributes(configuration, "rsc_colocation", "rsc");
-  const auto beside = find_attributes(configuration, "rsc_colocation", "with-rsc");
+  const auto placed = cib::select(configuration, "//rsc_colocation", "rsc");
+  const auto beside = cib::select(configuration, "//rsc_colocation", "with-rsc");
   std::vector<std::string> found;
   for (std::size_t i = 0; i < placed.size(); ++i)
     if (has(ours, beside[i]) && !has(ours, placed[i]) && !has(found, placed[i])) found.push_back(placed[i]);
@@ -207,44 +195,34 @@ std::vector<std::string> companions(std::string_view configuration, const SetupN
 
 CibFacts read_cib(std::string_view cib, const SetupNames& names) {
   CibFacts facts;
-  const std::string_view configuration = cib.substr(0, cib.find("</configuration>"));
-  facts.nodes = find_attributes(configuration, "node", "uname");
-  facts.ids = find_attributes(configuration, "node", "id");
-  const std::string_view primitive = element_of(configuration, "primitive", names.resource);
-  const std::string_view rule = element_of(configuration, "rule", names.rule());
-  facts.resource = !rule.empty() && find_attribute(primitive, "primitive", "provider") == "systole" &&
-                   find_attribute(primitive, "primitive", "type") == "mysql" &&
-                   property(primitive, "credentials", "") == names.credentials_file();
-  facts.databases = find_attributes(rule, "expression", "value");
-  facts.address = property(element_of(configuration, "primitive", names.vip()), "ip", "");
-  if (!facts.resource)
-    for (const std::string& id : {names.resource, names.clone(), names.vip(), location_id(names)})
-      if (configuration.find(fmt::format(R"( id="{}")", id)) != std::string_view::npos) facts.taken.push_back(id);
-  facts.foreign_constraints = foreign_constraints(configuration, names);
-  facts.companions = companions(configuration, names);
-  facts.fencing_expected = parse_bool(property(configuration, "stonith-enabled", "true")).value_or(true);
-  for (const std::string& one : find_attributes(configuration, "primitive", "class"))
-    facts.fencing = facts.fencing || one == "stonith";
+  facts.nodes = cib::select(cib, "//nodes/node", "uname");
+  facts.ids = cib::select(cib, "//nodes/node", "id");
+  const std::string primitive =
+      fmt::format("//primitive[@id='{}'][@provider='systole'][@type='mysql']", names.resource);
+  const std::string rule = fmt::format("//rule[@id='{}']", names.rule());
+  facts.resource =
+      !cib::select(cib, rule).empty() && value_in(cib, primitive, "credentials") == names.credentials_file();
+  facts.databases = cib::select(cib, rule + "//expression", "value");
+  facts.address = value_in(cib, fmt::format("//primitive[@id='{}']", names.vip()), "ip");
+  const auto ids = cib::select(cib, "//*[@id][not(ancestor::status)]", "id");
+  for (const std::string& id : {names.resource, names.clone(), names.vip(), location_id(names)})
+    if (!facts.resource && has(ids, id)) facts.taken.push_back(id);
+  facts.foreign_constraints = foreign_constraints(cib, names);
+  facts.companions = companions(cib, names);
+  facts.fencing_expected = parse_bool(value_in(cib, "//crm_config", "stonith-enabled", "true")).value_or(true);
+  facts.fencing = !cib::select(cib, "//primitive[@class='stonith']").empty();
   return facts;
 }
 
 std::vector<SetupFailure> failures_of(std::string_view cib, const SetupNames& names) {
   static const std::set<std::string> fatal{"2", "4", "5", "6"};  // OCF exit codes for errors that retrying does not fix
   std::vector<SetupFailure> all;
-  for (const std::string& id : {names.resource, names.resource + ":0", names.vip()}) {
-    std::string_view rest = cib;
-    for (;;) {
-      const std::string_view history = element_of(rest, "lrm_resource", id);
-      if (history.empty()) break;
-      const auto codes = find_attributes(history, "lrm_rsc_op", "rc-code");
-      const auto operations = find_attributes(history, "lrm_rsc_op", "operation");
-      const auto reasons = find_attributes(history, "lrm_rsc_op", "exit-reason");
-      for (std::size_t i = 0; i < codes.size(); ++i)
-        if (!reasons[i].empty() && codes[i] != "0" && codes[i] != "7" && codes[i] != "8")
-          all.push_back({operations[i], reasons[i], fatal.contains(codes[i])});
-      rest = rest.substr(static_cast<std::size_t>(history.data() - rest.data()) + history.size());
+  for (const std::string& id : {names.resource, names.resource + ":0", names.vip()})
+    for (cib::Pairs& result : cib::select(cib, fmt::format("//lrm_resource[@id='{}']/lrm_rsc_op", id))) {
+      const std::string &code = result["rc-code"], &reason = result["exit-reason"];
+      if (!reason.empty() && code != "0" && code != "7" && code != "8")
+        all.push_back({result["operation"], reason, fatal.contains(code)});
     }
-  }
   return all;
 }
 

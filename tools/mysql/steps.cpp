@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See steps.hpp.
 #include "tools/mysql/steps.hpp"
 
 #include <fmt/format.h>
@@ -14,7 +13,8 @@
 #include "agents/kit/attributes.hpp"
 #include "agents/kit/paths.hpp"
 #include "agents/kit/process.hpp"
-#include "agents/mysql/record/rejoin_state.hpp"
+#include "agents/kit/values.hpp"
+#include "agents/mysql/record/helper_state.hpp"
 #include "agents/mysql/record/shared_record.hpp"
 #include "agents/mysql/server/credentials.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
@@ -25,6 +25,7 @@
 #include "common/clock/clock.hpp"
 #include "tools/agent/interrupt.hpp"
 #include "tools/agent/manager.hpp"
+#include "tools/commands.hpp"
 #include "tools/staged_files.hpp"
 
 namespace systole::tools {
@@ -47,14 +48,14 @@ Result<void> remove_file(const std::string& path) {
 /// Returns whether MariaDB's package rotates logs in log_folder. Debian's rule does, but its package does not always
 /// create the folder; the agent creates it when it starts the server.
 bool has_log_folder() {
-  if (agents::is_folder(std::string(log_folder))) return true;
-  const auto rule = agents::read_file(std::string(log_rotation));
+  if (is_folder(std::string(log_folder))) return true;
+  const auto rule = read_file(std::string(log_rotation));
   return rule && rule->find(fmt::format("{}/", log_folder)) != std::string::npos;
 }
 
 /// Undo restores the previous content.
 Result<void> put_file(const std::string& path, std::string_view text, int mode, Undo& undo) {
-  const auto before = agents::read_file(path);
+  const auto before = read_file(path);
   if (is_unknown(before)) return before.error();
   if (before && *before == text) return {};
   StagedFiles files;
@@ -132,7 +133,7 @@ class Failures {
 
  private:
   std::vector<SetupFailure> now() const {
-    const auto status = run_tool({"cibadmin", "--query", "--xpath", "//lrm_resource"});
+    const auto status = query_cib("//lrm_resource");
     return status ? failures_of(*status, names_) : std::vector<SetupFailure>{};
   }
   const SetupNames& names_;
@@ -151,7 +152,7 @@ Result<void> wait_for_end(bool crmd, const mysql::ServerPlace& place, const std:
   };
   const Time deadline = boot_time() + idle_patience;
   while (!is_absent(mysql::ServerProcess::find(place)) || ours())
-    if (!agents::pause_for(100ms, deadline))
+    if (!pause_for(100ms, deadline))
       return Error{Errc::timeout, "the server or its address is still active on this node"};
   return {};
 }
@@ -164,7 +165,7 @@ DropInSeen look_at_drop_in(const OwnServer& server, const std::string& resource)
   for (const auto& entry : std::filesystem::directory_iterator(server.include_folder, none))
     files.push_back(entry.path().filename());
   DropInSeen seen{.path = fmt::format("{}/{}", server.include_folder, drop_in_name(files))};
-  const auto text = agents::read_file(seen.path);
+  const auto text = read_file(seen.path);
   if (is_unknown(text)) seen.fault = text.error().what;
   if (!text) return seen;
   seen.ours = is_drop_in_of(*text, resource);
@@ -187,7 +188,7 @@ std::vector<OwnService> services_before(const DropInSeen& drop_in, const std::ve
 }
 
 Result<void> SetupSteps::publish(const std::string& name, const std::string& node, const std::string& value) {
-  static const agents::Environment env = agents::process_environment();
+  static const Environment env = process_environment();
   const auto set = [name, node](const std::string& to) {
     const agents::Attributes attributes(env);
     return to.empty() ? attributes.delete_permanent(name, node, boot_time() + tool_patience)
@@ -205,7 +206,7 @@ Result<void> SetupSteps::publish(const std::string& name, const std::string& nod
 
 Result<void> SetupSteps::write_credentials(const std::string& password) {
   const std::string path = names_.credentials_file();
-  const auto before = agents::read_file(path);
+  const auto before = read_file(path);
   if (is_unknown(before)) return before.error();
   constexpr std::string_view section = "systole-replication";
   std::string text = before ? without_section(*before, section)
@@ -231,11 +232,10 @@ Result<void> SetupSteps::write_drop_in(const DropInSeen& seen, unsigned server_i
   for (const OwnService& each : before) facts.services.push_back(to_text(each));
   std::string text = drop_in_text(facts);
   if (seen.ours)
-    if (const auto old = agents::read_file(seen.path)) text = *old;
+    if (const auto old = read_file(seen.path)) text = *old;
   if (seen.ours) undo_.add(fmt::format("remove {}", seen.path), [path = seen.path] { return remove_file(path); });
   if (const auto done = put_file(seen.path, text, public_mode, undo_); !done) return done;
-  const auto obeyed =
-      mysql::configured_options(server_.settings, agents::process_environment(), Deadline::in(tool_patience));
+  const auto obeyed = mysql::configured_options(server_.settings, process_environment(), Deadline::in(tool_patience));
   if (!obeyed) return obeyed.error();
   for (const auto& [option, value] :
        {std::pair{"bind-address", std::string("*")}, std::pair{"server-id", std::to_string(server_id)}})
@@ -280,7 +280,7 @@ Result<void> await_cluster(const SetupNames& names, Duration limit, const std::f
   while (!reached(view)) {
     if (const auto interrupted = not_interrupted(); !interrupted) return interrupted;
     if (const auto fatal = failures.look()) return *fatal;
-    if (!agents::pause_for(look_again, deadline.at()))
+    if (!pause_for(look_again, deadline.at()))
       return Error{Errc::timeout, fmt::format("timed out after {} s{}\n{}", to_ms(limit) / 1000, failures.last(),
                                               mysql_status_text(view))};
     view = look();
@@ -305,19 +305,17 @@ Result<void> ask_privately(const OwnServer& server, const std::function<Result<v
 
 Result<void> unlist(const SetupNames& names, const std::string& self,
                     const std::function<Result<void>()>& wait_until_stopped) {
-  const auto cib = run_tool({"cibadmin", "--query", "--scope", "configuration"});
+  const auto cib = query_cib("/cib/configuration");
   if (!cib) return cib.error();
   const CibFacts now = read_cib(*cib, names);
   if (std::ranges::find(now.databases, self) != now.databases.end()) {
-    const auto out =
-        run_tool({"cibadmin", "--delete", "--xpath", fmt::format("//expression[@id='{}']", names.expression(self))});
+    const auto out = delete_from_cib(fmt::format("//expression[@id='{}']", names.expression(self)));
     if (!out) return out.error();
   }
   // Only now reduce the number of instances: while two run, the manager could stop the other one, the primary.
   if (const auto stopped = wait_until_stopped(); !stopped) return stopped;
   const auto left = std::ranges::count_if(now.databases, [&](const std::string& node) { return node != self; });
-  const auto set = run_tool({"cibadmin", "--modify", "--scope", "configuration", "--xml-text",
-                             instances_xml(names, static_cast<std::size_t>(left))});
+  const auto set = modify_cib(instances_xml(names, static_cast<std::size_t>(left)));
   return set ? Result<void>() : set.error();
 }
 
@@ -329,18 +327,17 @@ Result<void> leave_cluster(const SetupNames& names, const std::string& self, boo
 Result<void> dissolve(const SetupNames& names, bool crmd, const mysql::ServerPlace& place,
                       const std::optional<std::string>& ip) {
   const std::string path = setup_xpath(names, ip.has_value());
-  const auto present = run_tool({"cibadmin", "--query", "--xpath", path});
+  const auto present = query_cib(path);
   if (is_unknown(present)) return present.error();
   if (present)
-    if (const auto gone = run_tool({"cibadmin", "--delete-all", "--force", "--xpath", path}); !gone)
-      return gone.error();
+    if (const auto gone = delete_from_cib(path); !gone) return gone.error();
   return wait_for_end(crmd, place, ip.value_or(""));
 }
 
 namespace {
 
 Result<void> forget_in_cluster(const std::string& resource, const std::string& node) {
-  const agents::Environment env = agents::process_environment();  // the others refer to it
+  const Environment env = process_environment();  // the others refer to it
   const agents::Attributes attributes(env);
   Log log;
   const mysql::SharedRecord shared(env, log, resource);
@@ -360,7 +357,7 @@ Result<void> forget_in_cluster(const std::string& resource, const std::string& n
 
 Result<void> forget_records(const SetupNames& names, const mysql::Settings& settings, const std::string& node,
                             bool ended) {
-  const agents::Paths paths = agents::paths_from(agents::process_environment());
+  const agents::Paths paths = agents::paths_from(process_environment());
   // While the database runs elsewhere, its primary needs what this node has published.
   if (ended)
     if (const auto gone = forget_in_cluster(names.resource, node); !gone) return gone;
@@ -371,7 +368,7 @@ Result<void> forget_records(const SetupNames& names, const mysql::Settings& sett
 }
 
 Result<void> give_back(const SetupNames& names, const DropInSeen& drop_in, const std::string& node) {
-  const agents::Environment env = agents::process_environment();  // `attributes` refers to it
+  const Environment env = process_environment();  // `attributes` refers to it
   const agents::Attributes attributes(env);
   for (const std::string& name : {names.address_attribute(), names.password_attribute()})
     if (const auto gone = attributes.delete_permanent(name, node, boot_time() + tool_patience); !gone) return gone;
@@ -380,12 +377,12 @@ Result<void> give_back(const SetupNames& names, const DropInSeen& drop_in, const
     if (const auto gone = remove_file(file); !gone) return gone;
   say(fmt::format("  - {} removed\n", names.credentials_file()));
   // Keep the notes until the services run: another attempt would need them.
-  const auto text = agents::read_file(drop_in.path);
+  const auto text = read_file(drop_in.path);
   if (is_unknown(text)) return text.error();
   std::string notes;
   for (const std::string& line : split(text ? *text : std::string{}, '\n'))
     if (line.starts_with('#')) notes += line + "\n";
-  if (const auto kept = agents::write_file(drop_in.path, notes); !kept) return kept;
+  if (const auto kept = write_file(drop_in.path, notes); !kept) return kept;
   if (const auto restored = restore_services(drop_in.services); !restored) return restored;
   if (const auto gone = remove_file(drop_in.path); !gone) return gone;
   say(fmt::format("  - {} removed\n", drop_in.path));

@@ -1,24 +1,23 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See switch.hpp.
 #include "tools/mysql/switch.hpp"
 
 #include <fmt/format.h>
 
 #include "agents/kit/agent.hpp"
 #include "agents/kit/process.hpp"
+#include "cib/xml/cib_xml.hpp"
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
+#include "common/subprocess/subprocess.hpp"
 #include "crmd/io/agent_rules.hpp"
 #include "tools/agent/interrupt.hpp"
 #include "tools/agent/manager.hpp"
 #include "tools/agent/one_call.hpp"
 #include "tools/agent/verbs.hpp"
-#include "tools/child/child.hpp"
 #include "tools/commands.hpp"
 #include "tools/mysql/commands.hpp"
 #include "tools/mysql/setup_cib.hpp"
 #include "tools/mysql/versions.hpp"
-#include "tools/xml_bits.hpp"
 
 namespace systole::tools {
 namespace {
@@ -95,7 +94,7 @@ bool await(const std::function<MysqlView()>& look, Time deadline,
            const std::function<bool(const MysqlView&)>& reached) {
   while (!InterruptMark::is_set()) {
     if (reached(look())) return true;
-    if (!agents::pause_for(switch_poll, deadline)) return false;
+    if (!pause_for(switch_poll, deadline)) return false;
   }
   return false;
 }
@@ -103,7 +102,7 @@ bool await(const std::function<MysqlView()>& look, Time deadline,
 bool is_cut_off(const ToolContext& here) {
   const auto reply = here.daemon == nullptr ? Error{} : here.daemon->ask(wire::ipc::QueryCluster{});
   if (!reply || !reply->cluster) {
-    const auto quorum = run_child({"crm_node", "--quorum"}, agents::process_environment(), boot_time() + tool_patience);
+    const auto quorum = run_child({"crm_node", "--quorum"}, process_environment(), boot_time() + tool_patience);
     return quorum && trim(quorum->out) == "0";
   }
   const auto& nodes = reply->cluster->nodes;
@@ -130,10 +129,9 @@ std::string refusal_of_witness(const ToolContext& here) {
 Result<std::string> clone_of(const std::string& resource) {
   const auto literal = xpath_literal(resource);
   if (!literal) return no_name(resource);
-  const auto clone =
-      run_tool({"cibadmin", "--query", "--xpath", fmt::format("//clone[descendant::primitive[@id={}]]", *literal)});
+  const auto clone = query_cib(fmt::format("//clone[descendant::primitive[@id={}]]", *literal));
   if (!clone) return clone.error();
-  const auto id = find_attribute(*clone, "clone", "id");
+  const auto id = cib::select_first(*clone, "//clone", "id");
   if (!id) return Error{Errc::not_found, fmt::format("{} is not part of a clone", resource)};
   return *id;
 }
@@ -194,8 +192,8 @@ bool is_switched(const MysqlView& view, const std::string& target) {
 /// Returns why a switchover would be undone, or would disturb clients for longer than usual now.
 Result<void> check_moment(const MysqlView& view, const std::string& target, bool skips_checks) {
   const std::string& from = view.record.primary;
-  const auto home = run_tool({"cibadmin", "--query", "--xpath", home_xpath({view.resource})});
-  if (home && find_attribute(*home, "expression", "value") == from)
+  const auto home = query_cib(home_xpath({view.resource}));
+  if (home && cib::select_first(*home, "//expression", "value") == from)
     return Error{
         Errc::refused,
         fmt::format("{0} is the database's home, so the primary would return at once. To move it, put {0} into "
@@ -242,7 +240,7 @@ int switch_over(ToolContext& here, const MysqlOptions& options, MysqlView view,
   const Time begin = boot_time(), deadline = begin + switch_patience;
   // The manager may learn only a moment later that the replica can be promoted.
   auto told = move->to(*target);
-  while (!told && !InterruptMark::is_set() && agents::pause_for(switch_poll, begin + patience_with_refusals))
+  while (!told && !InterruptMark::is_set() && pause_for(switch_poll, begin + patience_with_refusals))
     told = move->to(*target);
   const bool moved = told && await(look, deadline, [&](const MysqlView& now) { return leads(now, *target); });
   const Time arrived = boot_time();

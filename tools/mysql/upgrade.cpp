@@ -13,12 +13,12 @@
 #include "common/base/exit_codes.hpp"
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
+#include "common/subprocess/subprocess.hpp"
 #include "crmd/io/agent_rules.hpp"
 #include "tools/agent/interrupt.hpp"
 #include "tools/agent/manager.hpp"
 #include "tools/agent/one_call.hpp"
 #include "tools/agent/verbs.hpp"
-#include "tools/child/child.hpp"
 #include "tools/commands.hpp"
 #include "tools/mysql/datadir.hpp"
 #include "tools/mysql/steps.hpp"
@@ -213,7 +213,7 @@ class Upgrade {
   ToolContext& here_;
   const MysqlOptions& options_;
   const std::function<MysqlView()>& look_;
-  const agents::Environment env_ = agents::process_environment();
+  const Environment env_ = process_environment();
   const agents::Attributes attributes_{env_};
   const bool crmd_ = crmd_answers();
   SetupNames names_;

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See versions.hpp.
 #include "tools/mysql/versions.hpp"
 
 #include <fmt/format.h>
@@ -27,7 +26,7 @@ Result<std::string> ask_version(const MysqlView& view, const std::string& node, 
 OwnServer server_of(const std::string& resource) {
   const auto request = request_for_resource("ocf:systole:mysql", resource, "validate-all");
   if (!request) return {.settings = {}, .faults = {request.error().what}};
-  agents::Environment parameters;
+  Environment parameters;
   for (const auto& [name, value] : request->parameters) parameters["OCF_RESKEY_" + name] = value;
   return look_at_server(SetupNames{resource}.credentials_file(), parameters);
 }

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See grow.hpp.
 #include "tools/pacemaker_migration/grow.hpp"
 
 #include <fmt/format.h>
@@ -8,6 +7,7 @@
 
 #include <algorithm>
 #include <array>
+#include <ctime>
 #include <filesystem>
 #include <fstream>
 #include <map>
@@ -17,20 +17,21 @@
 #include "agents/kit/attributes.hpp"
 #include "agents/kit/paths.hpp"
 #include "cib/model/cluster_options.hpp"
+#include "cib/xml/cib_xml.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/base/lock_file.hpp"
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
 #include "common/config/key_file.hpp"
-#include "common/config/local_addresses.hpp"
+#include "common/net/address.hpp"
 #include "common/process/cgroup.hpp"
 #include "common/process/launch.hpp"
+#include "common/process/process.hpp"
 #include "tools/agent/interrupt.hpp"
 #include "tools/agent/manager.hpp"
+#include "tools/commands.hpp"
 #include "tools/pacemaker_migration/hand_over.hpp"
-#include "tools/pacemaker_migration/packages.hpp"
 #include "tools/status.hpp"
-#include "tools/xml_bits.hpp"
 
 namespace systole::tools {
 namespace {
@@ -67,21 +68,23 @@ std::string query_cib() {
 }
 
 bool has_option(std::string_view cib, std::string_view name) {
-  return std::ranges::any_of(find_nvpairs(cib), [&](const Nvpair& each) {
-    return each.name == name && parse_bool(each.value).value_or(false);
-  });
+  return std::ranges::any_of(cib::select(cib, fmt::format("//nvpair[@name='{}']", name), "value"),
+                             [](const std::string& value) { return parse_bool(value).value_or(false); });
 }
 
 /// Returns what the manager of this node would do with the CIB if it were not in maintenance mode.
 Result<Prediction> predict(const std::string& cib) {
+  const std::string managed = without_option(cib, maintenance);
+  auto prediction = predict_for_crmd(managed, std::time(nullptr));
+  if (!prediction || crmd_answers()) return prediction;
   const std::string file = fmt::format("{}/predicted.xml", kept_folder);
-  if (auto made = agents::make_folder(kept_folder); !made) return made.error();
-  if (auto written = agents::write_file(file, without_option(cib, maintenance), false, 0600); !written)
-    return written.error();
+  if (auto made = make_folder(kept_folder); !made) return made.error();
+  if (auto written = write_file(file, managed, false, 0600); !written) return written.error();
   const auto output = run_tool({"crm_simulate", "--simulate", "--xml-file", file});
   ::unlink(file.c_str());
   if (!output) return output.error();
-  return read_prediction(*output);
+  prediction->changes = changes_in(*output);
+  return prediction;
 }
 
 /// Moves what Pacemaker has started out of its service's cgroup. pacemaker.service is about to become another name of
@@ -103,7 +106,7 @@ Result<void> leave_pacemakers_cgroup() {
 }
 
 void pause() {
-  agents::pause_for(500ms, boot_time() + 500ms);
+  pause_for(500ms, boot_time() + 500ms);
 }
 
 class Growing {
@@ -156,14 +159,14 @@ class Growing {
 
   void look() {
     if (::geteuid() != 0) faults_.emplace_back("this command needs root");
-    if (!agents::is_folder("/run/systemd/system") || ::access("/usr/bin/apt-get", X_OK) != 0)
+    if (!is_folder("/run/systemd/system") || ::access("/usr/bin/apt-get", X_OK) != 0)
       faults_.emplace_back(
           "it works on Debian and its relatives with systemd. Elsewhere, follow the steps in "
           "growing-into-pacemaker.md");
     const auto conf = config::read_cluster_conf(std::string(config::default_cluster_conf));
     if (!conf) return faults_.push_back(conf.error().what);
     conf_ = *conf;
-    const auto self = config::find_self(conf_, "", host_name(), config::local_addresses());
+    const auto self = config::find_self(conf_, "", host_name(), net::local_addresses());
     if (!self) return faults_.push_back(self.error().what);
     self_ = conf_.nodes[*self].name;
     for (const config::NodeConf& node : conf_.nodes) (node.witness ? witnesses_ : nodes_).push_back(node.name);
@@ -171,11 +174,11 @@ class Growing {
       return faults_.push_back(
           fmt::format("this is a witness, which has nothing to move. Run it on {}", fmt::join(nodes_, " and ")));
     if (!faults_.empty()) return;
-    if (is_installed(to_.package) && !agents::read_file(kept_cib))
+    if (is_installed(to_.package) && !read_file(kept_cib))
       return faults_.push_back(fmt::format("{} already manages this node", to_.name));
     continues_ =
         !is_installed(from_.package) || run_tool({"systemctl", "is-active", from_.services.back()}).has_error();
-    if (continues_ && !agents::read_file(kept_cib))
+    if (continues_ && !read_file(kept_cib))
       return faults_.push_back(fmt::format("{} does not run here, so there is nothing to move", from_.name));
     if (!continues_) look_at_cluster();
     if (!is_installed(to_.package)) look_at_packages();
@@ -186,7 +189,7 @@ class Growing {
     if (cib.empty()) return faults_.push_back("the configuration cannot be read");
     if (grows() && !has_option(cib, cib::shutdown_keeps_resources)) look_at_health();  // set: an earlier run was killed
     for (const std::string& node : missing_members()) faults_.push_back(fmt::format("{} is offline", node));
-    const auto classes = find_attributes(cib, "primitive", "class");
+    const auto classes = cib::select(cib, "//primitive", "class");
     if (!grows() && std::ranges::find(classes, "stonith") != classes.end())
       faults_.emplace_back(
           "a node could be fenced during the move: first delete the devices, and set stonith-enabled to false");
@@ -297,18 +300,18 @@ class Growing {
   }
 
   static Result<void> tell_others(const std::string& word) {
-    const agents::Environment env = agents::process_environment();
+    const Environment env = process_environment();
     return agents::Attributes(env).set_private(std::string(ready_attribute), word, "", boot_time() + tool_patience);
   }
 
   static std::map<std::string, std::string> words_of_others() {
-    const agents::Environment env = agents::process_environment();
+    const Environment env = process_environment();
     const auto seen = agents::Attributes(env).everywhere(std::string(ready_attribute), boot_time() + tool_patience);
     return seen ? *seen : std::map<std::string, std::string>{};
   }
 
   void cancel() const {
-    const agents::Environment env = agents::process_environment();
+    const Environment env = process_environment();
     static_cast<void>(
         agents::Attributes(env).delete_transient(std::string(ready_attribute), "", boot_time() + tool_patience));
     static_cast<void>(set_option(maintenance, false));
@@ -318,7 +321,7 @@ class Growing {
   }
 
   static Result<void> set_option(std::string_view name, bool on) {
-    const agents::Environment env = agents::process_environment();
+    const Environment env = process_environment();
     const agents::Attributes attributes(env);
     const Time end = boot_time() + tool_patience;
     return on ? attributes.set_property(std::string(name), "true", "", end)
@@ -330,10 +333,10 @@ class Growing {
     if (cib.empty()) return Error{Errc::io, "the configuration cannot be read"};
     const auto now = predict(cib);
     if (!now) return now.error();
-    if (auto kept = agents::write_file(kept_runs, now->runs, true, 0600); !kept) return kept;
+    if (auto kept = write_file(kept_runs, now->runs, true, 0600); !kept) return kept;
     const auto next = for_the_next_manager(cib);
     if (!next) return next.error();
-    return agents::write_file(kept_cib, *next, true, 0600);
+    return write_file(kept_cib, *next, true, 0600);
   }
 
   // ---- the new manager
@@ -380,22 +383,21 @@ class Growing {
   Result<void> write_pacemakers_files() const {
     const auto keys = config::read_key_file(conf_.key_file);
     if (!keys) return keys.error();
-    if (auto done = agents::write_file("/etc/corosync/corosync.conf", corosync_conf(conf_), true); !done) return done;
-    if (auto done = agents::write_file("/etc/corosync/authkey", corosync_key(keys->front()), true, 0400); !done)
-      return done;
-    const auto cib = agents::read_file(kept_cib);
+    if (auto done = write_file("/etc/corosync/corosync.conf", corosync_conf(conf_), true); !done) return done;
+    if (auto done = write_file("/etc/corosync/authkey", corosync_key(keys->front()), true, 0400); !done) return done;
+    const auto cib = read_file(kept_cib);
     if (!cib) return cib.error();
     const auto owner = user_by_name("hacluster");
     if (!owner) return owner.error();
     const std::string file = "/var/lib/pacemaker/cib/cib.xml";
     ::unlink((file + ".sig").c_str());  // the digest of another text
-    if (auto done = agents::write_file(file, *cib, true, 0600); !done) return done;
+    if (auto done = write_file(file, *cib, true, 0600); !done) return done;
     if (::chown(file.c_str(), owner->user, owner->group) != 0) return errno_error(fmt::format("give '{}' away", file));
     return {};
   }
 
   Result<void> wait_for_same_picture() {
-    const auto before = agents::read_file(kept_runs);
+    const auto before = read_file(kept_runs);
     if (!before) return before.error();
     std::string why = "it does not answer";
     for (const Time end = boot_time() + start_patience; boot_time() < end; pause()) {

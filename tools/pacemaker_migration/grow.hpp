@@ -11,7 +11,7 @@
 
 #include <string>
 
-#include "tools/founding.hpp"
+#include "tools/program.hpp"
 
 namespace systole::tools {
 

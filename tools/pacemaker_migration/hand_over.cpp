@@ -1,29 +1,59 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See hand_over.hpp.
 #include "tools/pacemaker_migration/hand_over.hpp"
-
 #include <fmt/format.h>
-
+#include <sys/stat.h>
+#include <unistd.h>
+#include <fstream>
+#include <set>
+#include "agents/kit/paths.hpp"
 #include "cib/model/cluster_options.hpp"
 #include "cib/xml/cib_xml.hpp"
 #include "cib/xml/schema.hpp"
 #include "common/base/text.hpp"
-#include "common/config/derived_secret.hpp"
+#include "common/config/key_file.hpp"
+#include "tools/agent/manager.hpp"
+#include "tools/simulate/simulated_cluster.hpp"
 
 namespace systole::tools {
 namespace {
 
-/// Returns the lines between two headings, without the blank ones.
-std::string part(std::string_view text, std::string_view heading, std::string_view next) {
-  std::string found;
-  bool inside = false;
-  for (const std::string& line : split(text, '\n')) {
-    if (inside && line.find(next) != std::string::npos) break;
-    if (inside && !trim(line).empty()) found += line + "\n";
-    inside = inside || line.find(heading) != std::string::npos;
-  }
-  return found;
+constexpr Duration patience = 15min;
+
+Result<std::string> apt_get(const std::vector<std::string>& options, const std::vector<std::string>& wanted) {
+  // Another apt-get may be running, such as the nightly upgrade.
+  std::vector<std::string> command{"env",
+                                   "DEBIAN_FRONTEND=noninteractive",
+                                   "apt-get",
+                                   "--quiet",
+                                   "--yes",
+                                   "--no-install-recommends",
+                                   "--option=DPkg::Lock::Timeout=300",
+                                   "--option=Dpkg::Options::=--force-confold"};
+  command.insert(command.end(), options.begin(), options.end());
+  command.emplace_back("install");
+  command.insert(command.end(), wanted.begin(), wanted.end());
+  return run_tool(command, patience);
 }
+
+/// While this object exists, packages start no services (see invoke-rc.d(8)). An administrator's own rule stays.
+class NoServiceStarts {
+ public:
+  NoServiceStarts() {
+    constexpr std::string_view ours = "#!/bin/sh\n# Written by 'systole grow' while it installs packages.\nexit 101\n";
+    if (const auto present = read_file(path); present && *present != ours) return;
+    std::ofstream(path) << ours;
+    made_ = ::chmod(path, 0755) == 0;
+  }
+  ~NoServiceStarts() {
+    if (made_) ::unlink(path);
+  }
+  NoServiceStarts(const NoServiceStarts&) = delete;
+  NoServiceStarts& operator=(const NoServiceStarts&) = delete;
+
+ private:
+  static constexpr const char* path = "/usr/sbin/policy-rc.d";
+  bool made_ = false;
+};
 
 }  // namespace
 
@@ -88,9 +118,59 @@ Result<void> check_for_systole(std::string_view cib) {
   return cib::check_fully(*next);
 }
 
-Prediction read_prediction(std::string_view output) {
-  return {part(output, "Full List of Resources:", "Transition Summary:"),
-          part(output, "Transition Summary:", "Executing Cluster Transition:")};
+Result<Prediction> predict_for_crmd(std::string_view cib, std::int64_t now_s) {
+  const auto cluster = SimulatedCluster::of(cib, now_s);
+  if (!cluster) return cluster.error();
+  std::multiset<std::string> runs;  // the managers number the instances of a clone differently
+  for (const scheduler::Active& active : scheduler::observe_active(cluster->view()))
+    runs.insert(fmt::format("  {}: {} on {}{}\n", without_number(active.resource.value), to_words(active.role),
+                            active.node.value, active.failed ? ", failed" : ""));
+  Prediction prediction;
+  for (const std::string& line : runs) prediction.runs += line;
+  for (const scheduler::Action& action : scheduler::schedule(cluster->view()).actions)
+    if (const auto words = in_words(action); words && action.kind != scheduler::ActionKind::clear_failure)
+      prediction.changes += fmt::format("  {}\n", *words);
+  return prediction;
+}
+
+std::string changes_in(std::string_view output) {
+  std::string found;
+  bool inside = false;
+  for (const std::string& line : split(output, '\n')) {
+    if (line.starts_with("Executing Cluster Transition:")) break;
+    if (inside && !trim(line).empty()) found += line + "\n";
+    inside = inside || line.starts_with("Transition Summary:");
+  }
+  return found;
+}
+
+bool is_installed(const std::string& package) {
+  const auto status = run_tool({"dpkg-query", "--show", "--showformat=${db:Status-Status}", package});
+  return status && trim(*status) == "installed";
+}
+
+std::vector<std::string> parse_removed(std::string_view output) {
+  std::vector<std::string> removed;
+  for (const std::string& line : split(output, '\n'))
+    if (const auto parts = words(line); parts.size() > 1 && parts[0] == "Remv") removed.push_back(parts[1]);
+  return removed;
+}
+
+Result<std::vector<std::string>> removed_by(const std::vector<std::string>& wanted) {
+  const auto output = apt_get({"--simulate"}, wanted);
+  if (!output) return output.error();
+  return parse_removed(*output);
+}
+
+Result<void> download_packages(const std::vector<std::string>& wanted) {
+  const auto done = apt_get({"--download-only"}, wanted);
+  return done ? Result<void>() : done.error();
+}
+
+Result<void> install_packages(const std::vector<std::string>& wanted) {
+  const NoServiceStarts none;
+  const auto done = apt_get({}, wanted);
+  return done ? Result<void>() : done.error();
 }
 
 }  // namespace systole::tools

@@ -5,7 +5,8 @@
 
 #include <string>
 #include <string_view>
-
+#include <vector>
+#include "common/base/result.hpp"
 #include "common/config/cluster_conf.hpp"
 #include "common/config/key_file.hpp"
 
@@ -24,12 +25,28 @@ Result<void> check_for_systole(std::string_view cib);
 /// Returns the XML without the nvpairs of this name.
 std::string without_option(std::string xml, std::string_view name);
 
-/// The result of `crm_simulate --simulate`.
 struct Prediction {
   std::string runs;     // what runs where now: one resource per line
   std::string changes;  // what the manager would change; "": nothing
   bool operator==(const Prediction&) const = default;
 };
-Prediction read_prediction(std::string_view output);
+/// Returns what crmd would do with the CIB. `runs` is also right for a CIB of Pacemaker.
+Result<Prediction> predict_for_crmd(std::string_view cib, std::int64_t now_s);
+/// Returns the changes in the output of Pacemaker's `crm_simulate --simulate`.
+std::string changes_in(std::string_view output);
+
+// Replaces Debian packages with apt-get.
+
+bool is_installed(const std::string& package);
+
+/// Returns the packages that an installation of these would remove. Fails if apt-get cannot install them.
+Result<std::vector<std::string>> removed_by(const std::vector<std::string>& wanted);
+/// Reads the output of `apt-get --simulate`.
+std::vector<std::string> parse_removed(std::string_view output);
+
+/// Downloads the packages, so that install_packages() needs no network.
+Result<void> download_packages(const std::vector<std::string>& wanted);
+/// Installs the packages, but starts no service. Existing configuration files stay as they are.
+Result<void> install_packages(const std::vector<std::string>& wanted);
 
 }  // namespace systole::tools

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See report.hpp.
 #include "tools/report/report.hpp"
 
 #include <fcntl.h>
@@ -13,17 +12,18 @@
 #include "agents/kit/paths.hpp"
 #include "agents/kit/process.hpp"
 #include "agents/kit/rights.hpp"
+#include "agents/kit/values.hpp"
 #include "agents/mysql/server/server_config.hpp"
 #include "cib/xml/cib_xml.hpp"
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
-#include "tools/child/child.hpp"
+#include "common/process/process.hpp"
+#include "common/subprocess/subprocess.hpp"
 #include "tools/cib_file.hpp"
 #include "tools/commands.hpp"
 #include "tools/events.hpp"
-#include "tools/founding.hpp"
-#include "tools/link_status.hpp"
 #include "tools/local_time.hpp"
+#include "tools/program.hpp"
 #include "tools/report/secrets.hpp"
 #include "tools/status.hpp"
 
@@ -62,15 +62,14 @@ struct Database {
 
 /// Finds the server's files as its agent does: by the parameters, and otherwise by the server's configuration.
 Database database_of(const cib::Primitive& resource) {
-  agents::Environment parameters;
+  Environment parameters;
   for (const agents::Param& each : mysql::about_mysql().params)
     if (const auto value = cib::value_of(resource.instance, each.name))
       parameters[fmt::format("OCF_RESKEY_{}", each.name)] = *value;
   agents::Values values(mysql::about_mysql(), parameters);
-  auto options =
-      mysql::configured_options(mysql::settings_from(values), agents::process_environment(), Deadline::in(60s));
+  auto options = mysql::configured_options(mysql::settings_from(values), process_environment(), Deadline::in(60s));
   if (options) values.fall_back(mysql::about_mysql(), mysql::fallbacks_from(*options, values));
-  return {agents::last_part(resource.id.value), mysql::settings_from(values), std::move(options)};
+  return {last_part(resource.id.value), mysql::settings_from(values), std::move(options)};
 }
 
 /// The server's user controls where the path leads, so the file is read with that user's rights.
@@ -84,7 +83,7 @@ Result<std::string> read_database_log(const mysql::Settings& settings) {
 }
 
 Result<std::string> output_of(const std::vector<std::string>& command) {
-  auto ran = run_child(command, agents::process_environment(), boot_time() + 60s);
+  auto ran = run_child(command, process_environment(), boot_time() + 60s);
   if (!ran) return ran.error();
   if (ran->code != 0)
     return Error{Errc::io, fmt::format("{} exited with code {}: {}", command[0], ran->code, trim(ran->err))};
@@ -102,7 +101,7 @@ class Collection {
     add_databases(cib ? cib::parse_configuration(*cib) : cib.error());
     add("cib.xml", cib ? secrets_.clean_cib(*cib) : cib);
     add_decisions();
-    const auto conf = agents::read_file(std::string(config::default_cluster_conf));
+    const auto conf = read_file(std::string(config::default_cluster_conf));
     add("cluster.conf", conf ? secrets_.clean_cluster_conf(*conf) : conf);
   }
 
@@ -142,8 +141,8 @@ class Collection {
         SYSTOLE_VERSION, host_name(), local_time(epoch_ms() / 1000, "%F %T %z"), what_was_hidden, missing_);
     for (const auto& [name, text] : files_) {
       const std::string path = fmt::format("{}/{}", folder, name);
-      if (const auto made = agents::make_folder(agents::folder_of(path)); !made) return made;
-      if (const auto written = agents::write_file(path, text); !written) return written;
+      if (const auto made = make_folder(folder_of(path)); !made) return made;
+      if (const auto written = write_file(path, text); !written) return written;
     }
     return {};
   }
@@ -195,7 +194,7 @@ class Collection {
 
   DaemonLink& daemon_;
   const std::int64_t since_s_;
-  const std::string state_ = agents::paths_from(agents::process_environment()).kept;
+  const std::string state_ = agents::paths_from(process_environment()).kept;
   std::vector<Database> databases_;
   Secrets secrets_;
   std::map<std::string, std::string> files_;
@@ -221,7 +220,7 @@ Result<void> pack(Collection& collection, const std::string& name, const std::st
     const std::string archive = work + "/archive";
     if (const auto written = collection.write(fmt::format("{}/{}", work, name)); !written) return written;
     if (const auto packed = output_of({"tar", "-czf", archive, "-C", work, name}); !packed) return packed.error();
-    const auto bytes = agents::read_file(archive, archive_bytes_max);
+    const auto bytes = read_file(archive, archive_bytes_max);
     return bytes ? write_new(file, *bytes) : bytes.error();
   };
   const auto made = make();

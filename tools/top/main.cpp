@@ -55,7 +55,7 @@ int main() {
     return exit_code::usage;
   }
   set_up_terminal();
-  tools::SocketLink daemon;
+  SocketLink daemon;
   daemon.set_patience(10s);
   top::Screen screen(daemon);
   for (Time next{}; ::isatty(STDIN_FILENO) == 1;) {  // the terminal may hang up without a signal

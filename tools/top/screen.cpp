@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See screen.hpp.
 #include "tools/top/screen.hpp"
 
 #include <fmt/format.h>
@@ -7,9 +6,9 @@
 #include <algorithm>
 
 #include "common/base/text.hpp"
-#include "common/base/utf8.hpp"
-#include "tools/events.hpp"
+#include "tools/commands.hpp"
 #include "tools/local_time.hpp"
+#include "tools/story.hpp"
 
 namespace systole::top {
 namespace {
@@ -194,8 +193,7 @@ Lines Screen::overview(std::size_t width, std::size_t height) const {
   append(lines, {{}, {"Events", Tone::heading}});
   for (auto story = stories_.rbegin(); story != stories_.rend() && lines.size() < height; ++story)
     append(lines,
-           wrapped(fmt::format("  {}  {}", tools::local_time(story->at_ms / 1000, "%b %d %H:%M"), story->headline),
-                   width));
+           wrapped(fmt::format("  {}  {}", local_time(story->at_ms / 1000, "%b %d %H:%M"), story->headline), width));
   return lines;
 }
 

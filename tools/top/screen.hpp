@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "tools/daemon_link.hpp"
-#include "tools/simulate/interactive.hpp"
+#include "tools/simulate/what_if.hpp"
 #include "tools/status.hpp"
 #include "tools/story.hpp"
 
@@ -29,7 +29,7 @@ inline constexpr int key_up = 'k', key_down = 'j', key_escape = 27;
 class Screen {
  public:
   /// `daemon` must outlive this object.
-  explicit Screen(tools::DaemonLink& daemon) : daemon_(daemon) {}
+  explicit Screen(DaemonLink& daemon) : daemon_(daemon) {}
 
   /// Asks crmd for the present state. If it does not answer, the screen says so instead of showing an old state.
   void update();
@@ -60,7 +60,7 @@ class Screen {
   Lines overview(std::size_t width, std::size_t height) const;
   std::string keys() const;
 
-  tools::DaemonLink& daemon_;
+  DaemonLink& daemon_;
   Result<tools::StatusView> view_ = Error{};
   wire::ipc::ChronicleReply chronicle_;
   std::vector<tools::Story> stories_;

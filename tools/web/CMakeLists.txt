@@ -1,7 +1,7 @@
 # The web page and the metrics. What needs neither a socket nor root is apart, for tests.
 systole_library(web_answers KIND outer SOURCES answers.cpp frame.cpp history.cpp metrics.cpp USES people_tools simulate)
-systole_library(web_server KIND shell SOURCES connection.cpp desk_link.cpp gate.cpp login_limits.cpp server.cpp site.cpp USES web_answers http_server libsodium Threads::Threads)
-systole_program(systole_web shell SOURCES main.cpp desk.cpp login.cpp USES web_server tls process libpam)
+systole_library(web_server KIND shell SOURCES desk_link.cpp gate.cpp http_server.cpp site.cpp USES endpoint_rules web_answers http_server libsodium Threads::Threads)
+systole_program(systole_web shell SOURCES main.cpp desk.cpp USES web_server endpoint tls process libpam)
 set_target_properties(systole_web PROPERTIES OUTPUT_NAME systole-web RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/lib/systole)
 systole_link(systole_web dynamic)
 install(TARGETS systole_web RUNTIME DESTINATION lib/systole)

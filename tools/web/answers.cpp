@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See answers.hpp.
 #include "tools/web/answers.hpp"
 
 #include <fmt/format.h>
@@ -7,18 +6,14 @@
 #include <algorithm>
 #include <map>
 
-#include "tools/events.hpp"
-#include "tools/simulate/interactive.hpp"
+#include "tools/commands.hpp"
+#include "tools/simulate/what_if.hpp"
 #include "tools/status.hpp"
 #include "tools/story.hpp"
 
 namespace systole::web {
 namespace {
 
-using tools::array;
-using tools::Json;
-using tools::Layout;
-using tools::printed;
 using wire::ChronicleEntry;
 using wire::Happened;
 namespace ipc = wire::ipc;
@@ -83,7 +78,7 @@ Json outages_json(const std::vector<ChronicleEntry>& entries) {
   return all;
 }
 
-Reply interact(tools::DaemonLink& daemon, const Json& body, bool asks) {
+Reply interact(DaemonLink& daemon, const Json& body, bool asks) {
   using Kind = tools::Interaction::Kind;
   static const std::map<std::string, Kind> kinds{
       {"why", Kind::why},       {"loss", Kind::loss},          {"standby", Kind::standby},

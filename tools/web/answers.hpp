@@ -16,17 +16,17 @@ namespace systole::web {
 class Answers {
  public:
   /// `daemon` must outlive this object.
-  Answers(tools::DaemonLink& daemon, std::string user) : daemon_(daemon), user_(std::move(user)) {}
+  Answers(DaemonLink& daemon, std::string user) : daemon_(daemon), user_(std::move(user)) {}
 
   /// `path` begins with /api/. `body` is what the page has sent; it may be anything.
-  Reply answer(const std::string& path, const tools::Json& body, std::int64_t now_ms);
+  Reply answer(const std::string& path, const Json& body, std::int64_t now_ms);
 
  private:
   Reply state(std::int64_t now_ms);
   Result<void> read_chronicle(std::int64_t now_ms);
   bool may_act();
 
-  tools::DaemonLink& daemon_;
+  DaemonLink& daemon_;
   const std::string user_;
   std::uint64_t mark_ = 0;  // of the chronicle that these show:
   std::string stories_ = "[]", outages_ = "[]";

@@ -1,29 +1,76 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See desk.hpp.
 #include "tools/web/desk.hpp"
-
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <grp.h>
 #include <poll.h>
+#include <security/pam_appl.h>
 #include <unistd.h>
-
+#include <algorithm>
+#include <cstdlib>
+#include <cstring>
+#include <string>
 #include "agents/kit/paths.hpp"
+#include "agents/kit/values.hpp"
+#include "common/base/names.hpp"
 #include "common/clock/clock.hpp"
-#include "tools/events.hpp"
-#include "tools/http/file_version.hpp"
+#include "common/process/launch.hpp"
+#include "tools/commands.hpp"
+#include "tools/http/server_certificate.hpp"
 #include "tools/local_time.hpp"
+#include "tools/mysql/endpoint/decision.hpp"
+#include "tools/mysql/endpoint/node_sampler.hpp"
 #include "tools/status.hpp"
+#include "tools/story.hpp"
 #include "tools/web/answers.hpp"
 #include "tools/web/frame.hpp"
 #include "tools/web/history.hpp"
-#include "tools/web/login.hpp"
 #include "tools/web/metrics.hpp"
-#include "tools/web_commands.hpp"
 
 namespace systole::web {
 namespace {
 
-using tools::epoch_ms;
+// Checks a user's password with PAM, by the rules in /etc/pam.d/systole.
+
+/// Answers every question that hides the input with the password. PAM frees the answers.
+int converse(int count, const pam_message** questions, pam_response** answers, void* password) {
+  auto* const all = static_cast<pam_response*>(std::calloc(static_cast<std::size_t>(count), sizeof(pam_response)));
+  if (all == nullptr) return PAM_BUF_ERR;
+  for (int i = 0; i < count; ++i)
+    if (questions[i]->msg_style == PAM_PROMPT_ECHO_OFF) all[i].resp = ::strdup(static_cast<const char*>(password));
+  *answers = all;
+  return PAM_SUCCESS;
+}
+
+bool may_log_in(const ProcessUser& account) {
+  const group* const clients = ::getgrnam("haclient");
+  return account.user != 0 && clients != nullptr &&
+         (account.group == clients->gr_gid || std::ranges::count(account.groups, clients->gr_gid) > 0);
+}
+
+bool is_accepted(const std::string& user, std::string& password, const std::string& address) {
+  const pam_conv conversation{converse, password.data()};
+  pam_handle_t* pam = nullptr;
+  if (::pam_start("systole", user.c_str(), &conversation, &pam) != PAM_SUCCESS) return false;
+  void (*const no_delay)(int, unsigned, void*) = [](int, unsigned, void*) {};  // the server delays refusals
+  ::pam_set_item(pam, PAM_FAIL_DELAY, reinterpret_cast<const void*>(no_delay));
+  int result = ::pam_set_item(pam, PAM_RHOST, address.c_str());
+  if (result == PAM_SUCCESS) result = ::pam_authenticate(pam, PAM_DISALLOW_NULL_AUTHTOK);
+  if (result == PAM_SUCCESS) result = ::pam_acct_mgmt(pam, PAM_DISALLOW_NULL_AUTHTOK);
+  ::pam_end(pam, result);
+  return result == PAM_SUCCESS;
+}
+
+/// Needs root's rights, and erases the password. `address` is the browser's, for PAM's rules and log. Errc::permission:
+/// wrong name or password, an expired account, root, or a user outside the group haclient. All of these look the same,
+/// so that the page does not help to guess the passwords of other accounts.
+Result<ProcessUser> log_in(const std::string& user, std::string& password, const std::string& address) {
+  auto account = user_by_name(user);
+  const bool accepted = account && may_log_in(*account) && is_accepted(user, password, address);
+  ::explicit_bzero(password.data(), password.size());
+  if (accepted) return account;
+  return Error{Errc::permission, "the user name or the password is wrong, or the user is not in the group haclient"};
+}
 
 constexpr Duration daemon_timeout = 10s, sample_every = 15s, account_check_every = 30s;
 /// Strangers may ask for the metrics as often as they like, without keeping crmd busy.
@@ -67,7 +114,7 @@ class Collector {
   }
 
  private:
-  tools::SocketLink daemon_;
+  SocketLink daemon_;
   Fd file_;
   History history_;
   std::string state_;
@@ -78,9 +125,9 @@ class Collector {
 
 }  // namespace
 
-void publish_state(tools::DaemonLink& daemon, const std::string& state) {
+void publish_state(DaemonLink& daemon, const std::string& state) {
   wire::ipc::SetAttribute set;
-  set.name = tools::web_attribute;
+  set.name = web_attribute;
   set.value = state;
   set.is_private = true;
   static_cast<void>(daemon.ask(set));  // callers repeat it
@@ -98,8 +145,8 @@ void serve_user(const Fd& server) {
   const auto refuse = [&](std::string_view why) { write_frame(server.get(), reply_text(refusal(403, why))); };
   if (!user) return refuse(user.error().what);
   if (!become_user(*user)) return refuse("this server cannot work as that user");
-  if (!write_frame(server.get(), reply_text({200, tools::printed({{"user", name}}, tools::Layout::one_line)}))) return;
-  tools::SocketLink daemon;
+  if (!write_frame(server.get(), reply_text({200, printed({{"user", name}}, Layout::one_line)}))) return;
+  SocketLink daemon;
   daemon.set_patience(daemon_timeout);
   Answers answers(daemon, name);
   Time checked = boot_time();
@@ -114,9 +161,9 @@ void serve_user(const Fd& server) {
 }
 
 void serve_metrics(const Fd& server, std::int64_t certificate_end_s) {
-  const std::string path = agents::paths_from(agents::process_environment()).kept + "/web-plots";
+  const std::string path = agents::paths_from(process_environment()).kept + "/web-plots";
   Fd file(::open(path.c_str(), O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600));
-  const auto saved = file ? agents::read_file(path) : std::string();
+  const auto saved = file ? read_file(path) : std::string();
   const auto user = user_by_name("hacluster");
   if (!user || !become_user(*user)) return;
   Collector collector(std::move(file), saved ? *saved : "", certificate_end_s);
@@ -129,6 +176,25 @@ void serve_metrics(const Fd& server, std::int64_t certificate_end_s) {
     if (::poll(&waits, 1, poll_ms(next)) <= 0) continue;
     const auto request = read_request(server.get(), 1);
     if (!request || !write_frame(server.get(), reply_text(collector.answer(request->front())))) return;
+  }
+}
+
+void serve_checks(const Fd& server, const endpoint::Options& options, Log& log) {
+  constexpr Duration sample_valid = 100ms;
+  endpoint::ParameterKeeper keeper(options.resource);
+  endpoint::NodeSampler sampler(keeper, std::chrono::milliseconds(options.patience_ms));
+  std::string state, logged;
+  for (Time valid_until{}; read_request(server.get(), 1);) {
+    if (boot_time() >= valid_until) {
+      valid_until = boot_time() + sample_valid;
+      const endpoint::Seen seen = sampler.look();
+      state = public_state(seen);
+      const std::string line = seen.silence.empty()
+                                   ? fmt::format("{} on {}: {}", seen.resource, seen.node, role_of(seen))
+                                   : fmt::format("{}: {}", seen.silence, seen.detail);
+      if (std::exchange(logged, line) != line) log.line(seen.silence.empty() ? Level::notice : Level::warning, line);
+    }
+    if (!write_frame(server.get(), reply_text({200, state}))) return;
   }
 }
 

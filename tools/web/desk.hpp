@@ -3,7 +3,9 @@
 #pragma once
 
 #include "common/base/handles.hpp"
+#include "common/log/log.hpp"
 #include "tools/daemon_link.hpp"
+#include "tools/mysql/endpoint/options.hpp"
 
 namespace systole::web {
 
@@ -11,10 +13,13 @@ namespace systole::web {
 void serve_user(const Fd& server);
 
 /// Works as user hacluster: collects values for the plots all the time, and answers /metrics and /api/history.
-/// `certificate_end_s` is for tools::web_attribute.
+/// `certificate_end_s` is for web_attribute.
 void serve_metrics(const Fd& server, std::int64_t certificate_end_s);
 
-/// Sets tools::web_attribute, so that `systole status` knows whether the page works.
-void publish_state(tools::DaemonLink& daemon, const std::string& state);
+/// Stays root, and answers each request with the public state of this node's database. It logs each change of that
+/// state.
+void serve_checks(const Fd& server, const endpoint::Options& options, Log& log);
+/// Sets web_attribute, so that `systole status` knows whether the page works.
+void publish_state(DaemonLink& daemon, const std::string& state);
 
 }  // namespace systole::web

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See desk_link.hpp.
 #include "tools/web/desk_link.hpp"
 
 #include <boost/asio/read.hpp>

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See frame.hpp.
 #include "tools/web/frame.hpp"
 
 #include <fmt/format.h>
@@ -59,13 +58,12 @@ std::optional<std::vector<std::string>> read_request(int socket, std::size_t cou
   return fields.size() == count ? std::optional(std::move(fields)) : std::nullopt;
 }
 
-std::string text_in(const tools::Json& body, const char* name) {
+std::string text_in(const Json& body, const char* name) {
   const auto found = body.find(name);
   return found != body.end() && found->is_string() ? found->get<std::string>() : std::string{};
 }
 
-tools::Json parse_body(std::string_view text) {
-  using tools::Json;
+Json parse_body(std::string_view text) {
   Json body = Json::parse(
       text, [](int depth, Json::parse_event_t, Json&) { return depth < 2; }, false);
   return body.is_object() ? body : Json();
@@ -82,7 +80,7 @@ Reply parse_reply(std::string text) {
 }
 
 Reply refusal(unsigned status, std::string_view why) {
-  return {status, tools::printed({{"error", why}}, tools::Layout::one_line)};
+  return {status, printed({{"error", why}}, Layout::one_line)};
 }
 
 }  // namespace systole::web

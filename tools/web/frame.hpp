@@ -28,10 +28,10 @@ std::string request_text(const std::vector<std::string>& fields);
 std::optional<std::vector<std::string>> read_request(int socket, std::size_t count);
 
 /// Returns a member of a JSON object; "" if there is no such text.
-std::string text_in(const tools::Json& body, const char* name);
+std::string text_in(const Json& body, const char* name);
 /// Returns null for invalid JSON. Nested values are dropped: no request has any, and deep ones could overflow the
 /// stack.
-tools::Json parse_body(std::string_view text);
+Json parse_body(std::string_view text);
 
 struct Reply {
   unsigned status = 200;

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See gate.hpp.
 #include "tools/web/gate.hpp"
 
 #include <poll.h>
@@ -11,6 +10,7 @@
 #include <array>
 #include <cerrno>
 #include <cstring>
+#include <set>
 
 namespace systole::web {
 namespace {
@@ -46,22 +46,20 @@ bool send_socket(int server, int socket) {
 }
 
 /// Users with a shell could stop their own desks, so that they never end and others get none.
-void reap(unsigned& desks) {
-  int status = 0;
-  for (pid_t child = 0; desks > 0 && (child = ::waitpid(-1, &status, WNOHANG | WUNTRACED)) > 0;) {
-    if (WIFSTOPPED(status))
-      ::kill(child, SIGKILL);
-    else
-      --desks;
-  }
+void reap(std::set<pid_t>& desks) {
+  std::erase_if(desks, [](pid_t desk) {
+    int status = 0;
+    if (::waitpid(desk, &status, WNOHANG | WUNTRACED) == 0) return false;
+    return !WIFSTOPPED(status) || ::kill(desk, SIGKILL) != 0;
+  });
 }
 
 }  // namespace
 
 void run_gate(const Fd& server, const std::function<void(DeskKind, Fd socket)>& serve,
               const std::function<bool()>& continues) {
-  constexpr int look_every_ms = 5000;
-  unsigned desks = 0;
+  constexpr int look_every_ms = 1000;
+  static std::set<pid_t> desks;  // those of an earlier server may still have to be reaped
   while (continues()) {
     pollfd waits{server.get(), POLLIN, 0};
     const bool is_asked = ::poll(&waits, 1, look_every_ms) > 0;
@@ -72,7 +70,8 @@ void run_gate(const Fd& server, const std::function<void(DeskKind, Fd socket)>& 
     if (got < 0 && errno == EINTR) continue;
     if (got <= 0) return;
     std::array<int, 2> ends{-1, -1};
-    const bool possible = desks < desks_max && ::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) == 0;
+    const bool possible =
+        desks.size() < desks_max && ::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) == 0;
     Fd theirs(ends[0]), ours(ends[1]);
     const pid_t child = possible ? ::fork() : -1;
     if (child == 0) {
@@ -81,7 +80,7 @@ void run_gate(const Fd& server, const std::function<void(DeskKind, Fd socket)>& 
       serve(static_cast<DeskKind>(kind), std::move(ours));
       ::_exit(0);
     }
-    if (child > 0) ++desks;
+    if (child > 0) desks.insert(child);
     if (!send_socket(server.get(), child > 0 ? theirs.get() : -1)) return;
   }
 }

@@ -14,10 +14,11 @@ namespace systole::web {
 enum class DeskKind : char {
   user = 'u',     // lets a user log in, and then works as that user
   metrics = 'm',  // answers without a login, and shows nothing but numbers and names
+  checks = 'c',   // queries the database as root for health checks; it parses nothing that strangers send
 };
 inline constexpr unsigned desks_max = 48;
 
-/// Runs until the other end of the socket is closed, or `continues`, which is called every few seconds, returns false.
+/// Runs until the other end of the socket is closed, or `continues`, which is called every second, returns false.
 /// `serve` runs in a new process, which then exits.
 void run_gate(const Fd& server, const std::function<void(DeskKind, Fd socket)>& serve,
               const std::function<bool()>& continues);

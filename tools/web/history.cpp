@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See history.hpp.
 #include "tools/web/history.hpp"
 
 #include <fmt/format.h>
@@ -49,10 +48,10 @@ void History::add(const std::string& name, const char* unit, std::int64_t now_ms
 }
 
 std::string History::text() const {
-  tools::Json list = tools::Json::array();
+  Json list = Json::array();
   for (const auto& [name, series] : all_)
     list.push_back({{"name", name}, {"unit", series.unit}, {"points", series.points}});
-  return tools::printed({{"series", std::move(list)}}, tools::Layout::one_line);
+  return printed({{"series", std::move(list)}}, Layout::one_line);
 }
 
 }  // namespace systole::web

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See metrics.hpp.
 #include "tools/web/metrics.hpp"
 
 #include <fmt/format.h>

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See coordinates.hpp.
 #include "agents/mysql/binlog/coordinates.hpp"
 
 #include <fmt/format.h>

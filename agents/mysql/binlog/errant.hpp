@@ -16,7 +16,6 @@
 #include <string>
 #include <utility>
 #include <vector>
-
 #include "agents/mysql/binlog/log_events.hpp"
 
 namespace systole::mysql {
@@ -58,5 +57,16 @@ struct ErrantTransactions {
 Result<ErrantTransactions> find_errant(std::span<const LogFile> files, const GtidList& primary);
 /// The same for relay logs: finds what was received and the primary does not have. `obstacle` has no meaning here.
 Result<ErrantTransactions> scan_received(std::span<const LogFile> files, const GtidList& primary);
+
+// Finds what crash recovery may have undone although the binary log contains it: CREATE TABLE … SELECT, and the steps
+// of XA transactions. If the server is killed after writing one of them to the log and before committing it, the next
+// start undoes it but keeps the GTID. The replicas have it, and the positions do not show the difference.
+
+/// Returns the tables that were created together with rows since the last clean shutdown, and that no later statement
+/// mentions. `logs` are the last ones before a start, oldest first.
+Result<std::set<TableName>> created_with_rows(std::span<const LogFile> logs);
+
+/// Returns the XA transactions since the last clean shutdown, and for each whether the logs leave it prepared.
+Result<std::map<Xid, bool>> logged_xa(std::span<const LogFile> logs);
 
 }  // namespace systole::mysql

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See gtid.hpp. GTID lists are short (one entry per domain, or per domain and server), so linear searches are fast.
+// GTID lists are short (one entry per domain, or per domain and server), so linear searches are fast.
 #include "agents/mysql/binlog/gtid.hpp"
 
 #include <fmt/format.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See gtid_set.hpp. Sets are short: a few servers, which usually have one interval each.
+// Sets are short: a few servers, which usually have one interval each.
 #include "agents/mysql/binlog/gtid_set.hpp"
 
 #include <fmt/format.h>

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See log_events.hpp.
 #include "agents/mysql/binlog/log_events.hpp"
 
 #include <fmt/format.h>

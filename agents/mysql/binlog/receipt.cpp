@@ -1,17 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See receipt.hpp.
 #include "agents/mysql/binlog/receipt.hpp"
-
 #include <fmt/format.h>
-
+#include <algorithm>
 #include <array>
 #include <ctime>
 #include <istream>
-
 #include "common/base/text.hpp"
 
 namespace systole::mysql {
-
 namespace {
 
 constexpr std::string_view headline_mark = "In short: ";
@@ -47,6 +43,15 @@ std::string_view words_of(Fate fate) {
       return "received, but never applied, and discarded";
   }
   return "";
+}
+
+constexpr std::string_view opening = "BINLOG '", closing = "'/*!*/;";
+
+bool is_base64(std::string_view line) {
+  return std::ranges::all_of(line, [](char c) {
+    return (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '+' || c == '/' ||
+           c == '=';
+  });
 }
 
 }  // namespace
@@ -109,6 +114,22 @@ std::string utc(std::int64_t seconds) {
   std::array<char, 32> text{};
   ::gmtime_r(&time, &parts);
   return {text.data(), std::strftime(text.data(), text.size(), "%Y-%m-%dT%H:%M:%SZ", &parts)};
+}
+
+Result<std::optional<std::string>> next_undo_statement(std::istream& text) {
+  std::string line;
+  while (std::getline(text, line) && line != opening)
+    if (line.starts_with("BINLOG") || line.starts_with("SET @binlog_fragment"))
+      return Error{Errc::invalid, "a change of rows is too large to be undone in one statement"};
+  if (line != opening) return std::optional<std::string>{};
+  std::string statement(opening);
+  while (std::getline(text, line)) {
+    if (line == closing) return std::optional(statement + "'");
+    if (!is_base64(line))
+      return Error{Errc::corrupt, "the file with the changes to roll back has a line that is not base64"};
+    statement += "\n" + line;
+  }
+  return Error{Errc::corrupt, "the file with the changes to roll back ends in the middle of a statement"};
 }
 
 }  // namespace systole::mysql

@@ -7,13 +7,14 @@
 //   undo.sql      the statements that undid them, if they were undone
 #pragma once
 
+#include <istream>
 #include <map>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
-
 #include "agents/mysql/binlog/errant.hpp"
+#include "common/base/result.hpp"
 
 namespace systole::mysql {
 
@@ -50,5 +51,13 @@ std::string receipt_headline(std::string_view text);
 
 /// Formats seconds since 1970 as 2026-11-29T14:05:59Z.
 std::string utc(std::int64_t seconds);
+
+// Reads the output of `mariadb-binlog --flashback` as the statements that undo a tail. Only BINLOG statements count:
+// first the log's format, then each reversed row change, the last one first. The boundaries of transactions are left
+// out, because everything is undone in one. Pure.
+
+/// Returns the next BINLOG statement without its delimiter; nullopt at the end. Errors: corrupt: the text ends within a
+/// statement, or contains something other than base64; invalid: a row change is too large for one statement.
+Result<std::optional<std::string>> next_undo_statement(std::istream& text);
 
 }  // namespace systole::mysql

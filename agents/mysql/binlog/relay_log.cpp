@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See relay_log.hpp. A transaction may begin in one file and end in the next, so the scanner keeps its state.
+// A transaction may begin in one file and end in the next, so the scanner keeps its state.
 #include "agents/mysql/binlog/relay_log.hpp"
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See copy_places.hpp. Two folders beside each other are exchanged with a single rename. A mount point cannot be
-// renamed, so its contents are moved one by one, and the file systole_exchange in it names the destination.
+// Two folders beside each other are exchanged with a single rename. A mount point cannot be renamed, so its contents
+// are moved one by one, and the file systole_exchange in it names the destination.
 #include "agents/mysql/copy/copy_places.hpp"
 
 #include <fcntl.h>
@@ -77,8 +77,8 @@ Result<void> move_contents(const std::string& from, const std::string& to, std::
     if (::renameat(old_folder.get(), name.c_str(), new_folder.get(), name.c_str()) != 0)
       return errno_error(fmt::format("moving '{}' from '{}' to '{}'", name, from, to));
   }
-  if (auto flushed = agents::flush_folder(to); !flushed) return flushed;
-  return agents::flush_folder(from);
+  if (auto flushed = flush_folder(to); !flushed) return flushed;
+  return flush_folder(from);
 }
 
 /// Marks a database whose errant transactions are all archived.
@@ -124,7 +124,7 @@ Result<void> CopyPlaces::begin_incoming() const {
 Result<void> CopyPlaces::make_ready() const {
   if (auto gone = remove_folder(ready()); !gone) return gone;
   if (auto named = rename_to(incoming(), ready()); !named) return named;
-  return agents::flush_folder(parent_of(ready()));
+  return flush_folder(parent_of(ready()));
 }
 
 Result<std::string> CopyPlaces::free_name() const {
@@ -155,7 +155,7 @@ Result<void> CopyPlaces::exchange_folders(const std::string& old) const {
   if (::renameat2(AT_FDCWD, ready().c_str(), AT_FDCWD, datadir_.c_str(), RENAME_EXCHANGE) != 0)
     return errno_error(fmt::format("putting the copy '{}' in the place of '{}'", ready(), datadir_));
   if (auto named = rename_to(ready(), old); !named) return named;
-  return agents::flush_folder(parent_of(datadir_));
+  return flush_folder(parent_of(datadir_));
 }
 
 /// While the folder ready() exists, the old database is moved out. Then the copy is moved in.
@@ -171,14 +171,14 @@ Result<void> CopyPlaces::exchange_contents() const {
     if (auto made = Owner(settings_).provide_folder(*old, 0700); !made) return made;
     if (auto left = move_contents(datadir_, *old, fs::path(mark.path()).filename().string()); !left) return left;
     if (auto named = rename_to(ready(), entering); !named) return named;
-    if (auto flushed = agents::flush_folder(datadir_); !flushed) return flushed;
+    if (auto flushed = flush_folder(datadir_); !flushed) return flushed;
   }
   if (exists(entering)) {
     if (auto entered = move_contents(entering, datadir_, {}); !entered) return entered;
     if (auto gone = remove_folder(entering); !gone) return gone;
   }
   if (auto gone = mark.remove(); !gone) return gone;
-  return agents::flush_folder(datadir_);
+  return flush_folder(datadir_);
 }
 
 std::vector<CopyPlaces::Replaced> CopyPlaces::replaced() const {

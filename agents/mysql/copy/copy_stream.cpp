@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See copy_stream.hpp.
 #include "agents/mysql/copy/copy_stream.hpp"
 
 #include <fcntl.h>
@@ -16,11 +15,9 @@
 #include <vector>
 
 #include "agents/kit/agent.hpp"
-#include "agents/kit/child.hpp"
+#include "agents/kit/process.hpp"
 #include "agents/mysql/copy/login_relay.hpp"
-#include "agents/mysql/replication/server.hpp"
-#include "agents/mysql/server/dump.hpp"
-#include "agents/mysql/server/option_file.hpp"
+#include "agents/mysql/server/credentials.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "agents/mysql/server/server_config.hpp"
 #include "common/base/text.hpp"
@@ -77,9 +74,7 @@ class Words {
 /// Names the package of a program that is missing.
 Error not_started(std::string_view program, const Error& error) {
   if (error.code != Errc::not_found) return error;
-  const bool client = program == "mariadb" || program == "mariadb-dump";
-  return {Errc::not_found,
-          fmt::format("'{}' cannot be started: install the package mariadb-{}", program, client ? "client" : "backup")};
+  return {Errc::not_found, fmt::format("'{}' cannot be started: install the package mariadb-backup", program)};
 }
 
 Error failure(std::string_view program, int code, const Words& words) {
@@ -99,7 +94,7 @@ std::span<const std::byte> bytes_of(std::string_view text) {
 /// Returns the option file for mariadb-backup, which contains the password. Of the configuration it has only the
 /// server's options: those for the user's own backups could leave out tables.
 Result<std::string> backup_options(const Settings& settings, const std::string& socket) {
-  const auto configured = configured_options(settings, agents::process_environment(), Deadline::in(silence_max));
+  const auto configured = configured_options(settings, process_environment(), Deadline::in(silence_max));
   if (!configured) return configured.error();
   std::string text = "[mysqld]\n";
   for (const std::string& option : *configured) {
@@ -114,26 +109,8 @@ Result<std::string> backup_options(const Settings& settings, const std::string& 
   return text;
 }
 
-/// Call this after a dump. Fails if the dump may lack data although its tool has reported no error. A transaction that
-/// was prepared only for a part of that time stops the applier of the copy.
-Result<void> check_dump(const Settings& settings) {
-  const Deadline deadline = Deadline::in(settings.sql_timeout);
-  auto server = Server::connect(settings, deadline);
-  if (!server) return server.error();
-  for (const auto& [question, lack] :
-       {std::pair{"XA RECOVER", "prepared XA transactions"},
-        std::pair{"SELECT 1 FROM DUAL WHERE @@global.sql_select_limit < @@session.sql_select_limit",
-                  "the rows beyond the global sql_select_limit"}}) {
-    const auto answer = server->ask(question, deadline);
-    if (!answer) return answer.error();
-    if (!answer->rows.empty())
-      return Error{Errc::invalid, fmt::format("a dump lacks {}: install mariadb-backup on all nodes", lack)};
-  }
-  return {};
-}
-
 /// Sends the program's output until it ends.
-Result<void> send_all(CopyChannel& channel, const Fd& from, const std::function<void()>& while_silent) {
+Result<void> send_all(net::TlsChannel& channel, const Fd& from, const std::function<void()>& while_silent) {
   // Length and data are sent together, because a TLS record of its own for the length would be expensive.
   std::vector<std::byte> buffer(length_bytes + chunk_bytes);
   for (;;) {
@@ -152,22 +129,11 @@ Result<void> send_all(CopyChannel& channel, const Fd& from, const std::function<
   }
 }
 
-/// Receives exactly as many bytes as `into` has room for.
-Result<void> receive_all(CopyChannel& channel, std::span<std::byte> into) {
-  while (!into.empty()) {
-    const auto got = channel.receive(into, Deadline::in(silence_max));
-    if (!got) return got.error();
-    if (*got == 0) return Error{Errc::io, "the donor stopped in the middle of the copy"};
-    into = into.subspan(*got);
-  }
-  return {};
-}
-
-Result<std::string> receive_line(CopyChannel& channel) {
+Result<std::string> receive_line(net::TlsChannel& channel) {
   std::string line;
   while (line.size() < line_bytes_max) {
     std::array<std::byte, 1> one{};
-    if (const auto got = receive_all(channel, one); !got) return got.error();
+    if (const auto got = channel.receive_all(one, Deadline::in(silence_max)); !got) return got.error();
     if (one[0] == std::byte{'\n'}) return line;
     line += std::to_integer<char>(one[0]);
   }
@@ -184,74 +150,66 @@ Result<void> write_all(const Fd& into, std::span<const std::byte> bytes) {
   return {};
 }
 
-void keep_tail_of(std::string& tail, std::span<const std::byte> piece) {
-  tail.append(reinterpret_cast<const char*>(piece.data()), piece.size());
-  if (tail.size() > dump_tail_bytes) tail.erase(0, tail.size() - dump_tail_bytes);
-}
-
-/// Writes the received chunks to `into`, until an empty one arrives.
-Result<void> pass_on(CopyChannel& channel, const Fd& into, const CopyWatch& watch, Taken& taken) {
+/// Writes the received chunks to `into`, until an empty one arrives. Returns their size.
+Result<std::uint64_t> pass_on(net::TlsChannel& channel, const Fd& into, const CopyWatch& watch) {
+  std::uint64_t bytes = 0;
   std::vector<std::byte> buffer(chunk_bytes);
   Time looked{};
   for (;;) {
     std::array<std::byte, length_bytes> head{};
-    if (const auto got = receive_all(channel, head); !got) return got.error();
+    if (const auto got = channel.receive_all(head, Deadline::in(silence_max)); !got) return got.error();
     std::uint32_t length = 0;
     for (const std::byte each : head) length = length << 8 | std::to_integer<std::uint32_t>(each);
-    if (length == 0) return {};
+    if (length == 0) return bytes;
     if (length > chunk_bytes)
       return Error{Errc::protocol, fmt::format("the donor sent a block of {} bytes, which is not allowed", length)};
     const std::span piece(buffer.data(), length);
-    if (const auto got = receive_all(channel, piece); !got) return got.error();
+    if (const auto got = channel.receive_all(piece, Deadline::in(silence_max)); !got) return got.error();
     if (const auto written = write_all(into, piece); !written) return written.error();
-    taken.bytes += length;
-    if (taken.kind == CopyKind::dump) keep_tail_of(taken.tail, piece);
+    bytes += length;
     if (boot_time() - looked < 1s) continue;
     looked = boot_time();
-    watch.look(taken.bytes);
+    watch.look(bytes);
   }
 }
 
 }  // namespace
 
 std::string to_text(const CopyHead& head) {
-  return fmt::format("{}{} {} {}\n", greeting, head.bytes, head.series, head.kind == CopyKind::dump ? "dump" : "files");
+  return fmt::format("{}{} {} files\n", greeting, head.bytes, head.series);
 }
 
 std::optional<CopyHead> parse_copy_head(std::string_view line) {
   if (!line.starts_with(greeting)) return std::nullopt;
   const auto parts = words(line.substr(greeting.size()));
   const auto bytes = parts.size() == 3 ? parse_int<std::uint64_t>(parts[0]) : std::nullopt;
-  if (!bytes || (parts[2] != "files" && parts[2] != "dump")) return std::nullopt;
-  return CopyHead{.bytes = *bytes, .series = parts[1], .kind = parts[2] == "dump" ? CopyKind::dump : CopyKind::files};
+  if (!bytes || parts[2] != "files") return std::nullopt;
+  return CopyHead{.bytes = *bytes, .series = parts[1]};
 }
 
-Result<void> give_copy(CopyChannel& channel, const Settings& settings, const CopyHead& head, const std::string& scratch,
-                       const std::function<void()>& while_silent) {
+Result<void> give_copy(net::TlsChannel& channel, const Settings& settings, const CopyHead& head,
+                       const std::string& scratch, const std::function<void()>& while_silent) {
   if (auto sent = channel.send(bytes_of(to_text(head)), Deadline::in(silence_max)); !sent) return sent;
-  const bool dump = head.kind == CopyKind::dump;
   const Owner owner(settings);
   const auto user = owner.user();
   if (!user) return user.error();
   if (auto given = owner.provide_folder(scratch, 0700); !given) return given;
   const auto relay = LoginRelay::open(settings, scratch);
   if (!relay) return relay.error();
-  const sql::Endpoint server{.socket = relay->socket(), .host = {}, .port = 0, .tls = {}};
-  const auto text = dump ? client_options(server, settings.control) : backup_options(settings, relay->socket());
+  const auto text = backup_options(settings, relay->socket());
   if (!text) return text.error();
-  const auto options = agents::SecretText::of(*text, *user);
+  const auto options = SecretText::of(*text, *user);
   if (!options) return options.error();
   auto out = make_large_pipe();
   if (!out) return out.error();
   const auto words = Words::make();
   if (!words) return words.error();
   const Fd null(::open("/dev/null", O_RDONLY | O_CLOEXEC));
-  agents::Child backup;
-  agents::Command command{.argv = {"mariadb-backup", "--defaults-file=" + options->path(), "--backup",
-                                   "--stream=mbstream", "--target-dir=" + scratch},
-                          .inherits = {options->fd()},
-                          .as = *user};
-  if (dump) command.argv = dump_command(options->path());
+  Child backup;
+  const Command command{.argv = {"mariadb-backup", "--defaults-file=" + options->path(), "--backup",
+                                 "--stream=mbstream", "--target-dir=" + scratch},
+                        .inherits = {options->fd()},
+                        .as = *user};
   const auto begun = backup.begin(command, {null.get(), out->write.get(), words->fd()});
   out->write.reset();
   if (auto sent = send_all(channel, out->read, while_silent); !sent) return sent;
@@ -261,8 +219,6 @@ Result<void> give_copy(CopyChannel& channel, const Settings& settings, const Cop
     ended = not_started(command.argv.front(), begun.error());
   else if (code != 0)
     ended = failure(command.argv.front(), code, *words);
-  else if (dump)
-    ended = check_dump(settings);
   const std::string last = ended ? "ok\n" : fmt::format("failed: {}\n", ended.error().what);
   if (auto sent = channel.send(big_endian(0), Deadline::in(silence_max)); !sent) return sent;
   if (auto sent = channel.send(bytes_of(last), Deadline::in(silence_max)); !sent) return sent;
@@ -270,41 +226,37 @@ Result<void> give_copy(CopyChannel& channel, const Settings& settings, const Cop
   return ended;
 }
 
-Result<agents::Command> unpack_command(const Settings& settings, const std::string& folder) {
-  auto user = Owner(settings).user();
-  if (!user) return user.error();
-  return agents::Command{.argv = {"mbstream", "-x", "-C", folder}, .as = std::move(*user)};
-}
-
-Result<Taken> take_copy(CopyChannel& channel, const CopyWatch& watch) {
+Result<std::uint64_t> take_copy(net::TlsChannel& channel, const Settings& settings, const std::string& folder,
+                                const CopyWatch& watch) {
   const auto line = receive_line(channel);
   if (!line) return line.error();
   const auto head = parse_copy_head(*line);
   if (!head) return Error{Errc::protocol, fmt::format("unexpected message from the donor: '{}'", *line)};
-  const auto sink = watch.begin(*head);
-  if (!sink) return sink.error();
+  if (const auto admitted = watch.begin(*head); !admitted) return admitted.error();
+  auto user = Owner(settings).user();
+  if (!user) return user.error();
+  const Command command{.argv = {"mbstream", "-x", "-C", folder}, .as = std::move(*user)};
   auto in = make_large_pipe();
   if (!in) return in.error();
   const auto words = Words::make();
   if (!words) return words.error();
   const Fd null(::open("/dev/null", O_WRONLY | O_CLOEXEC));
   ::signal(SIGPIPE, SIG_IGN);
-  agents::Child unpack;
-  if (const auto begun = unpack.begin(*sink, {in->read.get(), null.get(), words->fd()}); !begun)
-    return not_started(sink->argv.front(), begun.error());
+  Child unpack;
+  if (const auto begun = unpack.begin(command, {in->read.get(), null.get(), words->fd()}); !begun)
+    return not_started(command.argv.front(), begun.error());
   in->read.reset();
-  Taken taken{.kind = head->kind};
-  const auto passed = pass_on(channel, in->write, watch, taken);
+  const auto passed = pass_on(channel, in->write, watch);
   in->write.reset();
   if (!passed) {
     const bool ended = unpack.ended_by(boot_time() + 1s);
-    return ended && unpack.reap() != 0 ? failure(sink->argv.front(), unpack.reap(), *words) : passed.error();
+    return ended && unpack.reap() != 0 ? failure(command.argv.front(), unpack.reap(), *words) : passed.error();
   }
   const auto verdict = receive_line(channel);
   if (!verdict) return verdict.error();
   if (*verdict != "ok") return Error{Errc::io, fmt::format("the donor reports: {}", *verdict)};
-  if (const int code = unpack.reap(); code != 0) return failure(sink->argv.front(), code, *words);
-  return taken;
+  if (const int code = unpack.reap(); code != 0) return failure(command.argv.front(), code, *words);
+  return passed;
 }
 
 namespace {
@@ -398,11 +350,11 @@ Result<void> prepare_copy(const Settings& settings, const std::string& folder, T
   const int descriptor = copy.get();
   const GuardedOptions options(std::move(copy), *user);
   if (const auto written = options.write(folder); !written) return written;
-  const agents::Command prepare{
+  const Command prepare{
       .argv = {"mariadb-backup", "--prepare", fmt::format("--target-dir=/proc/self/fd/{}", descriptor)},
       .inherits = {descriptor},
       .as = *user};
-  const auto ran = agents::run_with_input(prepare, {}, deadline);
+  const auto ran = run_with_input(prepare, {}, deadline);
   if (!ran) return ran.error();
   if (ran->code == 0) return {};
   const std::string_view said = trim(ran->err);

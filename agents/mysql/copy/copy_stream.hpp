@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Sends a complete database to another node through a CopyChannel. mariadb-backup writes the stream on one node and
-// mbstream reads it on the other, or mariadb-dump and a client; nothing is stored in between. The donor announces the
+// Sends a complete database to another node through a net::TlsChannel. mariadb-backup writes the stream on one node and
+// mbstream reads it on the other; nothing is stored in between. The donor announces the
 // size, and at the end it reports whether its tool succeeded. So a broken connection is never mistaken for the end of a
 // small database.
 //
-//   "systole-copy 1 BYTES SERIES KIND\n"  BYTES: an estimate; SERIES: the server's, such as 10.11; KIND: files or dump
+//   "systole-copy 1 BYTES SERIES files\n"  BYTES: an estimate; SERIES: the server's, such as 10.11
 //   {length: 4 bytes, big-endian; that many bytes} …
 //   {0} and "ok\n", or "failed: REASON\n"
 #pragma once
@@ -14,7 +14,7 @@
 #include <string>
 #include <string_view>
 
-#include "agents/kit/child.hpp"
+#include "agents/kit/process.hpp"
 #include "agents/mysql/binlog/coordinates.hpp"
 #include "agents/mysql/binlog/gtid.hpp"
 #include "agents/mysql/copy/copy_channel.hpp"
@@ -22,12 +22,9 @@
 
 namespace systole::mysql {
 
-enum class CopyKind { files, dump };
-
 struct CopyHead {
   std::uint64_t bytes = 0;
   std::string series = {};
-  CopyKind kind = CopyKind::files;
   bool operator==(const CopyHead&) const = default;
 };
 std::string to_text(const CopyHead& head);
@@ -37,26 +34,20 @@ std::optional<CopyHead> parse_copy_head(std::string_view line);
 /// Sends this server's database, in its state at the end of the transfer. `scratch` is a folder for small files of the
 /// tool. It is created if needed, and then belongs to the server's user. `while_silent` is called again and again
 /// while the tool sends nothing.
-Result<void> give_copy(CopyChannel& channel, const Settings& settings, const CopyHead& head, const std::string& scratch,
-                       const std::function<void()>& while_silent = {});
+Result<void> give_copy(net::TlsChannel& channel, const Settings& settings, const CopyHead& head,
+                       const std::string& scratch, const std::function<void()>& while_silent = {});
 
 struct CopyWatch {
-  /// Called once, before anything is written. Returns the command that reads the stream from its standard input, or an
-  /// error to refuse the copy.
-  std::function<Result<agents::Command>(const CopyHead&)> begin;
+  /// Called once, before anything is written. An error refuses the copy.
+  std::function<Result<void>(const CopyHead&)> begin;
   /// Called about once per second.
   std::function<void(std::uint64_t bytes)> look;
 };
-struct Taken {
-  CopyKind kind = CopyKind::files;
-  std::uint64_t bytes = 0;
-  std::string tail = {};  // of a dump: its last dump_tail_bytes
-};
-/// Receives a copy. It must be completed before a server can use it: see prepare_copy() and DumpTarget::finish().
-Result<Taken> take_copy(CopyChannel& channel, const CopyWatch& watch);
-/// Returns the command that unpacks files into `folder`, which must exist, be empty, and belong to the server's user.
-/// It runs as this user, like prepare_copy(), because the files could come from anyone who knows the key.
-Result<agents::Command> unpack_command(const Settings& settings, const std::string& folder);
+/// Unpacks a copy into `folder`, and returns its size. The folder must be empty and belong to the server's user, as
+/// whom the tool runs: the files could come from anyone who knows the key. No server can use them before
+/// prepare_copy().
+Result<std::uint64_t> take_copy(net::TlsChannel& channel, const Settings& settings, const std::string& folder,
+                                const CopyWatch& watch);
 
 /// Reads from the received files, before prepare_copy(), where in the donor's binary log the backup was made. The GTIDs
 /// in these files are gtid_current_pos, which can be older or newer than the data. See ask_position_at().

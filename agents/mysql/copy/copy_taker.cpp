@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See copy_taker.hpp.
 #include "agents/mysql/copy/copy_taker.hpp"
 
 #include <fmt/format.h>
@@ -9,8 +8,8 @@
 
 #include "agents/kit/process.hpp"
 #include "agents/mysql/record/copy_request.hpp"
-#include "agents/mysql/replication/must_follow.hpp"
-#include "agents/mysql/server/copied_mark.hpp"
+#include "agents/mysql/replication/rejoin_mark.hpp"
+#include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/mysql/server/labels.hpp"
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
@@ -23,11 +22,6 @@ constexpr Duration look_for_answer_every = 200ms;
 constexpr Duration position_patience = 10min;  // a copy that took hours is not discarded because of a short outage
 constexpr std::uint64_t room_to_spare = 64ULL << 20;
 
-bool has_backup_tools() {
-  const agents::Environment env = agents::process_environment();
-  return agents::find_in_path("mariadb-backup", env) && agents::find_in_path("mbstream", env);
-}
-
 /// The databases of a node share the port. Each one needs it only until its donor has connected, which can take two
 /// timeouts: one for the answer, and one for the connection.
 Result<CopyListener> listen_in_turn(const CopySource& from, Deadline deadline) {
@@ -36,7 +30,7 @@ Result<CopyListener> listen_in_turn(const CopySource& from, Deadline deadline) {
     auto listener = listen_for_copy(from.address, from.port);
     if (listener || listener.error().code != Errc::exists) return listener;
     if (!reported) from.tell(fmt::format("waiting for TCP port {}, which is in use", from.port));
-    if (!agents::pause_for(look_for_answer_every, limit.at()))
+    if (!pause_for(look_for_answer_every, limit.at()))
       return Error{Errc::timeout, fmt::format("{}. If the copy of another database does not use it, set the parameter "
                                               "copy_port to a free port",
                                               listener.error().what)};
@@ -70,27 +64,14 @@ void CopyTaker::tell_progress(std::uint64_t bytes, std::uint64_t all, Time begin
   const double rate = seconds > 0 ? static_cast<double>(bytes) / seconds : 0;
   const double left = rate > 0 && all > bytes ? static_cast<double>(all - bytes) / rate : 0;
   constexpr double slow_start = 5;  // s in which the rate says nothing about the rest
-  from_.tell(fmt::format("copying from {}{}: {} of about {}, {:.0f} MB/s{}", from_.donor, dump_ ? " as a dump" : "",
-                         size_in_words(bytes), size_in_words(std::max(all, bytes)), rate / (1 << 20),
+  from_.tell(fmt::format("copying from {}: {} of about {}, {:.0f} MB/s{}", from_.donor, size_in_words(bytes),
+                         size_in_words(std::max(all, bytes)), rate / (1 << 20),
                          seconds < slow_start ? "" : fmt::format(", about {:.0f} s left", left)));
-}
-
-/// Returns the command that reads the stream.
-Result<agents::Command> CopyTaker::prepare_for(const CopyHead& head, const std::string& folder) {
-  if (auto good = admits(head, folder); !good) return good.error();
-  from_.begins();
-  if (head.kind == CopyKind::files) return unpack_command(settings_, folder);
-  log_.notice("{} or this node has no mariadb-backup, so the copy is transferred as a dump, which takes longer",
-              from_.donor);
-  auto target = DumpTarget::make(settings_, folder, from_.scratch);
-  if (!target) return target.error();
-  dump_.emplace(std::move(*target));
-  return dump_->load();
 }
 
 /// Waits until the donor has published its half of the key. The donor sends one copy at a time, so a busy one gets more
 /// time.
-Result<CopyKey> CopyTaker::agree_with_donor(const KeyHalf& half, Deadline deadline) const {
+Result<net::PresharedKey> CopyTaker::agree_with_donor(const KeyHalf& half, Deadline deadline) const {
   Deadline limit = deadline.within(from_.patience);
   do {
     bool busy = false;
@@ -102,27 +83,25 @@ Result<CopyKey> CopyTaker::agree_with_donor(const KeyHalf& half, Deadline deadli
     if (!busy) continue;
     from_.tell(fmt::format("waiting until {} has sent a copy to another node", from_.donor));
     limit = deadline.within(from_.patience);
-  } while (agents::pause_for(look_for_answer_every, limit.at()));
+  } while (pause_for(look_for_answer_every, limit.at()));
   return Error{Errc::timeout, fmt::format("it did not answer the request within {} s: see its log, and install the "
                                           "same version of the agents on both nodes",
                                           to_ms(from_.patience) / 1000)};
 }
 
-Result<Taken> CopyTaker::take(const std::string& folder, Deadline deadline) {
+Result<std::uint64_t> CopyTaker::take(const std::string& folder, Deadline deadline) {
+  if (!find_in_path("mbstream", process_environment()))
+    return Error{Errc::not_found, "this node cannot receive a copy: install the package mariadb-backup"};
   auto listener = listen_in_turn(from_, deadline);
   if (!listener) return listener.error();
   const auto half = KeyHalf::draw();
   if (!half) return half.error();
   from_.tell(fmt::format("asking {} for a copy", from_.donor));
-  const CopyRequest request{.donor = from_.donor,
-                            .host = from_.address,
-                            .port = listener->port,
-                            .half = half->shown(),
-                            .dump_only = !has_backup_tools()};
+  const CopyRequest request{.donor = from_.donor, .host = from_.address, .port = listener->port, .half = half->shown()};
   if (const auto asked = from_.publish(to_text(request)); !asked) return asked.error();
   const auto key = agree_with_donor(*half, deadline);
   if (!key) return Error{key.error().code, fmt::format("{} refuses to send a copy: {}", from_.donor, key.error().what)};
-  auto channel = CopyChannel::accept(*listener, *key, deadline.within(from_.patience), from_.primary.host);
+  auto channel = accept_copy(*listener, *key, deadline.within(from_.patience));
   if (!channel)
     return Error{channel.error().code,
                  fmt::format("{0} answered, but did not connect to {1}: {2}. Open TCP port {3} for {0} in the firewall "
@@ -132,24 +111,25 @@ Result<Taken> CopyTaker::take(const std::string& folder, Deadline deadline) {
   listener->socket.reset();  // the port is free for the copy of another database
   std::uint64_t all = 0;
   const Time begin = boot_time();
-  return take_copy(*channel, {.begin =
-                                  [&](const CopyHead& head) {
-                                    all = head.bytes;
-                                    return prepare_for(head, folder);
-                                  },
-                              .look = [&](std::uint64_t bytes) { tell_progress(bytes, all, begin); }});
+  const auto admit = [&](const CopyHead& head) {
+    all = head.bytes;
+    auto admitted = admits(head, folder);
+    if (admitted) from_.begins();
+    return admitted;
+  };
+  const auto progress = [&](std::uint64_t bytes) { tell_progress(bytes, all, begin); };
+  return take_copy(*channel, settings_, folder, {.begin = admit, .look = progress});
 }
 
 /// Completes the received database, so that a server can use it. Returns the position at which the copy was made.
-Result<GtidList> CopyTaker::finish(const Taken& taken, const std::string& folder, Deadline deadline) {
+Result<GtidList> CopyTaker::finish(const std::string& folder, Deadline deadline) {
   from_.tell("preparing the copy");
-  if (taken.kind == CopyKind::dump) return dump_->finish(taken.tail);
   const auto place = place_of_backup(settings_, folder);
   if (!place) return place.error();
   // Ask before prepare_copy(), which may take long: the donor deletes old logs.
   const Deadline patience = deadline.within(position_patience);
   auto position = ask_position_at(settings_, from_.primary, *place, deadline.within(settings_.sql_timeout));
-  while (!position && position.error().code != Errc::invalid && agents::pause_for(1s, patience.at()))
+  while (!position && position.error().code != Errc::invalid && pause_for(1s, patience.at()))
     position = ask_position_at(settings_, from_.primary, *place, deadline.within(settings_.sql_timeout));
   if (!position) return position.error();
   if (const auto ready = prepare_copy(settings_, folder, deadline.at()); !ready) return ready.error();
@@ -157,15 +137,14 @@ Result<GtidList> CopyTaker::finish(const Taken& taken, const std::string& folder
 }
 
 Result<Copied> CopyTaker::take_into(const std::string& folder, Deadline deadline) {
-  // The files inherit the folder's label, and a dump is loaded by a server that must be able to use the folder.
+  // The files inherit the folder's label.
   if (const auto labelled = copy_label(settings_.datadir, folder); !labelled) return labelled.error();
   const auto taken = take(folder, deadline);
   if (const auto withdrawn = from_.publish(""); !withdrawn) log_.info("{}", withdrawn.error().what);
-  const auto position = taken ? finish(*taken, folder, deadline) : taken.error();
-  dump_.reset();
+  const auto position = taken ? finish(folder, deadline) : taken.error();
   if (!position) return position.error();
   if (const auto labelled = copy_label(settings_.datadir, folder); !labelled) return labelled.error();
-  return Copied{.kind = taken->kind, .bytes = taken->bytes, .position = *position};
+  return Copied{.bytes = *taken, .position = *position};
 }
 
 Result<void> mark_copy(const Settings& settings, const std::string& folder, const GtidList& position,

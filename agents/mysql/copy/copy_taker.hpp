@@ -9,7 +9,6 @@
 #include <string>
 #include <vector>
 
-#include "agents/mysql/copy/copy_dump.hpp"
 #include "agents/mysql/copy/copy_stream.hpp"
 #include "agents/mysql/replication/replication.hpp"
 #include "common/clock/clock.hpp"
@@ -24,7 +23,6 @@ struct CopySource {
   PrimaryAddress primary;                        // the donor's server
   std::string address;                           // of this node, where it listens for the copy
   unsigned port = 0;                             // 0: any free port
-  std::string scratch;                           // folder for the private server's socket; it is created if needed
   std::function<void(const std::string&)> tell;  // reports the current step
   std::function<void()> begins = [] {};          // is called when the donor sends, and there is room for the copy
   std::function<Result<void>(const std::string&)> publish;  // publishes the request; "" withdraws it
@@ -32,7 +30,6 @@ struct CopySource {
 };
 
 struct Copied {
-  CopyKind kind = CopyKind::files;
   std::uint64_t bytes = 0;
   GtidList position = {};  // of the donor's server, when the copy was made
 };
@@ -53,17 +50,15 @@ class CopyTaker {
 
  private:
   Result<void> admits(const CopyHead& head, const std::string& folder) const;
-  Result<agents::Command> prepare_for(const CopyHead& head, const std::string& folder);
-  Result<CopyKey> agree_with_donor(const KeyHalf& half, Deadline deadline) const;
-  Result<Taken> take(const std::string& folder, Deadline deadline);
-  Result<GtidList> finish(const Taken& taken, const std::string& folder, Deadline deadline);
+  Result<net::PresharedKey> agree_with_donor(const KeyHalf& half, Deadline deadline) const;
+  Result<std::uint64_t> take(const std::string& folder, Deadline deadline);
+  Result<GtidList> finish(const std::string& folder, Deadline deadline);
   void tell_progress(std::uint64_t bytes, std::uint64_t all, Time begin) const;
 
   const Settings& settings_;
   const CopySource& from_;
   std::string series_;
   Log& log_;
-  std::optional<DumpTarget> dump_;
 };
 
 /// Notes in the copy where its server continues replication, and that it must not be promoted before it has caught up.

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See login_relay.hpp. Each connection has a thread, so that one that waits does not delay another. A tool opens only a
-// few.
+// Each connection has a thread, so that one that waits does not delay another. A tool opens only a few.
 #include "agents/mysql/copy/login_relay.hpp"
 
 #include <fmt/format.h>

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See reseed.hpp.
 #include "agents/mysql/copy/reseed.hpp"
 
 #include <fmt/format.h>
@@ -10,11 +9,10 @@
 
 #include "agents/kit/process.hpp"
 #include "agents/mysql/replication/mapped_file.hpp"
-#include "agents/mysql/replication/must_follow.hpp"
 #include "agents/mysql/replication/rejoin_mark.hpp"
 #include "agents/mysql/replication/server.hpp"
 #include "agents/mysql/replication/sessions.hpp"
-#include "agents/mysql/server/copied_mark.hpp"
+#include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
@@ -145,12 +143,9 @@ Result<void> answer_copy_request(const Settings& settings, const CopyRequest& re
   const auto key = half->with(request.half, settings.replication.password);
   if (!key) return key.error();
   if (auto published = publish(answer_text(request.half, half->shown())); !published) return published;
-  auto channel = CopyChannel::connect(request.host, request.port, *key, Deadline::in(donor_patience));
+  auto channel = connect_for_copy(request.host, request.port, *key, Deadline::in(donor_patience));
   if (!channel) return channel.error();
-  const bool files = !request.dump_only && agents::find_in_path("mariadb-backup", agents::process_environment());
-  const CopyHead head{.bytes = size_of_database(settings),
-                      .series = series_of(*version),
-                      .kind = files ? CopyKind::files : CopyKind::dump};
+  const CopyHead head{.bytes = size_of_database(settings), .series = series_of(*version)};
   const SessionId first_session = server->session_id();  // those of the tool come later
   SessionGuard guard(settings, log, "the copy for another node");
   return give_copy(*channel, settings, head, scratch, [&] {

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See comparison.hpp.
 #include "agents/mysql/data_comparison/comparison.hpp"
 
 #include <fmt/format.h>

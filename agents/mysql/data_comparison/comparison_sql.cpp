@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See comparison_sql.hpp.
 #include "agents/mysql/data_comparison/comparison_sql.hpp"
 
 #include <fmt/format.h>
@@ -7,7 +6,6 @@
 #include <algorithm>
 #include <array>
 
-#include "common/base/sql_identifier.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::mysql {

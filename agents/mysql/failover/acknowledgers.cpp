@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See acknowledgers.hpp. The server does not read the count and the connections at the same instant. So a reader counts
-// as silent only after two samples, and a count that contradicts what is known makes all readers suspects again.
+// The server does not read the count and the connections at the same instant. So a reader counts as silent only after
+// two samples, and a count that contradicts what is known makes all readers suspects again.
 #include "agents/mysql/failover/acknowledgers.hpp"
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See blockers.hpp. The server says exactly who has locked which object, but not reliably in which mode. So the most
-// likely of these sessions are ended first, and the others only if the wait continues.
+// The server says exactly who has locked which object, but not reliably in which mode. So the most likely of these
+// sessions are ended first, and the others only if the wait continues.
 #include "agents/mysql/failover/blockers.hpp"
 
 #include <fmt/format.h>

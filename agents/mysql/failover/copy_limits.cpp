@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See copy_limits.hpp.
 #include "agents/mysql/failover/copy_limits.hpp"
 
 #include <fmt/format.h>

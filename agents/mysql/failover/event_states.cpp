@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See event_states.hpp.
 #include "agents/mysql/failover/event_states.hpp"
 
 #include <map>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See judge.hpp. Each function returns early, with the worst case first.
+// Each function returns early, with the worst case first.
 #include "agents/mysql/failover/judge.hpp"
 
 #include <fmt/format.h>

@@ -11,7 +11,6 @@
 #include <string>
 
 #include "agents/mysql/failover/facts.hpp"
-#include "agents/mysql/failover/scores.hpp"
 
 namespace systole::mysql {
 

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See news.hpp.
 #include "agents/mysql/failover/news.hpp"
 
 #include <fmt/format.h>

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See promotion.hpp. The strongest evidence is checked first.
+// The strongest evidence is checked first.
 #include "agents/mysql/failover/promotion.hpp"
-
 #include <fmt/format.h>
-
-#include "agents/mysql/failover/scores.hpp"
+#include <ctime>
+#include <optional>
+#include <string>
+#include "agents/mysql/failover/facts.hpp"
+#include "common/base/text.hpp"
 
 namespace systole::mysql {
-
 namespace {
 
 /// Returns the evidence that the other node neither acknowledges writes nor is promoted without our knowledge.
@@ -84,6 +85,17 @@ std::string waits_for(const PromotionFacts& promotion_facts, const std::string& 
   const std::string_view seen = node.seen ? "is silent" : "has not been heard since this node started";
   return fmt::format("{} {} and {}: switch it on, fence it, or run 'systole mysql force' here if it is gone for good",
                      other, seen, may);
+}
+
+constexpr std::int64_t tolerance_s = 10;
+
+/// Parses "2026-11-29 07:50:43Z", perhaps with a fraction. Other time zones have an offset instead of the Z, and are
+/// rejected.
+std::optional<std::int64_t> utc_seconds(const std::string& text) {
+  std::tm parts{};
+  const char* const rest = ::strptime(text.c_str(), "%Y-%m-%d %H:%M:%S", &parts);
+  if (rest == nullptr || text.empty() || text.back() != 'Z') return std::nullopt;
+  return ::timegm(&parts);
 }
 
 }  // namespace
@@ -235,6 +247,44 @@ std::optional<int> promotion_score(const PromotionFacts& promotion_facts) {
   if (!record.exists()) return score_unrelated;
   if (is_damaged_primary(promotion_facts)) return score_lagging;  // the in-sync replica is better, if it can take over
   return record.primary == promotion_facts.self ? score_promoted : score_replica;
+}
+
+// The node with the largest lead wins, and among equals the first by name, so that all nodes select the same one.
+
+Election elect(const Candidate& self, const std::vector<Candidate>& others) {
+  Election election;
+  for (const Candidate& other : others) {
+    if (other.history.empty()) continue;
+    const GtidList own = position_of(self.history), theirs = position_of(other.history);
+    const std::uint64_t lead = missing(own, theirs);
+    const bool apart = lead > 0 ? diverged(own, other.history).has_value() : diverged(theirs, self.history).has_value();
+    if (apart) return {.may_promote = false, .conflict = other.node};
+    if (lead == 0) continue;
+    const bool best = lead > election.missing || (lead == election.missing && other.node < election.better);
+    if (best) election = {.may_promote = false, .better = other.node, .missing = lead, .position = theirs};
+  }
+  return election;
+}
+
+// The formats are those of Pacemaker 2.1, as its tools print them.
+
+bool is_down(std::string_view node_state) {
+  const auto has = [&](std::string_view name, std::string_view one, std::string_view other) {
+    const auto value = between(node_state, " " + std::string(name) + "=\"", "\"");
+    return value && (*value == one || *value == other);
+  };
+  return has("in_ccm", "false", "0") && has("crmd", "offline", "0") && has("expected", "down", "down");
+}
+
+bool was_fenced(std::string_view history, std::int64_t since_s) {
+  for (const std::string& event : split(history, '<')) {
+    if (!event.starts_with("fence_event ") || between(event, " status=\"", "\"") != "success") continue;
+    const auto action = between(event, " action=\"", "\""), completed = between(event, " completed=\"", "\"");
+    if (action != "off" && action != "reboot") continue;
+    const auto at = completed ? utc_seconds(*completed) : std::nullopt;
+    if (at && *at + tolerance_s >= since_s) return true;
+  }
+  return false;
 }
 
 }  // namespace systole::mysql

@@ -5,9 +5,12 @@
 // line, and the simulator runs this code.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
-
+#include <string_view>
+#include <vector>
+#include "agents/mysql/binlog/gtid.hpp"
 #include "agents/mysql/failover/record.hpp"
 
 namespace systole::mysql {
@@ -112,5 +115,44 @@ Evidence may_release(const PromotionFacts& promotion_facts);
 bool is_eligible(const PromotionFacts& promotion_facts);
 /// Returns nullopt if this node gets no score.
 std::optional<int> promotion_score(const PromotionFacts& promotion_facts);
+
+// Decides by the servers' histories whether this replica may become the primary, if there is no primary record; if
+// there is one, promotion.hpp decides. Among several live replicas, only the one that *received* most may: otherwise
+// the others would have transactions that the new primary lacks. Before a promotion every live instance publishes its
+// history, and the candidate compares them. If two histories contradict each other, no node is promoted, and an
+// administrator must decide.
+
+struct Candidate {
+  std::string node;
+  /// gtid_binlog_state, gtid_slave_pos and the received GTIDs, one after the other. They contain the position, and
+  /// which server wrote what.
+  GtidList history;
+};
+
+struct Election {
+  bool may_promote = true;
+  std::string conflict = {};  // a live node whose history contradicts this node's
+  std::string better = {};    // the node that received most, if it is not this one
+  std::uint64_t missing = 0;  // how many transactions this node lacks that the other one has
+  GtidList position = {};     // of that node
+};
+
+/// `others` are the live instances that published a history. Those with an empty history are ignored. With equal
+/// positions, this node may be promoted.
+Election elect(const Candidate& self, const std::vector<Candidate>& others);
+
+// Finds out from the output of Pacemaker's tools whether a node was fenced. Two conditions together prove that it is
+// off. The cluster must count it as down on purpose, not as lost: a lost node may be alive on the other side of a
+// partition. And a fencing must have succeeded since it was last seen: a node that was shut down cleanly in maintenance
+// mode has left its database running.
+
+/// Reads the node's element in the CIB's status (cibadmin --query). True if the node is not a member, its controller is
+/// offline, and it is expected to stay down until it joins again. Pacemaker 2.1.7 and later write times instead of
+/// false and true, and 0 for never.
+bool is_down(std::string_view node_state);
+
+/// Reads the output of stonith_admin --history NODE --verbose --output-as=xml, in the time zone UTC. True if a fencing
+/// has succeeded since `since_s` (seconds since 1970), or shortly before: a fenced node is still seen for some seconds.
+bool was_fenced(std::string_view history, std::int64_t since_s);
 
 }  // namespace systole::mysql

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See release.hpp.
 #include "agents/mysql/failover/release.hpp"
 
 #include <fmt/format.h>

@@ -3,17 +3,32 @@
 // commands that show this, such as `systole status`, ask here. Pure; the facts come from the resident helpers.
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
-
-#include "agents/mysql/failover/figures.hpp"
 #include "agents/mysql/failover/sync_coordinator.hpp"
 #include "common/base/result.hpp"
 
 namespace systole::mysql {
+
+// Values that a resident helper publishes for status displays and metrics. No decision depends on them.
+
+/// Times are in seconds since 1970; 0 means unknown.
+struct Figures {
+  std::int64_t since_s = 0;    // when the helper first saw the present primary and in-sync replica
+  std::int64_t lag_s = 0;      // Seconds_Behind_Master of a replica
+  std::int64_t expires_s = 0;  // the end of the server's TLS certificate
+  bool operator==(const Figures&) const = default;
+};
+
+/// Returns the name of the private node attribute.
+std::string figures_attribute(std::string_view resource);
+std::string to_string(const Figures& figures);
+/// Ignores unknown and invalid words.
+Figures parse_figures(std::string_view text);
 
 /// A server's problem, in its own words. It is published in a private node attribute, so it must be short.
 struct Trouble {

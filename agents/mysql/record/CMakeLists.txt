@@ -1,3 +1,3 @@
 systole_library(mysql_record KIND outer
-  SOURCES copy_request.cpp helper_state.cpp own_copy.cpp receipt_list.cpp rejoin_state.cpp shared_record.cpp
+  SOURCES copy_request.cpp helper_state.cpp own_copy.cpp shared_record.cpp
   USES mysql_failover kit)

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See copy_request.hpp.
 #include "agents/mysql/record/copy_request.hpp"
 
 #include <fmt/format.h>
@@ -26,17 +25,15 @@ bool is_name(std::string_view text) {
 }  // namespace
 
 std::string to_text(const CopyRequest& request) {
-  return fmt::format("{} {} {} {}{}", request.donor, request.host, request.port, request.half,
-                     request.dump_only ? " dump" : "");
+  return fmt::format("{} {} {} {}", request.donor, request.host, request.port, request.half);
 }
 
 std::optional<CopyRequest> parse_copy_request(std::string_view text) {
   const auto parts = words(text);
-  const bool dump_only = parts.size() == 5 && parts[4] == "dump";
-  if ((parts.size() != 4 && !dump_only) || !std::ranges::all_of(parts, is_name)) return std::nullopt;
+  if (parts.size() != 4 || !std::ranges::all_of(parts, is_name)) return std::nullopt;
   const auto port = parse_int<std::uint16_t>(parts[2]);
   if (!port || *port == 0) return std::nullopt;
-  return CopyRequest{.donor = parts[0], .host = parts[1], .port = *port, .half = parts[3], .dump_only = dump_only};
+  return CopyRequest{.donor = parts[0], .host = parts[1], .port = *port, .half = parts[3]};
 }
 
 std::string copy_request_name(std::string_view resource) {

@@ -16,8 +16,7 @@ struct CopyRequest {
   std::string donor;  // the donor's name
   std::string host;   // where the joiner listens
   unsigned port = 0;
-  std::string half;        // the joiner's half of the key
-  bool dump_only = false;  // the joiner has no mariadb-backup
+  std::string half;  // the joiner's half of the key
   bool operator==(const CopyRequest&) const = default;
 };
 std::string to_text(const CopyRequest& request);

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See own_copy.hpp.
 #include "agents/mysql/record/own_copy.hpp"
 
 #include <fmt/format.h>
@@ -19,7 +18,7 @@ OwnCopy::OwnCopy(const agents::Paths& paths, const std::string& resource)
       seen_path_(fmt::format("{}/systole-mysql-{}.seen", paths.state, resource)) {}
 
 Result<OwnCopy::Contents> OwnCopy::contents() const {
-  const auto text = agents::read_file(path_);
+  const auto text = read_file(path_);
   if (!text) return text.error().code == Errc::not_found ? Result<Contents>(Contents{}) : text.error();
   const std::size_t line_end = std::min(text->find('\n'), text->size());
   const auto record = parse_record(text->substr(0, line_end)), deposed = parse_record(text->substr(line_end));
@@ -46,9 +45,8 @@ Result<void> OwnCopy::keep(const Record& record) const {
   if (!found && found.error().code != Errc::corrupt) return found.error();
   if (found && (is_newer(found->present, record) || found->present == record)) return {};
   const Record deposed = found ? deposed_alone(found->deposed, found->present, record) : Record{};
-  if (const auto made = agents::make_folder(agents::folder_of(path_)); !made) return made;
-  return agents::write_file(path_, to_string(record) + (deposed.exists() ? "\n" + to_string(deposed) : "") + "\n",
-                            true);
+  if (const auto made = make_folder(folder_of(path_)); !made) return made;
+  return write_file(path_, to_string(record) + (deposed.exists() ? "\n" + to_string(deposed) : "") + "\n", true);
 }
 
 Result<void> OwnCopy::remove() const {
@@ -58,7 +56,7 @@ Result<void> OwnCopy::remove() const {
 }
 
 std::optional<Record> OwnCopy::operator_confirmed(const std::string& identity) const {
-  const auto text = agents::read_file(word_path_);
+  const auto text = read_file(word_path_);
   if (!text) return std::nullopt;
   const auto lines = split(*text, '\n');
   if (lines.size() > 1 && !lines[1].empty() && lines[1] != identity) return std::nullopt;
@@ -66,8 +64,8 @@ std::optional<Record> OwnCopy::operator_confirmed(const std::string& identity) c
 }
 
 Result<void> OwnCopy::give_operator_word(const Record& record, const std::string& identity) const {
-  if (const auto made = agents::make_folder(agents::folder_of(word_path_)); !made) return made;
-  return agents::write_file(word_path_, fmt::format("{}\n{}\n", to_string(record), identity), true);
+  if (const auto made = make_folder(folder_of(word_path_)); !made) return made;
+  return write_file(word_path_, fmt::format("{}\n{}\n", to_string(record), identity), true);
 }
 
 void OwnCopy::forget_operator_word() const {
@@ -76,7 +74,7 @@ void OwnCopy::forget_operator_word() const {
 
 Result<OwnCopy::Sightings> OwnCopy::seen_members() const {
   Sightings seen;
-  const auto text = agents::read_file(seen_path_);
+  const auto text = read_file(seen_path_);
   if (!text) return text.error().code == Errc::not_found ? Result<Sightings>(seen) : text.error();
   for (const std::string& line : split(*text, '\n')) {
     const auto parts = words(line);
@@ -90,8 +88,8 @@ void OwnCopy::keep_members(const Sightings& all) const {
   std::string text;
   for (const auto& [node, seen] : all)
     text += fmt::format("{} {}{}\n", node, seen.member_s, seen.fenced ? " fenced" : "");
-  if (agents::make_folder(agents::folder_of(seen_path_))) [[maybe_unused]]
-    const auto kept = agents::write_file(seen_path_, text);
+  if (make_folder(folder_of(seen_path_))) [[maybe_unused]]
+    const auto kept = write_file(seen_path_, text);
 }
 
 }  // namespace systole::mysql

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "agents/kit/paths.hpp"
+#include "agents/kit/values.hpp"
 #include "agents/mysql/failover/record.hpp"
 
 namespace systole::mysql {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See shared_record.hpp. The record is one nvpair. To change it, cibadmin replaces the element that has the old value,
-// which compares and writes in one step. The nvpair's id contains the resource's name, so that several databases can
-// each have a record.
+// The record is one nvpair. To change it, cibadmin replaces the element that has the old value, which compares and
+// writes in one step. The nvpair's id contains the resource's name, so that several databases can each have a record.
 #include "agents/mysql/record/shared_record.hpp"
 
 #include <fmt/format.h>
@@ -13,7 +12,7 @@
 
 #include "agents/kit/manager.hpp"
 #include "agents/kit/process.hpp"
-#include "common/base/fencing.hpp"
+#include "common/base/names.hpp"
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
 
@@ -62,7 +61,7 @@ std::string events_property(std::string_view resource) {
   return fmt::format("{}_events", resource);
 }
 
-SharedRecord::SharedRecord(const agents::Environment& env, Log& log, std::string resource)
+SharedRecord::SharedRecord(const Environment& env, Log& log, std::string resource)
     : env_(env), log_(log), attributes_(env), resource_(std::move(resource)) {}
 
 Result<Record> SharedRecord::read(Time deadline) const {
@@ -77,8 +76,8 @@ Result<Record> SharedRecord::read(Time deadline) const {
 Outcome SharedRecord::swap(const Record& from, const Record& wanted, Time deadline) const {
   if (!from.exists()) return create(wanted, deadline);
   const std::string old = fmt::format("{}/nvpair[@name='{}'][@value='{}']", path_of_set(), resource_, to_string(from));
-  const auto ran = agents::run_program(
-      {"cibadmin", "--replace", "--xpath", old, "--xml-text", element(resource_, wanted)}, env_, deadline);
+  const auto ran =
+      run_program({"cibadmin", "--replace", "--xpath", old, "--xml-text", element(resource_, wanted)}, env_, deadline);
   if (ran && ran->code == 0) return Outcome::done;
   if (ran && ran->code == no_such) return Outcome::refused;
   log_.warning("the primary record could not be written: {}", ran ? trim(ran->err) : ran.error().what);
@@ -96,13 +95,12 @@ Result<void> SharedRecord::remove(Time deadline) const {
 Outcome SharedRecord::create(const Record& wanted, Time deadline) const {
   const std::string whole = fmt::format("<cluster_property_set id=\"{}\">{}</cluster_property_set>", property_set,
                                         element(resource_, wanted));
-  auto ran =
-      agents::run_program({"cibadmin", "--create", "--scope", "crm_config", "--xml-text", whole}, env_, deadline);
+  auto ran = run_program({"cibadmin", "--create", "--scope", "crm_config", "--xml-text", whole}, env_, deadline);
   if (ran && ran->code == 0) return Outcome::done;
   if (ran && ran->code == exists) {
     if (const auto present = read(deadline); present && present->exists()) return Outcome::refused;
-    ran = agents::run_program({"cibadmin", "--modify", "--allow-create", "--scope", "crm_config", "--xml-text", whole},
-                              env_, deadline);
+    ran = run_program({"cibadmin", "--modify", "--allow-create", "--scope", "crm_config", "--xml-text", whole}, env_,
+                      deadline);
     if (ran && ran->code == 0) return Outcome::done;
   }
   log_.warning("the first primary record could not be written: {}", ran ? trim(ran->err) : ran.error().what);
@@ -110,7 +108,7 @@ Outcome SharedRecord::create(const Record& wanted, Time deadline) const {
 }
 
 Result<std::vector<std::string>> SharedRecord::members(Time deadline) const {
-  const auto ran = agents::run_program({"crm_node", "-p"}, env_, deadline);
+  const auto ran = run_program({"crm_node", "-p"}, env_, deadline);
   if (!ran) return ran.error();
   if (ran->code != 0) return Error{Errc::not_connected, fmt::format("crm_node -p: {}", trim(ran->err))};
   const std::vector<std::string> now = words(ran->out);
@@ -129,7 +127,7 @@ Result<void> SharedRecord::have_probed(const std::string& node, Time deadline) c
       agents::pacemaker_called(env_)
           ? std::vector<std::string>{"crm_resource", "--refresh", "--resource", resource_, "--node", node}
           : std::vector<std::string>{"cibadmin", "--delete", "--xpath", history};
-  const auto ran = agents::run_program(command, env_, deadline);
+  const auto ran = run_program(command, env_, deadline);
   if (!ran) return ran.error();
   if (ran->code == 0) return {};
   return Error{Errc::io, fmt::format("{} exited with {}: {}", command.front(), ran->code, trim(ran->err))};
@@ -170,8 +168,8 @@ Result<Safeguards> SharedRecord::ask_safeguards(Time deadline) const {
     if (!text && text.error().code != Errc::not_found) return text.error();
     return Safeguards{.fencing = !text || parse_bool(*text).value_or(true)};  // Pacemaker's default is true
   }
-  if (const auto given = agents::value_or(env_, "SYSTOLE_MODE", ""); !given.empty()) return safeguards_of_mode(given);
-  const auto ran = agents::run_program({"systole", "status", "--json"}, env_, deadline);
+  if (const auto given = value_or(env_, "SYSTOLE_MODE", ""); !given.empty()) return safeguards_of_mode(given);
+  const auto ran = run_program({"systole", "status", "--json"}, env_, deadline);
   if (!ran) return ran.error();
   const auto status = nlohmann::json::parse(ran->out, nullptr, false);
   const bool has_mode = status.is_object() && status.contains("mode") && status["mode"].is_string();
@@ -188,16 +186,15 @@ Result<bool> SharedRecord::fenced(const std::string& node, std::int64_t last_see
     return fenced && fenced->contains(node);
   }
   const Error silent{Errc::not_connected, fmt::format("the cluster did not say whether {} was fenced", node)};
-  const auto state = agents::run_program(
-      {"cibadmin", "--query", "--no-children", "--xpath", fmt::format("//node_state[@uname='{}']", node)}, env_,
-      deadline);
+  const auto state =
+      run_program({"cibadmin", "--query", "--no-children", "--xpath", fmt::format("//node_state[@uname='{}']", node)},
+                  env_, deadline);
   if (!state || (state->code != 0 && state->code != no_such)) return silent;
   if (!is_down(state->out)) return false;
-  agents::Environment utc = env_;
+  Environment utc = env_;
   utc["TZ"] = "UTC0";
   // Without --verbose Pacemaker 2.1.5 shows the oldest of several successes as the last one.
-  const auto history =
-      agents::run_program({"stonith_admin", "--history", node, "--verbose", "--output-as=xml"}, utc, deadline);
+  const auto history = run_program({"stonith_admin", "--history", node, "--verbose", "--output-as=xml"}, utc, deadline);
   if (!history || history->code != 0) return silent;
   return was_fenced(history->out, last_seen_s);
 }

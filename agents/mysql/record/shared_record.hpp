@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "agents/kit/attributes.hpp"
-#include "agents/mysql/failover/fencing.hpp"
+#include "agents/mysql/failover/promotion.hpp"
 #include "agents/mysql/failover/sync_coordinator.hpp"
 #include "agents/mysql/failover/takeover.hpp"
 #include "agents/mysql/record/own_copy.hpp"
@@ -33,7 +33,7 @@ struct Safeguards {
 class SharedRecord {
  public:
   /// `env` and `log` must outlive this object.
-  SharedRecord(const agents::Environment& env, Log& log, std::string resource);
+  SharedRecord(const Environment& env, Log& log, std::string resource);
 
   /// Returns a record that does not exist() if the cluster has none. Error invalid: the property holds no valid record.
   Result<Record> read(Time deadline) const;
@@ -64,7 +64,7 @@ class SharedRecord {
   Outcome create(const Record& wanted, Time deadline) const;
   std::string notice_name() const { return notice_attribute(resource_); }
 
-  const agents::Environment& env_;
+  const Environment& env_;
   Log& log_;
   agents::Attributes attributes_;
   std::string resource_;

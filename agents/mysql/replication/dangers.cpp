@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See dangers.hpp. The server itself ends a query that takes too long (max_statement_time). If the agent only closed
-// the connection, the server would continue.
+// The server itself ends a query that takes too long (max_statement_time). If the agent only closed the connection, the
+// server would continue.
 #include "agents/mysql/replication/dangers.hpp"
 #include "common/clock/clock.hpp"
 

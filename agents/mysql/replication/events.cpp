@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See events.hpp.
 #include "agents/mysql/replication/events.hpp"
 
 #include <fmt/format.h>
@@ -9,7 +8,6 @@
 #include "agents/mysql/failover/event_states.hpp"
 #include "agents/mysql/server/danger_words.hpp"
 #include "agents/mysql/server/options.hpp"
-#include "common/base/sql_identifier.hpp"
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
 

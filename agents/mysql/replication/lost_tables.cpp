@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See lost_tables.hpp.
 #include "agents/mysql/replication/lost_tables.hpp"
 
 #include <fmt/format.h>
@@ -9,13 +8,11 @@
 #include <map>
 #include <span>
 
-#include "agents/mysql/binlog/created_tables.hpp"
+#include "agents/mysql/binlog/errant.hpp"
 #include "agents/mysql/replication/mapped_file.hpp"
-#include "agents/mysql/replication/must_follow.hpp"
 #include "agents/mysql/replication/rejoin_mark.hpp"
-#include "agents/mysql/server/copied_mark.hpp"
 #include "agents/mysql/server/danger_words.hpp"
-#include "common/base/sql_identifier.hpp"
+#include "agents/mysql/server/datadir_mark.hpp"
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
 

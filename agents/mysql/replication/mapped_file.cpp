@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See mapped_file.hpp.
 #include "agents/mysql/replication/mapped_file.hpp"
 
 #include <fcntl.h>
@@ -41,8 +40,7 @@ Result<MappedLogs> map_logs(const std::string& index_path, const Settings& setti
   const std::string& datadir = settings.datadir;
   const auto rights = Owner(settings).rights();
   if (!rights) return rights.error();
-  const auto index =
-      agents::read_file(index_path.starts_with('/') ? index_path : fmt::format("{}/{}", datadir, index_path));
+  const auto index = read_file(index_path.starts_with('/') ? index_path : fmt::format("{}/{}", datadir, index_path));
   if (!index) return index.error();
   MappedLogs logs;
   for (const std::string& path : log_files(*index, datadir)) {

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See plain_replication.hpp.
 #include "agents/mysql/replication/plain_replication.hpp"
 
 #include <fmt/format.h>
@@ -194,7 +193,7 @@ Result<void> drain_plain(Server& server, const Settings& settings, PositionKind 
                                (*status)->sql_errno != 0
                                    ? fmt::format("error {}: {}", (*status)->sql_errno, (*status)->sql_error)
                                    : "the applier has stopped")};
-    if (!agents::pause_for(poll_pause, deadline.at()))
+    if (!pause_for(poll_pause, deadline.at()))
       return Error{Errc::timeout, fmt::format("{} was not applied in time", rest)};
   }
 }
@@ -233,7 +232,7 @@ bool caught_up_plain(Server& server, PositionKind track, Deadline deadline) {
     if (!status || !*status || !variables) continue;
     if ((*status)->io == IoThread::running && all_applied(**status, track, *variables)) return true;
     if (says_diverged(**status)) return false;
-  } while (agents::pause_for(poll_pause, deadline.at()));
+  } while (pause_for(poll_pause, deadline.at()));
   return false;
 }
 

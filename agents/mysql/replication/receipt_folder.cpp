@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See receipt_folder.hpp.
 #include "agents/mysql/replication/receipt_folder.hpp"
 
 #include <fcntl.h>
@@ -11,11 +10,10 @@
 #include <fstream>
 
 #include "agents/kit/attributes.hpp"
-#include "agents/kit/child.hpp"
 #include "agents/kit/paths.hpp"
 #include "agents/kit/process.hpp"
+#include "agents/mysql/record/helper_state.hpp"
 #include "agents/mysql/record/own_copy.hpp"
-#include "agents/mysql/record/receipt_list.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "common/base/handles.hpp"
 #include "common/base/text.hpp"
@@ -87,7 +85,7 @@ Result<void> write_tail(const std::string& path, const ErrantTransactions& erran
 Result<void> run_binlog_tool(const ReceiptPlace& at, const Settings& settings, const std::string& folder,
                              std::vector<std::string> options, std::string_view result, Deadline deadline) {
   constexpr std::string_view name = "mariadb-binlog";
-  const auto program = agents::find_in_path(std::string(name), at.env);
+  const auto program = find_in_path(std::string(name), at.env);
   if (!program)
     return Error{Errc::not_found, fmt::format("there is no program '{}' in PATH (package mariadb-client)", name)};
   auto user = Owner(settings).user();
@@ -96,16 +94,16 @@ Result<void> run_binlog_tool(const ReceiptPlace& at, const Settings& settings, c
   const Fd in(::open((folder + "/tail.binlog").c_str(), O_RDONLY | O_CLOEXEC));
   const Fd out(::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
   if (!in || !out) return errno_error(fmt::format("opening the files in '{}'", folder));
-  const auto words = agents::SecretText::of({});
+  const auto words = SecretText::of({});
   if (!words) return words.error();
-  agents::Command command{.argv = {*program, "--no-defaults"}, .as = std::move(*user)};
+  Command command{.argv = {*program, "--no-defaults"}, .as = std::move(*user)};
   command.argv.insert(command.argv.end(), options.begin(), options.end());
   command.argv.emplace_back("-");
-  agents::Child tool;
+  Child tool;
   if (const auto begun = tool.begin(command, {in.get(), out.get(), words->fd()}); !begun) return begun;
   if (!tool.ended_by(deadline.at())) return Error{Errc::timeout, fmt::format("{} did not end in time", name)};
   if (const int code = tool.reap(); code != 0) {
-    const auto said = agents::read_file(words->path());
+    const auto said = read_file(words->path());
     return Error{Errc::io, fmt::format("{} failed ({}): {}", name, code, said ? trim(*said) : std::string_view())};
   }
   if (::fsync(out.get()) != 0) return errno_error(fmt::format("flushing '{}'", path));
@@ -138,17 +136,17 @@ Result<void> write_receipt(const ReceiptPlace& at, const std::string& folder, co
                         .base = what.errant.base,
                         .transactions = what.errant.transactions,
                         .rows = count_rows(readable)};
-  return agents::write_file(folder + "/receipt", to_text(receipt), true, 0600);
+  return write_file(folder + "/receipt", to_text(receipt), true, 0600);
 }
 
 Result<void> fill(const ReceiptPlace& at, const std::string& folder, const ErrantToArchive& what, Deadline deadline) {
-  if (const auto made = agents::make_folder(folder); !made) return made;
+  if (const auto made = make_folder(folder); !made) return made;
   if (const auto done = write_tail(folder + "/tail.binlog", what.errant, what.files); !done) return done;
   at.between_steps();
   if (const auto done = write_readable(at, folder, what, deadline); !done) return done;
   at.between_steps();
   if (const auto done = write_receipt(at, folder, what); !done) return done;
-  return agents::flush_folder(folder);
+  return flush_folder(folder);
 }
 
 }  // namespace
@@ -170,7 +168,7 @@ Result<std::string> archive_errant(const ReceiptPlace& at, const std::string& na
   const std::string unfinished = fmt::format("{}/unfinished-{}", at.folder, at.resource);
   std::error_code failed;
   fs::remove_all(unfinished, failed);
-  if (const auto made = agents::make_folder(at.folder); !made) return made.error();
+  if (const auto made = make_folder(at.folder); !made) return made.error();
   fs::permissions(at.folder, fs::perms::owner_all, failed);  // the files contain users' data
   if (const auto filled = fill(at, unfinished, what, deadline); !filled) {
     fs::remove_all(unfinished, failed);  // frees the space in case the disk is full
@@ -180,7 +178,7 @@ Result<std::string> archive_errant(const ReceiptPlace& at, const std::string& na
   fs::remove_all(folder, failed);  // left by an attempt that did not reach the undo
   fs::rename(unfinished, folder, failed);
   if (failed) return Error{Errc::io, fmt::format("naming '{}': {}", folder, failed.message())};
-  if (const auto flushed = agents::flush_folder(at.folder); !flushed) return flushed.error();
+  if (const auto flushed = flush_folder(at.folder); !flushed) return flushed.error();
   return folder;
 }
 

@@ -19,7 +19,7 @@ struct ReceiptPlace {
   std::string folder;  // the parent folder of all receipts
   std::string resource;
   std::function<std::string()> node;            // called only when something is written, because it may run a program
-  agents::Environment env;                      // for the PATH of mariadb-binlog
+  Environment env;                              // for the PATH of mariadb-binlog
   std::function<void()> between_steps = [] {};  // tests end the process there
   std::function<bool()> was_primary_alone = [] { return false; };  // see OwnCopy
 };

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See rejoin.hpp.
 #include "agents/mysql/replication/rejoin.hpp"
 
 #include <fmt/format.h>
@@ -9,8 +8,8 @@
 #include <ctime>
 #include <fstream>
 
-#include "agents/mysql/binlog/undo_file.hpp"
-#include "agents/mysql/record/receipt_list.hpp"
+#include "agents/mysql/binlog/receipt.hpp"
+#include "agents/mysql/record/helper_state.hpp"
 #include "agents/mysql/replication/mapped_file.hpp"
 #include "agents/mysql/replication/sessions.hpp"
 #include "agents/mysql/server/same_data.hpp"
@@ -91,7 +90,7 @@ Result<GtidList> written(Server& server, Deadline deadline) {
 Result<GtidList> written_when_quiet(Server& server, Deadline deadline) {
   const Deadline patience = Deadline::in(quiet_within);
   for (auto before = written(server, deadline);;) {
-    if (!before || !agents::pause_for(quiet_for, deadline.at())) return before;
+    if (!before || !pause_for(quiet_for, deadline.at())) return before;
     auto now = written(server, deadline);
     if (!now || *now == *before || patience.over()) return now;
     before = std::move(now);

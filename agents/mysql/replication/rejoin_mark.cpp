@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See rejoin_mark.hpp.
 #include "agents/mysql/replication/rejoin_mark.hpp"
-
 #include <fmt/format.h>
+#include "common/base/text.hpp"
 
 namespace systole::mysql {
 
@@ -24,6 +23,19 @@ std::string IncompleteMark::note(const std::string& found) const {
   if (found.empty()) return found;
   const auto stored = set_once(found);
   return stored ? found : fmt::format("{} ({})", found, stored.error().what);
+}
+
+void MustFollow::set_target(const GtidList& position) const {
+  if (is_set()) [[maybe_unused]]
+    const auto kept = set(to_string(position) + "\n");
+}
+
+void MustFollow::clear_when_reached(const GtidList& applied) const {
+  const auto text = whole_text();      // "\n" is a valid position, too: the primary had no transaction yet
+  if (!text || text->empty()) return;  // the mark is not set, or no primary was asked yet
+  const auto position = parse_gtids(trim(*text));
+  if (position && contains(applied, *position)) [[maybe_unused]]
+    const auto gone = remove();
 }
 
 }  // namespace systole::mysql

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See replication.hpp. The functions poll the server every few milliseconds, because MASTER_GTID_WAIT would continue to
-// wait after the applier has failed.
+// The functions poll the server every few milliseconds, because MASTER_GTID_WAIT would continue to wait after the
+// applier has failed.
 #include "agents/mysql/replication/replication.hpp"
 
 #include <fcntl.h>
@@ -13,11 +13,11 @@
 #include "agents/kit/paths.hpp"
 #include "agents/mysql/binlog/errant.hpp"
 #include "agents/mysql/replication/mapped_file.hpp"
-#include "agents/mysql/replication/must_follow.hpp"
+#include "agents/mysql/replication/rejoin_mark.hpp"
 #include "agents/mysql/server/data_version.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "common/base/handles.hpp"
-#include "common/base/sql_identifier.hpp"
+#include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
 
 namespace systole::mysql {
@@ -53,7 +53,7 @@ Result<GtidList> wait_applied(Server& server, const GtidList& wanted, Deadline d
                                    : "the applier has stopped")};
     if ((*status)->io != IoThread::stopped)
       return Error{Errc::refused, fmt::format("replication was started before {} transactions were applied", left)};
-    if (!agents::pause_for(poll_pause, deadline.at()))
+    if (!pause_for(poll_pause, deadline.at()))
       return Error{Errc::timeout, fmt::format("{} received transactions were not applied in time", left)};
   }
 }
@@ -171,7 +171,7 @@ Result<void> flush_replication_settings(const Settings& settings) {
     const Fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
     if (file ? ::fsync(file.get()) != 0 : errno != ENOENT) return errno_error(fmt::format("flushing '{}'", path));
   }
-  return agents::flush_folder(settings.datadir);
+  return flush_folder(settings.datadir);
 }
 
 Error divergence(const Gtid& errant, const PrimaryAddress& primary) {
@@ -462,7 +462,7 @@ bool caught_up(Server& server, const GtidList& position, Deadline deadline) {
     const auto applied = server.applied(deadline);
     if (status && *status && applied && (*status)->io == IoThread::running && contains(*applied, position)) return true;
     if (status && *status && says_diverged(**status)) return false;
-  } while (agents::pause_for(poll_pause, deadline.at()));
+  } while (pause_for(poll_pause, deadline.at()));
   return false;
 }
 

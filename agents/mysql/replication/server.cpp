@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See server.hpp. A monitor uses only statements that never wait for a blocked commit or a full disk.
+// A monitor uses only statements that never wait for a blocked commit or a full disk.
 #include "agents/mysql/replication/server.hpp"
 
 #include <fmt/format.h>
@@ -12,7 +12,7 @@
 #include <filesystem>
 
 #include "agents/kit/agent.hpp"
-#include "agents/kit/child.hpp"
+#include "agents/kit/process.hpp"
 #include "agents/mysql/server/same_data.hpp"
 #include "common/base/handles.hpp"
 #include "common/base/text.hpp"
@@ -129,7 +129,7 @@ Result<sql::Connection> open_patiently(const Settings& settings, const sql::Acco
     if (opened) return opened;
     if (opened.error().code == sql::no_free_connection) full = opened.error();
     // A later attempt may have run out of time, which says less.
-    const bool again = opened.error().code == sql::no_free_connection && agents::pause_for(50ms, deadline.at());
+    const bool again = opened.error().code == sql::no_free_connection && pause_for(50ms, deadline.at());
     if (!again) return full && deadline.over() ? *full : opened.error();
   }
 }
@@ -320,7 +320,7 @@ Result<void> Server::stop_receiver(Deadline deadline) {
       const auto found = ask("SELECT ID FROM information_schema.PROCESSLIST WHERE ID = " + id, deadline);
       return found && !found->rows.empty();
     };
-    while ((waits = still_there()) && agents::pause_for(2ms, second_wait.at())) {
+    while ((waits = still_there()) && pause_for(2ms, second_wait.at())) {
     }
   }
   if (!waits) return run(Phrase::stop_receiver, deadline);
@@ -402,7 +402,7 @@ Facts gather(const Settings& settings, Deadline deadline, bool process_alive, st
   for (int attempts_left = 2;; --attempts_left) {
     Facts facts = gather_once(settings, bound, keep);
     const bool settled = facts.silence.empty() || facts.refused || facts.full;
-    if (settled || attempts_left == 0 || !agents::pause_for(20ms, bound.at())) return facts;
+    if (settled || attempts_left == 0 || !pause_for(20ms, bound.at())) return facts;
   }
 }
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See sessions.hpp. None of the statements here opens a table that a session could lock.
+// None of the statements here opens a table that a session could lock.
 #include "agents/mysql/replication/sessions.hpp"
 
 #include <fmt/format.h>

@@ -1,21 +1,17 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See credentials.hpp. This parser is stricter than that of the database clients, which would silently use another
-// password than intended: after a "#" outside quotes, a quote that is not closed, or a name that is given twice.
+// This parser is stricter than that of the database clients, which would silently use another password than intended:
+// after a "#" outside quotes, a quote that is not closed, or a name that is given twice.
 #include "agents/mysql/server/credentials.hpp"
-
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/stat.h>
 #include <unistd.h>
-
 #include <cerrno>
-
 #include "agents/kit/paths.hpp"
 #include "common/base/handles.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::mysql {
-
 namespace {
 
 constexpr std::size_t bytes_max = 64 << 10;
@@ -135,7 +131,7 @@ Result<Credentials> load_credentials(const std::string& path) {
     return Error{Errc::permission, about("users other than its owner can access it: chmod 600")};
   if (info.st_uid != 0 && info.st_uid != ::geteuid())
     return Error{Errc::permission, about("it does not belong to root: chown root")};
-  const auto text = agents::read_file(fmt::format("/proc/self/fd/{}", fd.get()), bytes_max);
+  const auto text = read_file(fmt::format("/proc/self/fd/{}", fd.get()), bytes_max);
   if (!text) return Error{text.error().code, about(fmt::format("it cannot be read, or is larger than {}", bytes_max))};
   auto parsed = parse_credentials(*text);
   if (!parsed) return Error{parsed.error().code, about(parsed.error().what)};
@@ -144,6 +140,33 @@ Result<Credentials> load_credentials(const std::string& path) {
 
 bool shows_new_machine(const std::string& path, const Error& fault) {
   return fault.code == Errc::not_found && path.starts_with("/etc/systole/mysql-");
+}
+
+std::string quoted_option(std::string_view text) {
+  std::string quoted = "\"";
+  for (const char c : text) {
+    if (c == '\\' || c == '"') quoted += '\\';
+    quoted += c;
+  }
+  return quoted + '"';
+}
+
+std::string client_options(const sql::Endpoint& endpoint, const sql::Account& account) {
+  std::string text = "[client]\n";
+  if (!endpoint.socket.empty())
+    text += fmt::format("protocol=socket\nsocket={}\n", quoted_option(endpoint.socket));
+  else
+    // Without its plugins the client cannot send the password in clear text, even if the server asks for that.
+    text += fmt::format("protocol=tcp\nhost={}\nport={}\nplugin-dir=/nonexistent\n", quoted_option(endpoint.host),
+                        endpoint.port);
+  if (endpoint.tls.required) text += "ssl=1\n";
+  if (!endpoint.tls.ca.empty()) text += fmt::format("ssl-ca={}\n", quoted_option(endpoint.tls.ca));
+  if (endpoint.tls.verifies_host) text += "ssl-verify-server-cert=1\n";
+  // Since 11.4 the clients verify by default, and so refuse a server without TLS.
+  if (endpoint.socket.empty() && !endpoint.tls.encrypts()) text += "ssl-verify-server-cert=0\n";
+  text += fmt::format("user={}\n", quoted_option(account.user));
+  if (!account.password.empty()) text += fmt::format("password={}\n", quoted_option(account.password));
+  return text;
 }
 
 }  // namespace systole::mysql

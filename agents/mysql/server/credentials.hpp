@@ -15,7 +15,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
-
+#include "agents/mysql/server/settings.hpp"
 #include "common/base/result.hpp"
 
 namespace systole::mysql {
@@ -39,5 +39,15 @@ Result<Credentials> load_credentials(const std::string& path);
 
 /// Returns whether load_credentials() failed because `systole mysql join` has not written the file on this machine yet.
 bool shows_new_machine(const std::string& path, const Error& fault);
+
+// Option files for the server's programs. They are passed as SecretText, because other users can read a password in
+// command-line arguments.
+
+/// Puts the text in quotes and escapes it, so that each character stands for itself.
+std::string quoted_option(std::string_view text);
+
+/// Returns a [client] section with the server's address and the account. Over the network the client sends only a hash
+/// of the password.
+std::string client_options(const sql::Endpoint& endpoint, const sql::Account& account);
 
 }  // namespace systole::mysql

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See danger_words.hpp.
 #include "agents/mysql/server/danger_words.hpp"
 
 #include <fmt/format.h>

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See data_version.hpp.
 #include "agents/mysql/server/data_version.hpp"
 
 #include <fmt/format.h>
@@ -64,14 +63,13 @@ Result<void> note_checked_version(const Settings& settings, const Version& versi
     const auto rights = owner.rights();
     if (!rights) return rights.error();
     const std::string text = to_string(version) + "-MariaDB";
-    if (auto written = agents::write_file(settings.datadir + old_upgrade_info, text, true); !written) return written;
+    if (auto written = write_file(settings.datadir + old_upgrade_info, text, true); !written) return written;
   }
   return owner.remove_file(settings.datadir + upgrade_info);
 }
 
 Result<Version> installed_version(const Settings& settings, Deadline deadline) {
-  const auto ran = agents::run_program({settings.binary, "--no-defaults", "--version"}, agents::process_environment(),
-                                       deadline.at());
+  const auto ran = run_program({settings.binary, "--no-defaults", "--version"}, process_environment(), deadline.at());
   if (!ran) return ran.error();
   if (ran->code != 0) return Error{Errc::io, fmt::format("'{} --version' exited with {}", settings.binary, ran->code)};
   const auto dialect = Dialect::of_program(ran->out);

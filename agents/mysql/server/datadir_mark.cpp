@@ -1,21 +1,36 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See datadir_mark.hpp.
 #include "agents/mysql/server/datadir_mark.hpp"
-
 #include <fmt/format.h>
+#include <sys/random.h>
 #include <unistd.h>
-
+#include <algorithm>
 #include <cerrno>
+#include <cstdint>
 #include <filesystem>
-
 #include "agents/kit/paths.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::mysql {
-
 namespace {
 
 constexpr std::string_view mark_prefix = "systole_";
+
+/// Stands for an empty state. An empty file means that a write was interrupted.
+constexpr std::string_view nothing = "nothing";
+
+DatadirMark mark_of_copy(const Settings& settings, const std::string& folder) {
+  return {settings, folder, "copied"};
+}
+
+DatadirMark mark_of(const Settings& settings) {
+  return {settings, "identity"};
+}
+
+/// The identity becomes a field of the primary record, so only these characters are allowed.
+bool is_word(const std::string& text) {
+  return !text.empty() && text.size() <= 32 &&
+         std::ranges::all_of(text, [](char c) { return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f'); });
+}
 
 }  // namespace
 
@@ -32,7 +47,7 @@ bool DatadirMark::may_be_set() const {
 
 Result<void> DatadirMark::set(const std::string& text) const {
   const auto rights = owner_.rights();
-  return rights ? agents::write_file(path_, text, true) : rights.error();
+  return rights ? write_file(path_, text, true) : rights.error();
 }
 
 Result<std::string> DatadirMark::whole_text() const {
@@ -63,6 +78,41 @@ Result<void> remove_marks(const Settings& settings) {
     if (const auto gone = DatadirMark(settings, mark).remove(); !gone) return gone;
   }
   return {};
+}
+
+Result<void> mark_as_copied(const Settings& settings, const std::string& copy, const GtidList& state) {
+  return mark_of_copy(settings, copy).set(fmt::format("{}\n", state.empty() ? std::string(nothing) : to_string(state)));
+}
+
+Result<std::optional<GtidList>> copied_at(const Settings& settings) {
+  const DatadirMark mark = mark_of_copy(settings, settings.datadir);
+  const auto text = mark.text();
+  if (!text && text.error().code == Errc::not_found) return std::optional<GtidList>{};
+  if (!text) return text.error();
+  if (trim(*text) == nothing) return std::optional<GtidList>(std::in_place);
+  const auto position = parse_gtids(*text);
+  if (position && !position->empty()) return position;
+  return Error{Errc::corrupt,
+               fmt::format("'{}' does not say at which position this copy continues: make a new copy", mark.path())};
+}
+
+Result<void> forget_copied(const Settings& settings) {
+  return mark_of_copy(settings, settings.datadir).remove();
+}
+
+std::string database_identity(const Settings& settings) {
+  const auto text = mark_of(settings).text();
+  return text && is_word(*text) ? *text : std::string(no_database);
+}
+
+Result<std::string> give_identity(const Settings& settings) {
+  const auto known = mark_of(settings).text();
+  if (known ? is_word(*known) : known.error().code != Errc::not_found) return known;
+  if (!is_folder(settings.datadir + "/mysql")) return std::string(no_database);
+  std::uint64_t bits = 0;
+  while (::getrandom(&bits, sizeof bits, 0) != sizeof bits) continue;
+  const std::string made = fmt::format("{:016x}", bits);
+  return mark_of(settings).set(made + "\n") ? made : std::string(no_database);
 }
 
 }  // namespace systole::mysql

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See dialect.hpp. Sources: MySQL 5.7, 8.0 and 8.4 Reference Manuals (dev.mysql.com/doc/refman), there "SQL Statements
-// for Controlling Replica Servers", "SHOW REPLICA STATUS", "Configuring Semisynchronous Replication" (both sets of
-// names of the plugins), "Privileges Provided by MySQL", "What Is New in MySQL 8.4 since MySQL 8.0" (removed features),
-// worklog 14171 (REPLICA for SLAVE); MariaDB's knowledge base (mariadb.com/kb): "SHOW REPLICA STATUS", "Privileges",
+// Sources: MySQL 5.7, 8.0 and 8.4 Reference Manuals (dev.mysql.com/doc/refman), there "SQL Statements for Controlling
+// Replica Servers", "SHOW REPLICA STATUS", "Configuring Semisynchronous Replication" (both sets of names of the
+// plugins), "Privileges Provided by MySQL", "What Is New in MySQL 8.4 since MySQL 8.0" (removed features), worklog
+// 14171 (REPLICA for SLAVE); MariaDB's knowledge base (mariadb.com/kb): "SHOW REPLICA STATUS", "Privileges",
 // "Semisynchronous Replication". All versions of MariaDB accept its older statements, so these need no second line.
 #include "agents/mysql/server/dialect.hpp"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See labels.hpp. A label is an extended attribute, so libselinux is not needed.
+// A label is an extended attribute, so libselinux is not needed.
 #include "agents/mysql/server/labels.hpp"
 
 #include <fcntl.h>
@@ -73,8 +73,7 @@ Result<void> try_to_copy_label(const std::string& model, const std::string& fold
 
 Result<void> restore_label(const std::string& path) {
   if (!has_selinux() || ::geteuid() != 0) return {};
-  const auto ran =
-      agents::run_program({"restorecon", path}, agents::process_environment(), Deadline::in(restorecon_timeout).at());
+  const auto ran = run_program({"restorecon", path}, process_environment(), Deadline::in(restorecon_timeout).at());
   // A container can see the host's SELinux, but has neither a policy nor this program.
   if (ran ? ran->code == 0 : ran.error().code == Errc::not_found) return {};
   return Error{Errc::io, fmt::format("cannot restore the SELinux label of '{}': {}", path,

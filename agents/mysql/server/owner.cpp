@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See owner.hpp.
 #include "agents/mysql/server/owner.hpp"
 
 #include <fcntl.h>
@@ -9,7 +8,7 @@
 #include <unistd.h>
 
 #include "agents/kit/paths.hpp"
-#include "agents/kit/trusted_folder.hpp"
+#include "agents/kit/rights.hpp"
 #include "agents/mysql/server/labels.hpp"
 #include "common/base/handles.hpp"
 #include "common/process/launch.hpp"
@@ -34,9 +33,9 @@ namespace {
 Result<Fd> provide_parent(const std::string& path, const ProcessUser& user) {
   auto folder = agents::open_trusted_folder(path, user);
   if (folder || folder.error().code != Errc::not_found || path == "/") return folder;
-  const auto parent = provide_parent(agents::folder_of(path), user);
+  const auto parent = provide_parent(folder_of(path), user);
   if (!parent) return parent.error();
-  const std::string name = agents::last_part(path);
+  const std::string name = last_part(path);
   if (::mkdirat(parent->get(), name.c_str(), 0755) != 0 && errno != EEXIST)
     return errno_error(fmt::format("creating '{}'", path));
   return agents::open_trusted_folder(path, user);
@@ -46,7 +45,7 @@ Result<Fd> provide_parent(const std::string& path, const ProcessUser& user) {
 Result<void> provide_own(const std::string& path, mode_t mode, const ProcessUser& user) {
   const auto rights = agents::Rights::of(user);
   if (!rights) return rights.error();
-  if (const auto made = agents::make_folder(path); !made) return made;
+  if (const auto made = make_folder(path); !made) return made;
   return ::chmod(path.c_str(), mode) == 0 ? Result<void>() : errno_error(fmt::format("setting the mode of '{}'", path));
 }
 
@@ -56,10 +55,10 @@ Result<void> Owner::provide_folder(const std::string& path, mode_t mode) const {
   const auto own = user();
   if (!own) return own.error();
   if (::geteuid() != 0) return provide_own(path, mode, *own);
-  const auto parent = provide_parent(agents::folder_of(path), *own);
+  const auto parent = provide_parent(folder_of(path), *own);
   if (!parent && parent.error().code == Errc::permission) return provide_own(path, mode, *own);
   if (!parent) return parent.error();
-  const std::string name = agents::last_part(path);
+  const std::string name = last_part(path);
   const bool is_new = ::mkdirat(parent->get(), name.c_str(), mode) == 0;
   if (!is_new && errno != EEXIST) return errno_error(fmt::format("creating '{}'", path));
   if (auto labelled = is_new ? restore_label(path) : Result<void>(); !labelled) {
@@ -77,9 +76,9 @@ Result<void> Owner::provide_folder(const std::string& path, mode_t mode) const {
 Result<void> Owner::remove_file(const std::string& path) const {
   const auto own = user();
   if (!own) return own.error();
-  const std::string name = agents::last_part(path);
-  const auto folder = ::geteuid() == 0 ? agents::open_trusted_folder(agents::folder_of(path), *own)
-                                       : Result<Fd>(Error{Errc::permission, {}});
+  const std::string name = last_part(path);
+  const auto folder =
+      ::geteuid() == 0 ? agents::open_trusted_folder(folder_of(path), *own) : Result<Fd>(Error{Errc::permission, {}});
   if (folder) {
     if (::unlinkat(folder->get(), name.c_str(), 0) == 0 || errno == ENOENT) return {};
     return errno_error(fmt::format("removing '{}'", path));
@@ -93,7 +92,7 @@ Result<void> Owner::remove_file(const std::string& path) const {
 
 Result<std::string> Owner::read_file(const std::string& path, std::size_t limit) const {
   const auto mine = rights();
-  return mine ? agents::read_file(path, limit) : mine.error();
+  return mine ? read_file(path, limit) : mine.error();
 }
 
 }  // namespace systole::mysql

@@ -4,11 +4,14 @@
 #pragma once
 
 #include <sys/types.h>
-
+#include <cstdlib>
+#include <filesystem>
 #include <string>
-
-#include "agents/kit/child.hpp"
+#include <utility>
+#include "agents/kit/paths.hpp"
+#include "agents/kit/process.hpp"
 #include "agents/kit/rights.hpp"
+#include "agents/mysql/server/labels.hpp"
 #include "agents/mysql/server/settings.hpp"
 #include "common/base/result.hpp"
 #include "common/process/launch.hpp"
@@ -29,11 +32,39 @@ class Owner {
   Result<void> provide_folder(const std::string& path, mode_t mode) const;
   /// Removes the file. Succeeds if it does not exist.
   Result<void> remove_file(const std::string& path) const;
-  /// Calls agents::read_file() with the owner's rights.
+  /// Calls read_file() with the owner's rights.
   Result<std::string> read_file(const std::string& path, std::size_t limit = 1 << 20) const;
 
  private:
   std::string user_, group_;
+};
+
+// A temporary folder for the small files of one of the server's tools.
+
+class ScratchFolder {
+ public:
+  /// Creates a folder with a unique name and its SELinux label. Only root may be able to write to `parent`.
+  static Result<ScratchFolder> in(const std::string& parent, const std::string& prefix) {
+    if (const auto made = make_folder(parent); !made) return made.error();
+    std::string path = parent + "/" + prefix + "-XXXXXX";
+    if (::mkdtemp(path.data()) == nullptr) return errno_error("creating '" + path + "'");
+    ScratchFolder folder(std::move(path));
+    if (const auto labelled = restore_label(folder.path_); !labelled) return labelled.error();
+    return folder;
+  }
+
+  ScratchFolder(ScratchFolder&& other) noexcept : path_(std::exchange(other.path_, {})) {}
+  /// Removes the folder with its contents.
+  ~ScratchFolder() {
+    std::error_code none;
+    if (!path_.empty()) std::filesystem::remove_all(path_, none);
+  }
+
+  const std::string& path() const { return path_; }
+
+ private:
+  explicit ScratchFolder(std::string path) : path_(std::move(path)) {}
+  std::string path_;
 };
 
 }  // namespace systole::mysql

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See peer_tls.hpp. The attribute's value is one line: the host, then "none", "own" or the certificate in base64. The
-// files are in a folder that only root can change.
+// The attribute's value is one line: the host, then "none", "own" or the certificate in base64. The files are in a
+// folder that only root can change.
 #include "agents/mysql/server/peer_tls.hpp"
 
 #include <fmt/format.h>
@@ -85,8 +85,8 @@ Result<std::map<std::string, TlsOffer>> PeerTls::offers(const agents::Attributes
 }
 
 Result<void> PeerTls::provide_folder() const {
-  if (agents::is_folder(folder_)) return {};
-  if (const auto made = agents::make_folder(folder_); !made) return made;
+  if (is_folder(folder_)) return {};
+  if (const auto made = make_folder(folder_); !made) return made;
   const auto labelled = restore_label(folder_);
   if (!labelled) ::rmdir(folder_.c_str());  // the next attempt must find it missing again
   return labelled;
@@ -98,7 +98,7 @@ std::string PeerTls::file_for(const std::string& host) const {
 
 std::map<std::string, TlsOffer> PeerTls::kept() const {
   std::map<std::string, TlsOffer> known;
-  const auto text = agents::read_file(kept_file_);
+  const auto text = read_file(kept_file_);
   for (const std::string& line : split(text ? *text : std::string{}, '\n'))
     if (auto offer = parse_tls_offer(line)) known.emplace(offer->host, std::move(*offer));
   return known;
@@ -119,26 +119,26 @@ Result<void> PeerTls::learn(const agents::Attributes& attributes, Time deadline)
   if (known != before) {
     std::string text;
     for (const auto& [host, offer] : known) text += to_text(offer) + "\n";
-    if (const auto made = agents::make_folder(agents::folder_of(kept_file_)); !made) return made;
-    if (const auto written = agents::write_file(kept_file_, text, true, 0600); !written) return written;
+    if (const auto made = make_folder(folder_of(kept_file_)); !made) return made;
+    if (const auto written = write_file(kept_file_, text, true, 0600); !written) return written;
   }
   if (const auto made = provide_folder(); !made) return made;
   for (const auto& [host, offer] : known) {
     const std::string path = file_for(host), wanted = file_text(offer);
-    if (const auto there = agents::read_file(path); there && *there == wanted) continue;
-    if (const auto written = agents::write_file(path, wanted); !written) return written;
+    if (const auto there = read_file(path); there && *there == wanted) continue;
+    if (const auto written = write_file(path, wanted); !written) return written;
   }
   return announced ? Result<void>{} : announced.error();
 }
 
 bool PeerTls::knows(const std::string& host) const {
-  return folder_.empty() || (is_host(host) && agents::read_file(file_for(host)));
+  return folder_.empty() || (is_host(host) && read_file(file_for(host)));
 }
 
 sql::Tls PeerTls::towards(const std::string& host) const {
   if (folder_.empty()) return {};
   const std::string path = file_for(is_host(host) ? host : "none");
-  const auto text = agents::read_file(path);
+  const auto text = read_file(path);
   if (text && *text == no_tls) return {};
   if (text && *text == own_tls) return {.required = true, .ca = {}, .cert = {}, .key = {}};
   // If the file is missing, TLS fails before the login.

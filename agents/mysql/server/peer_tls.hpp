@@ -14,6 +14,7 @@
 
 #include "agents/kit/attributes.hpp"
 #include "agents/kit/paths.hpp"
+#include "agents/kit/values.hpp"
 #include "agents/mysql/sql/connection.hpp"
 #include "common/base/result.hpp"
 

@@ -1,22 +1,18 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See private_server.hpp.
 #include "agents/mysql/server/private_server.hpp"
-
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <signal.h>
 #include <sys/stat.h>
 #include <unistd.h>
-
 #include <filesystem>
-
 #include "agents/kit/paths.hpp"
+#include "agents/kit/process.hpp"
 #include "agents/mysql/server/owner.hpp"
-#include "agents/mysql/server/server_log.hpp"
+#include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
 
 namespace systole::mysql {
-
 namespace {
 
 constexpr Duration try_again = 100ms;
@@ -33,10 +29,21 @@ Result<Fd> make_private_folder(const std::string& folder, const Owner& owner) {
   return log;
 }
 
+/// Returns the last line of the installer's output that mentions an error, or else the last line.
+std::string last_error(const std::string& output) {
+  std::string last, error;
+  for (const std::string& line : split(output, '\n')) {
+    if (trim(line).empty()) continue;
+    last = trim(line);
+    if (lower(line).find("error") != std::string::npos) error = last;
+  }
+  return error.empty() ? last : error;
+}
+
 }  // namespace
 
 std::string PrivateServer::last_words() const {
-  const auto text = agents::read_file(fmt::format("/proc/self/fd/{}", log_.get()), 16 << 20);
+  const auto text = read_file(fmt::format("/proc/self/fd/{}", log_.get()), 16 << 20);
   if (!text) return "it wrote no log";
   return reason_in_log(*text);
 }
@@ -64,7 +71,7 @@ Result<PrivateServer> PrivateServer::start(const Settings& settings, const Optio
   const Fd null(::open("/dev/null", O_RDWR | O_CLOEXEC));
   if (!null) return errno_error("cannot open '/dev/null'");
   PrivateServer made(wanted.folder, std::move(*log));
-  const agents::Command command{.argv = std::move(argv), .as = std::move(*user)};
+  const Command command{.argv = std::move(argv), .as = std::move(*user)};
   if (const auto begun = made.process_.begin(command, {null.get(), made.log_.get(), made.log_.get()}); !begun)
     return begun.error();
   const Deadline deadline = Deadline::in(wanted.patience);
@@ -88,6 +95,43 @@ Result<void> PrivateServer::stop(Duration patience) {
     return Error{Errc::io, fmt::format("the server exited with {}: {}", code, last_words())};
   std::error_code none;
   std::filesystem::remove_all(folder_, none);
+  return {};
+}
+
+std::string reason_in_log(std::string_view text) {
+  std::string last, error, innodb;
+  for (const std::string& line : split(text, '\n')) {
+    if (trim(line).empty() || line.find("Aborting") != std::string::npos) continue;
+    last = trim(line);
+    const std::size_t at = line.find("[ERROR]");
+    if (at == std::string::npos) continue;
+    error = trim(line.substr(at + 7));
+    if (innodb.empty() && error.starts_with("InnoDB:")) innodb = error;
+  }
+  if (error.ends_with("storage engine: InnoDB") && !innodb.empty()) return innodb;
+  return error.empty() ? last : error;
+}
+
+Result<void> install_database(const Settings& settings, const std::string& datadir,
+                              const std::vector<std::string>& options, Deadline deadline) {
+  const auto user = Owner(settings).user();
+  if (!user) return user.error();
+  const auto found = find_in_path("mariadb-install-db", process_environment());
+  Command install{.argv = {found.value_or("mysql_install_db"), "--defaults-file=" + settings.config,
+                           "--datadir=" + datadir, "--skip-test-db", "--auth-root-socket-user=" + settings.user},
+                  .as = *user};
+  // A server that starts deletes the temporary tables in its tmpdir, which crashes another server that uses them.
+  install.argv.push_back("--tmpdir=" + datadir);
+  // Otherwise the server that the installer starts refuses to run as root.
+  if (user->user == 0) install.argv.emplace_back("--user=root");
+  install.argv.insert(install.argv.end(), options.begin(), options.end());
+  const auto ran = run_with_input(install, {}, deadline.at());
+  if (!ran) return ran.error();
+  if (ran->code != 0)
+    return Error{Errc::io,
+                 fmt::format("mariadb-install-db exited with {}: {}", ran->code, last_error(ran->out + ran->err))};
+  if (::access((datadir + "/mysql").c_str(), F_OK) != 0)
+    return Error{Errc::io, fmt::format("mariadb-install-db succeeded, but there is no '{}/mysql'", datadir)};
   return {};
 }
 

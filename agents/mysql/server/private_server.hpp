@@ -5,12 +5,13 @@
 
 #include <functional>
 #include <string>
+#include <string_view>
 #include <vector>
-
-#include "agents/kit/child.hpp"
+#include "agents/kit/process.hpp"
 #include "agents/mysql/server/settings.hpp"
 #include "common/base/handles.hpp"
 #include "common/base/result.hpp"
+#include "common/clock/clock.hpp"
 
 namespace systole::mysql {
 
@@ -37,7 +38,21 @@ class PrivateServer {
 
   std::string folder_, socket_;
   Fd log_;
-  agents::Child process_;
+  Child process_;
 };
+
+// Finds in a server's error log why it ended.
+
+/// Takes what the server has logged since it was started. Returns the error that came first if InnoDB gave up, because
+/// the later ones only result from it; otherwise the last error, or else the last line.
+std::string reason_in_log(std::string_view text);
+
+// Creates a new, empty database with mariadb-install-db.
+
+/// Creates the database in `datadir`, which must belong to the server's user. The installer runs as this user, who can
+/// then log in over the socket, as root can. An error contains the installer's message; the files made so far are left
+/// there.
+Result<void> install_database(const Settings& settings, const std::string& datadir,
+                              const std::vector<std::string>& options, Deadline deadline);
 
 }  // namespace systole::mysql

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See process.hpp.
 #include "agents/mysql/server/process.hpp"
 
 #include <fcntl.h>
@@ -38,7 +37,7 @@ constexpr std::string_view deleted_mark = " (deleted)";  // ends a link in /proc
 
 /// Returns a file of a process in /proc; "" if the process has ended.
 Result<std::string> file_of_process(pid_t pid, std::string_view name) {
-  auto text = agents::read_file(fmt::format("/proc/{}/{}", pid, name), arguments_bytes_max);
+  auto text = read_file(fmt::format("/proc/{}/{}", pid, name), arguments_bytes_max);
   if (text || text.error().code == Errc::not_found || (::kill(pid, 0) != 0 && errno == ESRCH))
     return text ? std::move(*text) : std::string{};
   return text;
@@ -102,7 +101,7 @@ Result<bool> is_our_server(pid_t pid, const ServerPlace& place) {
 
 /// The file only saves the search, so it does not matter why it names no process.
 std::optional<pid_t> pid_in_file(const std::string& path) {
-  const auto text = agents::read_file(path);
+  const auto text = read_file(path);
   const auto pid = text ? parse_int<pid_t>(trim(*text)) : std::nullopt;
   return pid && *pid > 1 ? pid : std::nullopt;
 }
@@ -110,7 +109,7 @@ std::optional<pid_t> pid_in_file(const std::string& path) {
 /// Returns our environment without the agent's parameters, which include passwords.
 std::vector<std::string> environment_of_server() {
   std::vector<std::string> environment;
-  for (const auto& [name, value] : agents::process_environment())
+  for (const auto& [name, value] : process_environment())
     if (!name.starts_with("OCF_RESKEY_")) environment.push_back(name + "=" + value);
   // The server looks up the name of each client. If DNS does not answer, that takes 10 s by default, and replicas
   // cannot connect.

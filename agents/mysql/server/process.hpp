@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "agents/kit/child.hpp"
+#include "agents/kit/process.hpp"
 #include "common/base/handles.hpp"
 #include "common/base/result.hpp"
 #include "common/clock/clock.hpp"

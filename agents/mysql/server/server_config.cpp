@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See server_config.hpp.
 #include "agents/mysql/server/server_config.hpp"
 
 #include <fmt/format.h>
@@ -49,15 +48,15 @@ agents::Fallbacks fallbacks_from(const std::vector<std::string>& options, const 
   return all;
 }
 
-Result<std::vector<std::string>> configured_options(const Settings& settings, const agents::Environment& env,
+Result<std::vector<std::string>> configured_options(const Settings& settings, const Environment& env,
                                                     Deadline deadline) {
   constexpr int killed = 128 + SIGKILL, tries_max = 3;
   const std::vector<std::string> question{settings.binary, "--defaults-file=" + settings.config, "--print-defaults"};
-  auto ran = agents::run_program(question, env, deadline.at());
+  auto ran = run_program(question, env, deadline.at());
   // The kernel kills programs when memory is short, and people may kill this one by mistake. That says nothing about
   // the configuration.
   for (int tries = 1; ran && ran->code == killed && tries < tries_max; ++tries)
-    ran = agents::run_program(question, env, deadline.at());
+    ran = run_program(question, env, deadline.at());
   if (!ran) return ran.error();
   if (ran->code == 0) return printed_options(ran->out);
   const std::vector<std::string> lines = split(trim(ran->err), '\n');
@@ -65,14 +64,14 @@ Result<std::vector<std::string>> configured_options(const Settings& settings, co
                                           settings.config, lines.front())};
 }
 
-Result<Dialect> dialect_of_program(const Settings& settings, const agents::Environment& env, Deadline deadline) {
+Result<Dialect> dialect_of_program(const Settings& settings, const Environment& env, Deadline deadline) {
   std::error_code none;
   const std::string program = std::filesystem::canonical(settings.binary, none).filename().string();
   return program == "mariadbd" ? Dialect::usual() : ask_program(settings, env, deadline);
 }
 
-Result<Dialect> ask_program(const Settings& settings, const agents::Environment& env, Deadline deadline) {
-  const auto ran = agents::run_program({settings.binary, "--version"}, env, deadline.at());
+Result<Dialect> ask_program(const Settings& settings, const Environment& env, Deadline deadline) {
+  const auto ran = run_program({settings.binary, "--version"}, env, deadline.at());
   if (!ran) return ran.error();
   return Dialect::of_program(ran->out);
 }

@@ -15,7 +15,7 @@
 namespace systole::mysql {
 
 /// Returns the options in the server's configuration, as its program prints them.
-Result<std::vector<std::string>> configured_options(const Settings& settings, const agents::Environment& env,
+Result<std::vector<std::string>> configured_options(const Settings& settings, const Environment& env,
                                                     Deadline deadline);
 
 /// Returns the names of the options that say where things are.
@@ -27,8 +27,8 @@ agents::Fallbacks fallbacks_from(const std::vector<std::string>& options, const 
 
 /// Returns the dialect of the program `binary`. mariadbd is known by its name, any other program is run with --version.
 /// The version of mariadbd is therefore only assumed.
-Result<Dialect> dialect_of_program(const Settings& settings, const agents::Environment& env, Deadline deadline);
+Result<Dialect> dialect_of_program(const Settings& settings, const Environment& env, Deadline deadline);
 /// Always runs the program, and returns its real version.
-Result<Dialect> ask_program(const Settings& settings, const agents::Environment& env, Deadline deadline);
+Result<Dialect> ask_program(const Settings& settings, const Environment& env, Deadline deadline);
 
 }  // namespace systole::mysql

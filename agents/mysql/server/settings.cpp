@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See settings.hpp. The texts of the parameter table are the manual, so they say what a value costs.
+// The texts of the parameter table are the manual, so they say what a value costs.
 #include "agents/mysql/server/settings.hpp"
 
 #include <fmt/format.h>

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See connection.hpp. libmariadb's non-blocking calls have a _start and a _cont form, which return what to wait for, or
-// 0 when the call is complete.
+// libmariadb's non-blocking calls have a _start and a _cont form, which return what to wait for, or 0 when the call is
+// complete.
 #include "agents/mysql/sql/connection.hpp"
 
-#include <arpa/inet.h>
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -26,6 +25,7 @@
 
 #include "agents/kit/rights.hpp"
 #include "common/base/handles.hpp"
+#include "common/base/ip.hpp"
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
 
@@ -132,12 +132,6 @@ bool drive(MYSQL* mysql, int status, const Waiting& waiting, Continue go_on) {
   return true;
 }
 
-bool is_address(const std::string& host) {
-  std::array<unsigned char, sizeof(in6_addr)> digits{};
-  return ::inet_pton(AF_INET, host.c_str(), digits.data()) == 1 ||
-         ::inet_pton(AF_INET6, host.c_str(), digits.data()) == 1;
-}
-
 /// Returns whether a server listens there, but accepts no connections. The library reports that like a missing server.
 bool has_full_backlog(const std::string& socket) {
   sockaddr_un address{.sun_family = AF_UNIX, .sun_path = {}};
@@ -176,7 +170,7 @@ std::string opening(const std::string& statement) {
 /// The resolver has no deadline and may ask dead name servers for many seconds, so it runs in a thread that is left
 /// behind if it is late.
 Result<std::vector<std::string>> resolve(const std::string& host, Deadline deadline) {
-  if (is_address(host)) return std::vector{host};
+  if (parse_ip(host)) return std::vector{host};
   const auto answer = std::make_shared<std::promise<std::vector<std::string>>>();
   auto addresses = answer->get_future();
   std::thread([answer, host] {

@@ -24,7 +24,7 @@
 #include <string_view>
 #include <vector>
 
-#include "agents/kit/child.hpp"
+#include "agents/kit/process.hpp"
 #include "common/base/result.hpp"
 #include "common/clock/clock.hpp"
 #include "common/process/launch.hpp"

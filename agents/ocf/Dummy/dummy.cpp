@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See dummy.hpp. Unlike other agents, this one does not exit before the manager's timeout or at SIGTERM, to test a
-// manager's reaction. With op_sleep it detects two calls at the same time, which a manager must never make.
+// Unlike other agents, this one does not exit before the manager's timeout or at SIGTERM, to test a manager's reaction.
+// With op_sleep it detects two calls at the same time, which a manager must never make.
 #include "agents/ocf/Dummy/dummy.hpp"
 
 #include <fmt/format.h>
@@ -13,6 +13,7 @@
 
 #include "agents/kit/rehearsal.hpp"
 #include "common/base/text.hpp"
+#include "common/clock/clock.hpp"
 
 namespace systole::agents::dummy {
 

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See clients.hpp.
 #include "agents/ocf/IPaddr/clients.hpp"
 
 #include <fmt/format.h>
@@ -8,8 +7,8 @@
 #include <algorithm>
 #include <span>
 
-#include "common/base/checksum.hpp"
-#include "common/base/ensure.hpp"
+#include "common/base/bytes.hpp"
+#include "common/base/result.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::agents::ipaddr {

@@ -13,7 +13,7 @@
 #include <string_view>
 #include <vector>
 
-#include "agents/ocf/IPaddr/packet.hpp"
+#include "agents/ocf/IPaddr/frames.hpp"
 #include "common/base/ip.hpp"
 #include "common/base/time.hpp"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See connections.hpp and sock_diag(7). A dump lists the TCP sockets, and SOCK_DESTROY resets those that match.
+// See sock_diag(7). A dump lists the TCP sockets, and SOCK_DESTROY resets those that match.
 #include "agents/ocf/IPaddr/connections.hpp"
 
 #include <arpa/inet.h>
@@ -12,8 +12,8 @@
 #include <cstring>
 #include <vector>
 
-#include "agents/ocf/IPaddr/netlink.hpp"
 #include "common/base/text.hpp"
+#include "common/net/netlink.hpp"
 
 namespace systole::agents::ipaddr {
 
@@ -43,9 +43,9 @@ inet_diag_req_v2 question(unsigned char family, std::uint32_t states) {
   return ask;
 }
 
-Result<void> find(Netlink& diag, unsigned char family, std::uint32_t states, const Ip& ip,
+Result<void> find(net::Netlink& diag, unsigned char family, std::uint32_t states, const Ip& ip,
                   std::vector<inet_diag_msg>& found) {
-  Request request(SOCK_DIAG_BY_FAMILY, NLM_F_DUMP);
+  net::Request request(SOCK_DIAG_BY_FAMILY, NLM_F_DUMP);
   request.fixed(question(family, states));
   std::vector<inet_diag_msg> these;
   const auto listed = diag.dump(
@@ -60,7 +60,7 @@ Result<void> find(Netlink& diag, unsigned char family, std::uint32_t states, con
 }
 
 /// Searches both families, because a server that listens on IPv6 serves IPv4 clients through IPv6 sockets.
-Result<std::vector<inet_diag_msg>> find_all(Netlink& diag, std::uint32_t states, const Ip& ip) {
+Result<std::vector<inet_diag_msg>> find_all(net::Netlink& diag, std::uint32_t states, const Ip& ip) {
   std::vector<inet_diag_msg> sockets;
   if (auto v4 = find(diag, AF_INET, states, ip, sockets); !v4) return v4.error();
   // A machine without IPv6 has no such sockets; this is not an error.
@@ -71,7 +71,7 @@ Result<std::vector<inet_diag_msg>> find_all(Netlink& diag, std::uint32_t states,
 }  // namespace
 
 Result<std::size_t> reset_connections(const Ip& ip, Time deadline) {
-  auto diag = Netlink::open(NETLINK_SOCK_DIAG, deadline);
+  auto diag = net::Netlink::open(NETLINK_SOCK_DIAG, deadline);
   if (!diag) return diag.error();
   const auto sockets = find_all(*diag, with_a_peer, ip);
   if (!sockets) return sockets.error();
@@ -79,7 +79,7 @@ Result<std::size_t> reset_connections(const Ip& ip, Time deadline) {
   for (const inet_diag_msg& socket : *sockets) {
     inet_diag_req_v2 which = question(socket.idiag_family, with_a_peer);
     which.id = socket.id;
-    Request request(SOCK_DESTROY, NLM_F_ACK);
+    net::Request request(SOCK_DESTROY, NLM_F_ACK);
     request.fixed(which);
     const auto done = diag->ask(request, "reset a TCP connection");
     if (!done && done.error().code != Errc::not_found) return done.error();  // not found: it ended by itself
@@ -103,7 +103,7 @@ void reset_clients(Call& call, const Ip& ip) {
 }
 
 Result<std::vector<Client>> list_clients(const Ip& ip, Time deadline) {
-  auto diag = Netlink::open(NETLINK_SOCK_DIAG, deadline);
+  auto diag = net::Netlink::open(NETLINK_SOCK_DIAG, deadline);
   if (!diag) return diag.error();
   const auto sockets = find_all(*diag, with_a_client, ip);
   if (!sockets) return sockets.error();

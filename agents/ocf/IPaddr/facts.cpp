@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See facts.hpp.
 #include "agents/ocf/IPaddr/facts.hpp"
 
 #include <fmt/format.h>

@@ -1,13 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See frames.hpp.
 #include "agents/ocf/IPaddr/frames.hpp"
 
 #include <algorithm>
 #include <cstring>
 
-#include "agents/ocf/IPaddr/packet.hpp"
-#include "common/base/checksum.hpp"
-#include "common/base/ensure.hpp"
+#include "common/base/bytes.hpp"
+#include "common/base/result.hpp"
 
 namespace systole::agents::ipaddr {
 

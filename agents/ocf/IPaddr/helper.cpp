@@ -1,22 +1,19 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See helper.hpp.
 #include "agents/ocf/IPaddr/helper.hpp"
-
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <linux/netlink.h>
 #include <poll.h>
+#include <sched.h>
 #include <unistd.h>
-
 #include <algorithm>
 #include <climits>
-
 #include "agents/kit/manager.hpp"
 #include "agents/kit/resident.hpp"
 #include "agents/ocf/IPaddr/tickler.hpp"
 #include "common/clock/clock.hpp"
 
 namespace systole::agents::ipaddr {
-
 namespace {
 
 constexpr Duration kernel_patience = 2s;
@@ -69,7 +66,7 @@ class Helper {
     const Interface& nic = *seen->facts.interface(there.front().index);
     const auto own = own_macs(seen->facts);
     if (!nic.speaks_arp() || (link_ && nic.mac == nic_.mac && nic.index == nic_.index && own == own_)) return event;
-    auto link = LinkSocket::open(nic, at_.options.ip, own, at_.options.common_mac());
+    auto link = LinkSocket::open(nic, at_.options.ip, own);
     if (!link) return event;
     link_.emplace(std::move(*link));
     nic_ = nic;
@@ -90,7 +87,7 @@ class Helper {
     // Check again immediately before: announcing an address that has left would take it away from its next owner.
     const auto seen = look(at_.options, false, boot_time() + kernel_patience);
     if (!link_ || !seen || served(at_.options, seen->facts).empty()) return {};
-    auto route = Netlink::open(NETLINK_ROUTE, boot_time() + kernel_patience);
+    auto route = net::Netlink::open(NETLINK_ROUTE, boot_time() + kernel_patience);
     if (!route) return route.error().what;
     const auto sent = announce_once(*link_, *route, nic_, at_.options.ip.family);
     return sent ? std::string() : sent.error().what;
@@ -139,7 +136,7 @@ class Helper {
 }  // namespace
 
 Result<Observation> look(const Options& options, bool probe, Time deadline) {
-  auto route = Netlink::open(NETLINK_ROUTE, deadline);
+  auto route = net::Netlink::open(NETLINK_ROUTE, deadline);
   if (!route) return route.error();
   auto facts = gather_facts(*route, options.ip.family, Depth::addresses);
   // Routes matter only if the address is missing, because they explain why.
@@ -196,12 +193,36 @@ std::optional<ResidentState> helper_state(const Place& at) {
   return state ? parse_resident_state(*state) : ResidentState{};
 }
 
-Result<void> announce_once(LinkSocket& link, Netlink& route, const Interface& nic, IpFamily family) {
+Result<void> announce_once(LinkSocket& link, net::Netlink& route, const Interface& nic, IpFamily family) {
   if (auto sent = link.announce(); !sent) return sent;
   auto neighbours = list_neighbours(route, family, nic.index);
   if (!neighbours) return neighbours.error();
   if (neighbours->size() > neighbours_max) neighbours->resize(neighbours_max);
   return link.announce_to(*neighbours);
+}
+
+// See setns(2).
+
+Result<NetworkNamespace> NetworkNamespace::enter(const std::string& name) {
+  NetworkNamespace here;
+  if (name.empty()) return here;
+  here.home_.reset(::open("/proc/self/ns/net", O_RDONLY | O_CLOEXEC));
+  // Errc::not_found would say that the named namespace does not exist, and with it the address.
+  if (!here.home_) return Error{Errc::io, errno_error("open /proc/self/ns/net").what};
+  const std::string path = "/run/netns/" + name;
+  here.inside_.reset(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!here.inside_) return errno_error(fmt::format("network namespace '{}' ({})", name, path));
+  if (::setns(here.inside_.get(), CLONE_NEWNET) != 0)
+    return errno_error(fmt::format("enter network namespace '{}'", name));
+  return here;
+}
+
+void NetworkNamespace::step_out() const {
+  if (home_) ensure(::setns(home_.get(), CLONE_NEWNET) == 0);
+}
+
+void NetworkNamespace::step_in() const {
+  if (inside_) ensure(::setns(inside_.get(), CLONE_NEWNET) == 0);
 }
 
 }  // namespace systole::agents::ipaddr

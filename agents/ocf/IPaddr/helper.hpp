@@ -3,15 +3,36 @@
 #pragma once
 
 #include <optional>
+#include <string>
 #include <vector>
-
 #include "agents/kit/agent.hpp"
 #include "agents/ocf/IPaddr/link_socket.hpp"
-#include "agents/ocf/IPaddr/namespace.hpp"
 #include "agents/ocf/IPaddr/resident.hpp"
 #include "agents/ocf/IPaddr/rtnl.hpp"
+#include "common/base/handles.hpp"
+#include "common/base/result.hpp"
 
 namespace systole::agents::ipaddr {
+
+// NetworkNamespace lets this process work in a named network namespace (ip-netns(8)), and leave it for a while: the
+// cluster manager's sockets are in the namespace where the agent was called.
+
+class NetworkNamespace {
+ public:
+  /// An empty name changes nothing. Errc::not_found: there is no such namespace.
+  static Result<NetworkNamespace> enter(const std::string& name);
+  NetworkNamespace(NetworkNamespace&&) = default;
+  NetworkNamespace& operator=(NetworkNamespace&&) = default;
+  /// Returns to the original namespace, so that the next object does not take this one for the original.
+  ~NetworkNamespace() { step_out(); }
+  /// Leave the namespace and enter it again. Both do nothing if the name was empty.
+  void step_out() const;
+  void step_in() const;
+
+ private:
+  NetworkNamespace() = default;
+  Fd home_, inside_;
+};
 
 /// The context of one call.
 struct Place {
@@ -40,6 +61,6 @@ std::optional<ResidentState> helper_state(const Place& at);
 std::string helper_state_file(const Place& at);
 
 /// Announces the address to everyone, and to each known neighbour separately, because some ignore broadcasts.
-Result<void> announce_once(LinkSocket& link, Netlink& route, const Interface& nic, IpFamily family);
+Result<void> announce_once(LinkSocket& link, net::Netlink& route, const Interface& nic, IpFamily family);
 
 }  // namespace systole::agents::ipaddr

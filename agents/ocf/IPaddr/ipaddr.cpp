@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See ipaddr.hpp. The order matters. Start adds the address, announces it once, and starts the helper for later
-// announcements. Stop ends the helper first, because it must never announce an address that has left; resets the
-// connections, while that is still possible; removes the address; and resets connections that were opened in between.
+// The order matters. Start adds the address, announces it once, and starts the helper for later announcements. Stop
+// ends the helper first, because it must never announce an address that has left; resets the connections, while that is
+// still possible; removes the address; and resets connections that were opened in between.
 #include "agents/ocf/IPaddr/ipaddr.hpp"
 
 #include <fcntl.h>
@@ -17,7 +17,6 @@
 #include "agents/ocf/IPaddr/connections.hpp"
 #include "agents/ocf/IPaddr/helper.hpp"
 #include "agents/ocf/IPaddr/neighbours.hpp"
-#include "agents/ocf/IPaddr/share.hpp"
 #include "common/clock/clock.hpp"
 
 namespace systole::agents::ipaddr {
@@ -39,7 +38,7 @@ bool is_there(const Address& wanted, const Facts& facts) {
 
 /// Brings the interface up if necessary, and waits for it, its network and its carrier. Half of the timeout is left for
 /// the start itself.
-Result<void> await_network(Call& call, Netlink& route, const Options& options) {
+Result<void> await_network(Call& call, net::Netlink& route, const Options& options) {
   const Time until = boot_time() + call.left() / 2;
   Time carrier_until = never;
   for (;;) {
@@ -72,7 +71,7 @@ void write_sysctl(const std::string& path, std::string_view value) {
 
 /// Removes only this address. With a primary address, the kernel would also remove its secondary ones, which may belong
 /// to other resources. promote_secondaries prevents that, and what is lost nevertheless is added again.
-Result<void> take_off(Call& call, Netlink& route, const Address& gone, const Facts& facts) {
+Result<void> take_off(Call& call, net::Netlink& route, const Address& gone, const Facts& facts) {
   const auto in_danger = taken_along(gone, facts);
   const Interface* const nic = facts.interface(gone.index);
   const std::string sysctl = fmt::format("/proc/sys/net/ipv4/conf/{}/promote_secondaries", nic->name);
@@ -100,7 +99,7 @@ void run_script(Call& call, const std::string& path) {
 }
 
 /// Removes the address from the loopback interface, where lvs_support keeps it for requests from a director.
-Result<void> take_from_loopback(const Place& place, Netlink& route, const Facts& facts) {
+Result<void> take_from_loopback(const Place& place, net::Netlink& route, const Facts& facts) {
   for (const Address& kept : kept_on_loopback(place.options, facts)) {
     run_script(place.call, place.options.stop_script);
     if (auto off = take_off(place.call, route, kept, facts); !off) return off;
@@ -109,7 +108,7 @@ Result<void> take_from_loopback(const Place& place, Netlink& route, const Facts&
   return {};
 }
 
-Result<void> keep_on_loopback(const Place& place, Netlink& route, const Facts& facts) {
+Result<void> keep_on_loopback(const Place& place, net::Netlink& route, const Facts& facts) {
   const auto loopback = std::ranges::find_if(facts.interfaces, &Interface::loopback);
   if (loopback == facts.interfaces.end()) return Error{Errc::not_found, "there is no loopback interface"};
   const auto added = add_address(route, Address{.index = loopback->index,
@@ -154,7 +153,7 @@ class Scene {
   Result<NetworkNamespace> net_ = Error{Errc::invalid, "no parameters"};
 };
 
-OcfCode add(const Place& place, Netlink& route, const Facts& facts, const StartPlan& plan) {
+OcfCode add(const Place& place, net::Netlink& route, const Facts& facts, const StartPlan& plan) {
   Call& call = place.call;
   if (plan.step == StartStep::replace) {
     const Address old = served(place.options, facts).front();
@@ -190,11 +189,10 @@ OcfCode IPaddr::validate(Call& call) {
   const Scene scene(call);
   if (const auto code = scene.refused(call, OcfCode::error)) return *code;
   const Options& options = scene.place(call).options;
-  auto route = Netlink::open(NETLINK_ROUTE, call.deadline());
+  auto route = net::Netlink::open(NETLINK_ROUTE, call.deadline());
   const auto facts = route ? gather_facts(*route, options.ip.family, Depth::routes) : Result<Facts>(route.error());
   if (!facts) return call.explain(OcfCode::error, facts.error().what);
   const auto placed = ipaddr::place(options, *facts);
-  if (const OcfCode able = can_share(scene.place(call)); able != OcfCode::ok) return able;
   if (placed) return OcfCode::ok;
   const bool bad_name = !options.nic.empty() && facts->interface(options.nic) == nullptr;
   return call.explain(bad_name || placed.error().code == Errc::invalid ? OcfCode::not_configured : OcfCode::error,
@@ -205,25 +203,21 @@ OcfCode IPaddr::start(Call& call) {
   const Scene scene(call);
   if (const auto code = scene.refused(call, OcfCode::error)) return *code;
   const Place place = scene.place(call);
-  auto route = Netlink::open(NETLINK_ROUTE, call.deadline());
+  auto route = net::Netlink::open(NETLINK_ROUTE, call.deadline());
   if (const auto ready = route ? await_network(call, *route, place.options) : Result<void>(route.error()); !ready)
     return call.explain(code_of(ready.error()), ready.error().what);
-  const auto lock = ShareLock::take(place);
-  if (!lock) return call.explain(code_of(lock.error()), lock.error().what);
   const auto facts = gather_facts(*route, place.options.ip.family, Depth::routes);
   if (!facts) return call.explain(code_of(facts.error()), facts.error().what);
   const StartPlan plan = plan_start(place.options, *facts);
   if (plan.verdict.code != OcfCode::ok) return call.explain(plan.verdict.code, plan.verdict.why);
   const Interface& nic = plan.placement.nic;
   Result<LinkSocket> link_socket = Error{Errc::invalid, "there are no neighbours to notify"};
-  if (nic.speaks_arp()) link_socket = LinkSocket::open(nic, place.options.ip, {}, place.options.common_mac());
+  if (nic.speaks_arp()) link_socket = LinkSocket::open(nic, place.options.ip, {});
   if (!link_socket && link_socket.error().code == Errc::permission)
     return call.explain(OcfCode::permission, link_socket.error().what);
-  if (const OcfCode shared = take_share(place, nic); shared != OcfCode::ok) return shared;
   if (plan.step == StartStep::announce) {
     call.log().info("{} is on '{}' already; announcing it again", to_text(place.options.ip), nic.name);
   } else if (const OcfCode added = add(place, *route, *facts, plan); added != OcfCode::ok) {
-    undo_share(place, nic);
     return added;
   }
   announce(place, *route, plan.placement, link_socket);
@@ -236,7 +230,7 @@ OcfCode stop_address(const Place& place) {
   Call& call = place.call;
   const Options& options = place.options;
   if (const auto ended = end_helper(place); !ended) call.log().warning("{}; proceeding", ended.error().what);
-  auto route = Netlink::open(NETLINK_ROUTE, call.deadline());
+  auto route = net::Netlink::open(NETLINK_ROUTE, call.deadline());
   const auto facts = route ? gather_facts(*route, options.ip.family, Depth::addresses) : Result<Facts>(route.error());
   if (!facts) return call.explain(code_of(facts.error()), facts.error().what);
   const auto there = served(options, *facts);
@@ -278,8 +272,7 @@ OcfCode IPaddr::stop(Call& call) {
   if (!known) return OcfCode::ok;
   const Scene scene(*known);
   if (const auto code = scene.refused(call, OcfCode::ok)) return *code;
-  const Place place = scene.place(call);
-  return give_up_share(place, [&place] { return stop_address(place); });
+  return stop_address(scene.place(call));
 }
 
 namespace {
@@ -310,10 +303,9 @@ OcfCode IPaddr::monitor(Call& call) {
   const Place place = scene.place(call);
   const auto seen = look(place.options, probe, call.deadline());
   if (!seen) return call.explain(OcfCode::error, seen.error().what);
-  const auto verdict = judge_with_share(place, *seen, call.deadline());
-  if (!verdict) return call.explain(code_of(verdict.error()), verdict.error().what);
-  if (verdict->code == OcfCode::not_running && probe) return OcfCode::not_running;  // expected, so it is not reported
-  if (verdict->code != OcfCode::ok) return call.explain(verdict->code, verdict->why);
+  const Verdict& verdict = seen->verdict;
+  if (verdict.code == OcfCode::not_running && probe) return OcfCode::not_running;  // expected, so it is not reported
+  if (verdict.code != OcfCode::ok) return call.explain(verdict.code, verdict.why);
   const Verdict known = ask_helper(place, seen->facts);
   if (known.code == OcfCode::error || known.code == OcfCode::degraded) return call.explain(known.code, known.why);
   if (place.options.arp_count_refresh > 0 && !probe) refresh_neighbours(place, seen->facts);
@@ -327,24 +319,19 @@ OcfCode IPaddr::extra(Call& call) {
   const Place place = scene.place(call);
   auto changes = Changes::open(place.options.ip.family);
   if (!changes) return call.explain(OcfCode::error, changes.error().what);
-  auto rules = place.options.cloned ? Changes::open_rules() : Result<Changes>(Error{Errc::refused, "no rules"});
   const Fd news(::inotify_init1(IN_CLOEXEC | IN_NONBLOCK));
   // Without this directory there is no helper either. Links and addresses are watched nevertheless.
   if (news) ::inotify_add_watch(news.get(), call.paths().state.c_str(), IN_MOVED_TO);
   for (;;) {
-    const Time patience = boot_time() + 5s;
-    const auto seen = look(place.options, false, patience);
-    const auto health = seen ? judge_with_share(place, *seen, patience) : Result<Verdict>(seen.error());
-    if (!health) return call.explain(OcfCode::error, health.error().what);
-    if (health->code != OcfCode::ok) return call.explain(health->code, health->why);
+    const auto seen = look(place.options, false, boot_time() + 5s);
+    if (!seen) return call.explain(OcfCode::error, seen.error().what);
+    if (seen->verdict.code != OcfCode::ok) return call.explain(seen->verdict.code, seen->verdict.why);
     const auto known = helper_state(place);
     const Verdict verdict = known ? judge_state(*known, place.options) : Verdict{};
     if (verdict.code == OcfCode::error) return call.explain(verdict.code, verdict.why);
-    std::array<pollfd, 3> events{
-        {{changes->fd(), POLLIN, 0}, {news.get(), POLLIN, 0}, {rules ? rules->fd() : -1, POLLIN, 0}}};
+    std::array<pollfd, 2> events{{{changes->fd(), POLLIN, 0}, {news.get(), POLLIN, 0}}};
     static_cast<void>(::poll(events.data(), events.size(), -1));
     changes->drain();
-    if (rules) rules->drain();
     std::array<char, 4096> names{};
     while (news && ::read(news.get(), names.data(), names.size()) > 0) continue;
   }

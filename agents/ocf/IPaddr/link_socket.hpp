@@ -14,9 +14,8 @@ namespace systole::agents::ipaddr {
 
 class LinkSocket {
  public:
-  /// `own`: this machine's hardware addresses, not to count as another owner. `common`: announced instead (cloned.hpp).
-  static Result<LinkSocket> open(const Interface& nic, const Ip& ip, std::vector<Mac> own,
-                                 std::optional<Mac> common = {});
+  /// `own`: this machine's hardware addresses, not to count as another owner.
+  static Result<LinkSocket> open(const Interface& nic, const Ip& ip, std::vector<Mac> own);
 
   int fd() const { return socket_.get(); }
   /// Announces the address to everyone, in each form of its family.
@@ -30,15 +29,14 @@ class LinkSocket {
   std::optional<Claim> hear();
 
  private:
-  LinkSocket(Fd socket, const Interface& nic, const Ip& ip, std::vector<Mac> own, const Mac& announced)
-      : socket_(std::move(socket)), nic_(nic), ip_(ip), own_(std::move(own)), announced_(announced) {}
-  Result<void> send(Frame frame);
+  LinkSocket(Fd socket, const Interface& nic, const Ip& ip, std::vector<Mac> own)
+      : socket_(std::move(socket)), nic_(nic), ip_(ip), own_(std::move(own)) {}
+  Result<void> send(const Frame& frame);
 
   Fd socket_;
   Interface nic_;
   Ip ip_;
   std::vector<Mac> own_;
-  Mac announced_;
 };
 
 std::vector<Mac> own_macs(const Facts& facts);

@@ -146,44 +146,11 @@ std::vector<Param> who_else_has_it() {
   };
 }
 
-std::vector<Param> cloned_addresses() {
-  return {
-      {.name = "mac",
-       .brief = "Common hardware address of a cloned address",
-       .about =
-           "In a clone with globally-unique=true and without unique_clone_address, all nodes have the address at the "
-           "same time, and each answers its share of the clients. Neighbours learn this group address for it (its "
-           "first byte is odd). Default: 03:56 and the four bytes of 'ip'. It has no effect on an ordinary address.",
-       .example = "03:56:c0:00:02:0a"},
-      {.name = "clusterip_hash",
-       .fallback = "sourceip-sourceport",
-       .brief = "What determines which instance answers",
-       .about = "For a cloned address. sourceip: all connections of a client go to one node. With the ports, they are "
-                "distributed more evenly. Packets without ports are always assigned by their source. The value must be "
-                "the same on all nodes, as it is within one resource.",
-       .choices = {"sourceip", "sourceip-sourceport", "sourceip-sourceport-destport"}},
-      {.name = "clusterip_hash_seed",
-       .brief = "Start value of that hash",
-       .about = "0 to 0xffffffff. Another value distributes the clients differently. Default: derived from 'ip'."},
-      {.name = "clusterip_firewall",
-       .fallback = "auto",
-       .brief = "No effect here",
-       .about = "IPaddr2's choice between nft and iptables for a cloned address. This agent always uses nft.",
-       .choices = {"auto", "nft", "iptables"}},
-      {.name = "clusterip_table",
-       .brief = "No effect here",
-       .about = "IPaddr2's table for rules. This agent creates its own tables for each cloned address, named "
-                "systole-vip-IP, and removes them when the last instance has stopped."},
-      {.name = "clusterip_chain",
-       .brief = "No effect here",
-       .about = "IPaddr2's chain for rules; see clusterip_table."},
-      {.name = "clusterip_mac_mangle",
-       .type = ParamType::boolean,
-       .fallback = "true",
-       .brief = "No effect here",
-       .about = "IPaddr2's option to put the common hardware address into the kernel's ARP packets. This agent always "
-                "does that, because a neighbour that learns a node's own address reaches only that node's share."},
-  };
+std::vector<Param> cluster_ip() {
+  constexpr std::string_view unsupported =
+      "IPaddr2 uses it for one address that is on several nodes at once, which this agent does not support.";
+  return {{.name = "mac", .brief = "No effect here", .about = unsupported},
+          {.name = "clusterip_hash", .brief = "No effect here", .about = unsupported}};
 }
 
 std::vector<Param> special_set_ups() {
@@ -193,7 +160,7 @@ std::vector<Param> special_set_ups() {
        .fallback = "false",
        .brief = "One address for each instance of a clone",
        .about = "If true, an instance adds its number to the last byte of 'ip'. Requires a clone with "
-                "globally-unique=true and IPv4. If false, such a clone has one address on all its nodes: see 'mac'."},
+                "globally-unique=true and IPv4. If false, the agent refuses to run as a clone."},
       {.name = "lvs_support",
        .type = ParamType::boolean,
        .fallback = "false",
@@ -247,9 +214,9 @@ const About about{
         "link is lost. At stop, the TCP connections to the address are reset, so that clients reconnect at once "
         "instead of waiting for their timeouts; with Systole's own cluster manager, this also works for the "
         "connections of a node that lost power. The agent uses the kernel's interfaces directly and needs neither "
-        "ip(8) nor arping(8). It accepts configurations of ocf:heartbeat:IPaddr2 and ocf:heartbeat:IPaddr unchanged.",
-    .params =
-        all_of({where_it_goes(), how_neighbours_learn(), who_else_has_it(), cloned_addresses(), special_set_ups()}),
+        "ip(8) nor arping(8). It accepts configurations of ocf:heartbeat:IPaddr2 and ocf:heartbeat:IPaddr unchanged, "
+        "except for one address on several nodes at once.",
+    .params = all_of({where_it_goes(), how_neighbours_learn(), who_else_has_it(), cluster_ip(), special_set_ups()}),
     .actions =
         {
             {.name = "start", .timeout = "20s"},

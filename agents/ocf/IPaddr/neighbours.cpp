@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See neighbours.hpp.
 #include "agents/ocf/IPaddr/neighbours.hpp"
 #include "common/clock/clock.hpp"
 
@@ -16,7 +15,7 @@ namespace systole::agents::ipaddr {
 
 namespace {
 
-void announce_foreground(Call& call, const Placement& at, LinkSocket& link, Netlink& route,
+void announce_foreground(Call& call, const Placement& at, LinkSocket& link, net::Netlink& route,
                          const std::vector<Duration>& times, Time since) {
   for (const Duration time : times) {
     if (!pause_for(since + time - boot_time(), call.deadline())) {
@@ -43,7 +42,7 @@ Fd join_group_of_probes(const Placement& at) {
 
 }  // namespace
 
-void announce(const Place& place, Netlink& route, const Placement& at, Result<LinkSocket>& link) {
+void announce(const Place& place, net::Netlink& route, const Placement& at, Result<LinkSocket>& link) {
   const Options& options = place.options;
   const Time since = boot_time();
   auto later = announcement_times(options);
@@ -71,8 +70,8 @@ void announce(const Place& place, Netlink& route, const Placement& at, Result<Li
 void refresh_neighbours(const Place& place, const Facts& facts) {
   const Address entry = served(place.options, facts).front();
   const Interface& nic = *facts.interface(entry.index);
-  auto route = Netlink::open(NETLINK_ROUTE, place.call.deadline());
-  auto link = LinkSocket::open(nic, entry.ip, {}, place.options.common_mac());
+  auto route = net::Netlink::open(NETLINK_ROUTE, place.call.deadline());
+  auto link = LinkSocket::open(nic, entry.ip, {});
   for (int i = 0; route && link && nic.speaks_arp() && i < place.options.arp_count_refresh; ++i)
     static_cast<void>(announce_once(*link, *route, nic, entry.ip.family));
 }

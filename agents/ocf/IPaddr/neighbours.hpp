@@ -9,7 +9,7 @@ namespace systole::agents::ipaddr {
 /// Makes the first announcement, and the others if they are wanted in the foreground, and starts the resident helper.
 /// The caller opens the socket before any change, because an agent that cannot announce an address must not add it,
 /// and closes it at the end, which takes the kernel more than 10 ms.
-void announce(const Place& place, Netlink& route, const Placement& at, Result<LinkSocket>& link);
+void announce(const Place& place, net::Netlink& route, const Placement& at, Result<LinkSocket>& link);
 
 /// Repeats the announcement at a recurring monitor (arp_count_refresh).
 void refresh_neighbours(const Place& place, const Facts& facts);

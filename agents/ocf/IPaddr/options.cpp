@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See options.hpp. Everything that is rejected here is OCF_ERR_CONFIGURED, because it is wrong on every machine.
+// Everything that is rejected here is OCF_ERR_CONFIGURED, because it is wrong on every machine.
 #include "agents/ocf/IPaddr/options.hpp"
 
 #include <fmt/format.h>
@@ -73,11 +73,12 @@ Result<Ip> given_ip(const Values& values) {
 Result<Ip> own_ip(const Ip& given, const Values& values, const Meta& meta) {
   const std::string text = to_text(given);
   if (!values.flag("unique_clone_address")) {
-    if (meta.clone_max() > 1 && meta.text("globally_unique") != "true") {
+    if (meta.clone_max() > 1) {
       return wrong(
-          "an anonymous clone would run the same address on {} nodes, and each would answer all clients. Set the "
-          "clone's meta attribute globally-unique=true, so that each instance answers its share; for one address per "
-          "instance, also set unique_clone_address=true; or run the address without a clone",
+          "this clone would run the same address on {} nodes, which is not supported. For one address per instance, "
+          "set "
+          "unique_clone_address=true and the clone's meta attribute globally-unique=true; to spread the clients of one "
+          "address, run it without a clone, beside a load balancer",
           meta.clone_max());
     }
     return given;
@@ -206,10 +207,6 @@ Result<Options> options_from(const Values& values, const Meta& meta) {
     if (const auto done = read(o, values); !done) return done.error();
   }
   read_announcements(o, values);
-  const auto cloned = cloned_from(values, meta, o.ip);
-  if (!cloned) return cloned.error();
-  o.cloned = *cloned;
-  if (o.cloned) o.conflict_check = ConflictCheck::off;  // the other owners are the other instances
   return o;
 }
 
@@ -228,9 +225,6 @@ std::optional<Options> options_for_stop(const Values& values, const Meta& meta, 
   }
   o.lvs = o.lvs && !o.ip.is_v6();
   read_announcements(o, values);
-  const auto cloned = cloned_from(values, meta, o.ip);
-  if (cloned) o.cloned = *cloned;
-  if (!cloned) faults.push_back(cloned.error().what);
   const auto scripts = read_scripts(o, values);
   if (scripts) return o;
   faults.push_back(scripts.error().what);

@@ -8,7 +8,6 @@
 
 #include "agents/kit/table.hpp"
 #include "agents/kit/values.hpp"
-#include "agents/ocf/IPaddr/cloned.hpp"
 #include "agents/ocf/IPaddr/facts.hpp"
 #include "common/base/result.hpp"
 #include "common/base/time.hpp"
@@ -45,10 +44,6 @@ struct Options {
   bool flush_routes = false;
   std::string network_namespace;
   std::string start_script, stop_script;
-  std::optional<Cloned> cloned{};  // if the address is on several nodes at once
-
-  /// Returns the hardware address that neighbours learn instead of the interface's own one.
-  std::optional<Mac> common_mac() const { return cloned ? std::optional(cloned->mac) : std::nullopt; }
 };
 
 /// Converts the values. An Error names the parameter that is wrong on every machine.

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See plan.hpp.
 #include "agents/ocf/IPaddr/plan.hpp"
 
 #include <fmt/format.h>

@@ -1,16 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See resident.hpp.
 #include "agents/ocf/IPaddr/resident.hpp"
-
 #include <fmt/format.h>
-
 #include <algorithm>
 #include <utility>
-
 #include "common/base/text.hpp"
 
 namespace systole::agents::ipaddr {
-
 namespace {
 
 constexpr Duration conflict_round_gap = 5s;  // then check whether the other owner is still there
@@ -23,6 +18,9 @@ std::string one_line(std::string text) {
   std::ranges::replace(text, '\n', ' ');
   return text;
 }
+
+constexpr int answers_that_prove = 2;  // more than one, because a burst of forged IPv6 claims falls between two probes
+constexpr Duration probe_gap = 50ms, last_wait = 150ms;
 
 }  // namespace
 
@@ -152,6 +150,41 @@ Time Resident::wake_at() const {
   if (report_at_) at = std::min(at, *report_at_);
   if (gone_since_) at = std::min(at, *gone_since_ + gone_patience);
   return at;
+}
+
+void ProbeRound::hear(const Claim& claim) {
+  if (!claim.answers || !std::exchange(waits_, false)) return;
+  ++answers_;
+  answerer_ = claim.by;
+}
+
+bool ProbeRound::probe(Time now) {
+  if (left_ == 0 || now < wake_at_) return false;
+  waits_ = true;
+  --left_;
+  wake_at_ = now + (left_ > 0 ? probe_gap : last_wait);
+  return true;
+}
+
+std::optional<Mac> ProbeRound::owner() const {
+  return answers_ >= answers_that_prove ? answerer_ : std::nullopt;
+}
+
+CheckBeforeStart::Effects CheckBeforeStart::step(Time now, const std::optional<Claim>& heard) {
+  Effects effects;
+  if (heard) {
+    not_alone_ = true;
+    round_.hear(*heard);
+    if (heard->asks && own_ < heard->by) effects.answer = heard->by;
+  }
+  if (round_.over(now) && not_alone_ && more_rounds_ > 0 && !owner()) {
+    --more_rounds_;
+    not_alone_ = false;
+    round_ = ProbeRound(now);
+  }
+  done_ = owner() || round_.over(now);
+  effects.probe = !done_ && round_.probe(now);
+  return effects;
 }
 
 }  // namespace systole::agents::ipaddr

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See rtnl.hpp, and linux/rtnetlink.h, linux/if_link.h, linux/if_addr.h, linux/neighbour.h and linux/if_addrlabel.h.
+// See linux/rtnetlink.h, linux/if_link.h, linux/if_addr.h, linux/neighbour.h and linux/if_addrlabel.h.
 #include "agents/ocf/IPaddr/rtnl.hpp"
 
 #include <fmt/format.h>
 #include <linux/if_addr.h>
 #include <linux/if_addrlabel.h>
 #include <linux/neighbour.h>
-#include <linux/netfilter/nfnetlink.h>
 #include <linux/netlink.h>
 #include <linux/rtnetlink.h>
 #include <net/if.h>
@@ -46,7 +45,7 @@ std::optional<Mac> mac_in(Bytes data) {
 std::optional<Interface> parse_link(Bytes body) {
   const auto head = peek<ifinfomsg>(body);
   if (!head) return std::nullopt;
-  const Attributes<IFLA_PROP_LIST> attributes(body, sizeof *head);
+  const net::Attributes<IFLA_PROP_LIST> attributes(body, sizeof *head);
   const auto state = attributes.value<std::uint8_t>(IFLA_OPERSTATE);
   const bool up = (head->ifi_flags & IFF_UP) != 0;
   const bool down = state == oper_notpresent || state == oper_down || state == oper_lowerlayerdown;
@@ -67,7 +66,7 @@ std::optional<Address> parse_address(Bytes body) {
   const auto head = peek<ifaddrmsg>(body);
   const auto family = head ? family_of(head->ifa_family) : std::nullopt;
   if (!family) return std::nullopt;
-  const Attributes<IFA_FLAGS> attributes(body, sizeof *head);
+  const net::Attributes<IFA_FLAGS> attributes(body, sizeof *head);
   // On a point-to-point link IFA_ADDRESS is the address of the peer. On other links, IPv6 has no IFA_LOCAL.
   auto ip = attributes.ip(IFA_LOCAL, *family);
   if (!ip && *family == IpFamily::v6) ip = attributes.ip(IFA_ADDRESS, *family);
@@ -94,7 +93,7 @@ std::optional<Route> parse_route(Bytes body) {
   const auto family = head ? family_of(head->rtm_family) : std::nullopt;
   if (!family || head->rtm_type != RTN_UNICAST) return std::nullopt;
   if (*family == IpFamily::v4 && head->rtm_scope != RT_SCOPE_LINK) return std::nullopt;
-  const Attributes<RTA_TABLE> attributes(body, sizeof *head);
+  const net::Attributes<RTA_TABLE> attributes(body, sizeof *head);
   const std::uint32_t table = attributes.value<std::uint32_t>(RTA_TABLE).value_or(head->rtm_table);
   const int index = attributes.value<int>(RTA_OIF).value_or(0);
   if (table != RT_TABLE_MAIN || attributes.has(RTA_GATEWAY) || index == 0) return std::nullopt;
@@ -111,7 +110,7 @@ std::optional<Neighbour> parse_neighbour(Bytes body) {
   const auto head = peek<ndmsg>(body);
   const auto family = head ? family_of(head->ndm_family) : std::nullopt;
   if (!family || (head->ndm_state & known) == 0) return std::nullopt;
-  const Attributes<NDA_LLADDR> attributes(body, sizeof *head);
+  const net::Attributes<NDA_LLADDR> attributes(body, sizeof *head);
   const auto ip = attributes.ip(NDA_DST, *family);
   const auto mac = mac_in(attributes.bytes(NDA_LLADDR));
   if (!ip || !mac || ip->is_multicast()) return std::nullopt;
@@ -121,8 +120,8 @@ std::optional<Neighbour> parse_neighbour(Bytes body) {
 namespace {
 
 template <class Head>
-Request list_of(std::uint16_t type, unsigned char family, unsigned char Head::*where) {
-  Request request(type, NLM_F_DUMP);
+net::Request list_of(std::uint16_t type, unsigned char family, unsigned char Head::*where) {
+  net::Request request(type, NLM_F_DUMP);
   Head head{};
   head.*where = family;
   request.fixed(head);
@@ -131,7 +130,7 @@ Request list_of(std::uint16_t type, unsigned char family, unsigned char Head::*w
 
 /// Fills `list` with the results of `parse` for each message of a dump.
 template <class T, class Parse>
-Result<void> fill(Netlink& route, const Request& request, const std::string& tried, std::vector<T>& list,
+Result<void> fill(net::Netlink& route, const net::Request& request, const std::string& tried, std::vector<T>& list,
                   const Parse& parse) {
   return route.dump(
       request, tried, [&list] { list.clear(); },
@@ -145,8 +144,8 @@ unsigned char scope_of(const Ip& ip) {
   return !ip.is_v6() && ip.bytes[0] == 127 ? RT_SCOPE_HOST : RT_SCOPE_UNIVERSE;
 }
 
-Request address_request(std::uint16_t type, std::uint16_t flags, const Address& address) {
-  Request request(type, static_cast<std::uint16_t>(flags | NLM_F_ACK));
+net::Request address_request(std::uint16_t type, std::uint16_t flags, const Address& address) {
+  net::Request request(type, static_cast<std::uint16_t>(flags | NLM_F_ACK));
   request.fixed(ifaddrmsg{.ifa_family = af(address.ip.family),
                           .ifa_prefixlen = static_cast<unsigned char>(address.prefix),
                           .ifa_flags = 0,
@@ -156,8 +155,8 @@ Request address_request(std::uint16_t type, std::uint16_t flags, const Address& 
   return request;
 }
 
-Request label_request(std::uint16_t type, std::uint16_t flags, const Ip& ip, std::uint32_t label) {
-  Request request(type, static_cast<std::uint16_t>(flags | NLM_F_ACK));
+net::Request label_request(std::uint16_t type, std::uint16_t flags, const Ip& ip, std::uint32_t label) {
+  net::Request request(type, static_cast<std::uint16_t>(flags | NLM_F_ACK));
   ifaddrlblmsg head{};
   head.ifal_family = AF_INET6;
   head.ifal_prefixlen = static_cast<unsigned char>(ip.bits());
@@ -167,35 +166,35 @@ Request label_request(std::uint16_t type, std::uint16_t flags, const Ip& ip, std
 
 }  // namespace
 
-Result<Facts> gather_facts(Netlink& route, IpFamily family, Depth depth) {
+Result<Facts> gather_facts(net::Netlink& route, IpFamily family, Depth depth) {
   Facts facts;
-  Request links = list_of(RTM_GETLINK, AF_UNSPEC, &ifinfomsg::ifi_family);
+  net::Request links = list_of(RTM_GETLINK, AF_UNSPEC, &ifinfomsg::ifi_family);
   links.attribute(IFLA_EXT_MASK, std::uint32_t{RTEXT_FILTER_SKIP_STATS});
   if (auto got = fill(route, links, "list the network interfaces", facts.interfaces, parse_link); !got)
     return got.error();
-  const Request addresses = list_of(RTM_GETADDR, af(family), &ifaddrmsg::ifa_family);
+  const net::Request addresses = list_of(RTM_GETADDR, af(family), &ifaddrmsg::ifa_family);
   if (auto got =
           fill(route, addresses, fmt::format("list the {} addresses", name_of(family)), facts.addresses, parse_address);
       !got)
     return got.error();
   if (depth == Depth::addresses) return facts;
-  const Request routes = list_of(RTM_GETROUTE, af(family), &rtmsg::rtm_family);
+  const net::Request routes = list_of(RTM_GETROUTE, af(family), &rtmsg::rtm_family);
   if (auto got = fill(route, routes, fmt::format("list the {} routes", name_of(family)), facts.routes, parse_route);
       !got)
     return got.error();
   return facts;
 }
 
-Result<std::vector<Neighbour>> list_neighbours(Netlink& route, IpFamily family, int index) {
+Result<std::vector<Neighbour>> list_neighbours(net::Netlink& route, IpFamily family, int index) {
   std::vector<Neighbour> all;
-  const Request request = list_of(RTM_GETNEIGH, af(family), &ndmsg::ndm_family);
+  const net::Request request = list_of(RTM_GETNEIGH, af(family), &ndmsg::ndm_family);
   if (auto got = fill(route, request, "list the neighbours", all, parse_neighbour); !got) return got.error();
   std::erase_if(all, [index](const Neighbour& one) { return one.index != index; });
   return all;
 }
 
-Result<void> add_address(Netlink& route, const Address& address) {
-  Request request = address_request(RTM_NEWADDR, NLM_F_CREATE | NLM_F_EXCL, address);
+Result<void> add_address(net::Netlink& route, const Address& address) {
+  net::Request request = address_request(RTM_NEWADDR, NLM_F_CREATE | NLM_F_EXCL, address);
   if (address.broadcast) request.attribute(IFA_BROADCAST, *address.broadcast);
   if (!address.label.empty() && !address.ip.is_v6()) request.attribute(IFA_LABEL, std::string_view(address.label));
   const std::uint32_t flags = (address.noprefixroute ? IFA_F_NOPREFIXROUTE : 0) | (address.nodad ? IFA_F_NODAD : 0) |
@@ -209,13 +208,13 @@ Result<void> add_address(Netlink& route, const Address& address) {
   return route.ask(request, fmt::format("add {}/{}", to_text(address.ip), address.prefix));
 }
 
-Result<void> delete_address(Netlink& route, const Address& address) {
+Result<void> delete_address(net::Netlink& route, const Address& address) {
   return route.ask(address_request(RTM_DELADDR, 0, address),
                    fmt::format("delete {}/{}", to_text(address.ip), address.prefix));
 }
 
-Result<void> set_link_up(Netlink& route, const Interface& nic) {
-  Request request(RTM_NEWLINK, NLM_F_ACK);
+Result<void> set_link_up(net::Netlink& route, const Interface& nic) {
+  net::Request request(RTM_NEWLINK, NLM_F_ACK);
   ifinfomsg head{};
   head.ifi_family = AF_UNSPEC;
   head.ifi_index = nic.index;
@@ -225,33 +224,24 @@ Result<void> set_link_up(Netlink& route, const Interface& nic) {
   return route.ask(request, fmt::format("bring '{}' up", nic.name));
 }
 
-Result<void> add_address_label(Netlink& route, const Ip& ip, std::uint32_t label) {
+Result<void> add_address_label(net::Netlink& route, const Ip& ip, std::uint32_t label) {
   return route.ask(label_request(RTM_NEWADDRLABEL, NLM_F_CREATE | NLM_F_REPLACE, ip, label),
                    fmt::format("give {} the address label {}", to_text(ip), label));
 }
 
-Result<void> delete_address_label(Netlink& route, const Ip& ip, std::uint32_t label) {
+Result<void> delete_address_label(net::Netlink& route, const Ip& ip, std::uint32_t label) {
   return route.ask(label_request(RTM_DELADDRLABEL, 0, ip, label),
                    fmt::format("remove the address label of {}", to_text(ip)));
 }
 
-Result<Changes> Changes::listen(int protocol, unsigned groups, const std::string& tried) {
-  Fd socket(::socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, protocol));
+Result<Changes> Changes::open(IpFamily family) {
+  Fd socket(::socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_ROUTE));
   sockaddr_nl address{};
   address.nl_family = AF_NETLINK;
-  address.nl_groups = groups;
+  address.nl_groups = RTMGRP_LINK | (family == IpFamily::v6 ? RTMGRP_IPV6_IFADDR : RTMGRP_IPV4_IFADDR);
   if (!socket || ::bind(socket.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0)
-    return errno_error(tried);
+    return errno_error("listen for changes of links and addresses");
   return Changes(std::move(socket));
-}
-
-Result<Changes> Changes::open(IpFamily family) {
-  const unsigned addresses = family == IpFamily::v6 ? RTMGRP_IPV6_IFADDR : RTMGRP_IPV4_IFADDR;
-  return listen(NETLINK_ROUTE, RTMGRP_LINK | addresses, "listen for changes of links and addresses");
-}
-
-Result<Changes> Changes::open_rules() {
-  return listen(NETLINK_NETFILTER, 1U << (NFNLGRP_NFTABLES - 1), "listen for changes of the rules of nftables");
 }
 
 bool Changes::drain() {

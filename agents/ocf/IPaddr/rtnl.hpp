@@ -3,7 +3,7 @@
 #pragma once
 
 #include "agents/ocf/IPaddr/facts.hpp"
-#include "agents/ocf/IPaddr/netlink.hpp"
+#include "common/net/netlink.hpp"
 
 namespace systole::agents::ipaddr {
 
@@ -15,30 +15,28 @@ std::optional<Neighbour> parse_neighbour(Bytes body);
 
 /// `routes` also reads the routes. A router has many, and monitor rarely needs them.
 enum class Depth { addresses, routes };
-Result<Facts> gather_facts(Netlink& route, IpFamily family, Depth depth);
+Result<Facts> gather_facts(net::Netlink& route, IpFamily family, Depth depth);
 /// Returns the neighbours on one interface whose hardware address is known.
-Result<std::vector<Neighbour>> list_neighbours(Netlink& route, IpFamily family, int index);
+Result<std::vector<Neighbour>> list_neighbours(net::Netlink& route, IpFamily family, int index);
 
-Result<void> add_address(Netlink& route, const Address& address);
-Result<void> delete_address(Netlink& route, const Address& address);
-Result<void> set_link_up(Netlink& route, const Interface& nic);
+Result<void> add_address(net::Netlink& route, const Address& address);
+Result<void> delete_address(net::Netlink& route, const Address& address);
+Result<void> set_link_up(net::Netlink& route, const Interface& nic);
 
 /// Gives an IPv6 address its own label (RFC 6724), other than any destination's, so that it is not used as a source.
-Result<void> add_address_label(Netlink& route, const Ip& ip, std::uint32_t label);
-Result<void> delete_address_label(Netlink& route, const Ip& ip, std::uint32_t label);
+Result<void> add_address_label(net::Netlink& route, const Ip& ip, std::uint32_t label);
+Result<void> delete_address_label(net::Netlink& route, const Ip& ip, std::uint32_t label);
 
-/// A socket that becomes readable when links, addresses or nftables rules have changed, without saying which.
+/// A socket that becomes readable when links or addresses have changed, without saying which.
 class Changes {
  public:
   static Result<Changes> open(IpFamily family);
-  static Result<Changes> open_rules();
   int fd() const { return socket_.get(); }
   /// Reads everything that is available. Returns false if there was nothing.
   bool drain();
 
  private:
   explicit Changes(Fd socket) : socket_(std::move(socket)) {}
-  static Result<Changes> listen(int protocol, unsigned groups, const std::string& tried);
   Fd socket_;
 };
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See tickler.hpp; for sockets whose user writes the whole packet, see raw(7) and ipv6(7).
+// For sockets whose user writes the whole packet, see raw(7) and ipv6(7).
 #include "agents/ocf/IPaddr/tickler.hpp"
 
 #include <fmt/format.h>
@@ -32,7 +32,7 @@ constexpr int rounds = 4;
 }  // namespace
 
 bool Tickler::is_wanted(const Place& at) {
-  return crmd_called(at.call.environment()) && !at.options.lvs && !at.options.cloned;
+  return crmd_called(at.call.environment()) && !at.options.lvs;
 }
 
 Tickler::Tickler(const Place& at)

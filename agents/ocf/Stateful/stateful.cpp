@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See stateful.hpp. If a manager requests something impossible (to start or stop a promoted resource, or to promote one
-// that is not running), the exit code is the present state, which is a failure of the action.
+// If a manager requests something impossible (to start or stop a promoted resource, or to promote one that is not
+// running), the exit code is the present state, which is a failure of the action.
 #include "agents/ocf/Stateful/stateful.hpp"
 
 #include <fmt/format.h>
@@ -8,6 +8,7 @@
 #include "agents/kit/attributes.hpp"
 #include "agents/kit/rehearsal.hpp"
 #include "common/base/text.hpp"
+#include "common/clock/clock.hpp"
 
 namespace systole::agents::stateful {
 

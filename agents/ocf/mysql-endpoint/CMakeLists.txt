@@ -1,1 +1,1 @@
-systole_library(agent_mysql-endpoint KIND outer SOURCES mysql_endpoint.cpp probe.cpp USES kit)
+systole_library(agent_mysql-endpoint KIND outer SOURCES mysql_endpoint.cpp USES kit net)

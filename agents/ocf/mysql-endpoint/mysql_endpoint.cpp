@@ -1,19 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See mysql_endpoint.hpp.
 #include "agents/ocf/mysql-endpoint/mysql_endpoint.hpp"
-
 #include <fmt/format.h>
+#include <poll.h>
 #include <signal.h>
 #include <unistd.h>
-
 #include <ctime>
-
 #include "agents/kit/resident.hpp"
-#include "agents/ocf/mysql-endpoint/probe.hpp"
-#include "agents/ocf/mysql-endpoint/waiting.hpp"
 #include "common/base/limits.hpp"
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
+#include "common/net/tcp.hpp"
 #include "common/process/process.hpp"
 
 namespace systole::agents::endpoint {
@@ -79,7 +75,7 @@ int become(std::vector<std::string> argv, const Environment& env) {
 
 /// Asks at the first of the addresses.
 Result<Greeting> look(const Call& call, Time deadline) {
-  const auto place = place_of(words(call.params().text("listen")).front());
+  const auto place = net::parse_endpoint(words(call.params().text("listen")).front(), default_port);
   return place ? ask(*place, deadline) : place.error();
 }
 
@@ -107,7 +103,7 @@ OcfCode MysqlEndpoint::validate(Call& call) {
   const auto places = words(call.params().text("listen"));
   if (places.empty()) return call.explain(OcfCode::not_configured, "parameter 'listen' contains no address");
   for (const std::string& each : places)
-    if (const auto place = place_of(each); !place)
+    if (const auto place = net::parse_endpoint(each, default_port); !place)
       return call.fail(OcfCode::not_configured, "parameter 'listen': {}", place.error().what);
   if (const Duration patience = call.params().time("patience"); patience < 50ms || patience > 60s)
     return call.explain(OcfCode::not_configured, "parameter 'patience' must be from 50ms to 60s");
@@ -163,6 +159,21 @@ OcfCode MysqlEndpoint::monitor(Call& call) {
   return call.fail(OcfCode::degraded, "its TLS certificate {}: replace {}",
                    *expires_s < std::time(nullptr) ? "has expired" : "expires within two weeks",
                    call.params().text("certificate"));
+}
+
+Result<Greeting> ask(net::Address address, Time deadline) {
+  constexpr std::string_view request = "OPTIONS / HTTP/1.0\r\n\r\n";
+  if (address.ip.is_unspecified()) address.ip = *parse_ip("127.0.0.1");
+  const auto socket = net::connect_to(address, Deadline(deadline));
+  if (!socket) return socket.error();
+  ::send(socket->get(), request.data(), request.size(), MSG_NOSIGNAL);
+  if (const auto ready = net::wait_for(socket->get(), POLLIN, Deadline(deadline)); !ready) return ready.error();
+  std::array<char, 2048> bytes{};  // the endpoint sends its answer in one piece
+  const ssize_t got = ::recv(socket->get(), bytes.data(), bytes.size(), 0);
+  if (const std::string_view answer(bytes.data(), got > 0 ? static_cast<std::size_t>(got) : 0);
+      answer.starts_with("HTTP/"))
+    return Greeting{parse_int<std::int64_t>(between(answer, "Certificate-Expires: ", "\r").value_or(""))};
+  return Error{Errc::protocol, fmt::format("the program that listens on {} does not use HTTP", to_text(address))};
 }
 
 }  // namespace systole::agents::endpoint

@@ -1,16 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See acts.hpp. Each repair first reads the status again, because an operator may have changed it meanwhile.
+// Each repair first reads the status again, because an operator may have changed it meanwhile.
 #include "agents/ocf/mysql-replication/acts.hpp"
 
 #include <fmt/format.h>
 #include <pwd.h>
 #include <sys/stat.h>
 
-#include "agents/mysql/replication/mapped_file.hpp"
-#include "agents/mysql/replication/must_follow.hpp"
 #include "agents/mysql/replication/plain_replication.hpp"
+#include "agents/mysql/replication/rejoin_mark.hpp"
 #include "agents/mysql/replication/replication.hpp"
-#include "agents/ocf/mysql-replication/rows.hpp"
 #include "common/clock/clock.hpp"
 
 namespace systole::mysql_replication {
@@ -226,31 +224,6 @@ Result<void> set_account(Server& server, const Settings& settings, const Primary
   return server.run(Phrase::start_both, deadline);
 }
 
-/// Maps the file instead of reading it, because it may be large.
-Result<RowTransaction> read_transaction(const std::string& path, const mysql::GtidList& applied) {
-  const auto file = mysql::MappedFile::open(path);
-  if (!file) return file.error();
-  return first_unapplied(file->bytes(), applied);
-}
-
-Result<void> same_rows(Server& server, Deadline deadline, Log& log) {
-  const auto status = server.ask("SHOW SLAVE STATUS", deadline);
-  if (!status) return status.error();
-  const std::string error = status->text(0, "Last_SQL_Errno");
-  if (status->text(0, "Slave_SQL_Running") != "No" || (error != "1062" && error != "1032")) return {};
-  const auto applied = server.applied(deadline);
-  if (!applied) return applied.error();
-  const auto base = server.ask("SELECT @@global.relay_log_basename", deadline);
-  if (!base) return base.error();
-  const std::string folder = base->value().substr(0, base->value().rfind('/'));
-  const auto transaction = read_transaction(fmt::format("{}/{}", folder, status->text(0, "Relay_Log_File")), *applied);
-  if (!transaction) return Error{Errc::io, fmt::format("not proven to be identical: {}", transaction.error().what)};
-  const auto done = make_applicable(server, *transaction, deadline);
-  if (!done) return Error{Errc::io, fmt::format("not proven to be identical: {}", done.error().what)};
-  log.warning("{}", *done);
-  return start_applier(server, deadline);
-}
-
 }  // namespace
 
 Result<void> act(Repair repair, Server& server, const Settings& settings, const Channel* channel,
@@ -270,8 +243,6 @@ Result<void> act(Repair repair, Server& server, const Settings& settings, const 
       return set_account(server, settings, followed, deadline);
     case Repair::fetch_again:
       return fetch_again(server, settings, followed, deadline);
-    case Repair::same_rows:
-      return same_rows(server, deadline, log);
     case Repair::follow:
       return follow(server, settings, {.host = partner, .port = settings.server.replication_port}, receipts, deadline,
                     log);

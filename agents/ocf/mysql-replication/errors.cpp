@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See errors.hpp. A number that is in none of the tables is unknown: the applier is then quarantined, the receiver
-// started again.
+// A number that is in none of the tables is unknown: the applier is then quarantined, the receiver started again.
 #include "agents/ocf/mysql-replication/errors.hpp"
 
 #include <algorithm>

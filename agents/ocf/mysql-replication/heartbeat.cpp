@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See heartbeat.hpp.
 #include "agents/ocf/mysql-replication/heartbeat.hpp"
 
 #include <fmt/format.h>
@@ -31,7 +30,7 @@ class Writer {
     for (Time next = boot_time();;) {
       const bool wrote = beat();
       next = std::max(next + (wrote ? settings_.heartbeat_interval : idle_pause), boot_time());
-      agents::pause_for(next - boot_time(), next);
+      pause_for(next - boot_time(), next);
     }
   }
 
@@ -176,7 +175,7 @@ Result<void> launch_heartbeat(agents::Call& call, const Settings& settings) {
 }
 
 Result<void> end_heartbeat(const Settings& settings) {
-  return agents::end_background(pid_file(settings));
+  return end_background(pid_file(settings));
 }
 
 }  // namespace systole::mysql_replication

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See judge.hpp. Each function checks the worst condition first.
+// Each function checks the worst condition first.
 #include "agents/ocf/mysql-replication/judge.hpp"
 
 #include <fmt/format.h>
@@ -246,18 +246,6 @@ void note_flips(const Facts& facts, Memory& memory, std::int64_t now_ms) {
   memory.receiver = now;
 }
 
-/// Returns whether comparing the rows may show that the data is correct after all.
-bool may_be_same(const Facts& facts, ErrorClass receiver, const Memory& memory, const Settings& settings) {
-  const Channel& channel = *facts.channel;
-  if (facts.on_mysql) return false;  // this agent cannot read MySQL's relay log
-  constexpr unsigned duplicate = 1062, missing = 1032;
-  if (channel.sql_running || (channel.sql_errno != duplicate && channel.sql_errno != missing)) return false;
-  if (settings.repair == RepairMode::none || !settings.compare_rows || !channel.name.empty()) return false;
-  // Starting only the applier keeps what was received, unless the receiver is stopped, too.
-  return channel.by_gtid && channel.io != IoThread::stopped && data_is_right(Thread::receiver, receiver) &&
-         memory.errant.empty();
-}
-
 void note_flow(const Channel& channel, Memory& memory, std::int64_t now_ms) {
   const bool flows = channel.io == IoThread::running && channel.sql_running;
   if (!flows) memory.flows_since_ms = -1;
@@ -296,11 +284,7 @@ Verdict judge_replica(const Facts& facts, Memory& memory, const Settings& settin
   memory.lag_ms = lag.value_or(-1);
   judge_lag(lag, memory, settings, now_ms);
 
-  if (auto doubt = judge_doubt(channel, receiver, applier, facts, memory, settings)) {
-    if (may_be_same(facts, receiver, memory, settings) && may_repair(memory, settings, now_ms, doubt->reason))
-      doubt->repair = Repair::same_rows;
-    return *doubt;
-  }
+  if (const auto doubt = judge_doubt(channel, receiver, applier, facts, memory, settings)) return *doubt;
   Verdict verdict = judge_age(channel, receiver, applier, facts, memory, settings);
   if (memory.flips >= flips_told)
     verdict.reason += fmt::format(
@@ -471,8 +455,6 @@ std::string_view to_string(Repair repair) {
       return "follow with the account of replication_user";
     case Repair::fetch_again:
       return "fetch the transactions of the relay log from the primary again";
-    case Repair::same_rows:
-      return "check whether the rows in question are identical";
     case Repair::follow:
       return "follow the partner";
   }

@@ -42,7 +42,6 @@ enum class Repair {
   start_both,   // when both are stopped: first applies what was received
   account,      // the primary refuses the account: use that of the parameters, if the primary accepts it
   fetch_again,  // the relay log is damaged: fetch its contents again, if the primary has all of them
-  same_rows,    // a row exists already, or is missing: check whether that is the whole difference
   follow,       // set up replication from the partner
 };
 std::string_view to_string(Repair repair);

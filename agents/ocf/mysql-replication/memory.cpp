@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See memory.hpp.
 #include "agents/ocf/mysql-replication/memory.hpp"
 
 #include <fmt/format.h>

@@ -34,7 +34,7 @@ std::vector<Param> server_params() {
        .about = "User with which the agent connects to its own server over the unix socket. It needs SLAVE MONITOR, "
                 "BINLOG MONITOR and PROCESS. For repairs it also needs REPLICATION SLAVE ADMIN, CONNECTION ADMIN and "
                 "RELOAD; with heartbeat=true also SELECT, INSERT, UPDATE, DELETE and CREATE on the table's database "
-                "and BINLOG ADMIN. Do not grant READ_ONLY ADMIN unless repair_rows needs it: without it, the server "
+                "and BINLOG ADMIN. Do not grant READ_ONLY ADMIN: without it, the server "
                 "itself prevents the heartbeat from writing to a replica."},
       {.name = "password",
        .reloadable = true,
@@ -184,23 +184,11 @@ std::vector<Param> repair_params() {
        .brief = "none, reconnect or setup",
        .about = "reconnect: replication threads that have stopped are started again, in the order that loses no "
                 "received transactions, with increasing pauses; a damaged relay log is fetched again if the primary is "
-                "known to have all of it; an account that the primary refuses is replaced by replication_user; and see "
-                "repair_rows. setup: in addition, the agent sets up replication by GTID from the writable partner if "
+                "known to have all of it; and an account that the primary refuses is replaced by replication_user. "
+                "setup: in addition, the agent sets up replication by GTID from the writable partner if "
                 "there is none or the server follows another one, unless their histories have diverged. none: the "
                 "agent changes nothing. A transaction is never skipped.",
        .choices = {"none", "reconnect", "setup"}},
-      {.name = "repair_rows",
-       .fallback = "identical",
-       .reloadable = true,
-       .brief = "Whether to repair a duplicate or missing row that stops the applier",
-       .about = "identical: if the relay log proves that the existing row equals, in every column, the row to be "
-                "inserted, the agent removes it without logging, so that the transaction can insert it; a missing row "
-                "that is to be deleted is put back for the same reason. This is done only for transactions that "
-                "contain nothing else, InnoDB tables with a primary key and without triggers and foreign keys, "
-                "complete row images, and columns of whole numbers, strings and blobs. The user needs BINLOG ADMIN, "
-                "READ_ONLY ADMIN and privileges on the table, and the agent must be able to read the relay log. none: "
-                "an administrator must check the rows each time.",
-       .choices = {"identical", "none"}},
       {.name = "repair_limit",
        .type = ParamType::integer,
        .fallback = "10",
@@ -271,7 +259,8 @@ About make_about() {
                           {.name = "status", .timeout = "20s"},
                           {.name = "monitor", .timeout = "20s", .interval = "2s", .depth = "0"},
                           {.name = "validate-all", .timeout = "5s"},
-                          {.name = "meta-data", .timeout = "5s"}}};
+                          {.name = "meta-data", .timeout = "5s"}},
+              .retired = {{"repair_rows", "a replica whose rows differ needs a new copy of the primary"}}};
   for (auto* const more : {attribute_params, lag_params, repair_params, partner_params})
     for (Param& param : more()) about.params.push_back(std::move(param));
   return about;

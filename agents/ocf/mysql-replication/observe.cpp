@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See observe.hpp.
 #include "agents/ocf/mysql-replication/observe.hpp"
 
 #include <fmt/format.h>

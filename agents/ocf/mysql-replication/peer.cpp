@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See peer.hpp.
 #include "agents/ocf/mysql-replication/peer.hpp"
 
 #include <fmt/format.h>
@@ -78,7 +77,7 @@ Result<Peer> ask_primary(const Settings& settings, const Facts& facts, Deadline 
   auto asked = ask_history(*connection, facts, peer, deadline);
   if (asked && !peer.errant.empty()) {
     // Ask again: semi-synchronous replication sends a transaction just before the primary counts it as its own.
-    agents::pause_for(200ms, deadline.at());
+    pause_for(200ms, deadline.at());
     asked = ask_history(*connection, facts, peer, deadline);
   }
   if (!asked) return asked.error();
@@ -90,7 +89,7 @@ bool lag_is_doubtful(const Facts& facts, const Memory& memory, std::int64_t max_
   return !facts.beat_us || (facts.wall_us + memory.offset_us - *facts.beat_us) / 1000 > max_lag_ms;
 }
 
-std::string find_partner(const Settings& settings, const agents::Environment& env, Deadline deadline, Log& log) {
+std::string find_partner(const Settings& settings, const Environment& env, Deadline deadline, Log& log) {
   std::vector<std::string> asked = settings.partners;
   if (!settings.primary_from.empty()) {
     const auto published = agents::Attributes(env).property(mysql::primary_property(settings.primary_from),

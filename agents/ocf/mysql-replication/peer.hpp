@@ -20,6 +20,6 @@ Result<Peer> ask_primary(const Settings& settings, const Facts& facts, Deadline 
 bool lag_is_doubtful(const Facts& facts, const Memory& memory, std::int64_t max_lag_ms);
 
 /// Returns the one writable server among the partners and the published address; "" if there is none, or more than one.
-std::string find_partner(const Settings& settings, const agents::Environment& env, Deadline deadline, Log& log);
+std::string find_partner(const Settings& settings, const Environment& env, Deadline deadline, Log& log);
 
 }  // namespace systole::mysql_replication

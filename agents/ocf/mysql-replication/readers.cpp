@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See readers.hpp, which also explains why this is correct.
 #include "agents/ocf/mysql-replication/readers.hpp"
 
 #include <algorithm>

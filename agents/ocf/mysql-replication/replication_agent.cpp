@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See replication_agent.hpp. Each monitor reads the facts, judges them, makes at most one repair, and publishes what is
-// new. The resource runs as long as its state file exists, whatever happens to the server: restarting the agent would
-// not repair that, and without the agent nothing would watch it.
+// Each monitor reads the facts, judges them, makes at most one repair, and publishes what is new. The resource runs as
+// long as its state file exists, whatever happens to the server: restarting the agent would not repair that, and
+// without the agent nothing would watch it.
 #include "agents/ocf/mysql-replication/replication_agent.hpp"
 
 #include <fmt/format.h>
@@ -45,7 +45,7 @@ std::string partner_elsewhere(Call& call, const Settings& settings, const Facts&
 }
 
 void keep(Call& call, const Settings& settings, const Memory& memory) {
-  if (const auto written = agents::write_file(settings.state, to_text(memory)); !written)
+  if (const auto written = write_file(settings.state, to_text(memory)); !written)
     call.log().warning("{}; proceeding, but the next monitor lacks the state of this one", written.error().what);
 }
 
@@ -97,7 +97,7 @@ OcfCode update(Call& call, const Settings& settings, Memory memory, bool insist)
 }
 
 Memory remembered(const Settings& settings) {
-  const auto text = agents::read_file(settings.state);
+  const auto text = read_file(settings.state);
   return text ? parse_memory(*text, boot_ms()) : Memory{};
 }
 
@@ -118,8 +118,8 @@ OcfCode ReplicationAgent::validate(Call& call) {
 
 OcfCode ReplicationAgent::start(Call& call) {
   const Settings settings = settings_of(call);
-  Result<void> ready = call.params().given("state") ? Result<void>{} : agents::make_folder(call.paths().state);
-  if (ready && !is_running(settings)) ready = agents::write_file(settings.state, "");
+  Result<void> ready = call.params().given("state") ? Result<void>{} : make_folder(call.paths().state);
+  if (ready && !is_running(settings)) ready = write_file(settings.state, "");
   if (!ready)
     return call.explain(ready.error().code == Errc::permission ? OcfCode::permission : OcfCode::error,
                         ready.error().what);

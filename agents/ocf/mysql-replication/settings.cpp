@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See settings.hpp. Names that become part of a statement or of a command line may contain only certain characters.
+// Names that become part of a statement or of a command line may contain only certain characters.
 #include "agents/ocf/mysql-replication/settings.hpp"
 
 #include <fmt/format.h>
@@ -119,7 +119,6 @@ Settings settings_of(const agents::Call& call) {
   settings.fault_code = fault_code_from(values.text("fault_code"));
   const std::string& repair = values.text("repair");
   settings.repair = repair == "none" ? RepairMode::none : repair == "setup" ? RepairMode::setup : RepairMode::reconnect;
-  settings.compare_rows = values.text("repair_rows") == "identical";
   settings.repair_limit = static_cast<int>(values.number("repair_limit"));
   settings.partners = words(values.text("partners"));
   settings.primary_from = values.text("primary_from");

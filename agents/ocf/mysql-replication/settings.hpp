@@ -40,7 +40,6 @@ struct Settings {
   bool semi_sync_expected = false;
   OcfCode fault_code = OcfCode::degraded;
   RepairMode repair = RepairMode::reconnect;
-  bool compare_rows = true;
   int repair_limit = 10;  // per hour
   std::vector<std::string> partners;
   std::string primary_from;  // a resource that publishes the primary's address

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See tell.hpp. If a tool fails, that is logged, and the next monitor tries again. Without an answer about the other
-// nodes, readers are not sent away.
+// If a tool fails, that is logged, and the next monitor tries again. Without an answer about the other nodes, readers
+// are not sent away.
 #include "agents/ocf/mysql-replication/tell.hpp"
 
 #include <fmt/format.h>

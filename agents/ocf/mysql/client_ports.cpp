@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See client_ports.hpp.
 #include "agents/ocf/mysql/client_ports.hpp"
 
 #include <fmt/format.h>
@@ -32,7 +31,7 @@ using Ports = std::map<std::string, bool>;
 
 Ports read_ports(const agents::Call& call) {
   Ports ports;
-  const auto text = agents::read_file(port_file(call, "client-ports"));
+  const auto text = read_file(port_file(call, "client-ports"));
   for (const std::string& line : split(text ? *text : std::string{}, '\n'))
     if (const auto parts = words(line); parts.size() == 2) ports[parts[0]] = parts[1] == "open";
   return ports;
@@ -53,7 +52,7 @@ class Checker {
       const Time now = boot_time();
       if (now >= next_nodes_) learn_nodes(now);
       for (const auto& [node, host] : hosts_) look(node, host);
-      agents::pause_for(port_look_every, now + port_look_every);
+      pause_for(port_look_every, now + port_look_every);
     }
     return 0;
   }
@@ -80,7 +79,7 @@ class Checker {
     ports_[node] = open;
     std::string text;
     for (const auto& [each, is_open] : ports_) text += fmt::format("{} {}\n", each, is_open ? "open" : "closed");
-    if (const auto written = agents::write_file(port_file(call_, "client-ports"), text); !written)
+    if (const auto written = write_file(port_file(call_, "client-ports"), text); !written)
       call_.log().info("{}", written.error().what);
   }
 
@@ -123,7 +122,7 @@ void ClientPorts::note_own(bool closed) {
   if (closed == (::access(own_mark_.c_str(), F_OK) == 0)) return;
   if (!closed)
     ::unlink(own_mark_.c_str());
-  else if (const auto noted = agents::write_file(own_mark_, ""); !noted)
+  else if (const auto noted = write_file(own_mark_, ""); !noted)
     call_.log().info("{}", noted.error().what);
 }
 
@@ -136,7 +135,7 @@ std::string ClientPorts::read_closed() const {
 }
 
 Result<void> end_client_ports(const agents::Call& call) {
-  return agents::end_background(port_file(call, "client-ports.pid"));
+  return end_background(port_file(call, "client-ports.pid"));
 }
 
 }  // namespace systole::mysql

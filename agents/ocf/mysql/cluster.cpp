@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See cluster.hpp. If a tool of the cluster fails, this is usually only logged, and the next monitor tries again: the
-// operation of a healthy server must not fail because an attribute could not be set.
+// If a tool of the cluster fails, this is usually only logged, and the next monitor tries again: the operation of a
+// healthy server must not fail because an attribute could not be set.
 #include "agents/ocf/mysql/cluster.hpp"
 
 #include <fcntl.h>
@@ -66,27 +66,26 @@ Cluster::Cluster(agents::Call& call, const Settings& settings)
       attributes_(call.environment()),
       resource_(call.meta().resource()),
       memo_path_(fmt::format("{}/systole-mysql-{}.memo", call.paths().state, resource_)) {
-  if (const auto text = agents::read_file(memo_path_)) memo_ = parse_memo(*text);
+  if (const auto text = read_file(memo_path_)) memo_ = parse_memo(*text);
 }
 
 void Cluster::remember(const std::function<void(Memo&)>& change) {
-  const Result<void> folder = agents::make_folder(call_.paths().state);
+  const Result<void> folder = make_folder(call_.paths().state);
   // A process that is frozen while it has the lock must not block the operations, so they continue without it.
   const Fd lock(::open(call_.paths().state.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   const Time end = boot_time() + lock_patience;
-  while (lock && ::flock(lock.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK && agents::pause_for(1ms, end))
-    continue;
-  if (const auto text = agents::read_file(memo_path_)) memo_ = parse_memo(*text);
+  while (lock && ::flock(lock.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK && pause_for(1ms, end)) continue;
+  if (const auto text = read_file(memo_path_)) memo_ = parse_memo(*text);
   change(memo_);
-  const Result<void> saved = folder ? agents::write_file(memo_path_, to_text(memo_)) : folder;
+  const Result<void> saved = folder ? write_file(memo_path_, to_text(memo_)) : folder;
   if (!saved) call_.log().warning("the memo could not be kept: {}", saved.error().what);
 }
 
 namespace {
 
 std::string identity_of(const ServerProcess& process) {
-  const auto id = agents::identify(process.pid());
-  return id ? std::string(trim(agents::to_text(*id))) : std::string{};
+  const auto id = identify(process.pid());
+  return id ? std::string(trim(to_text(*id))) : std::string{};
 }
 
 }  // namespace
@@ -318,8 +317,8 @@ Result<void> Cluster::keep_events(bool run) {
 void Cluster::publish_progress(const std::string& text) {
   // The attribute is private, so only the attribute daemon stores it. A value in the CIB would make the cluster manager
   // recompute the transition that this operation belongs to.
-  const auto ran = agents::run_program({"attrd_updater", "-p", "-n", resource_ + "-history", "-U", text},
-                                       call_.environment(), tool_deadline());
+  const auto ran = run_program({"attrd_updater", "-p", "-n", resource_ + "-history", "-U", text}, call_.environment(),
+                               tool_deadline());
   if (!ran) {
     call_.log().warning("the position of the received transactions could not be published: {}", ran.error().what);
   } else if (ran->code != 0) {

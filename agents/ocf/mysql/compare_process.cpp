@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See compare_process.hpp. Both servers are read at the same position without locks and without delaying the applier,
-// because each server reports the exact position of its snapshot. The replica takes a snapshot as soon as it has
-// applied everything in the primary's. If it has applied more by then, both servers take new ones, which costs a
-// millisecond. Engines without snapshots are read between two writes.
+// Both servers are read at the same position without locks and without delaying the applier, because each server
+// reports the exact position of its snapshot. The replica takes a snapshot as soon as it has applied everything in the
+// primary's. If it has applied more by then, both servers take new ones, which costs a millisecond. Engines without
+// snapshots are read between two writes.
 #include "agents/ocf/mysql/compare_process.hpp"
 
 #include <fmt/format.h>
@@ -72,7 +72,7 @@ class Comparer {
       if (marked) return 0;
       if (!reported) call_.log().error("{}; retrying", marked.error().what);
       if (!agents::may_be_running(run_file(call_, "pid"))) return 1;
-      agents::pause_for(nap, never);
+      pause_for(nap, never);
     }
   }
 
@@ -83,7 +83,7 @@ class Comparer {
       there_.reset();
     }
     const Time end = boot_time() + (idle ? nap * 10 : comparison_.pause());
-    while (agents::may_be_running(run_file(call_, "pid")) && agents::pause_for(nap, end)) continue;
+    while (agents::may_be_running(run_file(call_, "pid")) && pause_for(nap, end)) continue;
   }
 
   void keep() {
@@ -93,7 +93,7 @@ class Comparer {
     kept_ = state;
     kept_at_ = now();
     const std::string text = to_text(state);
-    for (const auto& written : {mark_.set(text), agents::write_file(run_file(call_, "compared"), text)})
+    for (const auto& written : {mark_.set(text), write_file(run_file(call_, "compared"), text)})
       if (!written) call_.log().info("{}", written.error().what);
   }
 
@@ -339,7 +339,7 @@ Result<void> see_to_comparison(agents::Call& call, const Settings& settings) {
 }
 
 Result<void> end_comparison(const agents::Call& call) {
-  return agents::end_background(run_file(call, "compare.pid"));
+  return end_background(run_file(call, "compare.pid"));
 }
 
 }  // namespace systole::mysql

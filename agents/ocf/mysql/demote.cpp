@@ -38,7 +38,7 @@ std::string wait_for_replicas(const std::set<std::string>& hosts, const Settings
         further = deadline.within(standstill_max);
       }
       const bool wait_on = (peer || peer.error().code == sql::no_free_connection) && !further.over();
-      if (wait_on && agents::pause_for(5ms, deadline.at())) continue;
+      if (wait_on && pause_for(5ms, deadline.at())) continue;
       unsure +=
           fmt::format("{}{}: {}", unsure.empty() ? "" : "; ", host,
                       peer ? fmt::format("{} transactions behind", missing(peer->position, last)) : peer.error().what);
@@ -60,7 +60,7 @@ std::string wait_for_replicas_plain(Server& server, const std::set<std::string>&
       const auto behind = backlog_of(server, settings, track, *around, peer, Deadline::in(settings.sql_timeout));
       if (behind && behind->empty()) break;
       const bool wait_on = behind || behind.error().code == sql::no_free_connection;
-      if (wait_on && agents::pause_for(20ms, deadline.at())) continue;
+      if (wait_on && pause_for(20ms, deadline.at())) continue;
       unsure += fmt::format("{}{}: {}", unsure.empty() ? "" : "; ", host, behind ? *behind : behind.error().what);
       break;
     }

@@ -1,21 +1,20 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See disk_check.hpp.
 #include "agents/ocf/mysql/disk_check.hpp"
-#include "common/process/launch.hpp"
-
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <signal.h>
+#include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/wait.h>
 #include <unistd.h>
-
 #include <algorithm>
 #include <array>
 #include <cstring>
+#include <filesystem>
+#include "agents/kit/paths.hpp"
+#include "common/process/launch.hpp"
 
 namespace systole::mysql {
-
 namespace {
 
 constexpr Duration check_every = 500ms, write_every = 2s, answer_within = 10s;
@@ -62,6 +61,9 @@ int check(const std::vector<std::string>& folders, bool writes) {
   }
   return std::ranges::all_of(folders, has_enough) ? 0 : scarce;
 }
+
+constexpr std::uint64_t room_to_spare = 16ULL << 20;         // for transactions in memory, and for new ones
+constexpr const char* cache_folder = "#binlog_cache_files";  // beside the binary log, since MariaDB 11.7
 
 }  // namespace
 
@@ -117,6 +119,24 @@ void DiskCheck::ended(Time now, int code) {
     failing_since_.reset();
   else if (!failing_since_)
     failing_since_ = now;
+}
+
+std::uint64_t unwritten_bytes(pid_t server) {
+  std::uint64_t all = 0;
+  std::error_code none;
+  for (const auto& entry : std::filesystem::directory_iterator(fmt::format("/proc/{}/fd", server), none)) {
+    struct stat file {};
+    if (::stat(entry.path().c_str(), &file) != 0 || !S_ISREG(file.st_mode)) continue;
+    if (file.st_nlink == 0 || std::filesystem::read_symlink(entry, none).parent_path().filename() == cache_folder)
+      all += static_cast<std::uint64_t>(file.st_size);
+  }
+  return all;
+}
+
+bool has_room_again(pid_t server, const std::string& log) {
+  struct statvfs room {};
+  if (::statvfs(folder_of(log).c_str(), &room) != 0) return false;
+  return static_cast<std::uint64_t>(room.f_bavail) * room.f_frsize >= unwritten_bytes(server) + room_to_spare;
 }
 
 }  // namespace systole::mysql

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See donor.hpp.
 #include "agents/ocf/mysql/donor.hpp"
 
 #include <fmt/format.h>
@@ -10,7 +9,7 @@
 #include "agents/kit/attributes.hpp"
 #include "agents/kit/resident.hpp"
 #include "agents/mysql/copy/reseed.hpp"
-#include "agents/mysql/server/scratch_folder.hpp"
+#include "agents/mysql/server/owner.hpp"
 #include "agents/ocf/mysql/helper.hpp"
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"

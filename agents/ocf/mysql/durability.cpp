@@ -1,15 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See durability.hpp.
 #include "agents/ocf/mysql/durability.hpp"
 
 #include <fmt/format.h>
 
 #include "agents/kit/manager.hpp"
-#include "agents/mysql/replication/must_follow.hpp"
 #include "agents/mysql/replication/rejoin_mark.hpp"
 #include "agents/mysql/replication/server.hpp"
-#include "agents/mysql/server/copied_mark.hpp"
-#include "agents/mysql/server/database_identity.hpp"
+#include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/ocf/mysql/helper.hpp"
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
@@ -78,7 +75,7 @@ Result<void> share_record(const SharedRecord& shared, const Record& from, const 
 
 Result<void> keep_own(const OwnCopy& own, const Settings& settings, const std::string& self, const Record& record) {
   const IncompleteMark mark(settings);
-  if (record.rewinds == 0 || mark.is_set() || !agents::is_folder(settings.datadir + "/mysql")) return own.keep(record);
+  if (record.rewinds == 0 || mark.is_set() || !is_folder(settings.datadir + "/mysql")) return own.keep(record);
   const auto before = own.read();
   const auto copied = copied_at(settings);  // a copy that was never used is not older than the record
   if ((!before || missed_rewind(*before, record, self)) && (!copied || !*copied))
@@ -175,7 +172,7 @@ void wait_for_primary(const SharedRecord& shared, const Record& record, Time dea
     const auto primary = notices->find(record.primary);
     if (primary == notices->end() || primary->second.kind != Notice::Kind::primary) return;
     if (std::tie(primary->second.epoch, primary->second.sequence) >= std::tie(record.epoch, record.sequence)) return;
-  } while (agents::pause_for(50ms, deadline));
+  } while (pause_for(50ms, deadline));
 }
 
 /// Returns the notice of the record's primary while it is a member and serves. Without such a primary, no writer waits

@@ -9,10 +9,9 @@
 
 #include "agents/mysql/copy/copy_taker.hpp"
 #include "agents/mysql/record/copy_request.hpp"
-#include "agents/mysql/record/rejoin_state.hpp"
+#include "agents/mysql/record/helper_state.hpp"
 #include "agents/mysql/record/shared_record.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
-#include "agents/mysql/server/dump.hpp"
 #include "agents/mysql/server/private_server.hpp"
 #include "agents/mysql/server/server_config.hpp"
 #include "agents/ocf/mysql/mysql_agent.hpp"
@@ -50,7 +49,7 @@ Result<void> try_copy(const Settings& settings, const std::string& scratch) {
     return server->refusal().empty() ? Result<void>() : Error{Errc::permission, server->refusal()};
   };
   auto server = PrivateServer::start(
-      settings, {.folder = scratch, .options = options_to_load(), .answers = answers, .patience = start_patience});
+      settings, {.folder = scratch, .options = {"--skip-log-bin"}, .answers = answers, .patience = start_patience});
   if (server) return server->stop(stop_patience);
   if (server.error().code != Errc::permission)
     return Error{server.error().code, fmt::format("no server can start with the copy: {}", server.error().what)};
@@ -64,7 +63,7 @@ Result<PeerHistory> ask_patiently(const Settings& settings, const PrimaryAddress
   const Deadline patience = Deadline::in(timeout);
   for (;;) {
     auto peer = ask_peer(settings, primary, Deadline::in(settings.sql_timeout));
-    if (peer || !agents::pause_for(1s, patience.at())) return peer;
+    if (peer || !pause_for(1s, patience.at())) return peer;
   }
 }
 
@@ -90,7 +89,6 @@ Result<void> take_first_copy(Call& call, const Settings& settings, const std::st
                           .address = cluster.address_of(cluster.self()),
                           // As for later copies, so that a closed port is found now and not after a failure.
                           .port = settings.copy_port,
-                          .scratch = rejoin_file(call.paths(), call.meta().resource(), "server"),
                           .tell =
                               [](const std::string& text) {
                                 fmt::print("{}\n", text);
@@ -108,13 +106,11 @@ Result<void> take_first_copy(Call& call, const Settings& settings, const std::st
   const auto peer = ask_patiently(settings, primary, peer_patience);
   if (!peer) return peer.error();
   source.tell("starting a server with the copy, to test it");
-  if (auto good = try_copy(settings, source.scratch); !good) return good;
+  if (auto good = try_copy(settings, rejoin_file(call.paths(), call.meta().resource(), "server")); !good) return good;
   if (auto marked = mark_copy(settings, settings.datadir, copied->position, peer->state); !marked) return marked;
   ::sync();  // before the mark says that the copy is complete
-  const std::string note =
-      fmt::format("{} from {}{}, as of GTID {}\n", size_in_words(copied->bytes), node,
-                  copied->kind == CopyKind::dump ? " as a dump, because one of the nodes has no mariadb-backup" : "",
-                  copied->position.empty() ? "-" : to_string(copied->position));
+  const std::string note = fmt::format("{} from {}, as of GTID {}\n", size_in_words(copied->bytes), node,
+                                       copied->position.empty() ? "-" : to_string(copied->position));
   if (auto marked = DatadirMark(settings, "seeded").set(note); !marked) return marked;
   return DatadirMark(settings, "unfinished").remove();
 }
@@ -125,7 +121,7 @@ OcfCode MysqlAgent::copy(Call& call) {
   const Settings settings = settings_of(call);
   if (const auto found = find_server(settings); !is_absent(found))
     return call.explain(OcfCode::error, found ? "a server is running on this node" : found.error().what);
-  if (!DatadirMark(settings, "unfinished").is_set() || agents::is_folder(settings.datadir + "/mysql"))
+  if (!DatadirMark(settings, "unfinished").is_set() || is_folder(settings.datadir + "/mysql"))
     return call.fail(OcfCode::bad_arguments, "'{}' is not prepared for a copy: run 'systole mysql join'",
                      settings.datadir);
   const auto installed = ask_program(settings, call.environment(), Deadline(call.deadline()));

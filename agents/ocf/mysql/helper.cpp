@@ -1,26 +1,23 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See helper.hpp. The loop looks at the server, calls SyncCoordinator::step(), performs the effects, and returns their
-// results as events. Each of these has a time limit, so that the next look follows within seconds even if something
-// hangs.
+// The loop looks at the server, calls SyncCoordinator::step(), performs the effects, and returns their results as
+// events. Each of these has a time limit, so that the next look follows within seconds even if something hangs.
 #include "agents/ocf/mysql/helper.hpp"
-
 #include <fmt/format.h>
 #include <signal.h>
 #include <unistd.h>
-
 #include <deque>
-
 #include "agents/kit/manager.hpp"
 #include "agents/kit/overtime.hpp"
+#include "agents/kit/process.hpp"
 #include "agents/kit/resident.hpp"
 #include "agents/mysql/copy/copy_places.hpp"
 #include "agents/mysql/copy/copy_stream.hpp"
 #include "agents/mysql/copy/copy_taker.hpp"
-#include "agents/mysql/record/receipt_list.hpp"
-#include "agents/mysql/replication/must_follow.hpp"
+#include "agents/mysql/record/helper_state.hpp"
+#include "agents/mysql/record/own_copy.hpp"
 #include "agents/mysql/replication/rejoin_mark.hpp"
 #include "agents/mysql/server/danger_words.hpp"
-#include "agents/mysql/server/database_identity.hpp"
+#include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/ocf/mysql/client_ports.hpp"
 #include "agents/ocf/mysql/cluster.hpp"
 #include "agents/ocf/mysql/compare_process.hpp"
@@ -40,7 +37,6 @@
 #include "common/clock/clock.hpp"
 
 namespace systole::mysql {
-
 namespace {
 
 constexpr Duration look_every = 100ms;
@@ -114,7 +110,7 @@ class Helper {
         report();
       }
       if (boot_time() - *died > dead_server_patience) return 0;
-      agents::pause_for(look_every, boot_time() + look_every);
+      pause_for(look_every, boot_time() + look_every);
     }
   }
 
@@ -504,7 +500,7 @@ class Helper {
     state_.state = sync_.state();
     state_.record = sync_.record();
     state_.since = local_timestamp();
-    written_ = agents::write_file(file_of(call_, "state"), to_text(state_)).has_value();
+    written_ = write_file(file_of(call_, "state"), to_text(state_)).has_value();
   }
 
   /// The score is sent again now and then, because the cluster may have lost it.
@@ -574,6 +570,46 @@ class Helper {
 
 int run_helper(agents::Call& call, Settings settings, std::string identity, Record own) {
   return Helper(call, settings, std::move(identity), std::move(own)).run();
+}
+
+// Launches and ends the process of the resident helper; see helper.hpp.
+
+Result<void> launch_helper(agents::Call& call, const Settings& settings) {
+  if (auto made = make_folder(call.paths().state); !made) return made;
+  if (auto ended = end_helper(call); !ended) return ended;
+  // The helper keeps both for life, so it does not begin with a guess.
+  const auto identity = give_identity(settings);
+  if (!identity) return identity.error();
+  const auto record = OwnCopy(call.paths(), call.meta().resource()).read();
+  if (!record) return record.error();
+  const auto child =
+      agents::launch_resident(call, "helper", helper_file(call.paths(), call.meta().resource(), "pid"),
+                              [&](agents::Call& own) { return run_helper(own, settings, *identity, *record); });
+  if (!child) return child.error();
+  return {};
+}
+
+void bring_helper_back(agents::Call& call, const Settings& settings) {
+  if (const auto launched = launch_helper(call, settings); !launched)
+    call.log().error("the resident helper: {}; the monitor will restart it", launched.error().what);
+}
+
+Result<void> end_helper(const agents::Call& call) {
+  if (auto ended = end_background(helper_file(call.paths(), call.meta().resource(), "pid")); !ended) return ended;
+  // Only now, because the helper would launch it again.
+  if (auto ended = end_comparison(call); !ended) return ended;
+  if (auto ended = end_client_ports(call); !ended) return ended;
+  ::unlink(helper_file(call.paths(), call.meta().resource(), "state").c_str());
+  return {};
+}
+
+bool has_helper_of_other_manager(const agents::Call& call) {
+  const std::string pid_file = helper_file(call.paths(), call.meta().resource(), "pid");
+  return find_background(pid_file) && agents::has_other_manager(call, pid_file);
+}
+
+std::optional<HelperState> helper_state(const agents::Call& call) {
+  return read_helper_state(call.paths(), call.meta().resource());
 }
 
 }  // namespace systole::mysql

@@ -31,7 +31,7 @@ class Memory {
   }
 
   std::optional<std::vector<std::string>> recall() const {
-    const auto text = agents::read_file(path_);
+    const auto text = read_file(path_);
     if (!text) return std::nullopt;
     std::vector<std::string> lines = split(*text, '\n');
     if (lines.front() != question_) return std::nullopt;
@@ -42,8 +42,8 @@ class Memory {
 
   Result<void> keep(const std::vector<std::string>& options) const {
     if (recall() == options) return {};
-    if (const auto folder = agents::make_folder(folder_); !folder) return folder;
-    return agents::write_file(path_, question_ + "\n" + join(options, "\n") + "\n");
+    if (const auto folder = make_folder(folder_); !folder) return folder;
+    return write_file(path_, question_ + "\n" + join(options, "\n") + "\n");
   }
 
  private:

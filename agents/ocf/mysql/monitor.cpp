@@ -2,7 +2,6 @@
 // The monitor action makes one connection, runs two statements, lets judge() decide, and makes at most one simple
 // repair. It runs a program only if there is something new to tell the cluster.
 #include <fmt/format.h>
-
 #include "agents/kit/manager.hpp"
 #include "agents/kit/resident.hpp"
 #include "agents/mysql/copy/copy_places.hpp"
@@ -10,7 +9,7 @@
 #include "agents/mysql/replication/events.hpp"
 #include "agents/mysql/replication/rejoin_mark.hpp"
 #include "agents/mysql/server/credentials.hpp"
-#include "agents/mysql/server/database_identity.hpp"
+#include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/ocf/mysql/donor.hpp"
 #include "agents/ocf/mysql/durability.hpp"
 #include "agents/ocf/mysql/mysql_agent.hpp"
@@ -297,7 +296,7 @@ OcfCode no_server(Call& call, const Settings& settings, Cluster& cluster) {
   }
   if (!call.is_probe()) step_aside(call, settings, cluster);
   if (!settings.keeps_record()) cluster.withdraw();  // with a record, stop withdraws the score
-  if (!call.is_probe() && agents::is_folder(CopyPlaces(settings).ready()))
+  if (!call.is_probe() && is_folder(CopyPlaces(settings).ready()))
     return call.explain(OcfCode::not_running, planned_restart);
   return OcfCode::not_running;
 }
@@ -367,6 +366,25 @@ OcfCode MysqlAgent::monitor(Call& call) {
     watch_events(call, settings, *server, cluster, facts.variables->events, wants_events_);
   const bool deep = call.meta().check_level() >= 10;
   return with_refusal(call, settings, *server, deep ? deep_check(*server, settings, call, deadline, code) : code);
+}
+
+// The watch action returns as soon as the server ends, so that its manager knows within milliseconds, and soon after a
+// signal has stopped the server. A server that runs but does not answer may only be busy; that is for the monitor.
+
+using agents::Call;
+
+OcfCode MysqlAgent::extra(Call& call) {
+  if (call.action() == "preflight") return preflight(call);
+  if (call.action() == "upgrade") return upgrade(call);
+  return call.action() == "copy" ? copy(call) : watch(call);
+}
+
+OcfCode MysqlAgent::watch(Call& call) {
+  const auto process = find_server(settings_of(call));
+  if (!process) return without_server(call, process);
+  while (!process->ended_by(Deadline::in(1s)))
+    if (const std::string why = process->halted(); !why.empty()) return call.explain(OcfCode::error, why);
+  return call.fail(OcfCode::not_running, "the server, pid {}, has exited", process->pid());
 }
 
 }  // namespace systole::mysql

@@ -7,8 +7,8 @@
 #include <string>
 
 #include "agents/kit/agent.hpp"
-#include "agents/mysql/replication/must_follow.hpp"
 #include "agents/mysql/replication/plain_replication.hpp"
+#include "agents/mysql/replication/rejoin_mark.hpp"
 #include "agents/mysql/replication/replication.hpp"
 #include "agents/mysql/replication/server.hpp"
 #include "agents/mysql/server/options.hpp"

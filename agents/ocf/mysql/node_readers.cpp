@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See node_readers.hpp. Both the server and the cluster may know a machine by a name or by an address.
+// Both the server and the cluster may know a machine by a name or by an address.
 #include "agents/ocf/mysql/node_readers.hpp"
 
 #include <algorithm>

@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The notify action. The cluster ignores its failures, so they are logged, and the monitor does the same work later.
+#include <fmt/format.h>
+#include <algorithm>
 #include "agents/kit/resident.hpp"
+#include "agents/mysql/replication/lost_tables.hpp"
 #include "agents/mysql/replication/rejoin_mark.hpp"
+#include "agents/mysql/replication/sessions.hpp"
+#include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/ocf/mysql/mysql_agent.hpp"
 #include "agents/ocf/mysql/rejoin_process.hpp"
 #include "common/clock/clock.hpp"
-
-#include <algorithm>
 
 namespace systole::mysql {
 
@@ -90,7 +93,7 @@ void after_start(Server& server, const Settings& settings, Call& call, Deadline 
     if (const auto on = server.set_semi_sync(true, settings, deadline); !on)
       call.log().warning("semi-sync stays off: {}", on.error().what);
     return;
-  } while (agents::pause_for(20ms, patience.at()));
+  } while (pause_for(20ms, patience.at()));
 }
 
 }  // namespace
@@ -120,6 +123,51 @@ OcfCode MysqlAgent::notify(Call& call) {
   if (post_promote) follow_promoted(*server, settings, call, cluster, promoted, deadline);
   if (post_start) after_start(*server, settings, call, deadline);
   return OcfCode::ok;
+}
+
+// How a server becomes a replica of the primary, in all actions; see mysql_agent.hpp.
+
+Result<void> follow_and_wait(Server& server, const Settings& settings, Cluster& cluster, const PrimaryAddress& primary,
+                             Deadline deadline, Duration patience, Log& log) {
+  if (const auto known = cluster.learn_tls(primary.host); !known) return known;
+  if (RejoinMark(settings).may_be_set())
+    return Error{Errc::refused, "the errant transactions of this database are being rolled back"};
+  if (const std::string why = why_a_copy_is_needed(settings); !why.empty())
+    return Error{Errc::refused, fmt::format("this node needs a copy of the primary's database: {}", why)};
+  cluster.remember([&](Memo& memo) {
+    memo.primary_host = primary.host;
+    memo.primary_port = primary.port;
+    memo.published.clear();
+  });
+  // Only the replica in sync may acknowledge: the primary cannot tell whose acknowledgement it receives.
+  std::optional<bool> acknowledges;
+  if (settings.keeps_record()) {
+    const auto own = cluster.own_copy();
+    if (!own) return own.error();
+    acknowledges = is_in_sync(*own, cluster.self(), database_identity(settings));
+  }
+  SessionGuard guard(settings, log, "the change of the primary");
+  const Precedence precedence(server, settings, guard, rejoin_grace);
+  const auto track = track_now(server, settings, deadline);
+  if (!track) return track.error();
+  if (*track != PositionKind::mariadb_gtid) {
+    const auto around = cluster.cluster_facts();
+    if (!around) return Error{Errc::not_connected, around.error().what};
+    const auto followed = follow_plain(server, settings, *track, *around, primary, deadline, log);
+    if (!followed) return followed;
+    // On this track crash recovery never removes transactions. The mark belongs to a database that was created here and
+    // is empty.
+    const MustFollow empty(settings);
+    empty.set_target({});
+    if (caught_up_plain(server, *track, deadline.within(patience))) empty.clear_when_reached({});
+    return {};
+  }
+  const auto position = follow(server, settings, primary, cluster.receipts(), acknowledges, deadline, log);
+  if (!position) return position.error();
+  const MustFollow mark(settings);
+  mark.set_target(*position);
+  if (caught_up(server, *position, deadline.within(patience))) mark.clear_when_reached(*position);
+  return {};
 }
 
 }  // namespace systole::mysql

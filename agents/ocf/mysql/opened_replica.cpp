@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See opened_replica.hpp.
 #include "agents/ocf/mysql/opened_replica.hpp"
 #include "common/clock/clock.hpp"
 

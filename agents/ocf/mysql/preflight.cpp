@@ -44,7 +44,7 @@ std::string behind(Server& server, const std::string& host, const Settings& sett
     if (const auto errant = diverged(peer->position, now->history()))
       return fmt::format("{} has {}, which this server never had", host, to_string(*errant));
     if (contains(peer->position, committed)) return {};
-    if (agents::pause_for(50ms, deadline.at())) continue;
+    if (pause_for(50ms, deadline.at())) continue;
     return fmt::format(
         "{} lacks {} of the transactions that were committed here {} ago: wait until it has applied them", host,
         missing(peer->position, committed), systole::to_text(apply_patience));

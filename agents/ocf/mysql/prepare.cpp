@@ -17,13 +17,13 @@
 
 #include "agents/kit/paths.hpp"
 #include "agents/kit/process.hpp"
-#include "agents/kit/trusted_folder.hpp"
+#include "agents/kit/rights.hpp"
 #include "agents/mysql/record/shared_record.hpp"
 #include "agents/mysql/replication/rejoin_mark.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
-#include "agents/mysql/server/install.hpp"
 #include "agents/mysql/server/labels.hpp"
 #include "agents/mysql/server/owner.hpp"
+#include "agents/mysql/server/private_server.hpp"
 #include "agents/ocf/mysql/disk_check.hpp"
 #include "agents/ocf/mysql/mysql_agent.hpp"
 #include "common/base/text.hpp"
@@ -37,7 +37,7 @@ namespace fs = std::filesystem;
 using agents::Call;
 
 Result<void> make_folder_for(const std::string& folder, const Owner& owner) {
-  return agents::is_folder(folder) ? Result<void>() : owner.provide_folder(folder, 0755);
+  return is_folder(folder) ? Result<void>() : owner.provide_folder(folder, 0755);
 }
 
 /// Asks the kernel about the effective rights of this thread. The kernel also knows about access control lists and
@@ -84,7 +84,7 @@ void undo_creation(const Settings& settings, Deadline deadline) {
   for (const std::string& name : names_in(settings.datadir)) {
     const fs::path path = fs::path(settings.datadir) / name;
     if (std::ranges::count(before, name) > 0 || path == mark_of(settings).path()) continue;
-    if (agents::is_folder(path) && name != "mysql" && name != "performance_schema" && name != "sys") return;
+    if (is_folder(path) && name != "mysql" && name != "performance_schema" && name != "sys") return;
     added.push_back(path);
   }
   for (const fs::path& path : added)
@@ -141,7 +141,7 @@ OcfCode provide_database(const Settings& settings, Call& call, Cluster& cluster,
                      "'{}' contains a database whose creation was interrupted: empty the directory to create it again; "
                      "if you have put a complete database there since, remove '{}'",
                      settings.datadir, mark_of(settings).path());
-  if (!settings.enable_creation || agents::is_folder(settings.datadir + "/mysql")) return OcfCode::ok;
+  if (!settings.enable_creation || is_folder(settings.datadir + "/mysql")) return OcfCode::ok;
   const auto made = create_database(settings, call, cluster, record, deadline);
   return made ? OcfCode::ok
               : call.fail(OcfCode::error, "cannot create a database in '{}': {}", settings.datadir, made.error().what);
@@ -166,10 +166,10 @@ Result<Fd> open_error_log(const Settings& settings) {
     if (errno != EACCES) return error();
   }
   if (::geteuid() != 0) return error();
-  const auto folder = agents::open_trusted_folder(agents::folder_of(settings.log), *user);
+  const auto folder = agents::open_trusted_folder(folder_of(settings.log), *user);
   if (!folder) return folder.error();
   // The server's user could have made the name a hard link to a file of root's; a link count of 1 excludes that.
-  const std::string name = agents::last_part(settings.log);
+  const std::string name = last_part(settings.log);
   Fd log(::openat(folder->get(), name.c_str(), flags | O_NOFOLLOW, 0640));
   if (!log || ::fstat(log.get(), &about) != 0) return error();
   if (!S_ISREG(about.st_mode) || about.st_nlink != 1)
@@ -188,11 +188,11 @@ OcfCode prepare(const Settings& settings, Call& call, Cluster& cluster, const Re
     if (const auto made = make_folder_for(settings.datadir, owner); !made)
       return call.explain(OcfCode::permission, made.error().what);
   for (const std::string& file : {settings.log, settings.pid, settings.socket})
-    if (const auto made = make_folder_for(agents::folder_of(file), owner); !made)
+    if (const auto made = make_folder_for(folder_of(file), owner); !made)
       return call.explain(OcfCode::permission, made.error().what);
   for (const auto& [folder, parameter] :
-       {std::pair{settings.datadir, "datadir"}, std::pair{agents::folder_of(settings.pid), "pid"},
-        std::pair{agents::folder_of(settings.socket), "socket"}}) {
+       {std::pair{settings.datadir, "datadir"}, std::pair{folder_of(settings.pid), "pid"},
+        std::pair{folder_of(settings.socket), "socket"}}) {
     const auto rights = owner.rights();
     if (rights && !may_write_to(folder))
       return call.fail(OcfCode::permission,

@@ -39,7 +39,7 @@ Deadline waiting_time(const Call& call) {
 template <class Step>
 auto retried(const Call& call, Step step) {
   for (const Deadline end = waiting_time(call);;)
-    if (auto done = step(); done || !agents::pause_for(retry_pause, end.at())) return done;
+    if (auto done = step(); done || !pause_for(retry_pause, end.at())) return done;
 }
 
 /// Reads the facts until `judge` grants the promotion, or refuses it for a reason that does not pass by itself.
@@ -52,7 +52,7 @@ Result<std::pair<PromotionFacts, Permission>> await_permission(
     const Permission permission =
         facts ? judge(*facts) : Permission{.why = facts.error().what, .passing = facts.error().code != Errc::corrupt};
     if (permission.granted()) return std::pair(*facts, permission);
-    if (!permission.passing || !agents::pause_for(retry_pause, end.at())) return Error{Errc::refused, permission.why};
+    if (!permission.passing || !pause_for(retry_pause, end.at())) return Error{Errc::refused, permission.why};
     if (std::exchange(awaited, permission.why) != permission.why) call.log().notice("the promotion waits: {}", awaited);
   }
 }
@@ -69,7 +69,7 @@ Result<Election> hold_election(Server& server, const Settings& settings, Cluster
     if (election.may_promote || !election.conflict.empty()) return election;
     const auto status = server.replication(deadline);
     const bool flowing = status && *status && (*status)->io != IoThread::stopped;
-    if (!flowing || !agents::pause_for(5ms, patience.at())) return election;
+    if (!flowing || !pause_for(5ms, patience.at())) return election;
   }
 }
 
@@ -176,7 +176,7 @@ Result<void> record_promotion(Call& call, const Settings& settings, const Promot
   for (const Deadline end = waiting_time(call); !stored && stored.error().code == Errc::timeout;) {
     stored = store(next);
     if (!stored && stored.error().code == Errc::refused) stored = store(*before.shared);  // none has arrived so far
-    if (!stored && !agents::pause_for(retry_pause, end.at())) break;
+    if (!stored && !pause_for(retry_pause, end.at())) break;
   }
   if (!stored) return stored;
   const auto still = await_permission(call, settings, before.self, [&](const PromotionFacts& now) {
@@ -210,7 +210,7 @@ Result<void> settle_with_replica(Call& call, const Settings& settings, Cluster& 
   do {
     const auto answer = ask_peer_state(settings, host, patience);
     if (answer && contains(answer->applied, position)) return {};
-  } while (agents::pause_for(20ms, patience.at()));
+  } while (pause_for(20ms, patience.at()));
   const SharedRecord shared(call.environment(), call.log(), call.meta().resource());
   if (const auto guards = shared.safeguards(deadline.within(5s).at()); !guards || !guards->majority) {
     call.log().warning("the in-sync replica {} lacks transactions of this server that were never acknowledged",
@@ -245,7 +245,7 @@ OcfCode MysqlAgent::promote_by_record(Call& call, const Settings& settings, Serv
   const Deadline deadline(call.deadline());
   const WithoutHelper pause(call, settings);
   if (!pause.ended()) return call.fail(OcfCode::error, "the resident helper: {}", pause.ended().error().what);
-  if (const auto ended = agents::end_background(follow_pid_file(call)); !ended)
+  if (const auto ended = end_background(follow_pid_file(call)); !ended)
     return call.explain(OcfCode::error, ended.error().what);
   auto allowed = await_permission(call, settings, cluster.self(), may_promote);
   if (!allowed) return call.fail(OcfCode::error, "not promoted: {}", allowed.error().what);
@@ -316,7 +316,7 @@ OcfCode MysqlAgent::promote_plain(Call& call, const Settings& settings, Server& 
     if (!better) return call.explain(OcfCode::error, better.error().what);
     if (better->empty()) break;
     const auto status = server.replication(deadline);  // the other node may still send what is missing here
-    if (status && *status && (*status)->io != IoThread::stopped && agents::pause_for(5ms, patience.at())) continue;
+    if (status && *status && (*status)->io != IoThread::stopped && pause_for(5ms, patience.at())) continue;
     cluster.prefer(*better);
     return call.fail(OcfCode::error, "{} has received more than this node ({}): it must be promoted instead", *better,
                      *own);

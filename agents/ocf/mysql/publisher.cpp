@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See publisher.hpp.
 #include "agents/ocf/mysql/publisher.hpp"
 
 #include <ctime>

@@ -8,8 +8,8 @@
 #include <utility>
 
 #include "agents/kit/agent.hpp"
-#include "agents/mysql/failover/figures.hpp"
 #include "agents/mysql/failover/news.hpp"
+#include "agents/mysql/failover/takeover.hpp"
 #include "agents/ocf/mysql/sampler.hpp"
 
 namespace systole::mysql {

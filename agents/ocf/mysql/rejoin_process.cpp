@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See rejoin_process.hpp.
 #include "agents/ocf/mysql/rejoin_process.hpp"
 
 #include <fmt/format.h>
@@ -81,7 +80,7 @@ class Worker {
           call_.log().error("{}", obstacle_ = text);
           note({.needs_copy = true, .text = text + ". 'systole mysql reseed' starts it now"});
         }
-        agents::pause_for(poll_interval, never);
+        pause_for(poll_interval, never);
         continue;
       }
       const auto copied = fetch(is_disposable(facts));
@@ -98,7 +97,7 @@ class Worker {
   void rest(Duration& pause) {
     const Time end = boot_time() + pause;
     const bool asked = is_asked_for_copy();
-    while (asked == is_asked_for_copy() && agents::pause_for(poll_interval, end)) continue;
+    while (asked == is_asked_for_copy() && pause_for(poll_interval, end)) continue;
     pause = std::min<Duration>(pause * 2, last_pause);
   }
 
@@ -141,7 +140,6 @@ class Worker {
         .primary = primary,
         .address = cluster_.address_of(cluster_.self()),
         .port = settings_.copy_port,
-        .scratch = rejoin_file(call_.paths(), call_.meta().resource(), "server"),
         .tell = [this](const std::string& text) { note({.needs_copy = true, .wants_copy = true, .text = text}); },
         .begins = [this] { obstacle_.clear(); },
         .publish =
@@ -202,7 +200,7 @@ class Worker {
   void note(RejoinState state) {
     state.since = local_timestamp();
     state.obstacle = obstacle_;
-    [[maybe_unused]] const auto written = agents::write_file(state_file(), to_text(state));
+    [[maybe_unused]] const auto written = write_file(state_file(), to_text(state));
   }
 
   agents::Call& call_;
@@ -218,7 +216,7 @@ class Worker {
 bool is_refused_again(Server& server, const Replication& before, Deadline deadline) {
   if (!cannot_be_served(before) || !before.sql_running || !server.run(Phrase::start_receiver, deadline)) return false;
   const Deadline answered = deadline.within(2s);
-  while (agents::pause_for(50ms, answered.at())) {
+  while (pause_for(50ms, answered.at())) {
     const auto now = server.replication(deadline);
     if (!now || !*now || (*now)->received != before.received) return false;
     if (cannot_be_served(**now)) return true;
@@ -229,7 +227,7 @@ bool is_refused_again(Server& server, const Replication& before, Deadline deadli
 }  // namespace
 
 Result<void> launch_rejoin(agents::Call& call, const Settings& settings, const PrimaryAddress& primary) {
-  if (auto made = agents::make_folder(call.paths().state); !made) return made;
+  if (auto made = make_folder(call.paths().state); !made) return made;
   if (const auto state = rejoin_state(call.paths(), call.meta().resource()); state && state->running) return {};
   const auto child = agents::launch_resident(call, "rejoin", rejoin_file(call.paths(), call.meta().resource(), "pid"),
                                              [&](agents::Call& own) { return Worker(own, settings, primary).run(); });
@@ -309,12 +307,10 @@ std::string follow_pid_file(const agents::Call& call) {
 }
 
 Result<void> end_rejoin(const agents::Call& call) {
-  if (auto ended = agents::end_background(follow_pid_file(call)); !ended) return ended;
+  if (auto ended = end_background(follow_pid_file(call)); !ended) return ended;
   for (const char* const kind : {"look.pid", "removal.pid"})
-    if (auto ended = agents::end_background(rejoin_file(call.paths(), call.meta().resource(), kind)); !ended)
-      return ended;
-  if (auto ended = agents::end_background(rejoin_file(call.paths(), call.meta().resource(), "pid")); !ended)
-    return ended;
+    if (auto ended = end_background(rejoin_file(call.paths(), call.meta().resource(), kind)); !ended) return ended;
+  if (auto ended = end_background(rejoin_file(call.paths(), call.meta().resource(), "pid")); !ended) return ended;
   ::unlink(rejoin_file(call.paths(), call.meta().resource(), "state").c_str());
   return {};
 }

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "agents/kit/agent.hpp"
-#include "agents/mysql/record/rejoin_state.hpp"
+#include "agents/mysql/record/helper_state.hpp"
 #include "agents/mysql/replication/replication.hpp"
 #include "agents/ocf/mysql/cluster.hpp"
 #include "common/clock/clock.hpp"

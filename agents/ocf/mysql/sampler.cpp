@@ -1,10 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See sampler.hpp.
 #include "agents/ocf/mysql/sampler.hpp"
-
 #include <fmt/format.h>
 #include <time.h>
-
 #include "agents/mysql/replication/lost_tables.hpp"
 #include "agents/mysql/server/danger_words.hpp"
 #include "agents/ocf/mysql/opened_replica.hpp"
@@ -12,7 +9,6 @@
 #include "common/clock/clock.hpp"
 
 namespace systole::mysql {
-
 namespace {
 
 // Heartbeats arrive every second (MASTER_HEARTBEAT_PERIOD), so the connection is dead when three are missing. The
@@ -264,7 +260,7 @@ Result<void> Sampler::restart_receiver(Server& server, bool acknowledges, Deadli
   if (const auto started = server.run("START SLAVE IO_THREAD", deadline); !started) return started;
   // Permission to acknowledge is read when the connection is made, so wait for that.
   const Deadline connecting = deadline.within(connecting_patience);
-  while (acknowledges && agents::pause_for(connecting_pause, connecting.at())) {
+  while (acknowledges && pause_for(connecting_pause, connecting.at())) {
     const auto now = server.ask(
         "SELECT VARIABLE_VALUE FROM information_schema.GLOBAL_STATUS WHERE VARIABLE_NAME = "
         "'RPL_SEMI_SYNC_SLAVE_STATUS'",
@@ -431,6 +427,50 @@ Result<PeerAnswer> ask_peer_state(const Settings& settings, const std::string& h
   const auto& [state, replicated, position] = *lists;
   return PeerAnswer{
       .applied = merged(replicated, position), .acknowledges = answer->text(0, "acks") == "ON", .logged = state};
+}
+
+// A gap is looked for only after a restart of the applier, because the primary's own numbers can have gaps, too (SET
+// gtid_seq_no).
+
+Result<std::string> SkipFinder::check(Server& server, const Sample& now, Deadline deadline) {
+  if (last_ && first_lost(last_->logged, now.logged)) from_ = last_->end = {};  // the log was reset
+  if (last_ && last_->applier != now.applier) applier_since_ = boot_time();
+  auto skipped = last_ ? find_skip(server, now, deadline) : std::string{};
+  if (!skipped) {
+    from_ = {};  // a log that cannot be listed must not fail every sample; the comparison finds the difference later
+    return skipped;
+  }
+  const bool is_steady = now.applier != 0 && (now.applier == applier_ || boot_time() - applier_since_ >= 1s);
+  if (!last_ || is_steady || !skipped->empty()) {
+    applier_ = now.applier;
+    position_ = merged(now.replicated, now.logged);
+    from_ = last_ ? last_->end : now.applier == 0 ? now.end : Coordinates{};
+  }
+  last_ = now;
+  return skipped;
+}
+
+Result<std::string> SkipFinder::find_skip(Server& server, const Sample& now, Deadline deadline) const {
+  const GtidList applied = merged(position_, now.logged);
+  for (const Gtid& gtid : now.replicated)
+    if (gtid.server == now.server_id && !contains(applied, {gtid}))
+      return fmt::format("transaction {} was ignored, because the primary has the same server_id", to_string(gtid));
+  if (now.applier != 0 && now.applier == applier_) return std::string{};
+  if (!contains(applied, now.replicated))
+    return fmt::format("gtid_slave_pos was moved to {} without applying the transactions", to_string(now.replicated));
+  if (now.applier == 0 || from_.file.empty()) return std::string{};
+  const auto events = server.ask(
+      fmt::format("SHOW BINLOG EVENTS IN {} FROM {} LIMIT 5000", server.quoted(from_.file), from_.position), deadline);
+  if (!events && events.error().code == Errc::invalid) return std::string{};  // the file was purged meanwhile
+  if (!events) return events.error();
+  GtidList logged;
+  for (std::size_t row = 0; row < events->rows.size(); ++row)
+    if (events->text(row, "Event_type") == "Gtid")
+      for (const std::string& word : words(events->text(row, "Info")))
+        if (const auto gtid = parse_gtids(word); gtid && gtid->size() == 1) logged.push_back(gtid->front());
+  const auto next = first_after_gap(position_, logged);
+  return next ? fmt::format("replication was restarted, and skipped transactions before {}", to_string(*next))
+              : std::string{};
 }
 
 }  // namespace systole::mysql

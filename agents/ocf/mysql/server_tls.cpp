@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See server_tls.hpp. The certificate survives a reboot, so that the other nodes need not learn a new one before their
-// servers can connect. The server gets a copy, because its user cannot enter the folder of the original.
+// The certificate survives a reboot, so that the other nodes need not learn a new one before their servers can connect.
+// The server gets a copy, because its user cannot enter the folder of the original.
 #include "agents/ocf/mysql/server_tls.hpp"
 
 #include <fcntl.h>
@@ -10,10 +10,10 @@
 #include "agents/kit/paths.hpp"
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/owner.hpp"
-#include "common/tls/certificate.hpp"
 #include "common/base/handles.hpp"
 #include "common/base/text.hpp"
 #include "common/clock/clock.hpp"
+#include "common/tls/certificate.hpp"
 
 namespace systole::mysql {
 
@@ -32,7 +32,7 @@ std::vector<std::string> hosts_of(Cluster& cluster) {
 /// Makes a new certificate if the hosts have changed. They are in the first line of the file, which TLS libraries skip.
 Result<std::string> kept_certificate(const Settings& settings, const std::vector<std::string>& hosts) {
   const std::string path = settings.peers.own_file(), first_line = join(hosts, " ") + "\n";
-  if (const auto known = agents::read_file(path);
+  if (const auto known = read_file(path);
       known && known->starts_with(first_line) && known->find(key_begin) != std::string::npos)
     return known;
   if (!is_host(hosts.front()))
@@ -40,8 +40,8 @@ Result<std::string> kept_certificate(const Settings& settings, const std::vector
   const auto made = make_certificate(hosts);
   if (!made) return made.error();
   std::string text = first_line + made->certificate + made->key;
-  if (const auto folder = agents::make_folder(agents::folder_of(path)); !folder) return folder.error();
-  if (const auto kept = agents::write_file(path, text, true, 0600); !kept) return kept.error();
+  if (const auto folder = make_folder(folder_of(path)); !folder) return folder.error();
+  if (const auto kept = write_file(path, text, true, 0600); !kept) return kept.error();
   return text;
 }
 
@@ -50,7 +50,7 @@ Result<void> give_to_server(const Settings& settings, const std::string& text) {
   const auto user = Owner(settings).user();
   if (!user) return user.error();
   if (const auto made = settings.peers.provide_folder(); !made) return made;
-  if (const auto written = agents::write_file(path, text, false, 0400); !written) return written;
+  if (const auto written = write_file(path, text, false, 0400); !written) return written;
   const Fd file(::open(path.c_str(), O_RDONLY | O_NOFOLLOW | O_CLOEXEC));
   if (::geteuid() == 0 && ::fchown(file.get(), user->user, user->group) != 0)
     return errno_error(fmt::format("giving '{}' to {}", path, settings.user));
@@ -68,7 +68,7 @@ Result<TlsOffer> offer_of(const Settings& settings, Server& server, const std::v
   if (answer->text(0, "file") != settings.peers.server_file()) return offer;
   const auto text = kept_certificate(settings, hosts);
   if (!text) return text.error();
-  const auto given = agents::read_file(settings.peers.server_file());
+  const auto given = read_file(settings.peers.server_file());
   if (!given || *given != *text) {
     if (const auto renewed = give_to_server(settings, *text); !renewed) return renewed.error();
     // Not in the binary log, because this may be a replica.

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See session_watch.hpp. While nothing waits, this takes one or two cheap queries per second.
+// While nothing waits, this takes one or two cheap queries per second.
 #include "agents/ocf/mysql/session_watch.hpp"
 
 #include <fmt/format.h>
@@ -12,7 +12,7 @@
 #include "agents/kit/paths.hpp"
 #include "agents/mysql/replication/events.hpp"
 #include "agents/mysql/replication/rejoin_mark.hpp"
-#include "agents/ocf/mysql/full_disk.hpp"
+#include "agents/ocf/mysql/disk_check.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::mysql {
@@ -30,7 +30,7 @@ std::set<unsigned long> client_ports_of(unsigned port) {
     return std::strtoul(address.c_str() + address.rfind(':') + 1, nullptr, 16);
   };
   for (const char* const file : {"/proc/net/tcp", "/proc/net/tcp6"}) {
-    const auto text = agents::read_file(file, 64 << 20);
+    const auto text = read_file(file, 64 << 20);
     for (const std::string& line : split(text ? *text : "", '\n'))  // number, local and remote address, state
       if (const auto cells = words(line); cells.size() > 3 && cells[3] == "01" && port_in(cells[1]) == port)
         all.insert(port_in(cells[2]));

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See step_aside.hpp. This decides only where the database runs next. Whether that node has every acknowledged write is
-// checked again when it is promoted.
+// This decides only where the database runs next. Whether that node has every acknowledged write is checked again when
+// it is promoted.
 #include "agents/ocf/mysql/step_aside.hpp"
 
 #include <fmt/format.h>

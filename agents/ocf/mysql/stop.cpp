@@ -8,7 +8,7 @@
 
 #include "agents/kit/overtime.hpp"
 #include "agents/mysql/replication/lost_tables.hpp"
-#include "agents/mysql/server/database_identity.hpp"
+#include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "agents/ocf/mysql/disk_check.hpp"
 #include "agents/ocf/mysql/durability.hpp"

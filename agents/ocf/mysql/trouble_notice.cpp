@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See trouble_notice.hpp. Each change is a message to all nodes, so a problem that ends within a moment is not
-// published.
+// Each change is a message to all nodes, so a problem that ends within a moment is not published.
 #include "agents/ocf/mysql/trouble_notice.hpp"
 
-#include "agents/kit/child.hpp"
+#include "agents/kit/process.hpp"
 #include "agents/ocf/mysql/helper.hpp"
 #include "common/clock/clock.hpp"
 #include "common/process/launch.hpp"

@@ -1,20 +1,18 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See upgrade.hpp.
 #include "agents/ocf/mysql/upgrade.hpp"
 
 #include <fmt/format.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "agents/kit/child.hpp"
 #include "agents/kit/paths.hpp"
+#include "agents/kit/process.hpp"
 #include "agents/mysql/copy/login_relay.hpp"
 #include "agents/mysql/record/shared_record.hpp"
 #include "agents/mysql/replication/replication.hpp"
+#include "agents/mysql/server/credentials.hpp"
 #include "agents/mysql/server/data_version.hpp"
-#include "agents/mysql/server/option_file.hpp"
 #include "agents/mysql/server/owner.hpp"
-#include "agents/mysql/server/scratch_folder.hpp"
 #include "agents/ocf/mysql/mysql_agent.hpp"
 #include "common/base/text.hpp"
 
@@ -26,7 +24,7 @@ enum class UpgradeScope { system_tables, all_tables };
 
 /// The program must be of the server's release, so one beside the server is preferred to one in PATH.
 std::string upgrade_program(const Settings& settings) {
-  const std::string beside = agents::folder_of(settings.binary) + "/mariadb-upgrade";
+  const std::string beside = folder_of(settings.binary) + "/mariadb-upgrade";
   return ::access(beside.c_str(), X_OK) == 0 ? beside : "mariadb-upgrade";
 }
 
@@ -41,14 +39,14 @@ Result<void> run_upgrade_in(const std::string& scratch, const Settings& settings
   const auto relay = LoginRelay::open(settings, scratch, LoginRelay::Sessions::until_one_breaks);
   if (!relay) return relay.error();
   const sql::Endpoint server{.socket = relay->socket(), .host = {}, .port = 0, .tls = {}};
-  const auto options = agents::SecretText::of(client_options(server, settings.control) + "skip-ssl\n", *user);
+  const auto options = SecretText::of(client_options(server, settings.control) + "skip-ssl\n", *user);
   if (!options) return options.error();
-  agents::Command command{.argv = {upgrade_program(settings), "--defaults-file=" + options->path(), "--force",
-                                   "--skip-write-binlog", "--silent", "--tmpdir=" + scratch},
-                          .inherits = {options->fd()},
-                          .as = *user};
+  Command command{.argv = {upgrade_program(settings), "--defaults-file=" + options->path(), "--force",
+                           "--skip-write-binlog", "--silent", "--tmpdir=" + scratch},
+                  .inherits = {options->fd()},
+                  .as = *user};
   if (scope == UpgradeScope::system_tables) command.argv.emplace_back("--upgrade-system-tables");
-  const auto ran = agents::run_with_input(command, {}, deadline.at());
+  const auto ran = run_with_input(command, {}, deadline.at());
   if (!ran) return ran.error();
   if (ran->code == 0) return {};
   constexpr std::size_t said_bytes_max = 400;

@@ -42,9 +42,9 @@ Fault fault_of_credentials(const Settings& settings) {
 /// Checks the datadir, unless the start action will create it.
 Fault fault_of_datadir(const Settings& settings, bool may_be_made) {
   if (may_be_made && settings.enable_creation) return {};
-  if (!agents::is_folder(settings.datadir))
+  if (!is_folder(settings.datadir))
     return {OcfCode::not_installed, fmt::format("directory '{}' does not exist (parameter datadir)", settings.datadir)};
-  if (::geteuid() == 0 && !agents::is_folder(settings.datadir + "/mysql"))
+  if (::geteuid() == 0 && !is_folder(settings.datadir + "/mysql"))
     return {OcfCode::not_installed, fmt::format("'{}' contains no database: mount it, copy the primary's, or create "
                                                 "one with mariadb-install-db or enable_creation=true",
                                                 settings.datadir)};

@@ -1,1 +1,1 @@
-systole_library(agent_ping KIND outer SOURCES meta_data.cpp address.cpp asker.cpp names.cpp options.cpp ping.cpp settings.cpp USES icmp kit)
+systole_library(agent_ping KIND outer SOURCES asker.cpp options.cpp ping.cpp settings.cpp USES net kit)

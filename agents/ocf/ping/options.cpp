@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See options.hpp. As with getopt(3), options can be separate ("-W 2"), together ("-W2") or combined ("-nqc3").
+// As with getopt(3), options can be separate ("-W 2"), together ("-W2") or combined ("-nqc3").
 #include "agents/ocf/ping/options.hpp"
 
 #include <fmt/format.h>
@@ -58,8 +58,8 @@ bool take(Options& options, char letter, std::string_view value) {
 }
 
 void take(Options& options, char letter) {
-  if (letter == '4') options.only = icmp::Family::v4;
-  if (letter == '6') options.only = icmp::Family::v6;
+  if (letter == '4') options.only = IpFamily::v4;
+  if (letter == '6') options.only = IpFamily::v6;
   if (letter == '4' || letter == '6' || without_effect.find(letter) != std::string_view::npos) return;
   options.unheeded.push_back(fmt::format("-{}", letter));
 }

@@ -7,9 +7,9 @@
 #include <string_view>
 #include <vector>
 
+#include "common/base/ip.hpp"
 #include "common/base/result.hpp"
 #include "common/base/time.hpp"
-#include "common/icmp/echo.hpp"
 
 namespace systole::agents::ping {
 
@@ -19,7 +19,7 @@ struct Options {
   std::optional<Duration> timeout;    // -W, in seconds
   std::size_t payload_bytes = 56;     // -s
   std::optional<int> ttl;             // -t
-  std::optional<icmp::Family> only;   // -4, -6: for names that have addresses of both
+  std::optional<IpFamily> only;       // -4, -6: for names that have addresses of both
   std::vector<std::string> unheeded;  // options that have no effect here
 };
 

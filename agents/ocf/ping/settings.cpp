@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See settings.hpp.
 #include "agents/ocf/ping/settings.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 
-#include "agents/ocf/ping/address.hpp"
 #include "common/base/text.hpp"
+#include "common/net/address.hpp"
 
 namespace systole::agents::ping {
 
@@ -33,7 +32,7 @@ Result<std::vector<std::string>> hosts_from(const std::string& text) {
     return Error{Errc::invalid,
                  fmt::format("parameter 'host_list' contains {} hosts; the limit is {}", hosts.size(), hosts_max)};
   for (const std::string& host : hosts) {
-    if (!parse_address(host) && !is_host_name(host))
+    if (!net::parse_address(host) && !is_host_name(host))
       return Error{
           Errc::invalid,
           fmt::format("parameter 'host_list' contains '{}', which is neither an address nor a host name", host)};

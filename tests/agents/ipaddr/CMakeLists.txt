@@ -1,4 +1,4 @@
-foreach(test ipaddr owners codes bad_input cloned)
+foreach(test ipaddr owners codes bad_input)
   add_test(NAME agents_${test} COMMAND ${reachable} ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/${test}_test.py
            ${product}/lib/ocf/resource.d/systole/IPaddr)
   set_tests_properties(agents_${test} PROPERTIES LABELS agents TIMEOUT 900 SKIP_RETURN_CODE 77)

@@ -376,6 +376,10 @@ class SetUps(Case):
         self.assertEqual(self.agent("a", "start", {**meta, "clone": 200}, unique_clone_address="true"), 6)
         self.assertEqual(self.agent("a", "start", {**meta, "globally_unique": "false"}, unique_clone_address="true"), 6)
 
+    def test_one_address_on_several_nodes_is_refused(self):
+        self.assertEqual(self.agent("a", "start", {"clone": 0, "clone_max": 2, "globally_unique": "true"}), 6)
+        self.assertIn("unique_clone_address=true", self.last.stderr)
+
     def test_the_start_script_runs_before_the_address_is_there(self):
         script, seen = f"{self.folder}/script", f"{self.folder}/seen"
         with open(script, "w") as file:

@@ -1,11 +1,9 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""OCF agents as init scripts and as resources in haresources, and `systole lsb-check` with init scripts that each break
-one rule.
+"""OCF agents as init scripts and as resources in haresources.
 
-usage: lsb_test.py SYSTOLE SYSTOLE_LSB RESOURCE_D [unittest arguments]
+usage: lsb_test.py SYSTOLE_LSB RESOURCE_D [unittest arguments]
 Exit code 77: skipped, because namespaces cannot be created."""
-import concurrent.futures
 import os
 import subprocess
 import sys
@@ -13,43 +11,8 @@ import unittest
 
 from harness import room
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-
-SYSTOLE = SYSTOLE_LSB = RESOURCE_D = ""
+SYSTOLE_LSB = RESOURCE_D = ""
 IP = "192.0.2.10"
-
-# What the script does wrong when it runs → a part of the line that must begin with FAIL.
-MISBEHAVIOUR = {
-    "start": "start succeeds",
-    "start-late": "status right after start",
-    "start-twice": "start of the running service",
-    "slow": "each action finished within 2s",
-    "process": "no process is left after stop",
-    "stop": "stop succeeds",
-    "stop-lies": "status right after stop",
-    "stop-late": "status right after stop",
-    "stop-stopped": "stop of the stopped service",
-    "status-running": "status right after start",
-    "status-stopped": "status of the stopped service",
-    "always-running": "the service is stopped",
-    "unknown": "an unknown action is refused",
-}
-# (name, text to be replaced, replacement, a part of the line that must begin with FAIL)
-BAD_TEXTS = [
-    ("no-interpreter", "#!/bin/sh\n", "\n", "the first line names an interpreter"),
-    ("other-interpreter", "#!/bin/sh\n", "#!/no/such/shell\n", "the interpreter exists"),
-    ("carriage", "exit 0\n", "exit 0\r\n", "lines end as on Unix"),
-    ("no-header", "### BEGIN INIT INFO", "# ", "the LSB comment block is complete"),
-    ("no-provides", "# Provides:          sabotaged\n", "", "the LSB comment block is complete"),
-    ("open-header", "### END INIT INFO", "#", "the LSB comment block is complete"),
-    ("question", "start() {\n", "start() {\n  read -r answer\n", "it does not wait for input"),
-    ("no-status", "status) status ;;\n", "", "it has the action status"),
-    ("no-stop", "stop) stop ;;\n", "", "it has the action stop"),
-    ("no-start", "\nstart) start ;;\n", "\n", "it has the action start"),
-    ("no-catch-all", "*)\n", "help)\n", "unknown actions have a branch of their own"),
-    ("syntax", "esac\n", "", "the shell accepts the syntax"),
-    ("dotted.name", "", "", "the name is valid for an init script"),
-]
 
 
 class Rooms(unittest.TestCase):
@@ -91,11 +54,6 @@ class InitScript(Rooms):
         self.assertNotIn(IP, self.addresses())
         self.assertEqual((self.code(vip, "try-restart"), self.code(vip, "force-reload")), (0, 7))
         self.assertEqual((self.code(vip, "dance"), self.code(vip)), (3, 2))
-
-    def test_what_we_install_is_fit_for_a_cluster(self):
-        vip = self.install("vip", "systole:IPaddr", f"ip={IP}", "nic=eth0")
-        ended = room.run(SYSTOLE, "lsb-check", "--run", vip)
-        self.assertEqual(ended.returncode, 0, ended.stdout)
 
     def test_a_link_is_the_service_of_its_name(self):
         self.install("vip", "IPaddr", f"ip={IP}", "nic=eth0")
@@ -216,75 +174,6 @@ class Haresources(Rooms):
         self.assertEqual(self.call("heartbeat.Dummy::state=/run/dummy", "stop"), 0, self.last.stderr)
 
 
-class Check(unittest.TestCase):
-    def check(self, name, text, *options):
-        path = f"/etc/init.d/{name}"
-        with open(path, "w", encoding="utf-8", newline="") as file:
-            file.write(text)
-        os.chmod(path, 0o755)
-        self.addCleanup(subprocess.run, ["rm", "-f", path], check=True)
-        ended = room.run(SYSTOLE, "lsb-check", path, *options)
-        return ended, [line[len("FAIL  "):] for line in ended.stdout.splitlines() if line.startswith("FAIL  ")]
-
-    def source(self, broken=""):
-        with open(f"{HERE}/sabotaged.sh", encoding="utf-8") as file:
-            return file.read().replace("\nbroken=\n", f"\nbroken={broken}\n")
-
-    def test_a_sound_script_passes_read_and_run(self):
-        for options in ((), ("--run",)):
-            ended, found = self.check("sound", self.source(), *options)
-            self.assertEqual((ended.returncode, found), (0, []), ended.stdout)
-
-    def test_it_runs_nothing_unless_told_to(self):
-        self.check("unrun", "#!/bin/sh\n: >/run/was-run-by-check\n")
-        self.assertFalse(os.path.exists("/run/was-run-by-check"))
-
-    def test_it_says_before_what_it_will_run(self):
-        ended, _ = self.check("said", self.source(), "--run")
-        self.assertIn("status, stop, start, start, no-such-action, stop, stop", ended.stderr)
-
-    def test_each_misbehaviour_is_noticed(self):
-        def run(broken):
-            return self.check(broken, self.source(broken), "--run", "--timeout", "2s")
-        with concurrent.futures.ThreadPoolExecutor(4) as pool:  # most of the time is spent waiting
-            results = dict(zip(MISBEHAVIOUR, pool.map(run, MISBEHAVIOUR)))
-        for broken, rule in MISBEHAVIOUR.items():
-            with self.subTest(broken=broken):
-                ended, found = results[broken]
-                self.assertEqual(ended.returncode, 1, ended.stdout)
-                self.assertTrue(any(rule in line for line in found), (rule, found))
-
-    def test_each_bad_text_is_noticed(self):
-        for name, old, new, rule in BAD_TEXTS:
-            with self.subTest(text=name):
-                ended, found = self.check(name, self.source().replace(old, new) if old else self.source())
-                self.assertEqual(ended.returncode, 1, ended.stdout)
-                self.assertTrue(any(rule in line for line in found), (rule, found))
-
-    def test_failures_behind_a_constant_last_line_are_noticed(self):
-        for last in ("exit 0", ":", "true"):
-            text = self.source().replace("exit ", "return ").replace("\nreturn 0\n", f"\n{last}\n")
-            self.assertIn("the last line does not hide failures", self.check("hidden", text)[1][0])
-
-    def test_a_file_with_wrong_permissions_is_noticed(self):
-        path = "/etc/init.d/modes"
-        self.check("modes-of", self.source())
-        with open(path, "w", encoding="utf-8") as file:
-            file.write(self.source())
-        self.addCleanup(subprocess.run, ["rm", "-f", path], check=True)
-        for mode, rule in ((0o644, "it is an executable file"), (0o777, "only its owner can change it")):
-            os.chmod(path, mode)
-            self.assertIn(f"FAIL  {rule}", room.run(SYSTOLE, "lsb-check", path).stdout)
-
-    def test_a_service_that_runs_is_let_alone(self):
-        with open("/run/lsb-sabotaged.", "w", encoding="utf-8"):
-            pass
-        _, found = self.check("running", self.source(), "--run")
-        self.assertTrue(os.path.exists("/run/lsb-sabotaged."))
-        os.remove("/run/lsb-sabotaged.")
-        self.assertIn("it is running: stop it", found[0])
-
-
 def furnish():
     for folder in ("init.d", "default"):
         os.makedirs(f"/mnt/etc/{folder}")
@@ -292,9 +181,9 @@ def furnish():
 
 
 if __name__ == "__main__":
-    if len(sys.argv) < 4:
+    if len(sys.argv) < 3:
         sys.exit(__doc__)
     room.enter()
     furnish()
-    SYSTOLE, SYSTOLE_LSB, RESOURCE_D = (os.path.abspath(sys.argv.pop(1)) for _ in range(3))
+    SYSTOLE_LSB, RESOURCE_D = (os.path.abspath(sys.argv.pop(1)) for _ in range(2))
     unittest.main(verbosity=2)

@@ -242,82 +242,9 @@ class Applier(Case):
         self.applier_fault("SET sql_log_bin=0; DELETE FROM d.t WHERE k=1", "UPDATE d.t SET v=2 WHERE k=1", "1032",
                            "missing row")
 
-    def repaired(self, here, there, rows):
-        """Checks that an error without a real difference is repaired, and that readers then return."""
-        self.healthy()
-        self.replica.sql(here)
-        self.primary.sql(there)
-        wait_until(lambda: self.replica.slave("Last_SQL_Errno") in ("1062", "1032"), PATIENCE, "the applier to stop")
-        self.expect("quarantined", DEGRADED, "0", NEVER, repair="reconnect")
-        self.rig.catch_up()
-        for server in (self.primary, self.replica):
-            self.assertEqual(server.sql("SELECT k, u, t, m, c, x, HEX(b), j FROM d.s ORDER BY 1").split("\n"), rows)
-        self.assertEqual(self.primary.sql("SELECT @@gtid_binlog_pos"), self.replica.sql("SELECT @@gtid_binlog_pos"))
-        self.assertEqual(self.replica.sql("CHECKSUM TABLE d.s"), self.primary.sql("CHECKSUM TABLE d.s"))
-        self.assertIn("transaction 0-1-", self.rig.log("n2"))
-        time.sleep(1)
-        self.expect("replicating", 0, "1", "100", repair="reconnect")
-
-    def make_s(self):
-        self.primary.sql("CREATE TABLE d.s(k INT PRIMARY KEY, u BIGINT UNSIGNED, t TINYINT, m MEDIUMINT, "
-                         "c VARCHAR(300), x CHAR(9), b BLOB, j JSON) DEFAULT CHARSET=utf8mb4; INSERT INTO d.s VALUES "
-                         "(-1, 18446744073709551615, -128, -8388608, 'ä\'\'', 'x ', X'00FF', '{}'), "
-                         "(-2, NULL, NULL, NULL, NULL, NULL, NULL, NULL)")
-        self.rig.catch_up()
-
-    full = "(5, 18446744073709551615, -128, -8388608, 'ä', 'x ', X'41FF', '{}')"
-
-    def test_an_identical_duplicate_row_is_not_a_difference(self):
-        self.make_s()
-        self.repaired(f"SET sql_log_bin=0; INSERT INTO d.s VALUES {self.full}",
-                    f"DELETE FROM d.s WHERE k<0; INSERT INTO d.s VALUES {self.full}, (6, 1, 1, 1, '', '', '', NULL)",
-                    self.rows_after())
-
-    def rows_after(self):
-        return ["5\t18446744073709551615\t-128\t-8388608\tä\tx\t41FF\t{}", "6\t1\t1\t1\t\t\t\tNULL"]
-
-    def test_deleting_an_already_missing_row_is_not_a_difference(self):
-        self.make_s()
-        self.repaired("SET sql_log_bin=0; DELETE FROM d.s WHERE k=-1", "DELETE FROM d.s WHERE k<0", [""])
-
-    def test_a_row_differing_in_one_column_keeps_the_replica_quarantined(self):
-        self.make_s()
-        for here in ("18446744073709551614, -128, -8388608, 'ä', 'x', X'41FF', '{}'",
-                     "18446744073709551615, -128, -8388608, 'Ä', 'x', X'41FF', '{}'",
-                     "18446744073709551615, -128, -8388608, 'ä ', 'x', X'41FF', '{}'",
-                     "18446744073709551615, -128, NULL, 'ä', 'x', X'41FF', '{}'"):
-            with self.subTest(here=here):
-                self.replica.sql(f"SET sql_log_bin=0; INSERT INTO d.s VALUES (5, {here})")
-                shown = "SELECT u, t, HEX(c), HEX(b) FROM d.s WHERE k=5"
-                before = self.replica.sql(shown)
-                self.primary.sql(f"INSERT INTO d.s VALUES {self.full}")
-                self.wait_slave("Last_SQL_Errno", "1062")
-                pathlib.Path(self.replica.home, "state").unlink(missing_ok=True)
-                self.watch("n2", repair="reconnect")
-                self.expect("quarantined", DEGRADED, "0", NEVER, repair="reconnect")
-                self.assertIn("holds another row", self.rig.log("n2"))
-                self.assertEqual(self.replica.sql(shown), before)
-                self.replica.sql("SET sql_log_bin=0; DELETE FROM d.s WHERE k=5; START SLAVE SQL_THREAD")
-                self.rig.catch_up()
-                self.primary.sql("DELETE FROM d.s WHERE k=5")
-                self.rig.catch_up()
-
-    def test_rows_are_not_compared_when_triggers_or_updates_are_involved(self):
-        self.make_s()
-        for here, there, words in (
-                ("CREATE TRIGGER d.g BEFORE DELETE ON d.s FOR EACH ROW SET @x=1; INSERT INTO d.s(k) VALUES (7)",
-                 "INSERT INTO d.s(k) VALUES (7)", "has triggers"),
-                ("DROP TRIGGER d.g; INSERT INTO d.s(k) VALUES (8)",
-                 "BEGIN; UPDATE d.s SET t=1 WHERE k=-1; INSERT INTO d.s(k) VALUES (8); COMMIT", "event of type 24")):
-            with self.subTest(words=words):
-                self.replica.sql(f"SET sql_log_bin=0; {here}")
-                self.primary.sql(there)
-                self.wait_slave("Last_SQL_Errno", "1062")
-                pathlib.Path(self.replica.home, "state").unlink(missing_ok=True)
-                self.watch("n2", repair="reconnect")
-                self.assertIn(words, self.rig.log("n2"))
-                self.replica.sql("SET sql_log_bin=0; DELETE FROM d.s WHERE k IN (7, 8); START SLAVE SQL_THREAD")
-                self.rig.catch_up()
+    def test_an_identical_duplicate_row_is_a_difference_too(self):
+        self.applier_fault("SET sql_log_bin=0; INSERT INTO d.t VALUES (9, 1)", "INSERT INTO d.t VALUES (9, 1)", "1062",
+                           "duplicate row")
 
     def test_a_missing_table_is_never_skipped(self):
         self.applier_fault("SET sql_log_bin=0; DROP TABLE d.t", "INSERT INTO d.t VALUES (9, 2)", "1146", "schema")

@@ -137,7 +137,7 @@ TEST(MysqlCodes, of_empty_huge_or_mistyped_parameters) {
   for (const agents::Param& param : about_mysql().params) {
     for (const std::string& value : values) {
       if (param.name == "datadir" && value.empty()) continue;  // the default may be in use on this machine
-      agents::Environment env = rig.environment("n1", "monitor");
+      Environment env = rig.environment("n1", "monitor");
       env["OCF_RESKEY_" + std::string(param.name)] = value;
       MysqlAgent agent;
       agents::Call monitor(about_mysql(), env, "monitor", boot_time());
@@ -339,7 +339,7 @@ TEST(MysqlLayout, defaults_to_the_servers_configuration_and_is_cached_until_stop
   ASSERT_EQ(started.code, 0) << started.err;
   EXPECT_EQ(rig.sql("n1", "SELECT @@datadir, @@pid_file"), home + "/data/ " + home + "/run/pid");
   const auto asked = [&] {
-    const auto text = agents::read_file(calls);
+    const auto text = read_file(calls);
     return text ? split(*text, '\n').size() - 1 : 0;
   };
   EXPECT_EQ(asked(), 4U) << "the probe and start ask for the options, start for the version; one server";

@@ -22,7 +22,7 @@
 #include "agents/mysql/copy/copy_stream.hpp"
 #include "agents/mysql/copy/login_relay.hpp"
 #include "agents/mysql/copy/reseed.hpp"
-#include "agents/mysql/server/copied_mark.hpp"
+#include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "common/clock/clock.hpp"
 #include "tests/agents/mysql/rejoin_rig.hpp"
@@ -33,7 +33,7 @@ namespace {
 namespace fs = std::filesystem;
 
 Settings settings_on(Rig& rig, const std::string& node) {
-  const agents::Environment env = rig.environment(node, "start");
+  const Environment env = rig.environment(node, "start");
   const agents::Call call(about_mysql(), env, "start", boot_time());
   return settings_of(call);
 }
@@ -45,8 +45,8 @@ std::string fresh_folder(Rig& rig, const std::string& name) {
   return path;
 }
 
-CopyKey new_key() {
-  return CopyKey::derive("secret", KeyHalf::draw().value().shown());
+net::PresharedKey new_key() {
+  return copy_key("secret", KeyHalf::draw().value().shown());
 }
 
 Fd listen_at(const std::string& path) {
@@ -87,12 +87,12 @@ TEST(LoginRelay, forwards_only_to_the_servers_own_socket) {
 }
 
 /// Sends a copy from a process of its own, as in production, so that a test can kill it.
-pid_t give(Rig& rig, unsigned port, const CopyKey& key, const CopyHead& head, Writer* writer = nullptr) {
+pid_t give(Rig& rig, unsigned port, const net::PresharedKey& key, const CopyHead& head, Writer* writer = nullptr) {
   const std::string scratch = rig.folder("n2") + "/scratch";
   const auto held = writer != nullptr ? writer->hold() : std::unique_lock<std::mutex>{};
   const pid_t child = ::fork();
   if (child != 0) return child;
-  auto channel = CopyChannel::connect(rig.address("n2"), port, key, Deadline::in(10s));
+  auto channel = connect_for_copy(rig.address("n2"), port, key, Deadline::in(10s));
   if (!channel) ::_exit(2);
   const auto given = give_copy(*channel, settings_on(rig, "n1"), head, scratch);
   if (!given) fmt::print(stderr, "give: {}\n", given.error().what);
@@ -100,13 +100,11 @@ pid_t give(Rig& rig, unsigned port, const CopyKey& key, const CopyHead& head, Wr
 }
 
 Result<std::uint64_t> take(
-    const Settings& settings, CopyListener& listener, const CopyKey& key, const std::string& folder,
+    const Settings& settings, CopyListener& listener, const net::PresharedKey& key, const std::string& folder,
     const std::function<void(std::uint64_t)>& look = [](std::uint64_t) {}) {
-  auto channel = CopyChannel::accept(listener, key, Deadline::in(10s));
+  auto channel = accept_copy(listener, key, Deadline::in(10s));
   if (!channel) return channel.error();
-  const auto begin = [&](const CopyHead&) { return unpack_command(settings, folder); };
-  const auto taken = take_copy(*channel, {.begin = begin, .look = look});
-  return taken ? Result<std::uint64_t>(taken->bytes) : taken.error();
+  return take_copy(*channel, settings, folder, {.begin = [](const CopyHead&) { return Result<void>(); }, .look = look});
 }
 
 TEST(MysqlCopy, matches_the_donor_under_writes_and_knows_its_position) {
@@ -116,7 +114,7 @@ TEST(MysqlCopy, matches_the_donor_under_writes_and_knows_its_position) {
   Writer writer(rig, "n1", 10'000);
   auto listener = listen_for_copy(rig.address("n2"), 0);
   ASSERT_TRUE(listener);
-  const CopyKey key = new_key();
+  const net::PresharedKey key = new_key();
   const std::string folder = fresh_folder(rig, "copy");
   const pid_t donor = give(rig, listener->port, key, {.bytes = 1000, .series = "10.11"}, &writer);
   const auto taken = take(settings_on(rig, "n2"), *listener, key, folder);
@@ -127,8 +125,8 @@ TEST(MysqlCopy, matches_the_donor_under_writes_and_knows_its_position) {
   EXPECT_GT(*taken, 10U << 20);
   const auto place = place_of_backup(settings_on(rig, "n2"), folder);
   ASSERT_TRUE(place) << place.error().what;
-  const auto position = ask_position_at(settings_on(rig, "n2"), {.host = rig.address("n1"), .port = rig.port()},
-                                        *place, Deadline::in(10s));
+  const auto position = ask_position_at(settings_on(rig, "n2"), {.host = rig.address("n1"), .port = rig.port()}, *place,
+                                        Deadline::in(10s));
   ASSERT_TRUE(position) << position.error().what;
   const auto ready = prepare_copy(settings_on(rig, "n2"), folder, boot_time() + 60s);
   ASSERT_TRUE(ready) << ready.error().what;
@@ -148,10 +146,10 @@ TEST(MysqlCopy, rejects_a_peer_with_the_wrong_key) {
   auto listener = listen_for_copy(rig.address("n2"), 0);
   ASSERT_TRUE(listener);
   std::thread stranger([&] {
-    const auto channel = CopyChannel::connect(rig.address("n2"), listener->port, new_key(), Deadline::in(3s));
+    const auto channel = connect_for_copy(rig.address("n2"), listener->port, new_key(), Deadline::in(3s));
     EXPECT_FALSE(channel);
   });
-  const auto channel = CopyChannel::accept(*listener, new_key(), Deadline::in(1s));
+  const auto channel = accept_copy(*listener, new_key(), Deadline::in(1s));
   stranger.join();
   EXPECT_FALSE(channel);
 }
@@ -161,7 +159,7 @@ TEST(MysqlCopy, that_broke_off_is_not_a_copy) {
   ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));
   auto listener = listen_for_copy(rig.address("n2"), 0);
   ASSERT_TRUE(listener);
-  const CopyKey key = new_key();
+  const net::PresharedKey key = new_key();
   const pid_t donor = give(rig, listener->port, key, {.bytes = 1000, .series = "10.11"});
   const auto taken = take(settings_on(rig, "n2"), *listener, key, fresh_folder(rig, "copy"),
                           [&](std::uint64_t) { ::kill(donor, SIGKILL); });
@@ -174,7 +172,7 @@ TEST(MysqlCopy, whose_tool_fails_says_why) {
   Rig rig({"n1", "n2"});  // no server runs on n1
   auto listener = listen_for_copy(rig.address("n2"), 0);
   ASSERT_TRUE(listener);
-  const CopyKey key = new_key();
+  const net::PresharedKey key = new_key();
   const pid_t donor = give(rig, listener->port, key, {.bytes = 1000, .series = "10.11"});
   const auto taken = take(settings_on(rig, "n2"), *listener, key, fresh_folder(rig, "copy"));
   int status = 0;
@@ -197,13 +195,13 @@ pid_t intrude(const CopyRequest& request, const std::string& password) {
   const pid_t child = ::fork();
   if (child != 0) return child;
   const auto key = KeyHalf::draw().value().with(request.half, password);
-  ::_exit(CopyChannel::connect(request.host, request.port, key.value(), Deadline::in(30s)) ? 1 : 0);
+  ::_exit(connect_for_copy(request.host, request.port, key.value(), Deadline::in(30s)) ? 1 : 0);
 }
 
 /// Gives n2 a new copy of n1's database. Functions and files replace the cluster, through which both nodes communicate.
 /// An intruder connects before n1 does.
 Result<void> reseed(
-    Rig& rig, Log& log, std::vector<std::string>& told, const std::string& series = {}, bool dump_only = false,
+    Rig& rig, Log& log, std::vector<std::string>& told, const std::string& series = {},
     const std::function<void()>& at_step = [] {}, Writer* writer = nullptr) {
   pid_t donor = 0, intruder = 0;
   const Settings here = settings_on(rig, "n2"), there = settings_on(rig, "n1");
@@ -212,25 +210,23 @@ Result<void> reseed(
     at_step();
     auto request = parse_copy_request(text);
     if (!request) return {};
-    request->dump_only = request->dump_only || dump_only;
     const auto held = writer != nullptr ? writer->hold() : std::unique_lock<std::mutex>{};
     intruder = intrude(*request, there.replication.password);
     donor = ::fork();
     if (donor != 0) return {};
-    const auto publish_answer = [&](const std::string& half) { return agents::write_file(answer, half); };
+    const auto publish_answer = [&](const std::string& half) { return write_file(answer, half); };
     if (!series.empty()) {  // a donor with another version
       const auto half = KeyHalf::draw();
       const bool answered = publish_answer(answer_text(request->half, half->shown())).has_value();
-      auto channel =
-          CopyChannel::connect(request->host, request->port,
-                               half->with(request->half, there.replication.password).value(), Deadline::in(5s));
+      auto channel = connect_for_copy(request->host, request->port,
+                                      half->with(request->half, there.replication.password).value(), Deadline::in(5s));
       ::_exit(answered && channel && give_copy(*channel, there, {.bytes = 1, .series = series}, scratch) ? 0 : 1);
     }
     Log silent;
     ::_exit(answer_copy_request(there, *request, scratch, publish_answer, silent) ? 0 : 1);
   };
   const auto answers = [&] {
-    const auto text = agents::read_file(answer);
+    const auto text = read_file(answer);
     return text ? std::vector{*text} : std::vector<std::string>{};
   };
   ReceiptPlace receipts = receipts_on(rig);
@@ -240,7 +236,6 @@ Result<void> reseed(
                             .patience = 10s,
                             .primary = {.host = rig.address("n1"), .port = rig.port()},
                             .address = rig.address("n2"),
-                            .scratch = rig.folder("n2") + "/beside",
                             .tell =
                                 [&](const std::string& text) {
                                   at_step();
@@ -300,41 +295,17 @@ TEST(MysqlReseed, from_an_idle_new_primary_resumes_at_the_right_position) {
   ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));
   ASSERT_NO_FATAL_FAILURE(run_each(rig, "n1", {"SET GLOBAL server_id=4711"}));
   ASSERT_EQ(rig.sql("n1", "SELECT @@gtid_current_pos"), "");
-  for (const bool dump : {false, true}) {
-    Log log;
-    std::vector<std::string> told;
-    const auto done = reseed(rig, log, told, {}, dump);
-    ASSERT_TRUE(done) << done.error().what;
-    rig.kill_server("n2");
-    ASSERT_EQ(rig.call("n2", "start", joining("n1")).code, 0);
-    EXPECT_TRUE(eventually([&] { return flows(rig, "n2"); }));
-    EXPECT_EQ(rig.sql("n2", "SELECT @@gtid_binlog_pos"), rig.sql("n1", "SELECT @@gtid_binlog_pos"));
-    EXPECT_EQ(checksums(rig, "n1"), checksums(rig, "n2"));
-  }
-  ASSERT_NO_FATAL_FAILURE(run_each(rig, "n1", {"INSERT INTO d.keyless VALUES (4711, NULL)"}));
-  EXPECT_TRUE(eventually([&] { return checksums(rig, "n1") == checksums(rig, "n2"); }));
-}
-
-TEST(MysqlReseed, comes_as_a_dump_where_mariadb_backup_is_not_installed) {
-  Rig rig({"n1", "n2"});
-  ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));
-  ASSERT_NO_FATAL_FAILURE(run_each(rig, "n2", {"STOP SLAVE", "CREATE TABLE d.mine (a INT)"}));
-  Writer writer(rig, "n1", 10'000);
   Log log;
   std::vector<std::string> told;
-  const auto done = reseed(
-      rig, log, told, {}, true, [] {}, &writer);
+  const auto done = reseed(rig, log, told);
   ASSERT_TRUE(done) << done.error().what;
-  EXPECT_TRUE(rig.server("n2"));
-  EXPECT_FALSE(fs::exists(rig.folder("n2") + "/beside")) << "its server is gone";
   rig.kill_server("n2");
   ASSERT_EQ(rig.call("n2", "start", joining("n1")).code, 0);
   EXPECT_TRUE(eventually([&] { return flows(rig, "n2"); }));
-  writer.stop();
+  EXPECT_EQ(rig.sql("n2", "SELECT @@gtid_binlog_pos"), rig.sql("n1", "SELECT @@gtid_binlog_pos"));
+  EXPECT_EQ(checksums(rig, "n1"), checksums(rig, "n2"));
+  ASSERT_NO_FATAL_FAILURE(run_each(rig, "n1", {"INSERT INTO d.keyless VALUES (4711, NULL)"}));
   EXPECT_TRUE(eventually([&] { return checksums(rig, "n1") == checksums(rig, "n2"); }));
-  EXPECT_EQ(rig.sql("n2", "SHOW TABLES IN d LIKE 'mine'"), "");
-  EXPECT_TRUE(eventually([&] { return rig.call("n2", "monitor").code == 0 && beside_datadir(rig, "n2").empty(); }));
-  EXPECT_EQ(receipts(rig, "n2").size(), 1U);
 }
 
 TEST(MysqlReseed, keeps_the_old_database_if_errant_transactions_cannot_be_archived) {
@@ -404,11 +375,11 @@ TEST(MysqlReseed, of_a_mounted_datadir_resumes_an_interrupted_move) {
   const std::string datadir = rig.folder("n2") + "/data", old = datadir + "/.systole-old";
   const Settings here = settings_on(rig, "n2");
   ASSERT_TRUE(Owner(here).provide_folder(old, 0700));
-  ASSERT_TRUE(agents::write_file(datadir + "/systole_exchange", old + "\n", true));
+  ASSERT_TRUE(write_file(datadir + "/systole_exchange", old + "\n", true));
   fs::rename(datadir + "/d", old + "/d");
   ASSERT_TRUE(CopyPlaces(here).adopt());
   fs::create_directory(datadir + "/.systole-entering");
-  ASSERT_TRUE(agents::write_file(datadir + "/systole_exchange", old + "\n", true));
+  ASSERT_TRUE(write_file(datadir + "/systole_exchange", old + "\n", true));
   fs::rename(datadir + "/d", datadir + "/.systole-entering/d");
 
   ASSERT_EQ(rig.call("n2", "start", joining("n1")).code, 0);
@@ -422,37 +393,35 @@ TEST(MysqlReseed, of_a_mounted_datadir_resumes_an_interrupted_move) {
 }
 
 TEST(MysqlReseed, may_die_at_any_step_and_is_retried) {
-  for (const bool dump : {false, true}) {
-    Rig rig({"n1", "n2"});
-    ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));
-    ASSERT_NO_FATAL_FAILURE(run_each(rig, "n2", {"STOP SLAVE", "CREATE TABLE d.mine (a INT)"}));
-    int deaths = 0;
-    for (bool died = true; died;) {
-      const pid_t child = ::fork();
-      if (child == 0) {
-        Log log;
-        std::vector<std::string> told;
-        int step = 0;
-        const auto done = reseed(rig, log, told, {}, dump, [&] {
-          if (step++ == deaths) ::kill(::getpid(), SIGKILL);
-        });
-        if (!done) fmt::print(stderr, "reseed: {}\n", done.error().what);
-        ::_exit(done ? 0 : 1);
-      }
-      int status = 0;
-      ::waitpid(child, &status, 0);
-      died = WIFSIGNALED(status);
-      ASSERT_TRUE(died || status == 0) << "after " << deaths << " deaths";
-      deaths += died ? 1 : 0;
-      EXPECT_TRUE(rig.server("n2"));
+  Rig rig({"n1", "n2"});
+  ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));
+  ASSERT_NO_FATAL_FAILURE(run_each(rig, "n2", {"STOP SLAVE", "CREATE TABLE d.mine (a INT)"}));
+  int deaths = 0;
+  for (bool died = true; died;) {
+    const pid_t child = ::fork();
+    if (child == 0) {
+      Log log;
+      std::vector<std::string> told;
+      int step = 0;
+      const auto done = reseed(rig, log, told, {}, [&] {
+        if (step++ == deaths) ::kill(::getpid(), SIGKILL);
+      });
+      if (!done) fmt::print(stderr, "reseed: {}\n", done.error().what);
+      ::_exit(done ? 0 : 1);
     }
-    EXPECT_GT(deaths, 5);
-    rig.kill_server("n2");
-    ASSERT_EQ(rig.call("n2", "start", joining("n1")).code, 0);
-    EXPECT_TRUE(eventually([&] { return flows(rig, "n2") && checksums(rig, "n1") == checksums(rig, "n2"); }));
-    EXPECT_TRUE(eventually([&] { return rig.call("n2", "monitor").code == 0 && beside_datadir(rig, "n2").empty(); }));
-    EXPECT_EQ(receipts(rig, "n2").size(), 1U);
+    int status = 0;
+    ::waitpid(child, &status, 0);
+    died = WIFSIGNALED(status);
+    ASSERT_TRUE(died || status == 0) << "after " << deaths << " deaths";
+    deaths += died ? 1 : 0;
+    EXPECT_TRUE(rig.server("n2"));
   }
+  EXPECT_GT(deaths, 5);
+  rig.kill_server("n2");
+  ASSERT_EQ(rig.call("n2", "start", joining("n1")).code, 0);
+  EXPECT_TRUE(eventually([&] { return flows(rig, "n2") && checksums(rig, "n1") == checksums(rig, "n2"); }));
+  EXPECT_TRUE(eventually([&] { return rig.call("n2", "monitor").code == 0 && beside_datadir(rig, "n2").empty(); }));
+  EXPECT_EQ(receipts(rig, "n2").size(), 1U);
 }
 
 TEST(MysqlReseed, takes_nothing_from_a_server_of_another_series) {
@@ -477,7 +446,6 @@ TEST(MysqlReseed, leaves_nothing_behind_when_no_donor_answers) {
                     .patience = 1s,
                     .primary = {.host = rig.address("n1"), .port = rig.port()},
                     .address = rig.address("n2"),
-                    .scratch = rig.folder("n2") + "/beside",
                     .tell = [&](const std::string& text) { told = text; },
                     .publish = [&](const std::string& text) -> Result<void> {
                       published = text;
@@ -540,7 +508,7 @@ TEST(MysqlCopy, runs_its_tools_as_the_servers_user) {
   const Settings settings = settings_on(rig, "n2");
   auto listener = listen_for_copy(rig.address("n2"), 0);
   ASSERT_TRUE(listener);
-  const CopyKey key = new_key();
+  const net::PresharedKey key = new_key();
   const pid_t donor = give(rig, listener->port, key, {.bytes = 1000, .series = "10.11"});
   EXPECT_TRUE(take(settings, *listener, key, folder));
   EXPECT_TRUE(prepare_copy(settings, folder, boot_time() + 10s));

@@ -16,6 +16,7 @@
 #include "agents/mysql/replication/rejoin.hpp"
 #include "agents/mysql/sql/connection.hpp"
 #include "common/base/handles.hpp"
+#include "common/clock/clock.hpp"
 #include "tests/agents/mysql/rejoin_rig.hpp"
 #include "tests/places/places.hpp"
 
@@ -28,7 +29,7 @@ Answer call_with(Rig& rig, const std::string& action, const std::string& injecti
   const std::string script = fmt::format(
       "#!/bin/sh\nexec strace -qq -o {}/trace -e trace={} -e inject={} {}/lib/ocf/resource.d/systole/mysql \"$@\"\n",
       rig.folder("n1"), injection.substr(0, injection.find(':')), injection, tests::product_folder());
-  EXPECT_TRUE(agents::write_file(wrapper, script, false, 0755));
+  EXPECT_TRUE(write_file(wrapper, script, false, 0755));
   return rig.call_program(wrapper, "n1", action, {});
 }
 
@@ -108,7 +109,7 @@ std::vector<sql::Connection> fill(Rig& rig, const std::string& node) {
   EXPECT_EQ(rig.sql(node, "SET GLOBAL max_connections=10"), "");
   const sql::Account root{.user = rig.environment(node, "")["OCF_RESKEY_test_user"], .password = {}};
   std::vector<sql::Connection> all;
-  for (int refusals = 0; refusals < 5; agents::pause_for(20ms, never)) {  // a closed one counts for a moment
+  for (int refusals = 0; refusals < 5; pause_for(20ms, never)) {  // a closed one counts for a moment
     auto one = sql::Connection::open({.socket = rig.folder(node) + "/run/socket", .host = {}, .port = 0, .tls = {}},
                                      root, Deadline::in(30s));
     if (one) all.push_back(std::move(*one));
@@ -147,7 +148,7 @@ TEST(MysqlErrors, too_many_connections_neither_fail_nor_replace_a_replica) {
   const Answer seen = rig.call("n2", "monitor");
   EXPECT_TRUE(seen.code == 0 || seen.code == 190) << seen.code << ": " << seen.err;
   // The rejoin begins, waits for the primary, and then finds its own server full.
-  ASSERT_TRUE(agents::write_file(rig.folder("n2") + "/data/systole_rejoin", ""));
+  ASSERT_TRUE(write_file(rig.folder("n2") + "/data/systole_rejoin", ""));
   ASSERT_EQ(rig.call("n2", "monitor", {{"sql_timeout", "2s"}}).code, 190);
   auto own_clients = fill(rig, "n2");
   EXPECT_TRUE(eventually([&] { return rig.log("n2").find("n2/run/socket as") != std::string::npos; }));
@@ -213,7 +214,7 @@ TEST(EachCall, of_sql_may_fail_in_a_rejoin) {
   ASSERT_NO_FATAL_FAILURE(run_each(rig, "n2", changes));
   FailingProxy proxy(rig, "n2");
   proxy.arm_for_all();
-  const agents::Environment env = rig.environment("n2", "start");
+  const Environment env = rig.environment("n2", "start");
   agents::Call call(about_mysql(), env, "rejoin", boot_time());
   Settings settings = settings_of(call);
   settings.socket = proxy.as_socket()["socket"];

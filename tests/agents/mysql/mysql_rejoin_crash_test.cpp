@@ -50,7 +50,7 @@ class Bench {
 
  private:
   Rig& rig_;
-  agents::Environment env_;
+  Environment env_;
   agents::Call call_;
   Settings settings_;
 };

@@ -6,7 +6,7 @@
 #include <thread>
 
 #include "agents/kit/process.hpp"
-#include "agents/mysql/record/rejoin_state.hpp"
+#include "agents/mysql/record/helper_state.hpp"
 #include "common/clock/clock.hpp"
 #include "tests/agents/mysql/rejoin_rig.hpp"
 
@@ -46,7 +46,7 @@ TEST(MysqlRejoin, rolls_back_and_archives_errant_transactions) {
   // An administrator can apply the archived changes to the primary.
   ASSERT_EQ(rig.sql("n2", "DELETE FROM d.t WHERE k = 500"), "");
   ASSERT_EQ(rig.sql("n2", "UPDATE d.wide SET v = 1 WHERE id = 1"), "");
-  const auto again = agents::run_program(
+  const auto again = run_program(
       {"sh", "-c",
        fmt::format(
            "mariadb-binlog --no-defaults {}/tail.binlog | grep -vE '@@session.(gtid_seq_no|server_id)=' | mariadb "
@@ -124,8 +124,8 @@ TEST(MysqlRejoin, by_a_requested_copy_clears_an_applier_error) {
   ASSERT_EQ(rig.sql("n1", "CREATE PROCEDURE d.p() DO 1"), "");
   ASSERT_TRUE(eventually([&] { return rig.slave("n2", "Slave_SQL_Running") == "No"; }));
   EXPECT_EQ(rig.call("n2", "monitor").code, 0);
-  const agents::Environment env = rig.environment("n2", "monitor");
-  ASSERT_TRUE(agents::write_file(rejoin_file(agents::paths_from(env), "db", "asked"), ""));
+  const Environment env = rig.environment("n2", "monitor");
+  ASSERT_TRUE(write_file(rejoin_file(agents::paths_from(env), "db", "asked"), ""));
   EXPECT_EQ(rig.call("n2", "monitor").code, 190);
   ASSERT_TRUE(eventually([&] { return rig.call("n1", "monitor").code == 8 && !rig.server("n2"); }));
   ASSERT_EQ(rig.call("n2", "start", joining("n1")).code, 0);

@@ -52,7 +52,7 @@ TEST(MysqlReplication, stops_a_receiver_that_connects_to_a_silent_primary) {
   ASSERT_EQ(rig.sql("n1", fmt::format("CHANGE MASTER TO MASTER_HOST='127.0.0.1', MASTER_PORT={}, MASTER_USER='u'",
                                       ntohs(address.sin_port))),
             "");
-  const agents::Environment env = rig.environment("n1", "monitor");
+  const Environment env = rig.environment("n1", "monitor");
   auto server =
       Server::connect(settings_of(agents::Call(about_mysql(), env, "monitor", boot_time())), Deadline::in(60s));
   ASSERT_TRUE(server) << server.error().what;

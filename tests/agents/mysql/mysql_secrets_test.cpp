@@ -12,10 +12,9 @@
 #include <fstream>
 #include <thread>
 
-#include "agents/kit/child.hpp"
 #include "agents/kit/paths.hpp"
-#include "agents/mysql/server/dump.hpp"
-#include "agents/mysql/server/option_file.hpp"
+#include "agents/kit/process.hpp"
+#include "agents/mysql/server/credentials.hpp"
 #include "common/clock/clock.hpp"
 #include "tests/agents/mysql/rig.hpp"
 #include "tests/places/places.hpp"
@@ -35,7 +34,7 @@ namespace fs = std::filesystem;
 const std::string control_password = "Kontrol#1", replication_password = "se'cret";
 
 std::string text_of(const std::string& path) {
-  const auto text = agents::read_file(path, 16 << 20);
+  const auto text = read_file(path, 16 << 20);
   return text ? *text : std::string{};
 }
 
@@ -162,19 +161,21 @@ struct Impostor {
     endpoint.port = ntohs(address.sin_port);
   }
 
-  /// Returns what each client sends: the agent's own connection, mariadb, and mariadb-dump.
+  /// Returns what each client sends: the agent's own connection, and mariadb.
   std::vector<std::string> heard_from_clients(const std::string& plugin) const {
     const sql::Account account{.user = "repl", .password = replication_password};
-    const auto options = agents::SecretText::of(client_options(endpoint, account));
+    const auto options = SecretText::of(client_options(endpoint, account));
     const auto fails = [&](std::vector<std::string> argv) {
       const auto ran =
-          agents::run_with_input({.argv = std::move(argv), .inherits = {options->fd()}}, "SELECT 1", boot_time() + 10s);
+          run_with_input({.argv = std::move(argv), .inherits = {options->fd()}}, "SELECT 1", boot_time() + 10s);
       ASSERT_TRUE(ran) << ran.error().what;
       EXPECT_NE(ran->code, 0);
     };
     const std::vector<std::function<void()>> clients{
         [&] { EXPECT_FALSE(sql::Connection::open(endpoint, account, Deadline::in(5s))); },
-        [&] { fails(load_command(options->path())); }, [&] { fails(dump_command(options->path())); }};
+        [&] {
+          fails({"mariadb", "--defaults-file=" + options->path()});
+        }};
     std::vector<std::string> heard;
     for (const auto& connect : clients) {
       std::thread listening([&] { heard.push_back(heard_by_impostor(listener, plugin)); });

@@ -14,11 +14,10 @@
 #include <fstream>
 
 #include "agents/kit/agent.hpp"
-#include "agents/kit/child.hpp"
 #include "agents/kit/paths.hpp"
 #include "agents/kit/process.hpp"
 #include "agents/mysql/failover/takeover.hpp"
-#include "agents/ocf/mysql/full_disk.hpp"
+#include "agents/ocf/mysql/disk_check.hpp"
 #include "agents/ocf/mysql/sampler.hpp"
 #include "common/clock/clock.hpp"
 #include "common/process/launch.hpp"
@@ -30,7 +29,7 @@ namespace {
 namespace fs = std::filesystem;
 
 Settings settings_on(Rig& rig, const std::string& node) {
-  const agents::Environment env = rig.environment(node, "monitor");
+  const Environment env = rig.environment(node, "monitor");
   const agents::Call call(about_mysql(), env, "monitor", boot_time());
   return settings_of(call);
 }
@@ -145,11 +144,11 @@ TEST(MysqlServer, is_identified_by_its_user_not_just_its_command_line) {
   fs::copy_file("/bin/dash", program);
   const Fd null(::open("/dev/null", O_RDWR | O_CLOEXEC));
   for (const auto& [user, is_server] : {std::pair{"daemon", false}, std::pair{"nobody", true}}) {
-    agents::Child child;
+    Child child;
     ASSERT_TRUE(child.begin({.argv = {program, "-c", "kill -STOP $$", datadir}, .as = user_by_name(user).value()},
                             {null.get(), null.get(), null.get()}));
     const std::string arguments = "/proc/" + std::to_string(child.pid()) + "/cmdline";
-    ASSERT_TRUE(eventually([&] { return agents::read_file(arguments).value().find(datadir) != std::string::npos; }));
+    ASSERT_TRUE(eventually([&] { return read_file(arguments).value().find(datadir) != std::string::npos; }));
     EXPECT_EQ(rig.server("n1").has_value(), is_server) << user;
     if (is_server) continue;
     EXPECT_EQ(rig.call("n1", "monitor").code, 7);
@@ -308,7 +307,7 @@ TEST(MysqlServer, resumes_writes_promptly_when_a_full_disk_has_space_again) {
   std::ofstream(small + "/fill") << std::string(fs::space(small).available - size / 2 - (beside ? size : 0), 'x');
   std::jthread big([&] { rig.sql("n1", "INSERT INTO d.big VALUES (1, REPEAT('x', 1000000))"); });
 
-  const agents::Environment env = rig.environment("n1", "monitor");
+  const Environment env = rig.environment("n1", "monitor");
   const agents::Call call(about_mysql(), env, "monitor", boot_time());
   const Settings settings = settings_of(call);
   Sampler sampler(settings);

@@ -12,9 +12,8 @@
 #include <filesystem>
 #include <list>
 
-#include "agents/kit/child.hpp"
 #include "agents/kit/process.hpp"
-#include "agents/mysql/server/option_file.hpp"
+#include "agents/mysql/server/credentials.hpp"
 #include "common/clock/clock.hpp"
 #include "tests/agents/mysql/rig.hpp"
 
@@ -131,12 +130,11 @@ class MysqlTls : public ::testing::Test {
   }
   /// Returns what the primary answers to the client program, with n2's options for it.
   std::string ask_with_program() {
-    const agents::Environment env = rig.environment("n2", "start");
+    const Environment env = rig.environment("n2", "start");
     const agents::Call call(about_mysql(), env, "start", boot_time());
     const Settings settings = settings_of(call);
-    const auto options =
-        agents::SecretText::of(client_options(settings.peer(wire.host(), rig.port()), settings.replication));
-    const auto ran = agents::run_with_input(
+    const auto options = SecretText::of(client_options(settings.peer(wire.host(), rig.port()), settings.replication));
+    const auto ran = run_with_input(
         {.argv = {"mariadb", "--defaults-file=" + options->path(), "--skip-column-names"}, .inherits = {options->fd()}},
         "SELECT 1", boot_time() + 10s);
     return ran ? ran->out + ran->err : ran.error().what;

@@ -6,13 +6,13 @@
 #include <filesystem>
 #include <fstream>
 
-#include "agents/kit/child.hpp"
 #include "agents/kit/paths.hpp"
+#include "agents/kit/process.hpp"
 #include "agents/mysql/copy/login_relay.hpp"
 #include "agents/mysql/failover/sync_coordinator.hpp"
 #include "agents/mysql/replication/server.hpp"
+#include "agents/mysql/server/credentials.hpp"
 #include "agents/mysql/server/data_version.hpp"
-#include "agents/mysql/server/option_file.hpp"
 #include "tests/agents/mysql/rejoin_rig.hpp"
 
 namespace systole::mysql {
@@ -23,7 +23,7 @@ namespace fs = std::filesystem;
 const Extra with_helper{{"durability", "lossless"}};
 
 Settings settings_on(Rig& rig, const std::string& node) {
-  const agents::Environment env = rig.environment(node, "monitor");
+  const Environment env = rig.environment(node, "monitor");
   return settings_of(agents::Call(about_mysql(), env, "monitor", boot_time()));
 }
 
@@ -64,10 +64,10 @@ TEST(MysqlUpgrade, tools_cannot_reconnect_after_their_session_was_killed) {
   ASSERT_TRUE(relay) << relay.error().what;
   const auto succeeds = [&](const std::string& statement) {
     const sql::Endpoint server{.socket = relay->socket(), .host = {}, .port = 0, .tls = {}};
-    const auto options = agents::SecretText::of(client_options(server, settings.control) + "skip-ssl\n");
+    const auto options = SecretText::of(client_options(server, settings.control) + "skip-ssl\n");
     const auto ran =
-        agents::run_with_input({.argv = {"mariadb", "--defaults-file=" + options->path()}, .inherits = {options->fd()}},
-                               statement, boot_time() + 60s);
+        run_with_input({.argv = {"mariadb", "--defaults-file=" + options->path()}, .inherits = {options->fd()}},
+                       statement, boot_time() + 60s);
     return ran && ran->code == 0;
   };
   EXPECT_FALSE(succeeds("SELECT no_such_column"));
@@ -83,7 +83,7 @@ TEST(MysqlUpgrade, is_still_needed_if_a_table_stays_broken) {
   fs::copy_file(settings_on(rig, "n1").binary, binary);
   const std::string notes =
       fmt::format("#!/bin/sh\necho 99.1.2-MariaDB >{}/data/mysql_upgrade_info\n", rig.folder("n1"));
-  ASSERT_TRUE(agents::write_file(rig.folder("n1") + "/mariadb-upgrade", notes, false, 0755));
+  ASSERT_TRUE(write_file(rig.folder("n1") + "/mariadb-upgrade", notes, false, 0755));
   const Extra beside{{"binary", binary}, {"CRM_meta_timeout", "600000"}};
   ASSERT_EQ(rig.call("n1", "start", beside).code, 0);
   for (const char* const statement : {"CREATE TABLE d.broken (a INT) ENGINE=MyISAM", "FLUSH TABLES"})
@@ -109,7 +109,7 @@ TEST(MysqlUpgrade, that_was_interrupted_is_still_needed) {
   const Settings settings = settings_on(rig, "n1");
   const Version installed = *installed_version(settings, Deadline::in(30s));
   make_data_of(rig, "n1", installed.major * 10000 + installed.minor * 100);
-  ASSERT_TRUE(agents::write_file(settings.datadir + "/mariadb_upgrade_info", ""));
+  ASSERT_TRUE(write_file(settings.datadir + "/mariadb_upgrade_info", ""));
   EXPECT_TRUE(read_data_version(settings)->needs_upgrade_for(installed));
 }
 
@@ -160,7 +160,7 @@ TEST(MysqlUpgrade, is_needed_if_its_note_cannot_be_read) {
   for (fs::path path = settings.datadir + "/mysql/proc.frm";
        path != fs::path(rig.folder("n1")).parent_path().parent_path(); path = path.parent_path())
     fs::permissions(path, fs::perms::others_read | fs::perms::others_exec, fs::perm_options::add);
-  ASSERT_TRUE(agents::write_file(settings.datadir + "/mysql_upgrade_info", "10.11.6-MariaDB", false, 0));
+  ASSERT_TRUE(write_file(settings.datadir + "/mysql_upgrade_info", "10.11.6-MariaDB", false, 0));
   const auto data = read_data_version(settings);
   ASSERT_TRUE(data) << data.error().what;
   EXPECT_EQ(data->system_tables, (Version{10, 11, 6}));
@@ -183,7 +183,7 @@ TEST(MysqlUpgrade, of_the_program_alone_is_published) {
   ASSERT_EQ(rig.call("n1", "start", {{"durability", "lossless"}, {"binary", binary}}).code, 0);
   ASSERT_TRUE(eventually([&] { return release_on(rig, "n1").running.has_value(); }));
   EXPECT_FALSE(release_on(rig, "n1").replaced);
-  ASSERT_TRUE(agents::write_file(binary, "#!/bin/sh\necho 'mariadbd  Ver 99.1.2-MariaDB for Linux'\n", false, 0755));
+  ASSERT_TRUE(write_file(binary, "#!/bin/sh\necho 'mariadbd  Ver 99.1.2-MariaDB for Linux'\n", false, 0755));
   EXPECT_TRUE(eventually([&] { return release_on(rig, "n1").installed == Version{99, 1, 2}; }));
   EXPECT_TRUE(release_on(rig, "n1").replaced);
 }

@@ -49,7 +49,7 @@ void write_text(const std::string& path, const std::string& text) {
 
 /// Each server has its own tmpdir, because a starting server deletes all temporary tables there, even those of other
 /// servers.
-agents::Environment plain_environment(const std::string& temporary) {
+Environment plain_environment(const std::string& temporary) {
   return {{"PATH", "/usr/sbin:/usr/bin:/sbin:/bin"}, {"LC_ALL", "C"}, {"TMPDIR", temporary}};
 }
 
@@ -64,10 +64,10 @@ struct Template {
     fs::create_directory(folder + "/tmp");
     give_to_server(folder + "/tmp");
     const auto made =
-        agents::run_program({"mariadb-install-db", "--no-defaults", std::string("--user=") + server_user().pw_name,
-                             "--datadir=" + folder + "/data", "--auth-root-authentication-method=socket",
-                             "--auth-root-socket-user=" + user_name(), "--skip-test-db", "--innodb-log-file-size=16M"},
-                            plain_environment(folder + "/tmp"), boot_time() + 60s);
+        run_program({"mariadb-install-db", "--no-defaults", std::string("--user=") + server_user().pw_name,
+                     "--datadir=" + folder + "/data", "--auth-root-authentication-method=socket",
+                     "--auth-root-socket-user=" + user_name(), "--skip-test-db", "--innodb-log-file-size=16M"},
+                    plain_environment(folder + "/tmp"), boot_time() + 60s);
     if (!made || made->code != 0)
       ADD_FAILURE() << "mariadb-install-db (package mariadb-server-core): "
                     << (made ? made->err + made->out : made.error().what);
@@ -80,7 +80,7 @@ struct Template {
         "CREATE TABLE d.t(k INT PRIMARY KEY) ENGINE=InnoDB;\nCREATE USER app@localhost;\nGRANT ALL ON d.* TO "
         "app@localhost;\n";
     write_text(folder + "/setup.sql", setup);
-    const auto filled = agents::run_program(
+    const auto filled = run_program(
         {"sh", "-c",
          fmt::format(
              "mariadbd --no-defaults --user={} --datadir={}/data --innodb-log-file-size=16M --bootstrap < {}/setup.sql",
@@ -147,9 +147,9 @@ void Rig::make_node(const std::string& node) {
   set_attribute(node, "db_mysql_master_IP", address(node));
 }
 
-agents::Environment Rig::environment(const std::string& node, const std::string& action) const {
+Environment Rig::environment(const std::string& node, const std::string& action) const {
   const std::string home = folder(node);
-  agents::Environment env{
+  Environment env{
       {"PATH", tests::source_folder() + "/tests/agents/mysql/tools:/usr/sbin:/usr/bin:/sbin:/bin"},
       {"FAKE_CLUSTER", root_ + "/cluster"},
       {"FAKE_NODE", node},
@@ -189,13 +189,13 @@ Answer Rig::call(const std::string& node, const std::string& action, const Extra
 
 Answer Rig::call_program(const std::string& program, const std::string& node, const std::string& action,
                          const Extra& extra) {
-  agents::Environment env = environment(node, action);
+  Environment env = environment(node, action);
   for (const auto& [name, value] : extra) {
     const bool parameter = name.starts_with("CRM_") || (!name.empty() && name.front() >= 'a' && name.front() <= 'z');
     env[parameter ? "OCF_RESKEY_" + name : name] = value;
   }
   const Time begin = boot_time();
-  const auto ran = agents::run_program({program, action}, env, begin + 60s, agents::Secrets::handed_on);
+  const auto ran = run_program({program, action}, env, begin + 60s, Secrets::handed_on);
   if (!ran) return {.code = -1, .out = {}, .err = ran.error().what};
   return {.code = ran->code, .out = ran->out, .err = ran->err, .took = boot_time() - begin};
 }
@@ -315,7 +315,7 @@ bool eventually(const std::function<bool()>& question) {
   const Time end = boot_time() + 30s;
   do {
     if (question()) return true;
-  } while (agents::pause_for(10ms, end));
+  } while (pause_for(10ms, end));
   return question();
 }
 

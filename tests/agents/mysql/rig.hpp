@@ -66,7 +66,7 @@ class Rig {
   static Extra after_promotion(const std::string& node, const std::string& live);
 
   /// Returns the environment in which call() runs the agent, without `extra`.
-  agents::Environment environment(const std::string& node, const std::string& action) const;
+  Environment environment(const std::string& node, const std::string& action) const;
 
  private:
   void make_node(const std::string& node);

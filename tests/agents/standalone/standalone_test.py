@@ -1,142 +1,23 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""`systole agent` with real agents, both Systole's and others; and `systole agent test` with agents that each break one
-rule. It must detect each of them, or its "ok" would mean nothing.
+"""`systole agent` with real agents, both Systole's and others.
 
 usage: standalone_test.py SYSTOLE [unittest arguments]
 Exit code 77: skipped, because namespaces cannot be created."""
-import concurrent.futures
 import os
-import signal
-import subprocess
 import sys
-import time
 import unittest
 
 from harness import room
 
 SYSTOLE = ""
-HERE = os.path.dirname(os.path.abspath(__file__))
 ADDRESS = ("ip=192.0.2.10", "nic=eth0", "cidr_netmask=24")
-
-# The broken rule → a part of the line that must begin with FAIL.
-SABOTAGES = {
-    "xml": "meta-data is well-formed XML",
-    "meta-data-parameters": "meta-data needs no parameters",
-    "nobody": "user nobody",
-    "name": "the name of the program",
-    "version": "the OCF version",
-    "no-stop": "mandatory actions",
-    "lone-promote": "meta-data: promote and demote",
-    "timeout": "each action has a timeout",
-    "type": "a unique name and a valid type",
-    "default": "default values",
-    "undescribed": "a short and a long description",
-    "unknown": "an unknown action",
-    "validate-refuses": "validate-all accepts",
-    "validate-accepts": "validate-all fails if the required 'level' is missing",
-    "runs": "a resource that was never started does not run",
-    "probe": "probe of a stopped resource",
-    "monitor": "monitor of a stopped resource",
-    "stop-stopped": "stop of a stopped resource",
-    "probe-process": "no process is left before the first start",
-    "start": "start (",
-    "start-late": "monitor right after start",
-    "start-twice": "start of a running resource",
-    "slow": "within its advertised timeout",
-    "strange-code": "an exit code that OCF defines",
-    "promote": "promote (",
-    "promote-lies": "monitor of a promoted instance",
-    "promote-twice": "promote of a promoted instance",
-    "role": "monitor of a promoted instance",
-    "demote": "demote (",
-    "demote-lies": "monitor after demote",
-    "demote-twice": "a second demote",
-    "held": "no file in the caller's working directory open",
-    "notify": "notify (pre-start)",
-    "reload": "reload-agent of a running resource",
-    "stop-fails": "stop (",
-    "stop-lies": "monitor right after stop",
-    "stop-late": "monitor right after stop",
-    "stop-twice": "a second stop",
-    "process": "no process is left after stop",
-    "address": "no address is left after stop",
-    "file": "no file is left in the working directory after stop",
-    "spoilt": "stop after 'depth' has become invalid",
-}
 
 
 def agent(*words):
     return room.run(SYSTOLE, "agent", *words)
 
 
-def has(name):
-    return os.access(f"/usr/lib/ocf/resource.d/{name.replace(':', '/')}", os.X_OK)
-
-
-class Sabotage(unittest.TestCase):
-    def sabotaged(self, broken):
-        folder = f"/run/sabotaged-{broken or 'nothing'}"
-        os.mkdir(folder)
-        with open(f"{HERE}/Sabotaged", encoding="utf-8") as source:
-            text = source.read().replace("\nbroken=\n", f"\nbroken={broken}\n")
-        path = f"{folder}/Sabotaged"
-        with open(path, "w", encoding="utf-8") as file:
-            file.write(text)
-        os.chmod(path, 0o755)
-        return path
-
-    def broken_rules(self, ended):
-        return [line[len("FAIL  "):] for line in ended.stdout.splitlines() if line.startswith("FAIL  ")]
-
-    def test_a_sound_agent_passes(self):
-        ended = agent("test", self.sabotaged(""), "level=3")
-        self.assertEqual((ended.returncode, self.broken_rules(ended)), (0, []), ended.stdout + ended.stderr)
-        self.assertIn(", 0 broken", ended.stdout)
-
-    def test_each_broken_rule_is_noticed(self):
-        def found(broken):
-            return agent("test", "--quiet", self.sabotaged(broken), "level=3")
-        # Several agents are tested at once, because most of the time is spent waiting. Every test would notice the
-        # address that one agent leaves, so this agent comes last.
-        together = [broken for broken in SABOTAGES if broken != "address"]
-        with concurrent.futures.ThreadPoolExecutor(4) as pool:
-            ended = dict(zip(together, pool.map(found, together)))
-        ended["address"] = found("address")
-        for broken, rule in SABOTAGES.items():
-            with self.subTest(broken=broken):
-                rules = self.broken_rules(ended[broken])
-                self.assertEqual(ended[broken].returncode, 1, ended[broken].stdout)
-                self.assertTrue(any(rule in line for line in rules), (rule, rules))
-
-    def test_a_program_that_others_cannot_run_is_noticed(self):
-        path = self.sabotaged("mode")
-        os.chmod(path, 0o700)
-        self.assertIn("every user can run the program", self.broken_rules(agent("test", path, "level=3"))[0])
-
-    def test_nothing_stays_behind_whatever_was_found(self):
-        agent("test", self.sabotaged("file "), "level=3")
-        self.assertEqual(os.listdir(os.environ["TMPDIR"]), [])
-
-    def test_a_stop_can_wait_for_its_orphaned_server(self):
-        path = self.sabotaged("server")
-        with open(path, encoding="utf-8") as file:
-            text = file.read()
-        # A zombie still answers kill -0. So the process that adopts orphans must reap them while the agent waits.
-        begin = 'setsid sleep 100 <&- >/dev/null 2>&1 & echo $! >"$state.pid"\n'
-        end = ('[ -e "$state.pid" ] && { read -r pid <"$state.pid"; kill $pid; '
-               'while kill -0 $pid; do sleep 0.05; done; rm "$state.pid"; }\n')
-        text = text.replace('echo started >"$state"\n}', begin + 'echo started >"$state"\n}')
-        text = text.replace("stop() {\n", "stop() {\n" + end, 1)
-        with open(path, "w", encoding="utf-8") as file:
-            file.write(text)
-        ended = agent("test", path, "level=3")
-        self.assertEqual((ended.returncode, self.broken_rules(ended)), (0, []), ended.stdout)
-
-    def test_stand_ins_keep_attributes_where_there_is_no_cluster(self):
-        path = self.sabotaged("attributes")
-        with open(path, encoding="utf-8") as file:
-            text = file.read().replace("\nstart() {\n", """
 start() {
   crm_node -n | grep -qx "$(uname -n)" || fail 1 "crm_node"
   crm_attribute -N "$(uname -n)" -n color -l reboot -v 'dark red' || fail 1 "set"
@@ -177,26 +58,9 @@ start() {
 
 
 class Agents(unittest.TestCase):
-    def test_our_address_agent_keeps_every_rule(self):
-        ended = agent("test", "--quiet", "ocf:systole:IPaddr", *ADDRESS)
-        self.assertEqual(ended.returncode, 0, ended.stdout)
-
-    def test_the_shell_agents_of_debian_are_understood(self):
-        for name, parameters in {"heartbeat:IPaddr2": ADDRESS, "heartbeat:Dummy": (), "pacemaker:Dummy": ()}.items():
-            if not has(name):
-                self.skipTest(f"{name} (Debian packages resource-agents and pacemaker) is not installed")
-            with self.subTest(agent=name):
-                ended = agent("test", "--quiet", name, *parameters)
-                self.assertEqual(ended.returncode, 0, ended.stdout)
-
-    @unittest.skipUnless(has("heartbeat:Delay"), "heartbeat:Delay (Debian package resource-agents) is not installed")
-    def test_the_known_faults_of_the_delay_agent_are_found(self):
-        ended = agent("test", "--quiet", "heartbeat:Delay", "startdelay=0", "stopdelay=0", "mondelay=0")
-        self.assertEqual(ended.returncode, 1)
-        self.assertIn("FAIL  an unknown action is refused", ended.stdout)
-        self.assertIn("FAIL  stop after 'startdelay' has become invalid", ended.stdout)
-        self.assertIn("FAIL  monitor after that stop", ended.stdout)
-        self.assertIn(", 3 broken", ended.stdout)
+    def test_the_shell_agents_of_debian_run(self):
+        for action, code in (("monitor", 7), ("start", 0), ("monitor", 0), ("stop", 0)):
+            self.assertEqual(agent("run", "heartbeat:IPaddr2", action, *ADDRESS).returncode, code, action)
 
     def test_run_passes_on_exit_code_and_reason(self):
         self.assertEqual(agent("run", "IPaddr", "monitor", *ADDRESS).returncode, 7)

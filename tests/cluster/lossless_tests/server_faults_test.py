@@ -176,18 +176,6 @@ class ServerFaults(unittest.TestCase):
         self.pair.rig.poweron(self.primary)
         self.assert_both_have_everything()
 
-    def test_a_dump_that_lacks_data_is_refused(self):
-        for node in self.pair.names:
-            self.pair.at(node, "mount", "--bind", "/dev/null", "/usr/bin/mbstream")
-        self.session(self.primary, "XA START 'x'", "INSERT INTO demo.t VALUES (100)", "XA END 'x'",
-                     "XA PREPARE 'x'").close()
-        self.pair.at(self.replica, "systole", "mysql", "reseed", "--yes")
-        self.wait(lambda: "lacks prepared XA" in self.pair.log_of(self.replica), "the refusal")
-        self.pair.sql(self.primary, "SET GLOBAL sql_select_limit = 1; XA COMMIT 'x'", PATIENCE)
-        self.wait(lambda: "sql_select_limit" in self.pair.log_of(self.replica), "the next refusal")
-        self.pair.sql(self.primary, "SET GLOBAL sql_select_limit = DEFAULT")
-        self.assert_both_have_everything()
-
 
 if __name__ == "__main__":
     unittest.main()

@@ -183,8 +183,10 @@ class Living(PairTest):
         self.pair.at("n1", "mount", "--bind", "/dev/null", backup)
         code, said = self.systole("n1", "join", "--yes")
         self.pair.at("n1", "umount", backup)
+        self.assertEqual(code, 1, said)
+        self.assertIn("install the package mariadb-backup", said)
+        code, said = self.systole("n1", "join", "--yes")
         self.assertEqual(code, 0, said)
-        self.assertIn("mariadb-backup is not installed here", said)
         self.assertIn("does not exist on this machine", said)
         self.assertIn("Every acknowledged write is on n2 and on n1", said)
         self.assertEqual(self.pair.sql("n1", "CHECKSUM TABLE demo.ledger"),

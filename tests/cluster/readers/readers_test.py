@@ -188,12 +188,13 @@ class Readers(unittest.TestCase):
     def test_h_a_rejected_account_is_reported_without_its_name(self):
         node = self.heals()
         real = self.cluster.at(node, "which", "cibadmin").stdout.strip()
-        script = (f"#!/bin/sh\n{real} \"$@\" | sed -e 's#<instance_attributes id=\"db-params\">#&<nvpair id=\"x\" "
+        script = (f"#!/bin/sh\nunset SYSTOLE_RUNDIR\n{real} \"$@\" | sed -e 's#<instance_attributes id=\"db-params\">#&<nvpair id=\"x\" "
                   "name=\"test_user\" value=\"stranger\"/>#' -e 's#value=\"repl\"#value=\"nobody\"#'\n")
         self.cluster.at(node, "sh", "-c", "mkdir -p /tmp/fake; cat >/tmp/fake/cibadmin; chmod 755 /tmp/fake/cibadmin",
                         data=script)
         self.cluster.background("refused", node, "sh", "-c",
-                                "PATH=/tmp/fake:$PATH exec systole mysql endpoint --resource db-clone --listen *:9300")
+                                "PATH=/tmp/fake:$PATH SYSTOLE_RUNDIR=/tmp/fake "  # as under Pacemaker
+                                "exec systole mysql endpoint --resource db-clone --listen *:9300")
         asker = Asker(self.cluster, self.cluster.rig.address(node), 9300)
         self.addCleanup(asker.end)
         wait_until(lambda: "rejects the account" in asker.ask("/primary")["body"], 20, "the refusal")

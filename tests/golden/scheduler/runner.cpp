@@ -13,7 +13,7 @@
 #include "cib/xml/cib_xml.hpp"
 #include "tests/golden/scheduler/story.hpp"
 #include "tests/places/places.hpp"
-#include "tools/simulate/world.hpp"
+#include "tools/simulate/simulated_cluster.hpp"
 
 namespace systole::scheduler::testing {
 namespace {
@@ -68,7 +68,7 @@ std::string decided_again(const Story& story) {
         entry.transition_key = fmt::format("1:1:{}:00000000-0000-4000-8000-000000000000", entry.expected_rc);
   const auto kept = cib::render_decision(*document, header, status);
   if (!kept) return kept.error().what;
-  const auto world = tools::World::of(*kept, 0);
+  const auto world = tools::SimulatedCluster::of(*kept, 0);
   return world ? print(schedule(world->view()), story) : world.error().what;
 }
 

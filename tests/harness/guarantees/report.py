@@ -66,7 +66,7 @@ each case, and what a client saw when we made it happen. The *owner* is the node
 
 ## What Systole guarantees
 
-The result depends on the [mode](../README.md#what-systole-guarantees) of the cluster. "never two" is a guarantee.
+The result depends on the [mode](safety.md) of the cluster. "never two" is a guarantee.
 "possible" means that the address may have two owners for some time. In an empty cell, the case does not exist.
 
 The modes `witness` and `majority` leave one case open: a whole machine is frozen, such as a paused virtual machine, and

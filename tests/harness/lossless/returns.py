@@ -14,7 +14,7 @@ NOTICED_LIMIT = 40.0  # s until the replica's applier stops at an errant transac
 REMOVED_LIMIT = 30.0  # s
 RECEIPTS = "/var/lib/systole/rejoin"
 TABLE = ["CREATE TABLE demo.mine (a INT PRIMARY KEY)", "INSERT INTO demo.mine VALUES (1)"]
-GIVERS = ("mariadb-backup", "mariadb-dump")
+GIVERS = ("mariadb-backup",)
 
 
 def errant_rows(trial):

@@ -4,6 +4,7 @@
 
 #include "tests/golden/facts.hpp"
 #include "tests/unit/tools/fake_daemon.hpp"
+#include "tools/arguments.hpp"
 
 namespace systole::tools {
 namespace {

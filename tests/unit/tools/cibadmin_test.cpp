@@ -12,6 +12,7 @@
 #include <sstream>
 
 #include "tests/unit/tools/fake_daemon.hpp"
+#include "tools/arguments.hpp"
 #include "tools/cib_file.hpp"
 
 namespace systole::tools {

@@ -3,7 +3,6 @@
 // on the loopback interface. Also tests keygen, which makes the key file that they pass on.
 #include "tools/founding.hpp"
 
-#include <arpa/inet.h>
 #include <gtest/gtest.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -16,12 +15,10 @@
 
 #include "common/clock/clock.hpp"
 #include "common/config/key_file.hpp"
-#include "common/invite/guest.hpp"
-#include "common/invite/host.hpp"
+#include "common/invite/conversation.hpp"
 #include "tests/golden/facts.hpp"
 #include "tools/commands.hpp"
 #include "tools/staged_files.hpp"
-#include "tools/tcp.hpp"
 
 namespace systole::tools {
 namespace {
@@ -95,51 +92,18 @@ InitOptions one_node(const Folder& folder) {
   return options;
 }
 
-Endpoint free_endpoint() {
-  for (std::uint16_t port = 20'000;; ++port)
-    if (Listener::open({"127.0.0.1", port})) return {"127.0.0.1", port};
-}
-
-/// Plays one side of the exchange until its next event.
-template <class Side>
-auto next_event(Side& side, Connection& connection) {
-  for (;;) {
-    const auto bytes = connection.receive(boot_time() + 10s);
-    decltype(side.hear("").event) none;
-    if (!bytes) return none;
-    const auto heard = side.hear(*bytes);
-    (void)connection.send(heard.reply, boot_time() + 10s);
-    if (heard.event) return heard.event;
-  }
-}
-
-invite::Random random_of(unsigned char byte) {
-  invite::Random random{};
-  random.fill(byte);
-  return random;
-}
-
-Connection connect_from(const char* source, const Endpoint& to) {
-  sockaddr_in own{}, other{};
-  own.sin_family = other.sin_family = AF_INET;
-  other.sin_port = htons(to.port);
-  ::inet_pton(AF_INET, source, &own.sin_addr);
-  ::inet_pton(AF_INET, to.address.c_str(), &other.sin_addr);
-  Fd fd(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
-  EXPECT_EQ(::bind(fd.get(), reinterpret_cast<const sockaddr*>(&own), sizeof own), 0);
-  EXPECT_EQ(::connect(fd.get(), reinterpret_cast<const sockaddr*>(&other), sizeof other), 0);
-  return Connection(std::move(fd), to.address);
-}
+const net::Address loopback = *net::parse_address("127.0.0.1");
+const invite::Request request{SYSTOLE_VERSION, "n2", {"127.0.0.2"}};
 
 /// A new cluster whose first node waits for a guest.
 struct Waiting {
   Folder folder;
   Ear ear;
-  Endpoint at = free_endpoint();
+  net::Address at = net::own_address(net::listen_on(loopback).value().get());
   std::future<int> code;
   std::string before;
 
-  explicit Waiting(Duration patience = 60s, Duration proof_patience = 3s) {
+  explicit Waiting(Duration patience = 60s) {
     Ear quiet;
     EXPECT_EQ(init(quiet.console(), one_node(folder)), 0) << quiet.all();
     before = content(folder / "cluster.conf");
@@ -149,13 +113,13 @@ struct Waiting {
     options.node = "n1";
     options.port = at.port;
     options.patience = patience;
-    options.proof_patience = proof_patience;
+    options.proof_patience = 60s;
     code = std::async(std::launch::async, [this, options] { return invite(ear.console(), options); });
   }
-  invite::Guest guest() {
-    return {invite::parse_token(ear.token()).value(), random_of(1), {SYSTOLE_VERSION, "n2", {"127.0.0.2"}}};
+  invite::Conversation connect() const {
+    const auto key = invite::key_of(invite::parse_token(ear.token()).value());
+    return invite::Conversation(net::TlsChannel::connect(at, key, Deadline::in(60s)).value());
   }
-  Connection connect() const { return Connection::open(at, boot_time() + 10s).value(); }
 };
 
 TEST(Init, makes_a_secret_key_and_files_that_all_may_read) {
@@ -185,15 +149,7 @@ TEST(Init, what_cannot_be_leaves_nothing) {
 
 TEST(Invite, a_guest_leaving_before_prepare_does_not_change_cluster_conf) {
   Waiting host(2s);
-  {
-    invite::Guest guest = host.guest();
-    Connection connection = host.connect();
-    ASSERT_TRUE(connection.send(guest.hello(), boot_time() + 10s));
-    const auto event = next_event(guest, connection);
-    ASSERT_TRUE(event);
-    EXPECT_EQ(event->what, invite::Guest::What::offered);
-    EXPECT_NE(event->offer.cluster_conf.find("name: n2"), std::string::npos);
-  }
+  EXPECT_TRUE(has_facts(host.connect().ask<invite::Offer>(request).value().cluster_conf, {"name: n2"}));
   EXPECT_EQ(host.code.get(), 124) << "it keeps waiting";
   EXPECT_EQ(content(host.folder / "cluster.conf"), host.before);
   EXPECT_EQ(host.folder.files(), 3u);
@@ -202,12 +158,9 @@ TEST(Invite, a_guest_leaving_before_prepare_does_not_change_cluster_conf) {
 TEST(Invite, a_guest_leaving_after_commit_stays_listed_with_recovery_advice) {
   Waiting host;
   {
-    invite::Guest guest = host.guest();
-    Connection connection = host.connect();
-    ASSERT_TRUE(connection.send(guest.hello(), boot_time() + 10s));
-    ASSERT_TRUE(next_event(guest, connection));
-    ASSERT_TRUE(connection.send(guest.prepared(), boot_time() + 10s));
-    EXPECT_EQ(next_event(guest, connection)->what, invite::Guest::What::committed);
+    invite::Conversation guest = host.connect();
+    ASSERT_TRUE(guest.ask<invite::Offer>(request));
+    ASSERT_TRUE(guest.ask<invite::Committed>(invite::Prepared{}));
   }
   EXPECT_EQ(host.code.get(), 0);
   EXPECT_TRUE(host.ear.heard("systole invite --again n2")) << host.ear.all();
@@ -217,83 +170,31 @@ TEST(Invite, a_guest_leaving_after_commit_stays_listed_with_recovery_advice) {
 
 TEST(Invite, concurrent_edits_of_cluster_conf_are_not_lost) {
   Waiting host(2s);
-  {
-    invite::Guest guest = host.guest();
-    Connection connection = host.connect();
-    ASSERT_TRUE(connection.send(guest.hello(), boot_time() + 10s));
-    ASSERT_TRUE(next_event(guest, connection));
-    std::ofstream(host.folder / "cluster.conf", std::ios::app) << "# mine\n";
-    ASSERT_TRUE(connection.send(guest.prepared(), boot_time() + 10s));
-    const auto event = next_event(guest, connection);
-    ASSERT_TRUE(event);
-    EXPECT_TRUE(has_facts(event->why, {"cluster.conf", "'systole invite'"}));
-  }
+  invite::Conversation guest = host.connect();
+  ASSERT_TRUE(guest.ask<invite::Offer>(request));
+  std::ofstream(host.folder / "cluster.conf", std::ios::app) << "# mine\n";
+  EXPECT_TRUE(
+      has_facts(guest.ask<invite::Committed>(invite::Prepared{}).error().what, {"cluster.conf", "'systole invite'"}));
   EXPECT_EQ(host.code.get(), 124);
   EXPECT_EQ(content(host.folder / "cluster.conf"), host.before + "# mine\n");
 }
 
-/// Plays the rest of a successful exchange, after the guest has greeted the host.
-void expect_to_join(Waiting& host, invite::Guest& guest, Connection& connection) {
-  const auto offered = next_event(guest, connection);
-  ASSERT_TRUE(offered);
-  ASSERT_EQ(offered->what, invite::Guest::What::offered) << offered->why;
-  ASSERT_TRUE(connection.send(guest.prepared(), boot_time() + 10s));
-  const auto committed = next_event(guest, connection);
-  ASSERT_TRUE(committed);
-  ASSERT_EQ(committed->what, invite::Guest::What::committed) << committed->why;
-  ASSERT_TRUE(connection.send(guest.arrived(), boot_time() + 10s));
-  EXPECT_EQ(host.code.get(), 0);
-}
-
-TEST(Invite, silent_callers_do_not_keep_a_guest_waiting) {
-  Waiting host(60s, 60s);
-  invite::Guest guest = host.guest();
-  std::vector<Connection> silent;
-  for (int i = 0; i < 40; ++i) silent.push_back(host.connect());
-  Connection connection = host.connect();
-  ASSERT_TRUE(connection.send(guest.hello(), boot_time() + 10s));
-  expect_to_join(host, guest, connection);
-}
-
-TEST(Invite, a_flood_from_one_address_replaces_only_its_own_callers) {
-  Waiting host(60s, 60s);
-  invite::Guest guest = host.guest();
-  Connection slow = connect_from("127.0.0.2", host.at);
-  ASSERT_TRUE(slow.send(guest.hello(), boot_time() + 10s));
-  const auto greeting = slow.receive(boot_time() + 10s);
-  ASSERT_TRUE(greeting);
-  std::vector<Connection> flood;
-  for (int i = 0; i < 300; ++i) flood.push_back(host.connect());
-  // The host disconnected the first of them, so it has no room left. The slow guest still has its place.
-  EXPECT_EQ(flood.front().receive(boot_time() + 10s).error().code, Errc::not_connected);
-  ASSERT_TRUE(slow.send(guest.hear(*greeting).reply, boot_time() + 10s));
-  expect_to_join(host, guest, slow);
-}
-
-TEST(Invite, wrong_tokens_do_not_end_it) {
+TEST(Invite, wrong_tokens_and_unexpected_messages_do_not_end_it) {
   Waiting host;
-  invite::Guest guest = host.guest();
-  for (int i = 0; i < 5; ++i) {
-    invite::Guest stranger(invite::Token{9}, random_of(1), {SYSTOLE_VERSION, "n2", {"127.0.0.2"}});
-    Connection connection = host.connect();
-    ASSERT_TRUE(connection.send(stranger.hello(), boot_time() + 10s));
-    const auto event = next_event(stranger, connection);
-    ASSERT_TRUE(event);
-    EXPECT_NE(event->why.find("'systole invite'"), std::string::npos) << event->why;
-  }
-  Connection connection = host.connect();
-  ASSERT_TRUE(connection.send(guest.hello(), boot_time() + 10s));
-  expect_to_join(host, guest, connection);
+  EXPECT_EQ(host.connect().ask<invite::Committed>(invite::Prepared{}).error().code, Errc::refused);
+  for (int i = 0; i < 5; ++i)
+    EXPECT_EQ(net::TlsChannel::connect(host.at, invite::key_of({9}), Deadline::in(60s)).error().code, Errc::permission);
+  invite::Conversation guest = host.connect();
+  ASSERT_TRUE(guest.ask<invite::Offer>(request));
+  ASSERT_TRUE(guest.ask<invite::Committed>(invite::Prepared{}));
+  ASSERT_TRUE(guest.send(invite::Arrived{}));
+  EXPECT_EQ(host.code.get(), 0);
 }
 
 TEST(Invite, another_version_of_the_programs_is_refused) {
   Waiting host(2s);
-  invite::Guest guest(invite::parse_token(host.ear.token()).value(), random_of(1), {"0.0.9", "n2", {"127.0.0.2"}});
-  Connection connection = host.connect();
-  ASSERT_TRUE(connection.send(guest.hello(), boot_time() + 10s));
-  const auto event = next_event(guest, connection);
-  ASSERT_TRUE(event);
-  EXPECT_TRUE(has_facts(event->why, {"'n2'", "0.0.9", "'n1'"}));
+  const auto offer = host.connect().ask<invite::Offer>(invite::Request{"0.0.9", "n2", {"127.0.0.2"}});
+  EXPECT_TRUE(has_facts(offer.error().what, {"'n2'", "0.0.9", "'n1'"}));
   EXPECT_EQ(host.code.get(), 124);
 }
 
@@ -301,8 +202,7 @@ TEST(Invite, another_version_of_the_programs_is_refused) {
 struct Joining {
   Folder folder;
   Ear ear;
-  Endpoint at = free_endpoint();
-  Listener listener = Listener::open(at).value();
+  Fd listener = net::listen_on(loopback).value();
   invite::Token token{7};
   std::future<int> code;
 
@@ -310,12 +210,16 @@ struct Joining {
     JoinOptions options;
     options.paths.config = folder / "cluster.conf";
     options.paths.state_directory = folder / "state";
-    options.host = text_of(at);
+    options.host = to_text(net::own_address(listener.get()));
     options.token = invite::to_text(token);
     options.name = "n2";
     code = std::async(std::launch::async, [this, options] { return join_cluster(ear.console(), options); });
   }
-  Connection accept() { return std::move(*listener.accept(boot_time() + 10s).value()); }
+  invite::Conversation accept() const {
+    invite::Conversation host(net::TlsAcceptor(listener, invite::key_of(token), 60s).accept(Deadline::in(60s)).value());
+    EXPECT_EQ(host.receive<invite::Request>().value().name, "n2");
+    return host;
+  }
   std::string conf(const std::string& name) const {
     return "totem {\ncluster_name: shop\nkey_file: " + folder / "authkey" +
            "\n}\nnodelist {\nnode {\nnodeid: 1\nname: " + name + "\nring0_addr: 127.0.0.1\n}\n}\n";
@@ -326,13 +230,7 @@ const std::string a_key = std::string(64, 'a') + "\n";
 
 TEST(Join, a_host_leaving_before_commit_changes_nothing_here) {
   Joining guest;
-  {
-    invite::Host host(guest.token, random_of(2));
-    Connection connection = guest.accept();
-    EXPECT_EQ(next_event(host, connection)->request.name, "n2");
-    ASSERT_TRUE(connection.send(host.offer({"n1", guest.conf("n2"), a_key, "<cib/>"}), boot_time() + 10s));
-    EXPECT_EQ(next_event(host, connection)->what, invite::Host::What::prepared);
-  }
+  EXPECT_TRUE(guest.accept().ask<invite::Prepared>(invite::Offer{"n1", guest.conf("n2"), a_key, "<cib/>"}));
   EXPECT_EQ(guest.code.get(), 102) << guest.ear.all();
   EXPECT_TRUE(guest.ear.heard("systole invite --again n2")) << guest.ear.all();
   EXPECT_EQ(guest.folder.files(), 0u);
@@ -341,15 +239,8 @@ TEST(Join, a_host_leaving_before_commit_changes_nothing_here) {
 TEST(Join, files_that_do_not_fit_are_refused_and_leave_nothing) {
   for (const bool bad_key : {false, true}) {
     Joining guest;
-    invite::Host host(guest.token, random_of(2));
-    Connection connection = guest.accept();
-    ASSERT_TRUE(next_event(host, connection));
-    const std::string conf = guest.conf(bad_key ? "n2" : "another");
-    ASSERT_TRUE(connection.send(host.offer({"n1", conf, bad_key ? "none\n" : a_key, ""}), boot_time() + 10s));
-    const auto event = next_event(host, connection);
-    ASSERT_TRUE(event);
-    EXPECT_EQ(event->what, invite::Host::What::failed);
-    EXPECT_EQ(event->why.rfind("'n2' cannot join: ", 0), 0u) << event->why;
+    const invite::Offer offer{"n1", guest.conf(bad_key ? "n2" : "another"), bad_key ? "none\n" : a_key, ""};
+    EXPECT_TRUE(has_facts(guest.accept().ask<invite::Prepared>(offer).error().what, {"'n2' cannot join: "}));
     EXPECT_NE(guest.code.get(), 0);
     EXPECT_EQ(guest.folder.files(), 0u);
   }
@@ -357,13 +248,10 @@ TEST(Join, files_that_do_not_fit_are_refused_and_leave_nothing) {
 
 TEST(Join, a_file_created_concurrently_is_not_replaced) {
   Joining guest;
-  invite::Host host(guest.token, random_of(2));
-  Connection connection = guest.accept();
-  ASSERT_TRUE(next_event(host, connection));
-  ASSERT_TRUE(connection.send(host.offer({"n1", guest.conf("n2"), a_key, ""}), boot_time() + 10s));
-  ASSERT_TRUE(next_event(host, connection));
+  invite::Conversation host = guest.accept();
+  ASSERT_TRUE(host.ask<invite::Prepared>(invite::Offer{"n1", guest.conf("n2"), a_key, ""}));
   std::ofstream(guest.folder / "cluster.conf") << "mine";
-  ASSERT_TRUE(connection.send(host.commit(), boot_time() + 10s));
+  ASSERT_TRUE(host.send(invite::Committed{}));
   EXPECT_EQ(guest.code.get(), 108);
   EXPECT_TRUE(guest.ear.heard("systole invite --again n2")) << guest.ear.all();
   EXPECT_EQ(content(guest.folder / "cluster.conf"), "mine");
@@ -384,17 +272,6 @@ TEST(Keygen, appends_a_key_and_keeps_the_file_mode) {
   EXPECT_NE(two[1], one[0]);
   EXPECT_EQ(mode_of(path), 0400u);
   EXPECT_EQ(folder.files(), 1u);
-}
-
-TEST(Endpoint, is_read_with_and_without_a_port) {
-  EXPECT_EQ(parse_endpoint("192.0.2.1:99", 5).value(), (Endpoint{"192.0.2.1", 99}));
-  EXPECT_EQ(parse_endpoint("192.0.2.1", 5).value(), (Endpoint{"192.0.2.1", 5}));
-  EXPECT_EQ(parse_endpoint("2001:db8::1", 5).value(), (Endpoint{"2001:db8::1", 5}));
-  EXPECT_EQ(parse_endpoint("[2001:db8::1]:99", 5).value(), (Endpoint{"2001:db8::1", 99}));
-  EXPECT_EQ(text_of({"2001:db8::1", 99}), "[2001:db8::1]:99");
-  for (const char* const wrong :
-       {"", "n1", "n1:5", "192.0.2.1:", "192.0.2.1:0", "192.0.2.1:65536", "[::1", "[::1]x", ":5"})
-    EXPECT_FALSE(parse_endpoint(wrong, 5)) << wrong;
 }
 
 }  // namespace

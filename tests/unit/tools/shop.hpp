@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 #include "tests/unit/tools/fake_daemon.hpp"
+#include "tools/commands.hpp"
 #include "tools/status.hpp"
 
 namespace systole::tools::test {

@@ -8,8 +8,8 @@
 #include "tests/golden/facts.hpp"
 #include "tests/unit/tools/shop.hpp"
 #include "tools/commands.hpp"
+#include "tools/events.hpp"
 #include "tools/json.hpp"
-#include "tools/link_status.hpp"
 
 namespace systole::tools {
 namespace {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Tests the functions with which the attribute tools read and write XML.
-#include "tools/xml_bits.hpp"
+#include "tools/stored_attribute.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,17 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See decision.hpp.
 #include "tools/mysql/endpoint/decision.hpp"
-
 #include <fmt/format.h>
-
+#include <algorithm>
 #include "agents/mysql/failover/judge.hpp"
+#include "common/base/text.hpp"
 #include "tools/json.hpp"
-#include "tools/mysql/endpoint/lag.hpp"
 
 namespace systole::endpoint {
 namespace {
-
-using tools::Json;
 
 struct Verdict {
   bool yes = false;
@@ -60,35 +56,25 @@ std::string trouble_of(const Stream& stream) {
   return {};
 }
 
-Verdict judge_replica(const Seen& seen, const std::optional<std::int64_t>& bound) {
+Verdict judge_replica(const Seen& seen) {
   if (!seen.silence.empty()) return no(seen.silence);
   if (seen.writable) return no("writable, so not a replica");
   if (!seen.stream) return no("read-only, but not a replica");
   if (std::string trouble = trouble_of(*seen.stream); !trouble.empty()) return no(std::move(trouble));
-  const auto lag = lag_ms(*seen.stream);
-  const std::string replica = fmt::format("a replica of {}", seen.stream->status.host);
-  if (!bound) return {.yes = true, .reason = replica};
-  if (!lag) return no(replica + ", but its lag is unknown");
-  if (*lag > *bound) return no(fmt::format("{}, {} ms behind, more than lag_ms={}", replica, *lag, *bound));
-  return {.yes = true, .reason = fmt::format("{}, {} ms behind", replica, *lag)};
+  return {.yes = true, .reason = fmt::format("a replica of {}", seen.stream->status.host)};
 }
 
-Verdict judge_reader(const Seen& seen, const std::optional<std::int64_t>& bound) {
-  return seen.writable ? judge_primary(seen) : judge_replica(seen, bound);
-}
-
-Verdict judge_for(const Question& question, const Seen& seen) {
-  switch (question.subject) {
-    case Subject::primary:
-      return judge_primary(seen);
-    case Subject::replica:
-      return judge_replica(seen, question.lag_ms_max);
-    case Subject::read_only:
-      return judge_reader(seen, question.lag_ms_max);
-    case Subject::health:
-      return judge_reader(seen, std::nullopt);
-  }
-  return {};
+Verdict judge_for(const Question& question, const Json& state) {
+  const bool as_primary =
+      question.subject == Subject::primary || (question.subject != Subject::replica && state["writable"] == true);
+  const Json& judged = state[as_primary ? "as_primary" : "as_replica"];
+  Verdict verdict{judged[0], judged[1]};
+  if (as_primary || !verdict.yes || !question.lag_ms_max) return verdict;
+  if (state["lag_ms"].is_null()) return no(verdict.reason + ", but its lag is unknown");
+  const std::int64_t lag = state["lag_ms"];
+  verdict.reason += fmt::format(", {} ms behind", lag);
+  return lag <= *question.lag_ms_max ? verdict
+                                     : no(fmt::format("{}, more than lag_ms={}", verdict.reason, *question.lag_ms_max));
 }
 
 /// Uses the same rule as the agent for its reader attribute.
@@ -118,15 +104,19 @@ Json helper_json(const std::optional<mysql::HelperState>& helper) {
           {"complains", !helper->complaint.empty()}};
 }
 
-void add_all(Json& json, const Seen& seen) {
-  const bool answers = seen.silence.empty();
-  json["writable"] = answers ? Json(seen.writable) : Json();
-  json["readable"] = is_readable(seen);
-  json["gtid"] = answers ? Json(mysql::to_string(mysql::position_of(seen.applied))) : Json();
-  json["record"] = seen.record.exists() ? Json(mysql::to_string(seen.record)) : Json();
-  json["helper"] = helper_json(seen.helper);
-  json["since"] = text_or_null(seen.since);
+std::optional<Subject> subject_of(std::string_view path) {
+  if (path == "/primary") return Subject::primary;
+  if (path == "/replica") return Subject::replica;
+  if (path == "/read-only") return Subject::read_only;
+  if (path == "/health" || path == "/") return Subject::health;
+  return std::nullopt;
 }
+
+bool has_a_lag(Subject subject) {
+  return subject == Subject::replica || subject == Subject::read_only;
+}
+
+constexpr Duration still_max = 10s;  // longer than the longest heartbeat interval of the agent
 
 }  // namespace
 
@@ -136,22 +126,79 @@ std::string_view role_of(const Seen& seen) {
   return seen.stream ? "replica" : "alone";
 }
 
-Answer answer(const Question& question, const Seen& seen) {
-  const Verdict verdict = judge_for(question, seen);
+std::string public_state(const Seen& seen) {
+  const bool answers = seen.silence.empty();
+  const auto lag = lag_of(seen);
+  const Verdict primary = judge_primary(seen), replica = judge_replica(seen);
+  return printed({{"node", text_or_null(seen.node)},
+                  {"resource", text_or_null(seen.resource)},
+                  {"role", role_of(seen)},
+                  {"lag_ms", lag ? Json(*lag) : Json()},
+                  {"writable", answers ? Json(seen.writable) : Json()},
+                  {"readable", is_readable(seen)},
+                  {"gtid", answers ? Json(mysql::to_string(mysql::position_of(seen.applied))) : Json()},
+                  {"record", seen.record.exists() ? Json(mysql::to_string(seen.record)) : Json()},
+                  {"helper", helper_json(seen.helper)},
+                  {"since", text_or_null(seen.since)},
+                  {"as_primary", Json::array({primary.yes, primary.reason})},
+                  {"as_replica", Json::array({replica.yes, replica.reason})}},
+                 Layout::one_line);
+}
+
+Answer answer(const Question& question, std::string_view state) {
+  if (state.empty())
+    return answer(question, public_state({.silence = "the state of the server is unknown: no sample in time"}));
+  const Json all = Json::parse(state);
+  const Verdict verdict = judge_for(question, all);
   const unsigned status = verdict.yes ? 200 : 503;
-  const std::optional<std::int64_t> lag = lag_of(seen);
-  Json json{{"status", status},
-            {"reason", verdict.reason},
-            {"node", text_or_null(seen.node)},
-            {"resource", text_or_null(seen.resource)},
-            {"role", role_of(seen)},
-            {"lag_ms", lag ? Json(*lag) : Json()}};
-  if (question.subject == Subject::health) add_all(json, seen);
-  return {.status = status, .body = tools::printed(json, tools::Layout::one_line)};
+  Json json{{"status", status}, {"reason", verdict.reason}};
+  for (const char* const name : {"node", "resource", "role", "lag_ms"}) json[name] = all[name];
+  if (question.subject == Subject::health)
+    for (const char* const name : {"writable", "readable", "gtid", "record", "helper", "since"}) json[name] = all[name];
+  return {.status = status, .body = printed(json, Layout::one_line)};
 }
 
 Answer refusal(unsigned status, std::string_view reason) {
-  return {.status = status, .body = tools::printed({{"status", status}, {"reason", reason}}, tools::Layout::one_line)};
+  return {.status = status, .body = printed({{"status", status}, {"reason", reason}}, Layout::one_line)};
+}
+
+Result<Question> parse_question(std::string_view target) {
+  const std::size_t mark = target.find('?');
+  const auto subject = subject_of(target.substr(0, mark));
+  if (!subject)
+    return Error{Errc::not_found, "unknown path; valid are /primary, /replica, /read-only and /health (or /)"};
+  Question question{.subject = *subject};
+  if (mark == std::string_view::npos || mark + 1 == target.size()) return question;
+  if (!has_a_lag(*subject)) return Error{Errc::invalid, "this path takes no parameters"};
+  constexpr std::string_view name = "lag_ms=";
+  const std::string_view query = target.substr(mark + 1);
+  if (!query.starts_with(name)) return Error{Errc::invalid, "the only parameter is lag_ms=MILLISECONDS, once"};
+  const auto bound = parse_int<std::int64_t>(query.substr(name.size()));
+  if (!bound || *bound < 0 || *bound > lag_bound_ms_max)
+    return Error{Errc::invalid, fmt::format("lag_ms must be a number of milliseconds from 0 to {}", lag_bound_ms_max)};
+  question.lag_ms_max = bound;
+  return question;
+}
+
+bool flows(const Stream& stream) {
+  const bool hears = stream.silence_max == Duration::zero() || stream.silent < stream.silence_max;
+  return stream.status.io == mysql::IoThread::running && stream.status.sql_running && hears;
+}
+
+std::optional<std::int64_t> BeatWatch::see(std::int64_t row_us, std::int64_t wall_us, Time now) {
+  if (last_us_ && *last_us_ != row_us) changed_ = now;
+  last_us_ = row_us;
+  if (!changed_ || now - *changed_ > still_max) return std::nullopt;
+  return std::max<std::int64_t>(0, (wall_us - row_us) / 1000);
+}
+
+std::optional<std::int64_t> lag_ms(const Stream& stream) {
+  if (!flows(stream)) return std::nullopt;
+  if (stream.beat_age_ms) return stream.beat_age_ms;
+  const mysql::GtidList& received = stream.status.received;
+  if (!received.empty() && mysql::contains(stream.applied, received)) return 0;
+  if (!stream.status.behind_s || *stream.status.behind_s < 0) return std::nullopt;
+  return std::int64_t{*stream.status.behind_s} * 1000;
 }
 
 }  // namespace systole::endpoint

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// See options.hpp.
 #include "tools/mysql/endpoint/options.hpp"
 
 #include <CLI/CLI.hpp>

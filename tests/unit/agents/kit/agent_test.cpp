@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "common/clock/clock.hpp"
-#include "common/log/sinks.hpp"
+#include "common/log/log.hpp"
 #include "tests/golden/facts.hpp"
 
 namespace systole::agents {

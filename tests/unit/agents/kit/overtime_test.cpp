@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "agents/kit/agent.hpp"
+#include "common/clock/clock.hpp"
 
 namespace systole::agents {
 namespace {

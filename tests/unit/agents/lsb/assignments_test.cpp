@@ -5,8 +5,6 @@
 
 #include <gtest/gtest.h>
 
-#include "agents/lsb/settings.hpp"
-
 namespace systole::lsb {
 namespace {
 

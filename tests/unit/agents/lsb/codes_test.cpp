@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Tests how OCF's exit codes are translated for init scripts and for Heartbeat.
-#include "agents/lsb/codes.hpp"
+#include "agents/lsb/call.hpp"
 
 #include <gtest/gtest.h>
 

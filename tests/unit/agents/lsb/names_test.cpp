@@ -8,7 +8,6 @@
 #include <fstream>
 
 #include "agents/lsb/agent_name.hpp"
-#include "agents/lsb/link_name.hpp"
 
 namespace systole::lsb {
 namespace {

@@ -17,9 +17,6 @@ namespace {
 TEST(MysqlCopy, request_survives_a_round_trip_and_invalid_text_is_refused) {
   const CopyRequest request{.donor = "n1", .host = "192.0.2.1", .port = 4444, .half = "ab"};
   EXPECT_EQ(parse_copy_request(to_text(request)), request);
-  CopyRequest dump = request;
-  dump.dump_only = true;
-  EXPECT_EQ(parse_copy_request(to_text(dump)), dump);
   for (const char* const text : {"", "n1 h 0 ab", "n1 h 70000 ab", "n1 h 1", "-n h 1 a", "n1 h 1 a b", "n1 h' 1 a"})
     EXPECT_FALSE(parse_copy_request(text)) << text;
 }
@@ -43,28 +40,20 @@ TEST(MysqlCopy, place_is_a_log_an_offset_and_perhaps_gtids) {
 TEST(MysqlCopy, head_is_understood_or_refused) {
   const CopyHead head{.bytes = 123'456, .series = "10.11"};
   EXPECT_EQ(parse_copy_head(std::string_view(to_text(head)).substr(0, to_text(head).size() - 1)), head);
-  const CopyHead dump{.bytes = 1, .series = "10.11", .kind = CopyKind::dump};
-  EXPECT_EQ(parse_copy_head(std::string_view(to_text(dump)).substr(0, to_text(dump).size() - 1)), dump);
   for (const char* const line : {"", "systole-copy 2 1 10.11 files", "systole-copy 1 -1 10.11 files",
-                                 "systole-copy 1 1 files", "systole-copy 1 1 10.11 tape", "GET /"})
+                                 "systole-copy 1 1 files", "systole-copy 1 1 10.11 dump", "GET /"})
     EXPECT_FALSE(parse_copy_head(line)) << line;
 }
 
 TEST(MysqlCopy, key_is_another_one_for_each_copy_and_each_secret) {
-  const auto first = [](const CopyKey& key) {
-    return std::to_integer<int>(key.bytes()[0]) << 8 | std::to_integer<int>(key.bytes()[1]);
-  };
-  EXPECT_EQ(first(CopyKey::derive("a", "1")), first(CopyKey::derive("a", "1")));
-  EXPECT_NE(first(CopyKey::derive("a", "1")), first(CopyKey::derive("a", "2")));
-  EXPECT_NE(first(CopyKey::derive("a", "1")), first(CopyKey::derive("b", "1")));
+  EXPECT_EQ(copy_key("a", "1"), copy_key("a", "1"));
+  EXPECT_NE(copy_key("a", "1"), copy_key("a", "2"));
+  EXPECT_NE(copy_key("a", "1"), copy_key("b", "1"));
 }
 
 TEST(MysqlCopy, key_cannot_be_made_of_what_both_sides_publish) {
   const KeyHalf asking = KeyHalf::draw().value(), giving = KeyHalf::draw().value(), stranger = KeyHalf::draw().value();
-  const auto bytes = [](const Result<CopyKey>& key) {
-    const auto all = key.value().bytes();
-    return std::vector<std::byte>(all.begin(), all.end());
-  };
+  const auto bytes = [](const Result<net::PresharedKey>& key) { return key.value().bytes; };
   EXPECT_EQ(bytes(asking.with(giving.shown(), "password")), bytes(giving.with(asking.shown(), "password")));
   EXPECT_NE(bytes(asking.with(giving.shown(), "password")), bytes(stranger.with(asking.shown(), "password")));
   EXPECT_NE(bytes(asking.with(giving.shown(), "password")), bytes(giving.with(asking.shown(), "another")));
@@ -92,8 +81,8 @@ TEST(CopyTaker, two_copies_at_once_share_one_port) {
       if (++requests == 1) waits.wait();  // keeps the port until the other copy has found it in use
       answer = answer_text(request->half, half.shown());
       donor = std::jthread([&, request] {
-        const CopyKey key = half.with(request->half, here.replication.password).value();
-        auto channel = CopyChannel::connect(request->host, request->port, key, Deadline::in(60s));
+        const net::PresharedKey key = half.with(request->half, here.replication.password).value();
+        auto channel = connect_for_copy(request->host, request->port, key, Deadline::in(60s));
         connected.arrive_and_wait();
         const std::string head = to_text(CopyHead{.series = name});
         EXPECT_TRUE(channel && channel->send(std::as_bytes(std::span(head)), Deadline::in(60s)));
@@ -105,7 +94,6 @@ TEST(CopyTaker, two_copies_at_once_share_one_port) {
                             .primary = {},
                             .address = "127.0.0.1",
                             .port = port,
-                            .scratch = {},
                             .tell = [&](const std::string& text) { waits.count_down(text.ends_with("in use")); },
                             .publish = publish,
                             .answers = [&] { return std::vector{answer}; }};

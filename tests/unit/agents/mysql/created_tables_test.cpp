@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Tests how the last binary log before a crash shows which tables crash recovery may have removed.
-#include "agents/mysql/binlog/created_tables.hpp"
+#include "agents/mysql/binlog/errant.hpp"
 
 #include <gtest/gtest.h>
 

@@ -7,7 +7,7 @@
 
 #include <filesystem>
 
-#include "agents/mysql/replication/must_follow.hpp"
+#include "agents/mysql/replication/rejoin_mark.hpp"
 #include "agents/ocf/mysql/cluster.hpp"
 #include "agents/ocf/mysql/step_aside.hpp"
 #include "common/clock/clock.hpp"
@@ -115,8 +115,8 @@ TEST(OwnRecord, is_restored_from_a_newer_row_of_this_database) {
 }
 
 TEST_F(Action, stops_at_a_damaged_copy_of_the_record) {
-  ASSERT_TRUE(agents::make_folder(folder_ + "/kept/lineage"));
-  ASSERT_TRUE(agents::write_file(folder_ + "/kept/lineage/db", "e=3 q", true));
+  ASSERT_TRUE(make_folder(folder_ + "/kept/lineage"));
+  ASSERT_TRUE(write_file(folder_ + "/kept/lineage/db", "e=3 q", true));
   EXPECT_EQ(promotion_facts().error().code, Errc::corrupt);
   EXPECT_EQ(plan().error().code, Errc::corrupt);
 }
@@ -241,8 +241,8 @@ TEST_F(Action, is_never_granted_a_promotion_because_a_tool_fails) {
 }
 
 TEST_F(Action, publishes_no_version_of_a_damaged_record) {
-  ASSERT_TRUE(agents::make_folder(folder_ + "/kept/lineage"));
-  ASSERT_TRUE(agents::write_file(folder_ + "/kept/lineage/db", "e=3 q", true));
+  ASSERT_TRUE(make_folder(folder_ + "/kept/lineage"));
+  ASSERT_TRUE(write_file(folder_ + "/kept/lineage/db", "e=3 q", true));
   agents::Call now = call();
   const Settings settings = settings_of(now);
   publish_down(now, settings, "n1", soon());
@@ -286,7 +286,7 @@ class EndedPrimary : public Action {
     const Settings settings = settings_of(now);
     Cluster cluster(now, settings);
     step_aside(now, settings, cluster);
-    const auto called = agents::read_file(folder_ + "/calls");
+    const auto called = read_file(folder_ + "/calls");
     return called && called->find("fail-count-db#takeover_0") != std::string::npos;
   }
 };

@@ -31,15 +31,15 @@ class InTheCluster : public ::testing::Test {
 
   void fake(const std::string& tool, const std::string& then) {
     const std::string path = folder_ + "/" + tool;
-    ASSERT_TRUE(agents::write_file(path, "#!/bin/sh\necho " + tool + " \"$@\" >>$LOG\n" + then + "\n", false, 0755));
+    ASSERT_TRUE(write_file(path, "#!/bin/sh\necho " + tool + " \"$@\" >>$LOG\n" + then + "\n", false, 0755));
     ASSERT_EQ(::chmod(path.c_str(), 0755), 0);
   }
-  std::string calls() const { return agents::read_file(folder_ + "/calls").value(); }
+  std::string calls() const { return read_file(folder_ + "/calls").value(); }
   SharedRecord shared() { return {env_, log_, "db"}; }
   static Time soon() { return boot_time() + 10s; }
 
   std::string folder_;
-  agents::Environment env_;
+  Environment env_;
   Log log_;
 };
 

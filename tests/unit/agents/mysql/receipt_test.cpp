@@ -7,7 +7,6 @@
 
 #include <sstream>
 
-#include "agents/mysql/binlog/undo_file.hpp"
 #include "tests/golden/facts.hpp"
 
 namespace systole::mysql {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Tests which line of the error log is shown to an administrator.
-#include "agents/mysql/server/server_log.hpp"
+#include "agents/mysql/server/private_server.hpp"
 
 #include <gtest/gtest.h>
 

@@ -10,7 +10,7 @@
 namespace systole::mysql {
 namespace {
 
-Settings settings_of(const agents::Environment& env) {
+Settings settings_of(const Environment& env) {
   return settings_from(agents::Values(about_mysql(), env));
 }
 
@@ -47,7 +47,7 @@ TEST(MysqlSettings, semi_sync_can_be_switched_off) {
 }
 
 TEST(MysqlSettings, know_all_parameters_of_the_shell_agents) {
-  agents::Environment env;
+  Environment env;
   for (const char* const name : {"binary",
                                  "client_binary",
                                  "config",
@@ -81,7 +81,7 @@ TEST(MysqlSettings, know_all_parameters_of_the_shell_agents) {
 }
 
 TEST(MysqlSettings, that_are_wrong_everywhere_are_named) {
-  const auto faults = [](const agents::Environment& env) {
+  const auto faults = [](const Environment& env) {
     const agents::Values values(about_mysql(), env);
     return value_faults(settings_from(values), values);
   };
@@ -136,7 +136,7 @@ TEST(Memo, that_is_damaged_is_as_good_as_none) {
 TEST(Settings, by_file_and_position_go_with_no_promise_but_available) {
   for (const auto& [durability, count] :
        {std::pair{"available", 0U}, std::pair{"auto", 1U}, std::pair{"lossless", 1U}, std::pair{"crash-safe", 1U}}) {
-    const agents::Environment env{{"OCF_RESKEY_replicate_by", "file"}, {"OCF_RESKEY_durability", durability}};
+    const Environment env{{"OCF_RESKEY_replicate_by", "file"}, {"OCF_RESKEY_durability", durability}};
     const agents::Values values(about_mysql(), env);
     EXPECT_EQ(value_faults(settings_from(values), values).size(), count) << durability;
   }

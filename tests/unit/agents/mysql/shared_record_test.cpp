@@ -196,7 +196,7 @@ TEST_F(AfterALoss, a_fenced_node_stays_out_until_it_publishes_anything) {
 
 TEST_F(InTheCluster, a_missing_tool_has_not_said_there_is_no_record) {
   fake("crm_attribute", "");
-  ASSERT_TRUE(agents::write_file(folder_ + "/crm_attribute", "#!/no/such/interpreter\n", false, 0755));
+  ASSERT_TRUE(write_file(folder_ + "/crm_attribute", "#!/no/such/interpreter\n", false, 0755));
   EXPECT_FALSE(shared().read(soon()));
 }
 

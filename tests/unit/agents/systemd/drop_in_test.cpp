@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Tests the files that let only the cluster start a systemd unit.
-#include "agents/systemd/drop_in.hpp"
+#include "agents/systemd/unit.hpp"
 
 #include <gtest/gtest.h>
 #include <unistd.h>
@@ -8,7 +8,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "common/base/units.hpp"
+#include "common/base/time.hpp"
 
 namespace systole::agents::systemd {
 namespace {

@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-#include "common/base/units.hpp"
+#include "common/base/time.hpp"
 #include "tests/golden/facts.hpp"
 
 namespace systole::agents::systemd {

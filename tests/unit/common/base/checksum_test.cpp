@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Tests the Internet checksum with the example of RFC 1071 §3, odd lengths and carries.
-#include "common/base/checksum.hpp"
+#include "common/base/bytes.hpp"
 
 #include <gtest/gtest.h>
 

@@ -8,9 +8,8 @@
 
 #include <cerrno>
 
-#include "common/base/ensure.hpp"
+#include "common/base/ids.hpp"
 #include "common/base/result.hpp"
-#include "common/base/term.hpp"
 
 namespace systole {
 namespace {

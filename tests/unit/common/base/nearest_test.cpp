@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The similarity of names, by which error messages suggest the right one.
-#include "common/base/nearest.hpp"
+#include "common/base/text.hpp"
 
 #include <gtest/gtest.h>
 

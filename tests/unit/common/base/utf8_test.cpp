@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Tests where texts from outside are cut.
-#include "common/base/utf8.hpp"
+#include "common/base/text.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Tests the secrets that are derived from the cluster's key.
-#include "common/config/derived_secret.hpp"
+#include "common/config/key_file.hpp"
 
 #include <gtest/gtest.h>
 #include <sys/stat.h>

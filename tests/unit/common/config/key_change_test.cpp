@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Tests replacing the key: after each step, a node that has the new file and one that still has the previous file can
 // decrypt each other's packets.
-#include "common/config/key_change.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,1 +1,1 @@
-systole_test(invite_test SOURCES conversation_test.cpp token_test.cpp USES invite)
+systole_test(invite_test SOURCES token_test.cpp USES invite)

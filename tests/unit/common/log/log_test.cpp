@@ -16,7 +16,6 @@
 
 #include "common/base/handles.hpp"
 #include "common/base/message_ids.hpp"
-#include "common/log/sinks.hpp"
 #include "tests/places/places.hpp"
 
 namespace systole {

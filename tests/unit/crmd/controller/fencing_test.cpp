@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Tests when two nodes in mode fencing fence each other, and when they must not.
-#include "common/base/fencing.hpp"
+#include "common/base/names.hpp"
 #include "common/base/text.hpp"
 #include "tests/golden/facts.hpp"
 #include "tests/unit/crmd/controller/cores.hpp"

@@ -10,7 +10,7 @@
 
 #include "common/base/handles.hpp"
 #include "common/clock/clock.hpp"
-#include "common/log/sinks.hpp"
+#include "common/log/log.hpp"
 #include "crmd/io/agents.hpp"
 #include "crmd/io/clock.hpp"
 #include "tests/unit/crmd/io/scratch.hpp"

@@ -12,7 +12,7 @@
 #include <set>
 
 #include "common/clock/clock.hpp"
-#include "common/log/sinks.hpp"
+#include "common/log/log.hpp"
 #include "crmd/io/clock.hpp"
 #include "tests/places/places.hpp"
 #include "tests/unit/crmd/io/scratch.hpp"

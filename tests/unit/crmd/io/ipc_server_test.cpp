@@ -17,7 +17,7 @@
 #include "common/base/exit_codes.hpp"
 #include "common/base/handles.hpp"
 #include "common/base/limits.hpp"
-#include "common/wire/ipc_frame.hpp"
+#include "common/wire/ipc.hpp"
 #include "tests/unit/crmd/io/scratch.hpp"
 #include "tools/daemon_link.hpp"
 
@@ -75,7 +75,7 @@ struct IpcServerTest : test::Scratch {
 
   /// Sends a request from another thread, as a tool would, while this thread runs the event loop.
   Result<ipc::Reply> ask(const ipc::Request& request) {
-    auto answer = std::async(std::launch::async, [&] { return tools::SocketLink(folder).ask(request); });
+    auto answer = std::async(std::launch::async, [&] { return SocketLink(folder).ask(request); });
     EXPECT_TRUE(test::run_until(context,
                                 [&] { return answer.wait_for(std::chrono::seconds(0)) == std::future_status::ready; }));
     return answer.get();
@@ -173,7 +173,7 @@ TEST_F(IpcServerTest, unfinished_requests_of_one_user_take_limited_memory) {
 }
 
 TEST_F(IpcServerTest, several_questions_go_over_one_connection) {
-  tools::SocketLink link(folder);
+  SocketLink link(folder);
   for (int i = 0; i < 3; ++i) {
     auto answer = std::async(std::launch::async, [&] { return link.ask(ipc::QueryCluster{}); });
     ASSERT_TRUE(test::run_until(context,
@@ -192,7 +192,7 @@ TEST_F(IpcServerTest, a_dead_daemons_socket_is_replaced) {
 
 TEST_F(IpcServerTest, without_a_daemon_the_tool_says_so) {
   server.reset();
-  const auto reply = tools::SocketLink(folder).ask(ipc::QueryCluster{});
+  const auto reply = SocketLink(folder).ask(ipc::QueryCluster{});
   ASSERT_FALSE(reply);
   EXPECT_EQ(reply.error().code, Errc::not_connected);
   EXPECT_EQ(exit_code_of(reply.error()), 102);

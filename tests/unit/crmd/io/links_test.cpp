@@ -8,7 +8,7 @@
 #include <thread>
 
 #include "common/clock/clock.hpp"
-#include "common/log/sinks.hpp"
+#include "common/log/log.hpp"
 #include "crmd/io/clock.hpp"
 #include "tests/unit/crmd/io/scratch.hpp"
 

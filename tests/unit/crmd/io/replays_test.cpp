@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Tests that replayed packets never reach the core, and that genuine ones always do.
-#include "crmd/io/replays.hpp"
+#include "crmd/io/seal.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Tests the folders that the daemon creates.
-#include "crmd/io/run_directory.hpp"
+#include "crmd/io/privileges.hpp"
 
 #include "tests/unit/crmd/io/scratch.hpp"
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Tests what crmd sends to its guardian, and when.
-#include "guardian/core/conversation.hpp"
+#include "guardian/core/protocol.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Tests the file from which a restarted guardian learns which resources are active.
-#include "guardian/process/state_file.hpp"
+#include "guardian/process/lease_file.hpp"
 
 #include <gtest/gtest.h>
 #include <stdlib.h>

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Tests how a systemd unit is forbidden to start and how its cgroup is found, in folders that look like systemd's.
-#include "guardian/process/units.hpp"
+#include "guardian/process/processes.hpp"
 
 #include <gtest/gtest.h>
 
 #include <filesystem>
 #include <fstream>
 
-#include "common/base/units.hpp"
+#include "common/base/time.hpp"
 
 namespace systole::guardian {
 namespace {

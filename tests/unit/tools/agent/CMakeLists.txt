@@ -1,1 +1,1 @@
-systole_test(agent_commands_test SOURCES meta_data_test.cpp script_rules_test.cpp USES agent_commands)
+systole_test(agent_commands_test SOURCES meta_data_test.cpp USES agent_commands)

@@ -5,8 +5,7 @@
 
 #include "cib/xml/agent_meta_data.hpp"
 #include "tests/golden/facts.hpp"
-#include "tools/agent/about_agent.hpp"
-#include "tools/agent/meta_data_rules.hpp"
+#include "tools/agent/verbs.hpp"
 
 namespace systole::tools {
 namespace {
@@ -71,44 +70,11 @@ TEST(AgentMetaData, take_in_nothing_that_a_doctype_declares) {
   EXPECT_FALSE(cib::parse_agent_meta_data(sound, "it")->parameters[0].reloadable) << "a default out of the doctype";
 }
 
-TEST(MetaDataRules, find_each_fault_and_none_in_sound_ones) {
-  const auto broken = [](const std::string& xml, std::string_view type = "Dummy") {
-    std::string all;
-    for (const RuleResult& result : judge_meta_data(*cib::parse_agent_meta_data(xml, "it"), type))
-      if (!result.instead.empty()) all += result.rule + ": " + result.instead + "\n";
-    return all;
-  };
-  EXPECT_EQ(broken(sound), "");
-  EXPECT_NE(broken(sound, "Other").find("'Dummy'"), std::string::npos);
-  struct Case {
-    const char *part, *instead, *fault;
-  };
-  const Case cases[] = {
-      {"<version>1.1</version>", "", "no <version>"},
-      {"name=\"stop\"", "name=\"promote\"", "not listed: stop"},
-      {"name=\"stop\"", "name=\"promote\"", "only one of them is listed"},
-      {"timeout=\"40s\"", "", "start has ''"},
-      {"timeout=\"40s\"", "timeout=\"0\"", "start has '0'"},
-      {"name=\"sleep\"", "name=\"state\"", "state is listed twice"},
-      {"name=\"sleep\"", "", "one without a name"},
-      {"type=\"integer\"", "type=\"number\"", "sleep has the type 'number'"},
-      {"default=\"5\"", "default=\"five\"", "sleep is not a valid integer: 'five'"},
-      {"Pause", "", "sleep"},
-      {"Short", "", "the agent itself"},
-  };
-  for (const Case& one : cases) {
-    const std::string found = broken(without(sound, one.part, one.instead));
-    EXPECT_NE(found.find(one.fault), std::string::npos) << one.fault << " → " << found;
-  }
-}
-
 TEST(Parameters, are_compared_with_what_the_agent_has) {
   const auto data = *cib::parse_agent_meta_data(sound, "it");
-  EXPECT_TRUE(faults_of(data, {{"state", "/x"}, {"OCF_CHECK_LEVEL", "10"}}).empty());
-  EXPECT_TRUE(each_has_facts(faults_of(data, {{"state", "/x"}, {"slep", "1"}}), {{"Dummy", "'slep'", "'sleep'"}}));
-  EXPECT_TRUE(faults_of(data, {}).empty()) << "what is required has a default";
-  const auto bare = *cib::parse_agent_meta_data(without(sound, " default=\"/run/x\""), "it");
-  EXPECT_TRUE(each_has_facts(faults_of(bare, {}), {{"Dummy", "'state'"}}));
+  EXPECT_TRUE(unknown_parameters(data, {{"state", "/x"}, {"OCF_CHECK_LEVEL", "10"}}).empty());
+  EXPECT_TRUE(
+      each_has_facts(unknown_parameters(data, {{"state", "/x"}, {"slep", "1"}}), {{"Dummy", "'slep'", "'sleep'"}}));
   EXPECT_TRUE(each_has_facts(unknown_parameters(data, {{"zzz", ""}}), {{"Dummy", "'zzz'"}}));
 }
 

@@ -5,6 +5,7 @@
 #include "cib/xml/alerts.hpp"
 #include "tests/unit/tools/shop.hpp"
 #include "tools/alert_commands.hpp"
+#include "tools/commands.hpp"
 
 namespace systole::tools::test {
 namespace {

@@ -3,6 +3,7 @@
 #include "tools/alerts/message.hpp"
 
 #include "tests/unit/tools/shop.hpp"
+#include "tools/commands.hpp"
 #include "tools/json.hpp"
 
 namespace systole::tools::test {

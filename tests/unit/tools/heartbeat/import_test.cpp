@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <fstream>
 
+#include "common/process/process.hpp"
 #include "tests/unit/tools/fake_daemon.hpp"
 #include "tools/founding.hpp"
 

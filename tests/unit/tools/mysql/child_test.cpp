@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Tests programs that get input or whose output is watched, and that other programs cannot read secrets.
-#include "tools/child/child.hpp"
+#include "common/subprocess/subprocess.hpp"
 
 #include <gtest/gtest.h>
 #include <signal.h>

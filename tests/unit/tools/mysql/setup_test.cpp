@@ -5,7 +5,6 @@
 #include <filesystem>
 #include <fstream>
 
-#include "agents/mysql/server/dump.hpp"
 #include "cib/xml/cib_xml.hpp"
 #include "tests/golden/facts.hpp"
 #include "tools/mysql/client.hpp"
@@ -14,8 +13,8 @@
 #include "tools/mysql/dropin.hpp"
 #include "tools/mysql/local_network.hpp"
 #include "tools/mysql/own_service.hpp"
+#include "tools/mysql/setup.hpp"
 #include "tools/mysql/setup_cib.hpp"
-#include "tools/mysql/undo.hpp"
 
 namespace systole::tools {
 namespace {
@@ -311,16 +310,6 @@ TEST(MysqlCompare, names_the_settings_that_clients_would_notice) {
   EXPECT_EQ(here, (ServerSettings{{"max_connections", "151"}, {"sql_mode", "STRICT_TRANS_TABLES"}}));
   const ServerSettings there{{"max_connections", "200"}, {"sql_mode", "strict_trans_tables"}, {"wait_timeout", "9"}};
   EXPECT_TRUE(each_has_facts(differences(here, there, "n1"), {{"max_connections", "200 on n1", "151"}}));
-}
-
-TEST(MysqlSeed, takes_the_position_only_from_a_complete_dump) {
-  const std::string end =
-      "INSERT …\n-- SET GLOBAL gtid_slave_pos='0-5-6,1-2-3';\n/*!40103 … */;\n\n-- Dump completed on X\n";
-  EXPECT_EQ(mysql::position_in_dump(end), "0-5-6,1-2-3");
-  EXPECT_FALSE(mysql::position_in_dump(end.substr(0, end.find("\n-- Dump"))));
-  EXPECT_EQ(mysql::position_in_dump("-- SET GLOBAL gtid_slave_pos='';\n\n-- Dump completed\n"), "")
-      << "nothing was written since the binary log began";
-  EXPECT_FALSE(mysql::position_in_dump(""));
 }
 
 TEST(MysqlClient, a_password_of_any_characters_comes_through_the_option_file) {

@@ -5,8 +5,6 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
-#include "tools/pacemaker_migration/packages.hpp"
-
 namespace systole::tools {
 namespace {
 
@@ -109,12 +107,9 @@ TEST(Grow, a_prediction_says_what_runs_and_what_would_change) {
 
 Transition Summary:
 )";
-  const Prediction calm = read_prediction(before + "\nExecuting Cluster Transition:\n\nRevised Cluster Status:\n");
-  EXPECT_EQ(calm.runs, "    * vip	(ocf:systole:IPaddr):	 Started db1\n");
-  EXPECT_EQ(calm.changes, "");
+  EXPECT_EQ(changes_in(before + "\nExecuting Cluster Transition:\n\nRevised Cluster Status:\n"), "");
   const std::string move = "  * Move       vip       ( db1 -> db2 )\n";
-  EXPECT_EQ(read_prediction(before + move + "\nExecuting Cluster Transition:\n"), (Prediction{calm.runs, move}));
-  EXPECT_EQ(read_prediction(""), Prediction());
+  EXPECT_EQ(changes_in(before + move + "\nExecuting Cluster Transition:\n  * Resource action\n"), move);
 }
 
 TEST(Grow, apt_says_what_an_installation_removes) {

@@ -7,7 +7,6 @@
 namespace systole::web {
 namespace {
 
-using tools::Json;
 using wire::Happened;
 
 constexpr std::int64_t now_ms = 1'800'000'000'000;

@@ -22,11 +22,11 @@ TEST(History, keeps_each_15_minute_maximum_for_seven_days) {
   const int quarters = 8 * 24 * 4;
   for (int i = 0; i < quarters; ++i)
     for (const std::int64_t us : {1000, 3000, 2000}) history.add(with_round_trip(us), i * History::step_ms + us);
-  const auto series = tools::Json::parse(history.text())["series"];
+  const auto series = Json::parse(history.text())["series"];
   ASSERT_EQ(series.size(), 1U);
   EXPECT_EQ(series[0]["name"], "n1 to n2, link 0: round trip");
   ASSERT_EQ(series[0]["points"].size(), History::points_max);
-  EXPECT_EQ(series[0]["points"].back(), (tools::Json{(quarters - 1) * History::step_ms, 3.0}));
+  EXPECT_EQ(series[0]["points"].back(), (Json{(quarters - 1) * History::step_ms, 3.0}));
 }
 
 TEST(History, survives_a_restart_and_a_damaged_file) {

@@ -3,6 +3,7 @@
 #include "tools/web/metrics.hpp"
 
 #include "tests/unit/tools/shop.hpp"
+#include "tools/commands.hpp"
 
 namespace systole::web {
 namespace {

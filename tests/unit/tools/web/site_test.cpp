@@ -9,7 +9,7 @@
 #include <array>
 #include <thread>
 
-#include "common/log/sinks.hpp"
+#include "common/log/log.hpp"
 #include "tests/golden/facts.hpp"
 #include "tools/web/gate.hpp"
 
@@ -51,16 +51,22 @@ class SiteTest : public testing::Test {
     return got.value_or(Response{.status = 0});
   }
   std::string log_in(const std::string& password = "right") {
-    const Response response = ask({.method = "POST",
-                                   .path = "/api/login",
-                                   .body = tools::Json{{"user", "ann"}, {"password", password}}.dump(),
-                                   .of_page = true});
-    const std::size_t begin = response.cookie.find('=') + 1;
-    return response.status == 200 ? response.cookie.substr(begin, response.cookie.find(';') - begin) : "";
+    Response response = ask({.method = "POST",
+                             .target = "/api/login",
+                             .body = Json{{"user", "ann"}, {"password", password}}.dump(),
+                             .headers = {{"x-systole", ""}}});
+    const std::size_t begin = response.headers["Set-Cookie"].find('=') + 1;
+    return response.status == 200
+               ? response.headers["Set-Cookie"].substr(begin, response.headers["Set-Cookie"].find(';') - begin)
+               : "";
   }
   unsigned status(const std::string& token, const std::string& method = "GET", const std::string& path = "/api/state",
                   bool of_page = true, const std::string& body = "") {
-    return ask({.method = method, .path = path, .body = body, .token = token, .of_page = of_page}).status;
+    return ask({method,
+                path,
+                body,
+                {{"cookie", fmt::format("{}={}", cookie_name, token)}, {of_page ? "x-systole" : "other", ""}}})
+        .status;
   }
 
   std::vector<std::string> lines_;
@@ -72,7 +78,7 @@ class SiteTest : public testing::Test {
 };
 
 TEST_F(SiteTest, answers_only_those_who_have_logged_in) {
-  EXPECT_EQ(ask({.path = "/"}).body, "the page");
+  EXPECT_EQ(ask({.target = "/"}).body, "the page");
   EXPECT_EQ(status(""), 401U);
   EXPECT_EQ(log_in("wrong"), "");
   const std::string token = log_in();
@@ -90,8 +96,11 @@ TEST_F(SiteTest, refuses_requests_that_another_page_could_send) {
 
 TEST_F(SiteTest, a_new_login_replaces_the_old_session) {
   const std::string token = log_in();
-  const Response again = ask({.method = "POST", .path = "/api/login", .body = "{}", .token = token, .of_page = true});
-  EXPECT_EQ(again.cookie.find(token), std::string::npos);
+  Response again = ask({.method = "POST",
+                        .target = "/api/login",
+                        .body = "{}",
+                        .headers = {{"x-systole", ""}, {"cookie", fmt::format("{}={}", cookie_name, token)}}});
+  EXPECT_EQ(again.headers["Set-Cookie"].find(token), std::string::npos);
   EXPECT_EQ(status(token), 401U);
 }
 
@@ -103,12 +112,12 @@ TEST_F(SiteTest, ends_a_session_whose_desk_has_ended) {
 }
 
 TEST_F(SiteTest, has_metrics_for_everybody) {
-  EXPECT_EQ(ask({.path = "/metrics"}).type, "text/plain; version=0.0.4; charset=utf-8");
+  EXPECT_EQ(ask({.target = "/metrics"}).type, "text/plain; version=0.0.4; charset=utf-8");
   EXPECT_EQ(status("", "GET", "/api/history"), 401U);
 }
 
 TEST_F(SiteTest, checks_one_password_at_a_time_for_each_address) {
-  Request login{.method = "POST", .path = "/api/login", .of_page = true, .address = "192.0.2.66"};
+  Request login{.method = "POST", .target = "/api/login", .headers = {{"x-systole", ""}}, .address = "192.0.2.66"};
   site_->answer(login, [](const Response&) {});
   EXPECT_EQ(ask(login).status, 429U);
   EXPECT_NE(log_in(), "");
@@ -116,9 +125,9 @@ TEST_F(SiteTest, checks_one_password_at_a_time_for_each_address) {
 
 Request login_of(const std::string& user, const std::string& password, const std::string& address) {
   return {.method = "POST",
-          .path = "/api/login",
-          .body = tools::Json{{"user", user}, {"password", password}}.dump(),
-          .of_page = true,
+          .target = "/api/login",
+          .body = Json{{"user", user}, {"password", password}}.dump(),
+          .headers = {{"x-systole", ""}},
           .address = address};
 }
 
@@ -189,8 +198,9 @@ TEST(Body, may_be_nested_to_any_depth) {
 }
 
 TEST_F(SiteTest, answers_prometheus_while_a_stranger_asks_all_the_time) {
-  for (int i = 0; i < 100; ++i) site_->answer({.path = "/metrics"}, [](const Response&) {});
-  const Response response = ask({.path = "/metrics", .accepts = "application/openmetrics-text;version=1.0.0"});
+  for (int i = 0; i < 100; ++i) site_->answer({.target = "/metrics"}, [](const Response&) {});
+  const Response response =
+      ask({.target = "/metrics", .headers = {{"accept", "application/openmetrics-text;version=1.0.0"}}});
   EXPECT_EQ(response.status, 200U);
   EXPECT_TRUE(response.type.starts_with("application/openmetrics-text"));
 }

@@ -9,7 +9,7 @@
 
 #include "agents/kit/agent.hpp"
 #include "common/clock/clock.hpp"
-#include "common/log/sinks.hpp"
+#include "common/log/log.hpp"
 
 namespace systole::agents {
 

@@ -8,7 +8,7 @@
 #include <algorithm>
 #include <span>
 
-#include "common/base/checksum.hpp"
+#include "common/base/bytes.hpp"
 #include "common/base/dice.hpp"
 
 namespace systole::agents::ipaddr {

@@ -35,7 +35,7 @@ namespace systole::agents::ipaddr {
 namespace {
 
 Result<Facts> facts_with_changed_dumps(Duration timeout, std::function<void(nlmsghdr&)> change) {
-  auto route = Netlink::open(NETLINK_ROUTE, boot_time() + timeout);
+  auto route = net::Netlink::open(NETLINK_ROUTE, boot_time() + timeout);
   if (!route) return route.error();
   change_end_of_dump = std::move(change);
   auto facts = gather_facts(*route, IpFamily::v4, Depth::addresses);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The check before an address is added, with forgers, and with several machines that want the same address.
-#include "agents/ocf/IPaddr/probing.hpp"
+#include "agents/ocf/IPaddr/resident.hpp"
 
 #include <gtest/gtest.h>
 

@@ -22,7 +22,7 @@ constexpr Mac other_mac{2, 0, 0, 0, 0, 9};
 const Ip ip4 = *parse_ip("10.0.0.9");
 const Ip ip6 = *parse_ip("2001:db8::aabb:ccdd");
 
-std::vector<std::byte> body(const Request& request) {
+std::vector<std::byte> body(const net::Request& request) {
   const Bytes bytes = request.body();
   return {bytes.begin(), bytes.end()};
 }
@@ -32,12 +32,12 @@ std::vector<std::byte> link_message() {
   head.ifi_type = ARPHRD_ETHER;
   head.ifi_index = 7;
   head.ifi_flags = IFF_UP | IFF_BROADCAST;
-  Request request(RTM_NEWLINK, 0);
+  net::Request request(RTM_NEWLINK, 0);
   request.fixed(head).attribute(IFLA_IFNAME, std::string_view("eth7"));
   request.attribute(IFLA_ADDRESS, mac.data(), mac.size());
   const std::uint8_t operstate = 6;  // IF_OPER_UP
   request.attribute(IFLA_OPERSTATE, &operstate, 1);
-  Request names(0, 0);
+  net::Request names(0, 0);
   names.attribute(IFLA_ALT_IFNAME, std::string_view("enx7")).attribute(IFLA_ALT_IFNAME, std::string_view("enp2s7"));
   const Bytes list = names.body();
   request.attribute(IFLA_PROP_LIST, list.data(), list.size());
@@ -50,7 +50,7 @@ std::vector<std::byte> address_message() {
   head.ifa_prefixlen = 24;
   head.ifa_flags = IFA_F_SECONDARY;
   head.ifa_index = 7;
-  Request request(RTM_NEWADDR, 0);
+  net::Request request(RTM_NEWADDR, 0);
   request.fixed(head).attribute(IFA_LOCAL, ip4).attribute(IFA_BROADCAST, *parse_ip("10.0.0.255"));
   request.attribute(IFA_LABEL, std::string_view("eth7:db")).attribute(IFA_FLAGS, std::uint32_t{IFA_F_NOPREFIXROUTE});
   return body(request);
@@ -64,7 +64,7 @@ std::vector<std::byte> route_message(unsigned char table, bool gateway) {
   head.rtm_type = RTN_UNICAST;
   head.rtm_scope = RT_SCOPE_LINK;
   head.rtm_protocol = RTPROT_KERNEL;
-  Request request(RTM_NEWROUTE, 0);
+  net::Request request(RTM_NEWROUTE, 0);
   request.fixed(head).attribute(RTA_DST, *parse_ip("10.0.0.0")).attribute(RTA_OIF, std::uint32_t{7});
   if (gateway) request.attribute(RTA_GATEWAY, *parse_ip("10.0.0.254"));
   return body(request);
@@ -75,7 +75,7 @@ std::vector<std::byte> ipv6_address_message(std::uint32_t flags) {
   head.ifa_family = AF_INET6;
   head.ifa_prefixlen = 64;
   head.ifa_index = 7;
-  Request request(RTM_NEWADDR, 0);
+  net::Request request(RTM_NEWADDR, 0);
   const ifa_cacheinfo lifetimes{.ifa_prefered = 0, .ifa_valid = forever, .cstamp = 1, .tstamp = 1};
   request.fixed(head).attribute(IFA_ADDRESS, ip6).attribute(IFA_FLAGS, flags);
   return body(request.attribute(IFA_CACHEINFO, &lifetimes, sizeof lifetimes));
@@ -86,7 +86,7 @@ std::vector<std::byte> neighbour_message(std::uint16_t state) {
   head.ndm_family = AF_INET;
   head.ndm_ifindex = 7;
   head.ndm_state = state;
-  Request request(RTM_NEWNEIGH, 0);
+  net::Request request(RTM_NEWNEIGH, 0);
   return body(request.fixed(head).attribute(NDA_DST, ip4).attribute(NDA_LLADDR, mac.data(), mac.size()));
 }
 

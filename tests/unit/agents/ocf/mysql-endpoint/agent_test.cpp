@@ -7,9 +7,9 @@
 
 #include "agents/kit/table.hpp"
 #include "agents/ocf/mysql-endpoint/mysql_endpoint.hpp"
-#include "agents/ocf/mysql-endpoint/probe.hpp"
 #include "common/base/handles.hpp"
 #include "common/clock/clock.hpp"
+#include "common/net/tcp.hpp"
 #include "tests/golden/golden.hpp"
 
 namespace systole::agents::endpoint {
@@ -39,28 +39,15 @@ TEST(EndpointAgent, a_missing_program_fails_validation_for_start_but_not_monitor
   EXPECT_EQ(validate("monitor", env), OcfCode::ok);
 }
 
-TEST(EndpointAgent, asks_where_the_endpoint_listens) {
-  EXPECT_EQ(*place_of("*:9200"), (Place{"127.0.0.1", "9200"}));
-  EXPECT_EQ(*place_of("192.0.2.1:80"), (Place{"192.0.2.1", "80"}));
-  EXPECT_EQ(*place_of("[2001:db8::1]:80"), (Place{"2001:db8::1", "80"}));
-}
-
 /// Listens on a free port of the loopback interface and returns its address.
-Place listen_somewhere(Fd& socket) {
-  socket.reset(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
-  sockaddr_in at{};
-  at.sin_family = AF_INET;
-  at.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  socklen_t size = sizeof at;
-  EXPECT_EQ(::bind(socket.get(), reinterpret_cast<const sockaddr*>(&at), size), 0);
-  EXPECT_EQ(::listen(socket.get(), 4), 0);
-  ::getsockname(socket.get(), reinterpret_cast<sockaddr*>(&at), &size);
-  return {"127.0.0.1", std::to_string(ntohs(at.sin_port))};
+net::Address listen_somewhere(Fd& socket) {
+  socket = net::listen_on(*net::parse_address("127.0.0.1")).value();
+  return net::own_address(socket.get());
 }
 
 TEST(EndpointAgent, a_silent_listener_makes_the_request_time_out) {
   Fd socket;
-  const Place place = listen_somewhere(socket);
+  const net::Address place = listen_somewhere(socket);
   const Time begin = boot_time();
   const auto answers = ask(place, begin + 200ms);
   ASSERT_FALSE(answers);
@@ -70,7 +57,7 @@ TEST(EndpointAgent, a_silent_listener_makes_the_request_time_out) {
 
 TEST(EndpointAgent, a_closed_port_gives_a_connection_error) {
   Fd socket;
-  const Place place = listen_somewhere(socket);
+  const net::Address place = listen_somewhere(socket);
   socket.reset();
   const auto answers = ask(place, boot_time() + 2s);
   ASSERT_FALSE(answers);

@@ -168,33 +168,15 @@ TEST(Judge, quarantines_doubtful_data_without_repairing_it) {
   const auto row = [](const char* name, Facts facts, Condition condition = quarantined) {
     return Case{name, std::move(facts), condition, OcfCode::degraded, ReaderVerdict::leave, score_never, Repair::none};
   };
-  Settings with = settings();
-  with.compare_rows = false;
   check({row("duplicate row", broken(1062)), row("missing row", broken(1032)), row("out of order", broken(1950)),
          row("missing table", broken(1146)), row("an unknown error", broken(4999)),
          row("both stopped", broken(1062, IoThread::stopped)),
          row("diverged", stopped(1236, "not in the master's binlog")),
          row("purged", stopped(1236, "have been purged"), outdated)},
-        with);
-  Memory errant = fresh();
-  errant.errant = "9-2-1";
-  check({row("a transaction that the primary never had", replica())}, settings(), errant);
-}
-
-TEST(Judge, compares_possibly_identical_rows_and_quarantines_them_meanwhile) {
-  using enum Condition;
-  const auto row = [](const char* name, Facts facts, Repair repair) {
-    return Case{name, std::move(facts), quarantined, OcfCode::degraded, ReaderVerdict::leave, score_never, repair};
-  };
-  check({row("duplicate", broken(1062), Repair::same_rows), row("missing", broken(1032), Repair::same_rows),
-         row("while the primary is away", broken(1062, IoThread::connecting), Repair::same_rows),
-         row("a start would delete what was received", broken(1062, IoThread::stopped), Repair::none),
-         row("by file and position", changed(broken(1062), [](Facts& f) { f.channel->by_gtid = false; }), Repair::none),
-         row("a foreign key", broken(1452), Repair::none), row("another error", broken(1950), Repair::none)},
         settings());
   Memory errant = fresh();
   errant.errant = "9-2-1";
-  check({row("beside other differences", broken(1062), Repair::none)}, settings(), errant);
+  check({row("a transaction that the primary never had", replica())}, settings(), errant);
 }
 
 TEST(Judge, starts_what_stands_still_in_the_order_that_loses_nothing) {

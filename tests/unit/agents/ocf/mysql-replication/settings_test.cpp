@@ -11,12 +11,12 @@
 namespace systole::mysql_replication {
 namespace {
 
-Settings settings(const agents::Environment& env) {
+Settings settings(const Environment& env) {
   const agents::Call call(about_replication(), env, "monitor", Time{});
   return settings_of(call);
 }
 
-std::vector<std::string> faults(const std::string& name, const std::string& value, agents::Environment env = {}) {
+std::vector<std::string> faults(const std::string& name, const std::string& value, Environment env = {}) {
   env["OCF_RESKEY_" + name] = value;
   return value_faults(settings(env));
 }
@@ -40,17 +40,17 @@ TEST(ReplicationSettings, have_the_defaults_that_people_know) {
 }
 
 TEST(ReplicationSettings, understand_every_parameter_of_mysql_monitor) {
-  const agents::Environment env{{"OCF_RESKEY_state", "/run/s"},
-                                {"OCF_RESKEY_user", "u"},
-                                {"OCF_RESKEY_password", "p"},
-                                {"OCF_RESKEY_client_binary", "/usr/bin/mysql"},
-                                {"OCF_RESKEY_pid", "/run/p"},
-                                {"OCF_RESKEY_socket", "/run/x"},
-                                {"OCF_RESKEY_reader_attribute", "r"},
-                                {"OCF_RESKEY_reader_failcount", "3"},
-                                {"OCF_RESKEY_writer_attribute", "w"},
-                                {"OCF_RESKEY_max_slave_lag", "60"},
-                                {"OCF_RESKEY_cluster_type", "read-only"}};
+  const Environment env{{"OCF_RESKEY_state", "/run/s"},
+                        {"OCF_RESKEY_user", "u"},
+                        {"OCF_RESKEY_password", "p"},
+                        {"OCF_RESKEY_client_binary", "/usr/bin/mysql"},
+                        {"OCF_RESKEY_pid", "/run/p"},
+                        {"OCF_RESKEY_socket", "/run/x"},
+                        {"OCF_RESKEY_reader_attribute", "r"},
+                        {"OCF_RESKEY_reader_failcount", "3"},
+                        {"OCF_RESKEY_writer_attribute", "w"},
+                        {"OCF_RESKEY_max_slave_lag", "60"},
+                        {"OCF_RESKEY_cluster_type", "read-only"}};
   EXPECT_TRUE(agents::Values::faults(about_replication(), env).empty());
   EXPECT_TRUE(agents::Values::notices(about_replication(), env).empty());
   const Settings all = settings(env);

@@ -1,1 +1,1 @@
-systole_test(unit_ping SOURCES asker_test.cpp settings_test.cpp options_test.cpp address_test.cpp USES agent_ping)
+systole_test(unit_ping SOURCES asker_test.cpp settings_test.cpp options_test.cpp names_test.cpp USES agent_ping)

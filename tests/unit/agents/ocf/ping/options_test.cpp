@@ -21,7 +21,7 @@ TEST(Options, may_be_separate_attached_or_bundled) {
     EXPECT_EQ(options->through, "eth1") << text;
     EXPECT_EQ(options->payload_bytes, 100U) << text;
     EXPECT_EQ(options->ttl, 9) << text;
-    EXPECT_EQ(options->only, icmp::Family::v4) << text;
+    EXPECT_EQ(options->only, IpFamily::v4) << text;
     EXPECT_TRUE(options->unheeded.empty()) << text;
   }
 }

@@ -10,8 +10,6 @@
 namespace systole::endpoint {
 namespace {
 
-using tools::Json;
-
 constexpr Question primary{.subject = Subject::primary}, replica{.subject = Subject::replica},
     read_only{.subject = Subject::read_only}, health{.subject = Subject::health};
 

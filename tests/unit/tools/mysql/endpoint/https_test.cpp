@@ -6,7 +6,7 @@
 #include <filesystem>
 
 #include "agents/kit/paths.hpp"
-#include "agents/ocf/mysql-endpoint/probe.hpp"
+#include "agents/ocf/mysql-endpoint/mysql_endpoint.hpp"
 #include "common/clock/clock.hpp"
 #include "common/tls/certificate.hpp"
 #include "tests/golden/facts.hpp"
@@ -33,7 +33,7 @@ class Files {
   Files& operator=(const Files&) = delete;
 
   std::string path(std::string_view name) const { return fmt::format("{}/{}", folder_, name); }
-  void write(std::string_view name, std::string_view text) const { ASSERT_TRUE(agents::write_file(path(name), text)); }
+  void write(std::string_view name, std::string_view text) const { ASSERT_TRUE(write_file(path(name), text)); }
   Certificate renew() const {
     const auto made = make_certificate({"n1"});
     EXPECT_TRUE(made);
@@ -116,7 +116,7 @@ TEST_F(EndpointHttps, tells_a_client_without_tls_to_use_https) {
 }
 
 TEST_F(EndpointHttps, tells_the_agent_when_the_certificate_expires) {
-  const auto greeting = agents::endpoint::ask({"127.0.0.1", std::to_string(service_.port())}, boot_time() + 60s);
+  const auto greeting = agents::endpoint::ask({*parse_ip("127.0.0.1"), {}, port_}, boot_time() + 60s);
   ASSERT_TRUE(greeting);
   EXPECT_EQ(greeting->certificate_expires_s, certificate_end(make_certificate({"n1"})->certificate));
 }

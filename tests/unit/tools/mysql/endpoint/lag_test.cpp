@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Tests from which source the replication lag is taken.
-#include "tools/mysql/endpoint/lag.hpp"
+#include "tools/mysql/endpoint/decision.hpp"
 
 #include <gtest/gtest.h>
 

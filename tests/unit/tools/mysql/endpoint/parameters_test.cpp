@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Tests which database resource is selected, and that its parameters are those that its agent would get.
-#include "tools/mysql/endpoint/parameters.hpp"
+#include "tools/mysql/endpoint/node_sampler.hpp"
 
 #include <fmt/format.h>
 #include <gtest/gtest.h>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Tests the parsing of request targets.
-#include "tools/mysql/endpoint/question.hpp"
+#include "tools/mysql/endpoint/decision.hpp"
 
 #include <gtest/gtest.h>
 

@@ -13,11 +13,12 @@
 #include <boost/asio/post.hpp>
 #include <thread>
 
+#include <sys/mman.h>
 #include "common/base/handles.hpp"
 #include "common/clock/clock.hpp"
-#include "common/listener/listener.hpp"
+#include "common/net/tcp.hpp"
 #include "tests/unit/tools/mysql/endpoint/seen_samples.hpp"
-#include "tools/mysql/endpoint/service.hpp"
+#include "tools/web/site.hpp"
 
 namespace systole::endpoint {
 
@@ -69,37 +70,35 @@ class EndpointService : public testing::Test {
  protected:
   /// By default, the service waits for a request longer than a client waits for its answer.
   explicit EndpointService(http::ServerCertificate* certificate = nullptr, Duration reading = 60s)
-      : look_(
-            context_, {.patience = 3s},
-            [this] {
-              while (hangs_) std::this_thread::sleep_for(std::chrono::milliseconds(5));
-              return is_primary_ ? sound_primary() : sound_replica();
-            },
-            [](const Seen&) {}),
-        service_(context_, answers_of(look_), certificate, {.reading = reading, .writing = 60s, .draining = 100ms}) {
-    service_.accept_on(listen_on("127.0.0.1", some_port()).value());
+      : server_(context_, std::bind_front(&web::Site::answer, &site_), certificate, reading) {
+    Fd listener = net::listen_on(*net::parse_address("127.0.0.1")).value();
+    port_ = net::own_address(listener.get()).port;
+    server_.accept_on(std::move(listener));
     thread_ = std::thread([this] { context_.run(); });
   }
   ~EndpointService() override {
-    hangs_ = false;
-    boost::asio::post(context_, [this] {
-      service_.stop();
-      context_.stop();
-    });
+    context_.stop();
     thread_.join();
+    ::shutdown(gate_[0].get(), SHUT_RDWR);  // the desks have inherited it
+    gate_thread_.join();
+    *hangs_ = false;
+  }
+  static std::array<Fd, 2> socket_pair() {
+    std::array<int, 2> ends{};
+    EXPECT_EQ(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()), 0);
+    return {Fd(ends[0]), Fd(ends[1])};
+  }
+  /// Runs in a desk's process, which must not keep the test's connections open.
+  void sample(web::DeskKind /*kind*/, const Fd& socket) const {
+    ::dup2(socket.get(), STDIN_FILENO);
+    ::close_range(3, ~0U, 0);
+    while (web::read_request(STDIN_FILENO, 1)) {
+      while (*hangs_) ::usleep(5'000);
+      web::write_frame(STDIN_FILENO, web::reply_text({200, public_state(sound_primary())}));
+    }
   }
 
-  static unsigned short some_port() {
-    Fd socket(::socket(AF_INET, SOCK_STREAM, 0));
-    sockaddr_in at{};
-    at.sin_family = AF_INET;
-    at.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    socklen_t size = sizeof at;
-    EXPECT_EQ(::bind(socket.get(), reinterpret_cast<const sockaddr*>(&at), size), 0);
-    ::getsockname(socket.get(), reinterpret_cast<sockaddr*>(&at), &size);
-    return ntohs(at.sin_port);
-  }
-  Client client() { return Client(service_.port()); }
+  Client client() { return Client(port_); }
   std::string said(std::string_view request) {
     Client one = client();
     EXPECT_TRUE(one.connected());
@@ -113,11 +112,17 @@ class EndpointService : public testing::Test {
            answer.starts_with(fmt::format("HTTP/1.0 {} ", status));
   }
 
-  std::atomic<bool> is_primary_ = true, hangs_ = false;
+  std::atomic<bool>* const hangs_ =
+      static_cast<std::atomic<bool>*>(::mmap(nullptr, 1, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0));
+  std::array<Fd, 2> gate_ = socket_pair();
+  std::thread gate_thread_{
+      [this] { web::run_gate(gate_[1], std::bind_front(&EndpointService::sample, this), [] { return true; }); }};
+  Log log_;
+  unsigned short port_ = 0;
   boost::asio::io_context context_{1};
   boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_{context_.get_executor()};
-  SharedSampler look_;
-  Service service_;
+  web::Site site_{context_, gate_[0].get(), {}, log_, 3s};
+  web::HttpServer server_;
   std::thread thread_;
 };
 

@@ -2,7 +2,7 @@
 // Sample states of databases for the tests of health checks.
 #pragma once
 
-#include "tools/mysql/endpoint/seen.hpp"
+#include "tools/mysql/endpoint/decision.hpp"
 
 namespace systole::endpoint {
 
@@ -40,6 +40,10 @@ inline Seen sound_primary() {
 
 inline Seen silent_server() {
   return {.node = "n1", .resource = "db", .silence = "no server listens at /run/s", .detail = "secret"};
+}
+
+inline Answer answer(const Question& question, const Seen& seen) {
+  return answer(question, public_state(seen));
 }
 
 }  // namespace systole::endpoint

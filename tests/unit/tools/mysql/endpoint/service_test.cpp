@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Tests the HTTP service over real sockets, with a simulated database, and with correct and faulty clients.
-#include "tools/mysql/endpoint/service.hpp"
 
 #include "common/clock/clock.hpp"
 #include "tests/unit/tools/mysql/endpoint/running_service.hpp"
@@ -102,28 +101,17 @@ TEST_F(EndpointService, many_silent_clients_do_not_block_checks) {
 }
 
 TEST_F(EndpointService, a_database_that_hangs_is_a_503_in_bounded_time) {
-  hangs_ = true;
+  *hangs_ = true;
   std::vector<Client> all;
   for (int i = 0; i < 50; ++i) {
     all.push_back(client());
     all.back().send("GET /primary HTTP/1.0\r\n\r\n");
   }
   for (Client& each : all) EXPECT_TRUE(is(each.all(), 503));
-  hangs_ = false;
+  *hangs_ = false;
   std::string answer;
   for (int i = 0; i < 100 && !is(answer, 200); ++i) answer = said("GET /primary HTTP/1.0\r\n\r\n");
   EXPECT_TRUE(is(answer, 200)) << answer;
-}
-
-TEST(EndpointListen, what_is_not_an_address_is_refused) {
-  for (const char* const text : {"", "host:1", "*:x", "*:70000", "127.0.0.1:0", "*9200", "1.2.3:1"})
-    EXPECT_FALSE(listen_on(text, 9200)) << text;
-}
-
-TEST(EndpointListen, an_unavailable_address_is_named_in_the_error) {
-  const auto absent = listen_on("192.0.2.77:29200", 9200);
-  ASSERT_FALSE(absent);
-  EXPECT_NE(absent.error().what.find("192.0.2.77:29200"), std::string::npos) << absent.error().what;
 }
 
 }  // namespace

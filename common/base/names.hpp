@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Names of attributes, properties and files that several of our programs know.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+namespace systole {
+
+// How an agent adds a line to `systole events`: it sets a private node attribute whose name is one of these prefixes
+// followed by the resource's id. crmd writes the value into the chronicle instead of storing it.
+inline constexpr std::string_view event_attribute_prefix = "systole-event-";
+/// For the beginning of a problem. It starts a new story if nothing else is going on.
+inline constexpr std::string_view warning_attribute_prefix = "systole-warning-";
+
+// What crmd tells agents about fencing.
+
+/// A private node attribute. It is set while a node that was a member is known to be fenced, and ends when the node is
+/// heard again. A node that was fenced without having been seen does not get it: what it did before is unknown.
+inline constexpr const char* fenced_attribute = "systole-fenced";
+
+inline constexpr std::uint16_t web_default_port = 7630;
+/// The id of the cluster property set that enables the page.
+inline constexpr std::string_view web_properties = "systole-web";
+/// The administrator's certificate for the page, with its key.
+inline constexpr const char* web_certificate_file = "/etc/systole/web.pem";
+/// A private node attribute. If the page works, it is a number: when that certificate expires, in seconds since 1970,
+/// or 0 without one. Otherwise it is the reason why the page cannot start.
+inline constexpr const char* web_attribute = "systole-web";
+
+}  // namespace systole

@@ -1,1 +1,0 @@
-systole_library(icmp SOURCES echo.cpp USES base)

@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The messages of an invitation, after both sides have proved that they have the token. The guest is the joining
+// machine, and the host is the node that invited it. They take turns:
+//
+//   guest  Request ──▶        describes the guest
+//          ◀── Offer          the files of the cluster, which list the guest as a node
+//   guest  Prepared ──▶       the files are on the guest's disk, but not in place
+//          ◀── Committed      the host has added the guest
+//   guest  Arrived ──▶        the files are in place
+//
+// Either side can send Refused with a reason instead. Therefore no side ever has only some of the files. If the
+// connection is lost after Prepared, the worst result is a host that lists a node that is not there yet; a new
+// invitation repairs that.
+#pragma once
+
+#include <variant>
+#include <vector>
+
+#include "common/invite/token.hpp"
+#include "common/net/tls_channel.hpp"
+
+namespace systole::invite {
+
+struct Request {
+  std::string program;  // version of the programs, which must be the same on all nodes
+  std::string name;
+  std::vector<std::string> addresses;  // IP literals, one for each link
+  template <class Archive>
+  void fields(Archive& a) {
+    a(program)(name)(addresses);
+  }
+};
+
+/// Whole files. `first_cib` is empty if the host has none.
+struct Offer {
+  std::string host_name, cluster_conf, keys, first_cib;
+  template <class Archive>
+  void fields(Archive& a) {
+    a(host_name)(cluster_conf)(keys)(first_cib);
+  }
+};
+
+struct Refused {
+  std::string why;
+  template <class Archive>
+  void fields(Archive& a) {
+    a(why);
+  }
+};
+
+struct Prepared {};
+struct Committed {};
+struct Arrived {};
+
+using Message = std::variant<Request, Offer, Refused, Prepared, Committed, Arrived>;
+
+/// A token has 128 random bits and cannot be guessed, so no password-authenticated key exchange is needed.
+net::PresharedKey key_of(const Token& token);
+
+/// Each call has a timeout of 30 s.
+class Conversation {
+ public:
+  explicit Conversation(net::TlsChannel channel) : channel_(std::move(channel)) {}
+  const net::TlsChannel& channel() const { return channel_; }
+
+  Result<void> send(const Message& message);
+  /// Errors: refused (with the other side's reason), protocol (another message), timeout, not_connected.
+  template <class Expected>
+  Result<Expected> receive() {
+    auto message = receive_any();
+    if (!message) return message.error();
+    if (const auto* const refused = std::get_if<Refused>(&*message)) return Error{Errc::refused, refused->why};
+    if (auto* const expected = std::get_if<Expected>(&*message)) return std::move(*expected);
+    return Error{Errc::protocol, "the other side sent an unexpected message"};
+  }
+  /// Sends a message and receives the answer.
+  template <class Expected>
+  Result<Expected> ask(const Message& message) {
+    if (const auto sent = send(message); !sent) return sent.error();
+    return receive<Expected>();
+  }
+
+ private:
+  Result<Message> receive_any();
+  net::TlsChannel channel_;
+};
+
+}  // namespace systole::invite

@@ -1,1 +1,0 @@
-systole_library(listener KIND outer SOURCES listener.cpp USES base)

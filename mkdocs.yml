@@ -1,0 +1,49 @@
+# The guides as a searchable site: `mkdocs serve`, or `mkdocs build`. It loads nothing from other sites.
+site_name: Systole
+site_dir: build/site
+use_directory_urls: false
+strict: true
+theme:
+  name: readthedocs
+  highlightjs: false
+markdown_extensions:
+  - footnotes
+nav:
+  - Overview: index.md
+  - Tutorial:
+      - Quick start: quick-start.md
+  - How-to guides:
+      - Everyday commands: everyday-commands.md
+      - Recovery: recovery.md
+      - Changing a running cluster: changing-a-cluster.md
+      - Upgrading: upgrading.md
+      - Fencing: fencing.md
+      - Alerts: alerts.md
+      - The web page and metrics: web.md
+      - Read-only clients: readers.md
+      - Firewalls, SELinux and AppArmor: firewalls-and-selinux.md
+      - Agents without a cluster: standalone.md
+      - From Heartbeat: from-heartbeat.md
+      - From Pacemaker's shell agents: from-shell-agents.md
+      - Growing into Pacemaker: growing-into-pacemaker.md
+  - Reference:
+      - Platforms: platforms.md
+      - Resource agents: agents.md
+      - IP addresses: ipaddr.md
+      - Databases: mysql.md
+      - Configuring a database: mysql-configuration.md
+      - Watching replication: mysql-replication.md
+      - crmsh, pcs and Pacemaker's tools: front-ends.md
+      - Glossary: glossary.md
+  - Explanation:
+      - What Systole guarantees: safety.md
+      - Security: security.md
+      - Two owners under test: guarantees.md
+      - Lost writes under test: lossless-results.md
+      - Pacemaker's scheduler cases: conformance.md
+      - Benchmarks: benchmarks.md
+  - For developers:
+      - Architecture: ARCHITECTURE.md
+      - Building and packaging: building.md
+      - Results of all tests: full-tests.md
+      - Releasing: releasing.md

@@ -1,1 +1,0 @@
-systole_fuzz(fuzz_endpoint SOURCES fuzz_endpoint.cpp USES endpoint)

@@ -1,1 +1,0 @@
-systole_fuzz(fuzz_guardian SOURCES fuzz_guardian.cpp USES guardian)

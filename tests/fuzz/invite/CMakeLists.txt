@@ -1,1 +1,0 @@
-systole_fuzz(fuzz_invite SOURCES fuzz_invite.cpp USES invite)

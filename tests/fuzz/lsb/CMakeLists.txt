@@ -1,1 +1,0 @@
-systole_fuzz(fuzz_lsb SOURCES fuzz_lsb.cpp USES lsb cib_xml)

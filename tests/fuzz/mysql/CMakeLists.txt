@@ -1,1 +1,0 @@
-systole_fuzz(fuzz_mysql SOURCES fuzz_mysql.cpp USES agent_mysql mysql_replication_rules)

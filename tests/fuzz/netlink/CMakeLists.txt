@@ -1,1 +1,0 @@
-systole_fuzz(fuzz_netlink SOURCES fuzz_netlink.cpp USES agent_IPaddr)

@@ -1,1 +1,0 @@
-systole_fuzz(fuzz_pacemaker SOURCES fuzz_pacemaker.cpp USES pacemaker_protocol)

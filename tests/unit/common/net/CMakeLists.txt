@@ -1,0 +1,1 @@
+systole_test(net_test SOURCES address_test.cpp icmp_test.cpp tls_channel_test.cpp USES tls_channel Threads::Threads)

@@ -1,1 +1,0 @@
-systole_library(tools_child KIND outer SOURCES child.cpp USES subprocess kit)
