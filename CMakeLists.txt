@@ -21,13 +21,12 @@ include(cmake/systole.cmake)
 include(cmake/libraries.cmake)
 include(cmake/precompiled.cmake)
 
-set(folders common/base common/clock common/net common/log common/multicall common/process common/tls
-            agents/kit agents/mysql agents/ocf agents/lsb docs)
+set(folders common/base common/log common/multicall common/net common/os common/tls agents/kit agents/mysql agents/ocf agents/lsb docs)
 if(SYSTOLE_MANAGER)
   list(APPEND folders
-       common/bzip2 common/config common/wire common/invite common/pattern common/subprocess cib/model cib/xml cib/store
+       common/bzip2 common/client common/config common/invite common/pattern common/wire cib/model cib/xml cib/store
        crmd/membership crmd/replica crmd/attributes crmd/chronicle crmd/executor crmd/fencer crmd/scheduler crmd/controller
-       guardian/core guardian/process crmd/io crmd/main pacemaker/protocol pacemaker/server agents/systemd tools system)
+       guardian/core guardian/process crmd/io crmd/main agents/systemd health services compat tools system)
   install(DIRECTORY docs/examples DESTINATION ${CMAKE_INSTALL_DOCDIR})
 endif()
 if(BUILD_TESTING)

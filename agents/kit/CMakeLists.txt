@@ -1,3 +1,3 @@
 systole_library(kit KIND outer
-  SOURCES agent.cpp attributes.cpp help.cpp logging.cpp manager.cpp overtime.cpp paths.cpp process.cpp rehearsal.cpp resident.cpp rights.cpp table.cpp values.cpp
-  USES process log base)
+  SOURCES agent.cpp attributes.cpp help.cpp logging.cpp manager.cpp overtime.cpp rehearsal.cpp resident.cpp rights.cpp table.cpp values.cpp
+  USES os log base)

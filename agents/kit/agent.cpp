@@ -18,8 +18,8 @@
 #include "agents/kit/logging.hpp"
 #include "agents/kit/overtime.hpp"
 #include "common/base/text.hpp"
-#include "common/clock/clock.hpp"
-#include "common/process/process.hpp"
+#include "common/os/clock.hpp"
+#include "common/os/process.hpp"
 
 namespace systole::agents {
 

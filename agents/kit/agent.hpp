@@ -15,11 +15,11 @@
 #include <string_view>
 #include <utility>
 
-#include "agents/kit/paths.hpp"
 #include "agents/kit/table.hpp"
 #include "agents/kit/values.hpp"
 #include "common/base/time.hpp"
 #include "common/log/log.hpp"
+#include "common/os/files.hpp"
 
 namespace systole::agents {
 

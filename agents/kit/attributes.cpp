@@ -7,9 +7,9 @@
 
 #include <array>
 
-#include "agents/kit/process.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/base/text.hpp"
+#include "common/os/child.hpp"
 
 namespace systole::agents {
 

@@ -8,10 +8,10 @@
 #include <vector>
 
 #include "agents/kit/attributes.hpp"
-#include "agents/kit/process.hpp"
 #include "common/base/names.hpp"
 #include "common/base/text.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/child.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::agents {
 

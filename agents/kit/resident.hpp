@@ -8,7 +8,7 @@
 #include <string>
 
 #include "agents/kit/agent.hpp"
-#include "agents/kit/process.hpp"
+#include "common/os/child.hpp"
 
 namespace systole::agents {
 

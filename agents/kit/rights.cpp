@@ -16,7 +16,7 @@
 #include <utility>
 #include "common/base/result.hpp"
 #include "common/base/text.hpp"
-#include "common/process/launch.hpp"
+#include "common/os/launch.hpp"
 
 namespace systole::agents {
 namespace {

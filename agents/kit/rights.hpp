@@ -6,10 +6,10 @@
 #include <optional>
 #include <string>
 #include <vector>
-#include "agents/kit/process.hpp"
 #include "common/base/handles.hpp"
 #include "common/base/result.hpp"
-#include "common/process/launch.hpp"
+#include "common/os/child.hpp"
+#include "common/os/launch.hpp"
 
 namespace systole::agents {
 

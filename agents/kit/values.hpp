@@ -11,7 +11,7 @@
 #include "agents/kit/table.hpp"
 #include "common/base/result.hpp"
 #include "common/base/time.hpp"
-#include "common/process/process.hpp"
+#include "common/os/process.hpp"
 
 namespace systole::agents {
 

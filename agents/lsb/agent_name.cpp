@@ -10,9 +10,9 @@
 #include <cstdlib>
 #include <memory>
 #include <optional>
-#include "agents/kit/paths.hpp"
 #include "common/base/handles.hpp"
 #include "common/base/text.hpp"
+#include "common/os/files.hpp"
 
 namespace systole::lsb {
 namespace {

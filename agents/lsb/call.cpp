@@ -5,8 +5,8 @@
 #include <array>
 #include <cstdio>
 #include "agents/kit/agent.hpp"
-#include "agents/kit/process.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/child.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::lsb {
 namespace {

@@ -5,8 +5,8 @@
 #include <unistd.h>
 #include <algorithm>
 #include <cerrno>
-#include "agents/kit/paths.hpp"
 #include "agents/lsb/assignments.hpp"
+#include "common/os/files.hpp"
 
 namespace systole::lsb {
 namespace {

@@ -9,12 +9,12 @@
 #include <optional>
 #include <vector>
 
-#include "agents/kit/paths.hpp"
 #include "agents/lsb/agent_name.hpp"
 #include "agents/lsb/assignments.hpp"
 #include "agents/lsb/call.hpp"
 #include "agents/lsb/install.hpp"
 #include "agents/lsb/service.hpp"
+#include "common/os/files.hpp"
 
 namespace {
 

@@ -10,7 +10,7 @@
 #include <cstring>
 
 #include "agents/kit/agent.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::agents::systemd {
 namespace {

@@ -6,11 +6,11 @@
 #include <unistd.h>
 #include <algorithm>
 #include <cerrno>
-#include "agents/kit/paths.hpp"
 #include "agents/systemd/bus.hpp"
 #include "common/base/text.hpp"
 #include "common/base/time.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
+#include "common/os/files.hpp"
 
 namespace systole::agents::systemd {
 namespace {

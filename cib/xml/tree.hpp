@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Safe access to libxml2's tree, for the files of this folder and for pacemaker/protocol. All text from outside is
-// parsed here: without network access, without a DTD (and therefore without entities that could expand), with limited
-// size and depth, and with the line and column in every error. Blank text between elements is layout: it is removed
-// when reading and created again when writing, with two spaces per level, as in Pacemaker.
+// Safe access to libxml2's tree, for the files of this folder and for compat/pacemaker/protocol. All text from outside
+// is parsed here: without network access, without a DTD (and therefore without entities that could expand), with
+// limited size and depth, and with the line and column in every error. Blank text between elements is layout: it is
+// removed when reading and created again when writing, with two spaces per level, as in Pacemaker.
 #pragma once
 
 #include <libxml/tree.h>

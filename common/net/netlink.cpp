@@ -14,7 +14,7 @@
 #include <climits>
 
 #include "common/base/result.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::net {
 

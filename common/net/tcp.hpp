@@ -3,8 +3,8 @@
 #pragma once
 
 #include "common/base/handles.hpp"
-#include "common/clock/clock.hpp"
 #include "common/net/address.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::net {
 

@@ -11,8 +11,8 @@
 
 #include "common/base/handles.hpp"
 #include "common/base/result.hpp"
-#include "common/clock/clock.hpp"
-#include "common/process/process.hpp"
+#include "common/os/clock.hpp"
+#include "common/os/process.hpp"
 #include "crmd/io/cgroups.hpp"
 #include "crmd/io/privileges.hpp"
 

@@ -14,7 +14,7 @@
 #include <optional>
 #include <string>
 
-#include "common/subprocess/subprocess.hpp"
+#include "common/os/subprocess.hpp"
 #include "crmd/io/agent_rules.hpp"
 
 namespace systole::io {

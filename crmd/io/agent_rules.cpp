@@ -13,7 +13,7 @@
 
 #include "common/base/text.hpp"
 #include "common/base/time.hpp"
-#include "common/process/process.hpp"
+#include "common/os/process.hpp"
 
 namespace systole::io {
 namespace {

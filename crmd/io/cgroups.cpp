@@ -9,7 +9,7 @@
 #include <cerrno>
 #include <filesystem>
 
-#include "common/process/cgroup.hpp"
+#include "common/os/cgroup.hpp"
 
 namespace systole::io {
 namespace {

@@ -8,8 +8,8 @@
 #include <system_error>
 #include <utility>
 
-#include "common/clock/clock.hpp"
-#include "common/clock/timer.hpp"
+#include "common/os/clock.hpp"
+#include "common/os/timer.hpp"
 
 namespace systole::io {
 namespace {

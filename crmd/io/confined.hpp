@@ -14,7 +14,7 @@
 
 #include "common/base/result.hpp"
 #include "common/base/time.hpp"
-#include "common/subprocess/subprocess.hpp"
+#include "common/os/subprocess.hpp"
 
 namespace systole::io {
 

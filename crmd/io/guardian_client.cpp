@@ -20,9 +20,9 @@
 #include <filesystem>
 
 #include "common/base/exit_codes.hpp"
-#include "common/clock/clock.hpp"
-#include "common/clock/timer.hpp"
-#include "common/process/process.hpp"
+#include "common/os/clock.hpp"
+#include "common/os/process.hpp"
+#include "common/os/timer.hpp"
 #include "crmd/io/clock.hpp"
 
 namespace systole::io {

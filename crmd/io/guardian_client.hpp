@@ -21,7 +21,7 @@
 
 #include "common/base/handles.hpp"
 #include "common/log/log.hpp"
-#include "common/subprocess/subprocess.hpp"
+#include "common/os/subprocess.hpp"
 #include "guardian/core/protocol.hpp"
 
 namespace systole::io {

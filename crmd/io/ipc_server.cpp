@@ -17,7 +17,7 @@
 
 #include "common/base/exit_codes.hpp"
 #include "common/base/limits.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
 #include "common/wire/ipc.hpp"
 #include "crmd/io/peer_identity.hpp"
 

@@ -16,8 +16,8 @@
 #include <cstring>
 #include <vector>
 #include "common/base/limits.hpp"
-#include "common/clock/clock.hpp"
-#include "common/clock/timer.hpp"
+#include "common/os/clock.hpp"
+#include "common/os/timer.hpp"
 #include "crmd/io/clock.hpp"
 #include "crmd/io/groups.hpp"
 

@@ -10,7 +10,7 @@
 #include <boost/asio/ip/address.hpp>
 #include <cstring>
 
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
 #include "crmd/io/clock.hpp"
 
 namespace systole::io {

@@ -6,7 +6,7 @@
 #include "cib/xml/cib_xml.hpp"
 #include "common/base/names.hpp"
 #include "common/net/tcp.hpp"
-#include "common/process/process.hpp"
+#include "common/os/process.hpp"
 
 namespace systole {
 namespace {

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "common/log/log.hpp"
-#include "common/subprocess/subprocess.hpp"
+#include "common/os/subprocess.hpp"
 #include "crmd/io/kept_sockets.hpp"
 
 namespace systole {

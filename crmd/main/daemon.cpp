@@ -12,7 +12,7 @@
 #include "common/base/text.hpp"
 #include "common/base/time.hpp"
 #include "common/config/key_file.hpp"
-#include "common/process/process.hpp"
+#include "common/os/process.hpp"
 #include "crmd/controller/mode.hpp"
 #include "crmd/io/groups.hpp"
 #include "crmd/io/service_manager.hpp"

@@ -11,7 +11,7 @@
 #include <exception>
 
 #include "common/base/exit_codes.hpp"
-#include "common/process/process.hpp"
+#include "common/os/process.hpp"
 #include "crmd/io/privileges.hpp"
 #include "crmd/main/daemon.hpp"
 #include "crmd/main/deciders.hpp"

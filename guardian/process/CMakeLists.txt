@@ -1,7 +1,7 @@
 systole_library(guardian_acts KIND outer
   SOURCES addresses.cpp processes.cpp teardown.cpp watchdog.cpp lease_file.cpp lease_filter.cpp filter_rules.cpp
  server.cpp
-  USES guardian netlink process log base)
+  USES guardian netlink os log base)
 
 # Static, like the agents: locked in memory it is small, and nothing has to be loaded when the disk is in trouble.
 systole_program(systole_guardian outer SOURCES main.cpp USES guardian_acts)

@@ -6,7 +6,7 @@
 
 #include <algorithm>
 
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::guardian {
 namespace {

@@ -11,7 +11,7 @@
 #include <utility>
 
 #include "common/base/bytes.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
 #include "guardian/process/lease_file.hpp"
 
 namespace systole::guardian {

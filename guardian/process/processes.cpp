@@ -20,7 +20,7 @@
 #include "common/base/result.hpp"
 #include "common/base/text.hpp"
 #include "common/base/time.hpp"
-#include "common/process/process.hpp"
+#include "common/os/process.hpp"
 #include "guardian/process/addresses.hpp"
 
 namespace systole::guardian {

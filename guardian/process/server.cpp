@@ -15,8 +15,8 @@
 #include <cstring>
 
 #include "common/base/overloaded.hpp"
-#include "common/clock/clock.hpp"
-#include "common/clock/timer.hpp"
+#include "common/os/clock.hpp"
+#include "common/os/timer.hpp"
 #include "guardian/process/processes.hpp"
 
 namespace systole::guardian {

@@ -24,7 +24,7 @@ endfunction()
 
 systole_fuzz(fuzz_cib cib_xml)
 systole_fuzz(fuzz_config config)
-systole_fuzz(fuzz_endpoint endpoint)
+systole_fuzz(fuzz_endpoint health)
 systole_fuzz(fuzz_guardian guardian)
 systole_fuzz(fuzz_invite invite)
 systole_fuzz(fuzz_ipc wire agent_tools io)

@@ -8,9 +8,9 @@
 #include <boost/beast/http/parser.hpp>
 
 #include "common/base/result.hpp"
+#include "health/readiness.hpp"
 #include "tests/fuzz/target.hpp"
-#include "tests/unit/tools/mysql/endpoint/seen_samples.hpp"
-#include "tools/mysql/endpoint/decision.hpp"
+#include "tests/unit/health/seen_samples.hpp"
 
 namespace {
 

@@ -5,10 +5,10 @@
 #include <cstdlib>
 
 #include "common/base/limits.hpp"
+#include "common/client/stored_attribute.hpp"
 #include "common/wire/ipc.hpp"
 #include "crmd/io/seal.hpp"
 #include "tests/fuzz/target.hpp"
-#include "tools/stored_attribute.hpp"
 
 namespace {
 

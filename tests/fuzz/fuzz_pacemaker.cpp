@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Fuzzes what clients of Pacemaker's protocol send, in both formats and to each service. A conversation must never wait
 // for a reply that it has not asked for, and must answer or end when crmd has replied.
-#include "pacemaker/protocol/conversation.hpp"
+#include "compat/pacemaker/protocol/conversation.hpp"
 #include "tests/fuzz/target.hpp"
 
 namespace {

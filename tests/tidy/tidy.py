@@ -11,7 +11,7 @@ import re
 import sys
 
 LINE_MAX, FUNCTION_MAX = 120, 70
-SHELL = ("crmd/io", "crmd/main", "guardian/process", "pacemaker/server", "common/clock", "common/log", "common/config",
+SHELL = ("crmd/io", "crmd/main", "guardian/process", "compat/pacemaker/server", "common/clock", "common/log", "common/config",
          "agents", "tools", "tests")
 PURE = ("agents/mysql/binlog", "agents/mysql/data_comparison", "agents/mysql/failover")  # although they are in `agents`
 LIBRARIES = {  # first part of an <include> → the name that the table uses

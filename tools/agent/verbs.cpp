@@ -9,8 +9,8 @@
 #include "agents/lsb/positional.hpp"
 #include "cib/xml/cib_xml.hpp"
 #include "common/base/text.hpp"
-#include "common/clock/clock.hpp"
-#include "tools/agent/manager.hpp"
+#include "common/client/manager.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::tools {
 namespace {

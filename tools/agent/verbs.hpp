@@ -6,8 +6,8 @@
 #include <vector>
 #include "agents/lsb/agent_name.hpp"
 #include "cib/xml/agent_meta_data.hpp"
+#include "common/client/tool.hpp"
 #include "tools/agent/one_call.hpp"
-#include "tools/program.hpp"
 
 namespace CLI {
 class App;

@@ -6,7 +6,7 @@
 #include "agents/mysql/server/credentials.hpp"
 #include "agents/mysql/sql/connection.hpp"
 #include "common/base/text.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::tools {
 namespace {

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "agents/mysql/sql/connection.hpp"
-#include "common/process/launch.hpp"
-#include "common/subprocess/subprocess.hpp"
+#include "common/os/launch.hpp"
+#include "common/os/subprocess.hpp"
 
 namespace systole::tools {
 

@@ -10,8 +10,6 @@
 #include <vector>
 #include "agents/kit/attributes.hpp"
 #include "agents/kit/logging.hpp"
-#include "agents/kit/paths.hpp"
-#include "agents/kit/process.hpp"
 #include "agents/kit/values.hpp"
 #include "agents/mysql/binlog/receipt.hpp"
 #include "agents/mysql/failover/facts.hpp"
@@ -20,16 +18,18 @@
 #include "cib/xml/cib_xml.hpp"
 #include "common/base/result.hpp"
 #include "common/base/text.hpp"
-#include "common/clock/clock.hpp"
-#include "common/subprocess/subprocess.hpp"
-#include "tools/agent/manager.hpp"
-#include "tools/mysql/endpoint/options.hpp"
+#include "common/client/manager.hpp"
+#include "common/client/tool.hpp"
+#include "common/os/child.hpp"
+#include "common/os/clock.hpp"
+#include "common/os/files.hpp"
+#include "common/os/subprocess.hpp"
+#include "services/web/check_options.hpp"
 #include "tools/mysql/reseed.hpp"
 #include "tools/mysql/setup.hpp"
 #include "tools/mysql/switch.hpp"
 #include "tools/mysql/upgrade.hpp"
 #include "tools/mysql/versions.hpp"
-#include "tools/program.hpp"
 
 namespace systole::tools {
 namespace {

@@ -14,9 +14,9 @@
 #include "agents/mysql/data_comparison/comparison.hpp"
 #include "agents/mysql/failover/takeover.hpp"
 #include "agents/mysql/record/helper_state.hpp"
+#include "common/client/tool.hpp"
 #include "common/log/log.hpp"
-#include "tools/mysql/endpoint/options.hpp"
-#include "tools/program.hpp"
+#include "services/web/check_options.hpp"
 
 namespace CLI {
 class App;

@@ -6,10 +6,10 @@
 #include <algorithm>
 #include <array>
 
-#include "agents/kit/process.hpp"
 #include "common/base/text.hpp"
-#include "common/clock/clock.hpp"
-#include "common/subprocess/subprocess.hpp"
+#include "common/os/child.hpp"
+#include "common/os/clock.hpp"
+#include "common/os/subprocess.hpp"
 #include "tools/mysql/commands.hpp"
 
 namespace systole::tools {

@@ -6,16 +6,16 @@
 #include <optional>
 #include <string>
 #include "agents/kit/logging.hpp"
-#include "agents/kit/process.hpp"
 #include "agents/mysql/server/danger_words.hpp"
 #include "agents/mysql/server/options.hpp"
 #include "cib/xml/cib_xml.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/base/result.hpp"
 #include "common/base/text.hpp"
-#include "common/clock/clock.hpp"
-#include "tools/agent/interrupt.hpp"
-#include "tools/agent/manager.hpp"
+#include "common/client/manager.hpp"
+#include "common/os/child.hpp"
+#include "common/os/clock.hpp"
+#include "common/os/interrupt.hpp"
 #include "tools/mysql/datadir.hpp"
 #include "tools/mysql/steps.hpp"
 

@@ -11,10 +11,10 @@
 #include <cerrno>
 #include <filesystem>
 
-#include "agents/kit/paths.hpp"
 #include "agents/mysql/server/labels.hpp"
 #include "common/base/handles.hpp"
 #include "common/base/text.hpp"
+#include "common/os/files.hpp"
 
 namespace systole::tools {
 namespace {

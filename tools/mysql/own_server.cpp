@@ -7,14 +7,14 @@
 #include <unistd.h>
 
 #include "agents/kit/agent.hpp"
-#include "agents/kit/process.hpp"
 #include "agents/mysql/server/credentials.hpp"
 #include "agents/mysql/server/dialect.hpp"
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/server_config.hpp"
 #include "common/base/text.hpp"
-#include "common/clock/clock.hpp"
-#include "common/subprocess/subprocess.hpp"
+#include "common/os/child.hpp"
+#include "common/os/clock.hpp"
+#include "common/os/subprocess.hpp"
 #include "tools/mysql/commands.hpp"
 #include "tools/mysql/dropin.hpp"
 

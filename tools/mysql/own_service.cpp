@@ -8,10 +8,10 @@
 #include <array>
 #include <filesystem>
 
-#include "agents/kit/process.hpp"
 #include "common/base/text.hpp"
-#include "common/clock/clock.hpp"
-#include "common/subprocess/subprocess.hpp"
+#include "common/os/child.hpp"
+#include "common/os/clock.hpp"
+#include "common/os/subprocess.hpp"
 
 namespace systole::tools {
 namespace {

@@ -10,14 +10,14 @@
 
 #include "agents/kit/attributes.hpp"
 #include "agents/kit/logging.hpp"
-#include "agents/kit/paths.hpp"
-#include "agents/kit/process.hpp"
 #include "agents/kit/values.hpp"
 #include "agents/mysql/server/peer_tls.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/base/text.hpp"
-#include "common/clock/clock.hpp"
-#include "tools/mysql/local_network.hpp"
+#include "common/net/local_network.hpp"
+#include "common/os/child.hpp"
+#include "common/os/clock.hpp"
+#include "common/os/files.hpp"
 #include "tools/mysql/steps.hpp"
 
 namespace systole::tools {

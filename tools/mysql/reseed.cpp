@@ -3,11 +3,11 @@
 
 #include <fmt/format.h>
 
-#include "agents/kit/process.hpp"
 #include "agents/mysql/record/helper_state.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/base/text.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/child.hpp"
+#include "common/os/clock.hpp"
 #include "tools/mysql/setup.hpp"
 #include "tools/mysql/versions.hpp"
 

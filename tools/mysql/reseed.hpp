@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "agents/kit/process.hpp"
+#include "common/os/child.hpp"
 #include "tools/mysql/commands.hpp"
 
 namespace systole::tools {

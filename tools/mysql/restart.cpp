@@ -7,15 +7,15 @@
 #include <ctime>
 
 #include "agents/kit/agent.hpp"
+#include "cib/xml/resource_xml.hpp"
 #include "common/base/exit_codes.hpp"
-#include "common/clock/clock.hpp"
-#include "tools/agent/interrupt.hpp"
-#include "tools/agent/manager.hpp"
+#include "common/client/manager.hpp"
+#include "common/os/clock.hpp"
+#include "common/os/interrupt.hpp"
 #include "tools/mysql/setup.hpp"
 #include "tools/mysql/steps.hpp"
 #include "tools/mysql/switch.hpp"
 #include "tools/mysql/versions.hpp"
-#include "tools/resource_xml.hpp"
 
 namespace systole::tools {
 namespace {

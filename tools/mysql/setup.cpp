@@ -6,20 +6,19 @@
 #include <cstdio>
 #include <ctime>
 #include "agents/kit/attributes.hpp"
-#include "agents/kit/paths.hpp"
-#include "agents/kit/process.hpp"
 #include "agents/kit/values.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "agents/mysql/server/peer_tls.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/base/text.hpp"
-#include "common/clock/clock.hpp"
+#include "common/client/manager.hpp"
 #include "common/config/cluster_conf.hpp"
 #include "common/config/key_file.hpp"
-#include "tools/agent/interrupt.hpp"
-#include "tools/agent/manager.hpp"
-#include "tools/founding.hpp"
-#include "tools/local_time.hpp"
+#include "common/os/child.hpp"
+#include "common/os/clock.hpp"
+#include "common/os/files.hpp"
+#include "common/os/interrupt.hpp"
+#include "common/os/local_time.hpp"
 #include "tools/mysql/switch.hpp"
 
 namespace systole::tools {

@@ -11,7 +11,7 @@
 #include <string_view>
 #include <vector>
 
-#include "tools/resource_xml.hpp"
+#include "cib/xml/resource_xml.hpp"
 
 namespace systole::tools {
 

@@ -11,8 +11,6 @@
 
 #include "agents/kit/agent.hpp"
 #include "agents/kit/attributes.hpp"
-#include "agents/kit/paths.hpp"
-#include "agents/kit/process.hpp"
 #include "agents/kit/values.hpp"
 #include "agents/mysql/record/helper_state.hpp"
 #include "agents/mysql/record/shared_record.hpp"
@@ -22,11 +20,13 @@
 #include "agents/mysql/server/private_server.hpp"
 #include "agents/mysql/server/server_config.hpp"
 #include "common/base/text.hpp"
-#include "common/clock/clock.hpp"
-#include "tools/agent/interrupt.hpp"
-#include "tools/agent/manager.hpp"
-#include "tools/commands.hpp"
-#include "tools/staged_files.hpp"
+#include "common/client/manager.hpp"
+#include "common/os/child.hpp"
+#include "common/os/clock.hpp"
+#include "common/os/files.hpp"
+#include "common/os/interrupt.hpp"
+#include "common/os/staged_files.hpp"
+#include "services/control/commands.hpp"
 
 namespace systole::tools {
 namespace {

@@ -1,1 +1,1 @@
-systole_library(report KIND outer SOURCES report.cpp secrets.cpp USES people_tools subprocess mysql_server libre2)
+systole_library(report KIND outer SOURCES report.cpp secrets.cpp USES status_commands mysql_server libre2)

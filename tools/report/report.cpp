@@ -9,23 +9,23 @@
 #include <filesystem>
 #include <map>
 
-#include "agents/kit/paths.hpp"
-#include "agents/kit/process.hpp"
 #include "agents/kit/rights.hpp"
 #include "agents/kit/values.hpp"
 #include "agents/mysql/server/server_config.hpp"
 #include "cib/xml/cib_xml.hpp"
 #include "common/base/text.hpp"
-#include "common/clock/clock.hpp"
-#include "common/process/process.hpp"
-#include "common/subprocess/subprocess.hpp"
-#include "tools/cib_file.hpp"
-#include "tools/commands.hpp"
-#include "tools/events.hpp"
-#include "tools/local_time.hpp"
-#include "tools/program.hpp"
+#include "common/client/cib_file.hpp"
+#include "common/client/tool.hpp"
+#include "common/os/child.hpp"
+#include "common/os/clock.hpp"
+#include "common/os/files.hpp"
+#include "common/os/local_time.hpp"
+#include "common/os/process.hpp"
+#include "common/os/subprocess.hpp"
+#include "health/status.hpp"
+#include "services/control/commands.hpp"
 #include "tools/report/secrets.hpp"
-#include "tools/status.hpp"
+#include "tools/status/commands.hpp"
 
 namespace systole::tools {
 namespace {

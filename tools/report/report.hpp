@@ -5,7 +5,7 @@
 
 #include <string>
 
-#include "tools/program.hpp"
+#include "common/client/tool.hpp"
 
 namespace systole::tools {
 

@@ -7,7 +7,7 @@
 #include <cstdlib>
 
 #include "common/base/exit_codes.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
 #include "tools/top/screen.hpp"
 
 #define NCURSES_NOMACROS  // they have names such as move and erase

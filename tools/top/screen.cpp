@@ -6,9 +6,9 @@
 #include <algorithm>
 
 #include "common/base/text.hpp"
-#include "tools/commands.hpp"
-#include "tools/local_time.hpp"
-#include "tools/story.hpp"
+#include "common/os/local_time.hpp"
+#include "health/incidents.hpp"
+#include "services/control/commands.hpp"
 
 namespace systole::top {
 namespace {

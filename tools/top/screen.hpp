@@ -7,10 +7,10 @@
 #include <string>
 #include <vector>
 
-#include "tools/daemon_link.hpp"
-#include "tools/simulate/what_if.hpp"
-#include "tools/status.hpp"
-#include "tools/story.hpp"
+#include "common/client/daemon_link.hpp"
+#include "health/incidents.hpp"
+#include "health/status.hpp"
+#include "services/control/what_if.hpp"
 
 namespace systole::top {
 

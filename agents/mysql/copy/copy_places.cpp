@@ -13,11 +13,11 @@
 #include <cerrno>
 #include <filesystem>
 
-#include "agents/kit/paths.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "common/base/handles.hpp"
 #include "common/base/text.hpp"
+#include "common/os/files.hpp"
 
 namespace systole::mysql {
 

@@ -15,14 +15,14 @@
 #include <vector>
 
 #include "agents/kit/agent.hpp"
-#include "agents/kit/process.hpp"
 #include "agents/mysql/copy/login_relay.hpp"
 #include "agents/mysql/server/credentials.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "agents/mysql/server/server_config.hpp"
 #include "common/base/text.hpp"
-#include "common/clock/clock.hpp"
-#include "common/process/process.hpp"
+#include "common/os/child.hpp"
+#include "common/os/clock.hpp"
+#include "common/os/process.hpp"
 
 namespace systole::mysql {
 

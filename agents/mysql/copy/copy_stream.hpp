@@ -14,11 +14,11 @@
 #include <string>
 #include <string_view>
 
-#include "agents/kit/process.hpp"
 #include "agents/mysql/binlog/coordinates.hpp"
 #include "agents/mysql/binlog/gtid.hpp"
 #include "agents/mysql/copy/copy_channel.hpp"
 #include "agents/mysql/server/settings.hpp"
+#include "common/os/child.hpp"
 
 namespace systole::mysql {
 

@@ -6,13 +6,13 @@
 
 #include <algorithm>
 
-#include "agents/kit/process.hpp"
 #include "agents/mysql/record/copy_request.hpp"
 #include "agents/mysql/replication/rejoin_mark.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/mysql/server/labels.hpp"
 #include "common/base/text.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/child.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::mysql {
 

@@ -11,8 +11,8 @@
 
 #include "agents/mysql/copy/copy_stream.hpp"
 #include "agents/mysql/replication/replication.hpp"
-#include "common/clock/clock.hpp"
 #include "common/log/log.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::mysql {
 

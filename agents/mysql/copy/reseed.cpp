@@ -7,7 +7,6 @@
 
 #include <filesystem>
 
-#include "agents/kit/process.hpp"
 #include "agents/mysql/replication/mapped_file.hpp"
 #include "agents/mysql/replication/rejoin_mark.hpp"
 #include "agents/mysql/replication/server.hpp"
@@ -15,7 +14,8 @@
 #include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "common/base/text.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/child.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::mysql {
 

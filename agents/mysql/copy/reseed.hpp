@@ -13,7 +13,7 @@
 #include "agents/mysql/copy/copy_taker.hpp"
 #include "agents/mysql/record/copy_request.hpp"
 #include "agents/mysql/replication/replication.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::mysql {
 

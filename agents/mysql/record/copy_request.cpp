@@ -8,7 +8,7 @@
 #include "agents/mysql/failover/sync_coordinator.hpp"
 #include "agents/mysql/failover/takeover.hpp"
 #include "common/base/text.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::mysql {
 

@@ -6,9 +6,9 @@
 #include <array>
 #include <ctime>
 #include <filesystem>
-#include "agents/kit/process.hpp"
 #include "agents/kit/resident.hpp"
 #include "common/base/text.hpp"
+#include "common/os/child.hpp"
 
 namespace systole::mysql {
 namespace {

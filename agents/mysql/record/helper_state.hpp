@@ -6,10 +6,10 @@
 #include <set>
 #include <string>
 #include <string_view>
-#include "agents/kit/paths.hpp"
 #include "agents/kit/values.hpp"
 #include "agents/mysql/failover/sync_coordinator.hpp"
 #include "common/base/result.hpp"
+#include "common/os/files.hpp"
 
 namespace systole::mysql {
 

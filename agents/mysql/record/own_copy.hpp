@@ -10,9 +10,9 @@
 #include <string>
 #include <vector>
 
-#include "agents/kit/paths.hpp"
 #include "agents/kit/values.hpp"
 #include "agents/mysql/failover/record.hpp"
+#include "common/os/files.hpp"
 
 namespace systole::mysql {
 

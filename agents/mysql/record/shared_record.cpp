@@ -11,10 +11,10 @@
 #include <utility>
 
 #include "agents/kit/manager.hpp"
-#include "agents/kit/process.hpp"
 #include "common/base/names.hpp"
 #include "common/base/text.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/child.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::mysql {
 

@@ -2,7 +2,7 @@
 // The server itself ends a query that takes too long (max_statement_time). If the agent only closed the connection, the
 // server would continue.
 #include "agents/mysql/replication/dangers.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
 
 #include <fmt/format.h>
 

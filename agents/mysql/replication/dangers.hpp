@@ -8,7 +8,7 @@
 
 #include "agents/mysql/replication/server.hpp"
 #include "agents/mysql/server/danger_words.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::mysql {
 

@@ -9,7 +9,7 @@
 #include "agents/mysql/server/danger_words.hpp"
 #include "agents/mysql/server/options.hpp"
 #include "common/base/text.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::mysql {
 

@@ -5,7 +5,7 @@
 #pragma once
 
 #include "agents/mysql/replication/server.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::mysql {
 

@@ -14,7 +14,7 @@
 #include "agents/mysql/server/danger_words.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
 #include "common/base/text.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::mysql {
 

@@ -11,7 +11,7 @@
 #include "agents/mysql/replication/server.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/mysql/server/settings.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::mysql {
 

@@ -8,9 +8,9 @@
 
 #include <utility>
 
-#include "agents/kit/paths.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "common/base/handles.hpp"
+#include "common/os/files.hpp"
 
 namespace systole::mysql {
 

@@ -6,7 +6,7 @@
 #include <algorithm>
 
 #include "common/base/text.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::mysql {
 

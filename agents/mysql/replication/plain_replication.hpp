@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "agents/mysql/replication/replication.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::mysql {
 

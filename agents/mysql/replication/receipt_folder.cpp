@@ -10,14 +10,14 @@
 #include <fstream>
 
 #include "agents/kit/attributes.hpp"
-#include "agents/kit/paths.hpp"
-#include "agents/kit/process.hpp"
 #include "agents/mysql/record/helper_state.hpp"
 #include "agents/mysql/record/own_copy.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "common/base/handles.hpp"
 #include "common/base/text.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/child.hpp"
+#include "common/os/clock.hpp"
+#include "common/os/files.hpp"
 
 namespace systole::mysql {
 

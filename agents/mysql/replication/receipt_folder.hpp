@@ -11,7 +11,7 @@
 #include "agents/mysql/binlog/receipt.hpp"
 #include "agents/mysql/server/settings.hpp"
 #include "common/base/result.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::mysql {
 

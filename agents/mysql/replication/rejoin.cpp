@@ -14,7 +14,7 @@
 #include "agents/mysql/replication/sessions.hpp"
 #include "agents/mysql/server/same_data.hpp"
 #include "common/base/text.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::mysql {
 

@@ -21,7 +21,7 @@
 #include "agents/mysql/replication/receipt_folder.hpp"
 #include "agents/mysql/replication/rejoin_mark.hpp"
 #include "agents/mysql/replication/replication.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::mysql {
 

@@ -10,7 +10,6 @@
 #include <algorithm>
 #include <filesystem>
 
-#include "agents/kit/paths.hpp"
 #include "agents/mysql/binlog/errant.hpp"
 #include "agents/mysql/replication/mapped_file.hpp"
 #include "agents/mysql/replication/rejoin_mark.hpp"
@@ -18,7 +17,8 @@
 #include "agents/mysql/server/owner.hpp"
 #include "common/base/handles.hpp"
 #include "common/base/text.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
+#include "common/os/files.hpp"
 
 namespace systole::mysql {
 

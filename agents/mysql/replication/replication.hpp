@@ -12,7 +12,7 @@
 #include "agents/mysql/failover/judge.hpp"
 #include "agents/mysql/replication/receipt_folder.hpp"
 #include "agents/mysql/replication/server.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::mysql {
 

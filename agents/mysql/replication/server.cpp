@@ -12,13 +12,13 @@
 #include <filesystem>
 
 #include "agents/kit/agent.hpp"
-#include "agents/kit/process.hpp"
 #include "agents/mysql/server/same_data.hpp"
 #include "common/base/handles.hpp"
 #include "common/base/text.hpp"
-#include "common/clock/clock.hpp"
-#include "common/process/launch.hpp"
-#include "common/process/process.hpp"
+#include "common/os/child.hpp"
+#include "common/os/clock.hpp"
+#include "common/os/launch.hpp"
+#include "common/os/process.hpp"
 
 namespace systole::mysql {
 

@@ -11,7 +11,7 @@
 #include "agents/mysql/server/dialect.hpp"
 #include "agents/mysql/server/settings.hpp"
 #include "agents/mysql/sql/connection.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::mysql {
 

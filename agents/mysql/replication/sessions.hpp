@@ -10,7 +10,7 @@
 
 #include "agents/mysql/failover/blockers.hpp"
 #include "agents/mysql/replication/server.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::mysql {
 

@@ -7,9 +7,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include <cerrno>
-#include "agents/kit/paths.hpp"
 #include "common/base/handles.hpp"
 #include "common/base/text.hpp"
+#include "common/os/files.hpp"
 
 namespace systole::mysql {
 namespace {

@@ -6,10 +6,10 @@
 #include <algorithm>
 #include <cstdint>
 
-#include "agents/kit/paths.hpp"
-#include "agents/kit/process.hpp"
 #include "agents/mysql/server/dialect.hpp"
 #include "agents/mysql/server/owner.hpp"
+#include "common/os/child.hpp"
+#include "common/os/files.hpp"
 
 namespace systole::mysql {
 

@@ -6,7 +6,7 @@
 
 #include "agents/mysql/failover/release.hpp"
 #include "agents/mysql/server/settings.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::mysql {
 

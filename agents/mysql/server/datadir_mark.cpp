@@ -7,8 +7,8 @@
 #include <cerrno>
 #include <cstdint>
 #include <filesystem>
-#include "agents/kit/paths.hpp"
 #include "common/base/text.hpp"
+#include "common/os/files.hpp"
 
 namespace systole::mysql {
 namespace {

@@ -12,10 +12,10 @@
 #include <cerrno>
 #include <filesystem>
 
-#include "agents/kit/process.hpp"
 #include "common/base/handles.hpp"
 #include "common/base/text.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/child.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::mysql {
 

@@ -7,11 +7,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "agents/kit/paths.hpp"
 #include "agents/kit/rights.hpp"
 #include "agents/mysql/server/labels.hpp"
 #include "common/base/handles.hpp"
-#include "common/process/launch.hpp"
+#include "common/os/files.hpp"
+#include "common/os/launch.hpp"
 
 namespace systole::mysql {
 

@@ -8,13 +8,13 @@
 #include <filesystem>
 #include <string>
 #include <utility>
-#include "agents/kit/paths.hpp"
-#include "agents/kit/process.hpp"
 #include "agents/kit/rights.hpp"
 #include "agents/mysql/server/labels.hpp"
 #include "agents/mysql/server/settings.hpp"
 #include "common/base/result.hpp"
-#include "common/process/launch.hpp"
+#include "common/os/child.hpp"
+#include "common/os/files.hpp"
+#include "common/os/launch.hpp"
 
 namespace systole::mysql {
 

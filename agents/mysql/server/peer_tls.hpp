@@ -13,10 +13,10 @@
 #include <string_view>
 
 #include "agents/kit/attributes.hpp"
-#include "agents/kit/paths.hpp"
 #include "agents/kit/values.hpp"
 #include "agents/mysql/sql/connection.hpp"
 #include "common/base/result.hpp"
+#include "common/os/files.hpp"
 
 namespace systole::mysql {
 

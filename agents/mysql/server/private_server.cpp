@@ -6,11 +6,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include <filesystem>
-#include "agents/kit/paths.hpp"
-#include "agents/kit/process.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "common/base/text.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/child.hpp"
+#include "common/os/clock.hpp"
+#include "common/os/files.hpp"
 
 namespace systole::mysql {
 namespace {

@@ -7,11 +7,11 @@
 #include <string>
 #include <string_view>
 #include <vector>
-#include "agents/kit/process.hpp"
 #include "agents/mysql/server/settings.hpp"
 #include "common/base/handles.hpp"
 #include "common/base/result.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/child.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::mysql {
 

@@ -16,12 +16,12 @@
 #include <cstdlib>
 #include <filesystem>
 
-#include "agents/kit/paths.hpp"
 #include "agents/kit/values.hpp"
 #include "common/base/text.hpp"
-#include "common/clock/clock.hpp"
-#include "common/process/launch.hpp"
-#include "common/process/process.hpp"
+#include "common/os/clock.hpp"
+#include "common/os/files.hpp"
+#include "common/os/launch.hpp"
+#include "common/os/process.hpp"
 
 namespace systole::mysql {
 

@@ -12,11 +12,11 @@
 #include <string>
 #include <vector>
 
-#include "agents/kit/process.hpp"
 #include "common/base/handles.hpp"
 #include "common/base/result.hpp"
-#include "common/clock/clock.hpp"
-#include "common/process/launch.hpp"
+#include "common/os/child.hpp"
+#include "common/os/clock.hpp"
+#include "common/os/launch.hpp"
 
 namespace systole::mysql {
 

@@ -7,10 +7,10 @@
 #include <array>
 #include <filesystem>
 
-#include "agents/kit/process.hpp"
 #include "agents/mysql/server/options.hpp"
 #include "common/base/text.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/child.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::mysql {
 

@@ -10,7 +10,7 @@
 #include "agents/kit/values.hpp"
 #include "agents/mysql/server/dialect.hpp"
 #include "agents/mysql/server/settings.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::mysql {
 

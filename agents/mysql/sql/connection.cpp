@@ -27,7 +27,7 @@
 #include "common/base/handles.hpp"
 #include "common/base/ip.hpp"
 #include "common/base/text.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::sql {
 

@@ -24,10 +24,10 @@
 #include <string_view>
 #include <vector>
 
-#include "agents/kit/process.hpp"
 #include "common/base/result.hpp"
-#include "common/clock/clock.hpp"
-#include "common/process/launch.hpp"
+#include "common/os/child.hpp"
+#include "common/os/clock.hpp"
+#include "common/os/launch.hpp"
 
 struct st_mysql;
 

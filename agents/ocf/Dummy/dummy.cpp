@@ -13,7 +13,7 @@
 
 #include "agents/kit/rehearsal.hpp"
 #include "common/base/text.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::agents::dummy {
 

@@ -11,7 +11,7 @@
 #include "agents/kit/manager.hpp"
 #include "agents/kit/resident.hpp"
 #include "agents/ocf/IPaddr/tickler.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::agents::ipaddr {
 namespace {

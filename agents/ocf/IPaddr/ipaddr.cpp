@@ -13,11 +13,11 @@
 
 #include <algorithm>
 
-#include "agents/kit/process.hpp"
 #include "agents/ocf/IPaddr/connections.hpp"
 #include "agents/ocf/IPaddr/helper.hpp"
 #include "agents/ocf/IPaddr/neighbours.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/child.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::agents::ipaddr {
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "agents/ocf/IPaddr/neighbours.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
 
 #include <fmt/format.h>
 #include <linux/netlink.h>

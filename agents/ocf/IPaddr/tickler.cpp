@@ -12,12 +12,12 @@
 
 #include "agents/kit/logging.hpp"
 #include "agents/kit/manager.hpp"
-#include "agents/kit/process.hpp"
 #include "agents/ocf/IPaddr/connections.hpp"
 #include "common/base/handles.hpp"
 #include "common/base/limits.hpp"
 #include "common/base/text.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/child.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::agents::ipaddr {
 

@@ -8,7 +8,7 @@
 #include "agents/kit/attributes.hpp"
 #include "agents/kit/rehearsal.hpp"
 #include "common/base/text.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::agents::stateful {
 

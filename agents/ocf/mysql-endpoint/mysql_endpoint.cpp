@@ -8,9 +8,9 @@
 #include "agents/kit/resident.hpp"
 #include "common/base/limits.hpp"
 #include "common/base/text.hpp"
-#include "common/clock/clock.hpp"
 #include "common/net/tcp.hpp"
-#include "common/process/process.hpp"
+#include "common/os/clock.hpp"
+#include "common/os/process.hpp"
 
 namespace systole::agents::endpoint {
 namespace {

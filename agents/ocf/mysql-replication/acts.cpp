@@ -9,7 +9,7 @@
 #include "agents/mysql/replication/plain_replication.hpp"
 #include "agents/mysql/replication/rejoin_mark.hpp"
 #include "agents/mysql/replication/replication.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::mysql_replication {
 

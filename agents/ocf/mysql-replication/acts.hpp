@@ -7,7 +7,7 @@
 #include "agents/mysql/replication/receipt_folder.hpp"
 #include "agents/mysql/replication/server.hpp"
 #include "agents/ocf/mysql-replication/judge.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::mysql_replication {
 

@@ -7,7 +7,7 @@
 #include "agents/mysql/replication/server.hpp"
 #include "agents/ocf/mysql-replication/observe.hpp"
 #include "common/base/text.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::mysql_replication {
 

@@ -9,7 +9,7 @@
 #include "agents/ocf/mysql-replication/facts.hpp"
 #include "agents/ocf/mysql-replication/memory.hpp"
 #include "agents/ocf/mysql-replication/settings.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::mysql_replication {
 

@@ -5,10 +5,10 @@
 
 #include <fmt/format.h>
 
-#include "agents/kit/process.hpp"
 #include "agents/ocf/mysql-replication/observe.hpp"
 #include "common/base/text.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/child.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::mysql_replication {
 

@@ -6,7 +6,6 @@
 
 #include <vector>
 
-#include "agents/kit/process.hpp"
 #include "agents/kit/resident.hpp"
 #include "agents/mysql/failover/takeover.hpp"
 #include "agents/mysql/record/shared_record.hpp"
@@ -14,7 +13,8 @@
 #include "agents/ocf/mysql/cluster.hpp"
 #include "agents/ocf/mysql/helper.hpp"
 #include "common/base/text.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/child.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::mysql {
 

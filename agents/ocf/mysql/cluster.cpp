@@ -9,13 +9,13 @@
 
 #include <cerrno>
 
-#include "agents/kit/process.hpp"
 #include "agents/mysql/record/own_copy.hpp"
 #include "agents/mysql/record/shared_record.hpp"
 #include "agents/mysql/server/own_address.hpp"
 #include "common/base/handles.hpp"
 #include "common/base/text.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/child.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::mysql {
 

@@ -18,7 +18,7 @@
 #include "agents/mysql/replication/rejoin_mark.hpp"
 #include "agents/mysql/replication/server.hpp"
 #include "common/base/text.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::mysql {
 

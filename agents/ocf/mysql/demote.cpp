@@ -9,7 +9,7 @@
 
 #include "agents/mysql/replication/events.hpp"
 #include "agents/ocf/mysql/mysql_agent.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::mysql {
 

@@ -11,8 +11,8 @@
 #include <array>
 #include <cstring>
 #include <filesystem>
-#include "agents/kit/paths.hpp"
-#include "common/process/launch.hpp"
+#include "common/os/files.hpp"
+#include "common/os/launch.hpp"
 
 namespace systole::mysql {
 namespace {

@@ -10,10 +10,10 @@
 #include <optional>
 #include <string>
 #include <vector>
-#include "agents/kit/process.hpp"
 #include "agents/mysql/failover/takeover.hpp"
 #include "common/base/time.hpp"
-#include "common/process/launch.hpp"
+#include "common/os/child.hpp"
+#include "common/os/launch.hpp"
 
 namespace systole::mysql {
 

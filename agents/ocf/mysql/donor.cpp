@@ -12,7 +12,7 @@
 #include "agents/mysql/server/owner.hpp"
 #include "agents/ocf/mysql/helper.hpp"
 #include "common/base/text.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::mysql {
 

@@ -8,7 +8,6 @@
 #include <deque>
 #include "agents/kit/manager.hpp"
 #include "agents/kit/overtime.hpp"
-#include "agents/kit/process.hpp"
 #include "agents/kit/resident.hpp"
 #include "agents/mysql/copy/copy_places.hpp"
 #include "agents/mysql/copy/copy_stream.hpp"
@@ -34,7 +33,8 @@
 #include "agents/ocf/mysql/trouble_notice.hpp"
 #include "agents/ocf/mysql/upgrade.hpp"
 #include "common/base/text.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/child.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::mysql {
 namespace {

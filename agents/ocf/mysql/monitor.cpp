@@ -17,8 +17,8 @@
 #include "agents/ocf/mysql/rejoin_process.hpp"
 #include "agents/ocf/mysql/server_tls.hpp"
 #include "agents/ocf/mysql/step_aside.hpp"
-#include "common/clock/clock.hpp"
-#include "common/process/cgroup.hpp"
+#include "common/os/cgroup.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::mysql {
 

@@ -9,7 +9,7 @@
 #include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/ocf/mysql/mysql_agent.hpp"
 #include "agents/ocf/mysql/rejoin_process.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::mysql {
 

@@ -5,7 +5,7 @@
 
 #include "agents/ocf/mysql/mysql_agent.hpp"
 #include "common/base/text.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::mysql {
 

@@ -15,8 +15,6 @@
 #include <filesystem>
 #include <set>
 
-#include "agents/kit/paths.hpp"
-#include "agents/kit/process.hpp"
 #include "agents/kit/rights.hpp"
 #include "agents/mysql/record/shared_record.hpp"
 #include "agents/mysql/replication/rejoin_mark.hpp"
@@ -27,7 +25,9 @@
 #include "agents/ocf/mysql/disk_check.hpp"
 #include "agents/ocf/mysql/mysql_agent.hpp"
 #include "common/base/text.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/child.hpp"
+#include "common/os/clock.hpp"
+#include "common/os/files.hpp"
 
 namespace systole::mysql {
 

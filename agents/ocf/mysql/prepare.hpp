@@ -4,7 +4,7 @@
 
 #include "agents/ocf/mysql/cluster.hpp"
 #include "common/base/handles.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::mysql {
 

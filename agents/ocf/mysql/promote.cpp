@@ -18,7 +18,7 @@
 #include "agents/ocf/mysql/sampler.hpp"
 #include "agents/ocf/mysql/step_aside.hpp"
 #include "common/base/text.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::mysql {
 

@@ -10,7 +10,7 @@
 #include "agents/mysql/record/helper_state.hpp"
 #include "agents/mysql/replication/replication.hpp"
 #include "agents/ocf/mysql/cluster.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::mysql {
 

@@ -6,7 +6,7 @@
 #include "agents/mysql/server/danger_words.hpp"
 #include "agents/ocf/mysql/opened_replica.hpp"
 #include "common/base/text.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::mysql {
 namespace {

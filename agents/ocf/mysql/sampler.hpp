@@ -11,7 +11,7 @@
 #include "agents/mysql/replication/server.hpp"
 #include "agents/mysql/replication/sessions.hpp"
 #include "agents/mysql/server/same_data.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::mysql {
 

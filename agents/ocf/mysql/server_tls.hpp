@@ -9,7 +9,7 @@
 #include "agents/mysql/replication/server.hpp"
 #include "agents/mysql/server/settings.hpp"
 #include "agents/ocf/mysql/cluster.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::mysql {
 

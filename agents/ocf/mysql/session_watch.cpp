@@ -9,11 +9,11 @@
 #include <set>
 #include <utility>
 
-#include "agents/kit/paths.hpp"
 #include "agents/mysql/replication/events.hpp"
 #include "agents/mysql/replication/rejoin_mark.hpp"
 #include "agents/ocf/mysql/disk_check.hpp"
 #include "common/base/text.hpp"
+#include "common/os/files.hpp"
 
 namespace systole::mysql {
 

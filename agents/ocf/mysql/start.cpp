@@ -19,7 +19,7 @@
 #include "agents/ocf/mysql/rejoin_process.hpp"
 #include "agents/ocf/mysql/server_tls.hpp"
 #include "agents/ocf/mysql/upgrade.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::mysql {
 

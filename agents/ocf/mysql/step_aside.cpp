@@ -8,7 +8,7 @@
 #include "agents/kit/attributes.hpp"
 #include "agents/mysql/record/shared_record.hpp"
 #include "agents/ocf/mysql/helper.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::mysql {
 

@@ -2,10 +2,10 @@
 // Each change is a message to all nodes, so a problem that ends within a moment is not published.
 #include "agents/ocf/mysql/trouble_notice.hpp"
 
-#include "agents/kit/process.hpp"
 #include "agents/ocf/mysql/helper.hpp"
-#include "common/clock/clock.hpp"
-#include "common/process/launch.hpp"
+#include "common/os/child.hpp"
+#include "common/os/clock.hpp"
+#include "common/os/launch.hpp"
 
 namespace systole::mysql {
 

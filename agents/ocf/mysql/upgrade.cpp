@@ -5,8 +5,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "agents/kit/paths.hpp"
-#include "agents/kit/process.hpp"
 #include "agents/mysql/copy/login_relay.hpp"
 #include "agents/mysql/record/shared_record.hpp"
 #include "agents/mysql/replication/replication.hpp"
@@ -15,6 +13,8 @@
 #include "agents/mysql/server/owner.hpp"
 #include "agents/ocf/mysql/mysql_agent.hpp"
 #include "common/base/text.hpp"
+#include "common/os/child.hpp"
+#include "common/os/files.hpp"
 
 namespace systole::mysql {
 

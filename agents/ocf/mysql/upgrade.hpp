@@ -10,7 +10,7 @@
 #include "agents/mysql/failover/release.hpp"
 #include "agents/mysql/server/settings.hpp"
 #include "agents/ocf/mysql/sampler.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::mysql {
 

@@ -8,12 +8,12 @@
 #include <pwd.h>
 #include <unistd.h>
 
-#include "agents/kit/paths.hpp"
 #include "agents/mysql/replication/dangers.hpp"
 #include "agents/mysql/server/server_config.hpp"
 #include "agents/ocf/mysql/mysql_agent.hpp"
 #include "common/base/text.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
+#include "common/os/files.hpp"
 
 namespace systole::mysql {
 

@@ -12,11 +12,11 @@
 #include <cstring>
 #include <thread>
 #include "agents/kit/agent.hpp"
-#include "agents/kit/process.hpp"
 #include "common/base/handles.hpp"
 #include "common/base/text.hpp"
-#include "common/clock/clock.hpp"
 #include "common/net/icmp.hpp"
+#include "common/os/child.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::agents::ping {
 namespace {

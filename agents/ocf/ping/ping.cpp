@@ -11,7 +11,7 @@
 #include "agents/ocf/ping/asker.hpp"
 #include "agents/ocf/ping/settings.hpp"
 #include "common/base/text.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::agents::ping {
 namespace {

@@ -6,11 +6,11 @@
 #include <string>
 #include <vector>
 
-#include "agents/kit/paths.hpp"
 #include "agents/kit/table.hpp"
 #include "agents/kit/values.hpp"
 #include "agents/ocf/ping/options.hpp"
 #include "common/base/result.hpp"
+#include "common/os/files.hpp"
 
 namespace systole::agents::ping {
 

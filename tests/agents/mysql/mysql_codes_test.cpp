@@ -10,11 +10,11 @@
 #include <filesystem>
 #include <fstream>
 
-#include "agents/kit/paths.hpp"
 #include "agents/mysql/failover/takeover.hpp"
 #include "agents/ocf/mysql/mysql_agent.hpp"
 #include "common/base/text.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
+#include "common/os/files.hpp"
 #include "tests/agents/mysql/rig.hpp"
 
 namespace systole::mysql {

@@ -17,14 +17,14 @@
 #include <fstream>
 #include <thread>
 
-#include "agents/kit/process.hpp"
 #include "agents/mysql/copy/copy_places.hpp"
 #include "agents/mysql/copy/copy_stream.hpp"
 #include "agents/mysql/copy/login_relay.hpp"
 #include "agents/mysql/copy/reseed.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/mysql/server/owner.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/child.hpp"
+#include "common/os/clock.hpp"
 #include "tests/agents/mysql/rejoin_rig.hpp"
 
 namespace systole::mysql {

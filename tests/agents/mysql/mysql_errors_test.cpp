@@ -12,11 +12,11 @@
 #include <array>
 #include <filesystem>
 
-#include "agents/kit/paths.hpp"
 #include "agents/mysql/replication/rejoin.hpp"
 #include "agents/mysql/sql/connection.hpp"
 #include "common/base/handles.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
+#include "common/os/files.hpp"
 #include "tests/agents/mysql/rejoin_rig.hpp"
 #include "tests/places/places.hpp"
 

@@ -2,7 +2,7 @@
 // ocf:systole:mysql without the step that applies the relay log before a promotion, so that transactions that were only
 // received are lost. It proves that tests and demonstrations notice lost writes.
 #include "agents/ocf/mysql/mysql_agent.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
 
 namespace {
 

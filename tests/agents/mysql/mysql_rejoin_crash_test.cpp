@@ -9,7 +9,7 @@
 #include <thread>
 
 #include "agents/mysql/replication/rejoin.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
 #include "tests/agents/mysql/rejoin_rig.hpp"
 
 namespace systole::mysql {

@@ -5,9 +5,9 @@
 
 #include <thread>
 
-#include "agents/kit/process.hpp"
 #include "agents/mysql/record/helper_state.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/child.hpp"
+#include "common/os/clock.hpp"
 #include "tests/agents/mysql/rejoin_rig.hpp"
 
 namespace systole::mysql {

@@ -9,7 +9,7 @@
 #include <thread>
 
 #include "agents/mysql/replication/server.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
 #include "tests/agents/mysql/rig.hpp"
 #include "tests/golden/facts.hpp"
 

@@ -12,10 +12,10 @@
 #include <fstream>
 #include <thread>
 
-#include "agents/kit/paths.hpp"
-#include "agents/kit/process.hpp"
 #include "agents/mysql/server/credentials.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/child.hpp"
+#include "common/os/clock.hpp"
+#include "common/os/files.hpp"
 #include "tests/agents/mysql/rig.hpp"
 #include "tests/places/places.hpp"
 

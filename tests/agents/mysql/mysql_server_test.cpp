@@ -14,13 +14,13 @@
 #include <fstream>
 
 #include "agents/kit/agent.hpp"
-#include "agents/kit/paths.hpp"
-#include "agents/kit/process.hpp"
 #include "agents/mysql/failover/takeover.hpp"
 #include "agents/ocf/mysql/disk_check.hpp"
 #include "agents/ocf/mysql/sampler.hpp"
-#include "common/clock/clock.hpp"
-#include "common/process/launch.hpp"
+#include "common/os/child.hpp"
+#include "common/os/clock.hpp"
+#include "common/os/files.hpp"
+#include "common/os/launch.hpp"
 #include "tests/agents/mysql/rig.hpp"
 
 namespace systole::mysql {

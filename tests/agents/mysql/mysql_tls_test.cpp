@@ -12,9 +12,9 @@
 #include <filesystem>
 #include <list>
 
-#include "agents/kit/process.hpp"
 #include "agents/mysql/server/credentials.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/child.hpp"
+#include "common/os/clock.hpp"
 #include "tests/agents/mysql/rig.hpp"
 
 namespace systole::mysql {

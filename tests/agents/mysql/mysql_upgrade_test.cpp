@@ -6,13 +6,13 @@
 #include <filesystem>
 #include <fstream>
 
-#include "agents/kit/paths.hpp"
-#include "agents/kit/process.hpp"
 #include "agents/mysql/copy/login_relay.hpp"
 #include "agents/mysql/failover/sync_coordinator.hpp"
 #include "agents/mysql/replication/server.hpp"
 #include "agents/mysql/server/credentials.hpp"
 #include "agents/mysql/server/data_version.hpp"
+#include "common/os/child.hpp"
+#include "common/os/files.hpp"
 #include "tests/agents/mysql/rejoin_rig.hpp"
 
 namespace systole::mysql {

@@ -15,9 +15,9 @@
 #include <sstream>
 
 #include "agents/kit/agent.hpp"
-#include "agents/kit/process.hpp"
 #include "common/base/text.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/child.hpp"
+#include "common/os/clock.hpp"
 #include "tests/places/places.hpp"
 
 namespace systole::mysql {

@@ -325,7 +325,7 @@ class ThroughPacemakersTools(Case):
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
-        gateway = shutil.copy2(BUILD / "pacemaker/server/systole-pacemaker-ipc", cls.bin)
+        gateway = shutil.copy2(BUILD / "compat/pacemaker/server/systole-pacemaker-ipc", cls.bin)
         os.chmod(gateway, 0o755)
         process = subprocess.Popen([gateway], env=cls.daemon.environment(), cwd="/", stderr=subprocess.DEVNULL,
                                    user=HACLUSTER, group=HACLIENT, extra_groups=[])

@@ -9,7 +9,7 @@
 
 #include "tests/conformance/crm_simulate/show.hpp"
 #include "tests/conformance/crm_simulate/world.hpp"
-#include "tests/unit/tools/simulate/cibs.hpp"
+#include "tests/unit/services/control/cibs.hpp"
 
 namespace systole::tools::test {
 

@@ -12,13 +12,13 @@
 #include <optional>
 
 #include "common/base/text.hpp"
+#include "common/client/cib_file.hpp"
+#include "compat/pacemaker/tools/arguments.hpp"
 #include "tests/conformance/crm_simulate/date_time.hpp"
 #include "tests/conformance/crm_simulate/events.hpp"
 #include "tests/conformance/crm_simulate/show.hpp"
 #include "tests/conformance/crm_simulate/snapshot.hpp"
 #include "tests/conformance/crm_simulate/world.hpp"
-#include "tools/arguments.hpp"
-#include "tools/cib_file.hpp"
 
 namespace systole::tools {
 

@@ -2,7 +2,7 @@
 // crm_simulate shows what the scheduler would do with a CIB, with the options and output of Pacemaker's tool.
 #pragma once
 
-#include "tools/program.hpp"
+#include "common/client/tool.hpp"
 
 namespace systole::tools {
 

@@ -9,9 +9,9 @@
 
 #include "cib/xml/cib_xml.hpp"
 #include "common/bzip2/bzip2.hpp"
+#include "services/control/what_if.hpp"
 #include "tests/conformance/crm_simulate/cluster.hpp"
-#include "tests/unit/tools/fake_daemon.hpp"
-#include "tools/simulate/what_if.hpp"
+#include "tests/unit/common/client/fake_daemon.hpp"
 
 namespace systole::tools {
 namespace {

@@ -6,8 +6,8 @@
 #include <array>
 #include <string_view>
 
+#include "common/os/local_time.hpp"
 #include "tests/conformance/crm_simulate/show.hpp"
-#include "tools/local_time.hpp"
 
 namespace systole::tools {
 

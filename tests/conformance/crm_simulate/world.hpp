@@ -13,8 +13,8 @@
 #include "cib/model/status.hpp"
 #include "common/base/result.hpp"
 #include "crmd/scheduler/scheduler.hpp"
+#include "health/simulated_cluster.hpp"
 #include "tests/conformance/crm_simulate/events.hpp"
-#include "tools/simulate/simulated_cluster.hpp"
 
 namespace systole::tools {
 

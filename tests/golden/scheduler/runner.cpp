@@ -11,9 +11,9 @@
 #include <sstream>
 
 #include "cib/xml/cib_xml.hpp"
+#include "health/simulated_cluster.hpp"
 #include "tests/golden/scheduler/story.hpp"
 #include "tests/places/places.hpp"
-#include "tools/simulate/simulated_cluster.hpp"
 
 namespace systole::scheduler::testing {
 namespace {

@@ -5,8 +5,8 @@
 
 #include <gtest/gtest.h>
 
-#include "common/clock/clock.hpp"
 #include "common/log/log.hpp"
+#include "common/os/clock.hpp"
 #include "tests/golden/facts.hpp"
 
 namespace systole::agents {

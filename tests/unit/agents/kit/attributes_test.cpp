@@ -9,7 +9,7 @@
 #include <filesystem>
 
 #include "agents/kit/agent.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
 #include "tests/golden/facts.hpp"
 
 namespace systole::agents {

@@ -11,8 +11,8 @@
 #include <array>
 #include <filesystem>
 
-#include "agents/kit/paths.hpp"
 #include "common/base/handles.hpp"
+#include "common/os/files.hpp"
 
 namespace systole::agents {
 namespace {

@@ -5,7 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "agents/kit/agent.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::agents {
 namespace {

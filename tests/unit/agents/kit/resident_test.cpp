@@ -2,7 +2,7 @@
 // Tests processes that outlive the action that started them: they can be found again, and inherit nothing that belongs
 // to the action.
 #include "agents/kit/resident.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
 
 #include <gtest/gtest.h>
 #include <signal.h>

@@ -12,7 +12,7 @@
 #include <thread>
 
 #include "common/base/handles.hpp"
-#include "common/process/launch.hpp"
+#include "common/os/launch.hpp"
 
 namespace systole::agents {
 namespace {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Tests how untrusted folders are recognized: root must not follow a path that another user can redirect.
 #include "agents/kit/rights.hpp"
-#include "common/process/launch.hpp"
+#include "common/os/launch.hpp"
 
 #include <gtest/gtest.h>
 #include <sys/stat.h>

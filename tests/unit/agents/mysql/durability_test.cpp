@@ -10,7 +10,7 @@
 #include "agents/mysql/replication/rejoin_mark.hpp"
 #include "agents/ocf/mysql/cluster.hpp"
 #include "agents/ocf/mysql/step_aside.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
 #include "tests/unit/agents/mysql/fake_cluster.hpp"
 
 namespace systole::mysql {

@@ -11,7 +11,7 @@
 
 #include "agents/kit/agent.hpp"
 #include "agents/mysql/record/shared_record.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::mysql {
 

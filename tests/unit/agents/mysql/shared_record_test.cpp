@@ -6,7 +6,7 @@
 #include <pwd.h>
 
 #include "agents/mysql/server/datadir_mark.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
 #include "tests/unit/agents/mysql/fake_cluster.hpp"
 
 namespace systole::mysql {

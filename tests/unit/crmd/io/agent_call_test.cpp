@@ -9,8 +9,8 @@
 #include <thread>
 
 #include "common/base/handles.hpp"
-#include "common/clock/clock.hpp"
 #include "common/log/log.hpp"
+#include "common/os/clock.hpp"
 #include "crmd/io/agents.hpp"
 #include "crmd/io/clock.hpp"
 #include "tests/unit/crmd/io/scratch.hpp"

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Tests cgroups of resources: their location, which is read from sample texts, and their effects with the real kernel.
 #include "crmd/io/cgroups.hpp"
-#include "common/process/cgroup.hpp"
-#include "common/process/launch.hpp"
-#include "common/process/process.hpp"
+#include "common/os/cgroup.hpp"
+#include "common/os/launch.hpp"
+#include "common/os/process.hpp"
 
 #include <fcntl.h>
 #include <gtest/gtest.h>

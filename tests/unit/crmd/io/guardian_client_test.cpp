@@ -11,8 +11,8 @@
 #include <fstream>
 #include <set>
 
-#include "common/clock/clock.hpp"
 #include "common/log/log.hpp"
+#include "common/os/clock.hpp"
 #include "crmd/io/clock.hpp"
 #include "tests/places/places.hpp"
 #include "tests/unit/crmd/io/scratch.hpp"

@@ -17,9 +17,9 @@
 #include "common/base/exit_codes.hpp"
 #include "common/base/handles.hpp"
 #include "common/base/limits.hpp"
+#include "common/client/daemon_link.hpp"
 #include "common/wire/ipc.hpp"
 #include "tests/unit/crmd/io/scratch.hpp"
-#include "tools/daemon_link.hpp"
 
 namespace systole::io {
 namespace {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Tests both ways to start a child process, and the conditions in which the child finds itself.
-#include "common/process/launch.hpp"
+#include "common/os/launch.hpp"
 
 #include <fcntl.h>
 #include <gtest/gtest.h>
@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "common/process/process.hpp"
+#include "common/os/process.hpp"
 #include "crmd/io/cgroups.hpp"
 
 namespace systole::io {

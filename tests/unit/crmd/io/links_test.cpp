@@ -7,8 +7,8 @@
 #include <atomic>
 #include <thread>
 
-#include "common/clock/clock.hpp"
 #include "common/log/log.hpp"
+#include "common/os/clock.hpp"
 #include "crmd/io/clock.hpp"
 #include "tests/unit/crmd/io/scratch.hpp"
 

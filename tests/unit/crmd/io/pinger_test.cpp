@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
 #include "crmd/io/clock.hpp"
 
 namespace systole::io {

@@ -16,7 +16,7 @@
 #include <string>
 #include <thread>
 
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
 #include "guardian/process/lease_file.hpp"
 
 namespace systole::guardian {

@@ -3,9 +3,9 @@
 // reason: `systole status`, `wait`, `standby` and `move`, and `systole mysql status` and `switch`.
 #include <gtest/gtest.h>
 
-#include "tests/unit/tools/scenarios.hpp"
-#include "tools/commands.hpp"
-#include "tools/continuity.hpp"
+#include "health/continuity.hpp"
+#include "services/control/commands.hpp"
+#include "tests/unit/health/scenarios.hpp"
 #include "tools/mysql/switch.hpp"
 
 namespace systole::tools {

@@ -6,12 +6,12 @@
 #include <fstream>
 
 #include "cib/xml/cib_xml.hpp"
+#include "common/net/local_network.hpp"
 #include "tests/golden/facts.hpp"
 #include "tools/mysql/client.hpp"
 #include "tools/mysql/compare.hpp"
 #include "tools/mysql/datadir.hpp"
 #include "tools/mysql/dropin.hpp"
-#include "tools/mysql/local_network.hpp"
 #include "tools/mysql/own_service.hpp"
 #include "tools/mysql/setup.hpp"
 #include "tools/mysql/setup_cib.hpp"

@@ -5,7 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "tests/golden/facts.hpp"
-#include "tests/unit/tools/fake_daemon.hpp"
+#include "tests/unit/common/client/fake_daemon.hpp"
 
 namespace systole::tools {
 namespace {

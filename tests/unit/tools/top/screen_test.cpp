@@ -3,7 +3,7 @@
 #include "tools/top/screen.hpp"
 
 #include "tests/golden/facts.hpp"
-#include "tests/unit/tools/shop.hpp"
+#include "tests/unit/health/shop.hpp"
 
 namespace systole::top {
 namespace {

@@ -2,7 +2,7 @@
 // Tests the actions of the agent Dummy.
 #include "agents/ocf/Dummy/dummy.hpp"
 
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
 #include "tests/golden/facts.hpp"
 #include "tests/golden/golden.hpp"
 #include "tests/unit/agents/ocf/Dummy/stage.hpp"

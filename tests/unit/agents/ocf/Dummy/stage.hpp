@@ -8,8 +8,8 @@
 #include <filesystem>
 
 #include "agents/kit/agent.hpp"
-#include "common/clock/clock.hpp"
 #include "common/log/log.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::agents {
 

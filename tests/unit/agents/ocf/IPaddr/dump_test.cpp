@@ -13,7 +13,7 @@
 #include <functional>
 
 #include "agents/ocf/IPaddr/rtnl.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
 
 namespace {
 

@@ -8,8 +8,8 @@
 #include "agents/kit/table.hpp"
 #include "agents/ocf/mysql-endpoint/mysql_endpoint.hpp"
 #include "common/base/handles.hpp"
-#include "common/clock/clock.hpp"
 #include "common/net/tcp.hpp"
+#include "common/os/clock.hpp"
 #include "tests/golden/golden.hpp"
 
 namespace systole::agents::endpoint {

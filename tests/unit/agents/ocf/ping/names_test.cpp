@@ -5,7 +5,7 @@
 
 #include "agents/kit/agent.hpp"
 #include "agents/ocf/ping/asker.hpp"
-#include "common/clock/clock.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::agents::ping {
 namespace {

@@ -1,0 +1,205 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The calls block, with poll(2) for deadlines, because a tool does only one thing.
+#include "common/client/daemon_link.hpp"
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <grp.h>
+#include <poll.h>
+#include <pwd.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <unistd.h>
+#include <algorithm>
+#include <cstdio>
+#include <cstdlib>
+#include <cstring>
+#include <memory>
+#include "common/base/exit_codes.hpp"
+#include "common/base/handles.hpp"
+#include "common/config/cluster_conf.hpp"
+#include "common/os/clock.hpp"
+#include "common/wire/ipc.hpp"
+
+namespace systole {
+namespace {
+
+namespace ipc = wire::ipc;
+
+constexpr std::size_t piece_bytes = 256 << 10;
+
+/// Returns false if SYSTOLE_RUNDIR selects another daemon, whose cluster.conf is unknown.
+bool is_in_no_cluster() {
+  return std::getenv("SYSTOLE_RUNDIR") == nullptr && ::access("/etc/systole/cluster.conf", F_OK) != 0;
+}
+
+/// Returns the first entry of an account file that matches. Static programs crash in getpwuid(3) and its relatives if
+/// those load a module of the name service; besides, usermod(8) changes only local accounts.
+template <class Entry>
+const Entry* local_entry(const char* file, Entry* (*next)(std::FILE*), const auto& matches) {
+  const std::unique_ptr<std::FILE, Release<std::fclose>> stream(std::fopen(file, "re"));
+  while (const Entry* const entry = stream ? next(stream.get()) : nullptr)
+    if (matches(*entry)) return entry;
+  return nullptr;
+}
+
+std::string explain_refusal(const std::string& path) {
+  if (::access(path.c_str(), F_OK) != 0)
+    return fmt::format(
+        "cannot connect to crmd at {}: this user has no access to the directory. Use sudo, or let root change its mode "
+        "to 0755",
+        path);
+  const passwd* const account =
+      local_entry("/etc/passwd", ::fgetpwent, [](const passwd& each) { return each.pw_uid == ::geteuid(); });
+  const std::string user = account != nullptr ? account->pw_name : std::to_string(::geteuid());
+  const bool has_group = local_entry("/etc/group", ::fgetgrent, [](const group& each) {
+                           return std::strcmp(each.gr_name, "haclient") == 0;
+                         }) != nullptr;
+  return fmt::format(
+      "user '{0}' is not allowed to control the cluster: only root and members of the group haclient are. Use sudo, or "
+      "let root run: {1}usermod --append --groups haclient {0}{2}, and log in again. Members of this group can run any "
+      "program as root through the cluster",
+      user, has_group ? "" : "groupadd --system haclient; ", has_group ? "" : "; systole daemon reexec");
+}
+
+std::string value_of(const char* name) {
+  const char* const value = std::getenv(name);
+  return value == nullptr ? "" : value;
+}
+
+}  // namespace
+
+std::string SocketLink::default_run_directory() {
+  const char* const said = std::getenv("SYSTOLE_RUNDIR");
+  return said != nullptr && said[0] != '\0' ? said : "/run/systole";
+}
+
+SocketLink::SocketLink(std::string run_directory) : path_(std::move(run_directory) + "/crmd.sock") {}
+
+Result<void> SocketLink::connect() {
+  sockaddr_un address{};
+  address.sun_family = AF_UNIX;
+  if (path_.size() >= sizeof address.sun_path)
+    return Error{Errc::invalid, fmt::format("the path '{}' is longer than unix sockets allow", path_)};
+  std::memcpy(address.sun_path, path_.data(), path_.size());
+  Fd fd(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  if (!fd) return errno_error("cannot make a socket");
+  if (::connect(fd.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0) {
+    const int why = errno;
+    if ((why == ENOENT || why == ECONNREFUSED) && is_in_no_cluster())
+      return Error{Errc::not_connected,
+                   "this machine does not belong to a cluster yet: run 'systole init' to create one, or 'systole join' "
+                   "to join one"};
+    if (why == ENOENT || why == ECONNREFUSED)
+      return Error{Errc::not_connected,
+                   fmt::format("cannot connect to crmd at {}: it is not running on this node (systemctl start systole; "
+                               "on a witness: systole-witness), or it uses another run directory (SYSTOLE_RUNDIR)",
+                               path_)};
+    if (why == EACCES) return Error{Errc::permission, explain_refusal(path_)};
+    Error error = errno_error(fmt::format("cannot connect to crmd at {}", path_), why);
+    error.code = Errc::not_connected;
+    return error;
+  }
+  socket_ = std::move(fd);
+  return {};
+}
+
+Result<void> SocketLink::wait(short events, Time until) {
+  for (;;) {
+    pollfd poll{socket_.get(), events, 0};
+    const int ready = ::poll(&poll, 1, poll_ms(until));
+    if (ready > 0) return {};
+    if (ready < 0 && errno != EINTR) return errno_error("cannot wait for crmd");
+    if (ready == 0)
+      return Error{Errc::timeout,
+                   fmt::format("crmd did not answer within {}: the request may still take effect", to_text(patience_))};
+  }
+}
+
+Result<void> SocketLink::send(std::string_view bytes, Time until) {
+  while (!bytes.empty()) {
+    const ssize_t sent = ::send(socket_.get(), bytes.data(), bytes.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
+    if (sent > 0) {
+      bytes.remove_prefix(static_cast<std::size_t>(sent));
+    } else if (errno == EAGAIN || errno == EINTR) {
+      if (const auto ready = wait(POLLOUT, until); !ready) return ready.error();
+    } else {
+      return Error{Errc::not_connected, fmt::format("crmd closed the connection: {}", std::strerror(errno))};
+    }
+  }
+  return {};
+}
+
+Result<std::string> SocketLink::receive(std::size_t size, Time until) {
+  std::string bytes;
+  std::size_t have = 0;
+  while (have < size) {
+    if (have == bytes.size()) bytes.resize(std::min(size, have + piece_bytes));
+    const ssize_t got = ::recv(socket_.get(), bytes.data() + have, bytes.size() - have, MSG_DONTWAIT);
+    if (got > 0) {
+      have += static_cast<std::size_t>(got);
+    } else if (got < 0 && (errno == EAGAIN || errno == EINTR)) {
+      if (const auto ready = wait(POLLIN, until); !ready) return ready.error();
+    } else {
+      return Error{Errc::not_connected, "crmd exited before it answered: the request may have taken effect"};
+    }
+  }
+  return bytes;
+}
+
+Result<ipc::Reply> SocketLink::ask(const ipc::Request& request) {
+  if (const auto allowed = check_no_sandbox(request); !allowed) return allowed.error();
+  auto reply = converse(request);
+  if (!reply) socket_.reset();  // the rest of it must not be read as the next reply
+  return reply;
+}
+
+Result<ipc::Reply> SocketLink::converse(const ipc::Request& request) {
+  if (!socket_)
+    if (const auto connected = connect(); !connected) return connected.error();
+  const Time until = boot_time() + patience_;
+  const auto frame = ipc::make_frame(wire::encode(request));
+  if (!frame) return frame.error();
+  if (const auto sent = send(*frame, until); !sent) return sent.error();
+  const auto head_bytes = receive(ipc::frame_head_bytes, until);
+  if (!head_bytes) return head_bytes.error();
+  const auto head = ipc::read_frame_head(*head_bytes);
+  if (!head) return head.error();
+  const auto body = receive(head->body_bytes, until);
+  if (!body) return body.error();
+  auto reply = wire::decode<ipc::Reply>(*body);
+  if (!reply)
+    return Error{
+        Errc::protocol,
+        fmt::format("crmd uses protocol version {}, but this tool uses version {}: they belong to different releases",
+                    head->version, ipc::protocol_version)};
+  return std::move(*reply);
+}
+
+Error refusal(const ipc::Reply& reply) {
+  for (const Errc code : {Errc::permission, Errc::protocol, Errc::not_found, Errc::invalid})
+    if (exit_code_of({code, {}}) == reply.exit_code) return {code, reply.text};
+  return {Errc::refused, reply.text};
+}
+
+std::string sandbox_file() {
+  return value_of("CIB_file");
+}
+
+Result<void> check_no_sandbox() {
+  if (const std::string shadow = value_of("CIB_shadow"); !shadow.empty())
+    return Error{Errc::not_found,
+                 fmt::format("CIB_shadow is '{}', but shadow CIBs are not supported: nothing was changed. Unset it to "
+                             "work on the running cluster, or set CIB_file to the path of a copy",
+                             shadow)};
+  if (const std::string file = sandbox_file(); !file.empty())
+    return Error{Errc::not_connected, fmt::format("CIB_file is '{}', but this command works only on the running "
+                                                  "cluster: nothing was changed. Unset CIB_file first",
+                                                  file)};
+  return {};
+}
+
+Result<void> check_no_sandbox(const wire::ipc::Request& request) {
+  return std::holds_alternative<wire::ipc::QueryCluster>(request) ? Result<void>{} : check_no_sandbox();
+}
+
+}  // namespace systole

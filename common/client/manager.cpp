@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "common/client/manager.hpp"
+#include <fmt/format.h>
+#include <unistd.h>
+#include <cstdlib>
+#include <filesystem>
+#include "common/base/exit_codes.hpp"
+#include "common/base/text.hpp"
+#include "common/client/daemon_link.hpp"
+#include "common/os/child.hpp"
+#include "common/os/clock.hpp"
+#include "common/os/subprocess.hpp"
+
+namespace systole {
+namespace {
+
+constexpr Duration patience = 20s;
+
+bool has_crmd() {
+  return ::access((SocketLink::default_run_directory() + "/crmd.sock").c_str(), F_OK) == 0;
+}
+
+/// `for_pacemaker` is the command line with the same meaning.
+Result<std::string> ask(const wire::ipc::Request& request, const std::vector<std::string>& for_pacemaker) {
+  if (!has_crmd()) return run_tool(for_pacemaker);
+  SocketLink daemon;
+  daemon.set_patience(patience);
+  const auto reply = daemon.ask(request);
+  if (!reply) return reply.error();
+  if (reply->exit_code == exit_code::ok) return reply->cluster ? reply->cluster->self : reply->text;
+  return Error{reply->exit_code == exit_code::no_such ? Errc::not_found : Errc::io, reply->text};
+}
+
+Result<void> change(cib::Request request, const std::vector<std::string>& for_pacemaker) {
+  request.client = "systole";
+  const auto done = ask(wire::ipc::ChangeCib{std::move(request)}, for_pacemaker);
+  return done ? Result<void>() : done.error();
+}
+
+}  // namespace
+
+void put_own_tools_into_path() {
+  const std::string own = own_tools_folder();
+  const char* const set = std::getenv("PATH");
+  std::vector<std::string> folders = split(set == nullptr ? "/usr/sbin:/usr/bin:/sbin:/bin" : set, ':');
+  if (own.empty()) return;
+  std::erase(folders, own);
+  const std::string path = join(folders, ":");
+  ::setenv("PATH", (has_crmd() ? own + ":" + path : path + ":" + own).c_str(), 1);
+}
+
+Result<std::string> run_tool(const std::vector<std::string>& argv, Duration limit) {
+  const auto ran = run_child(argv, process_environment(), boot_time() + limit);
+  if (!ran) return ran.error();
+  if (ran->code == 0) return ran->out;
+  return Error{ran->code == exit_code::no_such ? Errc::not_found : Errc::io,
+               fmt::format("'{}' exited with code {}: {}", shown(argv), ran->code,
+                           trim(ran->err.empty() ? ran->out : ran->err))};
+}
+
+Result<std::string> query_cib(const std::string& xpath) {
+  return ask(wire::ipc::QueryCib{.scope = {}, .xpath = xpath}, {"cibadmin", "--query", "--xpath", xpath});
+}
+
+Result<void> delete_from_cib(const std::string& xpath) {
+  return change({.change = cib::Change::erase, .xpath = xpath, .force = true, .all_matches = true},
+                {"cibadmin", "--delete-all", "--force", "--xpath", xpath});
+}
+
+Result<void> modify_cib(const std::string& xml) {
+  return change({.scope = "configuration", .xml = xml},
+                {"cibadmin", "--modify", "--scope", "configuration", "--xml-text", xml});
+}
+
+Result<void> add_to_cib(const std::string& section, const std::string& xml) {
+  return change({.scope = section, .xml = xml, .allow_create = true},
+                {"cibadmin", "--modify", "--allow-create", "--scope", section, "--xml-text", xml});
+}
+
+Result<std::string> own_node_name() {
+  const auto name = ask(wire::ipc::QueryCluster{}, {"crm_node", "-n"});
+  return name ? Result<std::string>(std::string(trim(*name))) : name;
+}
+
+Result<void> run_command(const std::function<int(ToolContext& here)>& command, int code_max) {
+  SocketLink daemon;
+  daemon.set_patience(patience);
+  ToolContext here;
+  here.environment = own_environment;
+  here.daemon = &daemon;
+  const int code = command(here);
+  if (code <= code_max) return {};
+  return Error{code == exit_code::no_such ? Errc::not_found : Errc::io,
+               std::string(trim(here.err.empty() ? here.out : here.err))};
+}
+
+bool crmd_answers() {
+  SocketLink daemon;
+  daemon.set_patience(patience);
+  const auto reply = daemon.ask(wire::ipc::QueryCluster{});
+  return reply && reply->cluster;
+}
+
+std::string own_tools_folder() {
+  namespace fs = std::filesystem;
+  std::error_code ignored;
+  const fs::path beside = fs::read_symlink("/proc/self/exe", ignored).parent_path() / "../lib/systole/bin";
+  const fs::path real = fs::canonical(beside, ignored);
+  return fs::exists(real / "crm_attribute", ignored) ? real.string() : "";
+}
+
+}  // namespace systole

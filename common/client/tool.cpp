@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "common/client/tool.hpp"
+#include <fmt/format.h>
+#include <unistd.h>
+#include <cerrno>
+#include <cstdlib>
+#include "common/os/process.hpp"
+
+namespace systole {
+namespace {
+
+void print_all(int fd, std::string_view text) {
+  while (!text.empty()) {
+    const ssize_t done = ::write(fd, text.data(), text.size());
+    if (done <= 0) return;  // the reader has closed the pipe
+    text.remove_prefix(static_cast<std::size_t>(done));
+  }
+}
+
+}  // namespace
+
+std::optional<std::string> own_environment(std::string_view name) {
+  const char* const value = std::getenv(std::string(name).c_str());
+  if (value == nullptr) return {};
+  return std::string(value);
+}
+
+int run_main(Program program, int argc, char** argv) {
+  SocketLink daemon;
+  ToolContext here;
+  here.words.assign(argv + 1, argv + argc);
+  here.environment = own_environment;
+  here.daemon = &daemon;
+  const int code = program(here);
+  print_all(STDOUT_FILENO, here.out);
+  print_all(STDERR_FILENO, here.err);
+  return code;
+}
+
+int fail(ToolContext& here, std::string_view tool, const Error& error) {
+  here.err += fmt::format("{}: {}\n", tool, error.what);
+  return exit_code_of(error);
+}
+
+int change_cib(ToolContext& here, std::string_view tool, cib::Request request) {
+  const auto reply = here.daemon->ask(wire::ipc::ChangeCib{std::move(request)});
+  if (!reply) return fail(here, tool, reply.error());
+  if (reply->exit_code == exit_code::ok) return exit_code::ok;
+  const int code = fail(here, tool, refusal(*reply));
+  return reply->exit_code == exit_code::denied_by_acl ? exit_code::denied_by_acl : code;
+}
+
+int usage(ToolContext& here, std::string_view tool, std::string_view problem) {
+  here.err += fmt::format("{}: {} (see {} --help)\n", tool, problem, tool);
+  return exit_code::usage;
+}
+
+std::string node_of_environment(const ToolContext& here) {
+  return here.environment("OCF_RESKEY_CRM_meta_on_node").value_or("");
+}
+
+int fail(const Console& console, const Error& error) {
+  console.err(fmt::format("systole: {}\n", error.what));
+  return exit_code_of(error);
+}
+
+int become_program(ToolContext& here, std::string_view tool, const std::string& program,
+                   std::vector<std::string> words) {
+  const std::string path = find_beside(program, {".", "../lib/systole"});
+  if (path.empty())
+    return fail(here, tool, {Errc::not_found, fmt::format("'{}' is not in /usr/lib/systole: install it", program)});
+  words.insert(words.begin(), program);
+  ::execv(path.c_str(), c_strings(words).data());
+  return fail(here, tool, errno_error(fmt::format("cannot run '{}'", path)));
+}
+
+}  // namespace systole

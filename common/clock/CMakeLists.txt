@@ -1,1 +1,0 @@
-systole_library(clock USES base)

@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "common/net/local_network.hpp"
+
+#include <arpa/inet.h>
+#include <fmt/format.h>
+#include <net/if.h>
+#include <net/if_arp.h>
+#include <poll.h>
+#include <sys/ioctl.h>
+#include <sys/socket.h>
+
+#include <algorithm>
+#include <array>
+#include <cstdint>
+#include <cstring>
+#include <memory>
+#include <span>
+
+#include "common/base/handles.hpp"
+#include "common/base/text.hpp"
+#include "common/net/address.hpp"
+#include "common/os/files.hpp"
+
+namespace systole {
+namespace {
+
+std::optional<Ip> ip_of(std::string_view address) {
+  return parse_ip(address.substr(0, address.find('%')));
+}
+
+/// In "10.0.0.1 0x1 0x2 02:00:… * eth0", the flag 0x2 means a complete entry.
+bool known_to_arp(const std::string& address) {
+  const auto table = read_file("/proc/net/arp");
+  if (!table) return false;
+  for (const std::string& line : split(*table, '\n')) {
+    const auto fields = words(line);
+    if (fields.size() > 3 && fields[0] == address) return fields[2] != "0x0" && fields[3] != "00:00:00:00:00:00";
+  }
+  return false;
+}
+
+/// The ARP entry may be outdated. Without it, the kernel sends a new request.
+void forget_arp(int fd, const sockaddr_in& address, const std::string& interface) {
+  arpreq request{};
+  std::memcpy(&request.arp_pa, &address, sizeof address);
+  interface.copy(request.arp_dev, sizeof request.arp_dev - 1);
+  ::ioctl(fd, SIOCDARP, &request);
+}
+
+}  // namespace
+
+std::vector<LocalAddress> addresses_with_networks() {
+  std::vector<LocalAddress> all;
+  if (const auto listed = net::interface_addresses())
+    for (const net::LocalAddress& each : *listed)
+      if (each.is_up && !each.is_loopback)
+        all.push_back({each.interface, to_text(each.address.ip), static_cast<unsigned>(each.prefix)});
+  return all;
+}
+
+std::optional<LocalAddress> network_of(const std::vector<LocalAddress>& all, std::string_view address) {
+  std::optional<LocalAddress> best;
+  const auto wanted = ip_of(address);
+  for (const LocalAddress& each : all)
+    if (const auto own = ip_of(each.address); wanted && own &&
+                                              same_network(*wanted, *own, static_cast<int>(each.prefix)) &&
+                                              (!best || each.prefix > best->prefix))
+      best = each;
+  return best;
+}
+
+std::string account_pattern(const LocalAddress& local) {
+  const auto ip = ip_of(local.address);
+  if (!ip || ip->is_v6()) return {};
+  const int prefix = static_cast<int>(local.prefix);
+  return fmt::format("{}/{}", to_text(first_of(*ip, prefix)), to_text(first_of(last_of(*ip, 0), prefix)));
+}
+
+std::string own_ring_address(std::string_view configuration, const std::vector<LocalAddress>& ours) {
+  for (const std::string& raw_line : split(configuration, '\n')) {
+    const std::string_view line = trim(raw_line);
+    constexpr std::string_view word = "ring0_addr:";
+    if (!line.starts_with(word)) continue;
+    const auto address = ip_of(trim(line.substr(word.size())));
+    for (const LocalAddress& each : ours)
+      if (address && ip_of(each.address) == address) return each.address;
+  }
+  return {};
+}
+
+bool answers_arp(const std::string& address, const std::string& interface) {
+  sockaddr_in to{};
+  to.sin_family = AF_INET;
+  to.sin_port = htons(9);  // port 9 (discard): only the preceding ARP request matters
+  if (::inet_pton(AF_INET, address.c_str(), &to.sin_addr) != 1) return false;
+  const Fd fd(::socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+  if (!fd) return false;
+  forget_arp(fd.get(), to, interface);
+  [[maybe_unused]] const auto sent =
+      ::sendto(fd.get(), "", 0, MSG_DONTWAIT, reinterpret_cast<const sockaddr*>(&to), sizeof to);
+  for (int look = 0; look < 10; ++look) {
+    if (known_to_arp(address)) return true;
+    ::poll(nullptr, 0, 50);
+  }
+  return false;
+}
+
+}  // namespace systole

@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "compat/heartbeat/ha_log.hpp"
+
+#include <fmt/chrono.h>
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <cstdio>
+#include <thread>
+
+#include "compat/heartbeat/commands.hpp"
+#include "services/control/commands.hpp"
+
+namespace systole::tools {
+namespace {
+
+template <class Map>
+typename Map::mapped_type value_in(const Map& map, const std::string& key) {
+  const auto found = map.find(key);
+  return found == map.end() ? typename Map::mapped_type{} : found->second;
+}
+
+}  // namespace
+
+HaClusterState cluster_state_of(const StatusView& view, const std::vector<std::string>& links) {
+  HaClusterState cluster_state{.self = view.cluster.self, .nodes = {}, .links = {}, .resources = {}};
+  for (const NodeView& node : view.nodes) {
+    cluster_state.nodes[node.info.name] = node.info.joined;
+    for (std::size_t i = 0; i < links.size() && i < node.info.links.size(); ++i)
+      cluster_state.links[fmt::format("{}:{}", node.info.name, links[i])] = node.info.links[i].state != "dead";
+  }
+  for (const ResourceView& resource : view.resources) {
+    if (resource.kind == "clone") continue;
+    std::string& place = cluster_state.resources[resource.parent.empty() ? resource.id : resource.parent];
+    for (const InstanceView& instance : resource.instances)
+      if (instance.role == "Started" || instance.role == "Promoted") place = instance.node;
+  }
+  return cluster_state;
+}
+
+std::vector<std::string> ha_log_lines(const HaClusterState& before, const HaClusterState& after, const std::tm& now,
+                                      int process) {
+  std::vector<std::string> lines;
+  const auto daemon = [&](const std::string& text) {
+    lines.push_back(fmt::format("{:%b %d %H:%M:%S} {} heartbeat: [{}]: {}", now, after.self, process, text));
+  };
+  const auto manager = [&](const std::string& text) {
+    lines.push_back(fmt::format("{:%Y/%m/%d_%H:%M:%S}  ResourceManager(default)[{}]:    info: {}", now, process, text));
+  };
+  for (const auto& [node, up] : after.nodes)
+    if (up != value_in(before.nodes, node))
+      daemon(up ? fmt::format("info: Status update for node {}: status active", node)
+                : fmt::format("WARN: node {}: is dead", node));
+  for (const auto& [link, up] : after.links)
+    if (up != value_in(before.links, link)) daemon(fmt::format("info: Link {} {}.", link, up ? "up" : "dead"));
+  for (const auto& [resource, node] : after.resources) {
+    const std::string last = value_in(before.resources, resource);
+    if (last == node) continue;
+    if (last == after.self) manager(fmt::format("Releasing resource group: {}", resource));
+    if (node != after.self) continue;
+    manager(fmt::format("Acquiring resource group: {}", resource));
+    if (!last.empty() && !value_in(after.nodes, last))
+      daemon(fmt::format("info: mach_down takeover complete for node {}.", last));
+  }
+  return lines;
+}
+
+int ha_log(ToolContext& here) {
+  HaClusterState before;
+  while (true) {
+    if (const auto view = gather_status(*here.daemon)) {
+      HaClusterState cluster_state = cluster_state_of(*view, names_of_links(view->cluster));
+      const std::time_t seconds = std::time(nullptr);
+      std::tm now{};
+      ::localtime_r(&seconds, &now);
+      for (const std::string& line : ha_log_lines(before, cluster_state, now, ::getpid())) fmt::print("{}\n", line);
+      std::fflush(stdout);
+      before = std::move(cluster_state);
+    }
+    std::this_thread::sleep_for(1s);
+  }
+}
+
+}  // namespace systole::tools

@@ -1,0 +1,176 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "compat/pacemaker/grow/hand_over.hpp"
+#include <fmt/format.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include <fstream>
+#include <set>
+#include "cib/model/cluster_options.hpp"
+#include "cib/xml/cib_xml.hpp"
+#include "cib/xml/schema.hpp"
+#include "common/base/text.hpp"
+#include "common/client/manager.hpp"
+#include "common/config/key_file.hpp"
+#include "common/os/files.hpp"
+#include "health/simulated_cluster.hpp"
+
+namespace systole::tools {
+namespace {
+
+constexpr Duration patience = 15min;
+
+Result<std::string> apt_get(const std::vector<std::string>& options, const std::vector<std::string>& wanted) {
+  // Another apt-get may be running, such as the nightly upgrade.
+  std::vector<std::string> command{"env",
+                                   "DEBIAN_FRONTEND=noninteractive",
+                                   "apt-get",
+                                   "--quiet",
+                                   "--yes",
+                                   "--no-install-recommends",
+                                   "--option=DPkg::Lock::Timeout=300",
+                                   "--option=Dpkg::Options::=--force-confold"};
+  command.insert(command.end(), options.begin(), options.end());
+  command.emplace_back("install");
+  command.insert(command.end(), wanted.begin(), wanted.end());
+  return run_tool(command, patience);
+}
+
+/// While this object exists, packages start no services (see invoke-rc.d(8)). An administrator's own rule stays.
+class NoServiceStarts {
+ public:
+  NoServiceStarts() {
+    constexpr std::string_view ours = "#!/bin/sh\n# Written by 'systole grow' while it installs packages.\nexit 101\n";
+    if (const auto present = read_file(path); present && *present != ours) return;
+    std::ofstream(path) << ours;
+    made_ = ::chmod(path, 0755) == 0;
+  }
+  ~NoServiceStarts() {
+    if (made_) ::unlink(path);
+  }
+  NoServiceStarts(const NoServiceStarts&) = delete;
+  NoServiceStarts& operator=(const NoServiceStarts&) = delete;
+
+ private:
+  static constexpr const char* path = "/usr/sbin/policy-rc.d";
+  bool made_ = false;
+};
+
+}  // namespace
+
+std::string corosync_conf(const config::ClusterConf& conf) {
+  std::string nodes;
+  int count = 0;
+  for (const config::NodeConf& node : conf.nodes) {
+    if (node.witness) continue;
+    ++count;
+    nodes += fmt::format("    node {{\n        nodeid: {}\n        name: {}\n", node.id.value, node.name);
+    for (std::size_t link = 0; link < node.addresses.size(); ++link)
+      nodes += fmt::format("        ring{}_addr: {}\n", link, node.addresses[link]);
+    nodes += "    }\n";
+  }
+  return fmt::format(
+      "# Written by 'systole grow', from {}.\n"
+      "totem {{\n    version: 2\n    cluster_name: {}\n    transport: knet\n    crypto_cipher: aes256\n"
+      "    crypto_hash: sha256\n}}\n"
+      "nodelist {{\n{}}}\n"
+      "quorum {{\n    provider: corosync_votequorum\n{}}}\n"
+      "logging {{\n    to_syslog: yes\n}}\n",
+      config::default_cluster_conf, conf.cluster_name, nodes, count == 2 ? "    two_node: 1\n" : "");
+}
+
+std::string corosync_key(const config::Key& key) {
+  // Corosync needs at least 128 bytes.
+  std::string all;
+  for (int part = 1; part <= 3; ++part)
+    all += config::derived_secret({reinterpret_cast<const char*>(key.data()), key.size()},
+                                  fmt::format("corosync {}", part));
+  return all;
+}
+
+std::string without_option(std::string xml, std::string_view name) {
+  const std::string mark = fmt::format(" name=\"{}\"", name);
+  for (std::size_t at = xml.find(mark); at != std::string::npos; at = xml.find(mark)) {
+    const std::size_t begin = xml.rfind('<', at), end = xml.find('>', at);
+    if (begin == std::string::npos || end == std::string::npos) break;
+    xml.erase(begin, end + 1 - begin);
+  }
+  return xml;
+}
+
+Result<std::string> for_the_next_manager(std::string_view cib) {
+  namespace xml = cib::xml;
+  const auto tree = xml::parse(cib, cib.size(), "the CIB");
+  if (!tree) return tree.error();
+  xmlNode* const root = xml::root_of(*tree);
+  for (xmlNode* const status : xml::elements(root, "status")) xml::remove_node(status);
+  xml::add_child(root, "status");
+  // Pacemaker refuses a feature set or a schema that is newer than its own, and Pacemaker 3 requires a schema.
+  xml::remove_attribute(root, "crm_feature_set");
+  if (xml::names_newer_schema(root) || !xml::attribute(root, "validate-with"))
+    xml::set_attribute(root, "validate-with", xml::own_schema);
+  return without_option(xml::print(root), cib::shutdown_keeps_resources);
+}
+
+Result<void> check_for_systole(std::string_view cib) {
+  const auto next = for_the_next_manager(cib);
+  if (!next) return next.error();
+  if (const auto read = cib::parse_configuration(*next); !read) return read.error();
+  return cib::check_fully(*next);
+}
+
+Result<Prediction> predict_for_crmd(std::string_view cib, std::int64_t now_s) {
+  const auto cluster = SimulatedCluster::of(cib, now_s);
+  if (!cluster) return cluster.error();
+  std::multiset<std::string> runs;  // the managers number the instances of a clone differently
+  for (const scheduler::Active& active : scheduler::observe_active(cluster->view()))
+    runs.insert(fmt::format("  {}: {} on {}{}\n", without_number(active.resource.value), to_words(active.role),
+                            active.node.value, active.failed ? ", failed" : ""));
+  Prediction prediction;
+  for (const std::string& line : runs) prediction.runs += line;
+  for (const scheduler::Action& action : scheduler::schedule(cluster->view()).actions)
+    if (const auto words = in_words(action); words && action.kind != scheduler::ActionKind::clear_failure)
+      prediction.changes += fmt::format("  {}\n", *words);
+  return prediction;
+}
+
+std::string changes_in(std::string_view output) {
+  std::string found;
+  bool inside = false;
+  for (const std::string& line : split(output, '\n')) {
+    if (line.starts_with("Executing Cluster Transition:")) break;
+    if (inside && !trim(line).empty()) found += line + "\n";
+    inside = inside || line.starts_with("Transition Summary:");
+  }
+  return found;
+}
+
+bool is_installed(const std::string& package) {
+  const auto status = run_tool({"dpkg-query", "--show", "--showformat=${db:Status-Status}", package});
+  return status && trim(*status) == "installed";
+}
+
+std::vector<std::string> parse_removed(std::string_view output) {
+  std::vector<std::string> removed;
+  for (const std::string& line : split(output, '\n'))
+    if (const auto parts = words(line); parts.size() > 1 && parts[0] == "Remv") removed.push_back(parts[1]);
+  return removed;
+}
+
+Result<std::vector<std::string>> removed_by(const std::vector<std::string>& wanted) {
+  const auto output = apt_get({"--simulate"}, wanted);
+  if (!output) return output.error();
+  return parse_removed(*output);
+}
+
+Result<void> download_packages(const std::vector<std::string>& wanted) {
+  const auto done = apt_get({"--download-only"}, wanted);
+  return done ? Result<void>() : done.error();
+}
+
+Result<void> install_packages(const std::vector<std::string>& wanted) {
+  const NoServiceStarts none;
+  const auto done = apt_get({}, wanted);
+  return done ? Result<void>() : done.error();
+}
+
+}  // namespace systole::tools

@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// systole-pacemaker-ipc lets Pacemaker's own tools, crmsh and pcs control a cluster of crmd. It speaks the protocol
+// that Pacemaker's daemons speak on one machine, and passes the requests on to crmd. It needs no rights but those of
+// user hacluster. If it ends, only these tools stop working.
+#include <fmt/format.h>
+
+#include <CLI/CLI.hpp>
+#include <boost/asio/signal_set.hpp>
+#include <csignal>
+
+#include "common/base/exit_codes.hpp"
+#include "common/log/log.hpp"
+#include "compat/pacemaker/server/qb_server.hpp"
+#include "compat/pacemaker/server/shown_conf.hpp"
+#include "crmd/io/service_manager.hpp"
+
+int main(int argc, char** argv) {
+  using namespace systole;
+  std::string run_directory = "/run/systole", conf = "/etc/systole/cluster.conf", shown_conf;
+  CLI::App app("systole-pacemaker-ipc: lets Pacemaker's tools control a cluster of Systole", "systole-pacemaker-ipc");
+  app.set_version_flag("--version", std::string("systole-pacemaker-ipc ") + SYSTOLE_VERSION);
+  app.add_option("--run-dir", run_directory, "directory of crmd's socket")
+      ->envname("SYSTOLE_RUNDIR")
+      ->capture_default_str();
+  app.add_option("--config", conf, "the cluster's configuration file")->capture_default_str();
+  app.add_option("--show-config", shown_conf, "keep a copy of that file here, for programs that read corosync.conf");
+  try {
+    app.parse(argc, argv);
+  } catch (const CLI::ParseError& problem) {
+    return app.exit(problem) == 0 ? exit_code::ok : exit_code::usage;
+  }
+  Log log;
+  log.add(make_stderr_sink("systole-pacemaker-ipc"));
+  boost::asio::io_context context;
+  pacemaker::QbServer server(context, run_directory + "/crmd.sock", log);
+  if (const auto opened = server.open(io::KeptSockets::from_environment()); !opened) {
+    log.error("{}", opened.error().what);
+    return exit_code_of(opened.error());
+  }
+  boost::asio::signal_set signals(context, SIGTERM, SIGINT);
+  signals.async_wait([&](const boost::system::error_code&, int) { context.stop(); });
+  pacemaker::ShownConf shown(context, conf, shown_conf, log);
+  if (!shown_conf.empty()) shown.keep();
+  io::tell_service_manager("READY=1");
+  context.run();
+  return exit_code::ok;
+}

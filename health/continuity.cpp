@@ -1,0 +1,536 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "health/continuity.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+
+#include "cib/model/lasting.hpp"
+#include "common/base/text.hpp"
+#include "crmd/fencer/devices.hpp"
+#include "crmd/scheduler/scheduler.hpp"
+
+namespace systole::tools {
+namespace {
+
+using scheduler::Role;
+
+std::string plain(const ResourceId& id) {
+  return id.value.substr(0, id.value.find(':'));
+}
+
+/// The input of the scheduler for one case, such as the loss of a node.
+struct Case {
+  cib::Configuration configuration;
+  cib::Status status;
+  bool quorate = true;
+  NodeName dc = {};
+  std::int64_t now_s = 0;
+
+  scheduler::View view() const {
+    return {.configuration = &configuration, .status = &status, .quorate = quorate, .dc = dc, .epoch_s = now_s};
+  }
+};
+
+Case case_of(const Situation& now) {
+  return {.configuration = now.configuration,
+          .status = now.status,
+          .quorate = now.cluster.quorate,
+          .dc = NodeName{now.cluster.leader},
+          .now_s = now.now_s};
+}
+
+const cib::Clone* promotable(const cib::Configuration& configuration, const std::string& id) {
+  const auto* const clone = std::get_if<cib::Clone>(cib::find_top(configuration, ResourceId{id}));
+  return clone != nullptr && cib::is_promotable(*clone) ? clone : nullptr;
+}
+
+/// The nodes on which each resource works; a promotable one, where it is promoted.
+using Places = std::map<std::string, std::set<std::string>>;
+
+Places planned(const Case& each) {
+  Places places;
+  for (const scheduler::Decision& decision : scheduler::schedule(each.view()).decisions) {
+    const std::string id = plain(decision.resource);
+    const bool serves = promotable(each.configuration, id) != nullptr ? decision.role == to_words(Role::promoted)
+                                                                      : decision.role != to_words(Role::stopped);
+    if (serves && !decision.node.empty()) places[id].insert(decision.node.value);
+  }
+  return places;
+}
+
+Places present(const Case& each) {
+  Places places;
+  for (const scheduler::Active& active : scheduler::observe_active(each.view())) {
+    const std::string id = plain(active.resource);
+    const Role least = promotable(each.configuration, id) != nullptr ? Role::promoted : Role::started;
+    const cib::Primitive* const primitive = cib::find_primitive(each.configuration, ResourceId{id});
+    if (primitive != nullptr && primitive->standard == "stonith") continue;  // no client uses it
+    if (!active.failed && active.role >= least) places[id].insert(active.node.value);
+  }
+  return places;
+}
+
+/// Returns whether `id` cannot run without `on`, because of a colocation or their order in a group.
+bool depends(const cib::Configuration& configuration, const std::string& id, const std::string& on) {
+  const auto is = [&](const ResourceId& named, const std::string& resource) {
+    const cib::Resource* const top = cib::find_top(configuration, ResourceId{resource});
+    return named.value == resource || (top != nullptr && cib::id_of(*top) == named);
+  };
+  const auto has_member = [&](const cib::ResourceSet& set, const std::string& resource) {
+    return std::ranges::any_of(set.members, [&](const ResourceId& member) { return is(member, resource); });
+  };
+  for (const cib::Colocation& each : configuration.colocations) {
+    const auto in_sets = [&](const std::string& resource) {
+      return std::ranges::any_of(each.sets, [&](const cib::ResourceSet& set) { return has_member(set, resource); });
+    };
+    if (each.score.points > 0 && is(each.resource, id) && is(each.with, on)) return true;
+    if (!each.sets.empty() && in_sets(id) && in_sets(on)) return true;
+  }
+  const auto* const group = std::get_if<cib::Group>(cib::find_top(configuration, ResourceId{id}));
+  if (group == nullptr) return false;
+  const auto place = [&](const std::string& resource) {
+    return std::ranges::find(group->members, ResourceId{resource}, &cib::Primitive::id);
+  };
+  return place(on) < place(id);
+}
+
+/// Returns why resources cannot run on the node; nullopt if they can.
+std::optional<mysql::Obstacle> why_unfit(const Situation& now, const std::string& node) {
+  for (const wire::ipc::NodeInfo& info : now.cluster.nodes) {
+    if (info.name != node) continue;
+    if (!info.up) return mysql::Obstacle{fmt::format("{} is offline", node), ""};
+    if (!info.joined) return mysql::Obstacle{fmt::format("{} has not joined yet", node), ""};
+  }
+  for (const scheduler::NodeFitness& fitness : scheduler::observe_nodes(case_of(now).view())) {
+    if (fitness.node.value != node) continue;
+    if (fitness.standby) return mysql::Obstacle{fmt::format("{} is in standby", node), how_to_end_standby(now, node)};
+    if (fitness.maintenance) return mysql::Obstacle{fmt::format("{} is in maintenance", node), ""};
+  }
+  return std::nullopt;
+}
+
+/// Returns why the instance cannot be promoted, according to its agent; "" if it can.
+std::string why_not_promoted(const Situation& now, const std::string& id, const std::string& node) {
+  const auto state = now.status.nodes.find(NodeName{node});
+  const cib::Pairs attributes = state == now.status.nodes.end() ? cib::Pairs{} : state->second.transient;
+  const std::string name = cib::promotion_score_name(ResourceId{id});
+  const auto score = attributes.find(name);
+  for (const scheduler::Active& active : scheduler::observe_active(case_of(now).view())) {
+    if (plain(active.resource) != id || active.node.value != node || active.role == Role::stopped) continue;
+    if (active.failed) return fmt::format("{} on {}: {}", id, node, active.failure);
+    if (score == attributes.end()) return fmt::format("{} on {} has no promotion score ({})", id, node, name);
+    if (parse_score(score->second).value_or(Score{}).points < 0)
+      return fmt::format("{} on {} must not be promoted now: its promotion score is {}", id, node, score->second);
+    return {};
+  }
+  return fmt::format("{} does not run on {}", id, node);
+}
+
+/// When the cluster tries a failed resource again.
+struct Retry {
+  std::int64_t at_s = 0;
+  bool starts = false;  // false: the node may run it again, but the cluster has no reason to start it there
+};
+
+/// Asks the scheduler what it will do when failure-timeout or another rule changes its decision. Returns nullopt if the
+/// failure lasts until it is cleaned up.
+std::optional<Retry> next_attempt(const Situation& now, const Failure& failure) {
+  constexpr int looks_max = 5;
+  Case each = case_of(now);
+  for (int look = 0; look < looks_max; ++look) {
+    const scheduler::Transition plan = scheduler::schedule(each.view());
+    const auto does = [&](const auto& is_meant) {
+      return std::ranges::any_of(plan.actions, [&](const scheduler::Action& action) {
+        return plain(action.resource) == failure.resource && action.node.value == failure.node && is_meant(action);
+      });
+    };
+    const bool starts = does([](const scheduler::Action& action) { return action.operation == "start"; });
+    if (starts || does([](const auto& action) { return action.kind == scheduler::ActionKind::clear_failure; }))
+      return Retry{each.now_s, starts};
+    if (!plan.recheck_at || *plan.recheck_at <= each.now_s) return std::nullopt;
+    each.now_s = *plan.recheck_at;
+  }
+  return std::nullopt;
+}
+
+bool mentions(const std::string& text, std::initializer_list<std::string_view> phrases) {
+  return std::ranges::any_of(phrases, [&](std::string_view each) { return text.find(each) != std::string::npos; });
+}
+
+/// Returns whether a database server ended because its files are damaged, and not, for example, because of an invalid
+/// option.
+bool speaks_of_damage(const std::string& why) {
+  return mentions(why, {"InnoDB", "Aria", "corrupt", "Corrupt", "damaged"});
+}
+
+/// Returns what helps if the resource fails again and again, the most probable cure first.
+std::vector<std::string> cures_of(const Situation& now, const Failure& failure) {
+  if (mentions(failure.why, {"error 28 ", "errno: 28", "No space left", "is full"}))
+    return {fmt::format("on {}, make room on the disk (df -h), then run 'systole cleanup {}'", failure.node,
+                        failure.resource)};
+  const auto database = now.databases.find(failure.resource);
+  if (database == now.databases.end() || !failure.why.starts_with(mysql::ended_while_starting) ||
+      !mysql::has_whole_copy_elsewhere(database->second, failure.node))
+    return {
+        fmt::format("fix what made {0} fail on {1}, then run 'systole cleanup {0}'", failure.resource, failure.node)};
+  if (!speaks_of_damage(failure.why))
+    return {fmt::format("on {}, fix the cause, then run 'systole cleanup {}'", failure.node, failure.resource)};
+  return {
+      fmt::format("on {}, run 'systole mysql reseed {}', which replaces a damaged database by a new copy", failure.node,
+                  failure.resource),
+      fmt::format("if the database is not damaged: fix the cause, then run 'systole cleanup {}'", failure.resource)};
+}
+
+class Judge {
+ public:
+  /// `left` is the node that fails or goes to standby; "" if none.
+  Judge(const Situation& now, Case after, std::string left)
+      : now_(now), after_(std::move(after)), left_(std::move(left)), places_(planned(after_)) {}
+
+  std::vector<Ending> endings() {
+    const Case before = case_of(now_);
+    const Places wanted = planned(before);
+    std::vector<std::string> ended;
+    for (const auto& [id, nodes] : present(before))
+      if (wanted.contains(id) && !continues(id)) ended.push_back(id);
+    std::vector<Ending> all;
+    for (const std::string& id : ended) {
+      const bool follows =
+          std::ranges::any_of(ended, [&](const std::string& other) { return depends(now_.configuration, id, other); });
+      if (!follows) all.push_back(explain(id));
+    }
+    if (all.empty())  // they all depend on each other
+      for (const std::string& id : ended) all.push_back(explain(id));
+    return all;
+  }
+
+  std::string why_not_there(const ResourceId& top, const std::string& node) {
+    for (const auto& [id, nodes] : present(case_of(now_))) {
+      const cib::Resource* const configured = cib::find_top(now_.configuration, ResourceId{id});
+      if (configured == nullptr || cib::id_of(*configured) != top || nodes.contains(node)) continue;
+      const auto found = places_.find(id);
+      if (found != places_.end() && found->second.contains(node) && !obstacle(id, node)) continue;
+      const auto unfit = why_unfit(now_, node);
+      Ending ending;
+      return unfit ? unfit->why : why_not(id, node, ending);
+    }
+    return {};
+  }
+
+ private:
+  /// The agent of a database refuses its promotion if acknowledged writes may be missing, whatever the scores are.
+  std::optional<mysql::Obstacle> obstacle(const std::string& id, const std::string& node) const {
+    const auto database = now_.databases.find(id);
+    if (database == now_.databases.end() || database->second.record.primary == node) return std::nullopt;
+    return mysql::obstacle_to_takeover(database->second, id, node);
+  }
+
+  /// Returns true for a database whose agent has not reported a running server on the node.
+  bool has_no_server(const std::string& id, const std::string& node) const {
+    const auto database = now_.databases.find(id);
+    if (database == now_.databases.end()) return false;
+    const auto told = database->second.notices.find(node);
+    return told == database->second.notices.end() || told->second.kind == mysql::Notice::Kind::down;
+  }
+
+  /// Returns true on a machine that replaced another one: its server runs with a database of its own.
+  bool has_not_joined(const std::string& id, const std::string& node) const {
+    const auto database = now_.databases.find(id);
+    if (database == now_.databases.end() || database->second.record.in_sync == node) return false;
+    return std::ranges::any_of(complaints_in(now_.status, now_.now_s), [&](const Complaint& each) {
+      return each.resource == id && each.node == node && each.text.find(mysql::not_joined) != std::string::npos;
+    });
+  }
+
+  bool is_receiving_copy(const std::string& id, const std::string& node) const {
+    const auto database = now_.databases.find(id);
+    if (database == now_.databases.end()) return false;
+    const auto told = database->second.notices.find(node);
+    return told != database->second.notices.end() && told->second.wants_copy;
+  }
+
+  static std::string how_to_join(const std::string& id, const std::string& node) {
+    return fmt::format("on {}, run 'systole mysql join {} --yes'", node, id);
+  }
+
+  bool continues(const std::string& id) const {
+    const auto found = places_.find(id);
+    return found != places_.end() &&
+           std::ranges::any_of(found->second, [&](const std::string& node) { return !obstacle(id, node); });
+  }
+
+  std::string why_no_quorum() const {
+    std::vector<std::string> mute;
+    for (const wire::ipc::NodeInfo& node : now_.cluster.nodes)
+      if (node.up && !node.stores && node.name != left_) mute.push_back(node.name);
+    if (mute.empty()) return fmt::format("if {} fails, the cluster loses its quorum", left_);
+    return fmt::format("if {} fails, the cluster loses its quorum, because {} cannot write to {}", left_,
+                       join(mute, " and "), mute.size() == 1 ? "its disk" : "their disks");
+  }
+
+  Ending explain(const std::string& id) {
+    Ending ending{.resource = id, .why = {}, .advice = {}, .nodes_missing = true};
+    std::vector<std::string> reasons;
+    for (const wire::ipc::NodeInfo& node : now_.cluster.nodes) {
+      if (node.witness || node.name == left_) continue;
+      const auto unfit = why_unfit(now_, node.name);
+      ending.nodes_missing = ending.nodes_missing && unfit;
+      if (unfit && !unfit->advice.empty()) ending.advice.push_back(unfit->advice);
+      std::string why = unfit ? unfit->why : why_not(id, node.name, ending);
+      if (!why.empty()) reasons.push_back(std::move(why));
+    }
+    if (!after_.quorate && now_.cluster.quorate && !ending.nodes_missing) {
+      reasons.insert(reasons.begin(), why_no_quorum());
+      ending.heals = false;
+    }
+    ending.why = reasons.empty() ? "there is no other node for it" : join(reasons, "; ");
+    return ending;
+  }
+
+  /// Returns why the resource would not work on a node that can run resources.
+  std::string why_not(const std::string& id, const std::string& node, Ending& ending) {
+    const bool runs = is_active(id, node);
+    if (const std::string top = moved_away(id, node); !top.empty()) {
+      ending.advice.push_back(fmt::format("systole move {} --clear", top));
+      return fmt::format("{} was moved away from {}, and must not return before that move is cleared", id, node);
+    }
+    if (!runs)
+      for (const Failure& failure : failures_in(now_.status, now_.now_s)) {
+        if (failure.resource != id || failure.node != node) continue;
+        const Recovery recovery = recovery_of(now_, failure);
+        ending.advice.insert(ending.advice.end(), recovery.advice.begin(), recovery.advice.end());
+        ending.heals = ending.heals || recovery.heals;
+        return recovery.text;
+      }
+    if (!runs && is_receiving_copy(id, node)) {
+      ending.heals = true;
+      return fmt::format("{} is receiving a new copy of the database", node);
+    }
+    if (!runs && lacks_no_instance(id)) {
+      if (now_.databases.contains(id)) ending.advice.push_back(how_to_join(id, node));
+      return fmt::format("{} has no copy of {}", node, id);
+    }
+    if (has_not_joined(id, node)) {
+      ending.advice.push_back(how_to_join(id, node));
+      return fmt::format("{} has no copy of {}", node, id);
+    }
+    if (has_no_server(id, node) && (runs || !now_.cluster.settled)) {
+      ending.heals = true;
+      return fmt::format("{} is starting on {}", id, node);
+    }
+    if (const auto found = obstacle(id, node)) {
+      if (!found->advice.empty()) ending.advice.push_back(found->advice);
+      ending.heals = ending.heals || found->heals;
+      return found->why;
+    }
+    if (promotable(now_.configuration, id) != nullptr)
+      if (std::string why = why_not_promoted(now_, id, node); !why.empty()) {
+        if (!now_.databases.contains(id)) return why;
+        // An instance with every acknowledged write gets its score shortly after the primary record names it.
+        ending.heals = true;
+        return fmt::format("{} on {} is not ready to take over yet", id, node);
+      }
+    if (!in_full_) in_full_ = scheduler::schedule_in_full(after_.view());
+    for (const scheduler::Decision& decision : in_full_->decisions)
+      for (const auto& [other, why] : decision.elsewhere)
+        if (plain(decision.resource) == id && other.value == node) return fmt::format("not on {}: {}", node, why);
+    return {};
+  }
+
+  /// Returns the resource that 'systole move' or 'crm_resource --ban' keeps off the node; "" if none.
+  std::string moved_away(const std::string& id, const std::string& node) const {
+    const cib::Resource* const top = cib::find_top(now_.configuration, ResourceId{id});
+    for (const cib::Location& each : now_.configuration.locations)
+      if (top != nullptr && each.id.starts_with("cli-ban-") && each.resource == cib::id_of(*top) &&
+          each.node.value == node && each.score == Score::minus_infinity())
+        return each.resource.value;
+    return {};
+  }
+
+  bool is_active(const std::string& id, const std::string& node) const {
+    return std::ranges::any_of(scheduler::observe_active(case_of(now_).view()), [&](const scheduler::Active& each) {
+      return plain(each.resource) == id && each.node.value == node && each.role != Role::stopped;
+    });
+  }
+
+  /// Returns whether clone-max instances are active already.
+  bool lacks_no_instance(const std::string& id) const {
+    const cib::Clone* const clone = promotable(now_.configuration, id);
+    const auto most = clone == nullptr ? std::nullopt : cib::value_of(clone->meta, "clone-max");
+    const auto active = std::ranges::count_if(
+        now_.cluster.nodes, [&](const wire::ipc::NodeInfo& node) { return is_active(id, node.name); });
+    return most && parse_int<std::ptrdiff_t>(*most).value_or(active + 1) <= active;
+  }
+
+  const Situation& now_;
+  Case after_;
+  std::string left_;
+  Places places_;
+  std::optional<scheduler::Transition> in_full_;
+};
+
+bool keeps_quorum_without(const wire::ipc::ClusterInfo& cluster, const std::string& node) {
+  const auto is_left = [&](const wire::ipc::NodeInfo& info) { return info.up && info.name != node; };
+  const auto left = std::ranges::count_if(cluster.nodes, is_left);
+  const auto votes = std::ranges::count_if(
+      cluster.nodes, [&](const wire::ipc::NodeInfo& info) { return is_left(info) && info.stores; });
+  if (cluster.mode != "majority" && cluster.mode != "witness") return cluster.quorate && (votes > 0 || left == 0);
+  return cluster.quorate && 2 * votes > std::ssize(cluster.nodes);
+}
+
+}  // namespace
+
+bool is_unrecorded_database(const cib::Configuration& configuration, const std::string& id) {
+  const cib::Primitive* const primitive = cib::find_primitive(configuration, ResourceId{id});
+  if (primitive == nullptr || primitive->provider != "systole" || primitive->type != "mysql") return false;
+  const auto parameter = [&](std::string_view name) { return cib::value_of(primitive->instance, name).value_or(""); };
+  return !mysql::keeps_record(parameter("durability"), parameter("semi_sync"));
+}
+
+std::map<std::string, mysql::DatabaseFacts> recorded_databases(const cib::Configuration& configuration) {
+  std::map<std::string, mysql::DatabaseFacts> found;
+  for (const cib::AttributeSet& set : configuration.cluster_properties) {
+    if (set.id != "systole-lineage") continue;
+    for (const auto& [resource, text] : set.pairs)
+      if (const auto record = mysql::parse_record(text);
+          record && record->exists() && !is_unrecorded_database(configuration, resource))
+        found[resource].record = *record;
+  }
+  return found;
+}
+
+Recovery recovery_of(const Situation& now, const Failure& failure) {
+  const Case present_case = case_of(now);
+  bool works = false, pending = false;
+  for (const scheduler::Active& active : scheduler::observe_active(present_case.view())) {
+    if (plain(active.resource) != failure.resource || active.node.value != failure.node) continue;
+    works = works || (active.role != Role::stopped && !active.failed);
+    pending = pending || active.pending;
+  }
+  if (works && failure.operation == "promote" && !present(present_case).contains(failure.resource))
+    return {.text = failure.text};  // it only runs as a replica again
+  if (works) {
+    // "Not running" would read as if it still did not.
+    const bool had_ended = failure.why.find(cib::to_words(OcfCode::not_running)) != std::string::npos;
+    return {.text = fmt::format("{} runs again on {} after a failure{}{}", failure.resource, failure.node, failure.when,
+                                had_ended ? "" : fmt::format(" (reason: {})", failure.why)),
+            .heals = true};
+  }
+  const auto retry = next_attempt(now, failure);
+  if (pending || (retry && retry->starts && retry->at_s <= now.now_s))
+    return {.text = failure.text + "; the cluster is restarting it", .heals = true};
+  std::vector<std::string> cures = cures_of(now, failure);
+  if (!retry) return {.text = failure.text, .advice = std::move(cures)};
+  const std::string when = clock_words(retry->at_s, now.now_s);
+  if (!retry->starts)
+    return {.text = fmt::format("{}; {} may run it again{}", failure.text, failure.node, when),
+            .advice = std::move(cures)};
+  // What could not be started, for example because of an invalid option, will probably fail again.
+  if (failure.operation != "start") cures.front() = "if it does not run after that: " + cures.front();
+  const bool hopeless = failure.why.starts_with(mysql::ended_while_starting);
+  return {.text = fmt::format("{}; the cluster tries again{}", failure.text, when),
+          .advice = std::move(cures),
+          .heals = !hopeless};
+}
+
+bool lacks_fencing(const Situation& now) {
+  return now.cluster.mode == "fencing" && !fencer::is_enabled(now.configuration);
+}
+
+bool cannot_be_fenced(const Situation& now, const std::string& node) {
+  if (!fencer::is_enabled(now.configuration)) return lacks_fencing(now);
+  const bool has_leases = now.cluster.mode == "witness" || now.cluster.mode == "majority";
+  const auto info = std::ranges::find(now.cluster.nodes, node, &wire::ipc::NodeInfo::name);
+  const bool resets_itself = has_leases && info != now.cluster.nodes.end() && info->resets_itself;
+  if (resets_itself && fencer::watchdog_wait(now.configuration) > Duration{}) return false;
+  std::set<std::string> working;
+  for (const scheduler::Active& active : scheduler::observe_active(case_of(now).view()))
+    if (active.role != Role::stopped && !active.failed) working.insert(plain(active.resource));
+  return std::ranges::none_of(fencer::levels_for(now.configuration, node), [&](const fencer::Level& level) {
+    return std::ranges::all_of(level, [&](const fencer::Device& device) { return working.contains(device.id); });
+  });
+}
+
+bool waits_for_confirmation(const Situation& now) {
+  return (now.cluster.mode == "witness" || now.cluster.mode == "majority") && !fencer::is_enabled(now.configuration) &&
+         std::ranges::count(now.cluster.nodes, false, &wire::ipc::NodeInfo::witness) > 1;
+}
+
+std::string how_to_end_standby(const std::string& node) {
+  return fmt::format("to let {0} run resources again: systole standby {0} --off", node);
+}
+
+std::string how_to_end_standby(const Situation& now, const std::string& node) {
+  for (const scheduler::NodeFitness& each : scheduler::observe_nodes(case_of(now).view()))
+    if (each.node.value == node && each.standby_on_fail)
+      return fmt::format("to let {} run resources again, fix the failure (on-fail=standby), then run 'systole cleanup'",
+                         node);
+  return how_to_end_standby(node);
+}
+
+Situation without_node(Situation now, const std::string& node) {
+  cib::Pairs unstopped;
+  if (waits_for_confirmation(now)) {
+    const std::vector<cib::Lasting> lasting = cib::lasting_resources(now.configuration);
+    for (const scheduler::Active& active : scheduler::observe_active(case_of(now).view())) {
+      const ResourceId id{plain(active.resource)};
+      if (active.node.value == node && std::ranges::count(lasting, id, &cib::Lasting::id) > 0)
+        unstopped[cib::unstopped_attribute(id)] = to_words(active.role);
+    }
+  }
+  cib::NodeState& state = now.status.nodes[NodeName{node}];
+  state.member = state.online = false;
+  state.join = "down";
+  state.transient = std::move(unstopped);
+  now.cluster.quorate = keeps_quorum_without(now.cluster, node);
+  return now;
+}
+
+std::vector<Ending> endings_without(const Situation& now, const std::string& node) {
+  return Judge(now, case_of(without_node(now, node)), node).endings();
+}
+
+std::vector<Ending> endings_in_standby(const Situation& now, const std::string& node) {
+  Case after = case_of(now);
+  after.status.nodes[NodeName{node}].transient["standby"] = "on";
+  return Judge(now, std::move(after), node).endings();
+}
+
+std::vector<Ending> endings_with(const Situation& now, const cib::Location& location) {
+  Case after = case_of(now);
+  after.configuration.locations.push_back(location);
+  return Judge(now, std::move(after), location.score.points < 0 ? location.node.value : "").endings();
+}
+
+std::string why_not_there(const Situation& now, const cib::Location& location) {
+  Case after = case_of(now);
+  after.configuration.locations.push_back(location);
+  return Judge(now, std::move(after), "").why_not_there(location.resource, location.node.value);
+}
+
+std::vector<Ending> without_takeover(const Situation& now) {
+  std::vector<Ending> all;
+  if (std::ranges::count(now.cluster.nodes, false, &wire::ipc::NodeInfo::witness) < 2) return all;
+  std::set<std::string> looked_at;
+  const Places places = present(case_of(now));
+  if (waits_for_confirmation(now))
+    for (const cib::Lasting& each : cib::lasting_resources(now.configuration))
+      if (each.moves && places.contains(each.id.value))
+        all.push_back({each.id.value, std::string(why_lasting_waits), {std::string(how_to_end_lasting)}});
+  for (const auto& [id, nodes] : places) {
+    if (promotable(now.configuration, id) == nullptr) continue;
+    for (const std::string& node : nodes) {
+      if (!looked_at.insert(node).second) continue;
+      for (Ending& ending : endings_without(now, node)) {
+        const bool part = promotable(now.configuration, ending.resource) != nullptr ||
+                          depends(now.configuration, ending.resource, id);
+        if (part) all.push_back(std::move(ending));
+      }
+    }
+  }
+  return all;
+}
+
+}  // namespace systole::tools

@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "health/failures.hpp"
+
+#include <fmt/format.h>
+
+#include <cstdlib>
+
+#include "agents/mysql/failover/takeover.hpp"
+#include "common/os/local_time.hpp"
+
+namespace systole::tools {
+namespace {
+
+constexpr std::int64_t day_s = 24 * 3600;
+
+std::string what_failed(const cib::OperationResult& result) {
+  // After a crash, a demote fails because the resource is not running.
+  if (result.rc == int(OcfCode::not_running) && result.operation != "start") return "stopped running";
+  if (result.operation == "monitor") return "failed";
+  if (result.operation == "start") return "could not be started";
+  if (result.operation == "stop") return "could not be stopped";
+  if (result.operation == "promote") return "could not be promoted";
+  if (result.operation == "demote") return "could not be demoted";
+  return fmt::format("failed ({})", result.operation);
+}
+
+std::string why(const cib::OperationResult& result) {
+  if (!result.exit_reason.empty()) return result.exit_reason;
+  if (result.status == cib::OpStatus::timed_out) return "the agent did not finish in time";
+  if (result.rc == 0) return "it was no longer promoted";
+  return std::string(cib::to_words(OcfCode{result.rc}));
+}
+
+}  // namespace
+
+std::string clock_words(std::int64_t time_s, std::int64_t now_s) {
+  if (time_s <= 0) return {};
+  const char* const form = std::abs(now_s - time_s) < day_s ? " at %H:%M:%S" : " on %Y-%m-%d at %H:%M:%S";
+  return local_time(time_s, form);
+}
+
+std::string since_words(std::int64_t time_s, std::int64_t now_s) {
+  const std::string when = clock_words(time_s, now_s);
+  return when.empty() ? when : " since" + when.substr(3);
+}
+
+std::vector<Failure> failures_in(const cib::Status& status, std::int64_t now_s) {
+  std::vector<Failure> all;
+  for (const auto& [node, state] : status.nodes)
+    for (const auto& [resource, history] : state.history) {
+      const auto last = history.entries.find("last_failure_0");
+      if (last == history.entries.end() || cib::fail_count(state, resource).points <= 0) continue;
+      const cib::OperationResult& result = last->second;
+      if (result.exit_reason == mysql::planned_restart) continue;
+      Failure failure{.resource = resource.value,
+                      .node = node.value,
+                      .operation = result.operation,
+                      .when = clock_words(result.last_rc_change, now_s),
+                      .why = why(result),
+                      .text = {}};
+      failure.text = fmt::format("{} {} on {}{}: {}", failure.resource, what_failed(result), failure.node, failure.when,
+                                 failure.why);
+      all.push_back(std::move(failure));
+    }
+  return all;
+}
+
+std::vector<Complaint> complaints_in(const cib::Status& status, std::int64_t now_s) {
+  std::vector<Complaint> all;
+  for (const auto& [node, state] : status.nodes)
+    for (const auto& [resource, history] : state.history) {
+      const auto last = history.entries.find("last_0");
+      for (const auto& [key, result] : history.entries) {
+        const bool outdated = last != history.entries.end() && last->second.call_id > result.call_id;
+        if (!result.degraded() || outdated) continue;
+        all.push_back({resource.value, node.value,
+                       fmt::format("{} on {}{}: {}", resource.value, node.value,
+                                   since_words(result.last_rc_change, now_s), why(result))});
+        break;
+      }
+    }
+  return all;
+}
+
+}  // namespace systole::tools

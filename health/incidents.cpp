@@ -1,0 +1,424 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "health/incidents.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <set>
+#include <string_view>
+
+#include "agents/mysql/failover/takeover.hpp"
+#include "common/base/text.hpp"
+#include "common/os/local_time.hpp"
+
+namespace systole::tools {
+namespace {
+
+using wire::ChronicleEntry;
+using wire::Happened;
+
+constexpr std::int64_t pause_ms = 60'000, short_pause_ms = 2'000, boot_ms = 10 * 60'000, off_ms_min = 90'000;
+
+/// Returns whether a database agent made the change for itself.
+bool is_own_record(const ChronicleEntry& change) {
+  return change.why.find("systole-lineage") != std::string::npos ||
+         change.why.find("mysql_replication") != std::string::npos;
+}
+
+/// Returns whether the change was made by a command of `systole` that names itself.
+bool is_command(const ChronicleEntry& change) {
+  return change.operation.find(' ') != std::string::npos;
+}
+
+std::string seconds(std::int64_t ms) {
+  if (ms < 50) return "less than 0.1 s";
+  if (ms < 60'000) return fmt::format("{:.1f} s", static_cast<double>(ms) / 1000);
+  const std::int64_t minutes = ms / 60'000;
+  return minutes < 60 ? fmt::format("{} min", minutes) : fmt::format("{} h {} min", minutes / 60, minutes % 60);
+}
+
+/// Whether the machine has just booted. Otherwise it was already running when crmd was last alive, about a minute ago.
+bool has_booted(const ChronicleEntry& start) {
+  constexpr std::int64_t alive_every_ms = 60'000;
+  return start.lasted_ms < boot_ms && (start.interval_ms == 0 || start.lasted_ms <= start.interval_ms + alive_every_ms);
+}
+
+std::string because(const std::string& why) {
+  return why.empty() ? "" : ": " + why;
+}
+
+std::string past_tense(std::string_view operation) {
+  if (operation == "start") return "started";
+  if (operation == "stop") return "stopped";
+  if (operation == "promote") return "promoted";
+  if (operation == "demote") return "demoted";
+  return std::string(operation);
+}
+
+/// Returns "" for what is told elsewhere, or only interests programs.
+std::string sentence(const ChronicleEntry& entry) {
+  switch (entry.what) {
+    case Happened::started:
+      return (has_booted(entry) ? entry.node + " booted" : "the cluster manager started on " + entry.node) +
+             (entry.interval_ms < off_ms_min
+                  ? ""
+                  : fmt::format("; it had been off for about {}", seconds(entry.interval_ms)));
+    case Happened::shuts_down:
+      return fmt::format("{} leaves the cluster: it shuts down, or its service was stopped", entry.node);
+    case Happened::lost:
+      return fmt::format("{} lost contact with {}{}", entry.by, entry.node, because(entry.why));
+    case Happened::lease_over:
+      return fmt::format("{} was out of contact for too long, and stops its resources", entry.node);
+    case Happened::leads:
+      return fmt::format("{} now makes the cluster's decisions", entry.node);
+    case Happened::joined:
+      return fmt::format("{} joined", entry.node);
+    case Happened::expelled:
+      return fmt::format("{} was expelled: it {}", entry.node, entry.why);
+    case Happened::done:
+      return fmt::format("{} was {} on {} in {}", entry.resource, past_tense(entry.operation), entry.node,
+                         seconds(entry.lasted_ms));
+    case Happened::failed:
+      if (entry.why == mysql::planned_restart)
+        return fmt::format("{} on {} has received a new copy of the database, and restarts with it", entry.resource,
+                           entry.node);
+      return fmt::format("{} failed on {} ({}){}", entry.resource, entry.node, entry.operation, because(entry.why));
+    case Happened::degraded:
+      return fmt::format("{} on {} reports a problem{}", entry.resource, entry.node, because(entry.why));
+    case Happened::recovered:
+      return fmt::format("{} on {} no longer reports a problem", entry.resource, entry.node);
+    case Happened::configured:
+      if (is_own_record(entry)) return {};
+      if (is_command(entry))
+        return fmt::format("{} ran '{}' on {}", words(entry.why).front(), entry.operation, entry.node);
+      return fmt::format("{} on {}, with {}", entry.why, entry.node, entry.operation);
+    case Happened::noted:
+    case Happened::warned:
+      return fmt::format("{}{}{}: {}", entry.resource, entry.resource.empty() ? "" : " on ", entry.node, entry.why);
+    case Happened::fenced:
+      return fencing_text(entry);
+    case Happened::trouble:
+      return entry.why;
+    case Happened::trouble_over:
+      return fmt::format("this is over: {}", entry.why);
+    case Happened::out_of_service:
+    case Happened::in_service:
+    case Happened::told:
+      return {};
+  }
+  return {};
+}
+
+std::string in_words(const std::vector<std::string>& names) {
+  if (names.size() < 2) return join(names, "");
+  return join({names.begin(), names.end() - 1}, ", ") + " and " + names.back();
+}
+
+/// These begin a new story if everything worked before.
+bool is_cause(const ChronicleEntry& entry) {
+  switch (entry.what) {
+    case Happened::started:
+    case Happened::shuts_down:
+    case Happened::lost:
+    case Happened::lease_over:
+    case Happened::expelled:
+    case Happened::out_of_service:
+    case Happened::degraded:
+    case Happened::configured:
+    case Happened::trouble:
+    case Happened::warned:
+      return true;
+    case Happened::failed:
+      return entry.why != mysql::planned_restart;
+    case Happened::leads:
+    case Happened::joined:
+    case Happened::done:
+    case Happened::in_service:
+    case Happened::recovered:
+    case Happened::trouble_over:
+    case Happened::told:
+    case Happened::noted:
+    case Happened::fenced:
+      return false;
+  }
+  return false;
+}
+
+/// What a headline says.
+enum class Fact { lost, fenced, began, restarted, expelled, left, failed, problem, changed, joined };
+
+std::string headline_of(Fact fact, const std::vector<std::string>& about) {
+  const std::string names = in_words(about);
+  switch (fact) {
+    case Fact::lost:
+      return fmt::format("{} {} lost", names, about.size() == 1 ? "was" : "were");
+    case Fact::fenced:
+      return fmt::format("{} {} fenced", names, about.size() == 1 ? "was" : "were");
+    case Fact::began:
+      return fmt::format("{} started", names);
+    case Fact::restarted:
+      return fmt::format("{} booted after a power failure or reset", names);
+    case Fact::expelled:
+      return fmt::format("{} {} expelled", names, about.size() == 1 ? "was" : "were");
+    case Fact::left:
+      return fmt::format("{} left the cluster", names);
+    case Fact::failed:
+      return fmt::format("{} failed", names);
+    case Fact::problem:
+      return fmt::format("problem with {}", names);
+    case Fact::changed: {
+      const auto command = std::find_if(about.rbegin(), about.rend(), [](const auto& each) { return !each.empty(); });
+      if (command == about.rend()) return "the configuration was changed";
+      return about.size() == 1 ? *command : *command + ", among other changes";
+    }
+    case Fact::joined:
+      return fmt::format("{} joined", names);
+  }
+  return {};
+}
+
+std::optional<std::pair<Fact, std::string>> fact_in(const ChronicleEntry& entry) {
+  switch (entry.what) {
+    case Happened::lost:
+      return std::pair(Fact::lost, entry.node);
+    case Happened::fenced:
+      if (entry.rc != 0 || entry.operation == "on" || entry.resource.empty()) return std::nullopt;
+      return std::pair(Fact::fenced, entry.node);
+    case Happened::expelled:
+      return std::pair(Fact::expelled, entry.node);
+    case Happened::shuts_down:
+      return std::pair(Fact::left, entry.node);
+    case Happened::failed:
+      if (entry.why == mysql::planned_restart) return std::nullopt;
+      return std::pair(Fact::failed, fmt::format("{} on {}", entry.resource, entry.node));
+    case Happened::degraded:
+      return std::pair(Fact::problem, fmt::format("{} on {}", entry.resource, entry.node));
+    case Happened::configured:
+      if (is_own_record(entry)) return std::nullopt;
+      return std::pair(Fact::changed, is_command(entry) ? sentence(entry) : "");
+    case Happened::joined:
+      return std::pair(Fact::joined, entry.node);
+    case Happened::started:
+      return std::pair(entry.why.empty() ? Fact::began : Fact::restarted, entry.node);
+    case Happened::lease_over:
+    case Happened::leads:
+    case Happened::done:
+    case Happened::out_of_service:
+    case Happened::in_service:
+    case Happened::recovered:
+    case Happened::trouble:
+    case Happened::trouble_over:
+    case Happened::told:
+    case Happened::noted:
+    case Happened::warned:
+      return std::nullopt;
+  }
+  return std::nullopt;
+}
+
+/// Resources, and how long each was out of service.
+using Outages = std::vector<std::pair<std::string, std::int64_t>>;
+
+std::string outages_in_words(const Outages& outages) {
+  const std::string first = seconds(outages.front().second);
+  std::vector<std::string> names, parts;
+  for (const auto& [resource, lasted_ms] : outages) {
+    names.push_back(resource);
+    parts.push_back(
+        fmt::format("{} {}for {}", resource, parts.empty() ? "was out of service " : "", seconds(lasted_ms)));
+  }
+  const bool same = std::ranges::all_of(outages, [&](const auto& each) { return seconds(each.second) == first; });
+  if (!same) return join(parts, ", ");
+  return fmt::format("{} {} out of service for {}", in_words(names), names.size() == 1 ? "was" : "were", first);
+}
+
+/// Collects the entries of one story, and the outages of all.
+class Teller {
+ public:
+  void take(const ChronicleEntry& entry) {
+    const std::int64_t quiet_ms = entry.at_ms - last_ms_;
+    if (quiet_ms > pause_ms || (quiet_ms > short_pause_ms && out_.empty() && is_cause(entry))) end();
+    std::string text = sentence(entry);
+    notice(entry);
+    if (text.empty()) return;
+    last_ms_ = std::max(last_ms_, entry.at_ms);
+    if (!lines_.empty() && lines_.back().text == text) return;
+    lines_.push_back({entry.at_ms, std::move(text)});
+  }
+
+  std::vector<Story> finish() {
+    end();
+    // What is still out of service is the most important news.
+    std::map<std::size_t, std::vector<std::string>> still;  // by story
+    for (const auto& [resource, outage] : out_) still[outage.story].push_back(resource);
+    for (const auto& [story, resources] : still)
+      if (story < stories_.size())
+        stories_[story].headline +=
+            fmt::format("; {} {} still out of service", in_words(resources), resources.size() == 1 ? "is" : "are");
+    return std::move(stories_);
+  }
+
+ private:
+  using Facts = std::vector<std::pair<Fact, std::vector<std::string>>>;  // each with what it is about
+  struct Outage {
+    std::int64_t since_ms = 0;
+    std::size_t story = 0;  // in which it began
+  };
+
+  void notice(const ChronicleEntry& entry) {
+    if (entry.what == Happened::lost) silent_.emplace(entry.by, entry.node);
+    if (const auto fact = fact_in(entry)) {
+      auto known = std::ranges::find(facts_, fact->first, &Facts::value_type::first);
+      if (known == facts_.end()) known = facts_.insert(facts_.end(), {fact->first, {}});
+      if (!has(known->second, fact->second)) known->second.push_back(fact->second);
+    }
+    if (entry.what == Happened::out_of_service) out_[entry.resource] = {entry.at_ms, stories_.size()};
+    if (entry.what != Happened::in_service) return;
+    if (const auto outage = out_.extract(entry.resource); !outage.empty()) {
+      const std::int64_t lasted_ms = entry.at_ms - outage.mapped().since_ms;
+      const auto before = std::ranges::find(outages_, entry.resource, &Outages::value_type::first);
+      if (before == outages_.end())
+        outages_.emplace_back(entry.resource, lasted_ms);
+      else
+        before->second = std::max(before->second, lasted_ms);
+    }
+  }
+
+  /// Takes the nodes out of facts_ that did not hear each other: neither was lost more than the other. Nor was a node
+  /// lost that one of them still heard.
+  std::vector<std::string> take_parted() {
+    std::vector<std::string> parted;
+    for (const auto& [by, node] : silent_)
+      if (silent_.contains({node, by})) parted.push_back(node);
+    const auto silent = std::exchange(silent_, {});
+    const auto lost = std::ranges::find(facts_, Fact::lost, &Facts::value_type::first);
+    if (lost == facts_.end()) return parted;
+    std::erase_if(lost->second, [&](const std::string& node) {
+      const auto has_lost_it = [&](const std::string& by) { return silent.contains({by, node}); };
+      return has(parted, node) ||
+             (std::ranges::any_of(parted, has_lost_it) && !std::ranges::all_of(parted, has_lost_it));
+    });
+    if (lost->second.empty()) facts_.erase(lost);
+    return parted;
+  }
+
+  void end() {
+    if (lines_.empty()) return;  // the first entries of a story may have no lines
+    Story story{.at_ms = lines_.front().at_ms, .headline = {}, .lines = std::exchange(lines_, {})};
+    std::vector<std::string> parts;
+    if (const auto parted = take_parted(); !parted.empty())
+      parts.push_back(fmt::format("{} lost contact with each other", in_words(parted)));
+    const auto has_fact = [this](std::initializer_list<Fact> which) {
+      return std::ranges::any_of(facts_, [&](const auto& each) { return std::ranges::count(which, each.first) > 0; });
+    };
+    // A change of the configuration may explain what failed, but not why a node was lost.
+    if (!parts.empty() || has_fact({Fact::lost, Fact::restarted, Fact::expelled, Fact::left}))
+      std::erase_if(facts_, [](const auto& each) { return each.first == Fact::changed; });
+    if (facts_.size() + parts.size() > 1)
+      std::erase_if(facts_, [](const auto& each) { return each.first == Fact::joined; });
+    for (const auto& [fact, about] : std::exchange(facts_, {})) parts.push_back(headline_of(fact, about));
+    if (!outages_.empty()) parts.push_back(outages_in_words(std::exchange(outages_, {})));
+    story.headline = parts.empty() ? story.lines.front().text : join(parts, "; ");
+    stories_.push_back(std::move(story));
+  }
+
+  std::vector<Story> stories_;
+  std::int64_t last_ms_ = 0;
+  std::map<std::string, Outage> out_;  // by resource
+  // Of the present story:
+  std::vector<StoryLine> lines_;
+  Facts facts_;                                           // in the order in which they happened
+  std::set<std::pair<std::string, std::string>> silent_;  // who did not hear whom
+  Outages outages_;                                       // what works again
+};
+
+/// The cluster retries a failed start every minute. That is one incident, so the first failure tells of the others.
+std::vector<ChronicleEntry> without_retries(std::vector<ChronicleEntry> entries) {
+  struct Series {
+    std::size_t first = 0;
+    std::string why;
+    unsigned retries = 0;
+  };
+  std::map<std::pair<std::string, std::string>, Series> failing;  // by node and resource
+  std::vector<ChronicleEntry> kept;
+  for (ChronicleEntry& entry : entries) {
+    const std::pair key(entry.node, entry.resource);
+    if (entry.what == Happened::failed && entry.operation == "start") {
+      const auto [found, is_first] = failing.try_emplace(key, Series{kept.size(), entry.why});
+      if (Series& series = found->second; !is_first) {
+        kept[series.first].why = fmt::format("{}; {} attempts failed, the last one on {}{}", series.why,
+                                             ++series.retries + 1, local_time(entry.at_ms / 1000, "%a at %H:%M"),
+                                             entry.why == series.why ? "" : because(entry.why));
+        continue;
+      }
+    } else if (entry.what == Happened::done && failing.contains(key)) {
+      if (entry.operation == "stop") continue;  // follows each attempt
+      failing.erase(key);
+    } else if (entry.what == Happened::started || (entry.what == Happened::configured && !is_own_record(entry))) {
+      failing.clear();  // an operator may have tried to repair it, and wants to know the result
+    }
+    kept.push_back(std::move(entry));
+  }
+  return kept;
+}
+
+}  // namespace
+
+std::string fencing_text(const ChronicleEntry& entry) {
+  const char* const what = entry.operation == "on" ? "unfenced" : "fenced";
+  if (entry.rc != 0) return fmt::format("{} could not be {}: {}", entry.node, what, entry.why);
+  if (entry.resource.empty()) return fmt::format("an administrator confirmed that {} is off", entry.node);
+  return fmt::format("{} was {} by {} ({}) in {}", entry.node, what, entry.resource, entry.operation,
+                     seconds(entry.lasted_ms));
+}
+
+std::vector<ChronicleEntry> noteworthy(const std::vector<ChronicleEntry>& entries) {
+  enum class State { unknown, here, left, lost };
+  struct Node {
+    State state = State::unknown;
+    std::int64_t since_ms = 0;
+  };
+  /// Nodes that lose each other notice it at about the same time.
+  constexpr std::int64_t same_time_ms = 2'000;
+  std::map<std::string, Node> nodes;
+  std::vector<ChronicleEntry> kept;
+  for (ChronicleEntry entry : entries) {
+    Node& node = nodes[entry.node];
+    const State before = node.state;
+    if (entry.what == Happened::lost) {
+      const Node& by = nodes[entry.by];
+      if (before == State::left || (by.state == State::lost && entry.at_ms > by.since_ms + same_time_ms)) continue;
+      node = {State::lost, entry.at_ms};
+    }
+    if (entry.what == Happened::shuts_down) node = {State::left, entry.at_ms};
+    if (entry.what == Happened::joined || entry.what == Happened::leads) {
+      if (before == State::left) continue;  // it joins a new leader, to leave it, too
+      node = {State::here, entry.at_ms};
+    }
+    if (entry.what == Happened::started) {
+      node = {State::here, entry.at_ms};
+      const bool crashed = before == State::here || before == State::lost;
+      if (crashed && has_booted(entry)) entry.why = "it was not shut down";
+    }
+    kept.push_back(std::move(entry));
+  }
+  return without_retries(std::move(kept));
+}
+
+std::vector<Story> stories_of(const std::vector<ChronicleEntry>& entries) {
+  Teller teller;
+  for (const ChronicleEntry& entry : noteworthy(entries)) teller.take(entry);
+  return teller.finish();
+}
+
+std::string story_text(const Story& story) {
+  std::string text = fmt::format("{}  {}\n", local_time(story.at_ms / 1000, "%a %Y-%m-%d %H:%M:%S"), story.headline);
+  for (const StoryLine& line : story.lines)
+    if (line.text != story.headline)
+      text += fmt::format("    {}  {}\n", local_time(line.at_ms / 1000, "%H:%M:%S"), line.text);
+  return text;
+}
+
+}  // namespace systole::tools

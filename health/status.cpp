@@ -1,0 +1,561 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Collects and evaluates the data. The scheduler's own functions derive from the history where resources run.
+#include "health/status.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <ctime>
+
+#include "cib/xml/cib_xml.hpp"
+#include "common/base/exit_codes.hpp"
+#include "common/base/text.hpp"
+#include "common/base/time.hpp"
+#include "common/config/cluster_conf.hpp"
+#include "crmd/scheduler/scheduler.hpp"
+#include "health/certificates.hpp"
+#include "health/failures.hpp"
+
+namespace systole::tools {
+namespace {
+
+namespace ipc = wire::ipc;
+
+int number_of(const std::vector<cib::AttributeSet>& meta, std::string_view name, int otherwise) {
+  const auto text = cib::value_of(meta, name);
+  return text ? parse_int<int>(*text).value_or(otherwise) : otherwise;
+}
+
+bool is_wanted(const std::vector<cib::AttributeSet>& meta) {
+  const auto role = cib::value_of(meta, "target-role");
+  return !role || lower(*role) != "stopped";
+}
+
+std::string agent_of(const cib::Primitive& primitive) {
+  return primitive.provider.empty() ? fmt::format("{}:{}", primitive.standard, primitive.type)
+                                    : fmt::format("{}:{}:{}", primitive.standard, primitive.provider, primitive.type);
+}
+
+/// Collects the resources of the configuration. Where they run is added later.
+class Lister {
+ public:
+  explicit Lister(int node_count) : node_count_(node_count) {}
+
+  void operator()(const cib::Primitive& primitive) { add(primitive, ""); }
+  void operator()(const cib::Group& group) {
+    const bool wanted = is_wanted(group.meta);
+    for (const cib::Primitive& member : group.members) {
+      ResourceView& view = add(member, group.id.value);
+      view.wanted = view.wanted && wanted;
+    }
+  }
+  void operator()(const cib::Clone& clone) {
+    const bool promotable = cib::is_promotable(clone);
+    const bool wanted = is_wanted(clone.meta);
+    const auto take = [&](const cib::Primitive& primitive, const std::string& parent) {
+      ResourceView& view = add(primitive, parent);
+      view.kind = promotable ? "promotable" : "clone";
+      view.wanted = view.wanted && wanted;
+      view.instances_wanted = std::min(number_of(clone.meta, "clone-max", node_count_), node_count_);
+      if (promotable) view.promoted_wanted = promoted_max(clone);
+    };
+    if (const auto* const primitive = std::get_if<cib::Primitive>(&clone.child))
+      take(*primitive, clone.id.value);
+    else
+      for (const cib::Primitive& member : std::get<cib::Group>(clone.child).members) take(member, clone.id.value);
+  }
+
+  std::vector<ResourceView> found;
+
+ private:
+  static int promoted_max(const cib::Clone& clone) {
+    const int wanted = number_of(clone.meta, "promoted-max", number_of(clone.meta, "master-max", 1));
+    const auto role = cib::value_of(clone.meta, "target-role");
+    const bool only_unpromoted = role && cib::modern_role(*role) == "Unpromoted";
+    return only_unpromoted ? 0 : wanted;
+  }
+  ResourceView& add(const cib::Primitive& primitive, const std::string& parent) {
+    ResourceView view;
+    view.id = primitive.id.value;
+    view.agent = agent_of(primitive);
+    view.parent = parent;
+    view.kind = parent.empty() ? "primitive" : "group";
+    view.wanted = is_wanted(primitive.meta);
+    return found.emplace_back(std::move(view));
+  }
+
+  int node_count_;
+};
+
+void fill_instances(std::vector<ResourceView>& resources, const scheduler::View& view) {
+  for (const scheduler::Active& active : scheduler::observe_active(view)) {
+    const std::string id = active.resource.value.substr(0, active.resource.value.find(':'));
+    const auto resource = std::ranges::find(resources, id, &ResourceView::id);
+    if (resource == resources.end()) continue;
+    const auto state = view.status->nodes.find(active.node);
+    InstanceView instance;
+    instance.node = active.node.value;
+    instance.role = scheduler::to_words(active.role);
+    instance.failed = active.failed;
+    instance.pending = active.pending;
+    instance.failure = active.failure;
+    if (state != view.status->nodes.end())
+      instance.fail_count = to_string(cib::fail_count(state->second, active.resource));
+    resource->managed = resource->managed && active.managed;
+    const bool runs = active.role != scheduler::Role::stopped;
+    resource->instances_running += runs && !active.failed ? 1 : 0;
+    resource->promoted_running += active.role == scheduler::Role::promoted && !active.failed ? 1 : 0;
+    if (runs || active.failed || active.pending || (instance.fail_count != "0" && !instance.fail_count.empty()))
+      resource->instances.push_back(std::move(instance));
+  }
+  for (ResourceView& resource : resources) std::ranges::sort(resource.instances, {}, &InstanceView::node);
+}
+
+/// A database first applies all writes that it has received, which takes long after a long ALTER TABLE.
+std::string why_not_promoted(const std::string& id, const std::vector<std::string>& under_way) {
+  for (const std::string& action : under_way)
+    if (const auto all = words(action); all.size() > 3 && all[0] == "promote" && all[1] == id)
+      return fmt::format("{} is being promoted on {}, so no action is needed for it", id, all[3]);
+  return fmt::format("{} is promoted nowhere", id);
+}
+
+void judge_resource(const ResourceView& resource, StatusView& view) {
+  if (!resource.wanted) return;
+  const int running = resource.instances_running;
+  if (resource.agent.starts_with("stonith:")) {
+    if (running == 0 && view.missing.empty() && view.cluster.settled) {
+      view.missing.push_back(fmt::format("the fencing device {} does not work", resource.id));
+      view.advice.emplace_back("'systole fence test' says why");
+    }
+  } else if (running == 0) {
+    view.outages.push_back(fmt::format("{} runs nowhere", resource.id));
+  } else if (resource.promoted_running < std::min(resource.promoted_wanted, 1)) {
+    view.outages.push_back(why_not_promoted(resource.id, view.cluster.under_way));
+  } else if (running < resource.instances_wanted) {
+    view.missing.push_back(fmt::format("{} runs on {} of {} nodes", resource.id, running, resource.instances_wanted));
+  }
+}
+
+void add(std::vector<std::string>& list, const std::string& text) {
+  if (!text.empty() && std::ranges::find(list, text) == list.end()) list.push_back(text);
+}
+
+/// Says which node must return if no node that is online has every acknowledged write.
+void explain_missing_primary(const std::string& id, const mysql::DatabaseFacts& facts, StatusView& view) {
+  const auto resource = std::ranges::find(view.resources, id, &ResourceView::id);
+  if (resource == view.resources.end() || !resource->wanted || resource->promoted_wanted == 0 ||
+      resource->promoted_running > 0)
+    return;
+  const std::vector<std::string> complete = mysql::holders(facts);
+  const auto is_online = [&](const ipc::NodeInfo& node) { return node.up && std::ranges::count(complete, node.name); };
+  if (complete.empty() || std::ranges::any_of(view.cluster.nodes, is_online)) return;
+  const std::string names = join(complete, " and ");
+  add(view.outages,
+      fmt::format("only {} {} every acknowledged write of {}", names, complete.size() == 1 ? "has" : "have", id));
+  add(view.advice, fmt::format("if {} cannot return, 'systole mysql status' says how to continue without it", names));
+}
+
+/// The CIB says only that a promotion once succeeded. Without monitors, it even shows a server that has ended.
+void judge_promoted(const std::string& id, const mysql::DatabaseFacts& facts, StatusView& view) {
+  const auto resource = std::ranges::find(view.resources, id, &ResourceView::id);
+  if (resource == view.resources.end() || resource->promoted_running == 0) return;
+  const std::string& primary = facts.record.primary;
+  const auto told = facts.notices.find(primary);
+  const auto kind = told == facts.notices.end() ? mysql::Notice::Kind::down : told->second.kind;
+  if (kind == mysql::Notice::Kind::primary) return;
+  if (!resource->managed && kind == mysql::Notice::Kind::down)
+    view.outages.push_back(
+        fmt::format("the server of {} on {} has ended, and the cluster does not restart it now", id, primary));
+  else
+    view.healing.push_back(
+        view.outages.emplace_back(fmt::format("{}: {} has not confirmed that it accepts writes", id, primary)));
+}
+
+/// Adds the databases that keep no record, and so promise nothing about acknowledged writes.
+void add_unrecorded(const Situation& situation, StatusView& view) {
+  for (const ResourceView& resource : view.resources) {
+    const auto primary =
+        std::ranges::find(resource.instances, scheduler::to_words(scheduler::Role::promoted), &InstanceView::role);
+    if (primary == resource.instances.end() || !is_unrecorded_database(situation.configuration, resource.id)) continue;
+    view.databases.push_back(
+        {.resource = resource.id,
+         .primary = primary->node,
+         .copies = {primary->node},
+         .summary = "no primary record",
+         .risk = fmt::format("if {} fails now, writes that no replica has received are lost", primary->node),
+         .durability = "available"});
+  }
+}
+
+/// `endings`: what would stop if its node failed now.
+void count_copies(const Situation& situation, const std::vector<Ending>& endings, StatusView& view) {
+  for (const auto& [id, facts] : situation.databases) {
+    const std::string &primary = facts.record.primary, &next = facts.record.in_sync;
+    const auto told = facts.notices.find(primary);
+    const auto resource = std::ranges::find(view.resources, id, &ResourceView::id);
+    if (told == facts.notices.end() || told->second.kind != mysql::Notice::Kind::primary ||
+        resource == view.resources.end() || resource->promoted_running == 0)
+      continue;
+    DatabaseView database{.resource = id, .primary = primary, .copies = {primary}, .summary = {}, .risk = {}};
+    const bool has_second = !next.empty() && !mysql::obstacle_to_takeover(facts, id, next);
+    if (has_second) database.copies.push_back(next);
+    // The helper's time is that of the record, which may still name a replica that has just failed.
+    if (const auto figures = facts.figures.find(primary); figures != facts.figures.end() && has_second == !next.empty())
+      database.since_s = figures->second.since_s;
+    database.summary = fmt::format("{} ({}){}", has_second ? "2 usable copies" : "only 1 usable copy",
+                                   join(database.copies, ", "), since_words(database.since_s, situation.now_s));
+    const bool stops = !resource->managed || cannot_be_fenced(situation, primary) ||
+                       std::ranges::find(endings, id, &Ending::resource) != endings.end();
+    database.risk = fmt::format("if {} fails now, {}", primary,
+                                !has_second ? "the service stops, and newer writes exist only on its disk"
+                                : stops     ? "the service stops, but no acknowledged write is lost"
+                                            : next + " takes over with every acknowledged write");
+    if (has_second && !mysql::uncovered_tables(facts).empty()) database.risk += " (InnoDB tables only)";
+    database.versions = mysql::versions_in_words(mysql::releases_of(facts));
+    const auto durability = mysql::durability_of(facts);
+    if (durability) database.durability = to_string(*durability);
+    if (has_second && durability == mysql::Durability::crash_safe)
+      database.risk += "; a cut of all links can lose writes";
+    view.databases.push_back(std::move(database));
+  }
+}
+
+/// Adds databases that cannot work, and resources that would stop if their node failed.
+void judge_continuity(const Situation& situation, StatusView& view) {
+  for (const auto& [resource, facts] : situation.databases) {
+    explain_missing_primary(resource, facts, view);
+    judge_promoted(resource, facts, view);
+    for (const std::string& each : mysql::warnings_of(facts, resource))
+      add(view.cluster.problems, fmt::format("{}: {}", resource, each));
+    const auto primary = facts.notices.find(facts.record.primary);
+    if (primary != facts.notices.end() && primary->second.stalled && !facts.record.in_sync.empty()) {
+      view.healing.push_back(
+          view.outages.emplace_back(fmt::format("{}: writes wait for {}", resource, facts.record.in_sync)));
+      add(view.advice, "this usually ends within seconds; if not, 'systole mysql status' says what to do");
+    }
+    if (const auto trouble = mysql::trouble_of_primary(facts)) {
+      add(view.outages, fmt::format("{}: {}", resource, trouble->why));
+      const std::string& next = facts.record.in_sync;
+      if (trouble->heals && !next.empty() && !mysql::obstacle_to_takeover(facts, resource, next))
+        add(view.advice, fmt::format("nothing now: {} takes over within seconds", next));
+      add(view.advice, trouble->advice);
+    }
+  }
+  const std::vector<Ending> endings = without_takeover(situation);
+  count_copies(situation, endings, view);
+  add_unrecorded(situation, view);
+  for (const Ending& ending : endings) {
+    if (ending.nodes_missing && !view.missing.empty()) continue;  // the offline nodes are listed already
+    add(view.missing, fmt::format("{} cannot fail over: {}", ending.resource, ending.why));
+    if (ending.heals) add(view.healing, view.missing.back());
+    for (const std::string& each : ending.advice) add(view.advice, each);
+  }
+}
+
+void judge_disk(const NodeView& node, StatusView& view) {
+  const std::string& name = node.info.name;
+  view.missing.push_back(fmt::format("{} cannot write to its disk (is it full, or hanging?){}", name,
+                                     node.info.witness  ? ", so it has no vote"
+                                     : node.info.joined ? ", so it could not take over"
+                                                        : " and runs nothing until it can"));
+  view.advice.push_back(fmt::format("on {}, see 'df -h /var/lib/systole' and 'journalctl -u systole*'", name));
+}
+
+/// Names the port for an offline node that was never heard, or that is heard but does not hear this node.
+void suspect_firewall(const ipc::NodeInfo& node, StatusView& view) {
+  const auto is_suspect = [](const ipc::LinkInfo& link) { return !link.ever_heard || link.state == "up"; };
+  if (node.up || std::ranges::none_of(node.links, is_suspect)) return;
+  add(view.advice, fmt::format("if the other machines are running, open UDP port {} (or the port in cluster.conf) in "
+                               "the firewall of each one",
+                               config::default_port));
+}
+
+void judge_cut_off(StatusView& view) {
+  if (view.cluster.configuration == Stamp{}) {  // it never had one: it has not been in the cluster
+    view.others_may_serve = !silent_nodes(view.cluster).empty();
+    view.outages.push_back(fmt::format("{} is not in the cluster yet, and runs nothing", view.cluster.self));
+    view.advice.emplace_back("start systole on all nodes");
+    view.advice.push_back(
+        fmt::format("if {0} is new to a running cluster, copy its cluster.conf to the other nodes, and restart systole "
+                    "there, one node after the other",
+                    view.cluster.self));
+    view.advice.emplace_back("if they know it already, check the network between them");
+    for (const NodeView& node : view.nodes) suspect_firewall(node.info, view);
+    return;
+  }
+  const std::string& self = view.cluster.self;
+  const auto own = std::ranges::find(view.nodes, self, [](const NodeView& node) { return node.info.name; });
+  const std::string silent = silent_nodes(view.cluster);
+  view.outages.push_back(
+      fmt::format("{}, and runs nothing", silent.empty() ? fmt::format("{} knows no leader", self) : silent));
+  const bool stores = own == view.nodes.end() || own->info.stores;
+  view.others_may_serve = !silent.empty() || !stores;
+  if (!stores) judge_disk(*own, view);
+  if (silent.empty()) return;
+  if (view.cluster.mode == "fencing")
+    view.advice.emplace_back("only if the other node's power is off: 'systole confirm-lost NODE' lets this one start");
+  view.advice.emplace_back("run 'systole status' on the other nodes: they may serve the clients");
+  view.advice.push_back(
+      fmt::format("if they do, repair the network of {0}, and it rejoins by itself. If not, clients have no service "
+                  "until one of them is on, runs systole, and has a working network to {0}",
+                  self));
+  for (const NodeView& node : view.nodes) suspect_firewall(node.info, view);
+}
+
+/// A node joins within seconds after its links are up, and hears all others within a few keepalives.
+constexpr std::int64_t join_takes_ms = 15'000, hearing_all_takes_ms = 5'000;
+
+/// Whether the node was heard again a moment ago. Its other links may follow.
+bool is_new_here(const ipc::NodeInfo& node) {
+  return node.up && !node.links.empty() && std::ranges::none_of(node.links, [](const ipc::LinkInfo& link) {
+           return link.state == "up" && link.lasts_ms >= hearing_all_takes_ms;
+         });
+}
+
+/// Whether this node was alone a moment ago, because it started or its network was down. It cannot judge the others
+/// yet.
+bool is_just_connected(const ipc::ClusterInfo& cluster) {
+  const auto is_heard = [](const ipc::NodeInfo& node) { return node.up && !node.links.empty(); };
+  return std::ranges::any_of(cluster.nodes, is_heard) &&
+         std::ranges::all_of(cluster.nodes, [&](const auto& node) { return !is_heard(node) || is_new_here(node); });
+}
+
+void judge_node(const Situation& situation, const NodeView& node, StatusView& view) {
+  const std::string& name = node.info.name;
+  if (node.awaited) {
+    view.healing.push_back(view.missing.emplace_back(fmt::format("{} does not hear {} yet", view.cluster.self, name)));
+  } else if (!node.info.up) {
+    view.missing.push_back(fmt::format("node {} is offline", name));
+    view.advice.push_back(
+        fmt::format("check {}: it must be on and respond (if it hangs, reset it), run {}, and have a working network",
+                    name, node.info.witness ? "systole-witness" : "systole"));
+    suspect_firewall(node.info, view);
+    if (node.unclean)
+      view.advice.push_back(fmt::format(
+          "{0} is not fenced yet. If that fails, switch it off, then run 'systole confirm-lost {0}'", name));
+  } else if (!node.info.stores) {
+    judge_disk(node, view);
+  } else if (!node.info.joined && !node.info.witness && !view.cluster.leader.empty()) {
+    view.healing.push_back(view.missing.emplace_back(fmt::format("node {} has not joined", name)));
+    if (std::ranges::any_of(node.info.links, [](const ipc::LinkInfo& link) { return link.lasts_ms > join_takes_ms; }))
+      view.advice.push_back(
+          fmt::format("on {}, run 'systole link status': it may not reach {}, the leader", name, view.cluster.leader));
+  } else if (node.standby) {
+    view.missing.push_back(fmt::format("node {} is in standby", name));
+    view.advice.push_back(how_to_end_standby(situation, name));
+  } else if (node.maintenance && !view.maintenance) {
+    view.missing.push_back(fmt::format("node {} is in maintenance", name));
+    view.advice.push_back(fmt::format("to end it: crm_attribute --node {} --name maintenance --delete", name));
+  }
+}
+
+/// Warns if one more loss would stop everything. An administrator might restart the wrong node now.
+void judge_quorum(StatusView& view) {
+  const ipc::ClusterInfo& cluster = view.cluster;
+  if ((cluster.mode != "majority" && cluster.mode != "witness") || !cluster.quorate || !view.outages.empty()) return;
+  std::vector<std::string> voters;
+  for (const ipc::NodeInfo& node : cluster.nodes)
+    if (node.up && node.stores) voters.push_back(node.name);
+  const auto votes = std::ssize(voters);
+  if (votes == std::ssize(cluster.nodes) || 2 * (votes - 1) > std::ssize(cluster.nodes)) return;
+  if (view.advice.empty()) return;  // the missing node may be back in a moment
+  view.advice.push_back(fmt::format("until then, keep {} running and connected: without one of them, everything stops",
+                                    join(voters, " and ")));
+}
+
+/// Until there is a leader for the first time, running resources keep running, but are in no history. In mode fencing,
+/// a node that is alone and does not lead is waiting, too: it lost the other one before it was up to date.
+bool is_starting(const Situation& situation) {
+  const ipc::ClusterInfo& cluster = situation.cluster;
+  if (cluster.mode == "fencing" && cluster.leader.empty() && !silent_nodes(cluster).empty()) return true;
+  return situation.cluster.leader.empty() && !situation.configuration.resources.empty() &&
+         std::ranges::all_of(situation.status.nodes, [](const auto& node) { return node.second.history.empty(); });
+}
+
+void judge(const Situation& situation, StatusView& view) {
+  if (view.cut_off) return judge_cut_off(view);
+  if (!view.is_joining && is_starting(situation)) {
+    view.is_starting = true;
+    std::vector<std::string> others;
+    for (const NodeView& node : view.nodes)
+      if (!node.info.up && node.info.name != view.cluster.self) others.push_back(node.info.name);
+    if (view.cluster.mode == "fencing" && !others.empty()) {
+      view.outages.push_back(fmt::format("{} waits until it hears {}", view.cluster.self, others.front()));
+      view.advice.push_back(
+          fmt::format("start {0} or repair the network. {0} may be serving clients, so make sure that its power is "
+                      "off before you run 'systole confirm-lost {0}'",
+                      others.front()));
+      return;
+    }
+    view.outages.push_back(fmt::format(
+        "{} {}. What runs already keeps running", view.cluster.self,
+        others.empty() ? "waits for a leader" : fmt::format("waits for {} for some seconds", join(others, " and "))));
+    return;
+  }
+  if (view.is_joining) {
+    view.is_starting = true;
+    view.outages.push_back(fmt::format("{} is joining the cluster, and knows no leader yet", view.cluster.self));
+    return;
+  }
+  if (view.cluster.leader.empty())  // the lease is still valid, so that all resources continue
+    view.healing.push_back(view.missing.emplace_back("the nodes are electing a leader"));
+  else if (!view.cluster.quorate)
+    view.outages.emplace_back("no quorum");
+  if (view.maintenance) {
+    view.missing.emplace_back("the cluster is in maintenance, so nothing is monitored or restarted");
+    view.advice.emplace_back(how_to_end_maintenance);
+  }
+  if (lacks_fencing(situation)) view.missing.emplace_back("fencing is not enabled");
+  for (const NodeView& node : view.nodes) {
+    judge_node(situation, node, view);
+    for (std::size_t i = 0; node.info.up && i < node.info.links.size(); ++i) {
+      if (node.info.links[i].state != "dead") continue;
+      view.missing.push_back(fmt::format("link {} to {} is dead", i, node.info.name));
+      ++view.dead_links;
+      if (is_new_here(node.info))
+        view.healing.push_back(view.missing.back());
+      else
+        add(view.advice, fmt::format("check the cable, switch and firewall of link {} between {} and {}", i,
+                                     view.cluster.self, node.info.name));
+    }
+  }
+  for (const ResourceView& resource : view.resources) judge_resource(resource, view);
+  judge_continuity(situation, view);
+  judge_quorum(view);
+}
+
+/// Removes the local node's instances. Its lease has expired, so that it has stopped them, but the last reports still
+/// show them as running.
+void forget_own_instances(StatusView& view) {
+  for (ResourceView& resource : view.resources)
+    std::erase_if(resource.instances, [&](const InstanceView& each) { return each.node == view.cluster.self; });
+}
+
+void add_failures(const Situation& situation, StatusView& view) {
+  const auto stands_by = [&](const std::string& name) {
+    return std::ranges::any_of(view.nodes,
+                               [&](const NodeView& node) { return node.standby && node.info.name == name; });
+  };
+  for (const Failure& failure : failures_in(situation.status, situation.now_s)) {
+    if (failure.operation != "stop" && stands_by(failure.node)) continue;  // it need not run there
+    const Recovery recovery = recovery_of(situation, failure);
+    const bool told = std::ranges::any_of(
+        view.missing, [&](const std::string& line) { return line.find(recovery.text) != std::string::npos; });
+    if (!told) view.failures.push_back(recovery.text);
+    for (const std::string& each : recovery.advice) add(view.advice, each);
+  }
+}
+
+/// Omits what an agent has reported about a replica if judge_continuity() explains its present state.
+void add_complaints(const Situation& situation, StatusView& view) {
+  for (const Complaint& each : complaints_in(situation.status, situation.now_s)) {
+    const auto database = situation.databases.find(each.resource);
+    const bool explained = database != situation.databases.end() && database->second.record.primary != each.node &&
+                           (each.text.find(mysql::not_joined) != std::string::npos ||
+                            (database->second.notices.contains(each.node) &&
+                             mysql::obstacle_to_takeover(database->second, each.resource, each.node)));
+    if (!explained) add(view.cluster.problems, each.text);
+  }
+}
+
+/// Includes those of crm_resource, which have the same ids. Constraints with an end are omitted.
+std::vector<std::string> standing_moves(const cib::Configuration& configuration) {
+  std::vector<std::string> moves;
+  for (const cib::Location& each : configuration.locations) {
+    const bool prefers = each.id.starts_with("cli-prefer-");
+    if ((!prefers && !each.id.starts_with("cli-ban-")) || each.node.value.empty()) continue;
+    moves.push_back(fmt::format("{} {} {}. To forget it: systole move {} --clear", each.resource.value,
+                                prefers ? "is kept on" : "is kept away from", each.node.value, each.resource.value));
+  }
+  return moves;
+}
+
+}  // namespace
+
+std::string_view to_words(Health health) {
+  switch (health) {
+    case Health::well:
+      return "well";
+    case Health::problems:
+      return "problems";
+    case Health::no_redundancy:
+      return "no redundancy";
+    case Health::out_of_service:
+      return "out of service";
+  }
+  return "unknown";
+}
+
+Health StatusView::health() const {
+  if (!outages.empty()) return Health::out_of_service;
+  if (!missing.empty()) return Health::no_redundancy;
+  return cluster.problems.empty() && link_troubles(cluster).empty() ? Health::well : Health::problems;
+}
+
+StatusView make_status(const Situation& situation) {
+  StatusView view;
+  const ipc::ClusterInfo& cluster = situation.cluster;
+  scheduler::View seen;
+  seen.configuration = &situation.configuration;
+  seen.status = &situation.status;
+  seen.quorate = cluster.quorate;
+  seen.dc = NodeName{cluster.leader};
+  seen.epoch_s = situation.now_s;
+  Lister lister(static_cast<int>(std::ranges::count(cluster.nodes, false, &ipc::NodeInfo::witness)));
+  for (const cib::Resource& resource : situation.configuration.resources) std::visit(lister, resource);
+  view.resources = std::move(lister.found);
+  fill_instances(view.resources, seen);
+  const auto fitness = scheduler::observe_nodes(seen);
+  for (const ipc::NodeInfo& info : cluster.nodes) {
+    NodeView node{.info = info, .awaited = !info.up && is_just_connected(cluster)};
+    for (const scheduler::NodeFitness& fit : fitness)
+      if (fit.node.value == info.name) {
+        node.standby = fit.standby;
+        node.maintenance = fit.maintenance;
+        node.unclean = fit.unclean;
+      }
+    view.nodes.push_back(std::move(node));
+  }
+  view.cluster = cluster;
+  const auto maintenance = cib::value_of(situation.configuration.cluster_properties, "maintenance-mode");
+  view.maintenance = maintenance && parse_bool(*maintenance).value_or(false);
+  view.unsupported = situation.configuration.unsupported;
+  view.moves = standing_moves(situation.configuration);
+  const bool runs_nothing = cluster.leader.empty() && cluster.lease_ms == 0;
+  const bool connects = is_just_connected(cluster);
+  // In the modes none and fencing, a node has a lease without a leader.
+  const bool is_new = cluster.leader.empty() && cluster.configuration == Stamp{};
+  view.is_joining = (runs_nothing || is_new) && (cluster.quorate || !runs_nothing) && connects;
+  view.cut_off = (runs_nothing || is_new) && !view.is_joining;
+  if (runs_nothing) forget_own_instances(view);
+  judge(situation, view);
+  if (view.knows_only_itself()) return view;
+  add_failures(situation, view);
+  add_complaints(situation, view);
+  for (const std::string& each : certificate_problems(situation)) add(view.cluster.problems, each);
+  for (const auto& [node, value] : situation.web)
+    if (!parse_int<std::int64_t>(value))
+      add(view.cluster.problems, fmt::format("the web page cannot start on {}: {}", node, value));
+  return view;
+}
+
+std::string silent_nodes(const ipc::ClusterInfo& cluster) {
+  std::vector<std::string> silent;
+  for (const ipc::NodeInfo& node : cluster.nodes)
+    if (!node.up) silent.push_back(node.name);
+  return silent.empty() ? "" : fmt::format("{} does not hear {}", cluster.self, join(silent, " and "));
+}
+
+std::string unread_nodes(const config::ClusterConf& file, const ipc::ClusterInfo& cluster) {
+  std::vector<std::string> added;
+  for (const config::NodeConf& node : file.nodes)
+    if (std::ranges::find(cluster.nodes, node.name, &ipc::NodeInfo::name) == cluster.nodes.end())
+      added.push_back(node.name);
+  if (added.empty()) return {};
+  return fmt::format(
+      "{} was added to cluster.conf, but is not in the cluster yet: copy the file to all nodes, then run 'systemctl "
+      "restart systole' and 'systole wait' on one node after the other",
+      join(added, " and "));
+}
+
+}  // namespace systole::tools

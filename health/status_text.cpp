@@ -1,0 +1,291 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Formats the result. The text fits into 80 columns in ordinary clusters. JSON names must not change; new ones may be
+// added.
+#include <fmt/format.h>
+#include <algorithm>
+#include <cmath>
+#include <map>
+#include "common/base/text.hpp"
+#include "common/client/json.hpp"
+#include "health/status.hpp"
+
+namespace systole::tools {
+namespace {
+
+namespace ipc = wire::ipc;
+
+struct Paint {
+  bool colours = false;
+  std::string red(std::string_view text) const { return with("1;31", text); }
+  std::string yellow(std::string_view text) const { return with("33", text); }
+  std::string green(std::string_view text) const { return with("32", text); }
+  std::string bold(std::string_view text) const { return with("1", text); }
+
+ private:
+  std::string with(std::string_view code, std::string_view text) const {
+    return colours ? fmt::format("\033[{}m{}\033[0m", code, text) : std::string(text);
+  }
+};
+
+std::string node_line(const NodeView& node, const ipc::ClusterInfo& cluster, const Paint& paint) {
+  std::vector<std::string> words;
+  if (node.awaited)
+    words.push_back(paint.yellow("not heard yet"));
+  else if (!node.info.up)
+    words.push_back(paint.red("OFFLINE"));
+  else if (!node.info.joined && !node.info.witness)
+    words.push_back(paint.yellow("joining"));
+  else
+    words.push_back(paint.green("online"));
+  if (node.standby) words.push_back(paint.yellow("standby"));
+  if (node.maintenance) words.push_back(paint.yellow("maintenance"));
+  if (node.unclean) words.push_back(paint.red("UNCLEAN"));
+  if (node.info.witness) words.emplace_back("witness");
+  if (node.info.name == cluster.leader) words.emplace_back("leader");
+  for (std::size_t i = 0; i < node.info.links.size(); ++i) {
+    const ipc::LinkInfo& link = node.info.links[i];
+    if (link.state != "up")
+      words.push_back(paint.yellow(
+          fmt::format("link {} {} ({:.1f} s silent)", i, link.state, static_cast<double>(link.silent_ms) / 1000)));
+  }
+  return fmt::format("  {:<12} {}\n", node.info.name, join(words, ", "));
+}
+
+std::string instance_words(const InstanceView& instance, const Paint& paint) {
+  std::string text = fmt::format("{} {}", instance.role, instance.node);
+  if (instance.failed) text = paint.red(fmt::format("FAILED {}", instance.node));
+  if (instance.pending) text += paint.yellow(" (under way)");
+  if (!instance.failure.empty()) text += paint.yellow(fmt::format(" ({})", instance.failure));
+  if (!instance.fail_count.empty() && instance.fail_count != "0")
+    text += paint.yellow(fmt::format(" (fail count {})", instance.fail_count));
+  return text;
+}
+
+std::string resource_lines(const ResourceView& resource, bool known, const Paint& paint) {
+  std::vector<std::string> where;
+  for (const InstanceView& instance : resource.instances) where.push_back(instance_words(instance, paint));
+  if (!known)
+    where = {"unknown"};
+  else if (resource.instances_running == 0)
+    where.insert(where.begin(), resource.wanted ? paint.red("STOPPED") : "stopped, as configured");
+  std::string name = resource.id;
+  if (!resource.parent.empty()) name += fmt::format(" ({})", resource.parent);
+  std::string text =
+      fmt::format("  {:<20} {}{}\n", name, join(where, ", "), resource.managed ? "" : paint.yellow(" unmanaged"));
+  return text;
+}
+
+std::string list(std::string_view title, const std::vector<std::string>& lines) {
+  if (lines.empty()) return "";
+  std::string text = fmt::format("{}\n", title);
+  for (const std::string& line : lines) text += fmt::format("  {}\n", line);
+  return text;
+}
+
+/// Says what a counter of dropped packets means and what to do; "": nothing. `status --json` has all counters.
+std::string_view dropped_words(std::string_view kind) {
+  static const std::map<std::string_view, std::string_view> words{
+      {"foreign_cluster", "from another cluster with the same key: give each cluster its own key"},
+      {"unknown_node", "from a node that is not in cluster.conf, which must be the same everywhere"},
+      {"old_session", ""},  // from before a reconnection
+      {"replayed", ""},     // received twice
+      {"same_node_id", "from a second machine with the same nodeid: change it in its cluster.conf"},
+      {"malformed", "invalid: install the same version on all nodes"},
+      {"truncated", ""},  // too short or too long, so not from a node
+      {"oversized", ""},
+      {"foreign_key", "encrypted with another key: if a node is offline, compare the keys"},
+      {"tampered", ""},  // damaged or forged; `systole link status` shows whether packets are lost
+      {"unreadable", "from another version: install the same version on all nodes"},
+      {"dropped_by_kernel", ""},  // from other addresses, or too many at once
+  };
+  const auto found = words.find(kind);
+  return found == words.end() ? kind : found->second;
+}
+
+std::string dropped(const ipc::ClusterInfo& cluster) {
+  std::vector<std::string> kinds;
+  for (const auto& [kind, count] : cluster.dropped_packets)
+    if (count > 0 && !dropped_words(kind).empty()) kinds.push_back(fmt::format("{} {}", count, dropped_words(kind)));
+  return list("Packets dropped since the daemon started (loss: systole link status)", kinds);
+}
+
+std::string verdict(const StatusView& view, const Paint& paint) {
+  std::string text;
+  if (!view.outages.empty())
+    text += paint.red(fmt::format("{}: {}",
+                                  view.is_starting        ? "STARTING"
+                                  : view.others_may_serve ? "CUT OFF"
+                                                          : "OUT OF SERVICE",
+                                  join(view.outages, "; "))) +
+            "\n";
+  const std::string missing = join(view.missing, "; ");
+  if (!missing.empty() && view.advice.empty() &&
+      (view.healing.size() == view.missing.size() || (!view.healing.empty() && !view.cluster.settled)))
+    text += paint.yellow(fmt::format("Redundancy is being restored: {}", missing)) + "\n";
+  else if (!missing.empty())
+    text += paint.red(fmt::format(
+                "{}: {}", view.dead_links == view.missing.size() ? "A LINK IS DOWN" : "REDUNDANCY IS GONE", missing)) +
+            (view.outages.empty() ? "\nClients are not affected now.\n" : "\n");
+  if (!text.empty() && view.advice.empty() && !view.cluster.settled && !view.cut_off)
+    return text + "The cluster is still working on this.\n";
+  if (!text.empty()) return text + list("What to do", view.advice);
+  if (view.resources.empty() && view.cluster.settled)
+    return "No resource is configured. To add a database, run 'systole mysql create'.\n";
+  if (view.health() == Health::problems)
+    return paint.yellow("All resources run as configured, but there are problems.") + "\n";
+  return view.cluster.settled ? paint.green("All is well.") + "\n"
+                              : "All resources run as configured; the cluster is still working.\n";
+}
+
+// ---- JSON
+
+Json node_json(const NodeView& node) {
+  return {{"name", node.info.name},       {"id", node.info.id},
+          {"up", node.info.up},           {"joined", node.info.joined},
+          {"witness", node.info.witness}, {"stores", node.info.stores},
+          {"standby", node.standby},      {"maintenance", node.maintenance},
+          {"unclean", node.unclean},      {"links", array(node.info.links, link_json)}};
+}
+
+Json instance_json(const InstanceView& instance) {
+  return {{"node", instance.node},       {"role", instance.role},       {"failed", instance.failed},
+          {"pending", instance.pending}, {"failure", instance.failure}, {"fail_count", instance.fail_count}};
+}
+
+Json database_json(const DatabaseView& database) {
+  return {{"resource", database.resource}, {"primary", database.primary},       {"copies", database.copies},
+          {"since_s", database.since_s},   {"durability", database.durability}, {"risk", database.risk}};
+}
+
+Json resource_json(const ResourceView& resource) {
+  return {{"id", resource.id},
+          {"agent", resource.agent},
+          {"parent", resource.parent},
+          {"kind", resource.kind},
+          {"managed", resource.managed},
+          {"wanted", resource.wanted},
+          {"instances_wanted", resource.instances_wanted},
+          {"instances_running", resource.instances_running},
+          {"promoted_wanted", resource.promoted_wanted},
+          {"promoted_running", resource.promoted_running},
+          {"instances", array(resource.instances, instance_json)}};
+}
+
+}  // namespace
+
+std::string node_text(const StatusView& view, const NodeView& node) {
+  return node_line(node, view.cluster, Paint{});
+}
+
+std::string resource_text(const StatusView& view, const ResourceView& resource) {
+  return resource_lines(resource, !view.knows_only_itself(), Paint{});
+}
+
+std::string verdict_text(const StatusView& view) {
+  return verdict(view, Paint{});
+}
+
+std::string verdict_with_problems(const StatusView& view) {
+  std::vector<std::string> problems = view.cluster.problems;
+  std::ranges::move(link_troubles(view.cluster), std::back_inserter(problems));
+  return verdict_text(view) + list("Problems", problems);
+}
+
+std::string status_text(const StatusView& view, bool colours) {
+  const Paint paint{colours};
+  const ipc::ClusterInfo& cluster = view.cluster;
+  const std::string leader =
+      cluster.leader.empty() ? paint.red("none") : fmt::format("{} (term {})", cluster.leader, cluster.term.number);
+  std::string text =
+      fmt::format("Cluster {}, seen from {}; leader {}; quorum {}, mode {}\n\n", paint.bold(cluster.cluster),
+                  cluster.self, leader, cluster.quorate ? "yes" : paint.red("NO"), cluster.mode);
+  text.pop_back();
+  text += fmt::format("Mode {}: {}.\n\n", cluster.mode, cluster.guarantee);
+  text += "Nodes\n";
+  for (const NodeView& node : view.nodes) text += node_line(node, cluster, paint);
+  text += "\nResources\n";
+  if (view.resources.empty()) text += "  none are configured\n";
+  for (const ResourceView& resource : view.resources)
+    text += resource_lines(resource, !view.knows_only_itself(), paint);
+  if (!view.databases.empty()) text += "\nData\n";
+  for (const DatabaseView& database : view.databases) {
+    text += fmt::format("  {}: {}{}\n    {}\n", database.resource, database.summary,
+                        database.durability.empty() ? "" : ", durability " + database.durability, database.risk);
+    if (!database.versions.empty()) text += fmt::format("    {}\n", database.versions);
+  }
+  text += "\n";
+  text += list("Under way", cluster.under_way);
+  text += list(paint.yellow("Problems"), cluster.problems);
+  text += list(paint.yellow("Failures"), view.failures);
+  text += list(paint.yellow("In the configuration, but not supported"), view.unsupported);
+  text += list("Moves that apply until they are cleared", view.moves);
+  text += list(paint.yellow("Links (see: systole link status)"), link_troubles(cluster));
+  text += dropped(cluster);
+  return text + verdict(view, paint);
+}
+
+std::string status_json(const StatusView& view) {
+  const ipc::ClusterInfo& cluster = view.cluster;
+  Json dropped = Json::object();
+  for (const auto& [kind, count] : cluster.dropped_packets) dropped[kind] = count;
+  return printed({{"cluster", cluster.cluster},
+                  {"self", cluster.self},
+                  {"mode", cluster.mode},
+                  {"guarantee", cluster.guarantee},
+                  {"lease_ms", cluster.lease_ms},
+                  {"leader", cluster.leader},
+                  {"term", {{"number", cluster.term.number}, {"node", cluster.term.node.value}}},
+                  {"quorate", cluster.quorate},
+                  {"settled", cluster.settled},
+                  {"nodes", array(view.nodes, node_json)},
+                  {"resources", array(view.resources, resource_json)},
+                  {"databases", array(view.databases, database_json)},
+                  {"health", to_words(view.health())},
+                  {"under_way", cluster.under_way},
+                  {"problems", cluster.problems},
+                  {"unsupported", view.unsupported},
+                  {"moves", view.moves},
+                  {"dropped_packets", dropped},
+                  {"outages", view.outages},
+                  {"missing", view.missing},
+                  {"advice", view.advice},
+                  {"failures", view.failures},
+                  {"cut_off", view.cut_off},
+                  {"exit_code", view.exit_code()},
+                  {"version", cluster.daemon_version}});
+}
+
+std::vector<std::string> link_troubles(const ipc::ClusterInfo& cluster) {
+  std::vector<std::string> troubles;
+  for (const ipc::NodeInfo& node : cluster.nodes)
+    for (std::size_t i = 0; i < node.links.size(); ++i)
+      if (const ipc::LinkInfo& link = node.links[i]; !link.trouble.empty())
+        troubles.push_back(fmt::format("link {} to {} ({}): {}", i, node.name, link.address, link.trouble));
+  return troubles;
+}
+
+Json link_json(const ipc::LinkInfo& link) {
+  Json trip;
+  if (link.round_trip)
+    trip = {{"min_us", link.round_trip->least_us},
+            {"avg_us", link.round_trip->average_us},
+            {"max_us", link.round_trip->most_us}};
+  return {{"address", link.address},
+          {"state", link.state},
+          {"silent_ms", link.silent_ms},
+          {"state_ms", link.lasts_ms},
+          {"ever_heard", link.ever_heard},
+          {"lost", link.lost},
+          {"expected", link.expected},
+          {"loss_percent", std::round(loss_percent(link) * 10) / 10},
+          {"round_trip", trip},
+          {"flaps", link.flaps},
+          {"carries_messages", link.carries},
+          {"trouble", link.trouble}};
+}
+
+double loss_percent(const ipc::LinkInfo& link) {
+  return link.expected == 0 ? 0 : 100.0 * link.lost / link.expected;
+}
+
+}  // namespace systole::tools

@@ -1,0 +1,182 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "services/alerts/message.hpp"
+
+#include <fmt/format.h>
+#include <sodium.h>
+
+#include <array>
+#include <ctime>
+
+#include "common/base/text.hpp"
+#include "common/client/json.hpp"
+#include "common/os/local_time.hpp"
+#include "health/incidents.hpp"
+
+namespace systole::tools {
+namespace {
+
+constexpr std::ptrdiff_t stories_max = 5;
+
+/// Leaves out what is in the middle of a long story.
+Story shortened(Story story) {
+  constexpr std::ptrdiff_t shown = 20;  // at the beginning, and at the end
+  const std::ptrdiff_t omitted = std::ssize(story.lines) - 2 * shown;
+  if (omitted <= 1) return story;
+  const auto middle = story.lines.begin() + shown;
+  middle->text = fmt::format("[{} lines are left out; see 'systole events']", omitted);
+  story.lines.erase(middle + 1, middle + omitted);
+  return story;
+}
+
+std::string verdict_words(const StatusView& now, const Informed& known, bool had_outage) {
+  const bool knows_outage = known.health == Health::out_of_service, is_back = knows_outage || had_outage;
+  switch (now.health()) {
+    case Health::out_of_service:
+      return fmt::format("{}OUT OF SERVICE{}", knows_outage && known.topic == condition_of(now).topic ? "STILL " : "",
+                         now.knows_only_itself() ? fmt::format(" as far as {} knows", now.cluster.self) : "");
+    case Health::no_redundancy:
+      if (is_back) return "IN SERVICE AGAIN, NO REDUNDANCY";
+      return now.dead_links == now.missing.size() ? "A LINK IS DOWN" : "REDUNDANCY IS GONE";
+    case Health::problems:
+      return is_back ? "IN SERVICE AGAIN, WITH A PROBLEM" : "PROBLEM";
+    case Health::well:
+      return is_back ? "IN SERVICE AGAIN" : "ALL IS WELL";
+  }
+  return {};
+}
+
+/// Returns the headline of the story with the last new alarm, without what people did themselves.
+std::string last_incident(std::vector<wire::ChronicleEntry> entries, const Informed& known) {
+  std::erase_if(entries, [](const auto& entry) { return entry.what == wire::Happened::configured; });
+  std::int64_t alarm_ms = 0;
+  for (const wire::ChronicleEntry& entry : noteworthy(entries))
+    if (is_alarm(entry) && entry.at_ms > known.until_ms) alarm_ms = entry.at_ms;
+  std::string headline;
+  for (const Story& story : stories_of(entries))
+    if (story.at_ms <= alarm_ms) headline = story.headline;
+  return headline;
+}
+
+std::string subject_of(const std::string& cluster, const std::string& verdict, const std::string& reason) {
+  constexpr std::size_t bytes_max = 100;
+  const std::string whole = fmt::format("{}: {}{}{}", cluster, verdict, reason.empty() ? "" : ": ", reason);
+  return whole.size() <= bytes_max ? whole : fmt::format("{}...", utf8_prefix(whole, bytes_max - 3));
+}
+
+/// Returns the latest begins and ends of outages, as the leaders saw them in the status.
+std::string outages_text(const std::vector<wire::ChronicleEntry>& entries, const Informed& known) {
+  constexpr std::size_t lines_max = 10;
+  std::vector<std::string> lines;
+  for (const wire::ChronicleEntry& entry : entries) {
+    if (entry.what != wire::Happened::told || entry.resource != outage_record) continue;
+    const bool is_out = static_cast<Health>(entry.rc) == Health::out_of_service;
+    if (entry.at_ms <= known.until_ms) lines.clear();
+    if (entry.at_ms <= known.until_ms && !is_out) continue;
+    if (lines.size() == lines_max) lines.erase(lines.begin());
+    lines.push_back(fmt::format("{}  {}\n", local_time((entry.at_ms - entry.lasted_ms) / 1000, "%a %Y-%m-%d %H:%M:%S"),
+                                is_out ? "out of service: " + entry.why : "in service again"));
+  }
+  return lines.empty() ? "" : fmt::format("Outages\n{}\n", join(lines, ""));
+}
+
+/// Encodes what is not ASCII (RFC 2047). A long text becomes several words, each of at most 75 characters.
+std::string header_value(const std::string& text) {
+  if (std::ranges::all_of(text, [](char c) { return static_cast<signed char>(c) >= ' '; })) return text;
+  constexpr std::size_t bytes_max = 42;
+  std::string encoded;
+  for (std::string_view rest = text; !rest.empty();) {
+    const std::string_view part = utf8_prefix(rest, bytes_max);
+    std::array<char, 80> word{};
+    sodium_bin2base64(word.data(), word.size(), reinterpret_cast<const unsigned char*>(part.data()), part.size(),
+                      sodium_base64_VARIANT_ORIGINAL);
+    encoded += fmt::format("{}=?UTF-8?B?{}?=", encoded.empty() ? "" : "\n ", word.data());
+    rest.remove_prefix(part.size());
+  }
+  return encoded;
+}
+
+std::string date_header(std::int64_t now_s) {
+  // Not in the user's language, so without strftime.
+  constexpr std::array days{"Sun", "Mon", "Tue", "Wed", "Thu", "Fri", "Sat"};
+  constexpr std::array months{"Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"};
+  const std::time_t time = now_s;
+  std::tm parts{};
+  ::gmtime_r(&time, &parts);
+  return fmt::format("{}, {} {} {} {:02}:{:02}:{:02} +0000", days.at(std::size_t(parts.tm_wday)), parts.tm_mday,
+                     months.at(std::size_t(parts.tm_mon)), parts.tm_year + 1900, parts.tm_hour, parts.tm_min,
+                     parts.tm_sec);
+}
+
+/// Slack reads <…> as a link or a mention.
+Json for_slack(const Message& message) {
+  std::string text;
+  for (const char c : fmt::format("*{}*\n```{}```", message.subject, message.text))
+    text += c == '&' ? "&amp;" : c == '<' ? "&lt;" : c == '>' ? "&gt;" : std::string(1, c);
+  return {{"text", text}};
+}
+
+/// The workflows of Teams accept only an Adaptive Card, whose text blocks ignore single line breaks.
+Json for_teams(const Message& message) {
+  Json body = Json::array();
+  body.push_back({{"type", "TextBlock"}, {"text", message.subject}, {"weight", "Bolder"}, {"wrap", true}});
+  for (const std::string& line : split(message.text, '\n'))
+    if (!line.empty())
+      body.push_back({{"type", "TextBlock"},
+                      {"text", trim(line)},
+                      {"spacing", line.starts_with(' ') ? "None" : "Small"},
+                      {"wrap", true}});
+  const Json card{{"type", "AdaptiveCard"}, {"version", "1.2"}, {"body", std::move(body)}};
+  const Json attachment{{"contentType", "application/vnd.microsoft.card.adaptive"}, {"content", card}};
+  return {{"type", "message"}, {"attachments", Json::array({attachment})}};
+}
+
+}  // namespace
+
+Message message_about(const StatusView& now, const std::vector<wire::ChronicleEntry>& entries, const Informed& known) {
+  std::vector<Story> stories = stories_of(entries);
+  std::erase_if(stories, [&](const Story& story) { return story.lines.back().at_ms <= known.until_ms; });
+  const std::string reason = now.health() == Health::well ? last_incident(entries, known) : main_reason(now);
+  Message message{.cluster = now.cluster.cluster,
+                  .subject = subject_of(now.cluster.cluster,
+                                        verdict_words(now, known, had_outage(entries, known.until_ms)), reason),
+                  .text = fmt::format("Now\n{}\n{}", verdict_with_problems(now), outages_text(entries, known)),
+                  .health = now.health()};
+  if (!stories.empty()) message.text += "What happened\n";
+  if (std::ssize(stories) > stories_max) {
+    message.text +=
+        fmt::format("[{} earlier incidents are left out; see 'systole events']\n\n", stories.size() - stories_max);
+    stories.erase(stories.begin(), stories.end() - stories_max);
+  }
+  for (Story& story : stories) message.text += story_text(shortened(std::move(story))) + "\n";
+  message.text +=
+      fmt::format("Sent by {}. For details, run 'systole status' and 'systole events'.\n", now.cluster.self);
+  return message;
+}
+
+Message test_message(const StatusView& now) {
+  return {.cluster = now.cluster.cluster,
+          .subject = fmt::format("{}: this is a test", now.cluster.cluster),
+          .text = fmt::format("This cluster can tell you what happens.\n\nNow\n{}\nSent by {}.\n", verdict_text(now),
+                              now.cluster.self),
+          .health = now.health()};
+}
+
+std::string mail_text(const Message& message, const std::string& from, const std::string& to, std::int64_t now_s) {
+  return fmt::format(
+      "From: {}\nTo: {}\nSubject: {}\nDate: {}\nMIME-Version: 1.0\nContent-Type: text/plain; "
+      "charset=utf-8\nContent-Transfer-Encoding: 8bit\nAuto-Submitted: auto-generated\n\n{}",
+      from, to, header_value(message.subject), date_header(now_s), message.text);
+}
+
+std::string webhook_json(const Message& message, std::string_view host) {
+  if (host == "hooks.slack.com") return printed(for_slack(message), Layout::one_line);
+  for (const std::string_view domain : {".logic.azure.com", ".powerplatform.com", ".webhook.office.com"})
+    if (host.ends_with(domain)) return printed(for_teams(message), Layout::one_line);
+  return printed({{"text", message.subject + "\n\n" + message.text},
+                  {"cluster", message.cluster},
+                  {"subject", message.subject},
+                  {"health", to_words(message.health)}},
+                 Layout::one_line);
+}
+
+}  // namespace systole::tools

@@ -1,0 +1,172 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "services/alerts/reporter.hpp"
+
+#include <fmt/format.h>
+
+#include "cib/xml/alerts.hpp"
+#include "health/incidents.hpp"
+#include "services/control/commands.hpp"
+
+namespace systole::tools {
+namespace {
+
+namespace ipc = wire::ipc;
+
+constexpr std::int64_t without_leader_ms = 20'000, status_every_ms = 5'000, retry_ms = 60'000;
+
+/// The wall clock may have been set back.
+bool is_within(std::int64_t now_ms, std::int64_t since_ms, std::int64_t span_ms) {
+  return now_ms >= since_ms && now_ms < since_ms + span_ms;
+}
+
+wire::ChronicleEntry told_entry(const std::string& recipient, const StatusView& view, std::int64_t now_ms) {
+  const Condition condition = condition_of(view);
+  return {.at_ms = now_ms,
+          .what = wire::Happened::told,
+          .resource = recipient,
+          .rc = static_cast<std::int32_t>(condition.health),
+          .status = condition.topic};
+}
+
+}  // namespace
+
+bool is_own(const cib::Alert& alert) {
+  return alert.path.substr(alert.path.rfind('/') + 1) == own_program;
+}
+
+Result<void> Reporter::look(std::int64_t now_ms) {
+  const auto reply = daemon_.ask(ipc::QueryCluster{});
+  if (!reply) return reply.error();
+  if (!reply->cluster) return refusal(*reply);
+  if (const auto read = read_alerts(*reply->cluster); !read) return read;
+  const std::uint64_t before = chronicle_.mark;
+  if (const auto read = read_chronicle(); !read) return read;
+  if (!reports(*reply->cluster, now_ms)) return {};
+  run_programs(*reply->cluster, now_ms);
+  const bool is_calm = before == chronicle_.mark && !schedule_.follows_outage();
+  if (people_.empty() || (is_calm && is_within(now_ms, looked_ms_, status_every_ms))) return {};
+  looked_ms_ = now_ms;
+  return inform(now_ms);
+}
+
+Result<void> Reporter::read_alerts(const ipc::ClusterInfo& cluster) {
+  if (configuration_ == cluster.configuration) return {};
+  auto alerts = configured_alerts(daemon_);
+  if (!alerts) return alerts.error();
+  configuration_ = cluster.configuration;
+  programs_.clear();
+  people_.clear();
+  for (cib::Alert& alert : *alerts) {
+    if (is_own(alert))
+      people_.insert(people_.end(), alert.recipients.begin(), alert.recipients.end());
+    else
+      programs_.push_back(std::move(alert));
+  }
+  return {};
+}
+
+/// Entries that are there at the first call are not news.
+Result<void> Reporter::read_chronicle() {
+  const auto changed = update_chronicle(daemon_, chronicle_);
+  if (!changed) return changed.error();
+  if (!*changed) return {};
+  if (seen_)
+    for (wire::ChronicleEntry& entry : beyond(*seen_, chronicle_.entries)) news_.push_back(std::move(entry));
+  seen_ = numbers_of(chronicle_.entries);
+  return {};
+}
+
+bool Reporter::reports(const ipc::ClusterInfo& cluster, std::int64_t now_ms) {
+  if (!cluster.leader.empty()) {
+    leaderless_ms_ = 0;
+    if (cluster.leader != cluster.self) {
+      news_.clear();
+      attributes_.reset();
+      schedule_ = {};
+    }
+    return cluster.leader == cluster.self;
+  }
+  if (leaderless_ms_ == 0) leaderless_ms_ = now_ms;
+  return !is_within(now_ms, leaderless_ms_, without_leader_ms);
+}
+
+/// Attributes change too often for the chronicle, so they are compared with those of the previous look.
+std::vector<Occasion> Reporter::changed_attributes(std::int64_t now_ms) {
+  std::vector<Occasion> changes;
+  if (std::ranges::none_of(programs_, &cib::Alert::attributes)) {
+    attributes_.reset();
+    return changes;
+  }
+  const auto situation = gather_situation(daemon_);
+  if (!situation) return changes;
+  const bool is_first = !attributes_;
+  if (is_first) attributes_.emplace();
+  for (const auto& [node, state] : situation->status.nodes) {
+    cib::Pairs before = std::exchange((*attributes_)[node], state.transient), now = state.transient;
+    for (const auto& [name, value] : before) now.try_emplace(name);
+    for (const auto& [name, value] : now)
+      if (!is_first && before[name] != value)
+        changes.push_back({.entry = {.at_ms = now_ms, .node = node.value}, .attribute = name, .value = value});
+  }
+  return changes;
+}
+
+void Reporter::run_programs(const ipc::ClusterInfo& cluster, std::int64_t now_ms) {
+  std::vector<Occasion> occasions;
+  for (wire::ChronicleEntry& entry : std::exchange(news_, {})) occasions.push_back({.entry = std::move(entry)});
+  std::ranges::move(changed_attributes(now_ms), std::back_inserter(occasions));
+  for (Occasion& occasion : occasions) {
+    const auto node = std::ranges::find(cluster.nodes, occasion.entry.node, &ipc::NodeInfo::name);
+    occasion.node_id = node == cluster.nodes.end() ? 0 : node->id;
+    occasion.sequence = ++sequence_;
+  }
+  if (!programs_.empty() && !occasions.empty()) outlets_.run_programs(occasions, programs_);
+}
+
+Result<void> Reporter::inform(std::int64_t now_ms) {
+  const auto view = gather_status(daemon_);
+  if (!view) return view.error();
+  schedule_.observe(condition_of(*view), now_ms);
+  // Without a leader, this node does not know whether the others serve the clients.
+  const Informed recorded = AlertSchedule::informed(chronicle_.entries, outage_record);
+  if (const auto since_ms = schedule_.untold_change(recorded); since_ms && !view->cluster.leader.empty()) {
+    wire::ChronicleEntry change = told_entry(outage_record, *view, now_ms);
+    change.why = main_reason(*view);
+    change.lasted_ms = now_ms - *since_ms;
+    if (const auto noted = note(recorded, std::move(change)); !noted) return noted;
+    if (const auto read = read_chronicle(); !read) return read;
+  }
+  for (const cib::Recipient& recipient : people_)
+    if (const auto done = inform(recipient, *view, now_ms); !done) return done;
+  return {};
+}
+
+Result<void> Reporter::inform(const cib::Recipient& recipient, const StatusView& view, std::int64_t now_ms) {
+  const Informed known = AlertSchedule::informed(chronicle_.entries, recipient.id);
+  wire::ChronicleEntry told = told_entry(recipient.id, view, now_ms);
+  if (known.until_ms == 0) {  // it is new: the past does not concern it, but an outage that lasts does
+    if (view.health() == Health::out_of_service) told.rc = static_cast<std::int32_t>(Health::well);
+    return note(known, std::move(told));
+  }
+  if (!schedule_.is_due(chronicle_.entries, recipient.id)) return {};
+  if (const auto failed = failed_ms_.find(recipient.id);
+      failed != failed_ms_.end() && is_within(now_ms, failed->second, retry_ms))
+    return {};
+  failed_ms_[recipient.id] = now_ms;
+  if (const auto sent = outlets_.send(message_about(view, chronicle_.entries, known), recipient); !sent) {
+    outlets_.log(fmt::format("cannot tell {}: {}; trying again in a minute", recipient.id, sent.error().what));
+    return {};
+  }
+  const auto noted = note(known, std::move(told));
+  if (noted) failed_ms_.erase(recipient.id);
+  return noted;
+}
+
+Result<void> Reporter::note(const Informed& known, wire::ChronicleEntry told) {
+  told.at_ms = std::max(told.at_ms, known.until_ms + 1);  // the previous leader's clock may be ahead
+  const auto reply = daemon_.ask(ipc::WriteChronicle{std::move(told)});
+  if (!reply) return reply.error();
+  return reply->exit_code == 0 ? Result<void>{} : Result<void>{refusal(*reply)};
+}
+
+}  // namespace systole::tools

@@ -1,0 +1,253 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "services/alerts/schedule.hpp"
+
+#include "agents/mysql/failover/takeover.hpp"
+#include "common/base/text.hpp"
+#include "health/incidents.hpp"
+
+#include <algorithm>
+#include <array>
+#include <functional>
+#include <set>
+#include <tuple>
+#include <utility>
+
+namespace systole::tools {
+namespace {
+
+using wire::ChronicleEntry;
+using wire::Happened;
+
+/// An incident is over when nothing happens for a while. If it continues, people are told after a minute, or after five
+/// if the cluster is still repairing itself.
+constexpr std::int64_t quiet_ms = 10'000, patience_ms = 60'000, patience_while_healing_ms = 300'000;
+
+/// An outage, and the end of one, are reported when they have lasted this long.
+constexpr std::int64_t steady_ms = 10'000;
+constexpr std::int64_t minute_ms = 60'000, hour_ms = 60 * minute_ms, day_ms = 24 * hour_ms;
+constexpr std::array reminder_pauses_ms{10 * minute_ms, 20 * minute_ms, 40 * minute_ms, hour_ms};
+/// By how often the same thing was reported in the last day.
+constexpr std::array repetition_pauses_ms{minute_ms, 5 * minute_ms, 25 * minute_ms, 2 * hour_ms, 6 * hour_ms};
+/// The same if the recipient believes that the cluster is in a better state than it is.
+constexpr std::int64_t worse_pause_max_ms = 25 * minute_ms;
+/// After so many messages in an hour, outages that were over within seconds are collected for a while.
+constexpr std::ptrdiff_t flood_messages = 10;
+constexpr std::int64_t flood_pause_ms = 10 * minute_ms;
+
+bool is_told(const ChronicleEntry& entry, const std::string& recipient) {
+  return entry.what == Happened::told && entry.resource == recipient;
+}
+
+bool tells_of_outage(const ChronicleEntry& told) {
+  return static_cast<Health>(told.rc) == Health::out_of_service;
+}
+
+AlertSchedule::Entries since(const AlertSchedule::Entries& entries, std::int64_t until_ms) {
+  AlertSchedule::Entries later;
+  std::ranges::copy_if(entries, std::back_inserter(later),
+                       [&](const ChronicleEntry& entry) { return entry.at_ms > until_ms; });
+  return later;
+}
+
+bool is_recorded_outage(const ChronicleEntry& entry) {
+  return is_told(entry, outage_record) && tells_of_outage(entry);
+}
+
+std::int64_t reminder_pause_ms(const AlertSchedule::Entries& entries, const std::string& recipient) {
+  std::size_t in_a_row = 0;
+  for (const ChronicleEntry& entry : entries)
+    if (is_told(entry, recipient)) in_a_row = tells_of_outage(entry) ? in_a_row + 1 : 0;
+  return reminder_pauses_ms.at(std::clamp<std::size_t>(in_a_row, 1, reminder_pauses_ms.size()) - 1);
+}
+
+/// What a recipient was told in the last day. It keeps a resource that fails all night from causing a message each
+/// minute, and never delays anything else.
+class Repetitions {
+ public:
+  Repetitions(const AlertSchedule::Entries& entries, const std::string& recipient, std::int64_t now_ms)
+      : now_ms_(now_ms) {
+    std::set<Kind> covered;
+    for (const ChronicleEntry& entry : since(entries, now_ms - day_ms)) {
+      if (is_alarm(entry)) covered.insert(kind_of(entry));
+      if (!is_told(entry, recipient)) continue;
+      covered.insert(kind_of(static_cast<Health>(entry.rc), entry.status));
+      for (const Kind& kind : std::exchange(covered, {})) told_ms_[kind].push_back(entry.at_ms);
+    }
+  }
+
+  bool delays(const ChronicleEntry& alarm) const { return delays(kind_of(alarm), day_ms); }
+  bool delays(const Condition& worse) const { return delays(kind_of(worse.health, worse.topic), worse_pause_max_ms); }
+
+ private:
+  using Kind = std::tuple<Happened, std::string, std::string>;
+  static Kind kind_of(const ChronicleEntry& alarm) {
+    return {alarm.what, alarm.node, alarm.what == Happened::trouble ? alarm.why : alarm.resource};
+  }
+  static Kind kind_of(Health health, std::int32_t topic) {
+    return {Happened::told, std::string(to_words(health)), std::to_string(topic)};
+  }
+  bool delays(const Kind& kind, std::int64_t pause_max_ms) const {
+    const auto told = told_ms_.find(kind);
+    if (told == told_ms_.end()) return false;
+    const std::int64_t pause_ms =
+        repetition_pauses_ms.at(std::min(told->second.size(), repetition_pauses_ms.size()) - 1);
+    return now_ms_ < told->second.back() + std::min(pause_ms, pause_max_ms);
+  }
+
+  std::int64_t now_ms_;
+  std::map<Kind, std::vector<std::int64_t>> told_ms_;
+};
+
+/// Returns whether the entry is about a resource that had already failed on this node when people were last told.
+bool had_failed(const ChronicleEntry& entry, const AlertSchedule::Entries& entries, const std::string& recipient,
+                std::int64_t told_ms) {
+  if (entry.what != Happened::failed) return false;
+  bool failed = false;
+  for (const ChronicleEntry& earlier : entries) {
+    if (earlier.at_ms > told_ms) continue;
+    if (is_told(earlier, recipient) && static_cast<Health>(earlier.rc) < Health::no_redundancy) failed = false;
+    if (earlier.what == Happened::failed && earlier.node == entry.node && earlier.resource == entry.resource)
+      failed = true;
+  }
+  return failed;
+}
+
+/// While the cluster is configured, some things are missing for a moment.
+bool is_over(const ChronicleEntry& trouble, const AlertSchedule::Entries& entries) {
+  return trouble.what == Happened::trouble && std::ranges::any_of(entries, [&](const ChronicleEntry& later) {
+           return later.what == Happened::trouble_over && later.at_ms >= trouble.at_ms && later.why == trouble.why;
+         });
+}
+
+}  // namespace
+
+bool is_alarm(const ChronicleEntry& entry) {
+  switch (entry.what) {
+    case Happened::lost:
+    case Happened::lease_over:
+    case Happened::expelled:
+    case Happened::degraded:
+    case Happened::trouble:
+      return true;
+    case Happened::fenced:
+      return entry.operation != "on" || entry.rc != 0;
+    case Happened::failed:
+      return entry.why != mysql::planned_restart;
+    case Happened::started:
+      return !entry.why.empty();
+    case Happened::shuts_down:
+    case Happened::leads:
+    case Happened::joined:
+    case Happened::done:
+    case Happened::out_of_service:
+    case Happened::in_service:
+    case Happened::recovered:
+    case Happened::configured:
+    case Happened::trouble_over:
+    case Happened::told:
+    case Happened::noted:
+    case Happened::warned:  // if the problem lasts, the cluster's health changes
+      return false;
+  }
+  return false;
+}
+
+std::string main_reason(const StatusView& view) {
+  const std::vector<std::string> links = link_troubles(view.cluster);
+  for (const auto* const reasons : {&view.outages, &view.missing, &view.cluster.problems, &links})
+    if (!reasons->empty()) return reasons->front();
+  return {};
+}
+
+Condition condition_of(const StatusView& view) {
+  std::string topic = view.outages.empty() ? main_reason(view) : "";
+  // The reasons change while the cluster tries to recover. Only the resources that they name make it another outage.
+  const std::vector<std::string> named = words(join(view.outages, " "));
+  for (const ResourceView& resource : view.resources)
+    if (has(named, resource.id) || has(named, resource.id + ":")) topic += resource.id + " ";
+  return {.health = view.health(),
+          .heals = !view.healing.empty(),
+          .topic = static_cast<std::int32_t>(std::hash<std::string>{}(topic))};
+}
+
+bool had_outage(const AlertSchedule::Entries& entries, std::int64_t until_ms) {
+  const AlertSchedule::Entries news = since(noteworthy(entries), until_ms);
+  const auto is_back = [](const auto& entry) { return entry.what == Happened::in_service; };
+  return std::ranges::any_of(news, is_recorded_outage) ||
+         (std::ranges::any_of(news, is_back) && std::ranges::any_of(news, is_alarm));
+}
+
+Informed AlertSchedule::informed(const Entries& entries, const std::string& recipient) {
+  Informed newest;
+  for (const ChronicleEntry& entry : entries)
+    if (is_told(entry, recipient) && entry.at_ms >= newest.until_ms)
+      newest = {entry.at_ms, static_cast<Health>(entry.rc), entry.status};
+  return newest;
+}
+
+void AlertSchedule::observe(const Condition& now, std::int64_t now_ms) {
+  if (now_ms < now_ms_) *this = {};  // the clock was set back
+  const bool is_out = now.health == Health::out_of_service, was_out = now_.health == Health::out_of_service;
+  if (!steady_since_ms_ || is_out != was_out || (is_out && now.topic != now_.topic)) steady_since_ms_ = now_ms;
+  if (is_out && !outage_since_ms_) outage_since_ms_ = now_ms;
+  if (!is_out && now_ms - *steady_since_ms_ >= steady_ms) outage_since_ms_.reset();
+  now_ = now;
+  now_ms_ = now_ms;
+}
+
+std::optional<std::int64_t> AlertSchedule::untold_change(const Informed& known) const {
+  const bool is_out = now_.health == Health::out_of_service, knows_out = known.health == Health::out_of_service;
+  if (is_out == knows_out && (!is_out || now_.topic == known.topic)) return std::nullopt;
+  const auto since_ms = knows_out ? steady_since_ms_ : outage_since_ms_;
+  return since_ms && now_ms_ - *since_ms >= steady_ms ? since_ms : std::nullopt;
+}
+
+bool AlertSchedule::is_due(const Entries& entries, const std::string& recipient) {
+  const Informed known = informed(entries, recipient);
+  if (now_.health == known.health) changed_ms_.erase(recipient);
+  if (untold_change(known)) return true;
+  const bool knows_out = known.health == Health::out_of_service;
+  if (knows_out && now_.health == known.health)
+    return now_ms_ >= known.until_ms + reminder_pause_ms(entries, recipient) ||
+           is_incident_due(entries, recipient, known);
+  // Otherwise the next seconds show whether the outage lasts, or whether its end does.
+  return !knows_out && !follows_outage() && is_incident_due(entries, recipient, known);
+}
+
+bool AlertSchedule::is_incident_due(const Entries& entries, const std::string& recipient, const Informed& known) {
+  const Entries all = noteworthy(entries), news = since(all, known.until_ms);
+  const Repetitions repetitions(all, recipient, now_ms_);
+  const auto is_recent = [&](const auto& entry) {
+    return is_told(entry, recipient) && entry.at_ms > now_ms_ - hour_ms;
+  };
+  const bool floods =
+      std::ranges::count_if(all, is_recent) >= flood_messages && std::ranges::none_of(news, is_recorded_outage);
+  const bool outage = known.health != Health::out_of_service && had_outage(entries, known.until_ms);
+  if (now_ms_ < known.until_ms + (!outage ? minute_ms : floods ? flood_pause_ms : 0)) return false;
+  // Until the repair, the cluster keeps retrying, and each attempt can fail in a new way.
+  const bool awaits_repair = known.health >= Health::no_redundancy && now_.health == known.health;
+  std::optional<std::int64_t> first;
+  std::int64_t last = 0;
+  for (const ChronicleEntry& entry : news) {
+    if (entry.what == Happened::told && entry.resource != outage_record) continue;
+    last = std::max(last, entry.at_ms);
+    const bool is_news = is_alarm(entry) && !is_over(entry, news) && !repetitions.delays(entry) &&
+                         !(awaits_repair && had_failed(entry, entries, recipient, known.until_ms));
+    if (!first && (is_news || outage)) first = entry.at_ms;
+  }
+  const bool incident = first.has_value();
+  if (now_.health != known.health) {
+    const std::int64_t changed_ms = changed_ms_.try_emplace(recipient, now_ms_).first->second;
+    if (now_.health < known.health || !repetitions.delays(now_)) first = std::min(first.value_or(now_ms_), changed_ms);
+  }
+  if (!first) return false;
+  // An operator who restarts a machine knows that it is missing.
+  const bool planned = !incident && std::ranges::any_of(news, [](const ChronicleEntry& entry) {
+    return entry.what == Happened::shuts_down;
+  });
+  const std::int64_t waited = now_ms_ - *first;
+  if (now_.heals || planned) return waited >= (outage ? patience_ms : patience_while_healing_ms);
+  return waited >= patience_ms || (waited >= quiet_ms && now_ms_ - last >= quiet_ms);
+}
+
+}  // namespace systole::tools

@@ -1,0 +1,480 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "services/control/commands.hpp"
+#include <fmt/format.h>
+#include <algorithm>
+#include <ctime>
+#include "cib/xml/cib_xml.hpp"
+#include "cib/xml/resource_xml.hpp"
+#include "common/base/exit_codes.hpp"
+#include "common/base/names.hpp"
+#include "common/base/text.hpp"
+#include "common/base/time.hpp"
+#include "common/client/manager.hpp"
+#include "common/client/stored_attribute.hpp"
+#include "common/os/clock.hpp"
+#include "common/wire/codec.hpp"
+#include "health/failures.hpp"
+#include "health/status.hpp"
+
+namespace systole::tools {
+namespace {
+
+namespace ipc = wire::ipc;
+
+constexpr std::string_view systole_tool = "systole";
+constexpr Duration look_again = 200ms, tell_after = 5s, tell_again = 10s;
+constexpr int quiet_looks = 3;
+
+int answer(ToolContext& here, const Result<ipc::Reply>& reply) {
+  if (!reply) return fail(here, systole_tool, reply.error());
+  if (reply->exit_code != 0) here.err += fmt::format("{}: {}\n", systole_tool, reply->text);
+  return reply->exit_code;
+}
+
+/// client: the command, as 'systole events' and the CIB show it.
+Result<ipc::Reply> change(DaemonLink& daemon, const std::string& client, cib::Change kind, std::string xpath,
+                          std::string xml) {
+  ipc::ChangeCib change;
+  change.request.change = kind;
+  change.request.scope = "constraints";
+  change.request.xpath = std::move(xpath);
+  change.request.xml = std::move(xml);
+  change.request.allow_create = true;
+  change.request.all_matches = true;
+  change.request.client = client;
+  return daemon.ask(change);
+}
+
+/// The configured resource that the user means. For a member of a group or clone, that is the group or clone.
+struct Target {
+  std::string id;
+  bool promotable = false;
+  std::string now_on;  // where it runs (or is promoted); "" if nowhere
+};
+
+bool is_promotable(const cib::Resource& resource) {
+  const auto* const clone = std::get_if<cib::Clone>(&resource);
+  return clone != nullptr && cib::is_promotable(*clone);
+}
+
+std::string home_of(const StatusView& status, const std::string& id, bool promotable) {
+  for (const ResourceView& resource : status.resources) {
+    if (resource.id != id && resource.parent != id) continue;
+    for (const InstanceView& instance : resource.instances)
+      if (instance.role == "Promoted" || (!promotable && instance.role == "Started")) return instance.node;
+  }
+  return "";
+}
+
+Result<Target> find_target(const Situation& situation, const std::string& resource, const std::string& node) {
+  const cib::Resource* const top = cib::find_top(situation.configuration, ResourceId{resource});
+  if (top == nullptr) return Error{Errc::not_found, fmt::format("there is no resource '{}'", resource)};
+  const StatusView status = make_status(situation);
+  if (!node.empty() && std::ranges::none_of(status.nodes, [&](const NodeView& one) { return one.info.name == node; }))
+    return Error{Errc::not_found, fmt::format("there is no node '{}'", node)};
+  Target target{cib::id_of(*top).value, is_promotable(*top), ""};
+  target.now_on = home_of(status, target.id, target.promotable);
+  return target;
+}
+
+/// Selects the constraints of `systole move` and crm_resource, which use the same ids.
+std::string own_constraints(const std::string& resource) {
+  return fmt::format("//rsc_location[(@id='cli-prefer-{0}' or starts-with(@id,'cli-ban-{0}-on-')) and @rsc='{0}']",
+                     resource);
+}
+
+bool is_own(const cib::Location& each, const std::string& resource) {
+  return each.resource.value == resource && (each.id == fmt::format("cli-prefer-{}", resource) ||
+                                             each.id.starts_with(fmt::format("cli-ban-{}-on-", resource)));
+}
+
+int clear_moves(ToolContext& here, const std::string& resource) {
+  const std::string xpath = resource.empty()
+                                ? "//rsc_location[starts-with(@id,'cli-prefer-') or starts-with(@id,'cli-ban-')]"
+                                : own_constraints(resource);
+  const auto reply =
+      change(*here.daemon, fmt::format("systole move {} --clear", resource), cib::Change::erase, xpath, "");
+  if (const int code = answer(here, reply); code != 0 && code != exit_code::no_such) return code;
+  here.out += fmt::format("Cleared the moves of {}. The cluster now places {} by its own rules again.\n",
+                          resource.empty() ? "all resources" : resource, resource.empty() ? "them" : "it");
+  return 0;
+}
+
+cib::Location constraint(const Target& target, const MoveOptions& options) {
+  const bool prefer = !options.node.empty();
+  return {.id = prefer ? fmt::format("cli-prefer-{}", target.id)
+                       : fmt::format("cli-ban-{}-on-{}", target.id, target.now_on),
+          .resource = ResourceId{target.id},
+          .node = NodeName{prefer ? options.node : target.now_on},
+          .score = prefer ? Score::infinity() : Score::minus_infinity(),
+          .rules = {},
+          .role = target.promotable ? "Promoted" : "Started",
+          .discovery = {}};
+}
+
+std::string xml_of(const cib::Location& location, std::int64_t until_s) {
+  return location_xml({.id = location.id,
+                       .resource = location.resource.value,
+                       .node = location.node.value,
+                       .score = to_string(location.score),
+                       .role = location.role,
+                       .until_s = until_s});
+}
+
+/// Returns exit code 107 and prints the reasons if services would stop.
+int refuse_to_end(ToolContext& here, const std::vector<Ending>& endings, std::string_view what) {
+  if (endings.empty()) return exit_code::ok;
+  here.err += fmt::format("{}: {} would end a service:\n", systole_tool, what);
+  for (const Ending& ending : endings) {
+    here.err += fmt::format("  {} stops: {}\n", ending.resource, ending.why);
+    for (const std::string& each : ending.advice) here.err += fmt::format("    {}\n", each);
+  }
+  here.err += "Nothing was changed. Wait or fix this first, or add --force.\n";
+  return exit_code::needs_force;
+}
+
+/// Waits until the cluster is idle and everything that worked before works again.
+int wait_for_service(ToolContext& here, Duration patience, const Pause& pause, const StatusView& before) {
+  return wait_until(here, patience, pause, [&](const StatusView& now) -> std::string {
+    for (const std::string& outage : now.outages)
+      if (std::ranges::find(before.outages, outage) == before.outages.end()) return outage;
+    return {};
+  });
+}
+
+namespace ipc = wire::ipc;
+
+/// Returns, by node, the values of a private attribute.
+Result<std::map<std::string, std::string>> told(DaemonLink& daemon, const std::string& attribute) {
+  ipc::QueryAttribute query;
+  query.name = attribute;
+  query.all_nodes = true;
+  const auto reply = daemon.ask(query);
+  if (!reply) return reply.error();
+  std::map<std::string, std::string> values;
+  if (reply->exit_code == exit_code::no_such) return values;
+  if (reply->exit_code != 0) return refusal(*reply);
+  for (const ipc::AttributeValue& each : reply->attributes) values[each.node] = without_controls(each.value);
+  return values;
+}
+
+}  // namespace
+
+namespace {
+
+std::string why_no_leader(const ipc::ClusterInfo& cluster) {
+  const std::string silent = silent_nodes(cluster);
+  return silent.empty() ? "no leader has been elected yet" : fmt::format("there is no leader, because {}", silent);
+}
+
+}  // namespace
+
+/// Needs several queries in a row, because the cluster does not react to a change immediately.
+int wait_until(ToolContext& here, Duration patience, const Pause& pause,
+               const std::function<std::string(const StatusView&)>& what_is_missing, const Tell& tell) {
+  int quiet = 0;
+  std::string last = "crmd did not answer", told;
+  Duration tell_at = tell_after;
+  for (Duration waited{}; waited <= patience; waited += look_again) {
+    const auto reply = here.daemon->ask(ipc::QueryCluster{});
+    if (!reply) return fail(here, systole_tool, reply.error());
+    if (!reply->cluster) return fail(here, systole_tool, refusal(*reply));
+    const ipc::ClusterInfo& cluster = *reply->cluster;
+    quiet = cluster.settled && !cluster.leader.empty() ? quiet + 1 : 0;
+    last = cluster.leader.empty()      ? why_no_leader(cluster)
+           : cluster.under_way.empty() ? "the cluster is still working"
+                                       : cluster.under_way.front();
+    if (quiet >= quiet_looks) {
+      const auto status = gather_status(*here.daemon);
+      if (!status) return fail(here, systole_tool, status.error());
+      last = what_is_missing(*status);
+      if (last.empty()) return exit_code::ok;
+    }
+    if (tell && waited >= tell_at && last != told) {
+      tell(fmt::format("waiting: {}\n", last));
+      told = last;
+      tell_at = waited + tell_again;
+    }
+    pause(look_again);
+  }
+  here.err += fmt::format("{}: timed out after {}: {}\n", systole_tool, to_text(patience), last);
+  return exit_code::timeout;
+}
+
+int move_resource(ToolContext& here, const MoveOptions& options, const Pause& pause) {
+  if (options.clear && options.resource.empty()) return clear_moves(here, "");
+  if (options.resource.empty()) return usage(here, systole_tool, "move: the resource is missing");
+  auto situation = gather_situation(*here.daemon);
+  if (!situation) return fail(here, systole_tool, situation.error());
+  const auto target = find_target(*situation, options.resource, options.node);
+  if (!target) return fail(here, systole_tool, target.error());
+  if (options.clear) return clear_moves(here, target->id);
+  if (options.node.empty() && target->now_on.empty()) {
+    here.err += fmt::format("{}: {} is not running, so it cannot be moved away; choose a node with --to NODE\n",
+                            systole_tool, target->id);
+    return exit_code::no_such;
+  }
+  const StatusView before = make_status(*situation);
+  const cib::Location wanted = constraint(*target, options);
+  std::erase_if(situation->configuration.locations,
+                [&](const cib::Location& each) { return is_own(each, target->id); });
+  if (!options.force)
+    if (const int code = refuse_to_end(here, endings_with(*situation, wanted), "this move"); code != 0) return code;
+  if (const std::string why = options.force || options.node.empty() ? "" : why_not_there(*situation, wanted);
+      !why.empty()) {
+    here.err += fmt::format(
+        "{}: {} cannot move to {} now: {}\nNothing was changed. Wait or fix this first, or add "
+        "--force.\n",
+        systole_tool, target->id, options.node, why);
+    return exit_code::needs_force;
+  }
+  if (options.dry_run) {
+    situation->configuration.locations.push_back(wanted);
+    return options.dry_run(*situation);
+  }
+  // An earlier move of the resource would contradict this one.
+  const std::string client(trim(fmt::format("systole move {} {}", target->id, options.node)));
+  const auto forgotten = change(*here.daemon, client, cib::Change::erase, own_constraints(target->id), "");
+  if (!forgotten) return fail(here, systole_tool, forgotten.error());
+  const std::int64_t until_s = options.lasts > Duration{} ? situation->now_s + to_ms(options.lasts) / 1000 : 0;
+  const auto reply = change(*here.daemon, client, cib::Change::modify, "", xml_of(wanted, until_s));
+  if (const int code = answer(here, reply); code != 0) return code;
+  here.out += options.node.empty() ? fmt::format("{} moves away from {}.", target->id, target->now_on)
+                                   : fmt::format("{} {} on {}.", target->id,
+                                                 target->promotable ? "will be promoted" : "will run", options.node);
+  here.out += fmt::format(" This applies {}until you run: systole move {} --clear\n",
+                          until_s > 0 ? fmt::format("for {} s, or ", to_ms(options.lasts) / 1000) : "", target->id);
+  if (!options.wait) return 0;
+  if (const int code = wait_for_service(here, options.patience, pause, before); code != 0) return code;
+  const auto status = gather_status(*here.daemon);
+  if (!status) return fail(here, systole_tool, status.error());
+  const std::string home = home_of(*status, target->id, target->promotable);
+  const bool arrived = options.node.empty() ? !home.empty() && home != target->now_on : home == options.node;
+  here.out += fmt::format("{} is {}{}.\n", target->id, home.empty() ? "nowhere" : "on ", home);
+  if (arrived) return 0;
+  here.err += fmt::format("{}: this is not the requested result; see 'systole why {}'\n", systole_tool, target->id);
+  return exit_code::error;
+}
+
+namespace {
+
+Situation with_standby(Situation situation, const NodeName& name, bool on) {
+  for (cib::Node& node : situation.configuration.nodes) {
+    if (node.uname != name) continue;
+    for (cib::AttributeSet& set : node.attributes)
+      std::erase_if(set.pairs, [](const auto& pair) { return pair.first == "standby"; });
+    if (on) situation.status.nodes[name].transient["standby"] = "on";
+  }
+  return situation;
+}
+
+/// Stores the value, or deletes the attribute if it is empty. Returns the exit code after telling why it failed.
+int keep(ToolContext& here, const StoredAttribute& attribute, const std::string& value, std::string client) {
+  if (value.empty()) client += " --off";
+  const auto done =
+      value.empty() ? erase(*here.daemon, attribute, client) : store(*here.daemon, attribute, value, client);
+  if (!done) return fail(here, systole_tool, done.error());
+  if (done->exit_code != 0) here.err += fmt::format("{}: {}\n", systole_tool, done->text);
+  return done->exit_code;
+}
+
+}  // namespace
+
+int standby(ToolContext& here, const StandbyOptions& options, const Pause& pause) {
+  const auto situation = gather_situation(*here.daemon);
+  if (!situation) return fail(here, systole_tool, situation.error());
+  StoredAttribute attribute;
+  attribute.name = "standby";
+  attribute.node = options.node.empty() ? situation->cluster.self : options.node;
+  if (std::ranges::any_of(situation->cluster.nodes,
+                          [&](const ipc::NodeInfo& node) { return node.name == attribute.node && node.witness; }))
+    return fail(here, systole_tool,
+                {Errc::invalid, fmt::format("{} is a witness, which runs no resources", attribute.node)});
+  if (!options.off && !options.force)
+    if (const int code = refuse_to_end(here, endings_in_standby(*situation, attribute.node),
+                                       fmt::format("standby of {}", attribute.node));
+        code != 0)
+      return code;
+  if (options.dry_run) return options.dry_run(with_standby(*situation, NodeName{attribute.node}, !options.off));
+  if (const int code = keep(here, attribute, options.off ? "" : "on", "systole standby " + attribute.node); code != 0)
+    return code;
+  here.out += options.off
+                  ? fmt::format("{} may run resources again.\n", attribute.node)
+                  : fmt::format("{0} goes to standby: its resources move away. Undo: systole standby {0} --off\n",
+                                attribute.node);
+  return options.wait ? wait_for_service(here, options.patience, pause, make_status(*situation)) : 0;
+}
+
+int maintenance(ToolContext& here, bool off) {
+  const StoredAttribute attribute{
+      .where = StoredAttribute::Where::crm_config, .name = "maintenance-mode", .node = {}, .set = {}, .id = {}};
+  if (const int code = keep(here, attribute, off ? "" : "true", "systole maintenance"); code != 0) return code;
+  here.out += off ? "The cluster manages its resources again.\n"
+                  : fmt::format(
+                        "The cluster no longer starts, stops or monitors anything, so there is no failover "
+                        "either.\n{}\n",
+                        how_to_end_maintenance);
+  return exit_code::ok;
+}
+
+int cleanup(ToolContext& here, const std::string& resource, const std::string& node) {
+  ipc::Cleanup cleanup;
+  cleanup.resource = resource;
+  cleanup.node = node;
+  const auto reply = here.daemon->ask(cleanup);
+  const int code = answer(here, reply);
+  if (code == 0) here.out += reply->text.empty() ? "Done.\n" : reply->text + "\n";
+  return code;
+}
+
+int confirm_lost(ToolContext& here, const std::string& node) {
+  const auto reply = here.daemon->ask(ipc::ConfirmLost{node});
+  const int code = answer(here, reply);
+  if (code == 0) here.out += reply->text + ".\n";
+  return code;
+}
+
+int reexec(ToolContext& here, const Pause& pause) {
+  const auto reply = here.daemon->ask(ipc::Reexec{});
+  if (const int code = answer(here, reply); code != 0) return code;
+  for (int n = 0; n < 50; ++n) {
+    pause(200ms);
+    const auto back = here.daemon->ask(ipc::QueryCluster{});
+    if (!back || !back->cluster) continue;
+    here.out += fmt::format("crmd {} runs on {}.\n", back->cluster->daemon_version, back->cluster->self);
+    return 0;
+  }
+  here.err += "crmd restarted, but has not answered for 10 seconds: see its log\n";
+  return exit_code::timeout;
+}
+
+int reload(ToolContext& here) {
+  const auto reply = here.daemon->ask(ipc::Reload{});
+  const int code = answer(here, reply);
+  if (code == 0) here.out += reply->text + "\n";
+  return code;
+}
+
+namespace {
+
+void say(ToolContext& here, std::string_view kind, const std::string& text, const std::vector<std::string>& advice) {
+  here.out += fmt::format("{}: {}\n", kind, text);
+  for (const std::string& each : advice) here.out += fmt::format("  what to do: {}\n", each);
+}
+
+}  // namespace
+
+int why(ToolContext& here, const std::string& resource) {
+  ipc::Why why;
+  why.resource = resource;
+  const auto reply = here.daemon->ask(why);
+  if (const int code = answer(here, reply); code != 0) return code;
+  here.out += reply->text;
+  const auto situation = gather_situation(*here.daemon);
+  if (!situation) return fail(here, systole_tool, situation.error());
+  const auto is_meant = [&](const std::string& id) {
+    const cib::Resource* const top = cib::find_top(situation->configuration, ResourceId{id});
+    return resource.empty() || id == resource || (top != nullptr && cib::id_of(*top).value == resource);
+  };
+  for (const Failure& failure : failures_in(situation->status, situation->now_s))
+    if (is_meant(failure.resource)) {
+      const Recovery recovery = recovery_of(*situation, failure);
+      say(here, "failure", recovery.text, recovery.advice);
+    }
+  for (const Ending& ending : without_takeover(*situation))
+    if (is_meant(ending.resource)) say(here, "cannot fail over", ending.why, ending.advice);
+  return exit_code::ok;
+}
+
+int wait_until_ready(ToolContext& here, Duration patience, const Pause& pause, const Tell& tell) {
+  std::string verdict;
+  int code = 0;
+  const auto heals = [&](const StatusView& now) {
+    verdict = verdict_text(now);
+    code = now.exit_code();
+    return now.healing.empty() ? std::string() : now.healing.front();
+  };
+  const int waited = wait_until(here, patience, pause, heals, tell);
+  if (waited != exit_code::ok) return waited;
+  if (code != 0) here.err += verdict;
+  return code;
+}
+
+Result<void> wait_until_idle(bool crmd, Duration limit) {
+  constexpr int out_of_service = 2;  // the exit code if the cluster is idle, but a resource does not run
+  const auto pause = [](Duration duration) { pause_for(duration, boot_time() + duration); };
+  if (crmd) return run_command([&](ToolContext& here) { return wait_until_ready(here, limit, pause); }, out_of_service);
+  const std::string seconds = std::to_string(to_ms(limit) / 1000);
+  const auto waited = run_tool({"crm_resource", "--wait", "--timeout", seconds + "s"}, limit + 20s);
+  return waited ? Result<void>() : waited.error();
+}
+
+// Asks the daemon for everything that make_status() judges; see status.hpp.
+
+Result<Situation> gather_situation(DaemonLink& daemon) {
+  auto cluster = daemon.ask(ipc::QueryCluster{});
+  if (!cluster) return cluster.error();
+  if (!cluster->cluster) return refusal(*cluster);
+  const auto cib = daemon.ask(ipc::QueryCib{});
+  if (!cib) return cib.error();
+  if (cib->exit_code != 0) return refusal(*cib);
+  auto whole = cib::parse_whole(cib->text);
+  if (!whole) return whole.error();
+  const std::int64_t now = std::time(nullptr);
+  if (auto timed = cib::at_time(whole->configuration, {now, utc_offset(now)}))
+    whole->configuration = std::move(timed->configuration);
+  Situation situation{.cluster = std::move(*cluster->cluster),
+                      .configuration = std::move(whole->configuration),
+                      .status = std::move(whole->status),
+                      .databases = {},
+                      .now_s = now};
+  // The scheduler counts what ran on a lost node as active until the node is fenced. For clients, it is gone.
+  for (auto& [name, node] : situation.status.nodes)
+    if (!node.online) node.history.clear();
+  situation.databases = recorded_databases(situation.configuration);
+  for (auto& [resource, facts] : situation.databases) {
+    const auto notices = told(daemon, mysql::notice_attribute(resource));
+    const auto troubles = told(daemon, mysql::trouble_attribute(resource));
+    const auto figures = told(daemon, mysql::figures_attribute(resource));
+    if (!figures) return figures.error();
+    for (const auto& [node, text] : *figures) facts.figures[node] = mysql::parse_figures(text);
+    if (!notices) return notices.error();
+    if (!troubles) return troubles.error();
+    for (const auto& [node, text] : *notices)
+      if (const auto notice = mysql::parse_notice(text)) facts.notices[node] = *notice;
+    for (const auto& [node, text] : *troubles)
+      if (const auto trouble = mysql::parse_trouble(text)) facts.troubles[node] = *trouble;
+  }
+  if (std::ranges::count(situation.configuration.cluster_properties, web_properties, &cib::AttributeSet::id) > 0)
+    if (auto web = told(daemon, web_attribute)) situation.web = std::move(*web);
+  return situation;
+}
+
+Result<StatusView> gather_status(DaemonLink& daemon) {
+  const auto situation = gather_situation(daemon);
+  if (!situation) return situation.error();
+  return make_status(*situation);
+}
+
+Result<bool> update_chronicle(DaemonLink& daemon, wire::ipc::ChronicleReply& known) {
+  const auto reply = daemon.ask(wire::ipc::QueryChronicle{known.mark});
+  if (!reply) return reply.error();
+  if (reply->exit_code != 0) return refusal(*reply);
+  auto chronicle = wire::decode<wire::ipc::ChronicleReply>(reply->text);
+  if (!chronicle) return Error{Errc::protocol, "crmd runs another version, whose events are unknown here"};
+  if (chronicle->mark == known.mark) return false;
+  known = std::move(*chronicle);
+  return true;
+}
+
+Result<std::vector<cib::Alert>> configured_alerts(DaemonLink& daemon) {
+  ipc::QueryCib query;
+  query.scope = "alerts";
+  const auto reply = daemon.ask(query);
+  if (!reply) return reply.error();
+  if (reply->exit_code == exit_code::no_such) return std::vector<cib::Alert>{};
+  if (reply->exit_code != exit_code::ok) return refusal(*reply);
+  return cib::parse_alerts(reply->text);
+}
+
+}  // namespace systole::tools

@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The commands of `systole` that change or query the cluster.
+#pragma once
+
+#include <functional>
+#include <string>
+#include "cib/xml/alerts.hpp"
+#include "common/client/tool.hpp"
+#include "health/status.hpp"
+
+namespace systole::tools {
+
+/// Waits between two queries of the daemon. Tests pass a function that only counts.
+using Pause = std::function<void(Duration)>;
+
+/// Gets the situation as a command would leave it, instead of changing the cluster. Returns the exit code.
+using DryRun = std::function<int(const Situation& after)>;
+
+struct MoveOptions {
+  std::string resource;
+  std::string node;  // the destination; "" moves the resource away from its current node
+  bool clear = false, wait = false;
+  bool force = false;  // even if a service stops
+  Duration lasts{};    // how long the constraint stays; zero keeps it until it is cleared
+  Duration patience = 120s;
+  DryRun dry_run = {};
+};
+int move_resource(ToolContext& here, const MoveOptions& options, const Pause& pause);
+
+struct StandbyOptions {
+  std::string node;  // "" is the local node
+  bool off = false, wait = false;
+  bool force = false;  // even if a service stops
+  Duration patience = 120s;
+  DryRun dry_run = {};
+};
+int standby(ToolContext& here, const StandbyOptions& options, const Pause& pause);
+
+/// Makes the cluster leave all resources as they are, or manage them again.
+int maintenance(ToolContext& here, bool off);
+
+int cleanup(ToolContext& here, const std::string& resource, const std::string& node);
+int confirm_lost(ToolContext& here, const std::string& node);
+/// Waits up to 10 s until the new crmd answers.
+int reexec(ToolContext& here, const Pause& pause);
+/// Makes crmd read cluster.conf and the keys again, without a restart.
+int reload(ToolContext& here);
+int why(ToolContext& here, const std::string& resource);
+
+/// Prints a line at once, while a command is still running.
+using Tell = std::function<void(const std::string&)>;
+/// Waits until the cluster is idle and `what_is_missing` returns "". Returns exit code 124 on a timeout. If this takes
+/// longer than a few seconds, `tell` gets what it waits for.
+int wait_until(ToolContext& here, Duration patience, const Pause& pause,
+               const std::function<std::string(const StatusView&)>& what_is_missing, const Tell& tell = {});
+/// Waits until the cluster is idle and no replica is still catching up. Returns the exit code of `systole status`.
+int wait_until_ready(ToolContext& here, Duration patience, const Pause& pause, const Tell& tell = {});
+
+// ---- queries
+
+/// Asks the daemon for everything that health/ judges.
+Result<Situation> gather_situation(DaemonLink& daemon);
+Result<StatusView> gather_status(DaemonLink& daemon);
+/// Brings `known` up to date, which is cheap if nothing has happened. Returns whether it has changed.
+Result<bool> update_chronicle(DaemonLink& daemon, wire::ipc::ChronicleReply& known);
+/// Returns the alerts in the CIB: those of `systole alert`, and those for other programs.
+Result<std::vector<cib::Alert>> configured_alerts(DaemonLink& daemon);
+
+/// Waits until whichever cluster manager runs here has completed all actions.
+Result<void> wait_until_idle(bool crmd, Duration limit);
+
+}  // namespace systole::tools

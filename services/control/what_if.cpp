@@ -1,0 +1,280 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The scheduler and the CIB are those of crmd. Every action succeeds. What an agent would change besides, such as a
+// promotion score, stays as it is.
+#include "services/control/what_if.hpp"
+#include <fmt/format.h>
+#include <algorithm>
+#include <ctime>
+#include <map>
+#include "common/base/text.hpp"
+#include "common/client/cib_file.hpp"
+#include "health/simulated_cluster.hpp"
+#include "health/status.hpp"
+#include "services/control/commands.hpp"
+
+namespace systole::tools {
+namespace {
+
+using scheduler::Action;
+
+/// After so many transitions, the cluster will never be idle.
+constexpr int rounds_max = 20;
+
+Result<SimulatedCluster> read_cluster(ToolContext& here, const std::string& cib_file) {
+  std::string cib;
+  if (!cib_file.empty()) {
+    auto text = read_whole(cib_file);
+    if (!text) return text.error();
+    cib = std::move(*text);
+  } else {
+    const auto reply = here.daemon->ask(wire::ipc::QueryCib{});
+    if (!reply) return reply.error();
+    if (reply->exit_code != 0) return refusal(*reply);
+    cib = reply->text;
+  }
+  return SimulatedCluster::of(cib, static_cast<std::int64_t>(std::time(nullptr)));
+}
+
+/// Returns the roles of active instances: "vip on n1" → "Started".
+std::map<std::string, std::string> places(const SimulatedCluster& cluster) {
+  std::map<std::string, std::string> all;
+  for (const scheduler::Active& active : scheduler::observe_active(cluster.view()))
+    all[fmt::format("{} on {}", active.resource.value, active.node.value)] = scheduler::to_words(active.role);
+  return all;
+}
+
+std::string differences(const std::map<std::string, std::string>& before,
+                        const std::map<std::string, std::string>& after) {
+  std::string text;
+  for (const auto& [place, role] : after) {
+    const auto old = before.find(place);
+    if (old == before.end()) text += fmt::format("  + {} ({})\n", place, role);
+    if (old != before.end() && old->second != role)
+      text += fmt::format("  ~ {} ({}, was {})\n", place, role, old->second);
+  }
+  for (const auto& [place, role] : before)
+    if (!after.contains(place)) text += fmt::format("  - {} ({})\n", place, role);
+  return text;
+}
+
+/// Simulates transitions until nothing is left to do. Returns false if that never happens.
+bool react(SimulatedCluster& cluster, std::string& out, bool with_differences = true) {
+  const auto before = places(cluster);
+  std::vector<std::string> said;
+  bool rests = false;
+  for (int round = 0; round < rounds_max && !rests; ++round) {
+    const scheduler::Transition transition = scheduler::schedule(cluster.view());
+    rests = transition.empty();
+    for (const std::string& problem : transition.problems) {
+      std::string line = fmt::format("  ! {}\n", problem);
+      if (std::ranges::find(said, line) == said.end()) said.push_back(std::move(line));
+    }
+    for (const Action* action : cluster.run(transition))
+      if (const auto words = in_words(*action)) said.push_back(fmt::format("  * {}\n", *words));
+  }
+  for (const std::string& line : said) out += line;
+  const std::string changed = differences(before, places(cluster));
+  if (said.empty() && changed.empty()) out += "  no actions\n";
+  if (with_differences && !changed.empty()) out += "  then:\n" + changed;
+  if (!rests)
+    out += fmt::format("  ! after {} transitions the cluster still had actions to run: it never becomes idle\n",
+                       rounds_max);
+  return rests;
+}
+
+/// Returns the last lines: where each resource is in the end.
+std::string outcome(const SimulatedCluster& cluster) {
+  std::string text = "In the end:\n";
+  for (const scheduler::Decision& decision : scheduler::schedule(cluster.view()).decisions)
+    text += fmt::format("  {}: {}\n", decision.resource.value,
+                        decision.node.empty() ? decision.sentence : decision.role + " on " + decision.node.value);
+  return text;
+}
+
+std::string title_of(const Step& step) {
+  switch (step.what) {
+    case Step::What::node_dies:
+      return fmt::format("node {} dies", step.value);
+    case Step::What::node_leaves:
+      return fmt::format("node {} is shut down", step.value);
+    case Step::What::node_returns:
+      return fmt::format("node {} comes back", step.value);
+    case Step::What::resource_fails:
+      return fmt::format("{} fails", step.value);
+    case Step::What::attribute:
+      return fmt::format("attribute {}", step.value);
+    case Step::What::apply:
+      return fmt::format("the configuration of {} is applied", step.value);
+    case Step::What::time_passes:
+      return fmt::format("{} pass", step.value);
+  }
+  return "";
+}
+
+Result<void> set_attribute(SimulatedCluster& cluster, const std::string& text) {
+  const std::size_t colon = text.find(':'), equals = text.find('=', colon == std::string::npos ? 0 : colon);
+  if (colon == std::string::npos || equals == std::string::npos || colon == 0 || equals == colon + 1)
+    return Error{Errc::invalid, fmt::format("--attribute '{}': expected NODE:NAME=VALUE", text)};
+  return cluster.set_attribute(NodeName{text.substr(0, colon)}, text.substr(colon + 1, equals - colon - 1),
+                               text.substr(equals + 1));
+}
+
+/// Fails if the node or resource does not exist or is in the wrong state. `out` receives remarks for the user.
+Result<void> happen(SimulatedCluster& cluster, const Step& step, std::string& out) {
+  switch (step.what) {
+    case Step::What::node_dies:
+      return cluster.lose(NodeName{step.value});
+    case Step::What::node_leaves:
+      return cluster.ask_to_leave(NodeName{step.value});
+    case Step::What::node_returns:
+      return cluster.bring_back(NodeName{step.value});
+    case Step::What::resource_fails: {
+      const auto noticed = cluster.fail_resource(step.value);
+      if (!noticed) return noticed.error();
+      out += *noticed;
+      return {};
+    }
+    case Step::What::attribute:
+      return set_attribute(cluster, step.value);
+    case Step::What::apply: {
+      const auto text = read_whole(step.value);
+      if (!text) return text.error();
+      return cluster.configure(*text);
+    }
+    case Step::What::time_passes: {
+      const auto interval = parse_duration(step.value);
+      if (!interval)
+        return Error{Errc::invalid, fmt::format("--after '{}': expected a duration, such as 10min", step.value)};
+      cluster.pass_time(*interval);
+      return {};
+    }
+  }
+  return {};
+}
+
+/// How long a switchover prefers the node. After that, the primary stays where it is.
+constexpr Duration switch_over_lasts = 120s;
+
+/// The scheduler alone cannot know whether a database agent would accept the promotion.
+int predict_loss(ToolContext& here, const std::string& node) {
+  const auto now = gather_situation(*here.daemon);
+  if (!now) return fail(here, "systole", now.error());
+  if (std::ranges::count(now->cluster.nodes, node, &wire::ipc::NodeInfo::name) == 0)
+    return fail(here, "systole", {Errc::not_found, fmt::format("there is no node '{}'", node)});
+  if (cannot_be_fenced(*now, node)) {
+    here.out += fmt::format(
+        "If {0} fails now, nothing is taken over until you run 'systole confirm-lost {0}', because it cannot be "
+        "fenced. 'systole fence test' says why.\n",
+        node);
+    return exit_code::ok;
+  }
+  const std::vector<Ending> endings = endings_without(*now, node);
+  if (endings.empty()) {
+    here.out += fmt::format("If {} fails now, the running services continue.\n\n", node);
+    return show_reaction(here, without_node(*now, node));
+  }
+  here.out += fmt::format("If {} fails now, a service stops.\n", node);
+  for (const Ending& ending : endings) {
+    here.out += fmt::format("  {} stops: {}\n", ending.resource, ending.why);
+    for (const std::string& each : ending.advice) here.out += fmt::format("    {}\n", each);
+  }
+  return exit_code::ok;
+}
+
+int run_interaction(ToolContext& here, const Interaction& wanted, bool confirmed) {
+  using Kind = Interaction::Kind;
+  const DryRun dry_run = confirmed ? DryRun() : [&](const Situation& after) { return show_reaction(here, after); };
+  switch (wanted.kind) {
+    case Kind::why:
+      return why(here, wanted.resource);
+    case Kind::loss:
+      return predict_loss(here, wanted.node);
+    case Kind::standby:
+    case Kind::online:
+      return standby(here, {.node = wanted.node, .off = wanted.kind == Kind::online, .dry_run = dry_run}, {});
+    case Kind::switch_over:
+    case Kind::move:
+      return move_resource(here,
+                           {.resource = wanted.resource,
+                            .node = wanted.node,
+                            .lasts = wanted.kind == Kind::move ? Duration{} : switch_over_lasts,
+                            .dry_run = dry_run},
+                           {});
+    case Kind::cleanup:
+      if (confirmed) return cleanup(here, wanted.resource, "");
+      here.out += fmt::format("The cluster would forget the failures of {}, and try again where it has failed.\n",
+                              wanted.resource);
+      return exit_code::ok;
+  }
+  return exit_code::usage;
+}
+
+}  // namespace
+
+int what_if(ToolContext& here, const WhatIfOptions& options) {
+  auto cluster = read_cluster(here, options.cib_file);
+  if (!cluster) return fail(here, "systole", cluster.error());
+  if (options.quorum) cluster->set_quorum(*options.quorum);
+  here.out += "Before any event:\n";
+  bool rests = react(*cluster, here.out);
+  int number = 0;
+  for (const Step& step : options.steps) {
+    here.out += fmt::format("\n{}. {}:\n", ++number, title_of(step));
+    if (const auto done = happen(*cluster, step, here.out); !done) return fail(here, "systole", done.error());
+    rests = react(*cluster, here.out) && rests;
+    if (step.what == Step::What::node_leaves) cluster->gone(NodeName{step.value});
+  }
+  here.out += "\n" + outcome(*cluster);
+  const auto loses = [](const Step& step) {
+    return step.what == Step::What::node_dies || step.what == Step::What::node_leaves;
+  };
+  if (!options.quorum && std::ranges::any_of(options.steps, loses))
+    here.out += fmt::format(
+        "Assumed: quorum is {}, whichever nodes fail (--quorum=yes or no changes this); promotion scores do not "
+        "change; every action succeeds.\n",
+        cluster->view().quorate ? "kept" : "still missing");
+  return rests ? exit_code::ok : exit_code::error;
+}
+
+int show_reaction(ToolContext& here, const Situation& situation) {
+  SimulatedCluster cluster = SimulatedCluster::of(situation);
+  here.out += "The cluster would:\n";
+  const bool rests = react(cluster, here.out, false);
+  here.out += "\nActive afterwards:\n";
+  for (const auto& [place, role] : places(cluster)) here.out += fmt::format("  {} ({})\n", place, role);
+  return rests ? exit_code::ok : exit_code::error;
+}
+
+int why_not_on(ToolContext& here, const std::string& cib_file, const std::string& resource, const std::string& node) {
+  auto cluster = read_cluster(here, cib_file);
+  if (!cluster) return fail(here, "systole", cluster.error());
+  const scheduler::Transition transition = scheduler::schedule_in_full(cluster->view());
+  bool known = false, there = false;
+  for (const scheduler::Decision& decision : transition.decisions) {
+    const std::string& name = decision.resource.value;
+    if (!cluster->means(resource, decision.resource)) continue;
+    known = true;
+    if (decision.node.value == node) {
+      here.out += fmt::format("{}: it is on {}, {}\n", name, node, decision.sentence);
+      there = true;
+    }
+    for (const auto& [other, why] : decision.elsewhere) {
+      if (other.value != node) continue;
+      here.out += fmt::format("{}: not on {}: {}\n", name, node, why);
+      there = true;
+    }
+  }
+  if (!known) return fail(here, "systole", Error{Errc::not_found, fmt::format("no resource is named '{}'", resource)});
+  if (!there) return fail(here, "systole", Error{Errc::not_found, fmt::format("no node is named '{}'", node)});
+  return exit_code::ok;
+}
+
+InteractionResult interact(DaemonLink& daemon, const Interaction& interaction, bool confirmed) {
+  ToolContext here;
+  here.environment = own_environment;
+  here.daemon = &daemon;
+  const int code = run_interaction(here, interaction, confirmed);
+  return {code == exit_code::ok, here.out + here.err};
+}
+
+}  // namespace systole::tools

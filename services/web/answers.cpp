@@ -1,0 +1,145 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "services/web/answers.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+
+#include "health/incidents.hpp"
+#include "health/status.hpp"
+#include "services/control/commands.hpp"
+#include "services/control/what_if.hpp"
+
+namespace systole::web {
+namespace {
+
+using wire::ChronicleEntry;
+using wire::Happened;
+namespace ipc = wire::ipc;
+
+constexpr std::int64_t week_ms = 7 * 86'400'000LL;
+
+const char* name_of(tools::Health health) {
+  switch (health) {
+    case tools::Health::well:
+      return "well";
+    case tools::Health::problems:
+      return "problems";
+    case tools::Health::no_redundancy:
+      return "no_redundancy";
+    case tools::Health::out_of_service:
+      return "out_of_service";
+  }
+  return "";
+}
+
+const char* name_of(mysql::Notice::Kind kind) {
+  switch (kind) {
+    case mysql::Notice::Kind::primary:
+      return "primary";
+    case mysql::Notice::Kind::replica:
+      return "replica";
+    case mysql::Notice::Kind::down:
+      return "down";
+  }
+  return "";
+}
+
+Json databases_json(const tools::Situation& situation) {
+  Json all = Json::array();
+  for (const auto& [resource, facts] : situation.databases) {
+    Json nodes = Json::array();
+    for (const auto& [node, notice] : facts.notices)
+      nodes.push_back({{"node", node},
+                       {"kind", name_of(notice.kind)},
+                       {"streams", notice.streams},
+                       {"behind_s", mysql::lag_of(facts, node)},
+                       {"stalled", notice.stalled}});
+    all.push_back({{"resource", resource},
+                   {"primary", facts.record.primary},
+                   {"in_sync", facts.record.in_sync},
+                   {"nodes", std::move(nodes)}});
+  }
+  return all;
+}
+
+Json outages_json(const std::vector<ChronicleEntry>& entries) {
+  Json all = Json::array();
+  for (auto entry = entries.begin(); entry != entries.end(); ++entry) {
+    if (entry->what != Happened::out_of_service) continue;
+    const auto end = std::find_if(entry, entries.end(), [&](const ChronicleEntry& later) {
+      return later.what == Happened::in_service && later.resource == entry->resource;
+    });
+    all.push_back({{"resource", entry->resource},
+                   {"from_ms", entry->at_ms},
+                   {"to_ms", end == entries.end() ? Json(nullptr) : Json(end->at_ms)}});
+  }
+  return all;
+}
+
+Reply interact(DaemonLink& daemon, const Json& body, bool asks) {
+  using Kind = tools::Interaction::Kind;
+  static const std::map<std::string, Kind> kinds{
+      {"why", Kind::why},       {"loss", Kind::loss},          {"standby", Kind::standby},
+      {"online", Kind::online}, {"switch", Kind::switch_over}, {"cleanup", Kind::cleanup}};
+  const auto kind = kinds.find(text_in(body, asks ? "question" : "action"));
+  if (kind == kinds.end()) return refusal(400, "unknown question or action");
+  const tools::Interaction wanted{kind->second, text_in(body, "resource"), text_in(body, "node")};
+  const bool of_resource = wanted.kind == Kind::why || wanted.kind == Kind::cleanup;
+  if (wanted.is_question() != asks || (of_resource ? wanted.resource : wanted.node).empty())
+    return refusal(400, "invalid question or action");
+  const auto result = tools::interact(daemon, wanted, body.contains("really") && body["really"] == true);
+  return {200, printed({{"ok", result.ok}, {"text", result.text}}, Layout::one_line)};
+}
+
+}  // namespace
+
+Reply Answers::answer(const std::string& path, const Json& body, std::int64_t now_ms) {
+  if (path == "/api/state") return state(now_ms);
+  if (path == "/api/ask" || path == "/api/act") return interact(daemon_, body, path == "/api/ask");
+  return refusal(404, "there is no such page");
+}
+
+Reply Answers::state(std::int64_t now_ms) {
+  const auto situation = tools::gather_situation(daemon_);
+  if (!situation) return refusal(503, situation.error().what);
+  if (const auto read = read_chronicle(now_ms); !read) return refusal(503, read.error().what);
+  const tools::StatusView view = tools::make_status(*situation);
+  const Json head{{"user", user_},
+                  {"may_act", may_act()},
+                  {"now_ms", now_ms},
+                  {"health", name_of(view.health())},
+                  {"verdict", tools::verdict_text(view)},
+                  {"databases", databases_json(*situation)}};
+  std::string text = printed(head, Layout::one_line);
+  text.erase(text.rfind('}'));
+  return {200, fmt::format(R"({},"status":{},"stories":{},"outages":{}}})", text, tools::status_json(view), stories_,
+                           outages_)};
+}
+
+Result<void> Answers::read_chronicle(std::int64_t now_ms) {
+  ipc::ChronicleReply chronicle{mark_, {}};
+  const auto changed = tools::update_chronicle(daemon_, chronicle);
+  if (!changed) return changed.error();
+  if (!*changed) return {};
+  mark_ = chronicle.mark;
+  std::erase_if(chronicle.entries, [&](const ChronicleEntry& entry) { return entry.at_ms < now_ms - week_ms; });
+  const auto line_json = [](const tools::StoryLine& line) { return Json{{"at_ms", line.at_ms}, {"text", line.text}}; };
+  stories_ = printed(
+      array(
+          tools::stories_of(chronicle.entries),
+          [&](const tools::Story& story) {
+            return Json{{"at_ms", story.at_ms}, {"headline", story.headline}, {"lines", array(story.lines, line_json)}};
+          }),
+      Layout::one_line);
+  outages_ = printed(outages_json(chronicle.entries), Layout::one_line);
+  return {};
+}
+
+bool Answers::may_act() {
+  const auto reply = daemon_.ask(ipc::QueryRights{});
+  return reply && reply->exit_code == exit_code::ok;
+}
+
+}  // namespace systole::web

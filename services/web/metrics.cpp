@@ -1,0 +1,175 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "services/web/metrics.hpp"
+
+#include <fmt/format.h>
+
+#include <map>
+#include <utility>
+#include <vector>
+
+#include "common/base/text.hpp"
+#include "health/certificates.hpp"
+#include "health/status.hpp"
+
+namespace systole::web {
+namespace {
+
+struct Label {
+  std::string_view name;
+  std::string value;
+};
+using Labels = std::vector<Label>;
+
+std::string label_value(std::string_view value) {
+  std::string text = "\"";
+  for (const char c : value) {
+    if (c == '\\' || c == '"' || c == '\n') text += '\\';
+    text += c == '\n' ? 'n' : c;
+  }
+  return text + '"';
+}
+
+/// Gauges in Prometheus's text format. The values of one gauge must be set one after the other.
+class Gauges {
+ public:
+  void set(std::string_view name, std::string_view help, double value, const Labels& labels = {}) {
+    if (std::exchange(last_, name) != name) text_ += fmt::format("# HELP {0} {1}\n# TYPE {0} gauge\n", name, help);
+    text_ += name;
+    for (const Label& label : labels)
+      text_ += fmt::format("{}{}={}", &label == labels.data() ? '{' : ',', label.name, label_value(label.value));
+    text_ += fmt::format("{} {}\n", labels.empty() ? "" : "}", value);
+  }
+  std::string text() const { return text_ + "# EOF\n"; }
+
+ private:
+  std::string last_, text_;
+};
+
+/// Those of ha_cluster_exporter.
+void add_cluster(const tools::StatusView& view, Gauges& to) {
+  for (const tools::NodeView& node : view.nodes) {
+    const auto state = [&](bool is, const char* status) {
+      if (is)
+        to.set("ha_cluster_pacemaker_nodes",
+               "The status of each node in the cluster; 1 means the node is in that status", 1,
+               {{"node", node.info.name}, {"type", "member"}, {"status", status}});
+    };
+    state(node.info.up, "online");
+    state(node.standby, "standby");
+    state(node.maintenance, "maintenance");
+    state(node.unclean, "unclean");
+    state(node.info.name == view.cluster.leader, "dc");
+  }
+  for (const tools::ResourceView& resource : view.resources)
+    for (const tools::InstanceView& instance : resource.instances)
+      to.set("ha_cluster_pacemaker_resources",
+             "The status of each resource in the cluster; 1 means the resource is in that status", 1,
+             {{"node", instance.node},
+              {"resource", resource.id},
+              {"role", lower(instance.role)},
+              {"managed", resource.managed ? "true" : "false"},
+              {"status", instance.failed ? "failed" : "active"},
+              {"agent", resource.agent},
+              {"group", resource.kind == "group" ? resource.parent : ""},
+              {"clone", resource.kind == "clone" || resource.kind == "promotable" ? resource.parent : ""}});
+  for (const tools::ResourceView& resource : view.resources)
+    for (const tools::InstanceView& instance : resource.instances)
+      to.set("ha_cluster_pacemaker_fail_count", "The fail count of each resource on each node",
+             instance.fail_count == "INFINITY" ? 1'000'000 : parse_int<int>(instance.fail_count).value_or(0),
+             {{"node", instance.node}, {"resource", resource.id}});
+  to.set("ha_cluster_corosync_quorate", "Whether the cluster is quorate", view.cluster.quorate ? 1 : 0);
+}
+
+void add_databases(const tools::Situation& situation, Gauges& to) {
+  const auto each = [&](const auto& use) {
+    for (const auto& [resource, facts] : situation.databases)
+      for (const auto& [node, notice] : facts.notices)
+        use(facts, notice, Labels{{"resource", resource}, {"node", node}});
+  };
+  using Kind = mysql::Notice::Kind;
+  each([&](const auto&, const mysql::Notice& notice, const Labels& labels) {
+    to.set("systole_database_primary", "1: the database on this node is the primary", notice.kind == Kind::primary,
+           labels);
+  });
+  each([&](const mysql::DatabaseFacts& facts, const mysql::Notice&, const Labels& labels) {
+    const bool in_sync = facts.record.in_sync == labels.back().value;
+    to.set("systole_database_in_sync", "1: this replica has every acknowledged write", in_sync, labels);
+  });
+  each([&](const mysql::DatabaseFacts& facts, const mysql::Notice& notice, const Labels& labels) {
+    const auto lag = static_cast<double>(mysql::lag_of(facts, labels.back().value));
+    if (notice.kind == Kind::replica)
+      to.set("systole_database_lag_seconds", "How far this replica is behind", lag, labels);
+  });
+  each([&](const auto&, const mysql::Notice& notice, const Labels& labels) {
+    if (notice.kind == Kind::primary)
+      to.set("systole_database_writes_wait", "1: commits wait for a replica that does not acknowledge them",
+             notice.stalled, labels);
+  });
+}
+
+void add_links(const wire::ipc::ClusterInfo& cluster, Gauges& to) {
+  const auto each = [&](const auto& use) {
+    for (const wire::ipc::NodeInfo& node : cluster.nodes)
+      for (std::size_t i = 0; i < node.links.size(); ++i)
+        use(node.links[i], Labels{{"peer", node.name}, {"link", std::to_string(i)}});
+  };
+  each([&](const wire::ipc::LinkInfo& link, const Labels& labels) {
+    to.set("systole_link_up", "1: the link to this node works", link.state == "up", labels);
+  });
+  each([&](const wire::ipc::LinkInfo& link, const Labels& labels) {
+    if (link.round_trip)
+      to.set("systole_link_round_trip_seconds", "The average round-trip time of the latest packets",
+             static_cast<double>(link.round_trip->average_us) / 1e6, labels);
+  });
+  each([&](const wire::ipc::LinkInfo& link, const Labels& labels) {
+    if (link.expected > 0)
+      to.set("systole_link_loss_ratio", "The part of the latest packets that was lost",
+             static_cast<double>(link.lost) / link.expected, labels);
+  });
+}
+
+/// How long each service was missing when it failed for the last time.
+void add_outages(const std::vector<wire::ChronicleEntry>& entries, Gauges& to) {
+  std::map<std::string, std::int64_t> began, lasted;
+  for (const wire::ChronicleEntry& entry : entries) {
+    if (entry.what == wire::Happened::out_of_service) began[entry.resource] = entry.at_ms;
+    if (entry.what != wire::Happened::in_service || !began.contains(entry.resource)) continue;
+    lasted[entry.resource] = entry.at_ms - began[entry.resource];
+  }
+  for (const auto& [resource, ms] : lasted)
+    to.set("systole_last_outage_seconds", "How long the resource was out of service when it last failed",
+           static_cast<double>(ms) / 1000, {{"resource", resource}});
+}
+
+}  // namespace
+
+const char* metrics_type(std::string_view accepts) {
+  return accepts.find("application/openmetrics-text") != std::string_view::npos
+             ? "application/openmetrics-text; version=1.0.0; charset=utf-8"
+             : "text/plain; version=0.0.4; charset=utf-8";
+}
+
+std::string metrics_text(const tools::Situation& situation, const std::vector<wire::ChronicleEntry>& entries) {
+  const tools::StatusView view = tools::make_status(situation);
+  Gauges all;
+  all.set("systole_health", "0: well, 1: problems, 2: redundancy is lost, 3: a service is missing",
+          static_cast<double>(view.health()));
+  all.set("systole_lease_seconds", "How long resources may run on this node if its lease is not renewed",
+          static_cast<double>(situation.cluster.lease_ms) / 1000);
+  add_cluster(view, all);
+  add_databases(situation, all);
+  for (const auto& [resource, facts] : situation.databases) {
+    const auto found = std::ranges::find(view.databases, resource, &tools::DatabaseView::resource);
+    all.set("systole_database_copies", "Usable copies with every acknowledged write; 0 without a working primary",
+            found == view.databases.end() ? 0 : static_cast<double>(found->copies.size()), {{"resource", resource}});
+  }
+  for (const tools::CertificateView& each : tools::certificates_in(situation))
+    all.set("systole_certificate_expiry_timestamp_seconds",
+            "When a TLS certificate expires; without a resource: that of the web page",
+            static_cast<double>(each.expires_s), {{"resource", each.resource}, {"node", each.node}});
+  add_links(situation.cluster, all);
+  add_outages(entries, all);
+  return all.text();
+}
+
+}  // namespace systole::web

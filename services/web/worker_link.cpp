@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "services/web/worker_link.hpp"
+
+#include <boost/asio/read.hpp>
+#include <boost/asio/write.hpp>
+#include <utility>
+
+namespace systole::web {
+
+using Code = boost::system::error_code;
+
+namespace {
+
+constexpr auto patience = std::chrono::seconds(120);
+
+}  // namespace
+
+DeskLink::DeskLink(boost::asio::io_context& context, Fd socket)
+    : socket_(context, boost::asio::local::stream_protocol(), socket.release()), bound_(context) {}
+
+void DeskLink::ask(const std::string& request, Receiver receiver) {
+  if (has_ended()) return receiver(refusal(502, "your session has ended"));
+  if (waiting_.size() >= waiting_max) return receiver(refusal(429, "too many requests at once"));
+  const auto size = static_cast<std::uint32_t>(request.size());
+  std::string frame(reinterpret_cast<const char*>(&size), sizeof size);
+  waiting_.push_back({frame + request, std::move(receiver)});
+  if (waiting_.size() == 1) next();
+}
+
+void DeskLink::next() {
+  bound_.expires_after(patience);
+  bound_.async_wait([self = shared_from_this()](const Code& stopped) {
+    if (!stopped) self->end();
+  });
+  boost::asio::async_write(socket_, boost::asio::buffer(waiting_.front().frame),
+                           [self = shared_from_this()](const Code& error, std::size_t) {
+                             if (error) return self->end();
+                             self->read_reply();
+                           });
+}
+
+void DeskLink::read_reply() {
+  boost::asio::async_read(socket_, boost::asio::buffer(&size_, sizeof size_),
+                          [self = shared_from_this()](const Code& error, std::size_t) {
+                            if (error || self->size_ > reply_bytes_max) return self->end();
+                            self->reply_.resize(self->size_);
+                            boost::asio::async_read(self->socket_, boost::asio::buffer(self->reply_),
+                                                    [self](const Code& failed, std::size_t) {
+                                                      if (failed) return self->end();
+                                                      self->answer(parse_reply(std::move(self->reply_)));
+                                                    });
+                          });
+}
+
+void DeskLink::answer(Reply reply) {
+  if (waiting_.empty()) return;
+  bound_.cancel();
+  const Receiver receiver = std::move(waiting_.front().receiver);
+  waiting_.pop_front();
+  if (!waiting_.empty()) next();
+  receiver(std::move(reply));
+}
+
+void DeskLink::end() {
+  if (has_ended()) return;
+  Code ignored;
+  socket_.close(ignored);
+  bound_.cancel();
+  for (const Question& each : std::exchange(waiting_, {})) each.receiver(refusal(502, "your session has ended"));
+}
+
+}  // namespace systole::web

@@ -1,0 +1,301 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Tests `systole status` and the commands that change the cluster: both the text and the exit code must show a problem.
+#include "health/status.hpp"
+
+#include <gtest/gtest.h>
+
+#include "common/client/json.hpp"
+#include "crmd/scheduler/scheduler.hpp"
+#include "services/control/commands.hpp"
+#include "tests/golden/facts.hpp"
+#include "tests/unit/health/shop.hpp"
+#include "tools/status/commands.hpp"
+
+namespace systole::tools {
+namespace {
+
+struct StatusTest : testing::Test, test::Shop {};
+
+const Pause no_pause = [](Duration) {};
+
+TEST_F(StatusTest, a_healthy_cluster_ends_with_0_and_says_so) {
+  const StatusView seen = view();
+  EXPECT_EQ(seen.exit_code(), 0) << status_text(seen, false);
+  const std::string text = status_text(seen, false);
+  EXPECT_NE(text.find("Promoted n1, Unpromoted n2"), std::string::npos) << text;
+  EXPECT_NE(text.find("All is well."), std::string::npos) << text;
+  EXPECT_EQ(text.find('\033'), std::string::npos);
+}
+
+TEST_F(StatusTest, says_beforehand_that_a_mount_would_not_be_taken_over) {
+  daemon.change(R"(<primitive id="vip" class="ocf" provider="heartbeat" type="Filesystem"/>)", "");
+  daemon.status.nodes[NodeName{"n1"}].history[ResourceId{"vip"}].type = "Filesystem";
+  daemon.status.nodes[NodeName{"n1"}].history[ResourceId{"vip"}].provider = "heartbeat";
+  EXPECT_EQ(view().exit_code(), 0) << "mode none takes it over";
+  daemon.cluster.mode = "witness";
+  daemon.cluster.nodes.push_back({3, "w", true, true, true, {}});
+  EXPECT_TRUE(
+      tests::has_facts(status_text(view(), false), {"vip cannot fail over", "confirm-lost", "guardian-can-stop"}));
+  verify(here, {"/nonexistent/cluster.conf", "", ""});
+  EXPECT_TRUE(tests::has_facts(here.out, {"vip: the guardian cannot stop it"}));
+}
+
+TEST_F(StatusTest, advises_a_cleanup_for_a_standby_after_a_failure) {
+  daemon.change(R"(<primitive id="vip" class="ocf" provider="systole" type="IPaddr"><operations>)"
+                R"(<op id="o" name="monitor" interval="2s" on-fail="standby"/></operations></primitive>)",
+                "");
+  fails("n2", "vip", "it is gone");
+  done("n2", "vip", "stop");
+  const std::string text = status_text(view(), false);
+  EXPECT_TRUE(tests::has_facts(text, {"n2 is in standby", "systole cleanup"}));
+  EXPECT_EQ(text.find("--off"), std::string::npos) << text;
+}
+
+TEST_F(StatusTest, names_configured_nodes_that_the_daemon_does_not_know) {
+  config::ClusterConf file;
+  file.nodes = {{.id = NodeId{1}, .name = "n1", .addresses = {}}, {.id = NodeId{2}, .name = "n2", .addresses = {}}};
+  EXPECT_EQ(unread_nodes(file, daemon.cluster), "");
+  file.nodes.push_back({.id = NodeId{3}, .name = "witness", .addresses = {}});
+  EXPECT_TRUE(unread_nodes(file, daemon.cluster).starts_with("witness was added to cluster.conf"));
+}
+
+TEST_F(StatusTest, names_properties_without_effect) {
+  EXPECT_EQ(status_text(view(), false).find("but not supported"), std::string::npos);
+  set_properties(R"(<cluster_property_set id="more"><nvpair id="p" name="placement-strategy" value="balanced"/>)"
+                 R"(<nvpair id="q" name="no-quorum-polcy" value="ignore"/></cluster_property_set>)");
+  const std::string text = status_text(view(), false);
+  EXPECT_NE(text.find("In the configuration, but not supported"), std::string::npos) << text;
+  EXPECT_NE(text.find("property placement-strategy=balanced"), std::string::npos) << text;
+  EXPECT_NE(text.find("property no-quorum-polcy=ignore (did you mean no-quorum-policy?)"), std::string::npos) << text;
+}
+
+TEST_F(StatusTest, a_lost_node_is_redundancy_that_is_gone) {
+  lose("n2");
+  const StatusView seen = view();
+  EXPECT_EQ(seen.exit_code(), 1);
+  const std::string text = status_text(seen, true);
+  EXPECT_NE(text.find("\033[1;31mREDUNDANCY IS GONE: node n2 is offline"), std::string::npos) << text;
+}
+
+TEST_F(StatusTest, a_resource_that_runs_nowhere_is_an_outage) {
+  done("n1", "vip", "stop");
+  const StatusView seen = view();
+  EXPECT_EQ(seen.exit_code(), 2);
+  EXPECT_NE(status_text(seen, false).find("OUT OF SERVICE: vip runs nowhere"), std::string::npos);
+}
+
+TEST_F(StatusTest, a_database_without_a_promoted_instance_is_an_outage) {
+  done("n1", "db", "demote");
+  EXPECT_EQ(view().exit_code(), 2);
+}
+
+TEST_F(StatusTest, a_dead_link_is_redundancy_that_is_gone) {
+  daemon.cluster.nodes[1].links = {{"up", 10}, {"dead", 5'000}};
+  const StatusView seen = view();
+  EXPECT_EQ(seen.exit_code(), 1);
+  EXPECT_NE(status_text(seen, false).find("link 1 to n2 is dead"), std::string::npos);
+}
+
+TEST_F(StatusTest, links_are_named_only_when_one_is_not_well) {
+  EXPECT_EQ(status_text(view(), false).find("Links"), std::string::npos);
+  daemon.cluster.nodes[1].links[0].trouble = "loses 12 % of the packets";
+  daemon.cluster.nodes[1].links[0].address = "192.0.2.2";
+  const StatusView seen = view();
+  EXPECT_EQ(seen.exit_code(), 0);
+  EXPECT_NE(status_text(seen, false).find("link 0 to n2 (192.0.2.2): loses 12 % of the packets"), std::string::npos);
+}
+
+TEST_F(StatusTest, says_what_each_kind_of_dropped_packet_means) {
+  EXPECT_EQ(status_text(view(), false).find("dropped"), std::string::npos);
+  const std::vector<const char*> kinds{"foreign_cluster", "unknown_node", "old_session", "replayed",
+                                       "same_node_id",    "malformed",    "truncated",   "oversized",
+                                       "foreign_key",     "tampered",     "unreadable",  "dropped_by_kernel"};
+  for (const char* const kind : kinds) daemon.cluster.dropped_packets.emplace_back(kind, 7);
+  const std::string text = status_text(view(), false);
+  for (const char* const kind : kinds) EXPECT_EQ(text.find(kind), std::string::npos) << text;
+  EXPECT_NE(text.find("  7 from a node that is not in cluster.conf, which must be the same everywhere\n"),
+            std::string::npos)
+      << text;
+  EXPECT_EQ(text.find("other addresses"), std::string::npos) << "nothing can be done about them";
+}
+
+TEST_F(StatusTest, link_status_shows_measurements_and_exits_1_on_trouble) {
+  wire::ipc::LinkInfo& link = daemon.cluster.nodes[1].links[0];
+  link.address = "192.0.2.2";
+  link.lasts_ms = 63'000;
+  link.lost = 1;
+  link.expected = 80;
+  link.round_trip = wire::ipc::RoundTripInfo{200, 350, 1200};
+  link.flaps = 3;
+  EXPECT_EQ(link_status(here, false), 0);
+  for (const char* const part : {"192.0.2.2", " up ", "1m3s", "1.2 %", "0.20 / 0.35 / 1.20", " 3\n", "All links of "})
+    EXPECT_NE(here.out.find(part), std::string::npos) << part << "\n" << here.out;
+  here.out.clear();
+  link.trouble = "never heard";
+  EXPECT_EQ(link_status(here, true), 1);
+  const Json peer = Json::parse(here.out)["peers"][0], seen = peer["links"][0];
+  EXPECT_EQ(peer["name"], "n2");
+  EXPECT_EQ(seen["loss_percent"], 1.3);
+  EXPECT_EQ(seen["round_trip"]["avg_us"], 350);
+  EXPECT_EQ(seen["flaps"], 3);
+  EXPECT_EQ(seen["trouble"], "never heard");
+}
+
+TEST_F(StatusTest, json_keeps_its_names_and_escapes_what_is_foreign) {
+  daemon.cluster.problems = {"a \"quoted\" problem\nin two lines, with \xff"};
+  const Json json = Json::parse(status_json(view()));
+  EXPECT_EQ(json["self"], "n1");
+  EXPECT_EQ(json["leader"], "n2");
+  EXPECT_EQ(json["exit_code"], 0);
+  EXPECT_EQ(json["problems"], Json({"a \"quoted\" problem\nin two lines, with \uFFFD"}));
+  const auto is_vip = [](const Json& resource) { return resource["id"] == "vip"; };
+  EXPECT_EQ(std::ranges::count_if(json["resources"], is_vip), 1);
+}
+
+TEST_F(StatusTest, a_move_writes_crm_resources_constraint_and_explains_undoing_it) {
+  MoveOptions move;
+  move.resource = "db";
+  move.node = "n2";
+  EXPECT_EQ(move_resource(here, move, no_pause), 0) << here.err;
+  EXPECT_NE(
+      daemon.document.find(
+          R"(<rsc_location id="cli-prefer-db-clone" rsc="db-clone" role="Promoted" node="n2" score="INFINITY"/>)"),
+      std::string::npos)
+      << daemon.document;
+  EXPECT_NE(here.out.find("systole move db-clone --clear"), std::string::npos);
+}
+
+TEST_F(StatusTest, a_move_may_have_an_end) {
+  MoveOptions move;
+  move.resource = "db";
+  move.node = "n2";
+  move.lasts = 60s;
+  EXPECT_EQ(move_resource(here, move, no_pause), 0) << here.err;
+  const std::int64_t now_s = std::time(nullptr);
+  const cib::Configuration configuration = cib::parse_configuration(daemon.document).value();
+  const auto promotes_n2 = [&](std::int64_t at_s) {
+    const auto plan = scheduler::schedule({.configuration = &configuration,
+                                           .status = &daemon.status,
+                                           .quorate = true,
+                                           .dc = NodeName{"n2"},
+                                           .epoch_s = at_s});
+    return std::ranges::any_of(plan.actions, [](const scheduler::Action& action) {
+      return action.operation == "promote" && action.node.value == "n2";
+    });
+  };
+  EXPECT_TRUE(promotes_n2(now_s));
+  EXPECT_FALSE(promotes_n2(now_s + 61));
+  EXPECT_TRUE(view().moves.empty());
+}
+
+TEST_F(StatusTest, a_move_that_holds_is_shown_until_it_is_cleared) {
+  MoveOptions move;
+  move.resource = "vip";
+  move.node = "n2";
+  EXPECT_EQ(move_resource(here, move, no_pause), 0);
+  EXPECT_EQ(view().moves, std::vector<std::string>{"vip is kept on n2. To forget it: systole move vip --clear"});
+}
+
+TEST_F(StatusTest, a_move_away_bans_the_node_and_replaces_older_moves) {
+  MoveOptions move;
+  move.resource = "vip";
+  move.node = "n2";
+  EXPECT_EQ(move_resource(here, move, no_pause), 0);
+  move.node = "";
+  EXPECT_EQ(move_resource(here, move, no_pause), 0) << here.err;
+  EXPECT_NE(daemon.document.find(
+                R"(<rsc_location id="cli-ban-vip-on-n1" rsc="vip" role="Started" node="n1" score="-INFINITY"/>)"),
+            std::string::npos)
+      << daemon.document;
+  EXPECT_EQ(daemon.document.find("cli-prefer-vip"), std::string::npos);
+  move.clear = true;
+  EXPECT_EQ(move_resource(here, move, no_pause), 0);
+  EXPECT_EQ(daemon.document.find("rsc_location"), std::string::npos) << daemon.document;
+}
+
+TEST_F(StatusTest, a_move_of_what_is_not_there_changes_nothing) {
+  const std::string before = daemon.document;
+  MoveOptions move;
+  move.resource = "nothing";
+  EXPECT_EQ(move_resource(here, move, no_pause), 105);
+  move.resource = "vip";
+  move.node = "n9";
+  EXPECT_EQ(move_resource(here, move, no_pause), 105);
+  EXPECT_EQ(daemon.document, before);
+}
+
+TEST_F(StatusTest, a_waiting_move_fails_if_the_resource_does_not_arrive) {
+  MoveOptions move;
+  move.resource = "vip";
+  move.node = "n2";
+  move.wait = true;
+  EXPECT_EQ(move_resource(here, move, no_pause), 1);
+  EXPECT_NE(here.err.find("systole why vip"), std::string::npos) << here.err;
+}
+
+TEST_F(StatusTest, waiting_ends_with_124_and_says_what_is_under_way) {
+  daemon.cluster.settled = false;
+  daemon.cluster.under_way = {"start vip on n1 (3.0 s)"};
+  EXPECT_EQ(wait_until_ready(here, 5s, no_pause), 124);
+  EXPECT_NE(here.err.find("start vip on n1"), std::string::npos);
+  daemon.cluster.settled = true;
+  EXPECT_EQ(wait_until_ready(here, 5s, no_pause), 0);
+}
+
+TEST_F(StatusTest, standby_is_a_permanent_attribute_and_goes_again) {
+  StandbyOptions options;
+  options.node = "n2";
+  EXPECT_EQ(standby(here, options, no_pause), 0) << here.err;
+  EXPECT_NE(daemon.document.find(R"(id="nodes-2-standby" name="standby" value="on")"), std::string::npos)
+      << daemon.document;
+  EXPECT_EQ(view().exit_code(), 1) << "one node fewer is redundancy that is gone";
+  options.off = true;
+  EXPECT_EQ(standby(here, options, no_pause), 0);
+  EXPECT_EQ(daemon.document.find(R"(name="standby")"), std::string::npos);
+}
+
+TEST_F(StatusTest, maintenance_is_a_property_of_the_cluster_and_goes_again) {
+  EXPECT_EQ(maintenance(here, false), 0) << here.err;
+  EXPECT_NE(daemon.document.find(R"(name="maintenance-mode" value="true")"), std::string::npos) << daemon.document;
+  EXPECT_TRUE(view().maintenance);
+  EXPECT_EQ(maintenance(here, true), 0) << here.err;
+  EXPECT_FALSE(view().maintenance);
+}
+
+TEST_F(StatusTest, counts_only_usable_copies) {
+  record("n2");
+  tell("n1", "figures", fmt::format("since={}", noon_s));
+  EXPECT_TRUE(tests::has_facts(view().databases.at(0).summary, {"n1, n2", "12:00:00"}));
+  tell("n2", "trouble", "applier error 1062");
+  EXPECT_EQ(view().databases.at(0).copies, std::vector<std::string>{"n1"});
+  lose("n1");
+  EXPECT_TRUE(view().databases.empty());
+}
+
+TEST_F(StatusTest, names_a_certificate_two_weeks_before_its_end) {
+  record("n2");
+  tell("n2", "figures", fmt::format("expires={}", noon_s + 15 * 86'400));
+  EXPECT_EQ(view().health(), Health::well);
+  tell("n2", "figures", fmt::format("expires={}", noon_s + 13 * 86'400));
+  EXPECT_TRUE(tests::each_has_facts(view().cluster.problems, {{"db on n2", "2026-01-14", "ssl_cert"}}));
+  EXPECT_EQ(view().exit_code(), 0);
+}
+
+TEST_F(StatusTest, advises_no_new_copy_for_a_full_disk) {
+  record("");
+  cannot_start("n2", "db", "the server ended while starting: InnoDB: preallocating failed with error 28 (log: x)");
+  EXPECT_TRUE(tests::each_has_facts(view().advice, {{"n2", "df -h"}}));
+}
+
+TEST(Status, is_not_well_until_the_promoted_database_has_reported) {
+  test::Shop shop;
+  shop.record("n2");
+  shop.tell("n1", "lineage", "replica 3.7");  // as the promotion leaves it
+  EXPECT_EQ(shop.view().exit_code(), 2);
+  EXPECT_FALSE(shop.view().healing.empty());
+  shop.daemon.attributes.erase({"n1", "db-lineage"});
+  EXPECT_EQ(shop.view().exit_code(), 2);
+}
+
+}  // namespace
+}  // namespace systole::tools

@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Tests the metrics by their text, which Prometheus reads.
+#include "services/web/metrics.hpp"
+
+#include "services/control/commands.hpp"
+#include "tests/unit/health/shop.hpp"
+
+namespace systole::web {
+namespace {
+
+TEST(Metrics, show_nodes_resources_and_databases) {
+  tools::test::Shop shop;
+  shop.record("n2");
+  const auto situation = tools::gather_situation(shop.daemon);
+  const std::vector<wire::ChronicleEntry> entries{
+      {.at_ms = 1000, .what = wire::Happened::out_of_service, .resource = "db"},
+      {.at_ms = 2500, .what = wire::Happened::in_service, .resource = "db"}};
+  const std::string text = metrics_text(situation.value(), entries);
+  for (const char* const line :
+       {"systole_health 0\n", "# TYPE systole_health gauge\n",
+        "ha_cluster_pacemaker_nodes{node=\"n2\",type=\"member\",status=\"online\"} 1\n",
+        "ha_cluster_corosync_quorate 1\n", "systole_database_in_sync{resource=\"db\",node=\"n2\"} 1\n",
+        "systole_database_in_sync{resource=\"db\",node=\"n1\"} 0\n",
+        "systole_last_outage_seconds{resource=\"db\"} 1.5\n"})
+    EXPECT_NE(text.find(line), std::string::npos) << line << text;
+}
+
+}  // namespace
+}  // namespace systole::web

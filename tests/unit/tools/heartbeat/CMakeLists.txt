@@ -1,1 +1,0 @@
-systole_test(heartbeat_test SOURCES files_test.cpp import_test.cpp merge_test.cpp samples_test.cpp USES heartbeat)

@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Tests how addresses and services are added without XML. The scheduler decides where they would run.
+#include "tools/resources/add.hpp"
+
+#include <gtest/gtest.h>
+
+#include "crmd/scheduler/scheduler.hpp"
+#include "tests/golden/facts.hpp"
+#include "tests/unit/health/shop.hpp"
+
+namespace systole::tools {
+namespace {
+
+using tests::has_facts;
+
+constexpr auto without_pause = [](Duration) {};
+
+struct Add : ::testing::Test, test::Shop {
+  Add() {
+    daemon.status.nodes[NodeName{"n1"}].transient["readable"] = "1";
+    daemon.status.nodes[NodeName{"n2"}].transient["readable"] = "1";
+  }
+
+  cib::Configuration configuration() { return cib::parse_configuration(daemon.document).value(); }
+
+  /// Makes the fake cluster carry out the scheduler's plans: first the probes, then the starts.
+  void follow_plans() {
+    daemon.on_change = [this] {
+      const cib::Configuration wanted = configuration();
+      for (int transition = 0; transition < 3; ++transition) {
+        const auto plan = scheduler::schedule({.configuration = &wanted,
+                                               .status = &daemon.status,
+                                               .quorate = true,
+                                               .dc = NodeName{"n2"},
+                                               .epoch_s = noon_s});
+        for (const scheduler::Action& action : plan.actions) perform(action);
+      }
+    };
+  }
+
+  void perform(const scheduler::Action& action) {
+    if (action.kind != scheduler::ActionKind::operation) return;
+    done(action.node.value, action.resource.value, action.operation, action.expected_rc, "", action.interval);
+    cib::ResourceHistory& history = daemon.status.nodes[action.node].history[action.resource];
+    std::tie(history.standard, history.provider, history.type) =
+        std::tie(action.standard, action.provider, action.type);
+  }
+};
+
+TEST_F(Add, an_address_follows_the_primary) {
+  follow_plans();
+  EXPECT_EQ(add_address(here, {.what = "192.0.2.101/24", .with = "db"}, without_pause), 0) << here.err;
+  EXPECT_TRUE(has_facts(here.out, {"ip-192.0.2.101", "n1"}));
+}
+
+TEST_F(Add, an_address_for_readers_prefers_the_replica) {
+  follow_plans();
+  EXPECT_EQ(add_address(here, {.what = "192.0.2.101", .name = "reports", .readers = "db"}, without_pause), 0)
+      << here.err;
+  EXPECT_TRUE(has_facts(here.out, {"reports", "n2"}));
+}
+
+TEST_F(Add, an_address_for_readers_avoids_a_replica_that_lags) {
+  daemon.status.nodes[NodeName{"n2"}].transient["readable"] = "0";
+  follow_plans();
+  EXPECT_EQ(add_address(here, {.what = "192.0.2.101", .name = "reports", .readers = "db"}, without_pause), 0)
+      << here.err;
+  EXPECT_TRUE(has_facts(here.out, {"reports", "n1"}));
+}
+
+TEST_F(Add, what_does_not_start_is_explained) {
+  daemon.on_change = [this] {
+    for (const char* const node : {"n1", "n2"}) cannot_start(node, "ip-192.0.2.101", "192.0.2.9 has this address");
+  };
+  EXPECT_EQ(add_address(here, {.what = "192.0.2.101"}, without_pause), exit_code::error);
+  EXPECT_NE(here.err.find("192.0.2.9 has this address"), std::string::npos) << here.err;
+}
+
+TEST_F(Add, an_address_is_added_once) {
+  follow_plans();
+  ASSERT_EQ(add_address(here, {.what = "192.0.2.101"}, without_pause), 0) << here.err;
+  const std::string before = daemon.document;
+  EXPECT_EQ(add_address(here, {.what = "192.0.2.101/24", .name = "another"}, without_pause), exit_code::exists);
+  EXPECT_EQ(add_address(here, {.what = "192.0.2.102", .name = "vip"}, without_pause), exit_code::exists);
+  EXPECT_EQ(add_address(here, {.what = "192.0.2.500"}, without_pause), exit_code::usage);
+  EXPECT_EQ(add_address(here, {.what = "192.0.2.102", .with = "nothing"}, without_pause), exit_code::no_such);
+  EXPECT_EQ(add_address(here, {.what = "192.0.2.102", .readers = "vip"}, without_pause), exit_code::data);
+  EXPECT_EQ(daemon.document, before);
+}
+
+TEST_F(Add, failures_of_what_is_added_expire) {
+  follow_plans();
+  ASSERT_EQ(add_address(here, {.what = "192.0.2.101", .name = "more"}, without_pause), 0) << here.err;
+  ASSERT_EQ(add_service(here, {.what = "web", .guardian_can_stop = true}, without_pause), 0) << here.err;
+  const cib::Configuration added = configuration();
+  for (const char* const id : {"more", "web"})
+    EXPECT_EQ(cib::value_of(cib::find_primitive(added, ResourceId{id})->meta, "failure-timeout"), "60s") << id;
+  EXPECT_EQ(cib::value_of(cib::find_primitive(added, ResourceId{"web"})->meta, "guardian-can-stop"), "true");
+}
+
+TEST_F(Add, a_service_runs_after_the_database) {
+  follow_plans();
+  EXPECT_EQ(add_service(here, {.what = "web.service", .with = "db-clone"}, without_pause), 0) << here.err;
+  EXPECT_EQ(configuration().orders.back().first_action, "promote");
+  EXPECT_TRUE(has_facts(here.out, {"web", "n1"}));
+}
+
+TEST_F(Add, a_service_that_cannot_start_does_not_move_the_database) {
+  daemon.on_change = [this] { cannot_start("n1", "web", "there is no unit web.service"); };
+  EXPECT_EQ(add_service(here, {.what = "web", .with = "db"}, without_pause), exit_code::error);
+  const cib::Configuration wanted = configuration();
+  const auto plan = scheduler::schedule(
+      {.configuration = &wanted, .status = &daemon.status, .quorate = true, .dc = NodeName{"n2"}, .epoch_s = noon_s});
+  for (const scheduler::Action& action : plan.actions) EXPECT_NE(action.operation, "demote") << action.node.value;
+}
+
+TEST_F(Add, what_is_removed_leaves_nothing_behind) {
+  const std::string before = daemon.document;
+  const auto constraints = configuration().colocations.size();
+  follow_plans();
+  ASSERT_EQ(add_service(here, {.what = "web", .with = "db"}, without_pause), 0) << here.err;
+  EXPECT_EQ(remove_resource(here, "web", 1s, without_pause), 0) << here.err;
+  EXPECT_EQ(cib::find_top(configuration(), ResourceId{"web"}), nullptr);
+  EXPECT_EQ(configuration().colocations.size(), constraints);
+  EXPECT_TRUE(configuration().orders.empty());
+  EXPECT_NE(remove_resource(here, "db", 1s, without_pause), 0);
+  EXPECT_NE(cib::find_top(configuration(), ResourceId{"db"}), nullptr);
+}
+
+}  // namespace
+}  // namespace systole::tools

@@ -1,0 +1,212 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Tests how `systole events` divides the chronicle into stories, and what their headlines say.
+#include "tools/status/commands.hpp"
+
+#include <fmt/format.h>
+#include <gtest/gtest.h>
+
+#include <cstdlib>
+#include <ctime>
+
+#include "tests/golden/facts.hpp"
+#include "tests/unit/common/client/fake_daemon.hpp"
+
+namespace systole::tools::test {
+namespace {
+
+using wire::ChronicleEntry;
+using wire::Happened;
+
+constexpr std::int64_t night_ms = 1'797'649'924'000;
+
+/// n1 loses power, and n2 takes the database and the address over. n1 returns an hour later.
+std::vector<ChronicleEntry> a_night() {
+  const auto at = [](std::int64_t ms, Happened what, const std::string& node, const std::string& resource = {},
+                     const std::string& operation = {}) {
+    return ChronicleEntry{.at_ms = night_ms + ms,
+                          .by = "n2",
+                          .what = what,
+                          .node = node,
+                          .resource = resource,
+                          .operation = operation,
+                          .lasted_ms = 200};
+  };
+  return {at(0, Happened::out_of_service, "n1", "db"),
+          at(0, Happened::out_of_service, "n1", "vip"),
+          at(1000, Happened::lost, "n1"),
+          at(1010, Happened::leads, "n2"),
+          at(1300, Happened::done, "n2", "db", "promote"),
+          at(1300, Happened::in_service, "n2", "db"),
+          at(1310, Happened::done, "n2", "vip", "start"),
+          at(1310, Happened::in_service, "n2", "vip"),
+          at(3'600'000, Happened::started, "n1"),
+          at(3'601'000, Happened::joined, "n1"),
+          at(3'603'000, Happened::done, "n1", "db", "start")};
+}
+
+std::vector<std::string> headlines(const std::vector<ChronicleEntry>& entries) {
+  std::vector<std::string> found;
+  for (const Story& story : stories_of(entries)) found.push_back(story.headline);
+  return found;
+}
+
+TEST(Events, tell_a_failover_and_the_return_as_two_stories) {
+  EXPECT_EQ(headlines(a_night()), (std::vector<std::string>{"n1 was lost; db and vip were out of service for 1.3 s",
+                                                            "n1 booted after a power failure or reset"}));
+  const std::vector<Story> stories = stories_of(a_night());
+  ASSERT_EQ(stories.front().lines.size(), 4U);
+  EXPECT_EQ(stories.front().lines[2].text, "db was promoted on n2 in 0.2 s");
+  EXPECT_EQ(stories.back().lines.front().text, "n1 booted");
+}
+
+TEST(Events, name_what_is_still_out_of_service) {
+  std::vector<ChronicleEntry> entries = a_night();
+  entries.resize(7);
+  EXPECT_EQ(headlines(entries),
+            (std::vector<std::string>{"n1 was lost; db was out of service for 1.3 s; vip is still out of service"}));
+}
+
+TEST(Events, measure_an_outage_that_ends_in_a_later_story) {
+  const auto vip = [](std::int64_t minute, Happened what) {
+    return ChronicleEntry{
+        .at_ms = night_ms + minute * 60'000, .what = what, .node = "n1", .resource = "vip", .operation = "start"};
+  };
+  EXPECT_EQ(headlines({vip(0, Happened::failed), vip(0, Happened::out_of_service), vip(150, Happened::done),
+                       vip(150, Happened::in_service)}),
+            (std::vector<std::string>{"vip on n1 failed", "vip was out of service for 2 h 30 min"}));
+}
+
+TEST(Events, say_that_a_cut_network_parted_two_nodes) {
+  const auto lost = [](std::int64_t second, const std::string& by, const std::string& node) {
+    return ChronicleEntry{.at_ms = night_ms + second * 1000, .by = by, .what = Happened::lost, .node = node};
+  };
+  EXPECT_EQ(headlines({lost(0, "n1", "n2"), lost(1, "n2", "n1")}),
+            (std::vector<std::string>{"n2 and n1 lost contact with each other"}));
+  EXPECT_EQ(headlines({lost(0, "n1", "n2"), lost(4, "n2", "n1")}), (std::vector<std::string>{"n2 was lost"}))
+      << "n2 was frozen, and knows nothing of n1";
+  EXPECT_EQ(headlines({lost(0, "n1", "n2"), lost(0, "n1", "mon"), lost(1, "n2", "n1")}),
+            (std::vector<std::string>{"n2 and n1 lost contact with each other"}))
+      << "n2 still heard the witness";
+}
+
+TEST(Events, do_not_call_a_node_lost_that_was_shut_down) {
+  const auto of_n1 = [](std::int64_t second, Happened what) {
+    return ChronicleEntry{.at_ms = night_ms + second * 1000, .by = "n2", .what = what, .node = "n1"};
+  };
+  EXPECT_EQ(headlines({of_n1(0, Happened::shuts_down), of_n1(1, Happened::joined), of_n1(5, Happened::lost),
+                       of_n1(90, Happened::started)}),
+            (std::vector<std::string>{"n1 left the cluster", "n1 started"}));
+}
+
+TEST(Events, name_fencing_in_the_headline_only_if_it_has_succeeded) {
+  ChronicleEntry fenced{.at_ms = night_ms, .by = "n2", .what = Happened::fenced, .node = "n1", .resource = "ipmi"};
+  EXPECT_EQ(headlines({fenced}), (std::vector<std::string>{"n1 was fenced"}));
+  fenced.rc = 1;
+  EXPECT_TRUE(headlines({fenced}).at(0).starts_with("n1 could not be fenced"));
+}
+
+TEST(Events, name_the_last_of_several_commands_in_the_headline) {
+  const auto ran = [](const std::string& command) {
+    return ChronicleEntry{
+        .at_ms = night_ms, .what = Happened::configured, .node = "n1", .operation = command, .why = "ann changed x"};
+  };
+  const std::string headline = headlines({ran("systole move db"), ran("systole standby n1"), ran("cibadmin")}).at(0);
+  EXPECT_TRUE(headline.starts_with("ann ran 'systole standby n1'")) << headline;
+}
+
+TEST(Events, distinguish_a_reset_machine_from_a_killed_crmd) {
+  const auto started = [](std::int64_t minute, std::int64_t up_ms, std::int64_t off_ms) {
+    return ChronicleEntry{.at_ms = night_ms + minute * 60'000,
+                          .by = "n1",
+                          .what = Happened::started,
+                          .node = "n1",
+                          .lasted_ms = up_ms,
+                          .interval_ms = off_ms};
+  };
+  EXPECT_EQ(headlines({started(0, 20'000, 0), started(5, 320'000, 30'000), started(60, 20'000, 3'000'000)}),
+            (std::vector<std::string>{"n1 started", "n1 started", "n1 booted after a power failure or reset"}));
+}
+
+TEST(Events, leave_out_what_the_agents_write_for_themselves) {
+  EXPECT_TRUE(stories_of({{.at_ms = night_ms,
+                           .what = Happened::configured,
+                           .node = "n1",
+                           .operation = "cibadmin",
+                           .why = "root changed systole-lineage-db"}})
+                  .empty());
+}
+
+/// The tests run in any time zone.
+class EventsSince : public testing::Test {
+ protected:
+  void SetUp() override {
+    ::setenv("TZ", "UTC", 1);
+    ::tzset();
+  }
+  void TearDown() override {
+    ::unsetenv("TZ");
+    ::tzset();
+  }
+  static std::string since(const std::string& text) {
+    const auto at_ms = parse_since(text, night_ms);
+    if (!at_ms) return "invalid";
+    const std::time_t time = *at_ms / 1000;
+    std::tm parts{};
+    ::gmtime_r(&time, &parts);
+    return fmt::format("{}-{:02}-{:02} {:02}:{:02}", parts.tm_year + 1900, parts.tm_mon + 1, parts.tm_mday,
+                       parts.tm_hour, parts.tm_min);
+  }
+};
+
+TEST_F(EventsSince, accepts_days_times_and_durations) {
+  ASSERT_EQ(since("0s"), "2026-12-19 03:12");
+  EXPECT_EQ(since("today"), "2026-12-19 00:00");
+  EXPECT_EQ(since("yesterday"), "2026-12-18 00:00");
+  EXPECT_EQ(since("2h"), "2026-12-19 01:12");
+  EXPECT_EQ(since("02:30"), "2026-12-19 02:30");
+  EXPECT_EQ(since("2026-12-01"), "2026-12-01 00:00");
+  EXPECT_EQ(since("2026-12-01 15:45"), "2026-12-01 15:45");
+  for (const char* const wrong : {"", "last week", "2026-13-01", "25:00", "-2h"}) EXPECT_EQ(since(wrong), "invalid");
+}
+
+TEST_F(EventsSince, selects_what_is_printed) {
+  FakeDaemon daemon;
+  daemon.chronicle = a_night();
+  ToolContext here;
+  here.daemon = &daemon;
+  const auto print = [&](const EventsOptions& options) {
+    here.out.clear();
+    return events(here, options, night_ms + 4'000'000);
+  };
+  EXPECT_EQ(print({}), 0);
+  EXPECT_TRUE(here.out.starts_with("Sat 2026-12-19 03:12:05  n1 was lost; ")) << here.out;
+  EXPECT_NE(here.out.find("\n    04:12:05  n1 joined\n"), std::string::npos) << here.out;
+  EXPECT_EQ(print({.since = "30min"}), 0);
+  EXPECT_TRUE(here.out.starts_with("Sat 2026-12-19 04:12:04  n1 booted after a power failure or reset\n")) << here.out;
+  EXPECT_EQ(print({.since = "1s"}), 0);
+  EXPECT_TRUE(here.out.starts_with("Nothing has happened since ")) << here.out;
+  EXPECT_EQ(print({.since = "30min", .json = true}), 0);
+  EXPECT_NE(here.out.find(R"("event": "joined")"), std::string::npos);
+  EXPECT_EQ(here.out.find(R"("event": "lost")"), std::string::npos);
+  EXPECT_EQ(print({.since = "soon"}), exit_code::usage);
+}
+
+TEST(Retries, of_a_failed_start_are_one_story) {
+  std::vector<wire::ChronicleEntry> night;
+  const auto add = [&](wire::Happened what, const char* operation) {
+    night.push_back(
+        {.at_ms = std::ssize(night) * 70'000, .what = what, .node = "n2", .resource = "db", .operation = operation});
+  };
+  for (int i = 0; i < 400; ++i) {
+    add(wire::Happened::failed, "start");
+    add(wire::Happened::done, "stop");
+  }
+  ASSERT_EQ(stories_of(night).size(), 1U);
+  EXPECT_TRUE(tests::has_facts(story_text(stories_of(night)[0]), {"400 attempts"}));
+  add(wire::Happened::done, "start");
+  add(wire::Happened::failed, "start");
+  EXPECT_EQ(stories_of(night).size(), 3U);
+}
+
+}  // namespace
+}  // namespace systole::tools::test

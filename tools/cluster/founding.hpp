@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// `systole init`, `invite` and `join` create a cluster with one command on each node, without logins between nodes.
+// They work on files and need no running daemon; a running one is told to reload them.
+#pragma once
+
+#include <sys/types.h>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+#include "common/base/time.hpp"
+#include "common/client/tool.hpp"
+#include "common/config/cluster_conf.hpp"
+#include "common/config/write_cluster_conf.hpp"
+
+namespace systole::tools {
+
+struct FoundingPaths {
+  std::string config{config::default_cluster_conf};
+  std::string state_directory = "/var/lib/systole";
+  std::string run_directory;  // of the daemon that uses `config`; "": unknown
+
+  /// The file from which crmd takes its first CIB.
+  std::string first_cib() const;
+  std::string folder() const;
+};
+
+struct InitOptions {
+  FoundingPaths paths;
+  config::Founding founding;
+};
+int init(const Console& console, InitOptions options);
+
+struct InviteOptions {
+  FoundingPaths paths;
+  std::string node;        // name of the local node; "" finds it by host name or address
+  std::string address;     // to listen on; "" is the local node's ring0_addr
+  std::uint16_t port = 0;  // 0 is the cluster's port + 1
+  std::string again;       // name of a listed node that lost its files; "" invites a new node
+  bool witness = false;    // the new node only votes and runs no resources
+  Duration patience = 15min;
+  Duration proof_patience = 3s;  // for a caller to show that it has the token
+};
+int invite(const Console& console, const InviteOptions& options);
+
+struct JoinOptions {
+  FoundingPaths paths;
+  std::string host;                    // ADDRESS[:PORT]
+  std::string token;                   // "" reads it from standard input
+  std::string name;                    // "" is the host name
+  std::vector<std::string> addresses;  // if empty, the local address of the connection to the host
+};
+int join_cluster(const Console& console, JoinOptions options);
+
+// ---- shared by the three commands
+
+/// Returns the command that starts crmd: its systemd unit, or the init script if systemd is not running. A witness has
+/// its own unit with fewer privileges.
+std::string start_command(bool witness = false, const std::string& config = "");
+/// Returns Errc::exists if this machine has files or the running daemon of a cluster. The error names all of them and
+/// the commands that remove them.
+Result<void> belongs_to_no_cluster(const FoundingPaths& paths);
+/// Returns the process id of the daemon that holds the lock of this directory.
+std::optional<pid_t> running_daemon(const std::string& run_directory);
+/// Returns Errc::invalid if an address is not on this machine.
+Result<void> all_local(const std::vector<std::string>& addresses);
+/// Returns the TCP port for invitations, the one after the cluster's.
+std::uint16_t port_above(std::uint16_t cluster_port);
+/// Returns a CIB with stonith-enabled=false. By Pacemaker's default, nothing starts without a fencing device.
+std::string first_cib(std::string_view cluster_name);
+/// Formats a node as "n1 (192.0.2.1)".
+std::string title_of(const config::NodeConf& node);
+
+/// The steps of replacing the cluster's key. `first` creates a key file; `for_witness` prints the key file for
+/// witnesses.
+enum class KeyStep { first, add, use_new, drop_old, for_witness };
+
+int keygen(ToolContext& here, const std::string& path, KeyStep step);
+
+}  // namespace systole::tools

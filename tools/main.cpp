@@ -1,0 +1,519 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The program systole: command line and main(). The same executable is cibadmin and, for a CIB in a
+// file, crm_attribute and crm_master.
+#include <fmt/format.h>
+#include <poll.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <CLI/CLI.hpp>
+#include <array>
+#include <cstdio>
+#include <cstdlib>
+
+#include "common/base/exit_codes.hpp"
+#include "common/base/text.hpp"
+#include "common/client/cib_file.hpp"
+#include "common/client/daemon_link.hpp"
+#include "common/client/manager.hpp"
+#include "common/client/tool.hpp"
+#include "common/multicall/multicall.hpp"
+#include "common/os/local_time.hpp"
+#include "compat/heartbeat/commands.hpp"
+#include "compat/heartbeat/ha_log.hpp"
+#include "compat/pacemaker/grow/grow.hpp"
+#include "compat/pacemaker/tools/arguments.hpp"
+#include "compat/pacemaker/tools/cibadmin.hpp"
+#include "health/status.hpp"
+#include "services/control/commands.hpp"
+#include "services/control/what_if.hpp"
+#include "tools/agent/verbs.hpp"
+#include "tools/cluster/fence.hpp"
+#include "tools/cluster/founding.hpp"
+#include "tools/cluster/import.hpp"
+#include "tools/cluster/services.hpp"
+#include "tools/mysql/commands.hpp"
+#include "tools/report/report.hpp"
+#include "tools/resources/add.hpp"
+#include "tools/status/commands.hpp"
+
+namespace {
+
+using namespace systole;
+using namespace systole::tools;
+
+constexpr Duration watch_interval = 1s;
+
+void pause(Duration duration) {
+  ::poll(nullptr, 0, static_cast<int>(to_ms(duration)));
+}
+
+void print(std::FILE* where, const std::string& text) {
+  std::fwrite(text.data(), 1, text.size(), where);
+  std::fflush(where);
+}
+
+/// If SYSTOLE_RUNDIR selects another daemon, its cluster.conf is unknown.
+Result<config::ClusterConf> read_own_conf() {
+  if (std::getenv("SYSTOLE_RUNDIR") != nullptr) return Error{Errc::not_found, "another daemon's configuration"};
+  return config::read_cluster_conf(std::string(config::default_cluster_conf));
+}
+
+void look_at_cluster_conf(StatusView& view) {
+  const auto file = read_own_conf();
+  if (!file && file.error().code == Errc::invalid)
+    view.cluster.problems.push_back(fmt::format("crmd would not start again: {}", file.error().what));
+  if (!file) return;
+  if (std::string unread = unread_nodes(*file, view.cluster); !unread.empty())
+    view.cluster.problems.push_back(std::move(unread));
+}
+
+int status(ToolContext& here, bool json, bool watch) {
+  const bool terminal = ::isatty(STDOUT_FILENO) == 1;
+  for (;;) {
+    auto view = gather_status(*here.daemon);
+    if (view) look_at_cluster_conf(*view);
+    std::string text;
+    int code = 0;
+    if (view) {
+      text = json ? status_json(*view) : status_text(*view, terminal);
+      code = view->exit_code();
+    } else if (!watch) {
+      if (const auto file = read_own_conf(); !file && file.error().code == Errc::invalid)
+        here.err += fmt::format("systole: {}\n", file.error().what);
+      return fail(here, "systole", view.error());
+    } else {
+      text = fmt::format("systole: {}\n", view.error().what);
+    }
+    if (watch && terminal) print(stdout, "\033[H\033[2J");
+    print(stdout, without_controls(text, "\n\033"));  // the escapes are our colours: XML cannot contain any
+    if (!watch) return code;
+    static_cast<SocketLink*>(here.daemon)->disconnect();  // a restarted daemon has a new socket
+    pause(watch_interval);
+  }
+}
+
+/// The options of all commands. Only those of the chosen one are used.
+struct Command {
+  bool json = false, watch = false, off = false;
+  std::string resource, node, to, key_file = "/etc/systole/authkey";
+  MoveOptions move;
+  StandbyOptions standby;
+  int move_lasts_s = 0;
+  AddOptions add;
+  VerifyOptions verify;
+  int timeout_s = 120;
+  bool add_key = false, use_new_key = false, drop_old_keys = false, witness_keys = false;
+  InitOptions init;
+  InviteOptions invite;
+  JoinOptions join;
+  AgentOptions agent;
+  MysqlOptions mysql;
+  int deadtime_ms = 1000, patience_s = 900;
+  WhatIfOptions what_if;
+  std::string quorum;
+  GrowOptions grow;
+  ImportOptions import;
+  EventsOptions events;
+  ReportOptions report;
+  AlertOptions alert;
+  FenceOptions fence;
+  std::string web_listens = "*";
+};
+
+/// Every option is a step; they happen in the given order.
+void describe_simulate(CLI::App& app, Command& command) {
+  auto* const simulate = app.add_subcommand(
+      "simulate", "show step by step what the cluster would do after certain events; changes nothing");
+  simulate->add_option("--cib", command.what_if.cib_file,
+                       "start from this CIB file instead of the running cluster's CIB");
+  simulate
+      ->add_option("--quorum", command.quorum,
+                   "whether the cluster has quorum, regardless of the events (default: the current state)")
+      ->check(CLI::IsMember({"yes", "no"}));
+  const auto step = [&](const char* name, Step::What what, const char* type, const char* help) {
+    simulate
+        ->add_option_function<std::vector<std::string>>(
+            name,
+            [&command, what](const std::vector<std::string>& values) {
+              for (const std::string& value : values) command.what_if.steps.push_back({what, value});
+            },
+            help)
+        ->type_name(type)
+        ->trigger_on_parse()
+        ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
+        ->expected(1);
+  };
+  step("--node-dies", Step::What::node_dies, "NODE", "the node loses power");
+  step("--node-leaves", Step::What::node_leaves, "NODE", "the node is shut down");
+  step("--node-returns", Step::What::node_returns, "NODE", "the node comes back online, with no resources running");
+  step("--resource-fails", Step::What::resource_fails, "RESOURCE[@NODE]",
+       "the monitor finds that the resource is not running");
+  step("--attribute", Step::What::attribute, "NODE:NAME=VALUE", "a node attribute changes, as in n2:master-db=100");
+  step("--apply", Step::What::apply, "FILE", "the configuration is replaced by the one in this CIB file");
+  step("--after", Step::What::time_passes, "TIME",
+       "this much time passes, as in 10min; failures expire according to failure-timeout");
+}
+
+void describe_alert(CLI::App& app, AlertOptions& options) {
+  auto* const alert = app.add_subcommand("alert", "who is told when something happens");
+  alert->require_subcommand(1);
+  auto* const add = alert->add_subcommand("add", "add a recipient, who gets one message for each incident");
+  add->add_option("recipient", options.recipient, "a mail address, or the URL of a webhook")->required();
+  add->add_option("--smtp", options.smtp, "the mail server, as in smtp://mail.example.org:587 (default: sendmail)");
+  add->add_option("--from", options.from, "the sender's address");
+  alert->add_subcommand("remove", "no longer tell them")
+      ->add_option("recipient", options.recipient, "the address or URL")
+      ->required();
+  alert->add_subcommand("list", "print who is told");
+  alert->add_subcommand("test", "send a test message to all of them");
+}
+
+int alert(const CLI::App& verb, const AlertOptions& options, ToolContext& here) {
+  const std::string what = verb.get_subcommands().front()->get_name();
+  if (what == "add") return add_recipient(here, options);
+  if (what == "remove") return remove_recipient(here, options.recipient);
+  return what == "test" ? test_alerts(here) : list_recipients(here);
+}
+
+void describe_fence(CLI::App& app, FenceOptions& options) {
+  auto* const fence = app.add_subcommand("fence", "devices with which the cluster switches a failed node off");
+  fence->require_subcommand(1);
+  fence->callback([fence, &options] { options.verb = fence->get_subcommands().front()->get_name(); });
+  auto* const add = fence->add_subcommand("add", "add or replace the device of a node, and test it");
+  fence->add_subcommand("test", "ask the devices whether each node has power; changes nothing");
+  fence->add_subcommand("enable", "test the devices, then let the cluster use them");
+  auto* const reboot = fence->add_subcommand("reboot", "switch a node off and on again");
+  auto* const off = fence->add_subcommand("off", "switch a node off");
+  for (auto* const verb : {add, reboot, off, fence->add_subcommand("on", "switch a node on")})
+    verb->add_option("node", options.node, "the node")->required();
+  for (auto* const verb : {reboot, off})
+    verb->add_flag("--yes", options.yes, "do it; otherwise the command only says what it would do");
+  add->add_option("agent", options.agent, "the fence agent, such as fence_ipmilan")->required();
+  add->add_option("parameters", options.parameters, "NAME=VALUE, as in the agent's manual page");
+}
+
+void describe_web(CLI::App& app, std::string& listens) {
+  auto* const web = app.add_subcommand("web", "the web page, which shows the cluster in a browser");
+  web->require_subcommand(1);
+  web->add_subcommand("enable", "turn it on, on all nodes")
+      ->add_option("--listen", listens, "only on this address, as in 192.0.2.1:7630 (default: all, port 7630)");
+  web->add_subcommand("disable", "turn it off");
+}
+
+void describe_paths(CLI::App& verb, FoundingPaths& paths) {
+  verb.add_option("--config", paths.config,
+                  "the cluster configuration file; the key and the initial CIB are in the same directory")
+      ->capture_default_str();
+  verb.add_option("--state-dir", paths.state_directory,
+                  "the directory in which crmd stores the CIB; it must not contain data of another cluster")
+      ->capture_default_str();
+}
+
+void describe_import(CLI::App& app, ImportOptions& options) {
+  auto* const import = app.add_subcommand("import", "convert a Heartbeat configuration to Systole");
+  import->add_option("folder", options.folder, "where ha.cf and haresources are")->capture_default_str();
+  import
+      ->add_option("--address", options.addresses,
+                   "NODE=ADDRESS: the address of a node, if it is not in the files (several links: separate by commas)")
+      ->allow_extra_args(false);
+  import->add_option("--deadtime", options.deadtime_ms,
+                     "milliseconds after which a silent node is lost (default: as in ha.cf)");
+  import->add_flag("--without-fencing", options.without_fencing,
+                   "fail over without fencing, although the files have stonith or shared storage");
+  import->add_flag("--yes", options.yes, "do it; otherwise the command only says what it would do");
+  import->add_option("--config", options.paths.config, "the cluster's configuration")->capture_default_str();
+}
+
+void describe_founding(CLI::App& app, Command& command) {
+  config::Founding& founding = command.init.founding;
+  auto* const init = app.add_subcommand("init", "create a cluster with this machine as its first node");
+  init->add_option("--name", founding.cluster_name, "name of the cluster")->required();
+  init->add_option("--address", founding.addresses, "the address of this machine; one for each link")
+      ->delimiter(',')
+      ->allow_extra_args(false);
+  init->add_option("--node", founding.node_name, "name of this node (default: the host name)");
+  init->add_option("--mode", founding.mode, "which nodes continue when the nodes lose contact with each other")
+      ->check(CLI::IsMember({"none", "ping", "fencing", "witness", "majority"}))
+      ->capture_default_str();
+  init->add_option("--ping-target", founding.ping_targets,
+                   "for mode ping: the router, or another machine that answers pings")
+      ->delimiter(',')
+      ->allow_extra_args(false);
+  init->add_option("--deadtime", command.deadtime_ms, "milliseconds of silence after which a node is considered dead")
+      ->check(CLI::Range(100, 600'000))
+      ->capture_default_str();
+  init->add_option("--port", founding.port, "the UDP port for communication between the nodes")
+      ->check(CLI::Range(1, 65535))
+      ->capture_default_str();
+  describe_paths(*init, command.init.paths);
+  auto* const invite = app.add_subcommand("invite", "let another machine join; prints the line to run there");
+  invite->add_flag("--witness", command.invite.witness,
+                   "invite a witness, which votes and stores the configuration, but runs no resources");
+  invite->add_option("--again", command.invite.again,
+                     "invite a node that is already in cluster.conf but has lost its files");
+  invite->add_option("--address", command.invite.address,
+                     "the address of this machine on which to wait (default: ring0_addr)");
+  invite->add_option("--port", command.invite.port, "the TCP port on which to wait (default: the cluster's port + 1)")
+      ->check(CLI::Range(1, 65535));
+  invite->add_option("--wait", command.patience_s, "seconds until the invitation expires")
+      ->check(CLI::Range(1, 86'400))
+      ->capture_default_str();
+  invite->add_option("--node", command.invite.node, "name of this node");
+  describe_paths(*invite, command.invite.paths);
+  auto* const join = app.add_subcommand("join", "make this machine a node of the cluster that invited it");
+  join->add_option("host", command.join.host, "ADDRESS:PORT of the node that runs 'systole invite'")->required();
+  join->add_option("token", command.join.token, "the token that was printed there (default: read from standard input)");
+  join->add_option("--name", command.join.name, "name of this node (default: the host name)");
+  join->add_option(
+          "--address", command.join.addresses,
+          "the address of this machine; one for each link (default: the one from which it connects to the host)")
+      ->delimiter(',')
+      ->allow_extra_args(false);
+  describe_paths(*join, command.join.paths);
+  describe_import(app, command.import);
+}
+
+void describe_grow(CLI::App& app, GrowOptions& options) {
+  auto* const grow = app.add_subcommand(
+      "grow", "move the running cluster to Pacemaker, or back to Systole, without stopping a resource");
+  grow->add_option("--to", options.to, "the cluster manager that takes over")
+      ->required()
+      ->check(CLI::IsMember({"pacemaker", "systole"}));
+  grow->add_option("--package", options.package,
+                   "for --to systole: the file of the package systole (default: apt-get finds the package)")
+      ->check(CLI::ExistingFile);
+  grow->add_flag("--yes", options.yes, "do it; otherwise the command only says what it would do");
+}
+
+/// Returns the command `remove`.
+CLI::App* describe_add(CLI::App& app, Command& command) {
+  AddOptions& add = command.add;
+  auto* const verb = app.add_subcommand("add", "add an address or a service that the cluster keeps running");
+  verb->require_subcommand(1);
+  auto* const address = verb->add_subcommand("address", "an IP address that the cluster keeps active on one node");
+  address->add_option("address", add.what, "ADDRESS[/PREFIX]")->required();
+  auto* const service = verb->add_subcommand("service", "a systemd service or an init script");
+  service->add_option("service", add.what, "its name, as in 'systemctl status NAME'")->required();
+  for (auto* const each : {address, service}) {
+    each->add_option("--name", add.name, "the name of the resource (default: derived from the address or the service)");
+    each->add_option("--timeout", command.timeout_s, "seconds to wait until it runs")->capture_default_str();
+  }
+  auto* const with = address->add_option("--with", add.with, "run where this resource runs (a database: its primary)");
+  address
+      ->add_option("--readers", add.readers,
+                   "for clients that only read this database: active on a replica's node if possible")
+      ->excludes(with);
+  address->add_option("--nic", add.nic, "the network interface (default: the one with an address in the same network)");
+  service->add_option("--with", add.with, "run where this resource runs (a database: its primary)");
+  service->add_flag("--everywhere", add.everywhere, "run the service on every node");
+  service->add_flag("--guardian-can-stop", add.guardian_can_stop,
+                    "the service consists only of its processes, so it may fail over without fencing");
+  auto* const remove = app.add_subcommand("remove", "stop a resource and take it out of the configuration");
+  remove->add_option("resource", command.resource, "the resource")->required();
+  return remove;
+}
+
+/// The commands that only look.
+void describe_looks(CLI::App& app, Command& command) {
+  auto* const status = app.add_subcommand(
+      "status", "show what runs where and what is missing (exit 1: no redundancy, 2: out of service)");
+  status->add_flag("--json", command.json, "print JSON");
+  status->add_flag("--watch", command.watch, "update the output every second until Ctrl-C");
+  auto* const events = app.add_subcommand("events", "tell what happened in the cluster, and why");
+  events->add_option("--since", command.events.since, "today, yesterday, 03:00, '2026-12-19 03:00', or 2h")
+      ->capture_default_str();
+  events->add_flag("--json", command.events.json, "print every single event as JSON");
+  app.add_subcommand("top", "watch the cluster live, with keys for why, move and standby");
+  auto* const report = app.add_subcommand("report", "pack logs, decisions and configuration, without secrets");
+  report->add_option("file", command.report.file, "the archive to create (default: systole-report-NODE-TIME.tar.gz)");
+  report->add_option("--since", command.report.since, "as for 'systole events'")->capture_default_str();
+  auto* const link = app.add_subcommand("link", "the links to the other nodes");
+  link->require_subcommand(1);
+  auto* const link_status = link->add_subcommand(
+      "status", "show each link's state, packet loss, round-trip time and failures (exit 1: a link has problems)");
+  link_status->add_flag("--json", command.json, "print JSON");
+  auto* const why = app.add_subcommand("why", "explain why each resource runs where it does");
+  why->add_option("resource", command.resource, "explain only this resource");
+  why->add_option("--not", command.node, "explain why the resource does not run on this node")->type_name("NODE");
+}
+
+void describe(CLI::App& app, Command& command) {
+  app.require_subcommand(1);
+  app.set_version_flag("--version", std::string("systole ") + SYSTOLE_VERSION);
+  describe_founding(app, command);
+  describe_grow(app, command.grow);
+  describe_agent(app, command.agent);
+  describe_mysql(app, command.mysql);
+  describe_looks(app, command);
+  describe_alert(app, command.alert);
+  describe_fence(app, command.fence);
+  describe_web(app, command.web_listens);
+  describe_simulate(app, command);
+  auto* const verify = app.add_subcommand("verify", "check cluster.conf, key and CIB");
+  verify->add_option("--config", command.verify.config, "the cluster's configuration")->capture_default_str();
+  verify->add_option("--node", command.verify.node, "name of this node");
+  verify->add_option("--cib", command.verify.cib_file, "check this CIB file instead of the running cluster's CIB");
+  auto* const move = app.add_subcommand("move", "move a resource to or off a node; for a database, move the primary");
+  move->add_option("resource", command.move.resource, "the resource");
+  move->add_option("node,--to", command.move.node, "the node to move to (default: away from the current node)");
+  move->add_flag("--clear", command.move.clear, "remove the constraints of earlier moves");
+  move->add_option("--for", command.move_lasts_s, "remove the constraint after this many seconds (default: never)")
+      ->check(CLI::Range(1, 86'400));
+  move->add_flag("--wait", command.move.wait, "wait until it is complete");
+  move->add_flag("--force", command.move.force, "do it even if a service ends");
+  auto* const standby = app.add_subcommand("standby", "take a node out of service, or back (--off)");
+  standby->add_option("node", command.standby.node, "the node (default: this one)");
+  standby->add_flag("--off", command.standby.off, "end the standby");
+  standby->add_flag("--wait", command.standby.wait, "wait until it is complete");
+  standby->add_flag("--force", command.standby.force, "do it even if a service ends");
+  auto* const remove = describe_add(app, command);
+  auto* const lost = app.add_subcommand(
+      "confirm-lost", "confirm that a node is powered off, so that this one stops waiting (only if you are sure)");
+  lost->add_option("node", command.node, "the node that is powered off")->required();
+  auto* const daemon = app.add_subcommand("daemon", "control crmd on this node");
+  daemon->require_subcommand(1);
+  daemon->add_subcommand("reexec", "restart crmd from the program file on disk, while all resources keep running");
+  auto* const cleanup = app.add_subcommand("cleanup", "forget failures, so that the cluster tries again");
+  cleanup->add_option("resource", command.resource, "forget only failures of this resource (default: all)");
+  cleanup->add_option("--node", command.node, "forget only failures on this node (default: all)");
+  app.add_subcommand("reload", "make crmd on this node read cluster.conf and the keys again, without a restart");
+  auto* const keygen = app.add_subcommand("keygen", "create or change the cluster's key");
+  keygen->add_option("file", command.key_file, "the key file")->capture_default_str();
+  auto* const add = keygen->add_flag("--add", command.add_key, "add a new key, which the nodes accept but do not use");
+  auto* const use =
+      keygen->add_flag("--use-new", command.use_new_key, "use the new key, once every node has it")->excludes(add);
+  auto* const drop =
+      keygen->add_flag("--drop-old", command.drop_old_keys, "remove the old keys, once every node uses the new one")
+          ->excludes(add)
+          ->excludes(use);
+  keygen->add_flag("--for-witness", command.witness_keys, "print the key file of this cluster's witness")
+      ->excludes(add)
+      ->excludes(use)
+      ->excludes(drop);
+  auto* const wait = app.add_subcommand(
+      "wait", "wait until the cluster is idle and its replicas are in sync (exit codes as for status)");
+  app.add_subcommand("maintenance", "leave all resources as they are, or manage them again (--off)")
+      ->add_flag("--off", command.off, "end the maintenance");
+  for (auto* const verb : {move, standby, remove, wait})
+    verb->add_option("--timeout", command.timeout_s, "seconds to wait")->capture_default_str();
+}
+
+Console own_console() {
+  return {[](std::string_view text) { print(stdout, std::string(text)); },
+          [](std::string_view text) { print(stderr, std::string(text)); }};
+}
+
+int found(const std::string& verb, Command& command) {
+  const Console console = own_console();
+  command.init.founding.deadtime = std::chrono::milliseconds(command.deadtime_ms);
+  command.invite.patience = std::chrono::seconds(command.patience_s);
+  for (FoundingPaths* const paths : {&command.init.paths, &command.invite.paths, &command.join.paths})
+    if (verb == "invite" || paths->config == config::default_cluster_conf)  // a witness may run other daemons
+      paths->run_directory = SocketLink::default_run_directory();
+  if (verb == "init") return init(console, command.init);
+  if (verb == "invite") return invite(console, command.invite);
+  return join_cluster(console, command.join);
+}
+
+KeyStep key_step(const Command& command) {
+  if (command.witness_keys) return KeyStep::for_witness;
+  if (command.add_key) return KeyStep::add;
+  if (command.use_new_key) return KeyStep::use_new;
+  return command.drop_old_keys ? KeyStep::drop_old : KeyStep::first;
+}
+
+int perform(const CLI::App& app, Command& command, ToolContext& here) {
+  const std::string verb = app.get_subcommands().front()->get_name();
+  const Duration patience = std::chrono::seconds(command.timeout_s);
+  command.move.lasts = std::chrono::seconds(command.move_lasts_s);
+  command.move.patience = command.standby.patience = command.add.patience = patience;
+  const bool founds = verb == "init" || verb == "invite" || verb == "join";
+  if (const auto live =
+          founds || verb == "mysql" || verb == "grow" || verb == "import" ? check_no_sandbox() : Result<void>{};
+      !live)
+    return fail(here, "systole", live.error());
+  if (founds) return found(verb, command);
+  if (verb == "grow") return grow(own_console(), command.grow);
+  if (verb == "import") return import_heartbeat(here, command.import);
+  if (verb == "agent") return agent(here, *app.get_subcommands().front(), command.agent);
+  if (verb == "mysql") {
+    put_own_tools_into_path();
+    return mysql_command(here, *app.get_subcommands().front(), command.mysql);
+  }
+  if (verb == "status") return status(here, command.json, command.watch);
+  if (verb == "events") return events(here, command.events, epoch_ms());
+  if (verb == "report") return report(here, command.report);
+  if (verb == "top") return become_program(here, "systole top", "systole-top", {});
+  if (verb == "fence") return fence_command(here, command.fence);
+  if (verb == "link") return link_status(here, command.json);
+  if (verb == "web")
+    return app.get_subcommands().front()->got_subcommand("enable") ? enable_web(here, command.web_listens)
+                                                                   : disable_web(here);
+  if (verb == "alert") return alert(*app.get_subcommands().front(), command.alert, here);
+  if (verb == "confirm-lost") return confirm_lost(here, command.node);
+  if (verb == "daemon") return reexec(here, pause);
+  if (verb == "reload") return reload(here);
+  if (verb == "why" && !command.node.empty()) return why_not_on(here, "", command.resource, command.node);
+  if (verb == "why") return why(here, command.resource);
+  if (verb == "simulate") {
+    if (!command.quorum.empty()) command.what_if.quorum = command.quorum == "yes";
+    return what_if(here, command.what_if);
+  }
+  if (verb == "verify") return verify(here, command.verify);
+  if (verb == "move") return move_resource(here, command.move, pause);
+  if (verb == "standby") return standby(here, command.standby, pause);
+  if (verb == "maintenance") return maintenance(here, command.off);
+  if (verb == "add") {
+    const bool address = app.get_subcommands().front()->get_subcommands().front()->get_name() == "address";
+    return address ? add_address(here, command.add, pause) : add_service(here, command.add, pause);
+  }
+  if (verb == "remove") return remove_resource(here, command.resource, patience, pause);
+  if (verb == "cleanup") return cleanup(here, command.resource, command.node);
+  if (verb == "keygen") return keygen(here, command.key_file, key_step(command));
+  return wait_until_ready(here, patience, pause, [](const std::string& line) { print(stderr, line); });
+}
+
+int run_systole(int argc, char** argv) {
+  ::umask(022);  // a database reads some of the files that we write as its own user
+  CLI::App app("systole: monitor and control the cluster", "systole");
+  Command command;
+  describe(app, command);
+  if (argc == 1) {
+    print(stdout, app.help());
+    return exit_code::ok;
+  }
+  const std::string_view verb = argv[1];
+  const auto is_meant = [&](const CLI::App* each) { return each->get_name() == verb; };
+  if (!verb.starts_with('-') && app.get_subcommands(is_meant).empty()) {
+    print(stderr, fmt::format("systole: there is no command '{}'; 'systole --help' lists them\n", verb));
+    return exit_code::usage;
+  }
+  try {
+    app.parse(argc, argv);
+  } catch (const CLI::ParseError& problem) {
+    return app.exit(problem) == 0 ? 0 : exit_code::usage;
+  }
+  SocketLink daemon;
+  if (verb == "fence") daemon.set_patience(11min);  // crmd gives up after ten
+  ToolContext here;
+  here.daemon = &daemon;
+  const int code = perform(app, command, here);
+  print(stdout, here.out);
+  print(stderr, here.err);
+  return code;
+}
+
+}  // namespace
+
+int main(int argc, char** argv) {
+  constexpr std::array<Applet, 8> applets{{{"systole", run_systole},
+                                           {"cibadmin", run_as<cibadmin>},
+                                           {"crm_attribute", run_as<on_cib_file<crm_attribute>>},
+                                           {"crm_master", run_as<on_cib_file<crm_master>>},
+                                           {"cl_status", run_as<cl_status>},
+                                           {"hb_standby", run_as<hb_standby>},
+                                           {"hb_takeover", run_as<hb_takeover>},
+                                           {"ha_log", run_as<ha_log>}}};
+  return run_applet(applets, argc, argv);
+}

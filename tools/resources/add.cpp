@@ -1,0 +1,227 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "tools/resources/add.hpp"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <algorithm>
+
+#include "cib/model/lasting.hpp"
+#include "cib/xml/cib_xml.hpp"
+#include "cib/xml/resource_xml.hpp"
+#include "common/base/text.hpp"
+#include "health/failures.hpp"
+#include "health/status.hpp"
+#include "services/control/commands.hpp"
+
+namespace systole::tools {
+namespace {
+
+constexpr std::string_view add_tool = "systole";
+
+/// The resource that the new one depends on.
+struct Leader {
+  std::string id;
+  bool promotable = false;
+};
+
+Result<Leader> find_leader(const cib::Configuration& configuration, const std::string& name) {
+  const cib::Resource* const top = cib::find_top(configuration, ResourceId{name});
+  if (top == nullptr) return Error{Errc::not_found, fmt::format("there is no resource '{}'", name)};
+  const auto* const clone = std::get_if<cib::Clone>(top);
+  return Leader{cib::id_of(*top).value, clone != nullptr && cib::is_promotable(*clone)};
+}
+
+/// Makes the new resource run where the other one runs (or is promoted), and start after it. influence="false": an
+/// added service must not move the database.
+std::string following_xml(const std::string& id, const Leader& leader) {
+  return fmt::format(
+      R"(<rsc_colocation id="{0}-with-{1}" rsc="{0}" with-rsc="{1}"{2} score="INFINITY" influence="false"/>)"
+      R"(<rsc_order id="{1}-before-{0}" first="{1}" first-action="{3}" then="{0}" then-action="start"/>)",
+      id, leader.id, leader.promotable ? R"( with-rsc-role="Promoted")" : "", leader.promotable ? "promote" : "start");
+}
+
+/// Places an address where the agent allows reading, and next to the primary only if no other node qualifies.
+std::string readers_xml(const std::string& id, const Leader& database, std::string_view attribute) {
+  return fmt::format(
+      R"(<rsc_location id="{0}-readable" rsc="{0}"><rule id="{0}-not-readable" score="-INFINITY" boolean-op="or">)"
+      R"(<expression id="{0}-unknown" attribute="{1}" operation="not_defined"/>)"
+      R"(<expression id="{0}-zero" attribute="{1}" operation="eq" value="0" type="number"/></rule></rsc_location>)"
+      R"(<rsc_colocation id="{0}-away-from-{2}" rsc="{0}" with-rsc="{2}" with-rsc-role="Promoted" score="-150"/>)",
+      id, escape_xml(attribute), database.id);
+}
+
+/// Returns the ocf:systole:mysql of a clone; nullptr if it is something else.
+const cib::Primitive* database_in(const cib::Resource& top) {
+  const auto* const clone = std::get_if<cib::Clone>(&top);
+  const auto* const primitive = clone == nullptr ? nullptr : std::get_if<cib::Primitive>(&clone->child);
+  return primitive != nullptr && primitive->provider == "systole" && primitive->type == "mysql" ? primitive : nullptr;
+}
+
+int change_resources(ToolContext& here, cib::Request request) {
+  request.client = add_tool;
+  return change_cib(here, add_tool, std::move(request));
+}
+
+int start(ToolContext& here, const std::string& id, const std::string& resource, const std::string& constraints,
+          Duration patience, const Pause& pause) {
+  const int changed = change_resources(
+      here, {.change = cib::Change::modify,
+             .scope = "configuration",
+             .xml = fmt::format("<configuration><resources>{}</resources><constraints>{}</constraints></configuration>",
+                                resource, constraints),
+             .allow_create = true});
+  if (changed != exit_code::ok) return changed;
+  if (const int code = wait_until(here, patience, pause, [](const StatusView&) { return std::string(); }); code != 0)
+    return code;
+  const auto situation = gather_situation(*here.daemon);
+  if (!situation) return fail(here, add_tool, situation.error());
+  std::vector<std::string> nodes;
+  for (const ResourceView& view : make_status(*situation).resources)
+    for (const InstanceView& instance : view.instances)
+      if ((view.id == id || view.parent == id) && instance.role == "Started" && !instance.failed)
+        nodes.push_back(instance.node);
+  if (!nodes.empty()) {
+    here.out += fmt::format("{} runs on {}.\n", id, join(nodes, ", "));
+    return exit_code::ok;
+  }
+  here.err += fmt::format("{}: {} was added, but does not run\n", add_tool, id);
+  for (const Failure& failure : failures_in(situation->status, situation->now_s))
+    if (failure.resource == id || id == failure.resource + "-clone")
+      here.err += fmt::format("  {}\n", recovery_of(*situation, failure).text);
+  here.err += fmt::format("'systole why {0}' says more. To undo: systole remove {0}\n", id);
+  return exit_code::error;
+}
+
+/// Fails if the id is taken or not valid in XML.
+Result<std::string> free_id(const cib::Configuration& configuration, const std::string& wanted,
+                            const std::string& otherwise) {
+  const std::string id = wanted.empty() ? otherwise : wanted;
+  if (id != safe_id(id)) return Error{Errc::invalid, fmt::format("'{}' is not a valid name of a resource", id)};
+  if (cib::find_top(configuration, ResourceId{id}) != nullptr)
+    return Error{Errc::exists, fmt::format("there is a resource '{}' already; choose another --name", id)};
+  return id;
+}
+
+const cib::Primitive* owner_of(const cib::Configuration& configuration, const std::string& ip) {
+  for (const cib::Primitive* const each : cib::primitives_of(configuration))
+    if (cib::value_of(each->instance, "ip") == ip) return each;
+  return nullptr;
+}
+
+/// Returns the ids of the constraints that name the resource. Fails if a set names it together with others.
+Result<std::vector<std::string>> constraints_of(const cib::Configuration& configuration, const ResourceId& id) {
+  std::vector<std::string> ids;
+  std::string in_set;
+  const auto look = [&](const std::string& constraint, const std::vector<cib::ResourceSet>& sets, bool named) {
+    if (named) ids.push_back(constraint);
+    for (const cib::ResourceSet& set : sets)
+      if (std::ranges::find(set.members, id) != set.members.end()) in_set = constraint;
+  };
+  for (const cib::Location& each : configuration.locations) look(each.id, each.sets, each.resource == id);
+  for (const cib::Colocation& each : configuration.colocations)
+    look(each.id, each.sets, each.resource == id || each.with == id);
+  for (const cib::Order& each : configuration.orders) look(each.id, each.sets, each.first == id || each.then == id);
+  if (in_set.empty()) return ids;
+  return Error{Errc::invalid,
+               fmt::format("the constraint '{}' names {} together with other resources; change it with cibadmin first",
+                           in_set, id.value)};
+}
+
+/// Returns why this command must not remove the resource; "" if it may.
+std::string objection(const cib::Resource& top, const std::string& name) {
+  if (std::holds_alternative<cib::Group>(top) && cib::id_of(top).value != name)
+    return fmt::format("{0} is a member of the group {1}: remove {1}, or change the group with cibadmin", name,
+                       cib::id_of(top).value);
+  if (database_in(top) == nullptr) return "";
+  return fmt::format("{} is a database: run 'systole mysql leave' on each of its nodes instead", name);
+}
+
+}  // namespace
+
+int add_address(ToolContext& here, const AddOptions& options, const Pause& pause) {
+  auto address = parse_wanted_address(options.what);
+  if (!address) return usage(here, add_tool, fmt::format("'{}' is not a valid ADDRESS[/PREFIX]", options.what));
+  address->nic = options.nic;
+  const auto situation = gather_situation(*here.daemon);
+  if (!situation) return fail(here, add_tool, situation.error());
+  const cib::Configuration& configuration = situation->configuration;
+  if (const cib::Primitive* const owner = owner_of(configuration, address->ip))
+    return fail(here, add_tool,
+                {Errc::exists, fmt::format("{} has the address {} already", owner->id.value, address->ip)});
+  const auto id = free_id(configuration, options.name, "ip-" + safe_id(address->ip));
+  if (!id) return fail(here, add_tool, id.error());
+  std::string constraints;
+  const std::string& other = options.readers.empty() ? options.with : options.readers;
+  if (!other.empty()) {
+    const auto leader = find_leader(configuration, other);
+    if (!leader) return fail(here, add_tool, leader.error());
+    const cib::Primitive* const database = database_in(*cib::find_top(configuration, ResourceId{leader->id}));
+    if (!options.readers.empty() && database == nullptr)
+      return fail(here, add_tool, {Errc::invalid, fmt::format("{} is not a database of ocf:systole:mysql", other)});
+    constraints =
+        options.readers.empty()
+            ? following_xml(*id, *leader)
+            : readers_xml(*id, *leader, cib::value_of(database->instance, "reader_attribute").value_or("readable"));
+  }
+  return start(here, *id, address_xml(*id, *address), constraints, options.patience, pause);
+}
+
+int add_service(ToolContext& here, const AddOptions& options, const Pause& pause) {
+  constexpr std::string_view suffix = ".service";
+  const std::string unit =
+      options.what.ends_with(suffix) ? options.what.substr(0, options.what.size() - suffix.size()) : options.what;
+  const auto situation = gather_situation(*here.daemon);
+  if (!situation) return fail(here, add_tool, situation.error());
+  const auto id = free_id(situation->configuration, options.name, safe_id(unit));
+  if (!id) return fail(here, add_tool, id.error());
+  std::string constraints;
+  const std::string top = options.everywhere ? *id + "-clone" : *id;
+  if (!options.with.empty()) {
+    const auto leader = find_leader(situation->configuration, options.with);
+    if (!leader) return fail(here, add_tool, leader.error());
+    constraints = following_xml(top, *leader);
+  }
+  const bool systemd = ::access("/run/systemd/system", F_OK) == 0;
+  std::vector<WantedPair> meta{failures_expire};
+  if (options.guardian_can_stop) meta.push_back({"guardian", cib::guardian_can_stop, "true"});
+  std::string resource =
+      fmt::format(R"(<primitive id="{}" class="{}" type="{}">)", *id, systemd ? "systemd" : "lsb", escape_xml(unit)) +
+      pairs_xml("meta_attributes", *id + "-meta", meta) +
+      operations_xml(*id, {{"start", "0", "100s"}, {"stop", "0", "100s"}, {"monitor", "10s", "60s"}}) + "</primitive>";
+  if (options.everywhere) resource = fmt::format(R"(<clone id="{}">{}</clone>)", top, resource);
+  const int code = start(here, top, resource, constraints, options.patience, pause);
+  if (code == exit_code::ok && systemd)
+    here.out +=
+        fmt::format("The cluster starts and stops it from now on. On each node run: systemctl disable {}\n", unit);
+  if (const auto added = gather_situation(*here.daemon); added && waits_for_confirmation(*added))
+    for (const cib::Lasting& each : cib::lasting_resources(added->configuration))
+      if (each.id.value == *id && each.moves)
+        here.out += fmt::format("{} cannot fail over by itself: {}.\nTo change that: {}.\n", *id, why_lasting_waits,
+                                how_to_end_lasting);
+  return code;
+}
+
+int remove_resource(ToolContext& here, const std::string& name, Duration patience, const Pause& pause) {
+  const auto situation = gather_situation(*here.daemon);
+  if (!situation) return fail(here, add_tool, situation.error());
+  const cib::Resource* const top = cib::find_top(situation->configuration, ResourceId{name});
+  if (top == nullptr) return fail(here, add_tool, {Errc::not_found, fmt::format("there is no resource '{}'", name)});
+  if (const std::string why_not = objection(*top, name); !why_not.empty())
+    return fail(here, add_tool, {Errc::invalid, why_not});
+  const ResourceId id = cib::id_of(*top);
+  auto ids = constraints_of(situation->configuration, id);
+  if (!ids) return fail(here, add_tool, ids.error());
+  const std::string constraints = join(*ids, ", ");
+  ids->push_back(id.value);
+  for (std::string& each : *ids) each = fmt::format("@id='{}'", each);
+  const int changed = change_resources(here, {.change = cib::Change::erase,
+                                              .xpath = fmt::format("//configuration//*[{}]", join(*ids, " or ")),
+                                              .all_matches = true});
+  if (changed != exit_code::ok) return changed;
+  here.out += fmt::format("{} is no longer in the configuration{}{}.\n", id.value,
+                          constraints.empty() ? "" : "; its constraints went with it: ", constraints);
+  return wait_until(here, patience, pause, [](const StatusView&) { return std::string(); });
+}
+
+}  // namespace systole::tools

@@ -1,0 +1,4 @@
+# events, link status and verify.
+systole_library(status_commands KIND outer
+  SOURCES commands.cpp verify.cpp
+  USES control)

@@ -1,0 +1,175 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Names in the JSON output must not change; new ones may be added.
+#include "tools/status/commands.hpp"
+#include <fmt/format.h>
+#include <cmath>
+#include <ctime>
+#include "common/base/text.hpp"
+#include "common/client/json.hpp"
+#include "common/os/local_time.hpp"
+#include "common/wire/codec.hpp"
+#include "health/status.hpp"
+#include "services/control/commands.hpp"
+
+namespace systole::tools {
+namespace {
+
+namespace ipc = wire::ipc;
+
+std::string round_trip_text(const ipc::LinkInfo& link) {
+  if (!link.round_trip) return "-";
+  const auto ms = [](std::int64_t us) { return static_cast<double>(us) / 1000; };
+  return fmt::format("{:.2f} / {:.2f} / {:.2f}", ms(link.round_trip->least_us), ms(link.round_trip->average_us),
+                     ms(link.round_trip->most_us));
+}
+
+std::string age(std::int64_t ms) {
+  return to_text(std::chrono::seconds(ms / 1000));
+}
+
+std::string line(std::string_view peer, std::size_t index, const ipc::LinkInfo& link) {
+  const std::string loss = link.expected == 0 || link.state != "up" ? "-" : fmt::format("{:.1f} %", loss_percent(link));
+  return fmt::format("{:<12} {:>4}  {:<22} {:<5} {:>10} {:>8}  {:>22} {:>5}\n", peer, index, link.address, link.state,
+                     age(link.lasts_ms), loss, round_trip_text(link), link.flaps);
+}
+
+}  // namespace
+
+using wire::ChronicleEntry;
+using wire::Happened;
+
+std::optional<std::int64_t> parse_since(const std::string& text, std::int64_t now_ms) {
+  const std::time_t now = now_ms / 1000;
+  std::tm day{};
+  ::localtime_r(&now, &day);
+  day.tm_hour = day.tm_min = day.tm_sec = 0;
+  day.tm_isdst = -1;
+  const auto at = [](std::tm parts) { return std::int64_t{::mktime(&parts)} * 1000; };
+  if (text == "today") return at(day);
+  if (text == "yesterday") {
+    --day.tm_mday;
+    return at(day);
+  }
+  for (const char* const form : {"%Y-%m-%d %H:%M:%S", "%Y-%m-%d %H:%M", "%Y-%m-%d", "%H:%M:%S", "%H:%M"}) {
+    std::tm parts = day;
+    const char* const end = ::strptime(text.c_str(), form, &parts);
+    if (end != nullptr && *end == '\0') return at(parts);
+  }
+  if (const auto ago = parse_duration(text)) return now_ms - to_ms(*ago);
+  return std::nullopt;
+}
+
+std::string invalid_since(const std::string& text) {
+  return fmt::format("--since: '{}' is not a time. Examples: yesterday, 2h, 03:00, '2026-12-19 03:00'", text);
+}
+
+namespace {
+
+std::string_view name_of(Happened what) {
+  switch (what) {
+    case Happened::started:
+      return "started";
+    case Happened::shuts_down:
+      return "shuts-down";
+    case Happened::lost:
+      return "lost";
+    case Happened::lease_over:
+      return "lease-over";
+    case Happened::leads:
+      return "leads";
+    case Happened::joined:
+      return "joined";
+    case Happened::expelled:
+      return "expelled";
+    case Happened::done:
+      return "done";
+    case Happened::failed:
+      return "failed";
+    case Happened::out_of_service:
+      return "out-of-service";
+    case Happened::in_service:
+      return "in-service";
+    case Happened::degraded:
+      return "degraded";
+    case Happened::recovered:
+      return "recovered";
+    case Happened::configured:
+      return "configured";
+    case Happened::trouble:
+      return "trouble";
+    case Happened::trouble_over:
+      return "trouble-over";
+    case Happened::told:
+      return "told";
+    case Happened::noted:
+      return "noted";
+    case Happened::warned:
+      return "warned";
+    case Happened::fenced:
+      return "fenced";
+  }
+  return "unknown";
+}
+
+Json entry_json(const ChronicleEntry& entry) {
+  return {{"time_ms", entry.at_ms},       {"by", entry.by},
+          {"event", name_of(entry.what)}, {"node", entry.node},
+          {"resource", entry.resource},   {"operation", entry.operation},
+          {"reason", entry.why},          {"lasted_ms", entry.lasted_ms}};
+}
+
+}  // namespace
+
+int events(ToolContext& here, const EventsOptions& options, std::int64_t now_ms) {
+  const auto since = parse_since(options.since, now_ms);
+  if (!since) return usage(here, "systole", invalid_since(options.since));
+  wire::ipc::ChronicleReply chronicle;
+  if (const auto read = update_chronicle(*here.daemon, chronicle); !read) return fail(here, "systole", read.error());
+  if (options.json) {
+    std::erase_if(chronicle.entries, [&](const ChronicleEntry& entry) { return entry.at_ms < *since; });
+    here.out += printed(array(chronicle.entries, entry_json));
+    return exit_code::ok;
+  }
+  const auto view = gather_status(*here.daemon);
+  if (!view) return fail(here, "systole", view.error());
+  std::vector<Story> stories = stories_of(chronicle.entries);
+  std::erase_if(stories, [&](const Story& story) { return story.lines.empty() || story.lines.back().at_ms < *since; });
+  for (const Story& story : stories) here.out += story_text(story) + "\n";
+  if (stories.empty())
+    here.out += fmt::format("Nothing has happened since {}.\n", local_time(*since / 1000, "%Y-%m-%d %H:%M"));
+  here.out += fmt::format("{}Now: {}", stories.empty() ? "\n" : "", verdict_with_problems(*view));
+  return exit_code::ok;
+}
+
+// Names in the JSON output must not change; new ones may be added.
+
+std::string links_text(const ipc::ClusterInfo& cluster) {
+  std::string text = fmt::format("{:<12} {:>4}  {:<22} {:<5} {:>10} {:>8}  {:>22} {:>5}\n", "Peer", "Link", "Address",
+                                 "State", "for", "Loss", "Round trip (ms) *", "Flaps");
+  for (const ipc::NodeInfo& node : cluster.nodes)
+    for (std::size_t i = 0; i < node.links.size(); ++i) text += line(node.name, i, node.links[i]);
+  text +=
+      "* minimum / average / maximum of the last packets, which go out over the fastest link and return over this "
+      "one\n";
+  const std::vector<std::string> troubles = link_troubles(cluster);
+  for (const std::string& trouble : troubles) text += trouble + "\n";
+  return text + (troubles.empty() ? fmt::format("All links of {} work.\n", cluster.self) : "");
+}
+
+std::string links_json(const ipc::ClusterInfo& cluster) {
+  Json peers = Json::array();
+  for (const ipc::NodeInfo& node : cluster.nodes)
+    if (node.name != cluster.self)
+      peers.push_back({{"name", node.name}, {"up", node.up}, {"links", array(node.links, link_json)}});
+  return printed({{"cluster", cluster.cluster}, {"self", cluster.self}, {"peers", peers}});
+}
+
+int link_status(ToolContext& here, bool json) {
+  const auto reply = here.daemon->ask(ipc::QueryCluster{});
+  if (!reply) return fail(here, "systole", reply.error());
+  if (!reply->cluster) return fail(here, "systole", refusal(*reply));
+  here.out += json ? links_json(*reply->cluster) : links_text(*reply->cluster);
+  return link_troubles(*reply->cluster).empty() ? exit_code::ok : exit_code::error;
+}
+
+}  // namespace systole::tools

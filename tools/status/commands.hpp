@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// `systole events` tells what happened in the cluster.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+#include "common/client/json.hpp"
+#include "common/client/tool.hpp"
+#include "common/wire/chronicle_entry.hpp"
+#include "common/wire/ipc.hpp"
+#include "health/incidents.hpp"
+
+namespace systole::tools {
+
+/// Accepts "today", "yesterday", "03:00", "2026-12-19", "2026-12-19 03:00", and a duration before now, such as "2h".
+/// Returns milliseconds since 1970.
+std::optional<std::int64_t> parse_since(const std::string& text, std::int64_t now_ms);
+/// Returns the error message for a text that parse_since() refuses.
+std::string invalid_since(const std::string& text);
+
+struct EventsOptions {
+  std::string since = "yesterday";
+  bool json = false;
+};
+int events(ToolContext& here, const EventsOptions& options, std::int64_t now_ms);
+
+// `systole link status` shows each link to each peer, as crmd on the local node measures it.
+
+std::string links_text(const wire::ipc::ClusterInfo& cluster);
+std::string links_json(const wire::ipc::ClusterInfo& cluster);
+
+/// Returns exit code 1 if a link has a problem.
+int link_status(ToolContext& here, bool json);
+
+struct VerifyOptions {
+  std::string config = "/etc/systole/cluster.conf", node, cib_file;
+  std::string units = "/etc/systemd/system";  // where systemd keeps the links to units that start at boot
+};
+int verify(ToolContext& here, const VerifyOptions& options);
+
+/// Waits until whichever cluster manager runs here has completed all actions.
+Result<void> wait_until_idle(bool crmd, Duration limit);
+
+}  // namespace systole::tools
