@@ -11,7 +11,7 @@
 #include "crmd/fencer/devices.hpp"
 #include "crmd/scheduler/scheduler.hpp"
 
-namespace systole::tools {
+namespace systole::health {
 namespace {
 
 using scheduler::Role;
@@ -120,9 +120,9 @@ std::string why_not_promoted(const Situation& now, const std::string& id, const 
   for (const scheduler::Active& active : scheduler::observe_active(case_of(now).view())) {
     if (plain(active.resource) != id || active.node.value != node || active.role == Role::stopped) continue;
     if (active.failed) return fmt::format("{} on {}: {}", id, node, active.failure);
-    if (score == attributes.end()) return fmt::format("{} on {} has no promotion score ({})", id, node, name);
+    if (score == attributes.end()) return fmt::format("{} on {} has not reported that it can be promoted", id, node);
     if (parse_score(score->second).value_or(Score{}).points < 0)
-      return fmt::format("{} on {} must not be promoted now: its promotion score is {}", id, node, score->second);
+      return fmt::format("{} on {} must not be promoted now, according to its agent", id, node);
     return {};
   }
   return fmt::format("{} does not run on {}", id, node);
@@ -155,27 +155,17 @@ std::optional<Retry> next_attempt(const Situation& now, const Failure& failure) 
   return std::nullopt;
 }
 
-bool mentions(const std::string& text, std::initializer_list<std::string_view> phrases) {
-  return std::ranges::any_of(phrases, [&](std::string_view each) { return text.find(each) != std::string::npos; });
-}
-
-/// Returns whether a database server ended because its files are damaged, and not, for example, because of an invalid
-/// option.
-bool speaks_of_damage(const std::string& why) {
-  return mentions(why, {"InnoDB", "Aria", "corrupt", "Corrupt", "damaged"});
-}
-
 /// Returns what helps if the resource fails again and again, the most probable cure first.
 std::vector<std::string> cures_of(const Situation& now, const Failure& failure) {
-  if (mentions(failure.why, {"error 28 ", "errno: 28", "No space left", "is full"}))
+  if (failure.cause == Cause::disk_full)
     return {fmt::format("on {}, make room on the disk (df -h), then run 'systole cleanup {}'", failure.node,
                         failure.resource)};
   const auto database = now.databases.find(failure.resource);
-  if (database == now.databases.end() || !failure.why.starts_with(mysql::ended_while_starting) ||
+  if (database == now.databases.end() || failure.cause < Cause::refused_to_start ||
       !mysql::has_whole_copy_elsewhere(database->second, failure.node))
     return {
         fmt::format("fix what made {0} fail on {1}, then run 'systole cleanup {0}'", failure.resource, failure.node)};
-  if (!speaks_of_damage(failure.why))
+  if (failure.cause != Cause::damaged)
     return {fmt::format("on {}, fix the cause, then run 'systole cleanup {}'", failure.node, failure.resource)};
   return {
       fmt::format("on {}, run 'systole mysql reseed {}', which replaces a damaged database by a new copy", failure.node,
@@ -240,7 +230,7 @@ class Judge {
     const auto database = now_.databases.find(id);
     if (database == now_.databases.end() || database->second.record.in_sync == node) return false;
     return std::ranges::any_of(complaints_in(now_.status, now_.now_s), [&](const Complaint& each) {
-      return each.resource == id && each.node == node && each.text.find(mysql::not_joined) != std::string::npos;
+      return each.resource == id && each.node == node && each.cause == Cause::not_joined;
     });
   }
 
@@ -302,6 +292,7 @@ class Judge {
         const Recovery recovery = recovery_of(now_, failure);
         ending.advice.insert(ending.advice.end(), recovery.advice.begin(), recovery.advice.end());
         ending.heals = ending.heals || recovery.heals;
+        ending.failed_on.push_back(node);
         return recovery.text;
       }
     if (!runs && is_receiving_copy(id, node)) {
@@ -413,9 +404,8 @@ Recovery recovery_of(const Situation& now, const Failure& failure) {
     return {.text = failure.text};  // it only runs as a replica again
   if (works) {
     // "Not running" would read as if it still did not.
-    const bool had_ended = failure.why.find(cib::to_words(OcfCode::not_running)) != std::string::npos;
     return {.text = fmt::format("{} runs again on {} after a failure{}{}", failure.resource, failure.node, failure.when,
-                                had_ended ? "" : fmt::format(" (reason: {})", failure.why)),
+                                failure.was_not_running ? "" : fmt::format(" (reason: {})", failure.why)),
             .heals = true};
   }
   const auto retry = next_attempt(now, failure);
@@ -429,7 +419,7 @@ Recovery recovery_of(const Situation& now, const Failure& failure) {
             .advice = std::move(cures)};
   // What could not be started, for example because of an invalid option, will probably fail again.
   if (failure.operation != "start") cures.front() = "if it does not run after that: " + cures.front();
-  const bool hopeless = failure.why.starts_with(mysql::ended_while_starting);
+  const bool hopeless = failure.cause >= Cause::disk_full;
   return {.text = fmt::format("{}; the cluster tries again{}", failure.text, when),
           .advice = std::move(cures),
           .heals = !hopeless};
@@ -468,6 +458,11 @@ std::string how_to_end_standby(const Situation& now, const std::string& node) {
       return fmt::format("to let {} run resources again, fix the failure (on-fail=standby), then run 'systole cleanup'",
                          node);
   return how_to_end_standby(node);
+}
+
+std::string node_to_promote(const Situation& now, const std::string& id) {
+  Places places = planned(case_of(now));
+  return places[id].empty() ? "" : *places[id].begin();
 }
 
 Situation without_node(Situation now, const std::string& node) {
@@ -533,4 +528,4 @@ std::vector<Ending> without_takeover(const Situation& now) {
   return all;
 }
 
-}  // namespace systole::tools
+}  // namespace systole::health

@@ -14,7 +14,7 @@
 #include "common/wire/ipc.hpp"
 #include "health/failures.hpp"
 
-namespace systole::tools {
+namespace systole::health {
 
 struct Situation {
   wire::ipc::ClusterInfo cluster;
@@ -35,6 +35,7 @@ struct Ending {
   std::vector<std::string> advice;  // what the administrator can do; empty if waiting is all
   bool heals = false;               // another instance can take over soon without any action
   bool nodes_missing = false;       // the only reason is that all other nodes are offline, in standby or in maintenance
+  std::vector<std::string> failed_on = {};  // the nodes for which `why` names a failure of the resource
 };
 
 /// How a failure ends.
@@ -64,6 +65,9 @@ std::string how_to_end_standby(const std::string& node);
 std::string how_to_end_standby(const Situation& now, const std::string& node);
 inline constexpr std::string_view how_to_end_maintenance = "to end the maintenance: systole maintenance --off";
 
+/// Returns the node on which the scheduler wants the resource to be promoted; "" if there is none.
+std::string node_to_promote(const Situation& now, const std::string& id);
+
 /// Returns the situation right after the node has lost power.
 Situation without_node(Situation now, const std::string& node);
 std::vector<Ending> endings_without(const Situation& now, const std::string& node);
@@ -82,4 +86,4 @@ std::vector<Ending> without_takeover(const Situation& now);
 /// Returns whether the resource is a database that is configured to keep no primary record (durability available).
 bool is_unrecorded_database(const cib::Configuration& configuration, const std::string& id);
 
-}  // namespace systole::tools
+}  // namespace systole::health

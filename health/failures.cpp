@@ -5,10 +5,11 @@
 
 #include <cstdlib>
 
+#include <algorithm>
 #include "agents/mysql/failover/takeover.hpp"
 #include "common/os/local_time.hpp"
 
-namespace systole::tools {
+namespace systole::health {
 namespace {
 
 constexpr std::int64_t day_s = 24 * 3600;
@@ -33,6 +34,18 @@ std::string why(const cib::OperationResult& result) {
 
 }  // namespace
 
+Cause cause_of(std::string_view reason) {
+  const auto mentions = [reason](std::initializer_list<std::string_view> phrases) {
+    return std::ranges::any_of(phrases,
+                               [&](std::string_view each) { return reason.find(each) != std::string_view::npos; });
+  };
+  if (reason == mysql::planned_restart) return Cause::planned_restart;
+  if (reason.starts_with(mysql::not_joined)) return Cause::not_joined;
+  if (mentions({"error 28 ", "errno: 28", "No space left", "is full"})) return Cause::disk_full;
+  if (!reason.starts_with(mysql::ended_while_starting)) return Cause::other;
+  return mentions({"InnoDB", "Aria", "corrupt", "Corrupt", "damaged"}) ? Cause::damaged : Cause::refused_to_start;
+}
+
 std::string clock_words(std::int64_t time_s, std::int64_t now_s) {
   if (time_s <= 0) return {};
   const char* const form = std::abs(now_s - time_s) < day_s ? " at %H:%M:%S" : " on %Y-%m-%d at %H:%M:%S";
@@ -51,13 +64,15 @@ std::vector<Failure> failures_in(const cib::Status& status, std::int64_t now_s) 
       const auto last = history.entries.find("last_failure_0");
       if (last == history.entries.end() || cib::fail_count(state, resource).points <= 0) continue;
       const cib::OperationResult& result = last->second;
-      if (result.exit_reason == mysql::planned_restart) continue;
+      if (cause_of(result.exit_reason) == Cause::planned_restart) continue;
       Failure failure{.resource = resource.value,
                       .node = node.value,
                       .operation = result.operation,
                       .when = clock_words(result.last_rc_change, now_s),
                       .why = why(result),
-                      .text = {}};
+                      .text = {},
+                      .cause = cause_of(result.exit_reason),
+                      .was_not_running = result.rc == int(OcfCode::not_running)};
       failure.text = fmt::format("{} {} on {}{}: {}", failure.resource, what_failed(result), failure.node, failure.when,
                                  failure.why);
       all.push_back(std::move(failure));
@@ -75,11 +90,12 @@ std::vector<Complaint> complaints_in(const cib::Status& status, std::int64_t now
         if (!result.degraded() || outdated) continue;
         all.push_back({resource.value, node.value,
                        fmt::format("{} on {}{}: {}", resource.value, node.value,
-                                   since_words(result.last_rc_change, now_s), why(result))});
+                                   since_words(result.last_rc_change, now_s), why(result)),
+                       cause_of(result.exit_reason)});
         break;
       }
     }
   return all;
 }
 
-}  // namespace systole::tools
+}  // namespace systole::health

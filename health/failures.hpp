@@ -8,12 +8,26 @@
 
 #include "cib/model/status.hpp"
 
-namespace systole::tools {
+namespace systole::health {
+
+/// What an exit reason stands for. It is the only channel that OCF gives an agent for this, so cause_of() is the one
+/// place that reads it.
+enum class Cause {
+  other,
+  planned_restart,  // a database restarts with its new copy
+  not_joined,       // `systole mysql join` has not been run on the node
+  disk_full,
+  refused_to_start,  // a database server gave up, for example because of an invalid option
+  damaged,           // the same, because of its files
+};
+Cause cause_of(std::string_view exit_reason);
 
 struct Failure {
   std::string resource, node, operation;
   std::string when, why;  // " at 10:35:40", "access denied for root"
   std::string text;       // "db could not be started on n1 at 10:35:40: access denied for root"
+  Cause cause = Cause::other;
+  bool was_not_running = false;
 };
 /// Returns the failures of resources with a fail count. Those that are older than a day at `now_s` include the date.
 std::vector<Failure> failures_in(const cib::Status& status, std::int64_t now_s);
@@ -23,6 +37,7 @@ std::vector<Failure> failures_in(const cib::Status& status, std::int64_t now_s);
 struct Complaint {
   std::string resource, node;
   std::string text;  // "db on n1 since 10:35:40: access denied for root"
+  Cause cause = Cause::other;
 };
 std::vector<Complaint> complaints_in(const cib::Status& status, std::int64_t now_s);
 
@@ -32,4 +47,4 @@ std::string clock_words(std::int64_t time_s, std::int64_t now_s);
 /// The same with " since" instead of " at".
 std::string since_words(std::int64_t time_s, std::int64_t now_s);
 
-}  // namespace systole::tools
+}  // namespace systole::health

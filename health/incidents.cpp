@@ -9,11 +9,11 @@
 #include <set>
 #include <string_view>
 
-#include "agents/mysql/failover/takeover.hpp"
 #include "common/base/text.hpp"
 #include "common/os/local_time.hpp"
+#include "health/failures.hpp"
 
-namespace systole::tools {
+namespace systole::health {
 namespace {
 
 using wire::ChronicleEntry;
@@ -81,7 +81,7 @@ std::string sentence(const ChronicleEntry& entry) {
       return fmt::format("{} was {} on {} in {}", entry.resource, past_tense(entry.operation), entry.node,
                          seconds(entry.lasted_ms));
     case Happened::failed:
-      if (entry.why == mysql::planned_restart)
+      if (cause_of(entry.why) == Cause::planned_restart)
         return fmt::format("{} on {} has received a new copy of the database, and restarts with it", entry.resource,
                            entry.node);
       return fmt::format("{} failed on {} ({}){}", entry.resource, entry.node, entry.operation, because(entry.why));
@@ -131,7 +131,7 @@ bool is_cause(const ChronicleEntry& entry) {
     case Happened::warned:
       return true;
     case Happened::failed:
-      return entry.why != mysql::planned_restart;
+      return cause_of(entry.why) != Cause::planned_restart;
     case Happened::leads:
     case Happened::joined:
     case Happened::done:
@@ -191,7 +191,7 @@ std::optional<std::pair<Fact, std::string>> fact_in(const ChronicleEntry& entry)
     case Happened::shuts_down:
       return std::pair(Fact::left, entry.node);
     case Happened::failed:
-      if (entry.why == mysql::planned_restart) return std::nullopt;
+      if (cause_of(entry.why) == Cause::planned_restart) return std::nullopt;
       return std::pair(Fact::failed, fmt::format("{} on {}", entry.resource, entry.node));
     case Happened::degraded:
       return std::pair(Fact::problem, fmt::format("{} on {}", entry.resource, entry.node));
@@ -421,4 +421,4 @@ std::string story_text(const Story& story) {
   return text;
 }
 
-}  // namespace systole::tools
+}  // namespace systole::health

@@ -9,7 +9,7 @@
 
 #include "common/wire/chronicle_entry.hpp"
 
-namespace systole::tools {
+namespace systole::health {
 
 /// Returns the entries as people see them: without what was to be expected after a shutdown, what a node says that was
 /// itself lost, restarts that were planned, and retries of a failed start. `why` of `started` is set if the machine was
@@ -33,4 +33,4 @@ struct Story {
 std::vector<Story> stories_of(const std::vector<wire::ChronicleEntry>& entries);
 std::string story_text(const Story& story);
 
-}  // namespace systole::tools
+}  // namespace systole::health

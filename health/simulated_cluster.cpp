@@ -11,7 +11,7 @@
 #include "crmd/scheduler/outcome.hpp"
 #include "health/continuity.hpp"
 
-namespace systole::tools {
+namespace systole::health {
 
 namespace {
 
@@ -227,4 +227,4 @@ Result<std::string> SimulatedCluster::fail_resource(const std::string& asked) {
                      failed.resource.value, to_text(monitor->interval));
 }
 
-}  // namespace systole::tools
+}  // namespace systole::health

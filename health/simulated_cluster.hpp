@@ -13,7 +13,7 @@
 #include "common/base/result.hpp"
 #include "crmd/scheduler/scheduler.hpp"
 
-namespace systole::tools {
+namespace systole::health {
 
 struct Situation;
 
@@ -66,4 +66,4 @@ class SimulatedCluster {
   std::int32_t call_id_ = 0;  // the highest so far
 };
 
-}  // namespace systole::tools
+}  // namespace systole::health

@@ -1,22 +1,21 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Collects and evaluates the data. The scheduler's own functions derive from the history where resources run.
 #include "health/status.hpp"
-
 #include <fmt/format.h>
-
 #include <algorithm>
 #include <ctime>
-
 #include "cib/xml/cib_xml.hpp"
 #include "common/base/exit_codes.hpp"
+#include "common/base/limits.hpp"
+#include "common/base/names.hpp"
 #include "common/base/text.hpp"
 #include "common/base/time.hpp"
 #include "common/config/cluster_conf.hpp"
+#include "common/os/local_time.hpp"
 #include "crmd/scheduler/scheduler.hpp"
-#include "health/certificates.hpp"
 #include "health/failures.hpp"
 
-namespace systole::tools {
+namespace systole::health {
 namespace {
 
 namespace ipc = wire::ipc;
@@ -112,32 +111,32 @@ void fill_instances(std::vector<ResourceView>& resources, const scheduler::View&
 }
 
 /// A database first applies all writes that it has received, which takes long after a long ALTER TABLE.
-std::string why_not_promoted(const std::string& id, const std::vector<std::string>& under_way) {
-  for (const std::string& action : under_way)
-    if (const auto all = words(action); all.size() > 3 && all[0] == "promote" && all[1] == id)
-      return fmt::format("{} is being promoted on {}, so no action is needed for it", id, all[3]);
-  return fmt::format("{} is promoted nowhere", id);
+Finding not_promoted(const Situation& situation, const std::string& id) {
+  const std::string node = situation.cluster.under_way.empty() ? "" : node_to_promote(situation, id);
+  return {Kind::not_promoted, node, id,
+          node.empty() ? fmt::format("{} is promoted nowhere", id)
+                       : fmt::format("{} is being promoted on {}, so no action is needed for it", id, node)};
 }
 
-void judge_resource(const ResourceView& resource, StatusView& view) {
+void judge_resource(const Situation& situation, const ResourceView& resource, Findings& findings) {
   if (!resource.wanted) return;
+  const std::string& id = resource.id;
   const int running = resource.instances_running;
   if (resource.agent.starts_with("stonith:")) {
-    if (running == 0 && view.missing.empty() && view.cluster.settled) {
-      view.missing.push_back(fmt::format("the fencing device {} does not work", resource.id));
-      view.advice.emplace_back("'systole fence test' says why");
-    }
+    if (running == 0 && !findings.has(Health::no_redundancy) && situation.cluster.settled)
+      findings.add({Kind::fence_device_failed,
+                    "",
+                    id,
+                    fmt::format("the fencing device {} does not work", id),
+                    {"'systole fence test' says why"}});
   } else if (running == 0) {
-    view.outages.push_back(fmt::format("{} runs nowhere", resource.id));
+    findings.add({Kind::stopped, "", id, fmt::format("{} runs nowhere", id)});
   } else if (resource.promoted_running < std::min(resource.promoted_wanted, 1)) {
-    view.outages.push_back(why_not_promoted(resource.id, view.cluster.under_way));
+    findings.add(not_promoted(situation, id));
   } else if (running < resource.instances_wanted) {
-    view.missing.push_back(fmt::format("{} runs on {} of {} nodes", resource.id, running, resource.instances_wanted));
+    findings.add({Kind::instances_missing, "", id,
+                  fmt::format("{} runs on {} of {} nodes", id, running, resource.instances_wanted)});
   }
-}
-
-void add(std::vector<std::string>& list, const std::string& text) {
-  if (!text.empty() && std::ranges::find(list, text) == list.end()) list.push_back(text);
 }
 
 /// Says which node must return if no node that is online has every acknowledged write.
@@ -150,9 +149,12 @@ void explain_missing_primary(const std::string& id, const mysql::DatabaseFacts& 
   const auto is_online = [&](const ipc::NodeInfo& node) { return node.up && std::ranges::count(complete, node.name); };
   if (complete.empty() || std::ranges::any_of(view.cluster.nodes, is_online)) return;
   const std::string names = join(complete, " and ");
-  add(view.outages,
-      fmt::format("only {} {} every acknowledged write of {}", names, complete.size() == 1 ? "has" : "have", id));
-  add(view.advice, fmt::format("if {} cannot return, 'systole mysql status' says how to continue without it", names));
+  view.findings.add(
+      {Kind::data_offline,
+       complete.front(),
+       id,
+       fmt::format("only {} {} every acknowledged write of {}", names, complete.size() == 1 ? "has" : "have", id),
+       {fmt::format("if {} cannot return, 'systole mysql status' says how to continue without it", names)}});
 }
 
 /// The CIB says only that a promotion once succeeded. Without monitors, it even shows a server that has ended.
@@ -164,11 +166,16 @@ void judge_promoted(const std::string& id, const mysql::DatabaseFacts& facts, St
   const auto kind = told == facts.notices.end() ? mysql::Notice::Kind::down : told->second.kind;
   if (kind == mysql::Notice::Kind::primary) return;
   if (!resource->managed && kind == mysql::Notice::Kind::down)
-    view.outages.push_back(
-        fmt::format("the server of {} on {} has ended, and the cluster does not restart it now", id, primary));
+    view.findings.add(
+        {Kind::server_ended, primary, id,
+         fmt::format("the server of {} on {} has ended, and the cluster does not restart it now", id, primary)});
   else
-    view.healing.push_back(
-        view.outages.emplace_back(fmt::format("{}: {} has not confirmed that it accepts writes", id, primary)));
+    view.findings.add({Kind::primary_unconfirmed,
+                       primary,
+                       id,
+                       fmt::format("{}: {} has not confirmed that it accepts writes", id, primary),
+                       {},
+                       true});
 }
 
 /// Adds the databases that keep no record, and so promise nothing about acknowledged writes.
@@ -220,86 +227,78 @@ void count_copies(const Situation& situation, const std::vector<Ending>& endings
   }
 }
 
-/// Adds databases that cannot work, and resources that would stop if their node failed.
-void judge_continuity(const Situation& situation, StatusView& view) {
+/// Adds databases that cannot work, and resources that would stop if their node failed. Returns these.
+std::vector<Ending> judge_continuity(const Situation& situation, StatusView& view) {
   for (const auto& [resource, facts] : situation.databases) {
     explain_missing_primary(resource, facts, view);
     judge_promoted(resource, facts, view);
-    for (const std::string& each : mysql::warnings_of(facts, resource))
-      add(view.cluster.problems, fmt::format("{}: {}", resource, each));
-    const auto primary = facts.notices.find(facts.record.primary);
-    if (primary != facts.notices.end() && primary->second.stalled && !facts.record.in_sync.empty()) {
-      view.healing.push_back(
-          view.outages.emplace_back(fmt::format("{}: writes wait for {}", resource, facts.record.in_sync)));
-      add(view.advice, "this usually ends within seconds; if not, 'systole mysql status' says what to do");
-    }
-    if (const auto trouble = mysql::trouble_of_primary(facts)) {
-      add(view.outages, fmt::format("{}: {}", resource, trouble->why));
-      const std::string& next = facts.record.in_sync;
-      if (trouble->heals && !next.empty() && !mysql::obstacle_to_takeover(facts, resource, next))
-        add(view.advice, fmt::format("nothing now: {} takes over within seconds", next));
-      add(view.advice, trouble->advice);
-    }
+    judge_database(resource, facts, view.findings);
   }
-  const std::vector<Ending> endings = without_takeover(situation);
+  std::vector<Ending> endings = without_takeover(situation);
   count_copies(situation, endings, view);
   add_unrecorded(situation, view);
   for (const Ending& ending : endings) {
-    if (ending.nodes_missing && !view.missing.empty()) continue;  // the offline nodes are listed already
-    add(view.missing, fmt::format("{} cannot fail over: {}", ending.resource, ending.why));
-    if (ending.heals) add(view.healing, view.missing.back());
-    for (const std::string& each : ending.advice) add(view.advice, each);
+    if (ending.nodes_missing && view.findings.has(Health::no_redundancy))
+      continue;  // the offline nodes are listed already
+    view.findings.add({Kind::no_failover, "", ending.resource,
+                       fmt::format("{} cannot fail over: {}", ending.resource, ending.why), ending.advice,
+                       ending.heals});
   }
+  return endings;
 }
 
-void judge_disk(const NodeView& node, StatusView& view) {
-  const std::string& name = node.info.name;
-  view.missing.push_back(fmt::format("{} cannot write to its disk (is it full, or hanging?){}", name,
-                                     node.info.witness  ? ", so it has no vote"
-                                     : node.info.joined ? ", so it could not take over"
-                                                        : " and runs nothing until it can"));
-  view.advice.push_back(fmt::format("on {}, see 'df -h /var/lib/systole' and 'journalctl -u systole*'", name));
+Finding failed_disk(const ipc::NodeInfo& node) {
+  return {Kind::disk_failed,
+          node.name,
+          "",
+          fmt::format("{} cannot write to its disk (is it full, or hanging?){}", node.name,
+                      node.witness  ? ", so it has no vote"
+                      : node.joined ? ", so it could not take over"
+                                    : " and runs nothing until it can"),
+          {fmt::format("on {}, see 'df -h /var/lib/systole' and 'journalctl -u systole*'", node.name)}};
 }
 
 /// Names the port for an offline node that was never heard, or that is heard but does not hear this node.
-void suspect_firewall(const ipc::NodeInfo& node, StatusView& view) {
+void suspect_firewall(const ipc::NodeInfo& node, Findings& findings) {
   const auto is_suspect = [](const ipc::LinkInfo& link) { return !link.ever_heard || link.state == "up"; };
   if (node.up || std::ranges::none_of(node.links, is_suspect)) return;
-  add(view.advice, fmt::format("if the other machines are running, open UDP port {} (or the port in cluster.conf) in "
-                               "the firewall of each one",
-                               config::default_port));
+  findings.advise(
+      fmt::format("if the other machines are running, open UDP port {} (or the port in cluster.conf) in "
+                  "the firewall of each one",
+                  config::default_port));
 }
 
-void judge_cut_off(StatusView& view) {
-  if (view.cluster.configuration == Stamp{}) {  // it never had one: it has not been in the cluster
-    view.others_may_serve = !silent_nodes(view.cluster).empty();
-    view.outages.push_back(fmt::format("{} is not in the cluster yet, and runs nothing", view.cluster.self));
-    view.advice.emplace_back("start systole on all nodes");
-    view.advice.push_back(
-        fmt::format("if {0} is new to a running cluster, copy its cluster.conf to the other nodes, and restart systole "
-                    "there, one node after the other",
-                    view.cluster.self));
-    view.advice.emplace_back("if they know it already, check the network between them");
-    for (const NodeView& node : view.nodes) suspect_firewall(node.info, view);
-    return;
+void judge_cut_off(const ipc::ClusterInfo& cluster, Findings& findings) {
+  const std::string &self = cluster.self, silent = silent_nodes(cluster);
+  const auto own = std::ranges::find(cluster.nodes, self, &ipc::NodeInfo::name);
+  if (cluster.configuration == Stamp{}) {  // it never had one: it has not been in the cluster
+    findings.add(
+        {silent.empty() ? Kind::leaderless : Kind::cut_off,
+         self,
+         "",
+         fmt::format("{} is not in the cluster yet, and runs nothing", self),
+         {"start systole on all nodes",
+          fmt::format(
+              "if {0} is new to a running cluster, copy its cluster.conf to the other nodes, and restart systole "
+              "there, one node after the other",
+              self),
+          "if they know it already, check the network between them"}});
+  } else {
+    const bool stores = own == cluster.nodes.end() || own->stores;
+    findings.add(
+        {silent.empty() && stores ? Kind::leaderless : Kind::cut_off, self, "",
+         fmt::format("{}, and runs nothing", silent.empty() ? fmt::format("{} knows no leader", self) : silent)});
+    if (!stores) findings.add(failed_disk(*own));
+    if (silent.empty()) return;
+    if (cluster.mode == "fencing")
+      findings.advise("only if the other node's power is off: 'systole confirm-lost NODE' lets this one start");
+    findings.advise("run 'systole status' on the other nodes: they may serve the clients");
+    findings.advise(
+        fmt::format("if they do, repair the network of {0}, and it rejoins by itself. If not, clients have no service "
+                    "until one of them is on, runs systole, and has a working network to {0}",
+                    self));
   }
-  const std::string& self = view.cluster.self;
-  const auto own = std::ranges::find(view.nodes, self, [](const NodeView& node) { return node.info.name; });
-  const std::string silent = silent_nodes(view.cluster);
-  view.outages.push_back(
-      fmt::format("{}, and runs nothing", silent.empty() ? fmt::format("{} knows no leader", self) : silent));
-  const bool stores = own == view.nodes.end() || own->info.stores;
-  view.others_may_serve = !silent.empty() || !stores;
-  if (!stores) judge_disk(*own, view);
-  if (silent.empty()) return;
-  if (view.cluster.mode == "fencing")
-    view.advice.emplace_back("only if the other node's power is off: 'systole confirm-lost NODE' lets this one start");
-  view.advice.emplace_back("run 'systole status' on the other nodes: they may serve the clients");
-  view.advice.push_back(
-      fmt::format("if they do, repair the network of {0}, and it rejoins by itself. If not, clients have no service "
-                  "until one of them is on, runs systole, and has a working network to {0}",
-                  self));
-  for (const NodeView& node : view.nodes) suspect_firewall(node.info, view);
+  for (const ipc::NodeInfo& node : cluster.nodes) suspect_firewall(node, findings);
 }
 
 /// A node joins within seconds after its links are up, and hears all others within a few keepalives.
@@ -322,45 +321,70 @@ bool is_just_connected(const ipc::ClusterInfo& cluster) {
 
 void judge_node(const Situation& situation, const NodeView& node, StatusView& view) {
   const std::string& name = node.info.name;
+  Findings& findings = view.findings;
   if (node.awaited) {
-    view.healing.push_back(view.missing.emplace_back(fmt::format("{} does not hear {} yet", view.cluster.self, name)));
+    findings.add({Kind::node_not_heard_yet,
+                  name,
+                  "",
+                  fmt::format("{} does not hear {} yet", view.cluster.self, name),
+                  {},
+                  true});
   } else if (!node.info.up) {
-    view.missing.push_back(fmt::format("node {} is offline", name));
-    view.advice.push_back(
-        fmt::format("check {}: it must be on and respond (if it hangs, reset it), run {}, and have a working network",
-                    name, node.info.witness ? "systole-witness" : "systole"));
-    suspect_firewall(node.info, view);
+    findings.add(
+        {Kind::node_offline,
+         name,
+         "",
+         fmt::format("node {} is offline", name),
+         {fmt::format("check {}: it must be on and respond (if it hangs, reset it), run {}, and have a working network",
+                      name, node.info.witness ? "systole-witness" : "systole")}});
+    suspect_firewall(node.info, findings);
     if (node.unclean)
-      view.advice.push_back(fmt::format(
+      findings.advise(fmt::format(
           "{0} is not fenced yet. If that fails, switch it off, then run 'systole confirm-lost {0}'", name));
   } else if (!node.info.stores) {
-    judge_disk(node, view);
+    findings.add(failed_disk(node.info));
   } else if (!node.info.joined && !node.info.witness && !view.cluster.leader.empty()) {
-    view.healing.push_back(view.missing.emplace_back(fmt::format("node {} has not joined", name)));
+    findings.add({Kind::node_not_joined, name, "", fmt::format("node {} has not joined", name), {}, true});
     if (std::ranges::any_of(node.info.links, [](const ipc::LinkInfo& link) { return link.lasts_ms > join_takes_ms; }))
-      view.advice.push_back(
+      findings.advise(
           fmt::format("on {}, run 'systole link status': it may not reach {}, the leader", name, view.cluster.leader));
   } else if (node.standby) {
-    view.missing.push_back(fmt::format("node {} is in standby", name));
-    view.advice.push_back(how_to_end_standby(situation, name));
+    findings.add({Kind::node_in_standby,
+                  name,
+                  "",
+                  fmt::format("node {} is in standby", name),
+                  {how_to_end_standby(situation, name)}});
   } else if (node.maintenance && !view.maintenance) {
-    view.missing.push_back(fmt::format("node {} is in maintenance", name));
-    view.advice.push_back(fmt::format("to end it: crm_attribute --node {} --name maintenance --delete", name));
+    findings.add({Kind::maintenance,
+                  name,
+                  "",
+                  fmt::format("node {} is in maintenance", name),
+                  {fmt::format("to end it: crm_attribute --node {} --name maintenance --delete", name)}});
+  }
+  for (std::size_t i = 0; node.info.up && i < node.info.links.size(); ++i) {
+    if (node.info.links[i].state != "dead") continue;
+    if (!findings
+             .add(
+                 {Kind::link_dead, name, "", fmt::format("link {} to {} is dead", i, name), {}, is_new_here(node.info)})
+             .heals)
+      findings.advise(
+          fmt::format("check the cable, switch and firewall of link {} between {} and {}", i, view.cluster.self, name));
   }
 }
 
 /// Warns if one more loss would stop everything. An administrator might restart the wrong node now.
-void judge_quorum(StatusView& view) {
-  const ipc::ClusterInfo& cluster = view.cluster;
-  if ((cluster.mode != "majority" && cluster.mode != "witness") || !cluster.quorate || !view.outages.empty()) return;
+void judge_quorum(const ipc::ClusterInfo& cluster, Findings& findings) {
+  if ((cluster.mode != "majority" && cluster.mode != "witness") || !cluster.quorate ||
+      findings.has(Health::out_of_service))
+    return;
   std::vector<std::string> voters;
   for (const ipc::NodeInfo& node : cluster.nodes)
     if (node.up && node.stores) voters.push_back(node.name);
   const auto votes = std::ssize(voters);
   if (votes == std::ssize(cluster.nodes) || 2 * (votes - 1) > std::ssize(cluster.nodes)) return;
-  if (view.advice.empty()) return;  // the missing node may be back in a moment
-  view.advice.push_back(fmt::format("until then, keep {} running and connected: without one of them, everything stops",
-                                    join(voters, " and ")));
+  if (findings.advice().empty()) return;  // the missing node may be back in a moment
+  findings.advise(fmt::format("until then, keep {} running and connected: without one of them, everything stops",
+                              join(voters, " and ")));
 }
 
 /// Until there is a leader for the first time, running resources keep running, but are in no history. In mode fencing,
@@ -372,56 +396,22 @@ bool is_starting(const Situation& situation) {
          std::ranges::all_of(situation.status.nodes, [](const auto& node) { return node.second.history.empty(); });
 }
 
-void judge(const Situation& situation, StatusView& view) {
-  if (view.cut_off) return judge_cut_off(view);
-  if (!view.is_joining && is_starting(situation)) {
-    view.is_starting = true;
-    std::vector<std::string> others;
-    for (const NodeView& node : view.nodes)
-      if (!node.info.up && node.info.name != view.cluster.self) others.push_back(node.info.name);
-    if (view.cluster.mode == "fencing" && !others.empty()) {
-      view.outages.push_back(fmt::format("{} waits until it hears {}", view.cluster.self, others.front()));
-      view.advice.push_back(
-          fmt::format("start {0} or repair the network. {0} may be serving clients, so make sure that its power is "
-                      "off before you run 'systole confirm-lost {0}'",
-                      others.front()));
-      return;
-    }
-    view.outages.push_back(fmt::format(
-        "{} {}. What runs already keeps running", view.cluster.self,
-        others.empty() ? "waits for a leader" : fmt::format("waits for {} for some seconds", join(others, " and "))));
-    return;
-  }
-  if (view.is_joining) {
-    view.is_starting = true;
-    view.outages.push_back(fmt::format("{} is joining the cluster, and knows no leader yet", view.cluster.self));
-    return;
-  }
-  if (view.cluster.leader.empty())  // the lease is still valid, so that all resources continue
-    view.healing.push_back(view.missing.emplace_back("the nodes are electing a leader"));
-  else if (!view.cluster.quorate)
-    view.outages.emplace_back("no quorum");
-  if (view.maintenance) {
-    view.missing.emplace_back("the cluster is in maintenance, so nothing is monitored or restarted");
-    view.advice.emplace_back(how_to_end_maintenance);
-  }
-  if (lacks_fencing(situation)) view.missing.emplace_back("fencing is not enabled");
-  for (const NodeView& node : view.nodes) {
-    judge_node(situation, node, view);
-    for (std::size_t i = 0; node.info.up && i < node.info.links.size(); ++i) {
-      if (node.info.links[i].state != "dead") continue;
-      view.missing.push_back(fmt::format("link {} to {} is dead", i, node.info.name));
-      ++view.dead_links;
-      if (is_new_here(node.info))
-        view.healing.push_back(view.missing.back());
-      else
-        add(view.advice, fmt::format("check the cable, switch and firewall of link {} between {} and {}", i,
-                                     view.cluster.self, node.info.name));
-    }
-  }
-  for (const ResourceView& resource : view.resources) judge_resource(resource, view);
-  judge_continuity(situation, view);
-  judge_quorum(view);
+Finding waiting_for_leader(const ipc::ClusterInfo& cluster) {
+  std::vector<std::string> others;
+  for (const ipc::NodeInfo& node : cluster.nodes)
+    if (!node.up && node.name != cluster.self) others.push_back(node.name);
+  if (cluster.mode == "fencing" && !others.empty())
+    return {Kind::starting,
+            cluster.self,
+            "",
+            fmt::format("{} waits until it hears {}", cluster.self, others.front()),
+            {fmt::format("start {0} or repair the network. {0} may be serving clients, so make sure that its power is "
+                         "off before you run 'systole confirm-lost {0}'",
+                         others.front())}};
+  return {Kind::starting, cluster.self, "",
+          fmt::format("{} {}. What runs already keeps running", cluster.self,
+                      others.empty() ? "waits for a leader"
+                                     : fmt::format("waits for {} for some seconds", join(others, " and ")))};
 }
 
 /// Removes the local node's instances. Its lease has expired, so that it has stopped them, but the last reports still
@@ -431,31 +421,57 @@ void forget_own_instances(StatusView& view) {
     std::erase_if(resource.instances, [&](const InstanceView& each) { return each.node == view.cluster.self; });
 }
 
-void add_failures(const Situation& situation, StatusView& view) {
-  const auto stands_by = [&](const std::string& name) {
-    return std::ranges::any_of(view.nodes,
-                               [&](const NodeView& node) { return node.standby && node.info.name == name; });
-  };
+/// Omits the failures that one of the `endings` names as its reason.
+void add_failures(const Situation& situation, const std::vector<Ending>& endings, StatusView& view) {
   for (const Failure& failure : failures_in(situation.status, situation.now_s)) {
-    if (failure.operation != "stop" && stands_by(failure.node)) continue;  // it need not run there
+    const auto stands_by = [&](const NodeView& node) { return node.standby && node.info.name == failure.node; };
+    const auto names_it = [&](const Ending& ending) {
+      return ending.resource == failure.resource && has(ending.failed_on, failure.node);
+    };
+    if ((failure.operation != "stop" && std::ranges::any_of(view.nodes, stands_by)) ||
+        std::ranges::any_of(endings, names_it))
+      continue;
     const Recovery recovery = recovery_of(situation, failure);
-    const bool told = std::ranges::any_of(
-        view.missing, [&](const std::string& line) { return line.find(recovery.text) != std::string::npos; });
-    if (!told) view.failures.push_back(recovery.text);
-    for (const std::string& each : recovery.advice) add(view.advice, each);
+    view.findings.add({Kind::operation_failed, failure.node, failure.resource, recovery.text, recovery.advice});
   }
 }
 
 /// Omits what an agent has reported about a replica if judge_continuity() explains its present state.
-void add_complaints(const Situation& situation, StatusView& view) {
+void add_complaints(const Situation& situation, Findings& findings) {
   for (const Complaint& each : complaints_in(situation.status, situation.now_s)) {
     const auto database = situation.databases.find(each.resource);
-    const bool explained = database != situation.databases.end() && database->second.record.primary != each.node &&
-                           (each.text.find(mysql::not_joined) != std::string::npos ||
-                            (database->second.notices.contains(each.node) &&
-                             mysql::obstacle_to_takeover(database->second, each.resource, each.node)));
-    if (!explained) add(view.cluster.problems, each.text);
+    const bool explained =
+        database != situation.databases.end() && database->second.record.primary != each.node &&
+        (each.cause == Cause::not_joined || (database->second.notices.contains(each.node) &&
+                                             mysql::obstacle_to_takeover(database->second, each.resource, each.node)));
+    if (!explained) findings.add({Kind::agent_warning, each.node, each.resource, each.text});
   }
+}
+
+/// For a node that knows what the others do.
+void judge_cluster(const Situation& situation, StatusView& view) {
+  Findings& findings = view.findings;
+  if (view.cluster.leader.empty())  // the lease is still valid, so that all resources continue
+    findings.add({Kind::election, "", "", "the nodes are electing a leader", {}, true});
+  else if (!view.cluster.quorate)
+    findings.add({Kind::no_quorum, "", "", "no quorum"});
+  if (view.maintenance)
+    findings.add({Kind::maintenance,
+                  "",
+                  "",
+                  "the cluster is in maintenance, so nothing is monitored or restarted",
+                  {std::string(how_to_end_maintenance)}});
+  if (lacks_fencing(situation)) findings.add({Kind::fencing_disabled, "", "", "fencing is not enabled"});
+  for (const NodeView& node : view.nodes) judge_node(situation, node, view);
+  for (const ResourceView& resource : view.resources) judge_resource(situation, resource, findings);
+  const std::vector<Ending> endings = judge_continuity(situation, view);
+  judge_quorum(view.cluster, findings);
+  add_failures(situation, endings, view);
+  add_complaints(situation, findings);
+  judge_certificates(situation, findings);
+  for (const auto& [node, value] : situation.web)
+    if (!parse_int<std::int64_t>(value))
+      findings.add({Kind::web_failed, node, "", fmt::format("the web page cannot start on {}: {}", node, value)});
 }
 
 /// Includes those of crm_resource, which have the same ids. Constraints with an end are omitted.
@@ -471,26 +487,6 @@ std::vector<std::string> standing_moves(const cib::Configuration& configuration)
 }
 
 }  // namespace
-
-std::string_view to_words(Health health) {
-  switch (health) {
-    case Health::well:
-      return "well";
-    case Health::problems:
-      return "problems";
-    case Health::no_redundancy:
-      return "no redundancy";
-    case Health::out_of_service:
-      return "out of service";
-  }
-  return "unknown";
-}
-
-Health StatusView::health() const {
-  if (!outages.empty()) return Health::out_of_service;
-  if (!missing.empty()) return Health::no_redundancy;
-  return cluster.problems.empty() && link_troubles(cluster).empty() ? Health::well : Health::problems;
-}
 
 StatusView make_status(const Situation& situation) {
   StatusView view;
@@ -522,21 +518,54 @@ StatusView make_status(const Situation& situation) {
   view.unsupported = situation.configuration.unsupported;
   view.moves = standing_moves(situation.configuration);
   const bool runs_nothing = cluster.leader.empty() && cluster.lease_ms == 0;
-  const bool connects = is_just_connected(cluster);
   // In the modes none and fencing, a node has a lease without a leader.
-  const bool is_new = cluster.leader.empty() && cluster.configuration == Stamp{};
-  view.is_joining = (runs_nothing || is_new) && (cluster.quorate || !runs_nothing) && connects;
-  view.cut_off = (runs_nothing || is_new) && !view.is_joining;
+  const bool is_outside = runs_nothing || (cluster.leader.empty() && cluster.configuration == Stamp{});
   if (runs_nothing) forget_own_instances(view);
-  judge(situation, view);
-  if (view.knows_only_itself()) return view;
-  add_failures(situation, view);
-  add_complaints(situation, view);
-  for (const std::string& each : certificate_problems(situation)) add(view.cluster.problems, each);
-  for (const auto& [node, value] : situation.web)
-    if (!parse_int<std::int64_t>(value))
-      add(view.cluster.problems, fmt::format("the web page cannot start on {}: {}", node, value));
+  for (const std::string& each : cluster.problems) view.findings.add({Kind::manager_problem, "", "", each});
+  if (is_outside && (cluster.quorate || !runs_nothing) && is_just_connected(cluster))
+    view.findings.add({Kind::joining, cluster.self, "",
+                       fmt::format("{} is joining the cluster, and knows no leader yet", cluster.self)});
+  else if (is_outside)
+    judge_cut_off(cluster, view.findings);
+  else if (is_starting(situation))
+    view.findings.add(waiting_for_leader(cluster));
+  else
+    judge_cluster(situation, view);
+  for (Finding& each : degraded_links(cluster)) view.findings.add(std::move(each));
   return view;
+}
+
+void judge_database(const std::string& resource, const mysql::DatabaseFacts& facts, Findings& findings) {
+  const std::string &primary = facts.record.primary, &next = facts.record.in_sync;
+  for (const std::string& each : mysql::warnings_of(facts, resource))
+    findings.add({Kind::database_warning, "", resource, fmt::format("{}: {}", resource, each)});
+  if (const auto notice = facts.notices.find(primary);
+      notice != facts.notices.end() && notice->second.stalled && !next.empty())
+    findings.add({Kind::writes_blocked,
+                  primary,
+                  resource,
+                  fmt::format("{}: writes wait for {}", resource, next),
+                  {"this usually ends within seconds; if not, 'systole mysql status' says what to do"},
+                  true});
+  if (const auto obstacle = mysql::trouble_of_primary(facts)) {
+    const bool fails_over = obstacle->heals && !next.empty() && !mysql::obstacle_to_takeover(facts, resource, next);
+    findings.add(
+        {Kind::primary_unusable,
+         primary,
+         resource,
+         fmt::format("{}: {}", resource, obstacle->why),
+         {fails_over ? fmt::format("nothing now: {} takes over within seconds", next) : "", obstacle->advice}});
+  }
+}
+
+std::vector<Finding> degraded_links(const ipc::ClusterInfo& cluster) {
+  std::vector<Finding> all;
+  for (const ipc::NodeInfo& node : cluster.nodes)
+    for (std::size_t i = 0; i < node.links.size(); ++i)
+      if (const ipc::LinkInfo& link = node.links[i]; !link.trouble.empty())
+        all.push_back({Kind::link_degraded, node.name, "",
+                       fmt::format("link {} to {} ({}): {}", i, node.name, link.address, link.trouble)});
+  return all;
 }
 
 std::string silent_nodes(const ipc::ClusterInfo& cluster) {
@@ -558,4 +587,28 @@ std::string unread_nodes(const config::ClusterConf& file, const ipc::ClusterInfo
       join(added, " and "));
 }
 
-}  // namespace systole::tools
+std::vector<CertificateView> certificates_in(const Situation& now) {
+  std::vector<CertificateView> all;
+  for (const auto& [resource, facts] : now.databases)
+    for (const auto& [node, figures] : facts.figures) all.push_back({node, resource, figures.expires_s});
+  for (const auto& [node, value] : now.web) all.push_back({node, "", parse_int<std::int64_t>(value).value_or(0)});
+  std::erase_if(all, [](const CertificateView& each) { return each.expires_s <= 0; });
+  return all;
+}
+
+void judge_certificates(const Situation& now, Findings& findings) {
+  for (const CertificateView& each : certificates_in(now)) {
+    if (each.expires_s > now.now_s + limits::certificate_warning_s) continue;
+    const bool of_page = each.resource.empty();
+    findings.add(
+        {Kind::certificate_expires, each.node, each.resource,
+         fmt::format("the TLS certificate of {} on {} {} on {}: {}", of_page ? "the web page" : each.resource,
+                     each.node, each.expires_s < now.now_s ? "expired" : "expires",
+                     local_time(each.expires_s, "%Y-%m-%d"),
+                     of_page ? fmt::format("replace {} there", web_certificate_file)
+                             : "replace the file that ssl_cert names, then run 'FLUSH LOCAL SSL' there (MySQL: "
+                               "'ALTER INSTANCE RELOAD TLS')")});
+  }
+}
+
+}  // namespace systole::health

@@ -1,16 +1,18 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// `systole status` shows what the cluster is doing and what is missing, as text or JSON. The last lines and the exit
-// code say whether the cluster could lose its primary now and, if not, why and what to do.
+// Judges the cluster: what it is doing, what is wrong, and whether it could lose its primary now. Every front end shows
+// this one judgement. Pure.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <vector>
 #include "common/client/json.hpp"
 #include "common/config/cluster_conf.hpp"
 #include "common/wire/ipc.hpp"
 #include "health/continuity.hpp"
+#include "health/finding.hpp"
 
-namespace systole::tools {
+namespace systole::health {
 
 struct InstanceView {
   std::string node, role;  // Started, Promoted, Unpromoted, Stopped
@@ -47,35 +49,25 @@ struct DatabaseView {
   std::string versions = {};        // "MariaDB 11.8.9"; "": unknown
 };
 
-/// From well to worst.
-enum class Health { well, problems, no_redundancy, out_of_service };
-std::string_view to_words(Health health);
-
 struct StatusView {
   wire::ipc::ClusterInfo cluster;
   std::vector<NodeView> nodes;
   std::vector<ResourceView> resources;
   std::vector<DatabaseView> databases;  // those that have a working primary
-  std::vector<std::string> missing;     // lost redundancy, such as a resource that does not run on all of its nodes
-  std::vector<std::string> outages;     // resources that should run, but do not
-  std::vector<std::string> advice;      // what the administrator can do about them
-  std::size_t dead_links = 0;           // how many of `missing` are links to nodes that are heard on another link
-  std::vector<std::string> healing;     // those of `missing` and `outages` that usually end soon by themselves
-  std::vector<std::string> failures;
+  Findings findings;
   std::vector<std::string> unsupported;
   std::vector<std::string> moves;  // constraints of `systole move` that are still in force
   bool maintenance = false;        // of the whole cluster
-  bool cut_off = false;            // this node runs nothing, and knows only old facts about the others
-  bool is_joining = false;         // likewise, but it hears the others again
-  bool is_starting = false;        // there was no leader since the start, so that it is not yet known what runs
-  bool others_may_serve = false;   // it is cut off, but the clients may not notice
-  bool knows_only_itself() const { return cut_off || is_joining || is_starting; }
-  Health health() const;
-  /// Returns 1 if redundancy is lost, 2 if a resource that should run does not or if that is unknown, and otherwise 0.
-  int exit_code() const { return !outages.empty() || knows_only_itself() ? 2 : !missing.empty() ? 1 : 0; }
+
+  Health health() const { return findings.verdict(); }
+  int exit_code() const { return findings.exit_code(); }
+  /// This node runs nothing, and knows only old facts about the others.
+  bool is_cut_off() const { return findings.has(Kind::cut_off) || findings.has(Kind::leaderless); }
+  bool knows_only_itself() const { return is_cut_off() || findings.has(Kind::joining) || findings.has(Kind::starting); }
 };
 
-/// A pure function.
+/// Adds what a database's own reports show. That needs no crmd, so `systole mysql status` uses it under Pacemaker, too.
+void judge_database(const std::string& resource, const mysql::DatabaseFacts& facts, Findings& findings);
 StatusView make_status(const Situation& situation);
 
 /// Names the nodes that this one does not hear: "n1 does not hear n2 and mon"; "" if it hears all.
@@ -88,6 +80,16 @@ std::string status_text(const StatusView& view, bool colours);
 /// Return single lines of that text, without colours.
 std::string node_text(const StatusView& view, const NodeView& node);
 std::string resource_text(const StatusView& view, const ResourceView& resource);
+/// One part of the verdict in words.
+struct Statement {
+  Health severity = Health::well;
+  std::string title;                      // "REDUNDANCY IS GONE"
+  std::vector<std::string> reasons = {};  // the texts of the findings
+};
+/// Returns at least one statement, the most important first.
+std::vector<Statement> statements_of(const StatusView& view);
+/// Returns whether only links are missing, and no node.
+bool lacks_only_links(const Findings& findings);
 /// Returns the verdict, followed by the problems that it only mentions. For places that do not show the whole status.
 std::string verdict_with_problems(const StatusView& view);
 /// Returns the last lines of the status: what is wrong and what to do.
@@ -96,9 +98,22 @@ std::string status_json(const StatusView& view);
 
 /// All commands print links in this format.
 Json link_json(const wire::ipc::LinkInfo& link);
-/// Returns a line for each link with a problem: "link 0 to n2 (192.0.2.2): loses 12 % of the packets".
-std::vector<std::string> link_troubles(const wire::ipc::ClusterInfo& cluster);
+/// Returns a finding for each link with a problem: "link 0 to n2 (192.0.2.2): loses 12 % of the packets".
+std::vector<Finding> degraded_links(const wire::ipc::ClusterInfo& cluster);
 
 double loss_percent(const wire::ipc::LinkInfo& link);
 
-}  // namespace systole::tools
+// Finds TLS certificates that expire soon. Pure.
+
+struct CertificateView {
+  std::string node;
+  std::string resource;        // a database; "": the web page
+  std::int64_t expires_s = 0;  // seconds since 1970
+};
+/// Returns the certificates that the administrator has installed. Those that Systole makes never expire.
+std::vector<CertificateView> certificates_in(const Situation& now);
+
+/// Adds those that expire soon.
+void judge_certificates(const Situation& now, Findings& findings);
+
+}  // namespace systole::health

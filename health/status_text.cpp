@@ -9,7 +9,7 @@
 #include "common/client/json.hpp"
 #include "health/status.hpp"
 
-namespace systole::tools {
+namespace systole::health {
 namespace {
 
 namespace ipc = wire::ipc;
@@ -56,7 +56,7 @@ std::string instance_words(const InstanceView& instance, const Paint& paint) {
   if (instance.failed) text = paint.red(fmt::format("FAILED {}", instance.node));
   if (instance.pending) text += paint.yellow(" (under way)");
   if (!instance.failure.empty()) text += paint.yellow(fmt::format(" ({})", instance.failure));
-  if (!instance.fail_count.empty() && instance.fail_count != "0")
+  if (parse_int<int>(instance.fail_count).value_or(0) > 0)  // the failure's own line explains INFINITY
     text += paint.yellow(fmt::format(" (fail count {})", instance.fail_count));
   return text;
 }
@@ -111,30 +111,23 @@ std::string dropped(const ipc::ClusterInfo& cluster) {
 
 std::string verdict(const StatusView& view, const Paint& paint) {
   std::string text;
-  if (!view.outages.empty())
-    text += paint.red(fmt::format("{}: {}",
-                                  view.is_starting        ? "STARTING"
-                                  : view.others_may_serve ? "CUT OFF"
-                                                          : "OUT OF SERVICE",
-                                  join(view.outages, "; "))) +
+  for (const Statement& each : statements_of(view)) {
+    const std::string line = each.title + (each.reasons.empty() ? "" : ": " + join(each.reasons, "; "));
+    text += (each.severity >= Health::no_redundancy                                             ? paint.red(line)
+             : each.severity == Health::problems                                                ? paint.yellow(line)
+             : view.health() == Health::well && view.cluster.settled && !view.resources.empty() ? paint.green(line)
+                                                                                                : line) +
             "\n";
-  const std::string missing = join(view.missing, "; ");
-  if (!missing.empty() && view.advice.empty() &&
-      (view.healing.size() == view.missing.size() || (!view.healing.empty() && !view.cluster.settled)))
-    text += paint.yellow(fmt::format("Redundancy is being restored: {}", missing)) + "\n";
-  else if (!missing.empty())
-    text += paint.red(fmt::format(
-                "{}: {}", view.dead_links == view.missing.size() ? "A LINK IS DOWN" : "REDUNDANCY IS GONE", missing)) +
-            (view.outages.empty() ? "\nClients are not affected now.\n" : "\n");
-  if (!text.empty() && view.advice.empty() && !view.cluster.settled && !view.cut_off)
-    return text + "The cluster is still working on this.\n";
-  if (!text.empty()) return text + list("What to do", view.advice);
-  if (view.resources.empty() && view.cluster.settled)
-    return "No resource is configured. To add a database, run 'systole mysql create'.\n";
-  if (view.health() == Health::problems)
-    return paint.yellow("All resources run as configured, but there are problems.") + "\n";
-  return view.cluster.settled ? paint.green("All is well.") + "\n"
-                              : "All resources run as configured; the cluster is still working.\n";
+  }
+  return view.exit_code() == 0 ? text : text + list("What to do", view.findings.advice());
+}
+
+/// Links have a section of their own.
+std::vector<std::string> problems(const StatusView& view, bool of_links) {
+  std::vector<std::string> texts;
+  for (const Finding& each : view.findings.of(Health::problems))
+    if ((each.kind == Kind::link_degraded) == of_links) texts.push_back(each.text);
+  return texts;
 }
 
 // ---- JSON
@@ -185,10 +178,43 @@ std::string verdict_text(const StatusView& view) {
   return verdict(view, Paint{});
 }
 
+bool lacks_only_links(const Findings& findings) {
+  return std::ranges::all_of(findings.of(Health::no_redundancy),
+                             [](const Finding& each) { return each.kind == Kind::link_dead; });
+}
+
+std::vector<Statement> statements_of(const StatusView& view) {
+  const Findings& findings = view.findings;
+  const bool settled = view.cluster.settled, needs_no_help = findings.advice().empty();
+  std::vector<Statement> all;
+  if (findings.has(Health::out_of_service))
+    all.push_back({Health::out_of_service,
+                   findings.has(Kind::cut_off)                                   ? "CUT OFF"
+                   : findings.has(Kind::starting) || findings.has(Kind::joining) ? "STARTING"
+                                                                                 : "OUT OF SERVICE",
+                   findings.texts(Health::out_of_service)});
+  if (const auto missing = findings.of(Health::no_redundancy); !missing.empty()) {
+    const bool heals =
+        needs_no_help && (std::ranges::all_of(missing, &Finding::heals) || (findings.healing() != nullptr && !settled));
+    all.push_back({heals ? Health::problems : Health::no_redundancy,
+                   heals                        ? "Redundancy is being restored"
+                   : lacks_only_links(findings) ? "A LINK IS DOWN"
+                                                : "REDUNDANCY IS GONE",
+                   findings.texts(Health::no_redundancy)});
+    if (!heals && all.size() == 1) all.push_back({Health::well, "Clients are not affected now."});
+  }
+  if (!all.empty() && needs_no_help && !settled && !view.is_cut_off())
+    all.push_back({Health::well, "The cluster is still working on this."});
+  if (!all.empty()) return all;
+  if (view.resources.empty() && settled)
+    return {{Health::well, "No resource is configured. To add a database, run 'systole mysql create'."}};
+  if (view.health() == Health::problems)
+    return {{Health::problems, "All resources run as configured, but there are problems."}};
+  return {{Health::well, settled ? "All is well." : "All resources run as configured; the cluster is still working."}};
+}
+
 std::string verdict_with_problems(const StatusView& view) {
-  std::vector<std::string> problems = view.cluster.problems;
-  std::ranges::move(link_troubles(view.cluster), std::back_inserter(problems));
-  return verdict_text(view) + list("Problems", problems);
+  return verdict_text(view) + list("Problems", view.findings.texts(Health::problems));
 }
 
 std::string status_text(const StatusView& view, bool colours) {
@@ -215,11 +241,11 @@ std::string status_text(const StatusView& view, bool colours) {
   }
   text += "\n";
   text += list("Under way", cluster.under_way);
-  text += list(paint.yellow("Problems"), cluster.problems);
-  text += list(paint.yellow("Failures"), view.failures);
+  text += list(paint.yellow("Problems"), problems(view, false));
+  text += list(paint.yellow("Failures"), view.findings.texts(Health::well));
   text += list(paint.yellow("In the configuration, but not supported"), view.unsupported);
   text += list("Moves that apply until they are cleared", view.moves);
-  text += list(paint.yellow("Links (see: systole link status)"), link_troubles(cluster));
+  text += list(paint.yellow("Links (see: systole link status)"), problems(view, true));
   text += dropped(cluster);
   return text + verdict(view, paint);
 }
@@ -242,26 +268,18 @@ std::string status_json(const StatusView& view) {
                   {"databases", array(view.databases, database_json)},
                   {"health", to_words(view.health())},
                   {"under_way", cluster.under_way},
-                  {"problems", cluster.problems},
+                  {"findings", array(view.findings.all(), to_json)},
+                  {"problems", problems(view, false)},
                   {"unsupported", view.unsupported},
                   {"moves", view.moves},
                   {"dropped_packets", dropped},
-                  {"outages", view.outages},
-                  {"missing", view.missing},
-                  {"advice", view.advice},
-                  {"failures", view.failures},
-                  {"cut_off", view.cut_off},
+                  {"outages", view.findings.texts(Health::out_of_service)},
+                  {"missing", view.findings.texts(Health::no_redundancy)},
+                  {"advice", view.findings.advice()},
+                  {"failures", view.findings.texts(Health::well)},
+                  {"cut_off", view.is_cut_off()},
                   {"exit_code", view.exit_code()},
                   {"version", cluster.daemon_version}});
-}
-
-std::vector<std::string> link_troubles(const ipc::ClusterInfo& cluster) {
-  std::vector<std::string> troubles;
-  for (const ipc::NodeInfo& node : cluster.nodes)
-    for (std::size_t i = 0; i < node.links.size(); ++i)
-      if (const ipc::LinkInfo& link = node.links[i]; !link.trouble.empty())
-        troubles.push_back(fmt::format("link {} to {} ({}): {}", i, node.name, link.address, link.trouble));
-  return troubles;
 }
 
 Json link_json(const ipc::LinkInfo& link) {
@@ -288,4 +306,4 @@ double loss_percent(const ipc::LinkInfo& link) {
   return link.expected == 0 ? 0 : 100.0 * link.lost / link.expected;
 }
 
-}  // namespace systole::tools
+}  // namespace systole::health

@@ -59,24 +59,25 @@ Result<config::ClusterConf> read_own_conf() {
   return config::read_cluster_conf(std::string(config::default_cluster_conf));
 }
 
-void look_at_cluster_conf(StatusView& view) {
+void look_at_cluster_conf(health::StatusView& view) {
   const auto file = read_own_conf();
   if (!file && file.error().code == Errc::invalid)
-    view.cluster.problems.push_back(fmt::format("crmd would not start again: {}", file.error().what));
+    view.findings.add({health::Kind::configuration_problem, view.cluster.self, "",
+                       "crmd would not start again: " + file.error().what});
   if (!file) return;
-  if (std::string unread = unread_nodes(*file, view.cluster); !unread.empty())
-    view.cluster.problems.push_back(std::move(unread));
+  if (std::string unread = health::unread_nodes(*file, view.cluster); !unread.empty())
+    view.findings.add({health::Kind::configuration_problem, view.cluster.self, "", std::move(unread)});
 }
 
 int status(ToolContext& here, bool json, bool watch) {
   const bool terminal = ::isatty(STDOUT_FILENO) == 1;
   for (;;) {
-    auto view = gather_status(*here.daemon);
+    auto view = control::gather_status(*here.daemon);
     if (view) look_at_cluster_conf(*view);
     std::string text;
     int code = 0;
     if (view) {
-      text = json ? status_json(*view) : status_text(*view, terminal);
+      text = json ? health::status_json(*view) : health::status_text(*view, terminal);
       code = view->exit_code();
     } else if (!watch) {
       if (const auto file = read_own_conf(); !file && file.error().code == Errc::invalid)
@@ -97,8 +98,8 @@ int status(ToolContext& here, bool json, bool watch) {
 struct Command {
   bool json = false, watch = false, off = false;
   std::string resource, node, to, key_file = "/etc/systole/authkey";
-  MoveOptions move;
-  StandbyOptions standby;
+  control::MoveOptions move;
+  control::StandbyOptions standby;
   int move_lasts_s = 0;
   AddOptions add;
   VerifyOptions verify;
@@ -110,7 +111,7 @@ struct Command {
   AgentOptions agent;
   MysqlOptions mysql;
   int deadtime_ms = 1000, patience_s = 900;
-  WhatIfOptions what_if;
+  control::WhatIfOptions what_if;
   std::string quorum;
   GrowOptions grow;
   ImportOptions import;
@@ -131,7 +132,7 @@ void describe_simulate(CLI::App& app, Command& command) {
       ->add_option("--quorum", command.quorum,
                    "whether the cluster has quorum, regardless of the events (default: the current state)")
       ->check(CLI::IsMember({"yes", "no"}));
-  const auto step = [&](const char* name, Step::What what, const char* type, const char* help) {
+  const auto step = [&](const char* name, control::Step::What what, const char* type, const char* help) {
     simulate
         ->add_option_function<std::vector<std::string>>(
             name,
@@ -144,14 +145,16 @@ void describe_simulate(CLI::App& app, Command& command) {
         ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
         ->expected(1);
   };
-  step("--node-dies", Step::What::node_dies, "NODE", "the node loses power");
-  step("--node-leaves", Step::What::node_leaves, "NODE", "the node is shut down");
-  step("--node-returns", Step::What::node_returns, "NODE", "the node comes back online, with no resources running");
-  step("--resource-fails", Step::What::resource_fails, "RESOURCE[@NODE]",
+  step("--node-dies", control::Step::What::node_dies, "NODE", "the node loses power");
+  step("--node-leaves", control::Step::What::node_leaves, "NODE", "the node is shut down");
+  step("--node-returns", control::Step::What::node_returns, "NODE",
+       "the node comes back online, with no resources running");
+  step("--resource-fails", control::Step::What::resource_fails, "RESOURCE[@NODE]",
        "the monitor finds that the resource is not running");
-  step("--attribute", Step::What::attribute, "NODE:NAME=VALUE", "a node attribute changes, as in n2:master-db=100");
-  step("--apply", Step::What::apply, "FILE", "the configuration is replaced by the one in this CIB file");
-  step("--after", Step::What::time_passes, "TIME",
+  step("--attribute", control::Step::What::attribute, "NODE:NAME=VALUE",
+       "a node attribute changes, as in n2:master-db=100");
+  step("--apply", control::Step::What::apply, "FILE", "the configuration is replaced by the one in this CIB file");
+  step("--after", control::Step::What::time_passes, "TIME",
        "this much time passes, as in 10min; failures expire according to failure-timeout");
 }
 
@@ -451,27 +454,27 @@ int perform(const CLI::App& app, Command& command, ToolContext& here) {
     return app.get_subcommands().front()->got_subcommand("enable") ? enable_web(here, command.web_listens)
                                                                    : disable_web(here);
   if (verb == "alert") return alert(*app.get_subcommands().front(), command.alert, here);
-  if (verb == "confirm-lost") return confirm_lost(here, command.node);
-  if (verb == "daemon") return reexec(here, pause);
-  if (verb == "reload") return reload(here);
-  if (verb == "why" && !command.node.empty()) return why_not_on(here, "", command.resource, command.node);
-  if (verb == "why") return why(here, command.resource);
+  if (verb == "confirm-lost") return control::confirm_lost(here, command.node);
+  if (verb == "daemon") return control::reexec(here, pause);
+  if (verb == "reload") return control::reload(here);
+  if (verb == "why" && !command.node.empty()) return control::why_not_on(here, "", command.resource, command.node);
+  if (verb == "why") return control::why(here, command.resource);
   if (verb == "simulate") {
     if (!command.quorum.empty()) command.what_if.quorum = command.quorum == "yes";
-    return what_if(here, command.what_if);
+    return control::what_if(here, command.what_if);
   }
   if (verb == "verify") return verify(here, command.verify);
-  if (verb == "move") return move_resource(here, command.move, pause);
-  if (verb == "standby") return standby(here, command.standby, pause);
-  if (verb == "maintenance") return maintenance(here, command.off);
+  if (verb == "move") return control::move_resource(here, command.move, pause);
+  if (verb == "standby") return control::standby(here, command.standby, pause);
+  if (verb == "maintenance") return control::maintenance(here, command.off);
   if (verb == "add") {
     const bool address = app.get_subcommands().front()->get_subcommands().front()->get_name() == "address";
     return address ? add_address(here, command.add, pause) : add_service(here, command.add, pause);
   }
   if (verb == "remove") return remove_resource(here, command.resource, patience, pause);
-  if (verb == "cleanup") return cleanup(here, command.resource, command.node);
+  if (verb == "cleanup") return control::cleanup(here, command.resource, command.node);
   if (verb == "keygen") return keygen(here, command.key_file, key_step(command));
-  return wait_until_ready(here, patience, pause, [](const std::string& line) { print(stderr, line); });
+  return control::wait_until_ready(here, patience, pause, [](const std::string& line) { print(stderr, line); });
 }
 
 int run_systole(int argc, char** argv) {

@@ -24,9 +24,9 @@ using wire::ipc::NodeInfo;
 constexpr int unknown_node = 11, unknown_link = 13;  // as in Heartbeat
 
 /// Returns the node on which the resource runs; "" if it is stopped.
-std::string place_of(const StatusView& view, const std::string& top) {
-  for (const ResourceView& resource : view.resources)
-    for (const InstanceView& instance : resource.instances)
+std::string place_of(const health::StatusView& view, const std::string& top) {
+  for (const health::ResourceView& resource : view.resources)
+    for (const health::InstanceView& instance : resource.instances)
       if ((resource.id == top || resource.parent == top) && (instance.role == "Started" || instance.role == "Promoted"))
         return instance.node;
   return "";
@@ -55,7 +55,7 @@ struct StatusQuery {
   ToolContext& here;
   Strings words;  // without the subcommand and without options
   bool verbose = false;
-  Situation situation;
+  health::Situation situation;
   Strings ping_targets;
 
   const NodeInfo* node() const {
@@ -126,7 +126,7 @@ int link_state(const StatusQuery& query) {
 
 int resource_status(const StatusQuery& query) {
   const std::string_view holding =
-      holding_of(make_status(query.situation), query.situation.configuration, query.situation.cluster.self);
+      holding_of(health::make_status(query.situation), query.situation.configuration, query.situation.cluster.self);
   const bool readable = has(query.here.words, "-m");
   return print(query, readable ? fmt::format("This node is holding {} resources.", holding) : std::string(holding));
 }
@@ -166,7 +166,7 @@ int heartbeat_status(ToolContext& here, bool runs) {
 }
 
 /// Returns the top resources that the word selects: all, local or foreign.
-Strings selected(const Situation& situation, std::string_view word) {
+Strings selected(const health::Situation& situation, std::string_view word) {
   const auto homes = homes_of(situation.configuration);
   Strings chosen;
   for (const cib::Resource& resource : situation.configuration.resources) {
@@ -183,8 +183,8 @@ Strings selected(const Situation& situation, std::string_view word) {
 }
 
 /// Returns the node that takes over if this one gives its resources up; "" if there is none.
-std::string other_node(const StatusView& view) {
-  for (const NodeView& each : view.nodes)
+std::string other_node(const health::StatusView& view) {
+  for (const health::NodeView& each : view.nodes)
     if (each.info.joined && !each.info.witness && !each.standby && each.info.name != view.cluster.self)
       return each.info.name;
   return "";
@@ -194,11 +194,11 @@ std::string other_node(const StatusView& view) {
 /// while.
 int move_to(ToolContext& here, const std::string& id, const std::string& node, bool is_home) {
   ToolContext step{.words = {}, .environment = here.environment, .daemon = here.daemon, .out = {}, .err = {}};
-  MoveOptions options;
+  control::MoveOptions options;
   options.resource = id;
   options.node = node;
   if (is_home) options.lasts = 1min;
-  const int code = move_resource(step, options, [](Duration time) { std::this_thread::sleep_for(time); });
+  const int code = control::move_resource(step, options, [](Duration time) { std::this_thread::sleep_for(time); });
   here.err += step.err;
   return code;
 }
@@ -209,9 +209,9 @@ int move_all(ToolContext& here, std::string_view tool, bool away) {
     here.err += fmt::format("usage: {} [all|foreign|local|failback]\n", tool);
     return exit_code::error;
   }
-  const auto situation = gather_situation(*here.daemon);
+  const auto situation = control::gather_situation(*here.daemon);
   if (!situation) return fail(here, tool, situation.error());
-  const StatusView view = make_status(*situation);
+  const health::StatusView view = health::make_status(*situation);
   const std::string& self = situation->cluster.self;
   const std::string target = away ? other_node(view) : self;
   if (target.empty()) return fail(here, tool, {Errc::refused, "no other node can take the resources over"});
@@ -228,10 +228,11 @@ int move_all(ToolContext& here, std::string_view tool, bool away) {
 
 }  // namespace
 
-std::string_view holding_of(const StatusView& view, const cib::Configuration& configuration, std::string_view node) {
+std::string_view holding_of(const health::StatusView& view, const cib::Configuration& configuration,
+                            std::string_view node) {
   if (!view.cluster.settled || view.cluster.leader.empty()) return "transition";
   bool local = true;
-  bool foreign = std::ranges::none_of(view.nodes, [&](const NodeView& each) {
+  bool foreign = std::ranges::none_of(view.nodes, [&](const health::NodeView& each) {
     return each.info.name != node && each.info.joined && !each.info.witness;
   });
   for (const auto& [resource, home] : homes_of(configuration)) {
@@ -267,14 +268,16 @@ int cl_status(ToolContext& here) {
     here.err += fmt::format("ERROR: {}: invalid sub-command.\n", name);
     return unknown_node;
   }
-  auto situation = gather_situation(*here.daemon);
+  auto situation = control::gather_situation(*here.daemon);
   if (name == "hbstatus") return heartbeat_status(here, situation.has_value());
   if (!situation && name != "hbparameter") {
     here.err += "ERROR: Heartbeat is not running on this machine.\n";
     return exit_code::error;
   }
-  StatusQuery query{
-      .here = here, .words = {}, .situation = situation ? std::move(*situation) : Situation{}, .ping_targets = {}};
+  StatusQuery query{.here = here,
+                    .words = {},
+                    .situation = situation ? std::move(*situation) : health::Situation{},
+                    .ping_targets = {}};
   for (std::size_t i = 1; i < here.words.size(); ++i)
     if (here.words[i] == "-v")
       query.verbose = true;

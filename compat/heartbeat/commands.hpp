@@ -23,6 +23,7 @@ std::vector<std::string> names_of_links(const wire::ipc::ClusterInfo& cluster);
 
 /// Returns which resources the node holds: "none", "local", "foreign", "all", or "transition" while something changes.
 /// If all is well, both nodes hold "local". A node that is alone holds "all".
-std::string_view holding_of(const StatusView& view, const cib::Configuration& configuration, std::string_view node);
+std::string_view holding_of(const health::StatusView& view, const cib::Configuration& configuration,
+                            std::string_view node);
 
 }  // namespace systole::tools

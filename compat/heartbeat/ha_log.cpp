@@ -22,17 +22,17 @@ typename Map::mapped_type value_in(const Map& map, const std::string& key) {
 
 }  // namespace
 
-HaClusterState cluster_state_of(const StatusView& view, const std::vector<std::string>& links) {
+HaClusterState cluster_state_of(const health::StatusView& view, const std::vector<std::string>& links) {
   HaClusterState cluster_state{.self = view.cluster.self, .nodes = {}, .links = {}, .resources = {}};
-  for (const NodeView& node : view.nodes) {
+  for (const health::NodeView& node : view.nodes) {
     cluster_state.nodes[node.info.name] = node.info.joined;
     for (std::size_t i = 0; i < links.size() && i < node.info.links.size(); ++i)
       cluster_state.links[fmt::format("{}:{}", node.info.name, links[i])] = node.info.links[i].state != "dead";
   }
-  for (const ResourceView& resource : view.resources) {
+  for (const health::ResourceView& resource : view.resources) {
     if (resource.kind == "clone") continue;
     std::string& place = cluster_state.resources[resource.parent.empty() ? resource.id : resource.parent];
-    for (const InstanceView& instance : resource.instances)
+    for (const health::InstanceView& instance : resource.instances)
       if (instance.role == "Started" || instance.role == "Promoted") place = instance.node;
   }
   return cluster_state;
@@ -68,7 +68,7 @@ std::vector<std::string> ha_log_lines(const HaClusterState& before, const HaClus
 int ha_log(ToolContext& here) {
   HaClusterState before;
   while (true) {
-    if (const auto view = gather_status(*here.daemon)) {
+    if (const auto view = control::gather_status(*here.daemon)) {
       HaClusterState cluster_state = cluster_state_of(*view, names_of_links(view->cluster));
       const std::time_t seconds = std::time(nullptr);
       std::tm now{};

@@ -20,7 +20,7 @@ struct HaClusterState {
   bool operator==(const HaClusterState&) const = default;
 };
 /// `links` are the names of the links, by number.
-HaClusterState cluster_state_of(const StatusView& view, const std::vector<std::string>& links);
+HaClusterState cluster_state_of(const health::StatusView& view, const std::vector<std::string>& links);
 
 /// Returns the lines for the difference, without a line feed. `now` is the local time.
 std::vector<std::string> ha_log_lines(const HaClusterState& before, const HaClusterState& after, const std::tm& now,

@@ -23,7 +23,7 @@
 namespace {
 
 using namespace systole;
-using namespace systole::tools;
+using namespace systole::alerts;
 
 constexpr Duration look_every = 1s;
 constexpr std::string_view runner_option = "--run-programs";
@@ -49,8 +49,8 @@ int fail(const Error& error) {
 int test() {
   if (const auto done = give_up_root(); !done) return fail(done.error());
   SocketLink daemon;
-  const auto view = gather_status(daemon);
-  const auto alerts = configured_alerts(daemon);
+  const auto view = control::gather_status(daemon);
+  const auto alerts = control::configured_alerts(daemon);
   if (!view || !alerts) {
     log_line(view ? alerts.error().what : view.error().what);
     return exit_code::error;

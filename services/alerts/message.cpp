@@ -12,13 +12,13 @@
 #include "common/os/local_time.hpp"
 #include "health/incidents.hpp"
 
-namespace systole::tools {
+namespace systole::alerts {
 namespace {
 
 constexpr std::ptrdiff_t stories_max = 5;
 
 /// Leaves out what is in the middle of a long story.
-Story shortened(Story story) {
+health::Story shortened(health::Story story) {
   constexpr std::ptrdiff_t shown = 20;  // at the beginning, and at the end
   const std::ptrdiff_t omitted = std::ssize(story.lines) - 2 * shown;
   if (omitted <= 1) return story;
@@ -28,18 +28,18 @@ Story shortened(Story story) {
   return story;
 }
 
-std::string verdict_words(const StatusView& now, const Informed& known, bool had_outage) {
-  const bool knows_outage = known.health == Health::out_of_service, is_back = knows_outage || had_outage;
+std::string verdict_words(const health::StatusView& now, const Informed& known, bool had_outage) {
+  const bool knows_outage = known.health == health::Health::out_of_service, is_back = knows_outage || had_outage;
   switch (now.health()) {
-    case Health::out_of_service:
+    case health::Health::out_of_service:
       return fmt::format("{}OUT OF SERVICE{}", knows_outage && known.topic == condition_of(now).topic ? "STILL " : "",
                          now.knows_only_itself() ? fmt::format(" as far as {} knows", now.cluster.self) : "");
-    case Health::no_redundancy:
+    case health::Health::no_redundancy:
       if (is_back) return "IN SERVICE AGAIN, NO REDUNDANCY";
-      return now.dead_links == now.missing.size() ? "A LINK IS DOWN" : "REDUNDANCY IS GONE";
-    case Health::problems:
+      return health::lacks_only_links(now.findings) ? "A LINK IS DOWN" : "REDUNDANCY IS GONE";
+    case health::Health::problems:
       return is_back ? "IN SERVICE AGAIN, WITH A PROBLEM" : "PROBLEM";
-    case Health::well:
+    case health::Health::well:
       return is_back ? "IN SERVICE AGAIN" : "ALL IS WELL";
   }
   return {};
@@ -49,10 +49,10 @@ std::string verdict_words(const StatusView& now, const Informed& known, bool had
 std::string last_incident(std::vector<wire::ChronicleEntry> entries, const Informed& known) {
   std::erase_if(entries, [](const auto& entry) { return entry.what == wire::Happened::configured; });
   std::int64_t alarm_ms = 0;
-  for (const wire::ChronicleEntry& entry : noteworthy(entries))
+  for (const wire::ChronicleEntry& entry : health::noteworthy(entries))
     if (is_alarm(entry) && entry.at_ms > known.until_ms) alarm_ms = entry.at_ms;
   std::string headline;
-  for (const Story& story : stories_of(entries))
+  for (const health::Story& story : health::stories_of(entries))
     if (story.at_ms <= alarm_ms) headline = story.headline;
   return headline;
 }
@@ -69,7 +69,7 @@ std::string outages_text(const std::vector<wire::ChronicleEntry>& entries, const
   std::vector<std::string> lines;
   for (const wire::ChronicleEntry& entry : entries) {
     if (entry.what != wire::Happened::told || entry.resource != outage_record) continue;
-    const bool is_out = static_cast<Health>(entry.rc) == Health::out_of_service;
+    const bool is_out = static_cast<health::Health>(entry.rc) == health::Health::out_of_service;
     if (entry.at_ms <= known.until_ms) lines.clear();
     if (entry.at_ms <= known.until_ms && !is_out) continue;
     if (lines.size() == lines_max) lines.erase(lines.begin());
@@ -132,14 +132,15 @@ Json for_teams(const Message& message) {
 
 }  // namespace
 
-Message message_about(const StatusView& now, const std::vector<wire::ChronicleEntry>& entries, const Informed& known) {
-  std::vector<Story> stories = stories_of(entries);
-  std::erase_if(stories, [&](const Story& story) { return story.lines.back().at_ms <= known.until_ms; });
-  const std::string reason = now.health() == Health::well ? last_incident(entries, known) : main_reason(now);
+Message message_about(const health::StatusView& now, const std::vector<wire::ChronicleEntry>& entries,
+                      const Informed& known) {
+  std::vector<health::Story> stories = health::stories_of(entries);
+  std::erase_if(stories, [&](const health::Story& story) { return story.lines.back().at_ms <= known.until_ms; });
+  const std::string reason = now.health() == health::Health::well ? last_incident(entries, known) : main_reason(now);
   Message message{.cluster = now.cluster.cluster,
                   .subject = subject_of(now.cluster.cluster,
                                         verdict_words(now, known, had_outage(entries, known.until_ms)), reason),
-                  .text = fmt::format("Now\n{}\n{}", verdict_with_problems(now), outages_text(entries, known)),
+                  .text = fmt::format("Now\n{}\n{}", health::verdict_with_problems(now), outages_text(entries, known)),
                   .health = now.health()};
   if (!stories.empty()) message.text += "What happened\n";
   if (std::ssize(stories) > stories_max) {
@@ -147,17 +148,17 @@ Message message_about(const StatusView& now, const std::vector<wire::ChronicleEn
         fmt::format("[{} earlier incidents are left out; see 'systole events']\n\n", stories.size() - stories_max);
     stories.erase(stories.begin(), stories.end() - stories_max);
   }
-  for (Story& story : stories) message.text += story_text(shortened(std::move(story))) + "\n";
+  for (health::Story& story : stories) message.text += health::story_text(shortened(std::move(story))) + "\n";
   message.text +=
       fmt::format("Sent by {}. For details, run 'systole status' and 'systole events'.\n", now.cluster.self);
   return message;
 }
 
-Message test_message(const StatusView& now) {
+Message test_message(const health::StatusView& now) {
   return {.cluster = now.cluster.cluster,
           .subject = fmt::format("{}: this is a test", now.cluster.cluster),
-          .text = fmt::format("This cluster can tell you what happens.\n\nNow\n{}\nSent by {}.\n", verdict_text(now),
-                              now.cluster.self),
+          .text = fmt::format("This cluster can tell you what happens.\n\nNow\n{}\nSent by {}.\n",
+                              health::verdict_text(now), now.cluster.self),
           .health = now.health()};
 }
 
@@ -179,4 +180,4 @@ std::string webhook_json(const Message& message, std::string_view host) {
                  Layout::one_line);
 }
 
-}  // namespace systole::tools
+}  // namespace systole::alerts

@@ -9,17 +9,18 @@
 #include "health/status.hpp"
 #include "services/alerts/schedule.hpp"
 
-namespace systole::tools {
+namespace systole::alerts {
 
 struct Message {
   std::string cluster, subject, text;  // text: several lines
-  Health health = Health::well;
+  health::Health health = health::Health::well;
 };
 
 /// The subject has the verdict, and then a single reason.
-Message message_about(const StatusView& now, const std::vector<wire::ChronicleEntry>& entries, const Informed& known);
+Message message_about(const health::StatusView& now, const std::vector<wire::ChronicleEntry>& entries,
+                      const Informed& known);
 /// What `systole alert test` sends.
-Message test_message(const StatusView& now);
+Message test_message(const health::StatusView& now);
 
 /// The mail with its header. Lines end with a line feed.
 std::string mail_text(const Message& message, const std::string& from, const std::string& to, std::int64_t now_s);
@@ -27,4 +28,4 @@ std::string mail_text(const Message& message, const std::string& from, const std
 /// Slack and Teams, recognized by the webhook's `host`, get their own formats.
 std::string webhook_json(const Message& message, std::string_view host = {});
 
-}  // namespace systole::tools
+}  // namespace systole::alerts

@@ -16,7 +16,7 @@
 #include "common/os/subprocess.hpp"
 #include "health/incidents.hpp"
 
-namespace systole::tools {
+namespace systole::alerts {
 namespace {
 
 using wire::ChronicleEntry;
@@ -99,7 +99,7 @@ std::optional<Environment> alert_environment(const Occasion& occasion, const cib
              {"nodeid", std::to_string(occasion.node_id)}};
   } else if (alert.fencing && entry.what == Happened::fenced) {
     about = {{"kind", "fencing"},
-             {"desc", fencing_text(entry)},
+             {"desc", health::fencing_text(entry)},
              {"task", "st_notify_fence"},
              {"rc", std::to_string(entry.rc)}};
   } else if (alert.resources && (entry.what == Happened::done || entry.what == Happened::failed)) {
@@ -154,4 +154,4 @@ void run_queued_programs(int socket, const std::function<void(const std::string&
   }
 }
 
-}  // namespace systole::tools
+}  // namespace systole::alerts

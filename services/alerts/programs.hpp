@@ -14,7 +14,7 @@
 #include "cib/xml/alerts.hpp"
 #include "common/wire/chronicle_entry.hpp"
 
-namespace systole::tools {
+namespace systole::alerts {
 
 /// An event that concerns a program.
 struct Occasion {
@@ -35,4 +35,4 @@ Result<void> queue_programs(int runner, const std::vector<Occasion>& occasions, 
 /// The runner: makes the calls that arrive on the socket one after the other, until it is closed.
 void run_queued_programs(int socket, const std::function<void(const std::string&)>& log);
 
-}  // namespace systole::tools
+}  // namespace systole::alerts

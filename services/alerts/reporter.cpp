@@ -7,7 +7,7 @@
 #include "health/incidents.hpp"
 #include "services/control/commands.hpp"
 
-namespace systole::tools {
+namespace systole::alerts {
 namespace {
 
 namespace ipc = wire::ipc;
@@ -19,7 +19,7 @@ bool is_within(std::int64_t now_ms, std::int64_t since_ms, std::int64_t span_ms)
   return now_ms >= since_ms && now_ms < since_ms + span_ms;
 }
 
-wire::ChronicleEntry told_entry(const std::string& recipient, const StatusView& view, std::int64_t now_ms) {
+wire::ChronicleEntry told_entry(const std::string& recipient, const health::StatusView& view, std::int64_t now_ms) {
   const Condition condition = condition_of(view);
   return {.at_ms = now_ms,
           .what = wire::Happened::told,
@@ -51,7 +51,7 @@ Result<void> Reporter::look(std::int64_t now_ms) {
 
 Result<void> Reporter::read_alerts(const ipc::ClusterInfo& cluster) {
   if (configuration_ == cluster.configuration) return {};
-  auto alerts = configured_alerts(daemon_);
+  auto alerts = control::configured_alerts(daemon_);
   if (!alerts) return alerts.error();
   configuration_ = cluster.configuration;
   programs_.clear();
@@ -67,7 +67,7 @@ Result<void> Reporter::read_alerts(const ipc::ClusterInfo& cluster) {
 
 /// Entries that are there at the first call are not news.
 Result<void> Reporter::read_chronicle() {
-  const auto changed = update_chronicle(daemon_, chronicle_);
+  const auto changed = control::update_chronicle(daemon_, chronicle_);
   if (!changed) return changed.error();
   if (!*changed) return {};
   if (seen_)
@@ -97,7 +97,7 @@ std::vector<Occasion> Reporter::changed_attributes(std::int64_t now_ms) {
     attributes_.reset();
     return changes;
   }
-  const auto situation = gather_situation(daemon_);
+  const auto situation = control::gather_situation(daemon_);
   if (!situation) return changes;
   const bool is_first = !attributes_;
   if (is_first) attributes_.emplace();
@@ -124,7 +124,7 @@ void Reporter::run_programs(const ipc::ClusterInfo& cluster, std::int64_t now_ms
 }
 
 Result<void> Reporter::inform(std::int64_t now_ms) {
-  const auto view = gather_status(daemon_);
+  const auto view = control::gather_status(daemon_);
   if (!view) return view.error();
   schedule_.observe(condition_of(*view), now_ms);
   // Without a leader, this node does not know whether the others serve the clients.
@@ -141,11 +141,11 @@ Result<void> Reporter::inform(std::int64_t now_ms) {
   return {};
 }
 
-Result<void> Reporter::inform(const cib::Recipient& recipient, const StatusView& view, std::int64_t now_ms) {
+Result<void> Reporter::inform(const cib::Recipient& recipient, const health::StatusView& view, std::int64_t now_ms) {
   const Informed known = AlertSchedule::informed(chronicle_.entries, recipient.id);
   wire::ChronicleEntry told = told_entry(recipient.id, view, now_ms);
   if (known.until_ms == 0) {  // it is new: the past does not concern it, but an outage that lasts does
-    if (view.health() == Health::out_of_service) told.rc = static_cast<std::int32_t>(Health::well);
+    if (view.health() == health::Health::out_of_service) told.rc = static_cast<std::int32_t>(health::Health::well);
     return note(known, std::move(told));
   }
   if (!schedule_.is_due(chronicle_.entries, recipient.id)) return {};
@@ -169,4 +169,4 @@ Result<void> Reporter::note(const Informed& known, wire::ChronicleEntry told) {
   return reply->exit_code == 0 ? Result<void>{} : Result<void>{refusal(*reply)};
 }
 
-}  // namespace systole::tools
+}  // namespace systole::alerts

@@ -15,7 +15,7 @@
 #include "services/alerts/programs.hpp"
 #include "services/alerts/schedule.hpp"
 
-namespace systole::tools {
+namespace systole::alerts {
 
 /// How the reporter reaches people. Tests only count.
 struct Outlets {
@@ -38,7 +38,7 @@ class Reporter {
   std::vector<Occasion> changed_attributes(std::int64_t now_ms);
   void run_programs(const wire::ipc::ClusterInfo& cluster, std::int64_t now_ms);
   Result<void> inform(std::int64_t now_ms);
-  Result<void> inform(const cib::Recipient& recipient, const StatusView& view, std::int64_t now_ms);
+  Result<void> inform(const cib::Recipient& recipient, const health::StatusView& view, std::int64_t now_ms);
   Result<void> note(const Informed& known, wire::ChronicleEntry told);
 
   DaemonLink& daemon_;
@@ -61,4 +61,4 @@ class Reporter {
 inline constexpr std::string_view own_program = "systole-alerts";
 bool is_own(const cib::Alert& alert);
 
-}  // namespace systole::tools
+}  // namespace systole::alerts

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "services/alerts/schedule.hpp"
 
-#include "agents/mysql/failover/takeover.hpp"
 #include "common/base/text.hpp"
+#include "health/failures.hpp"
 #include "health/incidents.hpp"
 
 #include <algorithm>
@@ -12,7 +12,7 @@
 #include <tuple>
 #include <utility>
 
-namespace systole::tools {
+namespace systole::alerts {
 namespace {
 
 using wire::ChronicleEntry;
@@ -39,7 +39,7 @@ bool is_told(const ChronicleEntry& entry, const std::string& recipient) {
 }
 
 bool tells_of_outage(const ChronicleEntry& told) {
-  return static_cast<Health>(told.rc) == Health::out_of_service;
+  return static_cast<health::Health>(told.rc) == health::Health::out_of_service;
 }
 
 AlertSchedule::Entries since(const AlertSchedule::Entries& entries, std::int64_t until_ms) {
@@ -66,12 +66,12 @@ class Repetitions {
  public:
   Repetitions(const AlertSchedule::Entries& entries, const std::string& recipient, std::int64_t now_ms)
       : now_ms_(now_ms) {
-    std::set<Kind> covered;
+    std::set<health::Kind> covered;
     for (const ChronicleEntry& entry : since(entries, now_ms - day_ms)) {
       if (is_alarm(entry)) covered.insert(kind_of(entry));
       if (!is_told(entry, recipient)) continue;
-      covered.insert(kind_of(static_cast<Health>(entry.rc), entry.status));
-      for (const Kind& kind : std::exchange(covered, {})) told_ms_[kind].push_back(entry.at_ms);
+      covered.insert(kind_of(static_cast<health::Health>(entry.rc), entry.status));
+      for (const health::Kind& kind : std::exchange(covered, {})) told_ms_[kind].push_back(entry.at_ms);
     }
   }
 
@@ -79,14 +79,14 @@ class Repetitions {
   bool delays(const Condition& worse) const { return delays(kind_of(worse.health, worse.topic), worse_pause_max_ms); }
 
  private:
-  using Kind = std::tuple<Happened, std::string, std::string>;
-  static Kind kind_of(const ChronicleEntry& alarm) {
+  using health::Kind = std::tuple<Happened, std::string, std::string>;
+  static health::Kind kind_of(const ChronicleEntry& alarm) {
     return {alarm.what, alarm.node, alarm.what == Happened::trouble ? alarm.why : alarm.resource};
   }
-  static Kind kind_of(Health health, std::int32_t topic) {
+  static health::Kind kind_of(health::Health health, std::int32_t topic) {
     return {Happened::told, std::string(to_words(health)), std::to_string(topic)};
   }
-  bool delays(const Kind& kind, std::int64_t pause_max_ms) const {
+  bool delays(const health::Kind& kind, std::int64_t pause_max_ms) const {
     const auto told = told_ms_.find(kind);
     if (told == told_ms_.end()) return false;
     const std::int64_t pause_ms =
@@ -95,7 +95,7 @@ class Repetitions {
   }
 
   std::int64_t now_ms_;
-  std::map<Kind, std::vector<std::int64_t>> told_ms_;
+  std::map<health::Kind, std::vector<std::int64_t>> told_ms_;
 };
 
 /// Returns whether the entry is about a resource that had already failed on this node when people were last told.
@@ -105,7 +105,8 @@ bool had_failed(const ChronicleEntry& entry, const AlertSchedule::Entries& entri
   bool failed = false;
   for (const ChronicleEntry& earlier : entries) {
     if (earlier.at_ms > told_ms) continue;
-    if (is_told(earlier, recipient) && static_cast<Health>(earlier.rc) < Health::no_redundancy) failed = false;
+    if (is_told(earlier, recipient) && static_cast<health::Health>(earlier.rc) < health::Health::no_redundancy)
+      failed = false;
     if (earlier.what == Happened::failed && earlier.node == entry.node && earlier.resource == entry.resource)
       failed = true;
   }
@@ -132,7 +133,7 @@ bool is_alarm(const ChronicleEntry& entry) {
     case Happened::fenced:
       return entry.operation != "on" || entry.rc != 0;
     case Happened::failed:
-      return entry.why != mysql::planned_restart;
+      return health::cause_of(entry.why) != health::Cause::planned_restart;
     case Happened::started:
       return !entry.why.empty();
     case Happened::shuts_down:
@@ -152,26 +153,23 @@ bool is_alarm(const ChronicleEntry& entry) {
   return false;
 }
 
-std::string main_reason(const StatusView& view) {
-  const std::vector<std::string> links = link_troubles(view.cluster);
-  for (const auto* const reasons : {&view.outages, &view.missing, &view.cluster.problems, &links})
-    if (!reasons->empty()) return reasons->front();
-  return {};
+std::string main_reason(const health::StatusView& view) {
+  return view.health() == health::Health::well ? "" : view.findings.of(view.health()).front().text;
 }
 
-Condition condition_of(const StatusView& view) {
-  std::string topic = view.outages.empty() ? main_reason(view) : "";
-  // The reasons change while the cluster tries to recover. Only the resources that they name make it another outage.
-  const std::vector<std::string> named = words(join(view.outages, " "));
-  for (const ResourceView& resource : view.resources)
-    if (has(named, resource.id) || has(named, resource.id + ":")) topic += resource.id + " ";
+Condition condition_of(const health::StatusView& view) {
+  const std::vector<health::Finding> outages = view.findings.of(health::Health::out_of_service);
+  std::string topic = outages.empty() ? main_reason(view) : "";
+  // The reasons change while the cluster tries to recover. Only other resources make it another outage.
+  for (const health::ResourceView& resource : view.resources)
+    if (std::ranges::count(outages, resource.id, &health::Finding::resource) > 0) topic += resource.id + " ";
   return {.health = view.health(),
-          .heals = !view.healing.empty(),
+          .heals = view.findings.healing() != nullptr,
           .topic = static_cast<std::int32_t>(std::hash<std::string>{}(topic))};
 }
 
 bool had_outage(const AlertSchedule::Entries& entries, std::int64_t until_ms) {
-  const AlertSchedule::Entries news = since(noteworthy(entries), until_ms);
+  const AlertSchedule::Entries news = since(health::noteworthy(entries), until_ms);
   const auto is_back = [](const auto& entry) { return entry.what == Happened::in_service; };
   return std::ranges::any_of(news, is_recorded_outage) ||
          (std::ranges::any_of(news, is_back) && std::ranges::any_of(news, is_alarm));
@@ -181,13 +179,14 @@ Informed AlertSchedule::informed(const Entries& entries, const std::string& reci
   Informed newest;
   for (const ChronicleEntry& entry : entries)
     if (is_told(entry, recipient) && entry.at_ms >= newest.until_ms)
-      newest = {entry.at_ms, static_cast<Health>(entry.rc), entry.status};
+      newest = {entry.at_ms, static_cast<health::Health>(entry.rc), entry.status};
   return newest;
 }
 
 void AlertSchedule::observe(const Condition& now, std::int64_t now_ms) {
   if (now_ms < now_ms_) *this = {};  // the clock was set back
-  const bool is_out = now.health == Health::out_of_service, was_out = now_.health == Health::out_of_service;
+  const bool is_out = now.health == health::Health::out_of_service,
+             was_out = now_.health == health::Health::out_of_service;
   if (!steady_since_ms_ || is_out != was_out || (is_out && now.topic != now_.topic)) steady_since_ms_ = now_ms;
   if (is_out && !outage_since_ms_) outage_since_ms_ = now_ms;
   if (!is_out && now_ms - *steady_since_ms_ >= steady_ms) outage_since_ms_.reset();
@@ -196,7 +195,8 @@ void AlertSchedule::observe(const Condition& now, std::int64_t now_ms) {
 }
 
 std::optional<std::int64_t> AlertSchedule::untold_change(const Informed& known) const {
-  const bool is_out = now_.health == Health::out_of_service, knows_out = known.health == Health::out_of_service;
+  const bool is_out = now_.health == health::Health::out_of_service,
+             knows_out = known.health == health::Health::out_of_service;
   if (is_out == knows_out && (!is_out || now_.topic == known.topic)) return std::nullopt;
   const auto since_ms = knows_out ? steady_since_ms_ : outage_since_ms_;
   return since_ms && now_ms_ - *since_ms >= steady_ms ? since_ms : std::nullopt;
@@ -206,7 +206,7 @@ bool AlertSchedule::is_due(const Entries& entries, const std::string& recipient)
   const Informed known = informed(entries, recipient);
   if (now_.health == known.health) changed_ms_.erase(recipient);
   if (untold_change(known)) return true;
-  const bool knows_out = known.health == Health::out_of_service;
+  const bool knows_out = known.health == health::Health::out_of_service;
   if (knows_out && now_.health == known.health)
     return now_ms_ >= known.until_ms + reminder_pause_ms(entries, recipient) ||
            is_incident_due(entries, recipient, known);
@@ -215,17 +215,17 @@ bool AlertSchedule::is_due(const Entries& entries, const std::string& recipient)
 }
 
 bool AlertSchedule::is_incident_due(const Entries& entries, const std::string& recipient, const Informed& known) {
-  const Entries all = noteworthy(entries), news = since(all, known.until_ms);
+  const Entries all = health::noteworthy(entries), news = since(all, known.until_ms);
   const Repetitions repetitions(all, recipient, now_ms_);
   const auto is_recent = [&](const auto& entry) {
     return is_told(entry, recipient) && entry.at_ms > now_ms_ - hour_ms;
   };
   const bool floods =
       std::ranges::count_if(all, is_recent) >= flood_messages && std::ranges::none_of(news, is_recorded_outage);
-  const bool outage = known.health != Health::out_of_service && had_outage(entries, known.until_ms);
+  const bool outage = known.health != health::Health::out_of_service && had_outage(entries, known.until_ms);
   if (now_ms_ < known.until_ms + (!outage ? minute_ms : floods ? flood_pause_ms : 0)) return false;
   // Until the repair, the cluster keeps retrying, and each attempt can fail in a new way.
-  const bool awaits_repair = known.health >= Health::no_redundancy && now_.health == known.health;
+  const bool awaits_repair = known.health >= health::Health::no_redundancy && now_.health == known.health;
   std::optional<std::int64_t> first;
   std::int64_t last = 0;
   for (const ChronicleEntry& entry : news) {
@@ -250,4 +250,4 @@ bool AlertSchedule::is_incident_due(const Entries& entries, const std::string& r
   return waited >= patience_ms || (waited >= quiet_ms && now_ms_ - last >= quiet_ms);
 }
 
-}  // namespace systole::tools
+}  // namespace systole::alerts

@@ -12,23 +12,23 @@
 #include "common/wire/chronicle_entry.hpp"
 #include "health/status.hpp"
 
-namespace systole::tools {
+namespace systole::alerts {
 
 /// How `systole status` judges the cluster.
 struct Condition {
-  Health health = Health::well;
+  health::Health health = health::Health::well;
   bool heals = false;      // what is missing usually returns by itself soon
   std::int32_t topic = 0;  // a hash of what is wrong; in an outage, of the resources that it affects
 };
-Condition condition_of(const StatusView& view);
+Condition condition_of(const health::StatusView& view);
 
 /// Returns the first reason for the verdict; "" if all is well.
-std::string main_reason(const StatusView& view);
+std::string main_reason(const health::StatusView& view);
 
 /// What a recipient knows. An entry of the kind `told` has the health in `rc`, and the topic in `status`.
 struct Informed {
   std::int64_t until_ms = 0;  // everything that happened before
-  Health health = Health::well;
+  health::Health health = health::Health::well;
   std::int32_t topic = 0;
 };
 
@@ -68,4 +68,4 @@ class AlertSchedule {
 /// Returns whether there was an outage after that time. The seconds of a planned switchover do not count.
 bool had_outage(const AlertSchedule::Entries& entries, std::int64_t until_ms);
 
-}  // namespace systole::tools
+}  // namespace systole::alerts

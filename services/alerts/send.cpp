@@ -16,7 +16,7 @@
 #include "common/os/process.hpp"
 #include "common/os/subprocess.hpp"
 
-namespace systole::tools {
+namespace systole::alerts {
 namespace {
 
 constexpr Duration patience = 30s;
@@ -114,4 +114,4 @@ Result<void> send(const Message& message, const cib::Recipient& recipient, std::
   return server.empty() ? send_by_sendmail(mail, from, to) : send_by_smtp(mail, server, from, to);
 }
 
-}  // namespace systole::tools
+}  // namespace systole::alerts

@@ -16,7 +16,7 @@
 #include "health/failures.hpp"
 #include "health/status.hpp"
 
-namespace systole::tools {
+namespace systole::control {
 namespace {
 
 namespace ipc = wire::ipc;
@@ -57,20 +57,21 @@ bool is_promotable(const cib::Resource& resource) {
   return clone != nullptr && cib::is_promotable(*clone);
 }
 
-std::string home_of(const StatusView& status, const std::string& id, bool promotable) {
-  for (const ResourceView& resource : status.resources) {
+std::string home_of(const health::StatusView& status, const std::string& id, bool promotable) {
+  for (const health::ResourceView& resource : status.resources) {
     if (resource.id != id && resource.parent != id) continue;
-    for (const InstanceView& instance : resource.instances)
+    for (const health::InstanceView& instance : resource.instances)
       if (instance.role == "Promoted" || (!promotable && instance.role == "Started")) return instance.node;
   }
   return "";
 }
 
-Result<Target> find_target(const Situation& situation, const std::string& resource, const std::string& node) {
+Result<Target> find_target(const health::Situation& situation, const std::string& resource, const std::string& node) {
   const cib::Resource* const top = cib::find_top(situation.configuration, ResourceId{resource});
   if (top == nullptr) return Error{Errc::not_found, fmt::format("there is no resource '{}'", resource)};
-  const StatusView status = make_status(situation);
-  if (!node.empty() && std::ranges::none_of(status.nodes, [&](const NodeView& one) { return one.info.name == node; }))
+  const health::StatusView status = health::make_status(situation);
+  if (!node.empty() &&
+      std::ranges::none_of(status.nodes, [&](const health::NodeView& one) { return one.info.name == node; }))
     return Error{Errc::not_found, fmt::format("there is no node '{}'", node)};
   Target target{cib::id_of(*top).value, is_promotable(*top), ""};
   target.now_on = home_of(status, target.id, target.promotable);
@@ -122,10 +123,10 @@ std::string xml_of(const cib::Location& location, std::int64_t until_s) {
 }
 
 /// Returns exit code 107 and prints the reasons if services would stop.
-int refuse_to_end(ToolContext& here, const std::vector<Ending>& endings, std::string_view what) {
+int refuse_to_end(ToolContext& here, const std::vector<health::Ending>& endings, std::string_view what) {
   if (endings.empty()) return exit_code::ok;
   here.err += fmt::format("{}: {} would end a service:\n", systole_tool, what);
-  for (const Ending& ending : endings) {
+  for (const health::Ending& ending : endings) {
     here.err += fmt::format("  {} stops: {}\n", ending.resource, ending.why);
     for (const std::string& each : ending.advice) here.err += fmt::format("    {}\n", each);
   }
@@ -134,10 +135,14 @@ int refuse_to_end(ToolContext& here, const std::vector<Ending>& endings, std::st
 }
 
 /// Waits until the cluster is idle and everything that worked before works again.
-int wait_for_service(ToolContext& here, Duration patience, const Pause& pause, const StatusView& before) {
-  return wait_until(here, patience, pause, [&](const StatusView& now) -> std::string {
-    for (const std::string& outage : now.outages)
-      if (std::ranges::find(before.outages, outage) == before.outages.end()) return outage;
+int wait_for_service(ToolContext& here, Duration patience, const Pause& pause, const health::StatusView& before) {
+  return wait_until(here, patience, pause, [&](const health::StatusView& now) -> std::string {
+    for (const health::Finding& outage : now.findings.of(health::Health::out_of_service)) {
+      const auto is_same = [&](const health::Finding& old) {
+        return old.kind == outage.kind && old.resource == outage.resource;
+      };
+      if (std::ranges::none_of(before.findings.all(), is_same)) return outage.text;
+    }
     return {};
   });
 }
@@ -163,7 +168,7 @@ Result<std::map<std::string, std::string>> told(DaemonLink& daemon, const std::s
 namespace {
 
 std::string why_no_leader(const ipc::ClusterInfo& cluster) {
-  const std::string silent = silent_nodes(cluster);
+  const std::string silent = health::silent_nodes(cluster);
   return silent.empty() ? "no leader has been elected yet" : fmt::format("there is no leader, because {}", silent);
 }
 
@@ -171,7 +176,7 @@ std::string why_no_leader(const ipc::ClusterInfo& cluster) {
 
 /// Needs several queries in a row, because the cluster does not react to a change immediately.
 int wait_until(ToolContext& here, Duration patience, const Pause& pause,
-               const std::function<std::string(const StatusView&)>& what_is_missing, const Tell& tell) {
+               const std::function<std::string(const health::StatusView&)>& what_is_missing, const Tell& tell) {
   int quiet = 0;
   std::string last = "crmd did not answer", told;
   Duration tell_at = tell_after;
@@ -214,13 +219,14 @@ int move_resource(ToolContext& here, const MoveOptions& options, const Pause& pa
                             systole_tool, target->id);
     return exit_code::no_such;
   }
-  const StatusView before = make_status(*situation);
+  const health::StatusView before = health::make_status(*situation);
   const cib::Location wanted = constraint(*target, options);
   std::erase_if(situation->configuration.locations,
                 [&](const cib::Location& each) { return is_own(each, target->id); });
   if (!options.force)
-    if (const int code = refuse_to_end(here, endings_with(*situation, wanted), "this move"); code != 0) return code;
-  if (const std::string why = options.force || options.node.empty() ? "" : why_not_there(*situation, wanted);
+    if (const int code = refuse_to_end(here, health::endings_with(*situation, wanted), "this move"); code != 0)
+      return code;
+  if (const std::string why = options.force || options.node.empty() ? "" : health::why_not_there(*situation, wanted);
       !why.empty()) {
     here.err += fmt::format(
         "{}: {} cannot move to {} now: {}\nNothing was changed. Wait or fix this first, or add "
@@ -258,7 +264,7 @@ int move_resource(ToolContext& here, const MoveOptions& options, const Pause& pa
 
 namespace {
 
-Situation with_standby(Situation situation, const NodeName& name, bool on) {
+health::Situation with_standby(health::Situation situation, const NodeName& name, bool on) {
   for (cib::Node& node : situation.configuration.nodes) {
     if (node.uname != name) continue;
     for (cib::AttributeSet& set : node.attributes)
@@ -291,7 +297,7 @@ int standby(ToolContext& here, const StandbyOptions& options, const Pause& pause
     return fail(here, systole_tool,
                 {Errc::invalid, fmt::format("{} is a witness, which runs no resources", attribute.node)});
   if (!options.off && !options.force)
-    if (const int code = refuse_to_end(here, endings_in_standby(*situation, attribute.node),
+    if (const int code = refuse_to_end(here, health::endings_in_standby(*situation, attribute.node),
                                        fmt::format("standby of {}", attribute.node));
         code != 0)
       return code;
@@ -302,7 +308,7 @@ int standby(ToolContext& here, const StandbyOptions& options, const Pause& pause
                   ? fmt::format("{} may run resources again.\n", attribute.node)
                   : fmt::format("{0} goes to standby: its resources move away. Undo: systole standby {0} --off\n",
                                 attribute.node);
-  return options.wait ? wait_for_service(here, options.patience, pause, make_status(*situation)) : 0;
+  return options.wait ? wait_for_service(here, options.patience, pause, health::make_status(*situation)) : 0;
 }
 
 int maintenance(ToolContext& here, bool off) {
@@ -313,7 +319,7 @@ int maintenance(ToolContext& here, bool off) {
                   : fmt::format(
                         "The cluster no longer starts, stops or monitors anything, so there is no failover "
                         "either.\n{}\n",
-                        how_to_end_maintenance);
+                        health::how_to_end_maintenance);
   return exit_code::ok;
 }
 
@@ -376,12 +382,12 @@ int why(ToolContext& here, const std::string& resource) {
     const cib::Resource* const top = cib::find_top(situation->configuration, ResourceId{id});
     return resource.empty() || id == resource || (top != nullptr && cib::id_of(*top).value == resource);
   };
-  for (const Failure& failure : failures_in(situation->status, situation->now_s))
+  for (const health::Failure& failure : health::failures_in(situation->status, situation->now_s))
     if (is_meant(failure.resource)) {
-      const Recovery recovery = recovery_of(*situation, failure);
+      const health::Recovery recovery = health::recovery_of(*situation, failure);
       say(here, "failure", recovery.text, recovery.advice);
     }
-  for (const Ending& ending : without_takeover(*situation))
+  for (const health::Ending& ending : health::without_takeover(*situation))
     if (is_meant(ending.resource)) say(here, "cannot fail over", ending.why, ending.advice);
   return exit_code::ok;
 }
@@ -389,10 +395,10 @@ int why(ToolContext& here, const std::string& resource) {
 int wait_until_ready(ToolContext& here, Duration patience, const Pause& pause, const Tell& tell) {
   std::string verdict;
   int code = 0;
-  const auto heals = [&](const StatusView& now) {
-    verdict = verdict_text(now);
+  const auto heals = [&](const health::StatusView& now) {
+    verdict = health::verdict_text(now);
     code = now.exit_code();
-    return now.healing.empty() ? std::string() : now.healing.front();
+    return now.findings.healing() == nullptr ? std::string() : now.findings.healing()->text;
   };
   const int waited = wait_until(here, patience, pause, heals, tell);
   if (waited != exit_code::ok) return waited;
@@ -411,7 +417,7 @@ Result<void> wait_until_idle(bool crmd, Duration limit) {
 
 // Asks the daemon for everything that make_status() judges; see status.hpp.
 
-Result<Situation> gather_situation(DaemonLink& daemon) {
+Result<health::Situation> gather_situation(DaemonLink& daemon) {
   auto cluster = daemon.ask(ipc::QueryCluster{});
   if (!cluster) return cluster.error();
   if (!cluster->cluster) return refusal(*cluster);
@@ -423,15 +429,15 @@ Result<Situation> gather_situation(DaemonLink& daemon) {
   const std::int64_t now = std::time(nullptr);
   if (auto timed = cib::at_time(whole->configuration, {now, utc_offset(now)}))
     whole->configuration = std::move(timed->configuration);
-  Situation situation{.cluster = std::move(*cluster->cluster),
-                      .configuration = std::move(whole->configuration),
-                      .status = std::move(whole->status),
-                      .databases = {},
-                      .now_s = now};
+  health::Situation situation{.cluster = std::move(*cluster->cluster),
+                              .configuration = std::move(whole->configuration),
+                              .status = std::move(whole->status),
+                              .databases = {},
+                              .now_s = now};
   // The scheduler counts what ran on a lost node as active until the node is fenced. For clients, it is gone.
   for (auto& [name, node] : situation.status.nodes)
     if (!node.online) node.history.clear();
-  situation.databases = recorded_databases(situation.configuration);
+  situation.databases = health::recorded_databases(situation.configuration);
   for (auto& [resource, facts] : situation.databases) {
     const auto notices = told(daemon, mysql::notice_attribute(resource));
     const auto troubles = told(daemon, mysql::trouble_attribute(resource));
@@ -450,10 +456,10 @@ Result<Situation> gather_situation(DaemonLink& daemon) {
   return situation;
 }
 
-Result<StatusView> gather_status(DaemonLink& daemon) {
+Result<health::StatusView> gather_status(DaemonLink& daemon) {
   const auto situation = gather_situation(daemon);
   if (!situation) return situation.error();
-  return make_status(*situation);
+  return health::make_status(*situation);
 }
 
 Result<bool> update_chronicle(DaemonLink& daemon, wire::ipc::ChronicleReply& known) {
@@ -477,4 +483,4 @@ Result<std::vector<cib::Alert>> configured_alerts(DaemonLink& daemon) {
   return cib::parse_alerts(reply->text);
 }
 
-}  // namespace systole::tools
+}  // namespace systole::control

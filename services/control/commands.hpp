@@ -8,13 +8,13 @@
 #include "common/client/tool.hpp"
 #include "health/status.hpp"
 
-namespace systole::tools {
+namespace systole::control {
 
 /// Waits between two queries of the daemon. Tests pass a function that only counts.
 using Pause = std::function<void(Duration)>;
 
 /// Gets the situation as a command would leave it, instead of changing the cluster. Returns the exit code.
-using DryRun = std::function<int(const Situation& after)>;
+using DryRun = std::function<int(const health::Situation& after)>;
 
 struct MoveOptions {
   std::string resource;
@@ -52,15 +52,15 @@ using Tell = std::function<void(const std::string&)>;
 /// Waits until the cluster is idle and `what_is_missing` returns "". Returns exit code 124 on a timeout. If this takes
 /// longer than a few seconds, `tell` gets what it waits for.
 int wait_until(ToolContext& here, Duration patience, const Pause& pause,
-               const std::function<std::string(const StatusView&)>& what_is_missing, const Tell& tell = {});
+               const std::function<std::string(const health::StatusView&)>& what_is_missing, const Tell& tell = {});
 /// Waits until the cluster is idle and no replica is still catching up. Returns the exit code of `systole status`.
 int wait_until_ready(ToolContext& here, Duration patience, const Pause& pause, const Tell& tell = {});
 
 // ---- queries
 
 /// Asks the daemon for everything that health/ judges.
-Result<Situation> gather_situation(DaemonLink& daemon);
-Result<StatusView> gather_status(DaemonLink& daemon);
+Result<health::Situation> gather_situation(DaemonLink& daemon);
+Result<health::StatusView> gather_status(DaemonLink& daemon);
 /// Brings `known` up to date, which is cheap if nothing has happened. Returns whether it has changed.
 Result<bool> update_chronicle(DaemonLink& daemon, wire::ipc::ChronicleReply& known);
 /// Returns the alerts in the CIB: those of `systole alert`, and those for other programs.
@@ -69,4 +69,4 @@ Result<std::vector<cib::Alert>> configured_alerts(DaemonLink& daemon);
 /// Waits until whichever cluster manager runs here has completed all actions.
 Result<void> wait_until_idle(bool crmd, Duration limit);
 
-}  // namespace systole::tools
+}  // namespace systole::control

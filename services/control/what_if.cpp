@@ -12,7 +12,7 @@
 #include "health/status.hpp"
 #include "services/control/commands.hpp"
 
-namespace systole::tools {
+namespace systole::control {
 namespace {
 
 using scheduler::Action;
@@ -20,7 +20,7 @@ using scheduler::Action;
 /// After so many transitions, the cluster will never be idle.
 constexpr int rounds_max = 20;
 
-Result<SimulatedCluster> read_cluster(ToolContext& here, const std::string& cib_file) {
+Result<health::SimulatedCluster> read_cluster(ToolContext& here, const std::string& cib_file) {
   std::string cib;
   if (!cib_file.empty()) {
     auto text = read_whole(cib_file);
@@ -32,11 +32,11 @@ Result<SimulatedCluster> read_cluster(ToolContext& here, const std::string& cib_
     if (reply->exit_code != 0) return refusal(*reply);
     cib = reply->text;
   }
-  return SimulatedCluster::of(cib, static_cast<std::int64_t>(std::time(nullptr)));
+  return health::SimulatedCluster::of(cib, static_cast<std::int64_t>(std::time(nullptr)));
 }
 
 /// Returns the roles of active instances: "vip on n1" → "Started".
-std::map<std::string, std::string> places(const SimulatedCluster& cluster) {
+std::map<std::string, std::string> places(const health::SimulatedCluster& cluster) {
   std::map<std::string, std::string> all;
   for (const scheduler::Active& active : scheduler::observe_active(cluster.view()))
     all[fmt::format("{} on {}", active.resource.value, active.node.value)] = scheduler::to_words(active.role);
@@ -58,7 +58,7 @@ std::string differences(const std::map<std::string, std::string>& before,
 }
 
 /// Simulates transitions until nothing is left to do. Returns false if that never happens.
-bool react(SimulatedCluster& cluster, std::string& out, bool with_differences = true) {
+bool react(health::SimulatedCluster& cluster, std::string& out, bool with_differences = true) {
   const auto before = places(cluster);
   std::vector<std::string> said;
   bool rests = false;
@@ -70,7 +70,7 @@ bool react(SimulatedCluster& cluster, std::string& out, bool with_differences = 
       if (std::ranges::find(said, line) == said.end()) said.push_back(std::move(line));
     }
     for (const Action* action : cluster.run(transition))
-      if (const auto words = in_words(*action)) said.push_back(fmt::format("  * {}\n", *words));
+      if (const auto words = health::in_words(*action)) said.push_back(fmt::format("  * {}\n", *words));
   }
   for (const std::string& line : said) out += line;
   const std::string changed = differences(before, places(cluster));
@@ -83,7 +83,7 @@ bool react(SimulatedCluster& cluster, std::string& out, bool with_differences = 
 }
 
 /// Returns the last lines: where each resource is in the end.
-std::string outcome(const SimulatedCluster& cluster) {
+std::string outcome(const health::SimulatedCluster& cluster) {
   std::string text = "In the end:\n";
   for (const scheduler::Decision& decision : scheduler::schedule(cluster.view()).decisions)
     text += fmt::format("  {}: {}\n", decision.resource.value,
@@ -111,7 +111,7 @@ std::string title_of(const Step& step) {
   return "";
 }
 
-Result<void> set_attribute(SimulatedCluster& cluster, const std::string& text) {
+Result<void> set_attribute(health::SimulatedCluster& cluster, const std::string& text) {
   const std::size_t colon = text.find(':'), equals = text.find('=', colon == std::string::npos ? 0 : colon);
   if (colon == std::string::npos || equals == std::string::npos || colon == 0 || equals == colon + 1)
     return Error{Errc::invalid, fmt::format("--attribute '{}': expected NODE:NAME=VALUE", text)};
@@ -120,7 +120,7 @@ Result<void> set_attribute(SimulatedCluster& cluster, const std::string& text) {
 }
 
 /// Fails if the node or resource does not exist or is in the wrong state. `out` receives remarks for the user.
-Result<void> happen(SimulatedCluster& cluster, const Step& step, std::string& out) {
+Result<void> happen(health::SimulatedCluster& cluster, const Step& step, std::string& out) {
   switch (step.what) {
     case Step::What::node_dies:
       return cluster.lose(NodeName{step.value});
@@ -161,20 +161,20 @@ int predict_loss(ToolContext& here, const std::string& node) {
   if (!now) return fail(here, "systole", now.error());
   if (std::ranges::count(now->cluster.nodes, node, &wire::ipc::NodeInfo::name) == 0)
     return fail(here, "systole", {Errc::not_found, fmt::format("there is no node '{}'", node)});
-  if (cannot_be_fenced(*now, node)) {
+  if (health::cannot_be_fenced(*now, node)) {
     here.out += fmt::format(
         "If {0} fails now, nothing is taken over until you run 'systole confirm-lost {0}', because it cannot be "
         "fenced. 'systole fence test' says why.\n",
         node);
     return exit_code::ok;
   }
-  const std::vector<Ending> endings = endings_without(*now, node);
+  const std::vector<health::Ending> endings = health::endings_without(*now, node);
   if (endings.empty()) {
     here.out += fmt::format("If {} fails now, the running services continue.\n\n", node);
-    return show_reaction(here, without_node(*now, node));
+    return show_reaction(here, health::without_node(*now, node));
   }
   here.out += fmt::format("If {} fails now, a service stops.\n", node);
-  for (const Ending& ending : endings) {
+  for (const health::Ending& ending : endings) {
     here.out += fmt::format("  {} stops: {}\n", ending.resource, ending.why);
     for (const std::string& each : ending.advice) here.out += fmt::format("    {}\n", each);
   }
@@ -182,25 +182,26 @@ int predict_loss(ToolContext& here, const std::string& node) {
 }
 
 int run_interaction(ToolContext& here, const Interaction& wanted, bool confirmed) {
-  using Kind = Interaction::Kind;
-  const DryRun dry_run = confirmed ? DryRun() : [&](const Situation& after) { return show_reaction(here, after); };
+  using health::Kind = Interaction::Kind;
+  const DryRun dry_run =
+      confirmed ? DryRun() : [&](const health::Situation& after) { return show_reaction(here, after); };
   switch (wanted.kind) {
-    case Kind::why:
+    case health::Kind::why:
       return why(here, wanted.resource);
-    case Kind::loss:
+    case health::Kind::loss:
       return predict_loss(here, wanted.node);
-    case Kind::standby:
-    case Kind::online:
-      return standby(here, {.node = wanted.node, .off = wanted.kind == Kind::online, .dry_run = dry_run}, {});
-    case Kind::switch_over:
-    case Kind::move:
+    case health::Kind::standby:
+    case health::Kind::online:
+      return standby(here, {.node = wanted.node, .off = wanted.kind == health::Kind::online, .dry_run = dry_run}, {});
+    case health::Kind::switch_over:
+    case health::Kind::move:
       return move_resource(here,
                            {.resource = wanted.resource,
                             .node = wanted.node,
-                            .lasts = wanted.kind == Kind::move ? Duration{} : switch_over_lasts,
+                            .lasts = wanted.kind == health::Kind::move ? Duration{} : switch_over_lasts,
                             .dry_run = dry_run},
                            {});
-    case Kind::cleanup:
+    case health::Kind::cleanup:
       if (confirmed) return cleanup(here, wanted.resource, "");
       here.out += fmt::format("The cluster would forget the failures of {}, and try again where it has failed.\n",
                               wanted.resource);
@@ -236,8 +237,8 @@ int what_if(ToolContext& here, const WhatIfOptions& options) {
   return rests ? exit_code::ok : exit_code::error;
 }
 
-int show_reaction(ToolContext& here, const Situation& situation) {
-  SimulatedCluster cluster = SimulatedCluster::of(situation);
+int show_reaction(ToolContext& here, const health::Situation& situation) {
+  health::SimulatedCluster cluster = health::SimulatedCluster::of(situation);
   here.out += "The cluster would:\n";
   const bool rests = react(cluster, here.out, false);
   here.out += "\nActive afterwards:\n";
@@ -277,4 +278,4 @@ InteractionResult interact(DaemonLink& daemon, const Interaction& interaction, b
   return {code == exit_code::ok, here.out + here.err};
 }
 
-}  // namespace systole::tools
+}  // namespace systole::control

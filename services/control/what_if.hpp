@@ -9,7 +9,7 @@
 #include "common/client/daemon_link.hpp"
 #include "common/client/tool.hpp"
 
-namespace systole::tools {
+namespace systole::control {
 
 /// One event. The simulated cluster reacts until it is idle.
 struct Step {
@@ -59,4 +59,4 @@ struct InteractionResult {
 /// Changes nothing unless `confirmed`. Does not wait until the cluster has reacted.
 InteractionResult interact(DaemonLink& daemon, const Interaction& interaction, bool confirmed);
 
-}  // namespace systole::tools
+}  // namespace systole::control

@@ -20,15 +20,15 @@ namespace ipc = wire::ipc;
 
 constexpr std::int64_t week_ms = 7 * 86'400'000LL;
 
-const char* name_of(tools::Health health) {
+const char* name_of(health::Health health) {
   switch (health) {
-    case tools::Health::well:
+    case health::Health::well:
       return "well";
-    case tools::Health::problems:
+    case health::Health::problems:
       return "problems";
-    case tools::Health::no_redundancy:
+    case health::Health::no_redundancy:
       return "no_redundancy";
-    case tools::Health::out_of_service:
+    case health::Health::out_of_service:
       return "out_of_service";
   }
   return "";
@@ -46,7 +46,11 @@ const char* name_of(mysql::Notice::Kind kind) {
   return "";
 }
 
-Json databases_json(const tools::Situation& situation) {
+Json statement_json(const health::Statement& statement) {
+  return {{"title", statement.title}, {"reasons", statement.reasons}};
+}
+
+Json databases_json(const health::Situation& situation) {
   Json all = Json::array();
   for (const auto& [resource, facts] : situation.databases) {
     Json nodes = Json::array();
@@ -79,17 +83,17 @@ Json outages_json(const std::vector<ChronicleEntry>& entries) {
 }
 
 Reply interact(DaemonLink& daemon, const Json& body, bool asks) {
-  using Kind = tools::Interaction::Kind;
+  using Kind = control::Interaction::Kind;
   static const std::map<std::string, Kind> kinds{
       {"why", Kind::why},       {"loss", Kind::loss},          {"standby", Kind::standby},
       {"online", Kind::online}, {"switch", Kind::switch_over}, {"cleanup", Kind::cleanup}};
   const auto kind = kinds.find(text_in(body, asks ? "question" : "action"));
   if (kind == kinds.end()) return refusal(400, "unknown question or action");
-  const tools::Interaction wanted{kind->second, text_in(body, "resource"), text_in(body, "node")};
+  const control::Interaction wanted{kind->second, text_in(body, "resource"), text_in(body, "node")};
   const bool of_resource = wanted.kind == Kind::why || wanted.kind == Kind::cleanup;
   if (wanted.is_question() != asks || (of_resource ? wanted.resource : wanted.node).empty())
     return refusal(400, "invalid question or action");
-  const auto result = tools::interact(daemon, wanted, body.contains("really") && body["really"] == true);
+  const auto result = control::interact(daemon, wanted, body.contains("really") && body["really"] == true);
   return {200, printed({{"ok", result.ok}, {"text", result.text}}, Layout::one_line)};
 }
 
@@ -102,34 +106,34 @@ Reply Answers::answer(const std::string& path, const Json& body, std::int64_t no
 }
 
 Reply Answers::state(std::int64_t now_ms) {
-  const auto situation = tools::gather_situation(daemon_);
+  const auto situation = control::gather_situation(daemon_);
   if (!situation) return refusal(503, situation.error().what);
   if (const auto read = read_chronicle(now_ms); !read) return refusal(503, read.error().what);
-  const tools::StatusView view = tools::make_status(*situation);
+  const health::StatusView view = health::make_status(*situation);
   const Json head{{"user", user_},
                   {"may_act", may_act()},
                   {"now_ms", now_ms},
                   {"health", name_of(view.health())},
-                  {"verdict", tools::verdict_text(view)},
+                  {"verdict", array(health::statements_of(view), statement_json)},
                   {"databases", databases_json(*situation)}};
   std::string text = printed(head, Layout::one_line);
   text.erase(text.rfind('}'));
-  return {200, fmt::format(R"({},"status":{},"stories":{},"outages":{}}})", text, tools::status_json(view), stories_,
+  return {200, fmt::format(R"({},"status":{},"stories":{},"outages":{}}})", text, health::status_json(view), stories_,
                            outages_)};
 }
 
 Result<void> Answers::read_chronicle(std::int64_t now_ms) {
   ipc::ChronicleReply chronicle{mark_, {}};
-  const auto changed = tools::update_chronicle(daemon_, chronicle);
+  const auto changed = control::update_chronicle(daemon_, chronicle);
   if (!changed) return changed.error();
   if (!*changed) return {};
   mark_ = chronicle.mark;
   std::erase_if(chronicle.entries, [&](const ChronicleEntry& entry) { return entry.at_ms < now_ms - week_ms; });
-  const auto line_json = [](const tools::StoryLine& line) { return Json{{"at_ms", line.at_ms}, {"text", line.text}}; };
+  const auto line_json = [](const health::StoryLine& line) { return Json{{"at_ms", line.at_ms}, {"text", line.text}}; };
   stories_ = printed(
       array(
-          tools::stories_of(chronicle.entries),
-          [&](const tools::Story& story) {
+          health::stories_of(chronicle.entries),
+          [&](const health::Story& story) {
             return Json{{"at_ms", story.at_ms}, {"headline", story.headline}, {"lines", array(story.lines, line_json)}};
           }),
       Layout::one_line);

@@ -15,7 +15,7 @@ std::string History::saved() const {
   return wire::encode(all_);
 }
 
-bool History::add(const tools::Situation& now, std::int64_t now_ms) {
+bool History::add(const health::Situation& now, std::int64_t now_ms) {
   // Points from the future are left by a clock that was set back.
   const auto is_out = [now_ms](const auto& point) {
     return point.first > now_ms || point.first <= now_ms - std::int64_t{points_max} * step_ms;

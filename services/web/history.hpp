@@ -23,7 +23,7 @@ class History {
   std::string saved() const;
 
   /// Returns true if a new quarter of an hour has begun, which is a good time to save.
-  bool add(const tools::Situation& now, std::int64_t now_ms);
+  bool add(const health::Situation& now, std::int64_t now_ms);
   /// Returns the series as JSON.
   std::string text() const;
 

@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "common/base/text.hpp"
-#include "health/certificates.hpp"
 #include "health/status.hpp"
 
 namespace systole::web {
@@ -46,8 +45,8 @@ class Gauges {
 };
 
 /// Those of ha_cluster_exporter.
-void add_cluster(const tools::StatusView& view, Gauges& to) {
-  for (const tools::NodeView& node : view.nodes) {
+void add_cluster(const health::StatusView& view, Gauges& to) {
+  for (const health::NodeView& node : view.nodes) {
     const auto state = [&](bool is, const char* status) {
       if (is)
         to.set("ha_cluster_pacemaker_nodes",
@@ -60,8 +59,8 @@ void add_cluster(const tools::StatusView& view, Gauges& to) {
     state(node.unclean, "unclean");
     state(node.info.name == view.cluster.leader, "dc");
   }
-  for (const tools::ResourceView& resource : view.resources)
-    for (const tools::InstanceView& instance : resource.instances)
+  for (const health::ResourceView& resource : view.resources)
+    for (const health::InstanceView& instance : resource.instances)
       to.set("ha_cluster_pacemaker_resources",
              "The status of each resource in the cluster; 1 means the resource is in that status", 1,
              {{"node", instance.node},
@@ -72,15 +71,15 @@ void add_cluster(const tools::StatusView& view, Gauges& to) {
               {"agent", resource.agent},
               {"group", resource.kind == "group" ? resource.parent : ""},
               {"clone", resource.kind == "clone" || resource.kind == "promotable" ? resource.parent : ""}});
-  for (const tools::ResourceView& resource : view.resources)
-    for (const tools::InstanceView& instance : resource.instances)
+  for (const health::ResourceView& resource : view.resources)
+    for (const health::InstanceView& instance : resource.instances)
       to.set("ha_cluster_pacemaker_fail_count", "The fail count of each resource on each node",
              instance.fail_count == "INFINITY" ? 1'000'000 : parse_int<int>(instance.fail_count).value_or(0),
              {{"node", instance.node}, {"resource", resource.id}});
   to.set("ha_cluster_corosync_quorate", "Whether the cluster is quorate", view.cluster.quorate ? 1 : 0);
 }
 
-void add_databases(const tools::Situation& situation, Gauges& to) {
+void add_databases(const health::Situation& situation, Gauges& to) {
   const auto each = [&](const auto& use) {
     for (const auto& [resource, facts] : situation.databases)
       for (const auto& [node, notice] : facts.notices)
@@ -149,8 +148,8 @@ const char* metrics_type(std::string_view accepts) {
              : "text/plain; version=0.0.4; charset=utf-8";
 }
 
-std::string metrics_text(const tools::Situation& situation, const std::vector<wire::ChronicleEntry>& entries) {
-  const tools::StatusView view = tools::make_status(situation);
+std::string metrics_text(const health::Situation& situation, const std::vector<wire::ChronicleEntry>& entries) {
+  const health::StatusView view = health::make_status(situation);
   Gauges all;
   all.set("systole_health", "0: well, 1: problems, 2: redundancy is lost, 3: a service is missing",
           static_cast<double>(view.health()));
@@ -159,11 +158,11 @@ std::string metrics_text(const tools::Situation& situation, const std::vector<wi
   add_cluster(view, all);
   add_databases(situation, all);
   for (const auto& [resource, facts] : situation.databases) {
-    const auto found = std::ranges::find(view.databases, resource, &tools::DatabaseView::resource);
+    const auto found = std::ranges::find(view.databases, resource, &health::DatabaseView::resource);
     all.set("systole_database_copies", "Usable copies with every acknowledged write; 0 without a working primary",
             found == view.databases.end() ? 0 : static_cast<double>(found->copies.size()), {{"resource", resource}});
   }
-  for (const tools::CertificateView& each : tools::certificates_in(situation))
+  for (const health::CertificateView& each : health::certificates_in(situation))
     all.set("systole_certificate_expiry_timestamp_seconds",
             "When a TLS certificate expires; without a resource: that of the web page",
             static_cast<double>(each.expires_s), {{"resource", each.resource}, {"node", each.node}});

@@ -16,6 +16,6 @@ namespace systole::web {
 const char* metrics_type(std::string_view accepts);
 
 /// Pure. `entries`: the chronicle.
-std::string metrics_text(const tools::Situation& situation, const std::vector<wire::ChronicleEntry>& entries);
+std::string metrics_text(const health::Situation& situation, const std::vector<wire::ChronicleEntry>& entries);
 
 }  // namespace systole::web

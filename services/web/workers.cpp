@@ -92,7 +92,7 @@ class Collector {
   }
 
   void sample() {
-    auto situation = tools::gather_situation(daemon_);
+    auto situation = control::gather_situation(daemon_);
     if (!situation) return;
     if (situation->web[situation->cluster.self] != state_) publish_state(daemon_, state_);
     if (!history_.add(*situation, epoch_ms())) return;
@@ -106,8 +106,8 @@ class Collector {
   Reply answer(const std::string& path) {
     if (path == "/api/history") return {200, history_.text()};
     if (boot_time() < metrics_until_) return metrics_;
-    const auto situation = tools::gather_situation(daemon_);
-    const auto read = situation ? tools::update_chronicle(daemon_, chronicle_) : situation.error();
+    const auto situation = control::gather_situation(daemon_);
+    const auto read = situation ? control::update_chronicle(daemon_, chronicle_) : situation.error();
     metrics_ = read ? Reply{200, metrics_text(*situation, chronicle_.entries)} : refusal(503, read.error().what);
     metrics_until_ = boot_time() + metrics_valid;
     return metrics_;

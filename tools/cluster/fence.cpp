@@ -37,12 +37,13 @@ bool test_node(ToolContext& here, const ipc::NodeInfo& node) {
   return power && !is_wrong;
 }
 
-bool test_all(ToolContext& here, const Situation& now) {
+bool test_all(ToolContext& here, const health::Situation& now) {
   return std::ranges::count_if(now.cluster.nodes,
                                [&](const auto& node) { return !node.witness && !test_node(here, node); }) == 0;
 }
 
-int add_device(ToolContext& here, const FenceOptions& options, const Situation& now, const ipc::NodeInfo& node) {
+int add_device(ToolContext& here, const FenceOptions& options, const health::Situation& now,
+               const ipc::NodeInfo& node) {
   if (!options.agent.starts_with("fence_"))
     return usage(here, fence_tool,
                  fmt::format("'{}' is not a fence agent; 'ls /usr/sbin/fence_*' lists them", options.agent));
@@ -77,7 +78,7 @@ int add_device(ToolContext& here, const FenceOptions& options, const Situation& 
   return works ? exit_code::ok : exit_code::error;
 }
 
-int enable(ToolContext& here, const Situation& now) {
+int enable(ToolContext& here, const health::Situation& now) {
   if (!test_all(here, now))
     return fail(here, fence_tool, {Errc::refused, "nothing was changed, because not every node can be fenced"});
   const StoredAttribute property{StoredAttribute::Where::crm_config, "stonith-enabled", {}, {}, {}};
@@ -90,10 +91,10 @@ int enable(ToolContext& here, const Situation& now) {
   return exit_code::ok;
 }
 
-int switch_power(ToolContext& here, const FenceOptions& options, const Situation& now) {
+int switch_power(ToolContext& here, const FenceOptions& options, const health::Situation& now) {
   if (!options.yes && options.verb != "on") {
     here.out += fmt::format("This cuts the power of {} without a shutdown.\n", options.node);
-    for (const Ending& ending : endings_without(now, options.node))
+    for (const health::Ending& ending : health::endings_without(now, options.node))
       here.out += fmt::format("  {} stops: {}\n", ending.resource, ending.why);
     here.out += "Dry run: nothing was changed; add --yes to do it.\n";
     return exit_code::ok;
@@ -107,7 +108,7 @@ int switch_power(ToolContext& here, const FenceOptions& options, const Situation
 }  // namespace
 
 int fence_command(ToolContext& here, const FenceOptions& options) {
-  const auto now = gather_situation(*here.daemon);
+  const auto now = control::gather_situation(*here.daemon);
   if (!now) return fail(here, fence_tool, now.error());
   if (options.verb == "test") return test_all(here, *now) ? exit_code::ok : exit_code::error;
   if (options.verb == "enable") return enable(here, *now);

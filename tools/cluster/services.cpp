@@ -18,7 +18,7 @@ constexpr std::string_view alert_tool = "systole alert";
 constexpr const char* alert_id = "systole-alerts";
 
 Result<std::vector<cib::Recipient>> recipients(DaemonLink& daemon) {
-  const auto alerts = configured_alerts(daemon);
+  const auto alerts = control::configured_alerts(daemon);
   if (!alerts) return alerts.error();
   const auto own = std::ranges::find(*alerts, alert_id, &cib::Alert::id);
   // An alert without recipients has one that stands for itself.

@@ -24,6 +24,7 @@
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"
 #include "common/os/subprocess.hpp"
+#include "health/status.hpp"
 #include "services/web/check_options.hpp"
 #include "tools/mysql/reseed.hpp"
 #include "tools/mysql/setup.hpp"
@@ -483,8 +484,10 @@ Result<std::string> meaning_of_force(const MysqlView& view, bool restored) {
 
 int mysql_status_code(const MysqlView& view) {
   const mysql::DatabaseFacts facts = facts_of(view);
-  if (view.cut_off || view.unknown) return 2;
-  if (!view.record.exists() || !is_primary(view) || is_stalled(view) || mysql::trouble_of_primary(facts)) return 2;
+  if (view.cut_off || view.unknown || !view.record.exists() || !is_primary(view)) return 2;
+  health::Findings findings;
+  health::judge_database(view.resource, facts, findings);
+  if (findings.exit_code() != 0) return findings.exit_code();
   const std::string& in_sync = view.record.in_sync;
   return in_sync.empty() || mysql::obstacle_to_takeover(facts, view.resource, in_sync) ? 1 : 0;
 }

@@ -426,7 +426,7 @@ Result<void> seed_here(const Joining& it, Undo& undo, std::string& aside) {
 
 /// Otherwise the cluster would not start the database here before its failures expire.
 Result<void> forget_failures(const SetupNames& names, bool crmd) {
-  if (crmd) return run_command([&](ToolContext& here) { return cleanup(here, names.resource, ""); });
+  if (crmd) return run_command([&](ToolContext& here) { return control::cleanup(here, names.resource, ""); });
   const auto forgotten = run_tool({"crm_resource", "--cleanup", "--resource", names.resource});
   return forgotten ? Result<void>() : forgotten.error();
 }
@@ -434,7 +434,8 @@ Result<void> forget_failures(const SetupNames& names, bool crmd) {
 /// The cluster must start nothing here before there is a copy, and must forget its earlier attempts.
 Result<void> take_out(const Joining& it) {
   if (!it.replaced) return {};
-  const auto out = unlist(it.names, it.cluster.self, [&] { return wait_until_idle(it.cluster.crmd, tool_patience); });
+  const auto out =
+      unlist(it.names, it.cluster.self, [&] { return control::wait_until_idle(it.cluster.crmd, tool_patience); });
   if (!out) return out;
   if (const auto forgotten = forget_failures(it.names, it.cluster.crmd); !forgotten) return forgotten;
   say(fmt::format("  - removed the cluster's entry for a copy on another machine named {}\n", it.cluster.self));
@@ -498,7 +499,7 @@ int wait_for_sync(const Joining& it, Log& log) {
   }
   // The cluster manager learns a moment later that the replica can be promoted; 'systole status' would report a
   // problem.
-  if (it.cluster.crmd) (void)wait_until_idle(true, tool_patience);
+  if (it.cluster.crmd) (void)control::wait_until_idle(true, tool_patience);
   const std::string mark = seeded_mark(it.server.settings.datadir);
   if (::unlink(mark.c_str()) != 0 && errno != ENOENT)
     complain(fmt::format("systole mysql join: cannot remove '{}', which is no longer needed\n", mark));

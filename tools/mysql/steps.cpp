@@ -145,7 +145,7 @@ class Failures {
 /// Waits until the server and the address are gone and the cluster is idle: a probe in progress could find, and the
 /// cluster then stop, a server that is started afterwards.
 Result<void> wait_for_end(bool crmd, const mysql::ServerPlace& place, const std::string& ip) {
-  if (const auto idle = wait_until_idle(crmd, idle_patience); !idle) return idle;
+  if (const auto idle = control::wait_until_idle(crmd, idle_patience); !idle) return idle;
   const auto ours = [&] {
     const auto all = addresses_with_networks();
     return std::ranges::find(all, ip, &LocalAddress::address) != all.end();

@@ -65,8 +65,8 @@ class Move {
   }
 
  private:
-  static Result<void> move(const MoveOptions& options) {
-    return run_command([&](ToolContext& here) { return move_resource(here, options, {}); });
+  static Result<void> move(const control::MoveOptions& options) {
+    return run_command([&](ToolContext& here) { return control::move_resource(here, options, {}); });
   }
 
   std::string clone_;

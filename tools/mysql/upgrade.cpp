@@ -145,7 +145,8 @@ class Upgrade {
 
   /// crmd refuses a standby that would end a service.
   Result<void> set_standby(bool on) const {
-    if (crmd_) return run_command([&](ToolContext& here) { return standby(here, {.node = self_, .off = !on}, {}); });
+    if (crmd_)
+      return run_command([&](ToolContext& here) { return control::standby(here, {.node = self_, .off = !on}, {}); });
     return attributes_.set_permanent("standby", on ? "on" : "off", self_, boot_time() + tool_patience);
   }
 
@@ -174,12 +175,12 @@ class Upgrade {
              is_absent(mysql::ServerProcess::find(server_.settings.place()));
     };
     if (auto stopped = await_cluster(names_, standby_timeout, look_, has_stopped); !stopped) return stopped;
-    if (auto idle = wait_until_idle(crmd_, standby_timeout); !idle) return idle;  // the node's other resources
+    if (auto idle = control::wait_until_idle(crmd_, standby_timeout); !idle) return idle;  // the node's other resources
     return retire_services();
   }
 
   Result<void> forget_failures() const {
-    if (crmd_) return run_command([&](ToolContext& here) { return cleanup(here, names_.resource, self_); });
+    if (crmd_) return run_command([&](ToolContext& here) { return control::cleanup(here, names_.resource, self_); });
     const auto done = run_tool({"crm_resource", "--cleanup", "--resource", names_.resource, "--node", self_});
     return done ? Result<void>() : done.error();
   }

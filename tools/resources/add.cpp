@@ -64,7 +64,7 @@ int change_resources(ToolContext& here, cib::Request request) {
 }
 
 int start(ToolContext& here, const std::string& id, const std::string& resource, const std::string& constraints,
-          Duration patience, const Pause& pause) {
+          Duration patience, const control::Pause& pause) {
   const int changed = change_resources(
       here, {.change = cib::Change::modify,
              .scope = "configuration",
@@ -72,13 +72,15 @@ int start(ToolContext& here, const std::string& id, const std::string& resource,
                                 resource, constraints),
              .allow_create = true});
   if (changed != exit_code::ok) return changed;
-  if (const int code = wait_until(here, patience, pause, [](const StatusView&) { return std::string(); }); code != 0)
+  if (const int code =
+          control::wait_until(here, patience, pause, [](const health::StatusView&) { return std::string(); });
+      code != 0)
     return code;
-  const auto situation = gather_situation(*here.daemon);
+  const auto situation = control::gather_situation(*here.daemon);
   if (!situation) return fail(here, add_tool, situation.error());
   std::vector<std::string> nodes;
-  for (const ResourceView& view : make_status(*situation).resources)
-    for (const InstanceView& instance : view.instances)
+  for (const health::ResourceView& view : health::make_status(*situation).resources)
+    for (const health::InstanceView& instance : view.instances)
       if ((view.id == id || view.parent == id) && instance.role == "Started" && !instance.failed)
         nodes.push_back(instance.node);
   if (!nodes.empty()) {
@@ -86,9 +88,9 @@ int start(ToolContext& here, const std::string& id, const std::string& resource,
     return exit_code::ok;
   }
   here.err += fmt::format("{}: {} was added, but does not run\n", add_tool, id);
-  for (const Failure& failure : failures_in(situation->status, situation->now_s))
+  for (const health::Failure& failure : health::failures_in(situation->status, situation->now_s))
     if (failure.resource == id || id == failure.resource + "-clone")
-      here.err += fmt::format("  {}\n", recovery_of(*situation, failure).text);
+      here.err += fmt::format("  {}\n", health::recovery_of(*situation, failure).text);
   here.err += fmt::format("'systole why {0}' says more. To undo: systole remove {0}\n", id);
   return exit_code::error;
 }
@@ -139,11 +141,11 @@ std::string objection(const cib::Resource& top, const std::string& name) {
 
 }  // namespace
 
-int add_address(ToolContext& here, const AddOptions& options, const Pause& pause) {
+int add_address(ToolContext& here, const AddOptions& options, const control::Pause& pause) {
   auto address = parse_wanted_address(options.what);
   if (!address) return usage(here, add_tool, fmt::format("'{}' is not a valid ADDRESS[/PREFIX]", options.what));
   address->nic = options.nic;
-  const auto situation = gather_situation(*here.daemon);
+  const auto situation = control::gather_situation(*here.daemon);
   if (!situation) return fail(here, add_tool, situation.error());
   const cib::Configuration& configuration = situation->configuration;
   if (const cib::Primitive* const owner = owner_of(configuration, address->ip))
@@ -167,11 +169,11 @@ int add_address(ToolContext& here, const AddOptions& options, const Pause& pause
   return start(here, *id, address_xml(*id, *address), constraints, options.patience, pause);
 }
 
-int add_service(ToolContext& here, const AddOptions& options, const Pause& pause) {
+int add_service(ToolContext& here, const AddOptions& options, const control::Pause& pause) {
   constexpr std::string_view suffix = ".service";
   const std::string unit =
       options.what.ends_with(suffix) ? options.what.substr(0, options.what.size() - suffix.size()) : options.what;
-  const auto situation = gather_situation(*here.daemon);
+  const auto situation = control::gather_situation(*here.daemon);
   if (!situation) return fail(here, add_tool, situation.error());
   const auto id = free_id(situation->configuration, options.name, safe_id(unit));
   if (!id) return fail(here, add_tool, id.error());
@@ -194,16 +196,16 @@ int add_service(ToolContext& here, const AddOptions& options, const Pause& pause
   if (code == exit_code::ok && systemd)
     here.out +=
         fmt::format("The cluster starts and stops it from now on. On each node run: systemctl disable {}\n", unit);
-  if (const auto added = gather_situation(*here.daemon); added && waits_for_confirmation(*added))
+  if (const auto added = control::gather_situation(*here.daemon); added && health::waits_for_confirmation(*added))
     for (const cib::Lasting& each : cib::lasting_resources(added->configuration))
       if (each.id.value == *id && each.moves)
-        here.out += fmt::format("{} cannot fail over by itself: {}.\nTo change that: {}.\n", *id, why_lasting_waits,
-                                how_to_end_lasting);
+        here.out += fmt::format("{} cannot fail over by itself: {}.\nTo change that: {}.\n", *id,
+                                health::why_lasting_waits, health::how_to_end_lasting);
   return code;
 }
 
-int remove_resource(ToolContext& here, const std::string& name, Duration patience, const Pause& pause) {
-  const auto situation = gather_situation(*here.daemon);
+int remove_resource(ToolContext& here, const std::string& name, Duration patience, const control::Pause& pause) {
+  const auto situation = control::gather_situation(*here.daemon);
   if (!situation) return fail(here, add_tool, situation.error());
   const cib::Resource* const top = cib::find_top(situation->configuration, ResourceId{name});
   if (top == nullptr) return fail(here, add_tool, {Errc::not_found, fmt::format("there is no resource '{}'", name)});
@@ -221,7 +223,7 @@ int remove_resource(ToolContext& here, const std::string& name, Duration patienc
   if (changed != exit_code::ok) return changed;
   here.out += fmt::format("{} is no longer in the configuration{}{}.\n", id.value,
                           constraints.empty() ? "" : "; its constraints went with it: ", constraints);
-  return wait_until(here, patience, pause, [](const StatusView&) { return std::string(); });
+  return control::wait_until(here, patience, pause, [](const health::StatusView&) { return std::string(); });
 }
 
 }  // namespace systole::tools

@@ -28,7 +28,8 @@ std::string age(std::int64_t ms) {
 }
 
 std::string line(std::string_view peer, std::size_t index, const ipc::LinkInfo& link) {
-  const std::string loss = link.expected == 0 || link.state != "up" ? "-" : fmt::format("{:.1f} %", loss_percent(link));
+  const std::string loss =
+      link.expected == 0 || link.state != "up" ? "-" : fmt::format("{:.1f} %", health::loss_percent(link));
   return fmt::format("{:<12} {:>4}  {:<22} {:<5} {:>10} {:>8}  {:>22} {:>5}\n", peer, index, link.address, link.state,
                      age(link.lasts_ms), loss, round_trip_text(link), link.flaps);
 }
@@ -124,20 +125,22 @@ int events(ToolContext& here, const EventsOptions& options, std::int64_t now_ms)
   const auto since = parse_since(options.since, now_ms);
   if (!since) return usage(here, "systole", invalid_since(options.since));
   wire::ipc::ChronicleReply chronicle;
-  if (const auto read = update_chronicle(*here.daemon, chronicle); !read) return fail(here, "systole", read.error());
+  if (const auto read = control::update_chronicle(*here.daemon, chronicle); !read)
+    return fail(here, "systole", read.error());
   if (options.json) {
     std::erase_if(chronicle.entries, [&](const ChronicleEntry& entry) { return entry.at_ms < *since; });
     here.out += printed(array(chronicle.entries, entry_json));
     return exit_code::ok;
   }
-  const auto view = gather_status(*here.daemon);
+  const auto view = control::gather_status(*here.daemon);
   if (!view) return fail(here, "systole", view.error());
-  std::vector<Story> stories = stories_of(chronicle.entries);
-  std::erase_if(stories, [&](const Story& story) { return story.lines.empty() || story.lines.back().at_ms < *since; });
-  for (const Story& story : stories) here.out += story_text(story) + "\n";
+  std::vector<health::Story> stories = health::stories_of(chronicle.entries);
+  std::erase_if(stories,
+                [&](const health::Story& story) { return story.lines.empty() || story.lines.back().at_ms < *since; });
+  for (const health::Story& story : stories) here.out += health::story_text(story) + "\n";
   if (stories.empty())
     here.out += fmt::format("Nothing has happened since {}.\n", local_time(*since / 1000, "%Y-%m-%d %H:%M"));
-  here.out += fmt::format("{}Now: {}", stories.empty() ? "\n" : "", verdict_with_problems(*view));
+  here.out += fmt::format("{}Now: {}", stories.empty() ? "\n" : "", health::verdict_with_problems(*view));
   return exit_code::ok;
 }
 
@@ -151,8 +154,8 @@ std::string links_text(const ipc::ClusterInfo& cluster) {
   text +=
       "* minimum / average / maximum of the last packets, which go out over the fastest link and return over this "
       "one\n";
-  const std::vector<std::string> troubles = link_troubles(cluster);
-  for (const std::string& trouble : troubles) text += trouble + "\n";
+  const std::vector<health::Finding> troubles = health::degraded_links(cluster);
+  for (const health::Finding& each : troubles) text += each.text + "\n";
   return text + (troubles.empty() ? fmt::format("All links of {} work.\n", cluster.self) : "");
 }
 
@@ -169,7 +172,7 @@ int link_status(ToolContext& here, bool json) {
   if (!reply) return fail(here, "systole", reply.error());
   if (!reply->cluster) return fail(here, "systole", refusal(*reply));
   here.out += json ? links_json(*reply->cluster) : links_text(*reply->cluster);
-  return link_troubles(*reply->cluster).empty() ? exit_code::ok : exit_code::error;
+  return health::degraded_links(*reply->cluster).empty() ? exit_code::ok : exit_code::error;
 }
 
 }  // namespace systole::tools

@@ -161,10 +161,11 @@ void verify_lasting(const cib::Configuration& configuration, const VerifyOptions
   const bool waits = !conf || conf->mode == config::QuorumMode::majority;
   for (const cib::Lasting& each : cib::lasting_resources(configuration))
     if (each.moves)
-      report.warning(fmt::format(
-          "{}: {}. To change that, {}", each.id.value,
-          waits ? why_lasting_waits : "the guardian cannot stop it, so it is active on both nodes if one of them hangs",
-          how_to_end_lasting));
+      report.warning(
+          fmt::format("{}: {}. To change that, {}", each.id.value,
+                      waits ? health::why_lasting_waits
+                            : "the guardian cannot stop it, so it is active on both nodes if one of them hangs",
+                      health::how_to_end_lasting));
 }
 
 void verify_cib(const std::string& cib, const VerifyOptions& options, Report& report) {

@@ -13,7 +13,7 @@
 namespace systole::top {
 namespace {
 
-using tools::Interaction;
+using control::Interaction;
 using Kind = Interaction::Kind;
 
 /// Breaks long lines between words, and indents their continuation.
@@ -58,7 +58,7 @@ std::string title_of(const Interaction& wanted) {
   return {};
 }
 
-Tone tone_of(const tools::ResourceView& resource) {
+Tone tone_of(const health::ResourceView& resource) {
   if (!resource.wanted) return Tone::plain;
   if (resource.instances_running == 0 || resource.promoted_running < resource.promoted_wanted) return Tone::bad;
   return resource.instances_running < resource.instances_wanted || !resource.managed ? Tone::warning : Tone::plain;
@@ -67,17 +67,17 @@ Tone tone_of(const tools::ResourceView& resource) {
 }  // namespace
 
 void Screen::update() {
-  view_ = tools::gather_status(daemon_);
+  view_ = control::gather_status(daemon_);
   if (!view_) return;
-  if (const auto changed = tools::update_chronicle(daemon_, chronicle_); changed && *changed)
-    stories_ = tools::stories_of(chronicle_.entries);
+  if (const auto changed = control::update_chronicle(daemon_, chronicle_); changed && *changed)
+    stories_ = health::stories_of(chronicle_.entries);
   move_selection(0);
 }
 
 std::vector<Screen::Item> Screen::items() const {
   std::vector<Item> all;
-  for (const tools::NodeView& node : view_->nodes) all.push_back({.node = node.info.name});
-  for (const tools::ResourceView& resource : view_->resources) all.push_back({.resource = resource.id});
+  for (const health::NodeView& node : view_->nodes) all.push_back({.node = node.info.name});
+  for (const health::ResourceView& resource : view_->resources) all.push_back({.resource = resource.id});
   return all;
 }
 
@@ -103,11 +103,11 @@ bool Screen::press(int key) {
   if (key == 's' && is_node) open({node->standby ? Kind::online : Kind::standby, "", selected_.node});
   if (key == 'c' && !is_node) open({Kind::cleanup, selected_.resource, ""});
   if (key == 'm' && !is_node) choose_destination();
-  if (key == 'd') dialog_ = Dialog{"Details", tools::status_text(*view_, false)};
+  if (key == 'd') dialog_ = Dialog{"Details", health::status_text(*view_, false)};
   if (key == 'e') {
     dialog_ = Dialog{"Events, newest first", ""};
     for (auto story = stories_.rbegin(); story != stories_.rend(); ++story)
-      dialog_->text += tools::story_text(*story) + "\n";
+      dialog_->text += health::story_text(*story) + "\n";
   }
   return true;
 }
@@ -118,7 +118,7 @@ void Screen::press_in_dialog(int key) {
   } else if (key == key_up) {
     dialog_->first_line -= std::min<std::size_t>(dialog_->first_line, 1);
   } else if (key == 'y' && dialog_->waits) {
-    const auto result = tools::interact(daemon_, *dialog_->waits, true);
+    const auto result = control::interact(daemon_, *dialog_->waits, true);
     dialog_ = Dialog{result.ok ? "Done" : "This did not work", result.text};
     update();
   } else if (key >= '1' && key <= '9' && key - '1' < std::ssize(dialog_->choices)) {
@@ -129,7 +129,7 @@ void Screen::press_in_dialog(int key) {
 }
 
 void Screen::open(const Interaction& interaction) {
-  const auto result = tools::interact(daemon_, interaction, false);
+  const auto result = control::interact(daemon_, interaction, false);
   dialog_ = Dialog{title_of(interaction), result.text};
   if (!result.ok || interaction.is_question()) return;
   dialog_->text.insert(0, "Dry run: nothing has been changed yet.\n\n");
@@ -137,12 +137,12 @@ void Screen::open(const Interaction& interaction) {
 }
 
 void Screen::choose_destination() {
-  const auto resource = std::ranges::find(view_->resources, selected_.resource, &tools::ResourceView::id);
+  const auto resource = std::ranges::find(view_->resources, selected_.resource, &health::ResourceView::id);
   if (resource == view_->resources.end()) return;
-  const bool is_database = std::ranges::count(view_->databases, resource->id, &tools::DatabaseView::resource) > 0;
+  const bool is_database = std::ranges::count(view_->databases, resource->id, &health::DatabaseView::resource) > 0;
   Dialog dialog{fmt::format("Move {} to which node?", resource->id), ""};
-  for (const tools::NodeView& node : view_->nodes) {
-    const bool is_there = std::ranges::any_of(resource->instances, [&](const tools::InstanceView& each) {
+  for (const health::NodeView& node : view_->nodes) {
+    const bool is_there = std::ranges::any_of(resource->instances, [&](const health::InstanceView& each) {
       return each.node == node.info.name && (each.role == "Promoted" || each.role == "Started");
     });
     if (is_there || node.info.witness || !node.info.up) continue;
@@ -156,14 +156,14 @@ void Screen::choose_destination() {
 
 Lines Screen::table() const {
   Lines lines{{"Nodes", Tone::heading}};
-  for (const tools::NodeView& node : view_->nodes) {
+  for (const health::NodeView& node : view_->nodes) {
     const Tone tone = !node.info.up ? Tone::bad : node.standby || node.maintenance ? Tone::warning : Tone::plain;
-    lines.push_back({tools::node_text(*view_, node), tone, selected_.node == node.info.name});
+    lines.push_back({health::node_text(*view_, node), tone, selected_.node == node.info.name});
   }
   lines.push_back({"Resources", Tone::heading});
-  for (const tools::ResourceView& resource : view_->resources) {
-    lines.push_back({tools::resource_text(*view_, resource), tone_of(resource), selected_.resource == resource.id});
-    for (const tools::DatabaseView& database : view_->databases)
+  for (const health::ResourceView& resource : view_->resources) {
+    lines.push_back({health::resource_text(*view_, resource), tone_of(resource), selected_.resource == resource.id});
+    for (const health::DatabaseView& database : view_->databases)
       if (database.resource == resource.id)
         lines.push_back(
             {fmt::format("{:23}{}", "", database.summary), database.copies.size() > 1 ? Tone::plain : Tone::warning});
@@ -174,11 +174,11 @@ Lines Screen::table() const {
 /// The verdict comes first. The table scrolls with the selection, and the latest events fill the rest.
 Lines Screen::overview(std::size_t width, std::size_t height) const {
   if (!view_) return wrapped(fmt::format("{}\nRetrying every second.", view_.error().what), width, Tone::bad);
-  const tools::Health health = view_->health();
-  Lines lines = wrapped(tools::verdict_with_problems(*view_), width,
-                        health == tools::Health::well             ? Tone::good
-                        : health == tools::Health::out_of_service ? Tone::bad
-                                                                  : Tone::warning);
+  const health::Health health = view_->health();
+  Lines lines = wrapped(health::verdict_with_problems(*view_), width,
+                        health == health::Health::well             ? Tone::good
+                        : health == health::Health::out_of_service ? Tone::bad
+                                                                   : Tone::warning);
   for (const std::string& action : view_->cluster.under_way) lines.push_back({"Under way: " + action});
   if (lines.size() > height / 2 + 1) {
     lines.resize(height / 2);

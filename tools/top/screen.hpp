@@ -46,24 +46,24 @@ class Screen {
   };
   struct Dialog {
     std::string title, text;
-    std::optional<tools::Interaction> waits = {};  // for confirmation
-    std::vector<tools::Interaction> choices = {};  // of a node, by the keys 1 to 9
+    std::optional<control::Interaction> waits = {};  // for confirmation
+    std::vector<control::Interaction> choices = {};  // of a node, by the keys 1 to 9
     std::size_t first_line = 0;
   };
 
   std::vector<Item> items() const;
   void move_selection(int by);
   void press_in_dialog(int key);
-  void open(const tools::Interaction& interaction);
+  void open(const control::Interaction& interaction);
   void choose_destination();
   Lines table() const;
   Lines overview(std::size_t width, std::size_t height) const;
   std::string keys() const;
 
   DaemonLink& daemon_;
-  Result<tools::StatusView> view_ = Error{};
+  Result<health::StatusView> view_ = Error{};
   wire::ipc::ChronicleReply chronicle_;
-  std::vector<tools::Story> stories_;
+  std::vector<health::Story> stories_;
   Item selected_;
   std::optional<Dialog> dialog_;
 };

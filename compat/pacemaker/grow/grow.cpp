@@ -207,10 +207,11 @@ class Growing {
 
   void look_at_health() {
     SocketLink daemon;
-    const auto view = gather_status(daemon);
+    const auto view = control::gather_status(daemon);
     if (!view) return faults_.push_back(view.error().what);
-    for (const auto* list : {&view->outages, &view->missing})
-      for (const std::string& each : *list) faults_.push_back("the cluster is not well: " + each);
+    for (const health::Health severity : {health::Health::out_of_service, health::Health::no_redundancy})
+      for (const std::string& each : view->findings.texts(severity))
+        faults_.push_back("the cluster is not well: " + each);
   }
 
   void look_at_packages() {
@@ -262,7 +263,7 @@ class Growing {
     if (grows())
       if (auto done = set_option(cib::shutdown_keeps_resources, true); !done) return done;
     if (auto done = set_option(maintenance, true); !done) return done;
-    if (auto done = wait_until_idle(grows(), 2min); !done) return done;
+    if (auto done = control::wait_until_idle(grows(), 2min); !done) return done;
     return keep();
   }
 

@@ -119,16 +119,16 @@ Result<void> check_for_systole(std::string_view cib) {
 }
 
 Result<Prediction> predict_for_crmd(std::string_view cib, std::int64_t now_s) {
-  const auto cluster = SimulatedCluster::of(cib, now_s);
+  const auto cluster = health::SimulatedCluster::of(cib, now_s);
   if (!cluster) return cluster.error();
   std::multiset<std::string> runs;  // the managers number the instances of a clone differently
   for (const scheduler::Active& active : scheduler::observe_active(cluster->view()))
-    runs.insert(fmt::format("  {}: {} on {}{}\n", without_number(active.resource.value), to_words(active.role),
+    runs.insert(fmt::format("  {}: {} on {}{}\n", health::without_number(active.resource.value), to_words(active.role),
                             active.node.value, active.failed ? ", failed" : ""));
   Prediction prediction;
   for (const std::string& line : runs) prediction.runs += line;
   for (const scheduler::Action& action : scheduler::schedule(cluster->view()).actions)
-    if (const auto words = in_words(action); words && action.kind != scheduler::ActionKind::clear_failure)
+    if (const auto words = health::in_words(action); words && action.kind != scheduler::ActionKind::clear_failure)
       prediction.changes += fmt::format("  {}\n", *words);
   return prediction;
 }

@@ -43,6 +43,12 @@ export interface Resource {
 }
 
 /** The output of `systole status --json`, without the parts that the page does not show. */
+export interface Finding {
+  kind: string;
+  severity: "well" | "problems" | "no redundancy" | "out of service";
+  text: string;
+}
+
 export interface Status {
   cluster: string;
   self: string;
@@ -58,7 +64,8 @@ export interface Status {
   failures: string[];
   unsupported: string[];
   moves: string[];
-  cut_off: boolean;
+  findings: Finding[];
+  advice: string[];
   version: string;
 }
 
@@ -94,7 +101,7 @@ export interface State {
   may_act: boolean;
   now_ms: number;
   health: Health;
-  verdict: string;
+  verdict: {title: string; reasons: string[]}[];  // the most important statement first
   status: Status;
   databases: Database[];
   stories: Story[];  // oldest first

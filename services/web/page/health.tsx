@@ -26,31 +26,8 @@ export function showInWindow(health: Health | "unknown", cluster: string) {
   document.querySelector("link[rel=icon]")?.setAttribute("href", `data:image/svg+xml,${encodeURIComponent(image)}`);
 }
 
-interface Verdict {
-  title: string;
-  reasons: string[];
-  more: string[];
-  advice: string[];
-}
-
-/** Splits the verdict of `systole status`: "OUT OF SERVICE: db runs nowhere; no quorum", more facts, and advice. */
-function parse(verdict: string): Verdict {
-  const lines = verdict.split("\n").filter((line) => line.trim() !== "");
-  const start = lines.indexOf("What to do");
-  const facts = start < 0 ? lines : lines.slice(0, start);
-  const advice = start < 0 ? [] : lines.slice(start + 1).map((line) => line.trim());
-  const first = facts[0] ?? "";
-  const more = facts.slice(1).map(sentenceCase);
-  const [, title, reasons] = /^([A-Z][A-Za-z ]{4,40}): (.*)$/.exec(first) ?? [];
-  if (title) return {title: sentenceCase(title), reasons: reasons.split("; "), more, advice};
-  const end = first.indexOf(". ") + 1;
-  return end > 0 ? {title: first.slice(0, end), reasons: [], more: [first.slice(end + 1), ...more], advice}
-    : {title: first, reasons: [], more, advice};
-}
-
-/** "REDUNDANCY IS GONE: node n2 is offline" becomes "Redundancy is gone: node n2 is offline". */
-const sentenceCase = (text: string) =>
-  text.replace(/^[A-Z][A-Z ]{2,}(?=:|$)/, (capitals) => capitals[0] + capitals.slice(1).toLowerCase());
+/** "REDUNDANCY IS GONE" becomes "Redundancy is gone". */
+const sentenceCase = (title: string) => title === title.toUpperCase() ? title[0] + title.slice(1).toLowerCase() : title;
 
 const List = ({items}: {items: string[]}) => <ul>{items.map((item) => <li key={item}>{item}</li>)}</ul>;
 
@@ -58,18 +35,18 @@ const Notes = ({title, items}: {title: string; items: string[]}) =>
   items.length === 0 ? null : <div class="notes"><h3>{title}</h3><List items={items} /></div>;
 
 export function HealthStatement({state}: {state: State}) {
-  const {title, reasons, more, advice} = parse(state.verdict);
+  const [{title, reasons}, ...others] = state.verdict;
+  const more = others.map((each) => sentenceCase(each.title) + (each.reasons.length ? `: ${each.reasons.join("; ")}` : ""));
   const status = state.status;
-  const links = status.nodes.flatMap((node) =>
-    node.links.map((link, i) => link.trouble && `link ${i} to ${node.name}: ${link.trouble}`));
-  const problems = [...status.problems, ...links.filter((trouble) => trouble !== "")];
+  const advice = state.health === "well" || state.health === "problems" ? [] : status.advice;
+  const problems = status.findings.filter(({severity}) => severity === "problems").map(({text}) => text);
   return (
     <section class={`health ${state.health}`} aria-labelledby="health">
       <svg class="sign" viewBox="0 0 32 32" aria-hidden="true">
         <path d={symbols[state.health].path} />
       </svg>
       <div class="statement" aria-live="polite">
-        <h2 id="health">{title}</h2>
+        <h2 id="health">{sentenceCase(title)}</h2>
         {reasons.length > 0 && <List items={reasons} />}
         {more.map((fact) => <p key={fact}>{fact}</p>)}
       </div>

@@ -41,7 +41,8 @@ function ResourceRow({resource, state, onWish}: RowProps) {
   const database = state.databases.find((each) => each.resource === id);
   const next = database && database.in_sync !== database.primary ? database.in_sync : "";
   // A node that is cut off or has just started does not know what runs elsewhere.
-  const isKnown = !state.status.cut_off && !state.verdict.startsWith("STARTING");
+  const isKnown =
+    !state.status.findings.some(({kind}) => ["cut_off", "leaderless", "joining", "starting"].includes(kind));
   const isRunning = !isKnown || resource.instances_running > 0;
   return (
     <li class="resource">

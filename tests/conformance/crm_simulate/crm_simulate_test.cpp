@@ -16,6 +16,7 @@
 namespace systole::tools {
 namespace {
 
+using namespace control;
 using test::cib, test::monitored, test::primitive, test::started;
 
 class CrmSimulate : public testing::Test {

@@ -12,6 +12,7 @@
 
 namespace systole::tools {
 
+using namespace health;
 namespace {
 
 using scheduler::Action;

@@ -9,6 +9,7 @@
 
 namespace systole::tools {
 
+using namespace health;
 namespace {
 
 using Amounts = std::map<std::string, std::int64_t>;  // by name; a value that is not an integer counts as 0

@@ -15,6 +15,7 @@
 
 namespace systole::tools {
 
+using namespace health;
 namespace {
 
 using scheduler::Action;

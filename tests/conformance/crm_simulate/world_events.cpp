@@ -11,6 +11,7 @@
 
 namespace systole::tools {
 
+using namespace health;
 namespace {
 
 void set_state(cib::NodeState& state, bool member, bool there) {

@@ -68,7 +68,7 @@ std::string decided_again(const Story& story) {
         entry.transition_key = fmt::format("1:1:{}:00000000-0000-4000-8000-000000000000", entry.expected_rc);
   const auto kept = cib::render_decision(*document, header, status);
   if (!kept) return kept.error().what;
-  const auto world = tools::SimulatedCluster::of(*kept, 0);
+  const auto world = health::SimulatedCluster::of(*kept, 0);
   return world ? print(schedule(world->view()), story) : world.error().what;
 }
 

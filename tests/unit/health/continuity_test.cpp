@@ -13,6 +13,8 @@
 namespace systole::tools {
 namespace {
 
+using namespace control;
+using namespace health;
 using tests::has_facts;
 
 using test::Scenario;

@@ -12,6 +12,7 @@
 
 namespace systole::tools::test {
 
+using namespace control;
 struct Scenario {
   const char* name;
   int exit_code;  // of `systole status`

@@ -12,6 +12,8 @@
 
 namespace systole::tools::test {
 
+using namespace control;
+using namespace health;
 struct Shop {
   Shop() {
     ::setenv("TZ", "UTC0", 1);  // times of failures are shown in local time

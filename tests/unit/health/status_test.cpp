@@ -14,6 +14,8 @@
 namespace systole::tools {
 namespace {
 
+using namespace control;
+using namespace health;
 struct StatusTest : testing::Test, test::Shop {};
 
 const Pause no_pause = [](Duration) {};
@@ -277,14 +279,14 @@ TEST_F(StatusTest, names_a_certificate_two_weeks_before_its_end) {
   tell("n2", "figures", fmt::format("expires={}", noon_s + 15 * 86'400));
   EXPECT_EQ(view().health(), Health::well);
   tell("n2", "figures", fmt::format("expires={}", noon_s + 13 * 86'400));
-  EXPECT_TRUE(tests::each_has_facts(view().cluster.problems, {{"db on n2", "2026-01-14", "ssl_cert"}}));
+  EXPECT_TRUE(tests::each_has_facts(view().findings.texts(Health::problems), {{"db on n2", "2026-01-14", "ssl_cert"}}));
   EXPECT_EQ(view().exit_code(), 0);
 }
 
 TEST_F(StatusTest, advises_no_new_copy_for_a_full_disk) {
   record("");
   cannot_start("n2", "db", "the server ended while starting: InnoDB: preallocating failed with error 28 (log: x)");
-  EXPECT_TRUE(tests::each_has_facts(view().advice, {{"n2", "df -h"}}));
+  EXPECT_TRUE(tests::each_has_facts(view().findings.advice(), {{"n2", "df -h"}}));
 }
 
 TEST(Status, is_not_well_until_the_promoted_database_has_reported) {
@@ -292,7 +294,7 @@ TEST(Status, is_not_well_until_the_promoted_database_has_reported) {
   shop.record("n2");
   shop.tell("n1", "lineage", "replica 3.7");  // as the promotion leaves it
   EXPECT_EQ(shop.view().exit_code(), 2);
-  EXPECT_FALSE(shop.view().healing.empty());
+  EXPECT_TRUE(shop.view().findings.healing());
   shop.daemon.attributes.erase({"n1", "db-lineage"});
   EXPECT_EQ(shop.view().exit_code(), 2);
 }

@@ -10,6 +10,7 @@
 namespace systole::tools::test {
 namespace {
 
+using namespace control;
 std::string listed(Shop& shop) {
   shop.here.out.clear();
   EXPECT_EQ(list_recipients(shop.here), 0);

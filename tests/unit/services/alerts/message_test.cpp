@@ -9,6 +9,9 @@
 namespace systole::tools::test {
 namespace {
 
+using namespace alerts;
+using namespace control;
+using namespace health;
 using wire::Happened;
 
 constexpr std::int64_t at_ms = 1'797'649'924'000;
@@ -47,7 +50,8 @@ TEST(Message, has_the_verdict_first_and_no_commands_of_people) {
   shop.cannot_start("n1", "vip", "no interface");
   StatusView view = shop.view();
   EXPECT_EQ(message_about(view, entries, {}).subject, "shop: OUT OF SERVICE: vip runs nowhere");
-  view.outages.front() += std::string(300, 'x');
+  view.findings = {};
+  view.findings.add({.kind = Kind::stopped, .text = std::string(300, 'x')});
   EXPECT_EQ(message_about(view, entries, {}).subject.size(), 100U);
 }
 

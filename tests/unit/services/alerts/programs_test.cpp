@@ -7,6 +7,7 @@
 namespace systole::tools {
 namespace {
 
+using namespace alerts;
 using wire::Happened;
 
 constexpr std::int64_t at_ms = 1'797'649'924'321;

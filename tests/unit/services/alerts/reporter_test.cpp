@@ -9,6 +9,7 @@
 namespace systole::tools::test {
 namespace {
 
+using namespace alerts;
 using wire::Happened;
 
 class ReporterTest : public testing::Test {

@@ -7,6 +7,8 @@
 namespace systole::tools {
 namespace {
 
+using namespace alerts;
+using namespace health;
 using wire::ChronicleEntry;
 using wire::Happened;
 

@@ -15,6 +15,7 @@
 namespace systole::tools {
 namespace {
 
+using namespace control;
 using test::cib, test::monitored, test::started;
 using tests::has_facts;
 

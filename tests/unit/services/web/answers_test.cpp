@@ -33,7 +33,7 @@ TEST_F(AnswersTest, show_the_state_as_the_tools_do) {
   const Json state = ask("/api/state");
   EXPECT_EQ(state["user"], "ann");
   EXPECT_EQ(state["health"], "well");
-  EXPECT_EQ(state["verdict"], "All is well.\n");
+  EXPECT_EQ(state["verdict"][0]["title"], "All is well.");
   EXPECT_EQ(state["status"]["cluster"], "shop");
   EXPECT_EQ(state["databases"][0]["in_sync"], "n2");
 }

@@ -9,8 +9,8 @@
 namespace systole::web {
 namespace {
 
-tools::Situation with_round_trip(std::int64_t us) {
-  tools::Situation now;
+health::Situation with_round_trip(std::int64_t us) {
+  health::Situation now;
   now.cluster.self = "n1";
   now.cluster.nodes = {{2, "n2", true, true, false, {{"up", 10}}}};
   now.cluster.nodes[0].links[0].round_trip = wire::ipc::RoundTripInfo{us, us, us};

@@ -11,7 +11,7 @@ namespace {
 TEST(Metrics, show_nodes_resources_and_databases) {
   tools::test::Shop shop;
   shop.record("n2");
-  const auto situation = tools::gather_situation(shop.daemon);
+  const auto situation = control::gather_situation(shop.daemon);
   const std::vector<wire::ChronicleEntry> entries{
       {.at_ms = 1000, .what = wire::Happened::out_of_service, .resource = "db"},
       {.at_ms = 2500, .what = wire::Happened::in_service, .resource = "db"}};

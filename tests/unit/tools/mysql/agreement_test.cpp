@@ -11,6 +11,8 @@
 namespace systole::tools {
 namespace {
 
+using namespace control;
+using namespace health;
 using test::Scenario;
 using test::Shop;
 

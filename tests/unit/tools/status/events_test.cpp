@@ -14,6 +14,7 @@
 namespace systole::tools::test {
 namespace {
 
+using namespace health;
 using wire::ChronicleEntry;
 using wire::Happened;
 

@@ -60,7 +60,7 @@ TEST_F(Top, shows_no_old_state_when_crmd_is_gone) {
 }
 
 TEST_F(Top, fits_any_terminal_and_prints_no_control_characters) {
-  daemon.cluster.problems.assign(40, "\033[2J" + std::string(300, 'x'));
+  for (std::size_t i = 0; i < 40; ++i) daemon.cluster.problems.push_back("\033[2J" + std::string(300 + i, 'x'));
   for (const std::size_t size : {0U, 1U, 2U, 5U, 200U})
     for (const char* const keys : {"", "djjj", "qe", "q"})
       EXPECT_EQ(after(keys, size, size).find('\033'), std::string::npos);

@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// A finding is one thing that is wrong with the cluster. Programs decide by its kind, node and resource; the text is
+// only for people. The verdict on a cluster is the severity of its worst finding.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "common/client/json.hpp"
+
+namespace systole::health {
+
+/// From well to worst.
+enum class Health { well, problems, no_redundancy, out_of_service };
+std::string_view to_words(Health health);
+
+/// Ordered by severity, the worst first. The names are a part of `systole status --json`.
+enum class Kind {
+  // Health::out_of_service
+  starting,    // there was no leader yet, so it is unknown what runs
+  joining,     // this node hears the others again, but knows no leader yet
+  cut_off,     // this node runs nothing; the others may serve the clients
+  leaderless,  // this node hears all others, but has no leader and runs nothing
+  no_quorum,
+  stopped,  // a resource that should run does not
+  not_promoted,
+  data_offline,         // no node that is online has every acknowledged write
+  server_ended,         // of an unmanaged database
+  primary_unconfirmed,  // it has not reported that it accepts writes
+  writes_blocked,       // they wait for the in-sync replica
+  primary_unusable,     // it runs, but clients cannot write
+  // Health::no_redundancy
+  election,
+  maintenance,  // of the cluster, or of one node
+  fencing_disabled,
+  fence_device_failed,
+  node_not_heard_yet,
+  node_offline,
+  node_not_joined,
+  node_in_standby,
+  disk_failed,        // a node cannot store the configuration
+  link_dead,          // to a node that is heard on another link
+  instances_missing,  // of a clone
+  no_failover,        // a resource would stop if its node failed
+  // Health::problems
+  manager_problem,        // as reported by crmd
+  configuration_problem,  // in cluster.conf
+  link_degraded,
+  agent_warning,  // a monitor has returned "degraded"
+  database_warning,
+  certificate_expires,
+  web_failed,
+  // Health::well
+  operation_failed,  // until it is cleaned up. Other findings say what is missing as a result
+};
+std::string_view name_of(Kind kind);
+
+struct Finding {
+  Kind kind{};
+  std::string node = {}, resource = {};  // "": it is not about a particular one
+  std::string text = {};                 // a clause, such as "node n2 is offline"
+  std::vector<std::string> advice = {};  // what the administrator can do; empty if waiting is all
+  bool heals = false;                    // it usually ends soon by itself
+
+  Health severity() const;
+};
+
+/// In the order in which they were found, which is causes before their effects.
+class Findings {
+ public:
+  /// Returns the new finding, or an equal one that was added before. The reference is valid until the next call.
+  Finding& add(Finding finding);
+  const std::vector<Finding>& all() const { return all_; }
+  std::vector<Finding> of(Health severity) const;
+  bool has(Kind kind) const;
+  bool has(Health severity) const { return !of(severity).empty(); }
+  /// Returns the first finding that heals; nullptr if there is none.
+  const Finding* healing() const;
+  std::vector<std::string> texts(Health severity) const;
+  /// Returns the advice of all findings, each sentence once.
+  std::vector<std::string> advice() const;
+  /// Adds advice that applies to the findings as a whole. There must be one.
+  void advise(std::string text) { all_.back().advice.push_back(std::move(text)); }
+
+  Health verdict() const;
+  /// Returns 2 if clients are not served or if that is unknown, 1 if redundancy is lost, and otherwise 0.
+  int exit_code() const { return has(Health::out_of_service) ? 2 : has(Health::no_redundancy) ? 1 : 0; }
+
+ private:
+  std::vector<Finding> all_;
+};
+
+Json to_json(const Finding& finding);
+
+}  // namespace systole::health
