@@ -109,9 +109,12 @@ function(systole_link target how)
     target_link_options(${target} PRIVATE -static-pie)
     # These functions load modules of the name service, which crashes a static program. A call fails to link: "undefined reference to
     # __wrap_getpwuid".
-    foreach(function getpwnam getpwuid getgrnam getgrgid getpwnam_r getpwuid_r getgrnam_r getgrgid_r getgrouplist initgroups gethostbyname
-                     getaddrinfo getprotobyname getprotobynumber)
+    foreach(function getpwnam getpwuid getgrnam getgrgid getpwnam_r getpwuid_r getgrnam_r getgrgid_r getgrouplist initgroups gethostbyname)
       target_link_options(${target} PRIVATE -Wl,--wrap=${function})
+    endforeach()
+    # libnl refers to these from functions that we never call.
+    foreach(function getaddrinfo getprotobyname getprotobynumber)
+      target_link_options(${target} PRIVATE -Wl,--wrap=${function},--defsym=__wrap_${function}=abort)
     endforeach()
   else()
     # libgcc is shared, because the static one needs glibc 2.35. A shared library that uses another version of a bundled one must not
@@ -175,6 +178,15 @@ set(contained ${CMAKE_SOURCE_DIR}/tests/contained)
 # Launcher for tests that run the built programs as another user.
 set(reachable ${CMAKE_SOURCE_DIR}/tests/reachable)
 
+# Adds a test, whose program has the same name, to what ./run test --sanitized builds and runs.
+function(systole_sanitize_in_ci name)
+  if(NOT TARGET self_contained_tests)
+    add_custom_target(self_contained_tests)
+  endif()
+  add_dependencies(self_contained_tests ${name})
+  set_property(TEST ${name} APPEND PROPERTY LABELS self_contained)
+endfunction()
+
 # systole_test(NAME SOURCES… USES… [CONTAINED]): one GoogleTest program and one ctest entry with its name. The default label is
 # "unit".
 function(systole_test name)
@@ -193,4 +205,7 @@ function(systole_test name)
   endif()
   add_test(NAME ${name} COMMAND ${launcher} $<TARGET_FILE:${name}>)
   set_tests_properties(${name} PROPERTIES LABELS ${arg_LABEL} TIMEOUT ${arg_TIMEOUT})
+  if(arg_LABEL STREQUAL unit)
+    systole_sanitize_in_ci(${name})
+  endif()
 endfunction()

@@ -137,9 +137,9 @@ struct Retry {
 /// Asks the scheduler what it will do when failure-timeout or another rule changes its decision. Returns nullopt if the
 /// failure lasts until it is cleaned up.
 std::optional<Retry> next_attempt(const Situation& now, const Failure& failure) {
-  constexpr int looks_max = 5;
+  constexpr int checks_max = 5;
   Case each = case_of(now);
-  for (int look = 0; look < looks_max; ++look) {
+  for (int look = 0; look < checks_max; ++look) {
     const scheduler::Transition plan = scheduler::schedule(each.view());
     const auto does = [&](const auto& is_meant) {
       return std::ranges::any_of(plan.actions, [&](const scheduler::Action& action) {
@@ -221,8 +221,8 @@ class Judge {
   bool has_no_server(const std::string& id, const std::string& node) const {
     const auto database = now_.databases.find(id);
     if (database == now_.databases.end()) return false;
-    const auto told = database->second.notices.find(node);
-    return told == database->second.notices.end() || told->second.kind == mysql::Notice::Kind::down;
+    const auto reported = database->second.notices.find(node);
+    return reported == database->second.notices.end() || reported->second.kind == mysql::Notice::Kind::down;
   }
 
   /// Returns true on a machine that replaced another one: its server runs with a database of its own.
@@ -237,8 +237,8 @@ class Judge {
   bool is_receiving_copy(const std::string& id, const std::string& node) const {
     const auto database = now_.databases.find(id);
     if (database == now_.databases.end()) return false;
-    const auto told = database->second.notices.find(node);
-    return told != database->second.notices.end() && told->second.wants_copy;
+    const auto reported = database->second.notices.find(node);
+    return reported != database->second.notices.end() && reported->second.wants_copy;
   }
 
   static std::string how_to_join(const std::string& id, const std::string& node) {
@@ -460,11 +460,6 @@ std::string how_to_end_standby(const Situation& now, const std::string& node) {
   return how_to_end_standby(node);
 }
 
-std::string node_to_promote(const Situation& now, const std::string& id) {
-  Places places = planned(case_of(now));
-  return places[id].empty() ? "" : *places[id].begin();
-}
-
 Situation without_node(Situation now, const std::string& node) {
   cib::Pairs unstopped;
   if (waits_for_confirmation(now)) {
@@ -508,7 +503,7 @@ std::string why_not_there(const Situation& now, const cib::Location& location) {
 std::vector<Ending> without_takeover(const Situation& now) {
   std::vector<Ending> all;
   if (std::ranges::count(now.cluster.nodes, false, &wire::ipc::NodeInfo::witness) < 2) return all;
-  std::set<std::string> looked_at;
+  std::set<std::string> checked_at;
   const Places places = present(case_of(now));
   if (waits_for_confirmation(now))
     for (const cib::Lasting& each : cib::lasting_resources(now.configuration))
@@ -517,7 +512,7 @@ std::vector<Ending> without_takeover(const Situation& now) {
   for (const auto& [id, nodes] : places) {
     if (promotable(now.configuration, id) == nullptr) continue;
     for (const std::string& node : nodes) {
-      if (!looked_at.insert(node).second) continue;
+      if (!checked_at.insert(node).second) continue;
       for (Ending& ending : endings_without(now, node)) {
         const bool part = promotable(now.configuration, ending.resource) != nullptr ||
                           depends(now.configuration, ending.resource, id);

@@ -65,9 +65,6 @@ std::string how_to_end_standby(const std::string& node);
 std::string how_to_end_standby(const Situation& now, const std::string& node);
 inline constexpr std::string_view how_to_end_maintenance = "to end the maintenance: systole maintenance --off";
 
-/// Returns the node on which the scheduler wants the resource to be promoted; "" if there is none.
-std::string node_to_promote(const Situation& now, const std::string& id);
-
 /// Returns the situation right after the node has lost power.
 Situation without_node(Situation now, const std::string& node);
 std::vector<Ending> endings_without(const Situation& now, const std::string& node);

@@ -2,11 +2,61 @@
 #include "health/finding.hpp"
 
 #include <algorithm>
-#include <array>
 
 #include "common/base/text.hpp"
 
 namespace systole::health {
+namespace {
+
+struct AboutKind {
+  Kind kind;
+  std::string_view name;
+  Health severity;
+};
+constexpr AboutKind about_kinds[] = {
+    {Kind::starting, "starting", Health::out_of_service},
+    {Kind::joining, "joining", Health::out_of_service},
+    {Kind::cut_off, "cut_off", Health::out_of_service},
+    {Kind::leaderless, "leaderless", Health::out_of_service},
+    {Kind::no_quorum, "no_quorum", Health::out_of_service},
+    {Kind::stopped, "stopped", Health::out_of_service},
+    {Kind::not_promoted, "not_promoted", Health::out_of_service},
+    {Kind::data_offline, "data_offline", Health::out_of_service},
+    {Kind::server_ended, "server_ended", Health::out_of_service},
+    {Kind::primary_unconfirmed, "primary_unconfirmed", Health::out_of_service},
+    {Kind::writes_blocked, "writes_blocked", Health::out_of_service},
+    {Kind::primary_unusable, "primary_unusable", Health::out_of_service},
+    {Kind::election, "election", Health::no_redundancy},
+    {Kind::maintenance, "maintenance", Health::no_redundancy},
+    {Kind::fencing_disabled, "fencing_disabled", Health::no_redundancy},
+    {Kind::fence_device_failed, "fence_device_failed", Health::no_redundancy},
+    {Kind::node_not_heard_yet, "node_not_heard_yet", Health::no_redundancy},
+    {Kind::node_offline, "node_offline", Health::no_redundancy},
+    {Kind::node_not_joined, "node_not_joined", Health::no_redundancy},
+    {Kind::node_in_standby, "node_in_standby", Health::no_redundancy},
+    {Kind::disk_failed, "disk_failed", Health::no_redundancy},
+    {Kind::link_dead, "link_dead", Health::no_redundancy},
+    {Kind::instances_missing, "instances_missing", Health::no_redundancy},
+    {Kind::no_failover, "no_failover", Health::no_redundancy},
+    {Kind::manager_problem, "manager_problem", Health::problems},
+    {Kind::configuration_problem, "configuration_problem", Health::problems},
+    {Kind::link_degraded, "link_degraded", Health::problems},
+    {Kind::agent_warning, "agent_warning", Health::problems},
+    {Kind::database_warning, "database_warning", Health::problems},
+    {Kind::certificate_expires, "certificate_expires", Health::problems},
+    {Kind::web_failed, "web_failed", Health::problems},
+    {Kind::operation_failed, "operation_failed", Health::well},
+};
+static_assert(
+    [] {
+      std::size_t place = 0;
+      for (const AboutKind& each : about_kinds)
+        if (static_cast<std::size_t>(each.kind) != place++) return false;
+      return place == static_cast<std::size_t>(Kind::operation_failed) + 1;
+    }(),
+    "each Kind needs a row, in the order of the enum");
+
+}  // namespace
 
 std::string_view to_words(Health health) {
   switch (health) {
@@ -23,46 +73,11 @@ std::string_view to_words(Health health) {
 }
 
 std::string_view name_of(Kind kind) {
-  static constexpr std::array names{"starting",
-                                    "joining",
-                                    "cut_off",
-                                    "leaderless",
-                                    "no_quorum",
-                                    "stopped",
-                                    "not_promoted",
-                                    "data_offline",
-                                    "server_ended",
-                                    "primary_unconfirmed",
-                                    "writes_blocked",
-                                    "primary_unusable",
-                                    "election",
-                                    "maintenance",
-                                    "fencing_disabled",
-                                    "fence_device_failed",
-                                    "node_not_heard_yet",
-                                    "node_offline",
-                                    "node_not_joined",
-                                    "node_in_standby",
-                                    "disk_failed",
-                                    "link_dead",
-                                    "instances_missing",
-                                    "no_failover",
-                                    "manager_problem",
-                                    "configuration_problem",
-                                    "link_degraded",
-                                    "agent_warning",
-                                    "database_warning",
-                                    "certificate_expires",
-                                    "web_failed",
-                                    "operation_failed"};
-  static_assert(names.size() == static_cast<std::size_t>(Kind::operation_failed) + 1);
-  return names.at(static_cast<std::size_t>(kind));
+  return about_kinds[static_cast<std::size_t>(kind)].name;
 }
 
 Health Finding::severity() const {
-  if (kind < Kind::election) return Health::out_of_service;
-  if (kind < Kind::manager_problem) return Health::no_redundancy;
-  return kind < Kind::operation_failed ? Health::problems : Health::well;
+  return about_kinds[static_cast<std::size_t>(kind)].severity;
 }
 
 Finding& Findings::add(Finding finding) {
@@ -103,7 +118,7 @@ std::vector<std::string> Findings::advice() const {
 }
 
 Health Findings::verdict() const {
-  return all_.empty() ? Health::well : std::ranges::min(all_, {}, &Finding::kind).severity();
+  return all_.empty() ? Health::well : std::ranges::max(all_, {}, &Finding::severity).severity();
 }
 
 Json to_json(const Finding& finding) {

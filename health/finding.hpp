@@ -14,9 +14,9 @@ namespace systole::health {
 enum class Health { well, problems, no_redundancy, out_of_service };
 std::string_view to_words(Health health);
 
-/// Ordered by severity, the worst first. The names are a part of `systole status --json`.
+/// finding.cpp has the severity of each kind, and its name in `systole status --json`.
 enum class Kind {
-  // Health::out_of_service
+  // Clients are not served, or that is unknown.
   starting,    // there was no leader yet, so it is unknown what runs
   joining,     // this node hears the others again, but knows no leader yet
   cut_off,     // this node runs nothing; the others may serve the clients
@@ -29,7 +29,7 @@ enum class Kind {
   primary_unconfirmed,  // it has not reported that it accepts writes
   writes_blocked,       // they wait for the in-sync replica
   primary_unusable,     // it runs, but clients cannot write
-  // Health::no_redundancy
+  // Clients are served, but might not be after one more fault.
   election,
   maintenance,  // of the cluster, or of one node
   fencing_disabled,
@@ -42,7 +42,7 @@ enum class Kind {
   link_dead,          // to a node that is heard on another link
   instances_missing,  // of a clone
   no_failover,        // a resource would stop if its node failed
-  // Health::problems
+  // Other problems.
   manager_problem,        // as reported by crmd
   configuration_problem,  // in cluster.conf
   link_degraded,
@@ -50,7 +50,7 @@ enum class Kind {
   database_warning,
   certificate_expires,
   web_failed,
-  // Health::well
+  // Only shown; it does not change the verdict.
   operation_failed,  // until it is cleaned up. Other findings say what is missing as a result
 };
 std::string_view name_of(Kind kind);
@@ -68,7 +68,7 @@ struct Finding {
 /// In the order in which they were found, which is causes before their effects.
 class Findings {
  public:
-  /// Returns the new finding, or an equal one that was added before. The reference is valid until the next call.
+  /// Returns the new finding, or an earlier one that would read the same. The reference is valid until the next call.
   Finding& add(Finding finding);
   const std::vector<Finding>& all() const { return all_; }
   std::vector<Finding> of(Health severity) const;
@@ -79,7 +79,7 @@ class Findings {
   std::vector<std::string> texts(Health severity) const;
   /// Returns the advice of all findings, each sentence once.
   std::vector<std::string> advice() const;
-  /// Adds advice that applies to the findings as a whole. There must be one.
+  /// Adds advice to the last finding, which must exist.
   void advise(std::string text) { all_.back().advice.push_back(std::move(text)); }
 
   Health verdict() const;

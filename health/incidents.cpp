@@ -105,7 +105,7 @@ std::string sentence(const ChronicleEntry& entry) {
       return fmt::format("this is over: {}", entry.why);
     case Happened::out_of_service:
     case Happened::in_service:
-    case Happened::told:
+    case Happened::reported:
       return {};
   }
   return {};
@@ -116,7 +116,7 @@ std::string in_words(const std::vector<std::string>& names) {
   return join({names.begin(), names.end() - 1}, ", ") + " and " + names.back();
 }
 
-/// These begin a new story if everything worked before.
+/// These begin a new incident if everything worked before.
 bool is_cause(const ChronicleEntry& entry) {
   switch (entry.what) {
     case Happened::started:
@@ -138,7 +138,7 @@ bool is_cause(const ChronicleEntry& entry) {
     case Happened::in_service:
     case Happened::recovered:
     case Happened::trouble_over:
-    case Happened::told:
+    case Happened::reported:
     case Happened::noted:
     case Happened::fenced:
       return false;
@@ -210,7 +210,7 @@ std::optional<std::pair<Fact, std::string>> fact_in(const ChronicleEntry& entry)
     case Happened::recovered:
     case Happened::trouble:
     case Happened::trouble_over:
-    case Happened::told:
+    case Happened::reported:
     case Happened::noted:
     case Happened::warned:
       return std::nullopt;
@@ -234,8 +234,8 @@ std::string outages_in_words(const Outages& outages) {
   return fmt::format("{} {} out of service for {}", in_words(names), names.size() == 1 ? "was" : "were", first);
 }
 
-/// Collects the entries of one story, and the outages of all.
-class Teller {
+/// Collects the entries of one incident, and the outages of all.
+class Narrator {
  public:
   void take(const ChronicleEntry& entry) {
     const std::int64_t quiet_ms = entry.at_ms - last_ms_;
@@ -248,23 +248,23 @@ class Teller {
     lines_.push_back({entry.at_ms, std::move(text)});
   }
 
-  std::vector<Story> finish() {
+  std::vector<Incident> finish() {
     end();
     // What is still out of service is the most important news.
-    std::map<std::size_t, std::vector<std::string>> still;  // by story
-    for (const auto& [resource, outage] : out_) still[outage.story].push_back(resource);
-    for (const auto& [story, resources] : still)
-      if (story < stories_.size())
-        stories_[story].headline +=
+    std::map<std::size_t, std::vector<std::string>> still;  // by incident
+    for (const auto& [resource, outage] : out_) still[outage.incident].push_back(resource);
+    for (const auto& [incident, resources] : still)
+      if (incident < incidents_.size())
+        incidents_[incident].headline +=
             fmt::format("; {} {} still out of service", in_words(resources), resources.size() == 1 ? "is" : "are");
-    return std::move(stories_);
+    return std::move(incidents_);
   }
 
  private:
   using Facts = std::vector<std::pair<Fact, std::vector<std::string>>>;  // each with what it is about
   struct Outage {
     std::int64_t since_ms = 0;
-    std::size_t story = 0;  // in which it began
+    std::size_t incident = 0;  // in which it began
   };
 
   void notice(const ChronicleEntry& entry) {
@@ -274,7 +274,7 @@ class Teller {
       if (known == facts_.end()) known = facts_.insert(facts_.end(), {fact->first, {}});
       if (!has(known->second, fact->second)) known->second.push_back(fact->second);
     }
-    if (entry.what == Happened::out_of_service) out_[entry.resource] = {entry.at_ms, stories_.size()};
+    if (entry.what == Happened::out_of_service) out_[entry.resource] = {entry.at_ms, incidents_.size()};
     if (entry.what != Happened::in_service) return;
     if (const auto outage = out_.extract(entry.resource); !outage.empty()) {
       const std::int64_t lasted_ms = entry.at_ms - outage.mapped().since_ms;
@@ -305,8 +305,8 @@ class Teller {
   }
 
   void end() {
-    if (lines_.empty()) return;  // the first entries of a story may have no lines
-    Story story{.at_ms = lines_.front().at_ms, .headline = {}, .lines = std::exchange(lines_, {})};
+    if (lines_.empty()) return;  // the first entries of an incident may have no lines
+    Incident incident{.at_ms = lines_.front().at_ms, .headline = {}, .lines = std::exchange(lines_, {})};
     std::vector<std::string> parts;
     if (const auto parted = take_parted(); !parted.empty())
       parts.push_back(fmt::format("{} lost contact with each other", in_words(parted)));
@@ -320,15 +320,15 @@ class Teller {
       std::erase_if(facts_, [](const auto& each) { return each.first == Fact::joined; });
     for (const auto& [fact, about] : std::exchange(facts_, {})) parts.push_back(headline_of(fact, about));
     if (!outages_.empty()) parts.push_back(outages_in_words(std::exchange(outages_, {})));
-    story.headline = parts.empty() ? story.lines.front().text : join(parts, "; ");
-    stories_.push_back(std::move(story));
+    incident.headline = parts.empty() ? incident.lines.front().text : join(parts, "; ");
+    incidents_.push_back(std::move(incident));
   }
 
-  std::vector<Story> stories_;
+  std::vector<Incident> incidents_;
   std::int64_t last_ms_ = 0;
   std::map<std::string, Outage> out_;  // by resource
-  // Of the present story:
-  std::vector<StoryLine> lines_;
+  // Of the present incident:
+  std::vector<IncidentLine> lines_;
   Facts facts_;                                           // in the order in which they happened
   std::set<std::pair<std::string, std::string>> silent_;  // who did not hear whom
   Outages outages_;                                       // what works again
@@ -407,16 +407,17 @@ std::vector<ChronicleEntry> noteworthy(const std::vector<ChronicleEntry>& entrie
   return without_retries(std::move(kept));
 }
 
-std::vector<Story> stories_of(const std::vector<ChronicleEntry>& entries) {
-  Teller teller;
+std::vector<Incident> incidents_of(const std::vector<ChronicleEntry>& entries) {
+  Narrator teller;
   for (const ChronicleEntry& entry : noteworthy(entries)) teller.take(entry);
   return teller.finish();
 }
 
-std::string story_text(const Story& story) {
-  std::string text = fmt::format("{}  {}\n", local_time(story.at_ms / 1000, "%a %Y-%m-%d %H:%M:%S"), story.headline);
-  for (const StoryLine& line : story.lines)
-    if (line.text != story.headline)
+std::string incident_text(const Incident& incident) {
+  std::string text =
+      fmt::format("{}  {}\n", local_time(incident.at_ms / 1000, "%a %Y-%m-%d %H:%M:%S"), incident.headline);
+  for (const IncidentLine& line : incident.lines)
+    if (line.text != incident.headline)
       text += fmt::format("    {}  {}\n", local_time(line.at_ms / 1000, "%H:%M:%S"), line.text);
   return text;
 }

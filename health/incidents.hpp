@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Tells the chronicle as stories: entries that belong together, with a headline that says what was lost and for how
-// long. Pure functions.
+// Groups the chronicle into incidents: entries that belong together, with a headline that says what was lost and for
+// how long. Pure functions.
 #pragma once
 
 #include <cstdint>
@@ -20,17 +20,17 @@ std::vector<wire::ChronicleEntry> noteworthy(const std::vector<wire::ChronicleEn
 std::string fencing_text(const wire::ChronicleEntry& entry);
 
 /// Times are in milliseconds since 1970.
-struct StoryLine {
+struct IncidentLine {
   std::int64_t at_ms = 0;
   std::string text;
 };
-struct Story {
+struct Incident {
   std::int64_t at_ms = 0;
   std::string headline;  // "n1 was lost; db was out of service for 1.3 s"
-  std::vector<StoryLine> lines;
+  std::vector<IncidentLine> lines;
 };
-/// `entries` are in the order in which they happened. A pause separates two stories. Pure.
-std::vector<Story> stories_of(const std::vector<wire::ChronicleEntry>& entries);
-std::string story_text(const Story& story);
+/// `entries` are in the order in which they happened. A pause separates two incidents. Pure.
+std::vector<Incident> incidents_of(const std::vector<wire::ChronicleEntry>& entries);
+std::string incident_text(const Incident& incident);
 
 }  // namespace systole::health

@@ -58,15 +58,14 @@ std::vector<const Action*> in_execution_order(const std::vector<const Action*>& 
   return order;
 }
 
-std::optional<std::string> in_words(const Action& action) {
-  if (action.kind == ActionKind::fence)
-    return fmt::format("fence {} ({}): {}", action.node.value, action.operation, action.reason);
+std::optional<std::string> in_words(const Action& action, bool with_reason) {
+  const std::string why = with_reason && !action.reason.empty() ? ": " + action.reason : "";
+  if (action.kind == ActionKind::fence) return fmt::format("fence {} ({}){}", action.node.value, action.operation, why);
   if (action.kind == ActionKind::clear_failure)
     return fmt::format("forget the failures of {} on {}", action.resource.value, action.node.value);
-  const bool told = action.operation == "start" || action.operation == "stop" || action.operation == "promote" ||
-                    action.operation == "demote" || action.operation == "reload-agent";
-  if (action.kind != ActionKind::operation || !told) return std::nullopt;
-  const std::string why = action.reason.empty() ? "" : ": " + action.reason;
+  const bool reported = action.operation == "start" || action.operation == "stop" || action.operation == "promote" ||
+                        action.operation == "demote" || action.operation == "reload-agent";
+  if (action.kind != ActionKind::operation || !reported) return std::nullopt;
   return fmt::format("{} {} on {}{}", action.operation == "reload-agent" ? "reload" : action.operation,
                      action.resource.value, action.node.value, why);
 }

@@ -24,7 +24,8 @@ std::string without_number(const std::string& id);
 std::vector<const scheduler::Action*> in_execution_order(const std::vector<const scheduler::Action*>& listed);
 
 /// Returns the action with its reason; nullopt for probes, monitors and pseudo actions.
-std::optional<std::string> in_words(const scheduler::Action& action);
+/// The scheduler's reason may name scores.
+std::optional<std::string> in_words(const scheduler::Action& action, bool with_reason);
 
 /// Errors of the events: not_found: the node or resource does not exist; refused: it is in the wrong state.
 class SimulatedCluster {

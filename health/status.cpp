@@ -12,6 +12,7 @@
 #include "common/base/time.hpp"
 #include "common/config/cluster_conf.hpp"
 #include "common/os/local_time.hpp"
+#include "common/wire/under_way.hpp"
 #include "crmd/scheduler/scheduler.hpp"
 #include "health/failures.hpp"
 
@@ -112,7 +113,7 @@ void fill_instances(std::vector<ResourceView>& resources, const scheduler::View&
 
 /// A database first applies all writes that it has received, which takes long after a long ALTER TABLE.
 Finding not_promoted(const Situation& situation, const std::string& id) {
-  const std::string node = situation.cluster.under_way.empty() ? "" : node_to_promote(situation, id);
+  const std::string node = wire::node_under_way(situation.cluster.under_way, "promote", id);
   return {Kind::not_promoted, node, id,
           node.empty() ? fmt::format("{} is promoted nowhere", id)
                        : fmt::format("{} is being promoted on {}, so no action is needed for it", id, node)};
@@ -162,8 +163,8 @@ void judge_promoted(const std::string& id, const mysql::DatabaseFacts& facts, St
   const auto resource = std::ranges::find(view.resources, id, &ResourceView::id);
   if (resource == view.resources.end() || resource->promoted_running == 0) return;
   const std::string& primary = facts.record.primary;
-  const auto told = facts.notices.find(primary);
-  const auto kind = told == facts.notices.end() ? mysql::Notice::Kind::down : told->second.kind;
+  const auto reported = facts.notices.find(primary);
+  const auto kind = reported == facts.notices.end() ? mysql::Notice::Kind::down : reported->second.kind;
   if (kind == mysql::Notice::Kind::primary) return;
   if (!resource->managed && kind == mysql::Notice::Kind::down)
     view.findings.add(
@@ -198,9 +199,9 @@ void add_unrecorded(const Situation& situation, StatusView& view) {
 void count_copies(const Situation& situation, const std::vector<Ending>& endings, StatusView& view) {
   for (const auto& [id, facts] : situation.databases) {
     const std::string &primary = facts.record.primary, &next = facts.record.in_sync;
-    const auto told = facts.notices.find(primary);
+    const auto reported = facts.notices.find(primary);
     const auto resource = std::ranges::find(view.resources, id, &ResourceView::id);
-    if (told == facts.notices.end() || told->second.kind != mysql::Notice::Kind::primary ||
+    if (reported == facts.notices.end() || reported->second.kind != mysql::Notice::Kind::primary ||
         resource == view.resources.end() || resource->promoted_running == 0)
       continue;
     DatabaseView database{.resource = id, .primary = primary, .copies = {primary}, .summary = {}, .risk = {}};

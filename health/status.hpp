@@ -68,6 +68,7 @@ struct StatusView {
 
 /// Adds what a database's own reports show. That needs no crmd, so `systole mysql status` uses it under Pacemaker, too.
 void judge_database(const std::string& resource, const mysql::DatabaseFacts& facts, Findings& findings);
+/// Runs all checks. Each is a function judge_…() that adds findings; a new check goes there, too.
 StatusView make_status(const Situation& situation);
 
 /// Names the nodes that this one does not hear: "n1 does not hear n2 and mon"; "" if it hears all.
@@ -102,8 +103,6 @@ Json link_json(const wire::ipc::LinkInfo& link);
 std::vector<Finding> degraded_links(const wire::ipc::ClusterInfo& cluster);
 
 double loss_percent(const wire::ipc::LinkInfo& link);
-
-// Finds TLS certificates that expire soon. Pure.
 
 struct CertificateView {
   std::string node;

@@ -59,7 +59,7 @@ Result<config::ClusterConf> read_own_conf() {
   return config::read_cluster_conf(std::string(config::default_cluster_conf));
 }
 
-void look_at_cluster_conf(health::StatusView& view) {
+void check_cluster_conf(health::StatusView& view) {
   const auto file = read_own_conf();
   if (!file && file.error().code == Errc::invalid)
     view.findings.add({health::Kind::configuration_problem, view.cluster.self, "",
@@ -73,7 +73,7 @@ int status(ToolContext& here, bool json, bool watch) {
   const bool terminal = ::isatty(STDOUT_FILENO) == 1;
   for (;;) {
     auto view = control::gather_status(*here.daemon);
-    if (view) look_at_cluster_conf(*view);
+    if (view) check_cluster_conf(*view);
     std::string text;
     int code = 0;
     if (view) {
@@ -110,7 +110,7 @@ struct Command {
   JoinOptions join;
   AgentOptions agent;
   MysqlOptions mysql;
-  int deadtime_ms = 1000, patience_s = 900;
+  int deadtime_ms = 1000, expires_after_s = 900;
   control::WhatIfOptions what_if;
   std::string quorum;
   GrowOptions grow;
@@ -259,7 +259,7 @@ void describe_founding(CLI::App& app, Command& command) {
                      "the address of this machine on which to wait (default: ring0_addr)");
   invite->add_option("--port", command.invite.port, "the TCP port on which to wait (default: the cluster's port + 1)")
       ->check(CLI::Range(1, 65535));
-  invite->add_option("--wait", command.patience_s, "seconds until the invitation expires")
+  invite->add_option("--wait", command.expires_after_s, "seconds until the invitation expires")
       ->check(CLI::Range(1, 86'400))
       ->capture_default_str();
   invite->add_option("--node", command.invite.node, "name of this node");
@@ -410,7 +410,7 @@ Console own_console() {
 int found(const std::string& verb, Command& command) {
   const Console console = own_console();
   command.init.founding.deadtime = std::chrono::milliseconds(command.deadtime_ms);
-  command.invite.patience = std::chrono::seconds(command.patience_s);
+  command.invite.timeout = std::chrono::seconds(command.expires_after_s);
   for (FoundingPaths* const paths : {&command.init.paths, &command.invite.paths, &command.join.paths})
     if (verb == "invite" || paths->config == config::default_cluster_conf)  // a witness may run other daemons
       paths->run_directory = SocketLink::default_run_directory();
@@ -428,9 +428,9 @@ KeyStep key_step(const Command& command) {
 
 int perform(const CLI::App& app, Command& command, ToolContext& here) {
   const std::string verb = app.get_subcommands().front()->get_name();
-  const Duration patience = std::chrono::seconds(command.timeout_s);
+  const Duration timeout = std::chrono::seconds(command.timeout_s);
   command.move.lasts = std::chrono::seconds(command.move_lasts_s);
-  command.move.patience = command.standby.patience = command.add.patience = patience;
+  command.move.timeout = command.standby.timeout = command.add.timeout = timeout;
   const bool founds = verb == "init" || verb == "invite" || verb == "join";
   if (const auto live =
           founds || verb == "mysql" || verb == "grow" || verb == "import" ? check_no_sandbox() : Result<void>{};
@@ -471,10 +471,10 @@ int perform(const CLI::App& app, Command& command, ToolContext& here) {
     const bool address = app.get_subcommands().front()->get_subcommands().front()->get_name() == "address";
     return address ? add_address(here, command.add, pause) : add_service(here, command.add, pause);
   }
-  if (verb == "remove") return remove_resource(here, command.resource, patience, pause);
+  if (verb == "remove") return remove_resource(here, command.resource, timeout, pause);
   if (verb == "cleanup") return control::cleanup(here, command.resource, command.node);
   if (verb == "keygen") return keygen(here, command.key_file, key_step(command));
-  return control::wait_until_ready(here, patience, pause, [](const std::string& line) { print(stderr, line); });
+  return control::wait_until_ready(here, timeout, pause, [](const std::string& line) { print(stderr, line); });
 }
 
 int run_systole(int argc, char** argv) {
@@ -498,7 +498,7 @@ int run_systole(int argc, char** argv) {
     return app.exit(problem) == 0 ? 0 : exit_code::usage;
   }
   SocketLink daemon;
-  if (verb == "fence") daemon.set_patience(11min);  // crmd gives up after ten
+  if (verb == "fence") daemon.set_timeout(11min);  // crmd gives up after ten
   ToolContext here;
   here.daemon = &daemon;
   const int code = perform(app, command, here);

@@ -64,7 +64,7 @@ std::string usage(const About& about) {
 }
 
 /// Warns about older parameter names when the configuration may be new, but not at each monitor.
-void tell_notices(const About& about, Call& call) {
+void report_notices(const About& about, Call& call) {
   const std::string& action = call.action();
   if (action != "start" && action != "validate-all" && action != "reload-agent") return;
   for (const std::string& notice : Values::notices(about, call.environment())) call.log().warning("{}", notice);
@@ -72,7 +72,7 @@ void tell_notices(const About& about, Call& call) {
 
 /// Returns the first problem that prevents the action; ok if there is none.
 OcfCode check(Agent& agent, Call& call) {
-  tell_notices(agent.about(), call);
+  report_notices(agent.about(), call);
   const auto faults = Values::faults(agent.about(), call.environment());
   if (!faults.empty()) return call.explain(OcfCode::not_configured, join(faults, "; "));
   // Only before something is started: what runs already must still be monitored and stopped.

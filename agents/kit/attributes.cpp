@@ -223,7 +223,7 @@ Result<std::string> Attributes::property(const std::string& name, const std::str
 }
 
 std::string Attributes::local_node(Time deadline) const {
-  if (const auto told = Meta(env_).on_node(); !told.empty()) return told;
+  if (const auto reported = Meta(env_).on_node(); !reported.empty()) return reported;
   if (const auto ran = run_program({"crm_node", "-n"}, env_, deadline);
       ran && ran->code == 0 && !trim(ran->out).empty()) {
     return std::string(trim(ran->out));

@@ -17,7 +17,7 @@ namespace systole::agents {
 
 namespace {
 
-constexpr Duration manager_patience = 20s, count_patience = 5s;
+constexpr Duration manager_timeout = 20s, count_timeout = 5s;
 
 bool says(std::string_view element, std::string_view attribute, std::string_view value) {
   return element.find(fmt::format(" {}=\"{}\"", attribute, value)) != std::string_view::npos;
@@ -60,7 +60,7 @@ class CountedOnce {
         deadline_(deadline),
         before_(count()) {}
 
-  void see_to_it() const {
+  void converge() const {
     while (count() < before_ + 2)
       if (!pause_for(100ms, deadline_)) return;
     static_cast<void>(attributes_.set_transient(name_, std::to_string(before_ + 1), node_, deadline_));
@@ -98,8 +98,8 @@ void report_event(Call& call, const std::string& text, bool warns) {
   if (!crmd_called(call.environment())) return;
   const std::string name =
       std::string(warns ? warning_attribute_prefix : event_attribute_prefix) + call.meta().resource();
-  if (const auto told = Attributes(call.environment()).set_private(name, text, {}, boot_time() + 1s); !told)
-    call.log().info("cannot report an event: {}", told.error().what);
+  if (const auto reported = Attributes(call.environment()).set_private(name, text, {}, boot_time() + 1s); !reported)
+    call.log().info("cannot report an event: {}", reported.error().what);
 }
 
 Managed standing_of(std::string_view crm_mon_xml, const Question& question) {
@@ -117,7 +117,7 @@ Managed standing_of(std::string_view crm_mon_xml, const Question& question) {
 Result<Managed> report_failure(Call& call) {
   if (!pacemaker_called(call.environment())) return Managed::left_alone;
   const Question question = question_of(call);
-  const Time deadline = boot_time() + manager_patience;
+  const Time deadline = boot_time() + manager_timeout;
   const auto seen = run_program({"crm_mon", "-1", "--output-as=xml"}, call.environment(), deadline);
   if (!seen) return seen.error();
   if (seen->code != 0) return Error{Errc::io, fmt::format("crm_mon exited with code {}: {}", seen->code, seen->err)};
@@ -125,15 +125,15 @@ Result<Managed> report_failure(Call& call) {
   if (standing != Managed::managed) return standing;
   std::vector<std::string> command{"crm_resource", "--fail", "-r", question.resource};
   if (!question.node.empty()) command.insert(command.end(), {"-N", question.node});
-  const CountedOnce count(call.environment(), question, std::min(deadline, boot_time() + count_patience));
-  const auto told = run_program(command, call.environment(), deadline);
-  if (!told) return told.error();
-  if (told->code == 0) {
-    count.see_to_it();
+  const CountedOnce count(call.environment(), question, std::min(deadline, boot_time() + count_timeout));
+  const auto reported = run_program(command, call.environment(), deadline);
+  if (!reported) return reported.error();
+  if (reported->code == 0) {
+    count.converge();
     return standing;
   }
-  return Error{Errc::io, fmt::format("crm_resource --fail -r {} exited with code {}: {}", question.resource, told->code,
-                                     told->err)};
+  return Error{Errc::io, fmt::format("crm_resource --fail -r {} exited with code {}: {}", question.resource,
+                                     reported->code, reported->err)};
 }
 
 }  // namespace systole::agents

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cerrno>
 #include "agents/systemd/bus.hpp"
+#include "common/base/systemd_unit.hpp"
 #include "common/base/text.hpp"
 #include "common/base/time.hpp"
 #include "common/os/clock.hpp"
@@ -15,7 +16,7 @@
 namespace systole::agents::systemd {
 namespace {
 
-constexpr Duration look_again_after = 1s;  // if no signal has arrived
+constexpr Duration check_again_after = 1s;  // if no signal has arrived
 constexpr Duration bus_pause_min = 50ms, bus_pause_max = 5s;
 
 About make_about() {
@@ -42,9 +43,9 @@ About make_about() {
 }
 
 /// One unit during one call.
-class Scene {
+class Context {
  public:
-  explicit Scene(Call& call)
+  explicit Context(Call& call)
       : call_(call), unit_(unit_name(call.params().text("unit"))), drop_in_(unit_, unit_folder(unit_)) {}
 
   const std::string& unit() const { return unit_; }
@@ -64,7 +65,7 @@ class Scene {
     for (;;) {
       auto facts = look();
       if (!facts || is_settled(*facts) || call_.left() == Duration::zero()) return facts;
-      bus_.wait(std::min(look_again_after, call_.left()));
+      bus_.wait(std::min(check_again_after, call_.left()));
     }
   }
 
@@ -114,7 +115,7 @@ class Scene {
 };
 
 /// Returns the result of a start after its job has ended.
-OcfCode judge_start(Call& call, Scene& scene, const Facts& facts, const std::string& job) {
+OcfCode judge_start(Call& call, Context& scene, const Facts& facts, const std::string& job) {
   switch (is_settled(facts) ? phase_of(facts.active) : Phase::changing) {
     case Phase::on:
       return OcfCode::ok;
@@ -130,7 +131,7 @@ OcfCode judge_start(Call& call, Scene& scene, const Facts& facts, const std::str
 
 /// Returns the mode for stopping the unit. The drop-in file makes systemd stop the unit after systole.service. If the
 /// cluster stops the unit while it is being stopped itself, the job must not wait for that.
-const char* mode_of_stop(Scene& scene) {
+const char* mode_of_stop(Context& scene) {
   return scene.bus().cluster_is_stopping() ? "ignore-dependencies" : "replace";
 }
 
@@ -148,7 +149,7 @@ OcfCode Unit::validate(Call& call) {
   if (unit.find('/') != std::string::npos || unit.size() > 255)
     return call.fail(OcfCode::not_configured, "'{}' is not a valid unit name", unit);
   if (call.action() != "validate-all") return OcfCode::ok;
-  Scene scene(call);
+  Context scene(call);
   const auto facts = scene.look();
   if (!facts) return scene.cannot_ask(facts.error());
   const auto obstacle = obstacle_to(scene.unit(), *facts);
@@ -156,7 +157,7 @@ OcfCode Unit::validate(Call& call) {
 }
 
 OcfCode Unit::start(Call& call) {
-  Scene scene(call);
+  Context scene(call);
   const auto before = scene.take_over();
   if (!before) return scene.cannot_ask(before.error());
   if (const auto obstacle = obstacle_to(scene.unit(), *before)) {
@@ -176,7 +177,7 @@ OcfCode Unit::start(Call& call) {
 }
 
 OcfCode Unit::stop(Call& call) {
-  Scene scene(call);
+  Context scene(call);
   auto facts = scene.look();
   while (facts && phase_of(*facts) != Phase::off) {
     const auto job = scene.bus().order("StopUnit", scene.unit(), mode_of_stop(scene));
@@ -191,7 +192,7 @@ OcfCode Unit::stop(Call& call) {
 }
 
 OcfCode Unit::monitor(Call& call) {
-  Scene scene(call);
+  Context scene(call);
   const auto facts = scene.settled();
   if (!facts) return scene.cannot_ask(facts.error());
   switch (phase_of(*facts)) {
@@ -214,7 +215,7 @@ OcfCode Unit::monitor(Call& call) {
 }
 
 OcfCode Unit::extra(Call& call) {
-  Scene scene(call);
+  Context scene(call);
   for (Duration pause = bus_pause_min;;) {
     const auto facts = scene.bus().look(scene.unit());
     if (facts && phase_of(facts->active) != Phase::on)

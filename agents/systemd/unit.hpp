@@ -24,7 +24,7 @@ class Unit final : public Agent {
 };
 
 // DropIn is the file that tells systemd how to treat a unit that the cluster runs: only the cluster may start it, and
-// stops it first at shutdown. It does not survive a reboot. The permit beside it: see common/base/units.hpp.
+// stops it first at shutdown. It does not survive a reboot. The permit beside it: see common/base/systemd_unit.hpp.
 
 class DropIn {
  public:

@@ -23,10 +23,12 @@ struct Header {
   }
   bool operator==(const Header&) const = default;
 };
-enum class Change { create, modify, replace, erase, patch, bump, upgrade };  // cibadmin -C -M -R -D -P -B --upgrade
 
-struct Request {
-  Change change = Change::modify;
+/// As cibadmin -C -M -R -D -P -B --upgrade.
+enum class ChangeKind { create, modify, replace, erase, patch, bump, upgrade };
+
+struct Change {
+  ChangeKind kind = ChangeKind::modify;
   /// -o: "" or a section's name (configuration, resources, constraints, nodes, crm_config, status, …)
   std::string scope = {};
   std::string xpath = {};                           // -A/--xpath: the element to change
@@ -38,7 +40,7 @@ struct Request {
   std::string origin = {}, client = {}, user = {};  // update-origin, update-client, update-user
   template <class Archive>
   void fields(Archive& a) {
-    a(change)(scope)(xpath)(xml)(allow_create)(force)(all_matches)(dry_run)(origin)(client)(user);
+    a(kind)(scope)(xpath)(xml)(allow_create)(force)(all_matches)(dry_run)(origin)(client)(user);
   }
 };
 
@@ -47,7 +49,7 @@ inline bool is_privileged(std::string_view user) {
   return user == "root" || user == "hacluster";
 }
 
-struct Changed {
+struct ChangeResult {
   std::string document;          // the new document; unchanged if only the status has changed
   bool configuration = false;    // the configuration has changed: epoch was incremented, num_updates is 0
   std::optional<Status> status;  // the new status, if the change affects it

@@ -27,15 +27,15 @@ Result<Tree> tree_of(std::string_view document, const Header& header, const Stat
 }
 
 /// Only a caller that may change the whole CIB may set versions beyond the usual increment.
-bool sets_versions(const xmlNode* before, const xmlNode* after, const Request& request) {
+bool sets_versions(const xmlNode* before, const xmlNode* after, const Change& request) {
   const Version old = version_of(before), now = version_of(after);
-  return request.change == Change::bump || request.change == Change::upgrade || now.admin_epoch != old.admin_epoch ||
-         now.epoch > old.epoch + 1;
+  return request.kind == ChangeKind::bump || request.kind == ChangeKind::upgrade ||
+         now.admin_epoch != old.admin_epoch || now.epoch > old.epoch + 1;
 }
 
 /// Replaces the XPath by the paths of the matches that the caller may read. Otherwise, it could be used to find out
 /// what other elements contain.
-Result<Request> as_seen(std::string_view cib, const std::vector<Permission>& permissions, Request request) {
+Result<Change> as_seen(std::string_view cib, const std::vector<Permission>& permissions, Change request) {
   const auto visible = tree_of(cib);
   if (!visible) return visible.error();
   if (!hide_unreadable(*visible, permissions)) return Error{Errc::permission, "Permission denied"};
@@ -43,7 +43,7 @@ Result<Request> as_seen(std::string_view cib, const std::vector<Permission>& per
   if (!found) return found.error();
   std::string paths;
   for (const xmlNode* const each : *found) paths += (paths.empty() ? "" : " | ") + path_of(each);
-  if (paths.empty() && request.change == Change::erase) paths = "/*[false()]";  // deleting nothing is not an error
+  if (paths.empty() && request.kind == ChangeKind::erase) paths = "/*[false()]";  // deleting nothing is not an error
   if (paths.empty())
     return Error{Errc::not_found, fmt::format("nothing that this user is allowed to read matches '{}'", request.xpath)};
   request.xpath = std::move(paths);
@@ -112,8 +112,8 @@ Result<void> check_status_change(std::string_view document, const Caller& caller
   return allowed ? allowed : without_hidden_names(allowed.error(), *old, *permissions);
 }
 
-Result<Changed> apply_as(const Caller& caller, std::string_view document, const Header& header, const Status& status,
-                         const Request& request, std::int64_t now_epoch_s) {
+Result<ChangeResult> apply_as(const Caller& caller, std::string_view document, const Header& header,
+                              const Status& status, const Change& request, std::int64_t now_epoch_s) {
   if (!may_be_restricted(document, caller.user)) return apply(document, header, status, request, now_epoch_s);
   const auto old_text = render(document, header, status);
   if (!old_text) return old_text.error();
@@ -121,7 +121,7 @@ Result<Changed> apply_as(const Caller& caller, std::string_view document, const 
   if (!before) return before.error();
   const auto permissions = permissions_of(*before, caller.user, caller.groups);
   if (!permissions) return apply(document, header, status, request, now_epoch_s);
-  const auto seen = request.xpath.empty() ? Result<Request>(request) : as_seen(*old_text, *permissions, request);
+  const auto seen = request.xpath.empty() ? Result<Change>(request) : as_seen(*old_text, *permissions, request);
   if (!seen) return seen.error();
   auto changed = apply(document, header, status, *seen, now_epoch_s);
   if (!changed) return without_hidden_names(changed.error(), *before, *permissions);

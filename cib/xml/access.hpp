@@ -33,7 +33,7 @@ Result<void> check_status_change(std::string_view document, const Caller& caller
                                  const Status& after);
 
 /// apply() for this caller. Errc::permission names the first element that must not be changed.
-Result<Changed> apply_as(const Caller& caller, std::string_view document, const Header& header, const Status& status,
-                         const Request& request, std::int64_t now_epoch_s);
+Result<ChangeResult> apply_as(const Caller& caller, std::string_view document, const Header& header,
+                              const Status& status, const Change& request, std::int64_t now_epoch_s);
 
 }  // namespace systole::cib

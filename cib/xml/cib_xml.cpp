@@ -108,7 +108,7 @@ void set_versions(xmlNode* cib, const Version& version) {
   set_attribute(cib, "num_updates", std::to_string(version.num_updates));
 }
 
-void sign(xmlNode* cib, const Request& request, std::int64_t now_epoch_s) {
+void sign(xmlNode* cib, const Change& request, std::int64_t now_epoch_s) {
   set_attribute(cib, "cib-last-written", as_written(now_epoch_s));
   const std::pair<const char*, const std::string&> who[] = {
       {"update-origin", request.origin}, {"update-client", request.client}, {"update-user", request.user}};
@@ -123,15 +123,15 @@ struct Moved {
 };
 
 /// Determines the version after an edit, by Pacemaker's rules.
-Result<Moved> next_version(const Version& before, Version after, bool content_changed, const Request& request) {
+Result<Moved> next_version(const Version& before, Version after, bool content_changed, const Change& request) {
   after.num_updates = 0;
   const Version base{before.admin_epoch, before.epoch, 0};
   if (after < base) {
     return Error{Errc::old_version, fmt::format("version {}.{} is older than the current {}.{}", after.admin_epoch,
                                                 after.epoch, base.admin_epoch, base.epoch)};
   }
-  const bool said = after > base && request.change != Change::replace;  // the change itself sets the new version
-  const bool changed = content_changed || after > base || request.change == Change::bump;
+  const bool said = after > base && request.kind != ChangeKind::replace;  // the change itself sets the new version
+  const bool changed = content_changed || after > base || request.kind == ChangeKind::bump;
   if (changed && !said) ++after.epoch;
   return Moved{changed, after};
 }
@@ -235,8 +235,8 @@ bool is_decision_of_crmd(std::string_view cib) {
   return cib.substr(0, cib.find("<cib")).find(mark_of_crmd) != std::string_view::npos;
 }
 
-Result<Changed> apply(std::string_view document, const Header& header, const Status& status, const Request& request,
-                      std::int64_t now_epoch_s) {
+Result<ChangeResult> apply(std::string_view document, const Header& header, const Status& status, const Change& request,
+                           std::int64_t now_epoch_s) {
   auto tree = whole(document, header, status);
   if (!tree) return tree.error();
   const std::string content_before = content_of(*tree);
@@ -245,7 +245,7 @@ Result<Changed> apply(std::string_view document, const Header& header, const Sta
 
   if (const auto edited = edit(*tree, request); !edited) return edited.error();
 
-  Changed changed{std::string(document), false, {}, {}};
+  ChangeResult changed{std::string(document), false, {}, {}};
   xmlNode* cib = root_of(*tree);
   Status status_after = read_status(child(cib, "status")).status;
   if (status_after != status_before) changed.status = std::move(status_after);

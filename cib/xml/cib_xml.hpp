@@ -59,8 +59,8 @@ bool is_decision_of_crmd(std::string_view cib);
 /// Applies a request to the document and the status. Versions follow Pacemaker's rules: a change of the configuration
 /// increments epoch and resets num_updates; a replacement or patch that is based on an older version returns
 /// Errc::old_version. The result is checked like in parse_configuration(). now_epoch_s: the time for cib-last-written.
-Result<Changed> apply(std::string_view document, const Header& header, const Status& status, const Request& request,
-                      std::int64_t now_epoch_s);
+Result<ChangeResult> apply(std::string_view document, const Header& header, const Status& status, const Change& request,
+                           std::int64_t now_epoch_s);
 
 /// cibadmin -Q for a whole CIB: returns the section `scope` or, if set, the matches of xpath (several in
 /// <xpath-query>). no_children: only the elements themselves. Errc::not_found: nothing matches.

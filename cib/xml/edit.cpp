@@ -9,8 +9,8 @@
 #include <algorithm>
 
 #include "cib/xml/patch.hpp"
-#include "cib/xml/schema.hpp"
 #include "cib/xml/reader.hpp"
+#include "cib/xml/schema.hpp"
 #include "common/base/limits.hpp"
 #include "common/base/score.hpp"
 #include "common/base/text.hpp"
@@ -25,7 +25,7 @@ bool is_container(const xmlNode* element) {
   return tag == "cib" || (!tag.empty() && is_section_name(tag));
 }
 
-std::string describe(const Request& request) {
+std::string describe(const Change& request) {
   if (!request.xpath.empty()) return fmt::format("'{}'", request.xpath);
   return request.scope.empty() ? "the CIB" : fmt::format("section '{}'", request.scope);
 }
@@ -81,30 +81,30 @@ void merge(xmlNode* target, const xmlNode* pattern) {
   }
 }
 
-Error no_match(const Request& request, const xmlNode* fragment = nullptr) {
+Error no_match(const Change& request, const xmlNode* fragment = nullptr) {
   if (fragment == nullptr) return {Errc::not_found, fmt::format("nothing matches {}", describe(request))};
   return {Errc::not_found, fmt::format("{} has no {}", describe(request), label(fragment))};
 }
 
 class Editor {
  public:
-  Editor(Tree& tree, const Request& request) : tree_(tree), request_(request) {}
+  Editor(Tree& tree, const Change& request) : tree_(tree), request_(request) {}
 
   Result<void> run() {
-    switch (request_.change) {
-      case Change::create:
+    switch (request_.kind) {
+      case ChangeKind::create:
         return with_fragment(&Editor::create);
-      case Change::modify:
+      case ChangeKind::modify:
         return with_fragment(&Editor::modify);
-      case Change::replace:
+      case ChangeKind::replace:
         return with_fragment(&Editor::replace);
-      case Change::patch:
+      case ChangeKind::patch:
         return with_fragment(&Editor::patch);
-      case Change::erase:
+      case ChangeKind::erase:
         return request_.xpath.empty() ? with_fragment(&Editor::erase) : erase_matches();
-      case Change::bump:
+      case ChangeKind::bump:
         return {};
-      case Change::upgrade:
+      case ChangeKind::upgrade:
         if (!names_newer_schema(root())) set_attribute(root(), "validate-with", own_schema);
         return {};
     }
@@ -116,7 +116,7 @@ class Editor {
 
   Result<void> with_fragment(Result<void> (Editor::*edit)(xmlNode*)) {
     auto fragment = parse(request_.xml, limits::message_bytes_max,
-                          request_.change == Change::patch ? "the patch" : "the given XML");
+                          request_.kind == ChangeKind::patch ? "the patch" : "the given XML");
     if (!fragment) return fragment.error();
     return (this->*edit)(root_of(*fragment));
   }
@@ -283,12 +283,12 @@ class Editor {
   }
 
   Tree& tree_;
-  const Request& request_;
+  const Change& request_;
 };
 
 }  // namespace
 
-Result<void> edit(Tree& tree, const Request& request) {
+Result<void> edit(Tree& tree, const Change& request) {
   return Editor(tree, request).run();
 }
 

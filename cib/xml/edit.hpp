@@ -8,6 +8,6 @@
 
 namespace systole::cib::xml {
 
-Result<void> edit(Tree& tree, const Request& request);
+Result<void> edit(Tree& tree, const Change& request);
 
 }  // namespace systole::cib::xml

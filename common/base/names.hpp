@@ -10,7 +10,7 @@ namespace systole {
 // How an agent adds a line to `systole events`: it sets a private node attribute whose name is one of these prefixes
 // followed by the resource's id. crmd writes the value into the chronicle instead of storing it.
 inline constexpr std::string_view event_attribute_prefix = "systole-event-";
-/// For the beginning of a problem. It starts a new story if nothing else is going on.
+/// For the beginning of a problem. It starts a new incident if nothing else is going on.
 inline constexpr std::string_view warning_attribute_prefix = "systole-warning-";
 
 // What crmd tells agents about fencing.

@@ -84,20 +84,6 @@ std::string to_text(Duration duration) {
   return text;
 }
 
-// See systemd.unit(5).
-
-std::string unit_name(std::string_view type) {
-  static constexpr std::string_view kinds[] = {".service", ".socket",    ".timer", ".mount", ".target", ".path",
-                                               ".swap",    ".automount", ".slice", ".scope", ".device"};
-  const bool whole = std::ranges::any_of(
-      kinds, [type](std::string_view kind) { return type.size() > kind.size() && type.ends_with(kind); });
-  return std::string(type) + (whole ? "" : ".service");
-}
-
-std::string unit_folder(std::string_view unit) {
-  return "/run/systemd/system/" + std::string(unit) + ".d";
-}
-
 std::int64_t utc_offset(std::int64_t epoch_s) {
   const time_t time = epoch_s;
   tm local{};

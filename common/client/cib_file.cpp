@@ -69,7 +69,7 @@ ipc::Reply query(const std::string& cib, const ipc::QueryCib& wanted) {
   return part ? answer(0, *part) : answer(part.error());
 }
 
-ipc::Reply change(const std::string& path, const std::string& cib, const cib::Request& request) {
+ipc::Reply change(const std::string& path, const std::string& cib, const cib::Change& request) {
   const auto document = cib::to_document(cib);
   if (!document) return answer(document.error());
   const auto status = cib::parse_status(cib);

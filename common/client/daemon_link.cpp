@@ -83,6 +83,9 @@ Result<void> SocketLink::connect() {
   std::memcpy(address.sun_path, path_.data(), path_.size());
   Fd fd(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
   if (!fd) return errno_error("cannot make a socket");
+  // connect() blocks while the backlog of a daemon that hangs is full.
+  const timeval limit{.tv_sec = to_ms(timeout_) / 1000 + 1, .tv_usec = 0};
+  ::setsockopt(fd.get(), SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit);
   if (::connect(fd.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0) {
     const int why = errno;
     if ((why == ENOENT || why == ECONNREFUSED) && is_in_no_cluster())
@@ -111,7 +114,7 @@ Result<void> SocketLink::wait(short events, Time until) {
     if (ready < 0 && errno != EINTR) return errno_error("cannot wait for crmd");
     if (ready == 0)
       return Error{Errc::timeout,
-                   fmt::format("crmd did not answer within {}: the request may still take effect", to_text(patience_))};
+                   fmt::format("crmd did not answer within {}: the request may still take effect", to_text(timeout_))};
   }
 }
 
@@ -156,7 +159,7 @@ Result<ipc::Reply> SocketLink::ask(const ipc::Request& request) {
 Result<ipc::Reply> SocketLink::converse(const ipc::Request& request) {
   if (!socket_)
     if (const auto connected = connect(); !connected) return connected.error();
-  const Time until = boot_time() + patience_;
+  const Time until = boot_time() + timeout_;
   const auto frame = ipc::make_frame(wire::encode(request));
   if (!frame) return frame.error();
   if (const auto sent = send(*frame, until); !sent) return sent.error();

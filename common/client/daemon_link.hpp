@@ -18,12 +18,12 @@ class DaemonLink {
   virtual Result<wire::ipc::Reply> ask(const wire::ipc::Request& request) = 0;
 };
 
-/// Connects on the first request and keeps the connection. Refuses to work in a sandbox (sandbox.hpp).
+/// Connects on the first request and keeps the connection. Refuses to work in a sandbox.
 class SocketLink final : public DaemonLink {
  public:
   explicit SocketLink(std::string run_directory = default_run_directory());
   Result<wire::ipc::Reply> ask(const wire::ipc::Request& request) override;
-  void set_patience(Duration patience) { patience_ = patience; }
+  void set_timeout(Duration timeout) { timeout_ = timeout; }
   void disconnect() { socket_.reset(); }
 
   /// Returns $SYSTOLE_RUNDIR, or else /run/systole.
@@ -37,7 +37,7 @@ class SocketLink final : public DaemonLink {
   Result<std::string> receive(std::size_t size, Time until);
 
   std::string path_;
-  Duration patience_ = 60s;
+  Duration timeout_ = 60s;
   Fd socket_;
 };
 

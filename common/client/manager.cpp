@@ -14,7 +14,7 @@
 namespace systole {
 namespace {
 
-constexpr Duration patience = 20s;
+constexpr Duration timeout = 20s;
 
 bool has_crmd() {
   return ::access((SocketLink::default_run_directory() + "/crmd.sock").c_str(), F_OK) == 0;
@@ -24,14 +24,14 @@ bool has_crmd() {
 Result<std::string> ask(const wire::ipc::Request& request, const std::vector<std::string>& for_pacemaker) {
   if (!has_crmd()) return run_tool(for_pacemaker);
   SocketLink daemon;
-  daemon.set_patience(patience);
+  daemon.set_timeout(timeout);
   const auto reply = daemon.ask(request);
   if (!reply) return reply.error();
   if (reply->exit_code == exit_code::ok) return reply->cluster ? reply->cluster->self : reply->text;
   return Error{reply->exit_code == exit_code::no_such ? Errc::not_found : Errc::io, reply->text};
 }
 
-Result<void> change(cib::Request request, const std::vector<std::string>& for_pacemaker) {
+Result<void> change(cib::Change request, const std::vector<std::string>& for_pacemaker) {
   request.client = "systole";
   const auto done = ask(wire::ipc::ChangeCib{std::move(request)}, for_pacemaker);
   return done ? Result<void>() : done.error();
@@ -63,7 +63,7 @@ Result<std::string> query_cib(const std::string& xpath) {
 }
 
 Result<void> delete_from_cib(const std::string& xpath) {
-  return change({.change = cib::Change::erase, .xpath = xpath, .force = true, .all_matches = true},
+  return change({.kind = cib::ChangeKind::erase, .xpath = xpath, .force = true, .all_matches = true},
                 {"cibadmin", "--delete-all", "--force", "--xpath", xpath});
 }
 
@@ -84,7 +84,7 @@ Result<std::string> own_node_name() {
 
 Result<void> run_command(const std::function<int(ToolContext& here)>& command, int code_max) {
   SocketLink daemon;
-  daemon.set_patience(patience);
+  daemon.set_timeout(timeout);
   ToolContext here;
   here.environment = own_environment;
   here.daemon = &daemon;
@@ -96,7 +96,7 @@ Result<void> run_command(const std::function<int(ToolContext& here)>& command, i
 
 bool crmd_answers() {
   SocketLink daemon;
-  daemon.set_patience(patience);
+  daemon.set_timeout(timeout);
   const auto reply = daemon.ask(wire::ipc::QueryCluster{});
   return reply && reply->cluster;
 }

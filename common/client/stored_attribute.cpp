@@ -61,9 +61,9 @@ ipc::Request query(std::string xpath, bool no_children = false) {
   return query;
 }
 
-ipc::Request change(cib::Change kind, std::string_view scope, std::string xml, const std::string& client) {
+ipc::Request change(cib::ChangeKind kind, std::string_view scope, std::string xml, const std::string& client) {
   ipc::ChangeCib change;
-  change.request.change = kind;
+  change.request.kind = kind;
   change.request.scope = scope;
   change.request.xml = std::move(xml);
   change.request.allow_create = true;
@@ -251,13 +251,13 @@ Result<Done> store(DaemonLink& daemon, const StoredAttribute& attribute, const s
     return Done{exit_code::multiple,
                 fmt::format("'{}' is set {} times; name the set with -s", attribute.name, found->size())};
   if (found->size() == 1)
-    return ask(daemon, change(cib::Change::modify, scope_of(attribute.where),
+    return ask(daemon, change(cib::ChangeKind::modify, scope_of(attribute.where),
                               fmt::format(R"(<nvpair id="{}" name="{}" value="{}"/>)", escape_xml(found->front().id),
                                           escape_xml(attribute.name), escape_xml(value)),
                               client));
   auto element = new_element(daemon, attribute, value);
   if (!element) return element.error();
-  return ask(daemon, change(cib::Change::modify, scope_of(attribute.where), std::move(*element), client));
+  return ask(daemon, change(cib::ChangeKind::modify, scope_of(attribute.where), std::move(*element), client));
 }
 
 Result<Done> erase(DaemonLink& daemon, const StoredAttribute& attribute, const std::string& client) {
@@ -267,7 +267,7 @@ Result<Done> erase(DaemonLink& daemon, const StoredAttribute& attribute, const s
   if (found->size() > 1)
     return Done{exit_code::multiple,
                 fmt::format("'{}' is set {} times; name the set with -s", attribute.name, found->size())};
-  auto done = ask(daemon, change(cib::Change::erase, scope_of(attribute.where),
+  auto done = ask(daemon, change(cib::ChangeKind::erase, scope_of(attribute.where),
                                  fmt::format(R"(<nvpair id="{}" name="{}"/>)", escape_xml(found->front().id),
                                              escape_xml(attribute.name)),
                                  client));

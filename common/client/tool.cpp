@@ -4,6 +4,7 @@
 #include <unistd.h>
 #include <cerrno>
 #include <cstdlib>
+#include <filesystem>
 #include "common/os/process.hpp"
 
 namespace systole {
@@ -42,7 +43,7 @@ int fail(ToolContext& here, std::string_view tool, const Error& error) {
   return exit_code_of(error);
 }
 
-int change_cib(ToolContext& here, std::string_view tool, cib::Request request) {
+int change_cib(ToolContext& here, std::string_view tool, cib::Change request) {
   const auto reply = here.daemon->ask(wire::ipc::ChangeCib{std::move(request)});
   if (!reply) return fail(here, tool, reply.error());
   if (reply->exit_code == exit_code::ok) return exit_code::ok;
@@ -72,6 +73,16 @@ int become_program(ToolContext& here, std::string_view tool, const std::string& 
   words.insert(words.begin(), program);
   ::execv(path.c_str(), c_strings(words).data());
   return fail(here, tool, errno_error(fmt::format("cannot run '{}'", path)));
+}
+
+std::string start_command(bool witness, const std::string& config) {
+  std::error_code code;
+  if (!std::filesystem::exists("/run/systemd/system", code)) return "/etc/init.d/systole start";
+  if (!witness) return "systemctl enable --now systole";
+  const std::filesystem::path folder = std::filesystem::path(config).parent_path();
+  if (folder.parent_path() == "/etc/systole")  // one of several clusters
+    return fmt::format("systemctl enable --now systole-witness@{}", folder.filename().string());
+  return "systemctl enable --now systole-witness";
 }
 
 }  // namespace systole

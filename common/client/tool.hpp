@@ -38,7 +38,7 @@ int run_as(int argc, char** argv) {
 /// Prints "TOOL: …" to `err` and returns the exit code of the error.
 int fail(ToolContext& here, std::string_view tool, const Error& error);
 /// Asks the daemon to change the CIB and returns the exit code. A failure or refusal is printed as by fail().
-int change_cib(ToolContext& here, std::string_view tool, cib::Request request);
+int change_cib(ToolContext& here, std::string_view tool, cib::Change request);
 int usage(ToolContext& here, std::string_view tool, std::string_view problem);
 
 /// Returns the node that an agent means if it names none (OCF_RESKEY_CRM_meta_on_node); "" is the local one.
@@ -58,5 +58,9 @@ int fail(const Console& console, const Error& error);
 /// the command's name for the message.
 int become_program(ToolContext& here, std::string_view tool, const std::string& program,
                    std::vector<std::string> words);
+
+/// Returns the command that starts crmd: its systemd unit, or the init script if systemd is not running. A witness has
+/// its own unit with fewer privileges.
+std::string start_command(bool witness = false, const std::string& config = "");
 
 }  // namespace systole

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The cluster's key: every node that has it is a member. The file has one key per line. The first encrypts, and all can
-// decrypt, so that a key can be replaced without an interruption (key_change.hpp). A line is 64 hex digits or base64 of
+// decrypt, so that a key can be replaced without an interruption. A line is 64 hex digits or base64 of
 // 32 bytes; "#" begins a comment. A file of exactly 32 raw bytes is also one key.
 #pragma once
 

@@ -104,8 +104,6 @@ TlsChannel::Context TlsChannel::make_context() {
   SSL_CTX_set_mode(context, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
   SSL_CTX_set_psk_find_session_callback(context, find_key);
   SSL_CTX_set_psk_use_session_callback(context, offer_key);
-  // No certificate is trusted, so that a server cannot use one instead of the key.
-  SSL_CTX_set_verify(context, SSL_VERIFY_PEER, nullptr);
   return owner;
 }
 
@@ -123,6 +121,8 @@ Result<TlsChannel> TlsChannel::connect(const Address& to, const PresharedKey& ke
   auto socket = connect_to(to, deadline);
   if (!socket) return socket.error();
   TlsChannel channel(make_context().get(), std::move(*socket), to, key);
+  // No certificate is trusted, so that a server cannot use one instead of the key.
+  SSL_set_verify(channel.session_.get(), SSL_VERIFY_PEER, nullptr);
   SSL_set_connect_state(channel.session_.get());
   if (const auto done = channel.repeat([&] { return channel.shake_hands(); }, deadline); !done) return done.error();
   return channel;

@@ -44,7 +44,7 @@ bool collect(int pidfd, Pipe& out, Pipe& err, Ran& ran, Time deadline) {
 }
 
 constexpr Duration poll_pause = 20ms;
-constexpr int first_free_fd = 10;  // above the standard ones and those that a child rearranges
+constexpr int first_spare_fd = 10;  // above the standard ones and those that a child rearranges
 
 }  // namespace
 
@@ -163,7 +163,7 @@ Result<void> end_background(const std::string& pid_file) {
 Result<SecretText> SecretText::of(std::string_view text, const std::optional<ProcessUser>& reader) {
   const Fd low(::memfd_create("systole", MFD_CLOEXEC));
   if (!low) return errno_error("make a file in memory");
-  Fd fd(::fcntl(low.get(), F_DUPFD_CLOEXEC, first_free_fd));
+  Fd fd(::fcntl(low.get(), F_DUPFD_CLOEXEC, first_spare_fd));
   // Clients refuse the file if others can read it.
   if (!fd || ::fchmod(fd.get(), 0600) != 0) return errno_error("make a file in memory");
   if (reader && ::geteuid() == 0 && ::fchown(fd.get(), reader->user, reader->group) != 0)

@@ -99,7 +99,7 @@ Result<Ran> run_to_end(Launch program, Time deadline, const OutputCheck& check) 
   return finished;
 }
 
-constexpr Duration look_for_orphans_every = 10ms, orphans_patience = 30s;
+constexpr Duration check_for_orphans_every = 10ms, orphans_timeout = 30s;
 constexpr Duration watched_time_max = 24h * 365;  // the watcher decides when it has taken too long
 
 std::string last_complete_line(std::string_view text) {
@@ -113,8 +113,8 @@ class AdoptsOrphans {
  public:
   AdoptsOrphans() { ::prctl(PR_SET_CHILD_SUBREAPER, 1); }
   ~AdoptsOrphans() {
-    const Time deadline = boot_time() + orphans_patience;
-    while (::waitpid(-1, nullptr, WNOHANG) >= 0 && pause_for(look_for_orphans_every, deadline)) continue;
+    const Time deadline = boot_time() + orphans_timeout;
+    while (::waitpid(-1, nullptr, WNOHANG) >= 0 && pause_for(check_for_orphans_every, deadline)) continue;
     ::prctl(PR_SET_CHILD_SUBREAPER, 0);
   }
   AdoptsOrphans(const AdoptsOrphans&) = delete;

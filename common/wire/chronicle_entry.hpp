@@ -30,12 +30,12 @@ enum class Happened : std::uint8_t {
   configured,      // `why` names who changed the configuration, and how
   trouble,         // the cluster cannot do what it should
   trouble_over,    // `why` repeats the trouble that is over
-  told,    // the recipient `resource` of an alert knows what happened until then, and how healthy the cluster was
-           // (rc: tools::Health::level)
-  noted,   // `why` is a sentence from `node`: from the agent of `resource`, or from crmd if that is empty
-  warned,  // the same, about a problem that begins
-  fenced,  // `operation` (off, reboot, on) of `node` by the device `resource`, or confirmed by a person if that is
-           // empty; rc: 0, or 1 if it failed
+  reported,  // the recipient `resource` of an alert knows what happened until then, and how healthy the cluster was
+             // (rc: tools::Health::level)
+  noted,     // `why` is a sentence from `node`: from the agent of `resource`, or from crmd if that is empty
+  warned,    // the same, about a problem that begins
+  fenced,    // `operation` (off, reboot, on) of `node` by the device `resource`, or confirmed by a person if that is
+             // empty; rc: 0, or 1 if it failed
 };
 
 struct ChronicleEntry {

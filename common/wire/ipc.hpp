@@ -35,7 +35,7 @@ struct QueryCib {
 /// Changes the CIB. The daemon forwards it to the leader. Exit code 0: stored as safely as the mode guarantees; 106: no
 /// leader or no quorum; 124: unknown outcome.
 struct ChangeCib {
-  cib::Request request;
+  cib::Change request;
   template <class Archive>
   void fields(Archive& a) {
     a(request);
@@ -236,8 +236,8 @@ struct AttributeValue {
 struct Reply {
   std::int32_t exit_code = 0;  // as in Pacemaker: 0 ok, 105 no such object, 106 no quorum, 124 timeout, …
   std::string text;            // the output or an error message
-  std::optional<ClusterInfo> cluster;
-  std::vector<AttributeValue> attributes;
+  std::optional<ClusterInfo> cluster = {};
+  std::vector<AttributeValue> attributes = {};
   template <class Archive>
   void fields(Archive& a) {
     a(exit_code)(text)(cluster)(attributes);

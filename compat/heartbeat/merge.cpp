@@ -27,7 +27,7 @@ class Document {
     return Document(std::move(*text));
   }
 
-  Result<void> apply(const cib::Request& request) {
+  Result<void> apply(const cib::Change& request) {
     const auto changed = cib::apply(text_, {}, {}, request, 0);
     if (!changed) return changed.error();
     text_ = changed->document;
@@ -37,7 +37,7 @@ class Document {
   Result<void> add(const std::vector<HaElement>& elements) {
     std::string resources, constraints;
     for (const HaElement& each : elements) (each.scope == "resources" ? resources : constraints) += each.xml;
-    return apply({.change = cib::Change::modify,
+    return apply({.kind = cib::ChangeKind::modify,
                   .scope = "configuration",
                   .xml = fmt::format("<configuration><resources>{}</resources><constraints>{}</constraints>"
                                      "</configuration>",
@@ -83,7 +83,7 @@ Result<void> remember(Document& document, const Digests& digests, const std::str
   for (const auto& [id, digest] : digests) value += fmt::format("{}:{} ", id, digest);
   value += node;
   return document.apply(
-      {.change = cib::Change::modify,
+      {.kind = cib::ChangeKind::modify,
        .scope = "crm_config",
        .xml = fmt::format(R"(<cluster_property_set id="cib-bootstrap-options"><nvpair id="cib-bootstrap-options-{0}" )"
                           R"(name="{0}" value="{1}"/></cluster_property_set>)",
@@ -119,7 +119,7 @@ Result<void> replace(Document& document, const std::vector<std::string>& old, co
       if (auto xml = cib::query(document.text(), "", (*found)[i], false))
         others.push_back({cib::select_first(*xml, "/*/*", "id").value_or(""), "constraints", std::move(*xml)});
     const auto done = document.apply(
-        {.change = cib::Change::erase,
+        {.kind = cib::ChangeKind::erase,
          .xpath = fmt::format("//resources/*[{0}]|//constraints/*[{0} or {1}]", with_ids(old), naming(old)),
          .all_matches = true});
     if (!done) return done;

@@ -4,6 +4,9 @@
 // makes decisions.
 //
 //   packet ─▶ membership ─▶ (ordered message) ─▶ controller ─▶ replica / executor / attributes ─▶ effects
+//
+// The core itself routes events, keeps this node's lease, and leaves the cluster. Leader, Forwarder, ChronicleExchange
+// and Reexec are state machines inside it.
 #pragma once
 
 #include <memory>
@@ -11,6 +14,7 @@
 #include <variant>
 #include <vector>
 
+#include <algorithm>
 #include "cib/model/status.hpp"
 #include "common/wire/ipc.hpp"
 #include "crmd/attributes/attributes.hpp"
@@ -35,14 +39,22 @@ struct Config {
   // What the previous process saved of the chronicle.
   std::vector<wire::ChronicleEntry> chronicle = {};
   Duration was_off{};  // how long crmd had not been running; zero if that is unknown
-  // true: the shell answers each Decide and each Try; false: the core does.
+  // true: the shell answers each Decide and each CheckChange; false: the core does.
   bool has_external_decider = false;
   bool has_cgroups = true;       // false: the guardian does not find the processes of resources
   bool watchdog_fences = false;  // a watchdog resets this machine if its lease ends while it has active resources
   bool pings = false;            // the shell pings a ping_target
+
+  /// Returns nullptr for an id that is not on the list of nodes.
+  const membership::Member* find(NodeId id) const {
+    const auto found = std::ranges::find(membership.nodes, id, &membership::Member::id);
+    return found == membership.nodes.end() ? nullptr : &*found;
+  }
+  NodeName self_name() const { return NodeName{find(membership.self)->name}; }
+  bool is_witness(NodeId id) const { return find(id) != nullptr && find(id)->witness; }
 };
 
-// ---- events, besides those of membership, Decided and Tried
+// ---- events, besides those of membership, Decided and ChangeChecked
 struct DocumentStored {
   Stamp stamp;
 };
@@ -84,9 +96,9 @@ struct CarrierChecked {
 };
 using Event = std::variant<membership::Tick, membership::PacketIn, membership::VoteStored, membership::PingAnswered,
                            DocumentStored, DocumentStoreFailed, AgentDone, WatchEnded, ClientRequest, Inherited,
-                           Dropped, Reconfigure, Shutdown, Decided, Tried, CarrierChecked>;
+                           Dropped, Reconfigure, Shutdown, Decided, ChangeChecked, CarrierChecked>;
 
-// ---- effects, besides those of membership and of the executor (except Report), Decide and Try
+// ---- effects, besides those of membership and of the executor (except Report), Decide and CheckChange
 /// Write the document durably, then report DocumentStored or DocumentStoreFailed.
 struct StoreDocument {
   Stamped document;
@@ -142,10 +154,10 @@ struct Reconfigured {
 struct Ended {
   std::string reason;
 };
-using Effect =
-    std::variant<membership::Transmit, membership::StoreVote, membership::Note, executor::RunAgent, executor::KillAgent,
-                 executor::BeginWatch, executor::EndWatch, StoreDocument, KeepAside, KeepDecision, KeepAttributes,
-                 KeepChronicle, Guard, RenewLease, Reply, ReplyCib, Reconfigured, ReplaceProcess, Ended, Decide, Try>;
+using Effect = std::variant<membership::Transmit, membership::StoreVote, membership::Note, executor::RunAgent,
+                            executor::KillAgent, executor::BeginWatch, executor::EndWatch, StoreDocument, KeepAside,
+                            KeepDecision, KeepAttributes, KeepChronicle, Guard, RenewLease, Reply, ReplyCib,
+                            Reconfigured, ReplaceProcess, Ended, Decide, CheckChange>;
 
 class Core {
  public:

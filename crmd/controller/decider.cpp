@@ -1,8 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Makes decisions and tries changes for the leader; see decider.hpp.
 #include "crmd/controller/decider.hpp"
 
 namespace systole::controller {
+
+scheduler::View view_of(const cib::Configuration& configuration, const Situation& situation) {
+  return {.configuration = &configuration,
+          .status = &situation.status,
+          .quorate = true,
+          .dc = situation.dc,
+          .epoch_s = situation.epoch_s,
+          .utc_offset_s = situation.utc_offset_s};
+}
 
 Result<scheduler::Transition> Decider::decide(const Situation& situation, const std::string& document) {
   if (!configuration_ || document_ != document) {
@@ -11,12 +19,7 @@ Result<scheduler::Transition> Decider::decide(const Situation& situation, const 
     configuration_ = std::move(*read);
     document_ = document;
   }
-  return scheduler::schedule({.configuration = &*configuration_,
-                              .status = &situation.status,
-                              .quorate = true,
-                              .dc = situation.dc,
-                              .epoch_s = situation.epoch_s,
-                              .utc_offset_s = situation.utc_offset_s});
+  return scheduler::schedule(view_of(*configuration_, situation));
 }
 
 Decided Decider::answer(const Decide& question) {
@@ -25,7 +28,7 @@ Decided Decider::answer(const Decide& question) {
   return {question.number, std::move(*transition), {}};
 }
 
-Tried Decider::answer(const Try& question) {
+ChangeChecked Decider::answer(const CheckChange& question) {
   const Situation& now = question.situation;
   auto changed = rules_.apply(now.document, question.header, now.status, question.request, now.epoch_s);
   if (!changed) return {question.number, {}, changed.error().code, changed.error().what};

@@ -22,12 +22,12 @@ namespace systole::controller {
 /// their arguments only.
 struct DocumentRules {
   std::function<Result<cib::Configuration>(const std::string& document)> parse;
-  std::function<Result<cib::Changed>(const std::string& document, const cib::Header&, const cib::Status&,
-                                     const cib::Request&, std::int64_t epoch_s)>
+  std::function<Result<cib::ChangeResult>(const std::string& document, const cib::Header&, const cib::Status&,
+                                          const cib::Change&, std::int64_t epoch_s)>
       apply;
   /// By how many seconds local time is ahead of UTC at a time. Empty: not at all.
   std::function<std::int64_t(std::int64_t epoch_s)> utc_offset = {};
-  /// Creates and checks a proof that only nodes can make; see core_witness.cpp. Empty: documents need no proof.
+  /// Creates and checks a proof that only nodes can make; see witness_rules.hpp. Empty: documents need no proof.
   std::function<std::string(const std::string& text)> prove = {};
   std::function<bool(const std::string& text, const std::string& proof)> is_proven = {};
 };
@@ -43,6 +43,9 @@ struct Situation {
     a(document)(status)(dc)(epoch_s)(utc_offset_s);
   }
 };
+
+/// The result points into the arguments.
+scheduler::View view_of(const cib::Configuration& configuration, const Situation& situation);
 
 struct Decide {
   std::uint64_t number = 0;  // repeated in the answer
@@ -64,20 +67,20 @@ struct Decided {
 
 /// Applies a change to a copy and runs the scheduler on it. A configuration that cannot be scheduled must not be
 /// stored.
-struct Try {
+struct CheckChange {
   std::uint64_t number = 0;
   Situation situation;
   cib::Header header;
-  cib::Request request;
+  cib::Change request;
   template <class Archive>
   void fields(Archive& a) {
     a(number)(situation)(header)(request);
   }
 };
-struct Tried {
+struct ChangeChecked {
   std::uint64_t number = 0;
-  std::optional<cib::Changed> changed;  // nullopt: the change is refused
-  Errc code{};                          // why
+  std::optional<cib::ChangeResult> changed;  // nullopt: the change is refused
+  Errc code{};                               // why
   std::string failure;
   template <class Archive>
   void fields(Archive& a) {
@@ -85,14 +88,14 @@ struct Tried {
   }
 };
 
-using Question = std::variant<Decide, Try>;
+using Question = std::variant<Decide, CheckChange>;
 
 class Decider {
  public:
   explicit Decider(DocumentRules rules) : rules_(std::move(rules)) {}
 
   Decided answer(const Decide& question);
-  Tried answer(const Try& question);
+  ChangeChecked answer(const CheckChange& question);
 
  private:
   Result<scheduler::Transition> decide(const Situation& situation, const std::string& document);

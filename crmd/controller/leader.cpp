@@ -1,30 +1,30 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The leader's members, their status, and the committed configuration.
 #include "crmd/controller/leader.hpp"
 
 #include <fmt/format.h>
-
 #include <algorithm>
-
+#include "cib/model/cluster_options.hpp"
+#include "common/base/exit_codes.hpp"
+#include "common/base/limits.hpp"
 #include "common/base/message_ids.hpp"
 #include "common/base/names.hpp"
+#include "common/base/overloaded.hpp"
 #include "common/base/probe.hpp"
-#include "common/base/result.hpp"
 #include "common/base/text.hpp"
-#include "crmd/scheduler/scheduler.hpp"
+#include "crmd/controller/leader_requests.hpp"
 
 namespace systole::controller {
-
 namespace {
 
 /// How long a member that is up but does not answer the offer can delay decisions.
-constexpr Duration join_patience = 5s;
+constexpr Duration join_timeout = 5s;
 
-std::string random_uuid(Dice& dice) {
-  const std::uint64_t a = dice.next(), b = dice.next();
-  return fmt::format("{:08x}-{:04x}-4{:03x}-{:04x}-{:012x}", static_cast<std::uint32_t>(a >> 32), (a >> 16) & 0xffff,
-                     a & 0xfff, 0x8000 | ((b >> 48) & 0x3fff), b & 0xffffffffffffULL);
-}
+/// After this many transitions in a row without news from outside, the next one waits for a second: the scheduler and
+/// an agent disagree, and repeating the same actions at full speed would not help.
+constexpr unsigned fruitless_limit = 20;
+
+constexpr Duration undecided_pause = 5s;
+constexpr Duration progress_shown_every = 1s;
 
 /// Returns true for a demotion that finds the resource not running if a monitor has reported that crash since the last
 /// start or promotion. One crash must count only once towards migration-threshold.
@@ -41,208 +41,258 @@ bool repeats_a_failure(const cib::NodeState& node, const cib::OperationResult& r
   });
 }
 
-bool is_success(const scheduler::Action& action, const executor::Report& report) {
-  if (action.probe) return !report.result.failed() || report.result.status == cib::OpStatus::done;
-  return !report.result.failed();
+bool shutdown_keeps_resources(const cib::Configuration& configuration) {
+  const auto is_set = [&](std::string_view name) {
+    return parse_bool(cib::property(configuration, name).value_or("")).value_or(false);
+  };
+  return is_set("maintenance-mode") && is_set(cib::shutdown_keeps_resources);
 }
 
 }  // namespace
 
 Leader::Leader(const Config& config, Term term, Known& known, replica::Replica& replica, const DocumentRules& rules,
                Dice& dice)
-    : config_(config),
-      term_(term),
-      known_(known),
+    : known_(known),
       replica_(replica),
-      rules_(rules),
-      next_order_(term.number << 32),
-      uuid_(random_uuid(dice)),
-      fencer_(config.membership.deadtime + config.membership.takeover_delay, Dice(dice.next())) {}
+      state_{config, rules, known, term},
+      transition_(state_, dice),
+      fencing_(state_, Dice(dice.next())) {}
 
 std::vector<LeaderEffect> Leader::step(Now now, LeaderEvent event) {
   std::visit([&](auto& which) { on(now, std::move(which)); }, event);
-  if (config_.membership.fences) pass_on(replica_.set_other_down(is_other_node_down()));
-  return std::exchange(out_, {});
+  if (state_.config.membership.fences) out_.add_all(replica_.set_other_down(fencing_.is_other_node_down()));
+  return out_.take();
 }
 
-const membership::Member& Leader::member(NodeId id) const {
-  const auto& nodes = config_.membership.nodes;
-  const auto found = std::ranges::find(nodes, id, &membership::Member::id);
-  ensure(found != nodes.end());
-  return *found;
+template <class Machine>
+bool Leader::run(Now now, Machine& machine, typename Machine::Event event) {
+  const Overloaded carry_out{
+      [&](Reschedule& wanted) { reschedule(std::move(wanted.why)); },
+      [&](TransitionRunner::ClearFailure& failure) {
+        // A resource that is no longer configured is not probed again, so its history must still show that it runs.
+        if (state_.configured(failure.resource) != nullptr)
+          status_.clear_failures(now, failure.node, failure.resource);
+        else
+          status_.clear_fail_counts(now, failure.node, failure.resource);
+      },
+      [&](Fencing::NodeDown& down) {
+        status_.mark_down(down.node);
+        absent_.rule_out_all(down.node);
+        fruitless_ = 0;
+        ensure_nodes_are_configured(now);  // a first leader that is alone could not do it earlier
+      },
+      [&](ChangeQueue::StatusEdited& edit) {
+        status_.take_edit(edit.before, edit.after);
+        fruitless_ = 0;
+        reschedule("the status was edited");
+      },
+      [&](ChangeQueue::Proposed&) { known_.num_updates = 0; },
+      [&](DiskWatch::Expel& member) { expel(now, member.node, member.reason); },
+      [&](DiskWatch::DiskChecked& disk) { status_.set_disk_state(disk.node, disk.works); },
+      [&](auto& for_the_core) { out_.add(std::move(for_the_core)); },
+  };
+  auto effects = machine.step(now, std::move(event));
+  for (auto& effect : effects) std::visit(carry_out, effect);
+  return !effects.empty();
 }
 
-NodeName Leader::name_of(NodeId id) const {
-  return NodeName{member(id).name};
+void Leader::run_changes(Now now, ChangeQueue::Event event) {
+  run(now, changes_, std::move(event));
+  run(now, changes_, ChangeQueue::CheckNext{});
 }
 
-NodeId Leader::id_of(const NodeName& name) const {
-  const auto& nodes = config_.membership.nodes;
-  const auto found = std::ranges::find(nodes, name.value, &membership::Member::name);
-  return found == nodes.end() ? NodeId{} : found->id;
-}
-
-void Leader::publish(Update update) {
-  learn(known_, update);
-  for (const auto& [peer, state] : peers_) {
-    if (state.joined && peer != config_.membership.self) send(peer, Updates{term_, {update}});
+void Leader::on(Now now, const membership::Tick& tick) {
+  run(now, disks_, tick);
+  check_joins(now);
+  step_back_as_witness();
+  run(now, fencing_, tick);
+  run(now, transition_, tick);
+  status_.write_due_attributes(now);
+  if (recheck_ && *recheck_ <= now.at) {
+    recheck_ = now.at + state_.config.recheck_interval;
+    reschedule(time_has_passed);
   }
+  proceed(now);
 }
 
-void Leader::pass_on(std::vector<replica::Effect> effects) {
-  std::ranges::move(effects, std::back_inserter(out_));
+Time Leader::next_deadline() const {
+  Time soonest = std::min({known_.attributes.next_deadline(), show_again_, fencing_.next_deadline(),
+                           transition_.next_deadline(), disks_.next_deadline()});
+  if (recheck_) soonest = std::min(soonest, *recheck_);
+  if (!why_due_.empty() && !transition_.is_running() && not_before_ > checked_at_)
+    soonest = std::min(soonest, not_before_);
+  for (const auto& [id, peer] : state_.peers) {
+    if (peer.joined) continue;
+    if (peer.released != never && !peer.empty) soonest = std::min(soonest, peer.released);
+    if (peer.released == never && peer.offered != never) soonest = std::min(soonest, peer.offered + join_timeout);
+  }
+  if (why_due_.empty() || transition_.is_running()) return soonest;
+  for (const auto& [id, released] : state_.unreleased)
+    if (released > checked_at_) soonest = std::min(soonest, released);
+  return soonest;
 }
 
-void Leader::changed(std::string why) {
-  settled_ = false;
-  if (dirty_.empty()) dirty_ = why;
-  if (run_) run_->abort(std::move(why));
+void Leader::on(Now now, const FromTool& asked) {
+  const Origin& origin = asked.origin;
+  if (!ready_) {
+    if (waiting_.size() < limits::queued_writes_max) return waiting_.push_back(asked);
+    return out_.reply(origin, exit_code::no_quorum,
+                      "the leader is not ready yet, and too many requests are already waiting; try again");
+  }
+  std::visit(Overloaded{
+                 [&](const wire::ipc::ChangeCib& ask) {
+                   cib::Change change = ask.request;
+                   change.user = origin.user;  // as the daemon knows it, not as the tool claims
+                   run_changes(now, ChangeQueue::Submit{origin, std::move(change)});
+                 },
+                 [&](const wire::ipc::Cleanup& ask) {
+                   const wire::ipc::Reply answer = clean_up(now, state_, status_, ask);
+                   out_.add(AnswerTo{origin, answer});
+                   if (answer.exit_code != exit_code::ok) return;
+                   fruitless_ = 0;
+                   reschedule("failures were cleaned up");
+                 },
+                 [&](const wire::ipc::ReportFailure& ask) {
+                   out_.add(AnswerTo{origin, report_failure(state_, out_, ask)});
+                 },
+                 [&](const wire::ipc::Fence& ask) {
+                   run(now, fencing_, Fencing::ToolRequest{origin, ask});
+                 },
+                 [&](const wire::ipc::Why& ask) {
+                   out_.add(AnswerTo{origin, explain(state_, last_, ask)});
+                 },
+                 // The node that receives the other requests answers them; they never reach a leader.
+                 [&](const auto&) { out_.reply(origin, exit_code::usage, "the leader does not handle this request"); },
+             },
+             asked.request);
+  proceed(now);
 }
+
+// ---------------------------------------------------------------- members
 
 void Leader::on(Now now, const TermBegins& term) {
   const auto& [up, released, heard] = term;
   before_term_ = known_.status;
   heard_ = heard;
-  forget_removed();
+  status_.forget_removed();
   // The leader of a term in between may have started anything anywhere.
-  if (std::exchange(known_.absent_in, term_.number) + 1 != term_.number) known_.absent.clear();
+  if (std::exchange(known_.absent_in, state_.term.number) + 1 != state_.term.number) known_.absent.clear();
   // An earlier leader on this node may have expelled one of them. It needs a lease again to join.
-  for (const NodeId node : up) out_.push_back(Grant{node, true});
-  for (const membership::Member& node : config_.membership.nodes) {
+  for (const NodeId node : up) out_.add(Grant{node, true});
+  for (const membership::Member& node : state_.config.membership.nodes) {
     if (node.witness) {
-      if (up.contains(node.id)) peers_[node.id];
+      if (up.contains(node.id)) state_.peers[node.id];
       continue;
     }
-    if (!up.contains(node.id)) unreleased_[node.id] = released.at(node.id);
+    if (!up.contains(node.id)) state_.unreleased[node.id] = released.at(node.id);
     const auto before = known_.status.nodes.find(NodeName{node.name});
     const std::string expected = before == known_.status.nodes.end() ? "" : before->second.expected;
     const bool here = up.contains(node.id);
-    if (here) peers_[node.id];
+    if (here) state_.peers[node.id];
     learn(known_, NodeChanged{NodeName{node.name}, std::to_string(node.id.value), here, false, "down", expected});
     if (!here && known_.attributes.find(NodeName{node.name}, fenced_attribute) == nullptr)
       learn(known_, NodeGone{NodeName{node.name}});
   }
-  tell_fencer_of_members(now);
-  note(membership::Note::Level::notice,
-       fmt::format("this node is the leader in term {}; {} of {} nodes are connected", term_.number, up.size(),
-                   config_.membership.nodes.size()),
-       message_id::leads);
-  tell({.what = wire::Happened::leads, .node = name_of(config_.membership.self).value});
-}
-
-/// Resets the status of nodes that are no longer on the list, because what was last heard of them is outdated.
-void Leader::forget_removed() {
-  const auto before = known_.status.nodes;
-  for (const auto& [name, state] : before) {
-    if (std::ranges::find(config_.membership.nodes, name.value, &membership::Member::name) !=
-        config_.membership.nodes.end())
-      continue;
-    learn(known_, NodeChanged{name, state.id, false, false, "down", "down"});
-    learn(known_, NodeGone{name});
-  }
+  run(now, fencing_, Fencing::MembersChanged{});
+  out_.note(Level::notice,
+            fmt::format("this node is the leader in term {}; {} of {} nodes are connected", state_.term.number,
+                        up.size(), state_.config.membership.nodes.size()),
+            message_id::leads);
+  out_.record({.what = wire::Happened::leads, .node = state_.self_name().value});
 }
 
 void Leader::on(Now now, const replica::Ready& /*document*/) {
   ready_ = true;
-  configuration_committed();
-  tell_first_services(now);
+  configuration_committed(now);
+  chronicle_.record_takeover(now, std::exchange(before_term_, {}), heard_);
   // A witness that does not store is not expelled, so it would get no offer later.
-  for (const auto& [peer, state] : peers_)
-    if (!state.store_timed_out || runs_nothing(peer)) offer(now, peer);
+  for (const auto& [peer, state] : state_.peers)
+    if (!disks_.has_timed_out(peer) || state_.is_witness(peer)) offer(now, peer);
   ensure_nodes_are_configured(now);
-  for (auto& [origin, wanted] : std::exchange(waiting_, {})) request(now, origin, wanted);
-  changed("a new leader took over");
+  for (const FromTool& asked : std::exchange(waiting_, {})) on(now, asked);
+  reschedule("a new leader took over");
   proceed(now);
 }
 
 /// A witness makes no decisions, so nodes do not join it.
 void Leader::offer(Now now, NodeId peer) {
-  if (runs_nothing(config_.membership.self) && !runs_nothing(peer)) return;
-  peers_[peer].offered = now.at;
-  peers_[peer].offer = ++offers_;
-  send(peer, JoinOffer{term_, offers_});
+  if (state_.is_witness(state_.self()) && !state_.is_witness(peer)) return;
+  state_.peers[peer].offered = now.at;
+  state_.peers[peer].offer = ++offers_;
+  out_.send(peer, JoinOffer{state_.term, offers_});
 }
 
 /// Stops renewing the member's lease and informs it. Its own guardian stops its resources, and other nodes may run them
 /// when the lease has expired. Its answers to earlier offers are void.
 void Leader::expel(Now now, NodeId id, const std::string& reason) {
-  Peer& peer = peers_.at(id);
-  const membership::Config& timing = config_.membership;
-  const Duration patience = timing.deadtime + timing.takeover_delay;
-  peer.released = now.at + patience;
+  Peer& peer = state_.peers.at(id);
+  const membership::Config& timing = state_.config.membership;
+  const Duration timeout = timing.deadtime + timing.takeover_delay;
+  peer.released = now.at + timeout;
   peer.empty = false;
   peer.offer = ++offers_;
-  out_.push_back(Grant{id, false});
-  send(id, Expelled{term_, reason});
-  note(membership::Note::Level::warning,
-       fmt::format("node {} {}: its lease is no longer renewed, and other nodes may run its resources in {}",
-                   name_of(id).value, reason, to_text(patience)),
-       message_id::expelled);
-  tell({.what = wire::Happened::expelled, .node = name_of(id).value, .why = reason});
-  tell_lost_services(now, id, fmt::format("{} was expelled", name_of(id).value), now.at);
-  remember_history(id);
+  out_.add(Grant{id, false});
+  out_.send(id, Expelled{state_.term, reason});
+  out_.note(Level::warning,
+            fmt::format("node {} {}: its lease is no longer renewed, and other nodes may run its resources in {}",
+                        state_.name_of(id).value, reason, to_text(timeout)),
+            message_id::expelled);
+  out_.record({.what = wire::Happened::expelled, .node = state_.name_of(id).value, .why = reason});
+  chronicle_.record_loss(now, id, fmt::format("{} was expelled", state_.name_of(id).value), now.at);
+  absent_.remember_history(id, transition_);
   if (!std::exchange(peer.joined, false)) return;
-  const NodeName name = name_of(id);
-  forget_orders(name);
-  publish(NodeChanged{name, std::to_string(id.value), true, false, "pending", known_.status.nodes[name].expected});
-  publish(NodeGone{name});
+  const NodeName name = state_.name_of(id);
+  run(now, transition_, TransitionRunner::NodeLost{name});
+  status_.publish(
+      NodeChanged{name, std::to_string(id.value), true, false, "pending", known_.status.nodes[name].expected});
+  status_.publish(NodeGone{name});
 }
 
-void Leader::look_at_joins(Now now) {
-  for (auto& [id, peer] : peers_) {
+void Leader::check_joins(Now now) {
+  for (auto& [id, peer] : state_.peers) {
     if (peer.joined) continue;
     if (peer.released == never) {
-      if (peer.offered != never && now.at >= peer.offered + join_patience) {
+      if (peer.offered != never && now.at >= peer.offered + join_timeout) {
         probe("member does not join");
-        expel(now, id, fmt::format("did not join within {}", to_text(join_patience)));
+        expel(now, id, fmt::format("did not join within {}", to_text(join_timeout)));
       }
       continue;
     }
     if (now.at < peer.released) continue;
-    if (!std::exchange(peer.empty, true) && !runs_nothing(id))
-      changed(fmt::format("node {} was expelled", name_of(id).value));
-    if (ready_ && !peer.store_timed_out && (peer.offered == never || peer.offered < peer.released)) offer(now, id);
+    if (!std::exchange(peer.empty, true) && !state_.is_witness(id))
+      reschedule(fmt::format("node {} was expelled", state_.name_of(id).value));
+    if (ready_ && !disks_.has_timed_out(id) && (peer.offered == never || peer.offered < peer.released)) offer(now, id);
   }
-}
-
-std::vector<std::string> Leader::problems() const {
-  std::vector<std::string> all = last_.problems;
-  if (!undecided_.empty()) all.insert(all.begin(), undecided_);
-  return all;
-}
-
-void Leader::forget_orders(const NodeName& name) {
-  std::erase_if(orders_, [&](const auto& order) { return run_ && run_->action(order.second).node == name; });
-  if (run_) run_->node_lost(name);
 }
 
 void Leader::on(Now now, const NodesChanged& nodes) {
-  std::erase_if(unreleased_, [&](const auto& node) { return !nodes.released.contains(node.first); });
-  for (const membership::Member& node : config_.membership.nodes) {
-    if (node.witness || peers_.contains(node.id) || unreleased_.contains(node.id)) continue;
-    unreleased_[node.id] = nodes.released.at(node.id);
-    publish(NodeChanged{NodeName{node.name}, std::to_string(node.id.value), false, false, "down", "down"});
+  std::erase_if(state_.unreleased, [&](const auto& node) { return !nodes.released.contains(node.first); });
+  for (const membership::Member& node : state_.config.membership.nodes) {
+    if (node.witness || state_.peers.contains(node.id) || state_.unreleased.contains(node.id)) continue;
+    state_.unreleased[node.id] = nodes.released.at(node.id);
+    status_.publish(NodeChanged{NodeName{node.name}, std::to_string(node.id.value), false, false, "down", "down"});
   }
   if (ready_) ensure_nodes_are_configured(now);
-  changed("the list of nodes changed");
+  reschedule("the list of nodes changed");
   proceed(now);
 }
 
 void Leader::on(Now now, const membership::PeerUp& up) {
   const NodeId peer = up.peer;
-  peers_[peer] = Peer{};
-  unreleased_.erase(peer);
-  if (runs_nothing(peer)) {
+  state_.peers[peer] = Peer{};
+  status_.reset(peer);
+  run(now, disks_, DiskWatch::Reset{peer});
+  state_.unreleased.erase(peer);
+  if (state_.is_witness(peer)) {
     if (ready_) offer(now, peer);
     return;
   }
-  const NodeName name = name_of(peer);
+  const NodeName name = state_.name_of(peer);
   const std::string expected = known_.status.nodes[name].expected;
-  publish(NodeChanged{name, std::to_string(peer.value), true, false, "pending", expected});
-  to_fence_.erase(name.value);
-  tell_fencer_of_members(now);
+  status_.publish(NodeChanged{name, std::to_string(peer.value), true, false, "pending", expected});
+  run(now, fencing_, Fencing::MembersChanged{name});
   if (ready_) offer(now, peer);
-  changed(fmt::format("node {} joined", name.value));
+  reschedule(fmt::format("node {} joined", name.value));
   proceed(now);
 }
 
@@ -250,308 +300,384 @@ void Leader::on(Now now, const membership::PeerUp& up) {
 void Leader::on(Now now, const Confirmed& term) {
   const Time sent = term.sent;
   const Time before = std::exchange(confirmed_, sent);
-  if (std::ranges::any_of(unreleased_, [&](const auto& node) { return node.second > before && node.second <= sent; }))
+  if (std::ranges::any_of(state_.unreleased,
+                          [&](const auto& node) { return node.second > before && node.second <= sent; }))
     proceed(now);
 }
 
 void Leader::on(Now now, const membership::PeerLost& lost) {
   const auto& [peer, reason, released, heard] = lost;
-  const NodeName name = name_of(peer);
+  const NodeName name = state_.name_of(peer);
   heard_[peer] = heard;
-  if (runs_nothing(peer)) {
-    peers_.erase(peer);
+  status_.reset(peer);
+  run(now, disks_, DiskWatch::Reset{peer});
+  if (state_.is_witness(peer)) {
+    state_.peers.erase(peer);
     return;
   }
   const cib::NodeState& before = known_.status.nodes[name];
   // "down" after an orderly shutdown, "member" after any other loss
   const std::string expected = before.expected;
-  remember_history(peer);
-  peers_.erase(peer);
-  unreleased_[peer] = released;
-  forget_orders(name);
-  publish(NodeChanged{name, std::to_string(peer.value), false, false, "down", expected});
-  publish(NodeGone{name});
-  tell_lost_services(now, peer, fmt::format("{} was lost", name.value), heard);
-  tell_fencer_of_members(now);
-  to_unfence_.erase(name.value);
-  changed(fmt::format("node {} is lost", name.value));
+  absent_.remember_history(peer, transition_);
+  state_.peers.erase(peer);
+  state_.unreleased[peer] = released;
+  run(now, transition_, TransitionRunner::NodeLost{name});
+  status_.publish(NodeChanged{name, std::to_string(peer.value), false, false, "down", expected});
+  status_.publish(NodeGone{name});
+  chronicle_.record_loss(now, peer, fmt::format("{} was lost", name.value), heard);
+  run(now, fencing_, Fencing::MembersChanged{name});
+  reschedule(fmt::format("node {} is lost", name.value));
   proceed(now);
 }
 
 void Leader::join(Now now, NodeId from, const JoinRequest& request) {
-  const auto known = peers_.find(from);
-  if (request.term != term_ || known == peers_.end() || request.offer != known->second.offer) return;
-  const NodeName name = name_of(from);
+  const auto known = state_.peers.find(from);
+  if (request.term != state_.term || known == state_.peers.end() || request.offer != known->second.offer) return;
+  const NodeName name = state_.name_of(from);
   Peer& peer = known->second;
-  if (peer.joined && runs_nothing(from)) return;
-  if (peer.joined) forget_orders(name);  // it had to drop everything, so earlier orders will not be answered
-  if (peer.released != never) out_.push_back(Grant{from, true});
+  if (peer.joined && state_.is_witness(from)) return;
+  if (peer.joined)
+    run(now, transition_,
+        TransitionRunner::NodeLost{name});  // it had to drop everything, so earlier orders will not be answered
+  if (peer.released != never) out_.add(Grant{from, true});
   peer.joined = true;
   known_.absent.erase(name);
   peer.released = never;
   peer.in_flight = {request.in_flight.begin(), request.in_flight.end()};
   peer.leaving = request.leaving;
-  if (!runs_nothing(from)) {
-    publish(NodeChanged{name, std::to_string(from.value), true, true, "member", "member"});
-    publish(NodeJoined{name, request.history, request.attributes});
-    forget_again(from, [](const ResourceId&) { return true; });
+  if (!state_.is_witness(from)) {
+    status_.publish(NodeChanged{name, std::to_string(from.value), true, true, "member", "member"});
+    status_.publish(NodeJoined{name, request.history, request.attributes});
+    status_.forget_again(from);
   }
-  if (from != config_.membership.self) {
-    pass_on(replica_.restamp());
-    send(from, Welcome{term_, known_.status, known_.attributes.memory(), known_.num_updates});
-    send(from, Updates{term_, {known_.progress}});
+  if (from != state_.self()) {
+    out_.add_all(replica_.restamp());
+    out_.send(from, Welcome{state_.term, known_.status, known_.attributes.memory(), known_.num_updates});
+    out_.send(from, Updates{state_.term, {known_.progress}});
   }
-  note(membership::Note::Level::notice,
-       fmt::format("{} {} joined", runs_nothing(from) ? "witness" : "node", name.value));
-  if (from != config_.membership.self) tell({.what = wire::Happened::joined, .node = name.value});
-  tell_services(services_.observe(known_.status), fmt::format("it was not active on {} any more", name.value));
-  if (runs_nothing(from)) return let_witness_go(now, from);
-  changed(fmt::format("node {} joined", name.value));
+  out_.note(Level::notice, fmt::format("{} {} joined", state_.is_witness(from) ? "witness" : "node", name.value));
+  chronicle_.record_join(name);
+  if (state_.is_witness(from)) return let_witness_go(now, from);
+  reschedule(fmt::format("node {} joined", name.value));
   proceed(now);
-}
-
-/// A witness causes no decision, or it could abort every transition. One that leaves waits for a decision that is due.
-void Leader::let_witness_go(Now now, NodeId id) {
-  if (peers_.at(id).leaving && settled_) let_empty_nodes_go(now);
 }
 
 void Leader::on(Now now, const FromMember& said) {
   const auto& [from, message] = said;
-  if (!peers_.contains(from)) return;
+  if (!state_.peers.contains(from)) return;
   if (const auto* request = std::get_if<JoinRequest>(&message)) return join(now, from, *request);
-  std::deque<Forget>& forgets = peers_.at(from).forgets;
-  if (std::holds_alternative<Forgotten>(message) && !forgets.empty()) forgets.pop_front();
-  if (const auto* answer = std::get_if<DeviceAnswered>(&message); answer && answer->term == term_) {
-    tell_fencer(now, answer->ended);
+  if (std::holds_alternative<Forgotten>(message)) status_.forgotten(from);
+  if (const auto* answer = std::get_if<DeviceAnswered>(&message); answer && answer->term == state_.term) {
+    run(now, fencing_, answer->ended);
     return proceed(now);
   }
   if (const auto* emptied = std::get_if<Emptied>(&message);
-      emptied && emptied->term == term_ && !peers_.at(from).joined && !runs_nothing(from))
-    publish(NodeChanged{name_of(from), std::to_string(from.value), true, false, "pending", "down"});
-  if (const auto* off = std::get_if<StoppedHere>(&message); off && off->term == term_ && !peers_.at(from).joined) {
-    known_.absent[name_of(from)].stopped.insert(off->resources.begin(), off->resources.end());
-    changed(fmt::format("node {} reported what is stopped there", name_of(from).value));
+      emptied && emptied->term == state_.term && !state_.peers.at(from).joined && !state_.is_witness(from))
+    status_.publish(NodeChanged{state_.name_of(from), std::to_string(from.value), true, false, "pending", "down"});
+  if (const auto* off = std::get_if<StoppedHere>(&message);
+      off && off->term == state_.term && !state_.peers.at(from).joined) {
+    known_.absent[state_.name_of(from)].stopped.insert(off->resources.begin(), off->resources.end());
+    reschedule(fmt::format("node {} reported what is stopped there", state_.name_of(from).value));
     return proceed(now);
   }
-  if (!peers_.at(from).joined) return;
+  if (!state_.peers.at(from).joined) return;
   if (const auto* result_of = std::get_if<ResultOf>(&message)) result(now, from, result_of->report);
   // Attributes from members are news; the fail counts of this leader are not.
-  if (const auto* wanted = std::get_if<AttributesWanted>(&message); wanted && set_attributes(now, wanted->changes))
+  if (const auto* wanted = std::get_if<AttributesWanted>(&message);
+      wanted && status_.set_attributes(now, wanted->changes))
     fruitless_ = 0;
   if (std::holds_alternative<Leaving>(message)) {
-    peers_.at(from).leaving = true;
-    if (runs_nothing(from)) return let_witness_go(now, from);
-    changed(fmt::format("node {} is shutting down", name_of(from).value));
+    state_.peers.at(from).leaving = true;
+    if (state_.is_witness(from)) return let_witness_go(now, from);
+    reschedule(fmt::format("node {} is shutting down", state_.name_of(from).value));
   }
   proceed(now);
-}
-
-void Leader::forget(const NodeName& node, const ResourceId& resource, bool failures_only) {
-  publish(HistoryForgotten{node, resource, failures_only});
-  const auto peer = peers_.find(id_of(node));
-  if (peer == peers_.end()) return;
-  peer->second.forgets.push_back({term_, resource, failures_only});
-  send(peer->first, peer->second.forgets.back());
-}
-
-/// Removes what a member reported before it had received the Forget.
-void Leader::forget_again(NodeId id, const std::function<bool(const ResourceId&)>& which) {
-  for (const Forget& each : peers_.at(id).forgets)
-    if (which(each.resource)) publish(HistoryForgotten{name_of(id), each.resource, each.failures_only});
 }
 
 void Leader::result(Now now, NodeId from, const executor::Report& report) {
-  const NodeName node = name_of(from);
-  peers_.at(from).in_flight.erase(report.request);
-  const bool failed = report.result.failed(), repeated = repeats_a_failure(known_.status.nodes[node], report.result);
-  if (report.recorded) {
-    publish(HistoryAdded{node, report});
-    forget_again(from, [&](const ResourceId& resource) { return resource == report.result.resource; });
-    tell_result(now, node, report);
-  }
-  if (failed && report.recorded && !repeated) count_failure(now, node, report);
-  const auto order = orders_.find(report.request);
-  if (order != orders_.end() && run_) {
-    const scheduler::Action& action = run_->action(order->second);
-    const bool success = is_success(action, report);
-    if (!success) {
-      changed(fmt::format(
-          "{} of {} on {} failed: {}", report.result.operation, report.result.resource.value, node.value,
-          report.result.exit_reason.empty() ? std::string(cib::to_words(static_cast<OcfCode>(report.result.rc)))
-                                            : report.result.exit_reason));
-    } else if (action.probe && report.result.rc != action.expected_rc) {
-      changed(fmt::format("{} was found active on {}", report.result.resource.value, node.value));
-    }
-    run_->ended(order->second, success);
-    orders_.erase(order);
-    return;
-  }
-  fruitless_ = 0;
-  changed(fmt::format("unexpected result for {} on {}: {} returned {}", report.result.resource.value, node.value,
-                      report.result.operation, cib::to_words(static_cast<OcfCode>(report.result.rc))));
-}
-
-void Leader::count_failure(Now now, const NodeName& node, const executor::Report& report) {
+  const NodeName node = state_.name_of(from);
   const cib::OperationResult& result = report.result;
-  const std::string status =
-      result.status == cib::OpStatus::done ? "" : fmt::format(", {}", cib::to_words(result.status));
-  note(membership::Note::Level::warning,
-       fmt::format("{} of {} on {} failed: rc {} ({}){}{}{}", result.operation, result.resource.value, node.value,
-                   result.rc, cib::to_words(static_cast<OcfCode>(result.rc)), status,
-                   result.exit_reason.empty() ? "" : ": ", result.exit_reason),
-       message_id::operation_failed);
-  const bool one_shot_monitor = result.operation == "monitor" && result.interval == Duration{};
-  if (one_shot_monitor) return;  // the history shows a failed probe, but it is not a failure of the resource
-  tell_failure(node, result);
-  bool fatal = result.operation == "stop";
-  if (result.operation == "start") {
-    const auto setting = configuration_ ? cib::property(*configuration_, "start-failure-is-fatal") : std::nullopt;
-    fatal = !setting || parse_bool(*setting).value_or(true);
+  const scheduler::Action* const action = transition_.action_of(report.request);
+  const std::string_view code = cib::to_words(static_cast<OcfCode>(result.rc));
+  state_.peers.at(from).in_flight.erase(report.request);
+  const bool repeated = repeats_a_failure(known_.status.nodes[node], result);
+  if (report.recorded) {
+    status_.publish(HistoryAdded{node, report});
+    status_.forget_again(from, result.resource);
+    chronicle_.record_result(now, node, result, action);
   }
-  const std::string count = cib::fail_count_name(result.resource, result.operation, result.interval);
-  const std::string when = cib::last_failure_name(result.resource, result.operation, result.interval);
-  set_attributes(now, {{node, count, fatal ? "INFINITY" : "value++", Duration{}, false},
-                       {node, when, std::to_string(now.epoch_s()), Duration{}, false}});
-}
-
-void Leader::configuration_committed() {
-  Result<cib::Configuration> parsed = rules_.parse(replica_.head().document);
-  if (!parsed) {
-    note(membership::Note::Level::warning,
-         "the stored configuration cannot be read; keeping the last valid one: " + parsed.error().what);
+  if (result.failed() && report.recorded && !repeated) {
+    const std::string status =
+        result.status == cib::OpStatus::done ? "" : fmt::format(", {}", cib::to_words(result.status));
+    out_.note(
+        Level::warning,
+        fmt::format("{} of {} on {} failed: rc {} ({}){}{}{}", result.operation, result.resource.value, node.value,
+                    result.rc, code, status, result.exit_reason.empty() ? "" : ": ", result.exit_reason),
+        message_id::operation_failed);
+    // The history shows a failed probe, but it is not a failure of the resource.
+    if (result.operation != "monitor" || result.interval != Duration{}) {
+      chronicle_.record_failure(node, result);
+      status_.count_failure(now, node, result);
+    }
+  }
+  if (action != nullptr) {
+    run(now, transition_, report);
     return;
   }
-  rule_out_what_is_new(*parsed);
-  configuration_ = std::move(*parsed);
-  lasting_ = cib::lasting_resources(*configuration_);
-  primitives_.clear();
-  for (const cib::Primitive* primitive : cib::primitives_of(*configuration_))
-    primitives_[primitive->id.value] = primitive;
-  document_ = replica_.head().document;
-  services_.configure(*configuration_);
-  check_devices();
-}
-
-void Leader::on(Now now, const replica::Committed& document) {
-  const std::uint64_t index = document.index;
-  for (auto it = writes_.begin(); it != writes_.end() && it->first <= index; it = writes_.erase(it)) {
-    reply(it->second.origin, 0, it->second.output);
-  }
-  // Decisions are based only on what can no longer be lost.
-  if (!ready_ || replica_.head().stamp.index > index) return;
-  configuration_committed();
   fruitless_ = 0;
-  not_before_ = Time::min();
-  changed("the configuration or an agent's record in it changed");
-  proceed(now);
+  reschedule(fmt::format("unexpected result for {} on {}: {} returned {}", result.resource.value, node.value,
+                         result.operation, code));
 }
 
-void Leader::on(Now /*now*/, const replica::Dropped& document) {
-  for (auto it = writes_.upper_bound(document.after_index); it != writes_.end(); it = writes_.erase(it)) {
-    probe("change in doubt: leadership lost");
-    reply(it->second.origin, 124,
-          "this node lost the lead before enough nodes had stored the change, which may or may not take effect; check "
-          "the configuration");
+/// A node that is shutting down may leave when nothing is active on it any longer.
+void Leader::let_empty_nodes_go(Now now) {
+  const auto waits = [](const auto& entry) { return entry.second.leaving && entry.second.joined; };
+  if (std::ranges::none_of(state_.peers, waits)) return;
+  if (shutdown_keeps_resources(*state_.configuration)) {
+    // A node that stayed could start elsewhere what still runs on those that have left. So the first nodes wait for the
+    // last one. A witness cannot start anything.
+    for (const auto& [id, peer] : state_.peers)
+      if (!state_.is_witness(id) && !(peer.joined && peer.leaving)) return;
+    for (const auto& [id, peer] : state_.peers)
+      if (peer.leaving) let_go(id, true);
+    return;
   }
+  const Situation situation = state_.situation(now, known_.status);
+  const auto active = scheduler::observe_active(view_of(*state_.configuration, situation));
+  for (const auto& [id, peer] : state_.peers) {
+    if (!peer.leaving || !peer.joined) continue;
+    const NodeName name = state_.name_of(id);
+    const bool busy = std::ranges::any_of(active, [&](const scheduler::Active& a) {
+      return a.node == name && a.role != scheduler::Role::stopped && a.managed;
+    });
+    if (!busy) let_go(id);
+  }
+}
+
+/// A witness causes no decision, or it could abort every transition. One that leaves waits for a decision that is due.
+void Leader::let_witness_go(Now now, NodeId id) {
+  if (state_.peers.at(id).leaving && settled_) let_empty_nodes_go(now);
+}
+
+void Leader::let_go(NodeId id, bool keeps_resources) {
+  // The node stops unmanaged and blocked resources itself. If that succeeds, it sends Farewell.
+  if (!state_.is_witness(id) && cib::shows_inactive(known_.status.nodes[state_.name_of(id)]))
+    status_.publish(NodeChanged{state_.name_of(id), std::to_string(id.value), true, true, "member", "down"});
+  out_.send(id, MayLeave{state_.term, keeps_resources});
 }
 
 /// Gives up the lead of a witness as soon as a node that can run resources has the newest configuration on its disk.
 /// Changes that are being stored are answered first.
 void Leader::step_back_as_witness() {
-  if (!ready_ || !runs_nothing(config_.membership.self) || !writes_.empty()) return;
-  const auto successor = std::ranges::find_if(
-      peers_, [&](const auto& entry) { return !runs_nothing(entry.first) && replica_.holds_head(entry.first); });
-  if (successor == peers_.end()) return;
+  if (!ready_ || !state_.is_witness(state_.self()) || changes_.awaits_commit()) return;
+  const auto successor = std::ranges::find_if(state_.peers, [&](const auto& entry) {
+    return !state_.is_witness(entry.first) && replica_.holds_head(entry.first);
+  });
+  if (successor == state_.peers.end()) return;
   probe("witness resigns in favour of a node");
-  note(membership::Note::Level::notice,
-       fmt::format("this witness resigns as leader in favour of {}", name_of(successor->first).value));
-  out_.push_back(Resign{});
+  out_.note(Level::notice,
+            fmt::format("this witness resigns as leader in favour of {}", state_.name_of(successor->first).value));
+  out_.add(Resign{});
 }
 
-void Leader::on(Now now, const membership::Tick& /*tick*/) {
-  look_at_stores(now);
-  look_at_joins(now);
-  step_back_as_witness();
-  look_at_fencing(now);
-  if (run_) {
-    for (const int late : run_->overdue(now.at)) {
-      const scheduler::Action& action = run_->action(late);
-      note(membership::Note::Level::warning, fmt::format("{} {} on {} did not return a result in time",
-                                                         action.operation, action.resource.value, action.node.value));
-      std::erase_if(orders_, [&](const auto& order) { return order.second == late; });
-      run_->ended(late, false);
-      changed("an operation did not return a result in time");
-    }
-  }
-  for (const auto& [node, name] : known_.attributes.due(now)) {
-    publish(AttributeWritten{node, name});
-    changed(fmt::format("attribute '{}' changed on {}", name, node.value));
-  }
-  if (recheck_ && *recheck_ <= now.at) {
-    recheck_ = now.at + config_.recheck_interval;
-    changed(std::string(time_has_passed));
-  }
+// ---------------------------------------------------------------- the configuration
+
+void Leader::on(Now now, ChangeChecked answer) {
+  run_changes(now, std::move(answer));
   proceed(now);
 }
 
-Time Leader::next_deadline() const {
-  Time soonest = std::min({known_.attributes.next_deadline(), show_again_, fencer_.next_deadline()});
-  for (const auto* const nodes : {&to_fence_, &to_unfence_})
-    for (const auto& [node, attempts] : *nodes) soonest = std::min(soonest, attempts.retry_at);
-  if (run_) soonest = std::min(soonest, run_->next_deadline());
-  if (recheck_) soonest = std::min(soonest, *recheck_);
-  if (!dirty_.empty() && !run_ && not_before_ > looked_at_) soonest = std::min(soonest, not_before_);
-  for (const auto& [id, peer] : peers_) {
-    if (peer.behind_since != never && !peer.store_timed_out)
-      soonest = std::min(soonest, peer.behind_since + store_timeout);
-    soonest = std::min(soonest, disk_deadline(id, peer));
-    if (peer.joined) continue;
-    if (peer.released != never && !peer.empty) soonest = std::min(soonest, peer.released);
-    if (peer.released == never && peer.offered != never) soonest = std::min(soonest, peer.offered + join_patience);
+void Leader::on(Now now, const replica::Committed& document) {
+  run(now, changes_, document);
+  // Decisions are based only on what can no longer be lost.
+  if (!ready_ || replica_.head().stamp.index > document.index) return;
+  configuration_committed(now);
+  fruitless_ = 0;
+  not_before_ = Time::min();
+  reschedule("the configuration or an agent's record in it changed");
+  proceed(now);
+}
+
+void Leader::configuration_committed(Now now) {
+  Result<cib::Configuration> parsed = state_.rules.parse(replica_.head().document);
+  if (!parsed) {
+    out_.note(Level::warning,
+              "the stored configuration cannot be read; keeping the last valid one: " + parsed.error().what);
+    return;
   }
-  if (dirty_.empty() || run_) return soonest;
-  for (const auto& [id, released] : unreleased_)
-    if (released > looked_at_) soonest = std::min(soonest, released);
-  return soonest;
+  absent_.configure(*parsed);
+  state_.configure(replica_.head().document, std::move(*parsed));
+  chronicle_.configure(*state_.configuration);
+  run(now, fencing_, Fencing::ConfigurationChanged{});
 }
 
 void Leader::ensure_nodes_are_configured(Now now) {
-  if (!configuration_) return;
-  for (const membership::Member& node : config_.membership.nodes) {
+  if (!state_.configuration) return;
+  for (const membership::Member& node : state_.config.membership.nodes) {
     if (node.witness) continue;
-    const bool there = std::ranges::any_of(configuration_->nodes,
+    const bool there = std::ranges::any_of(state_.configuration->nodes,
                                            [&](const cib::Node& known) { return known.uname.value == node.name; });
-    if (there) continue;
-    cib::Request add;
-    add.change = cib::Change::create;
-    add.scope = "nodes";
-    add.xml = fmt::format("<node id=\"{}\" uname=\"{}\"/>", node.id.value, node.name);
-    add.origin = name_of(config_.membership.self).value;
-    add.client = "crmd";
-    add.user = "root";
-    change(now, Origin{}, add);
+    if (!there)
+      submit_own(now, {.kind = cib::ChangeKind::create,
+                       .scope = "nodes",
+                       .xml = fmt::format(R"(<node id="{}" uname="{}"/>)", node.id.value, node.name)});
   }
 }
 
 /// Called only when nothing else is left to do, because a changed configuration interrupts the current transition.
-void Leader::tell_version(Now now) {
-  if (config_.version.empty() || !replica_.is_restamped() ||
-      cib::property(*configuration_, "dc-version") == config_.version)
+void Leader::publish_version(Now now) {
+  if (state_.config.version.empty() || !replica_.is_restamped() ||
+      cib::property(*state_.configuration, "dc-version") == state_.config.version)
     return;
   const auto pair = [](std::string_view name, std::string_view value) {
     return fmt::format(R"(<nvpair id="cib-bootstrap-options-{0}" name="{0}" value="{1}"/>)", name, value);
   };
-  cib::Request tell;
-  tell.change = cib::Change::modify;
-  tell.scope = "crm_config";
-  tell.allow_create = true;
-  tell.xml = fmt::format(
+  std::string xml = fmt::format(
       R"(<crm_config><cluster_property_set id="cib-bootstrap-options">{}{}</cluster_property_set></crm_config>)",
-      pair("dc-version", config_.version), pair("cluster-infrastructure", "systole"));
-  tell.origin = name_of(config_.membership.self).value;
-  tell.client = "crmd";
-  tell.user = "root";
-  change(now, Origin{}, tell);
+      pair("dc-version", state_.config.version), pair("cluster-infrastructure", "systole"));
+  submit_own(now, {.scope = "crm_config", .xml = std::move(xml), .allow_create = true});
+}
+
+void Leader::submit_own(Now now, cib::Change change) {
+  change.origin = state_.self_name().value;
+  change.client = "crmd";
+  change.user = "root";
+  run_changes(now, ChangeQueue::Submit{Origin{}, std::move(change)});
+}
+
+// ---------------------------------------------------------------- decisions
+
+void Leader::reschedule(std::string why) {
+  settled_ = false;
+  if (why_due_.empty()) why_due_ = why;
+  transition_.step({}, TransitionRunner::Abort{std::move(why)});  // has no effects
+}
+
+void Leader::proceed(Now now) {
+  checked_at_ = now.at;
+  while (run(now, transition_, TransitionRunner::Dispatch{})) continue;
+  if (may_schedule(now)) run(now, fencing_, Fencing::Unfence{});
+  if (may_schedule(now)) {
+    status_.forget_what_is_gone(now);
+    absent_.rule_out_what_runs_here();
+    deciding_ = Deciding{std::exchange(why_due_, {}), status_for_decisions()};
+    out_.add(Decide{++last_question_, state_.situation(now, deciding_->status)});
+  }
+  show_progress(now);
+}
+
+/// For every node it must be known what runs there: the node has said so, or its lease is over and nothing does.
+bool Leader::knows_what_runs(Now now) const {
+  if (std::ranges::any_of(state_.unreleased,
+                          [&](const auto& entry) { return entry.second > std::min(confirmed_, now.at); }))
+    return false;
+  return std::ranges::all_of(state_.peers, [&](const auto& entry) {
+    const Peer& peer = entry.second;
+    return state_.is_witness(entry.first) || (peer.joined ? peer.in_flight.empty() : now.at >= peer.released);
+  });
+}
+
+bool Leader::may_schedule(Now now) const {
+  return ready_ && state_.configuration && !transition_.is_running() && !deciding_ && !why_due_.empty() &&
+         now.at >= not_before_ && knows_what_runs(now) && !fencing_.delays_decisions();
+}
+
+/// A node that is shutting down must be cleared like one in standby. A witness runs no resources.
+cib::Status Leader::status_for_decisions() const {
+  cib::Status status = known_.status;
+  for (const membership::Member& node : state_.config.membership.nodes)
+    if (node.witness) status.nodes.erase(NodeName{node.name});
+  for (const auto& [id, peer] : state_.peers) {
+    if ((peer.leaving && !state_.is_witness(id)) || fencing_.awaits_unfencing(state_.name_of(id)))
+      status.nodes[state_.name_of(id)].transient["standby"] = "on";
+  }
+  for (auto& [node, attributes] : absent_.unstopped()) status.nodes[node].transient.merge(attributes);
+  if (!state_.fencing_is_enabled()) return status;
+  // To the scheduler, a node without a status was never seen (startup-fencing).
+  std::erase_if(status.nodes, [](const auto& node) { return node.second.expected.empty(); });
+  for (auto& [name, node] : status.nodes)
+    if (!node.online && node.expected == "down") node.history.clear();
+  return status;
+}
+
+void Leader::on(Now now, Decided answer) {
+  if (!deciding_ || answer.number != last_question_) return;
+  Deciding asked = std::move(*deciding_);
+  deciding_.reset();
+  if (!answer.transition) {
+    if (why_due_.empty()) why_due_ = asked.why;
+    undecided(now, answer.failure);
+    return proceed(now);
+  }
+  decision_error_.clear();
+  // The answer does not consider what has happened since the question.
+  if (why_due_.empty() && !knows_what_runs(now)) why_due_ = asked.why;
+  if (!why_due_.empty()) return proceed(now);
+  last_ = std::move(*answer.transition);
+  recheck_ = now.at + state_.config.recheck_interval;
+  if (last_.recheck_at) {  // a date in a rule may be centuries away
+    const std::int64_t wait_s = std::clamp<std::int64_t>(*last_.recheck_at - now.epoch_s(), 1, 1'000'000);
+    recheck_ = std::min(*recheck_, now.at + std::chrono::seconds(wait_s));
+  }
+  run(now, fencing_, Fencing::Scheduled{&last_});
+  fencing_.leave_out_blocked(last_);
+  if (!why_due_.empty() || fencing_.delays_decisions()) {
+    keep_decision(now, std::move(asked.status));
+    if (why_due_.empty()) why_due_ = asked.why;
+    return proceed(now);
+  }
+  if (last_.empty()) {
+    if (asked.why != time_has_passed) keep_decision(now, std::move(asked.status));
+    settled_ = true;
+    fruitless_ = 0;
+    publish_version(now);
+    let_empty_nodes_go(now);
+    return proceed(now);
+  }
+  if (++fruitless_ > fruitless_limit) not_before_ = now.at + 1s;
+  run(now, transition_, TransitionRunner::Begin{last_, asked.why});
+  keep_decision(now, std::move(asked.status));
+  proceed(now);
+}
+
+/// All resources stay as they are until a decision succeeds.
+void Leader::undecided(Now now, const std::string& why) {
+  probe("no decision");
+  not_before_ = now.at + undecided_pause;
+  const std::string problem = fmt::format(
+      "the cluster cannot decide what to run, so all resources stay as they are: {}. Undo the last change of the "
+      "configuration ({})",
+      why, state_.configuration->last_change);
+  if (std::exchange(decision_error_, problem) != problem) out_.note(Level::warning, problem);
+  // The scheduler cannot say what is active, but the history can.
+  for (const auto& [id, peer] : state_.peers) {
+    const auto node = known_.status.nodes.find(state_.name_of(id));
+    const bool empty = node == known_.status.nodes.end() || cib::shows_inactive(node->second);
+    if (peer.leaving && peer.joined && empty) let_go(id);
+  }
+}
+
+/// Saves what a decision was based on. A periodic check that changes nothing is not worth a file.
+void Leader::keep_decision(Now now, cib::Status status) {
+  cib::Header header = state_.header();
+  header.decided_at_s = now.epoch_s();
+  out_.add(KeepDecision{state_.document, header, std::move(status), last_.empty() ? 0 : transition_.number(),
+                        cib::property(*state_.configuration, "pe-input-series-max")});
+}
+
+void Leader::show_progress(Now now) {
+  Progress progress{settled_, transition_.under_way(now.at), last_.problems};
+  if (!decision_error_.empty()) progress.problems.insert(progress.problems.begin(), decision_error_);
+  for (const auto& [node, attributes] : absent_.unstopped()) progress.to_fence.push_back(node.value);
+  fencing_.add_to(progress);
+  if (!ready_) progress.under_way = {"waiting until enough nodes have stored the configuration"};
+  const bool same = progress.settled == known_.progress.settled && progress.problems == known_.progress.problems &&
+                    progress.to_fence == known_.progress.to_fence &&
+                    progress.under_way.empty() == known_.progress.under_way.empty();
+  if (same && now.at < show_again_) return;
+  chronicle_.record_problems(known_.progress.problems, progress.problems);
+  show_again_ = progress.under_way.empty() ? never : now.at + progress_shown_every;
+  status_.publish(progress);
 }
 
 }  // namespace systole::controller

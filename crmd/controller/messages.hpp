@@ -314,7 +314,7 @@ inline constexpr const char* disk_attribute = "systole-disk";
 /// A private attribute that a node in mode ping sets for itself while no ping_target answers.
 inline constexpr const char* ping_attribute = "systole-ping";
 
-/// What a leader has ruled out for a node that has not joined it; see leader_absent.cpp.
+/// What a leader has ruled out for a node that has not joined it; see absent_nodes.hpp.
 struct Absent {
   std::set<ResourceId> stopped, unpromoted;
   bool has_deleted_one = false;  // a resource that may be active there was deleted from the configuration

@@ -30,7 +30,7 @@ std::int64_t ms(Duration duration) {
 }
 
 /// Returns true if exit code 0 of this operation means "not promoted".
-bool tells_role(const std::string& operation) {
+bool reports_role(const std::string& operation) {
   return operation != "promote" && operation != "notify";
 }
 
@@ -200,7 +200,7 @@ void Executor::use_definition_of_start(Call& call) const {
 
 /// Repeats a probe that found nothing while the resource may still run. It first looks for the resource as it was
 /// started, then as its order says, and starts over if the resource was reported as possibly running meanwhile.
-bool Executor::looks_again(Lane& lane, Call& call, const Outcome& outcome) {
+bool Executor::checks_again(Lane& lane, Call& call, const Outcome& outcome) {
   if (!call.request.probe || !shows_that_it_is_off(call.request, outcome)) return false;
   active_.ended(call.request, outcome);
   if (!call.then && !active_.definition(call.request.resource)) return false;
@@ -217,7 +217,7 @@ void Executor::judge_role(Lane& lane, cib::OperationResult& result) {
     lane.promoted = true;
   } else if (result.operation == "stop" && result.failed()) {
     if (lane.promoted) result.rc = static_cast<int>(OcfCode::failed_promoted);
-  } else if (rc == OcfCode::not_running || (!result.failed() && tells_role(result.operation))) {
+  } else if (rc == OcfCode::not_running || (!result.failed() && reports_role(result.operation))) {
     lane.promoted = false;
   }
 }
@@ -235,23 +235,23 @@ std::vector<Effect> Executor::done(Now now, std::uint64_t number, Outcome outcom
   const bool is_in_turn = !call.cancelled && call.request.operation == "stop" && call.request.id == 0;
   if (is_in_turn && !active_.contains(resource)) {
     active_.ended(call.request, outcome);
-  } else if (!call.cancelled && !looks_again(lane, call, outcome)) {
+  } else if (!call.cancelled && !checks_again(lane, call, outcome)) {
     active_.ended(call.request, outcome);
     // The resource may still run with another definition. After a recurring monitor, the leader decides what to do.
     if (!is_recurring(call.request) && shows_that_it_is_off(call.request, outcome) && active_.contains(resource))
       unasked_.insert(resource);
     Report report = finished(now, call, outcome, lane);
-    bool tell = true;
+    bool notify = true;
     if (is_recurring(call.request)) {
       Recurring& recurring = lane.recurring.at(ms(call.request.interval));
       // Report only the first result of each order, and changes.
-      tell = call.first_result || !recurring.last || recurring.last->rc != report.result.rc ||
-             recurring.last->status != report.result.status;
+      notify = call.first_result || !recurring.last || recurring.last->rc != report.result.rc ||
+               recurring.last->status != report.result.status;
       if (!call.first_result) report.request = 0;
       recurring.last = report.result;
       if (!report.result.failed()) begin_watch(now, call.request, lane, effects);
     }
-    if (tell) {
+    if (notify) {
       if (report.recorded) record(history_[resource], report);
       effects.push_back(std::move(report));
     }
@@ -395,7 +395,7 @@ void Executor::inherit(const std::vector<ActiveResource>& active) {
   }
 }
 
-std::vector<Effect> Executor::look_at_unasked(Now now) {
+std::vector<Effect> Executor::check_unasked(Now now) {
   std::vector<Effect> effects;
   for (const ResourceId& resource : std::exchange(unasked_, {})) {
     Request probe;
@@ -413,11 +413,11 @@ std::vector<Effect> Executor::look_at_unasked(Now now) {
   return effects;
 }
 
-bool Executor::looks() const {
-  const auto is_look = [](const Call& call) { return call.request.probe && call.request.id == 0; };
+bool Executor::checks() const {
+  const auto is_check = [](const Call& call) { return call.request.probe && call.request.id == 0; };
   return std::ranges::any_of(lanes_, [&](const auto& each) {
     const Lane& lane = each.second;
-    return (lane.running && is_look(*lane.running)) || std::ranges::any_of(lane.waiting, is_look);
+    return (lane.running && is_check(*lane.running)) || std::ranges::any_of(lane.waiting, is_check);
   });
 }
 

@@ -115,7 +115,7 @@ class Executor {
   /// Every new leader receives this node's own history.
   const std::map<ResourceId, cib::ResourceHistory>& history() const { return history_; }
   /// Forgets a resource's whole history and cancels its monitors, or forgets its failures only. The leader probes a
-  /// resource without a history; look_at_unasked() probes one that is no longer configured.
+  /// resource without a history; check_unasked() probes one that is no longer configured.
   std::vector<Effect> forget(const ResourceId& resource);
   void forget_failures(const ResourceId& resource);
   bool idle() const;  // no call is running
@@ -125,9 +125,9 @@ class Executor {
   /// Takes over what the previous process of this daemon may have left running.
   void inherit(const std::vector<ActiveResource>& active);
   /// Probes what may run here without an order: it may have been deleted from the configuration.
-  std::vector<Effect> look_at_unasked(Now now);
+  std::vector<Effect> check_unasked(Now now);
   /// Returns true while such a probe runs or waits. The leader needs its result.
-  bool looks() const;
+  bool checks() const;
   ActiveResources& active() { return active_; }
   const ActiveResources& active() const { return active_; }
   /// Returns the ids of orders that run or wait here, except recurring monitors. A new leader waits for their results.
@@ -179,7 +179,7 @@ class Executor {
   std::vector<Effect> stopped_in_turn(Now now, const Request& stop, const Outcome& outcome);
   void use_definition_of_start(Call& call) const;
   static void judge_role(Lane& lane, cib::OperationResult& result);
-  bool looks_again(Lane& lane, Call& call, const Outcome& outcome);
+  bool checks_again(Lane& lane, Call& call, const Outcome& outcome);
   std::vector<Effect> begin_next(Now now, const ResourceId& resource, Lane& lane);
   std::vector<Effect> cancel(Now now, const Request& request, Lane& lane);
   std::vector<Effect> note_failure(Now now, const Request& request, Lane& lane);

@@ -2,6 +2,7 @@
 // Carries out requests to fence a node: level by level, device by device, and from one node after the other, until one
 // level has succeeded. It is a pure state machine that belongs to the leader. Whom to fence is the scheduler's
 // decision.
+// When to fence, and when to try again, is decided in crmd/controller/fencing.hpp.
 #pragma once
 
 #include <cstdint>

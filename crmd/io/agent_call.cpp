@@ -21,9 +21,9 @@ namespace {
 
 namespace asio = boost::asio;
 
-constexpr Duration default_timeout = 20s;     // Pacemaker's default for operations without a timeout
-constexpr Duration patience_after_kill = 1s;  // a process in D state cannot die yet, but the call must end
-constexpr int reads_of_last_words = 256;      // of 16 KiB each, in case a grandchild floods the pipe
+constexpr Duration default_timeout = 20s;    // Pacemaker's default for operations without a timeout
+constexpr Duration timeout_after_kill = 1s;  // a process in D state cannot die yet, but the call must end
+constexpr int reads_of_last_words = 256;     // of 16 KiB each, in case a grandchild floods the pipe
 
 /// A file in memory, because writing to a pipe could block.
 Fd input_with(const std::string& text) {
@@ -112,7 +112,7 @@ void AgentCall::force(Forced why) {
   if (finished_ || process_.pid() == 0 || forced_ != Forced::no) return;
   forced_ = why;
   process_.kill();
-  timer_.expires_after(patience_after_kill);
+  timer_.expires_after(timeout_after_kill);
   timer_.async_wait([self = shared_from_this()](const boost::system::error_code& stopped) {
     if (!stopped) self->child_ended({.status = SIGKILL});  // report it as killed: it dies as soon as the kernel lets it
   });

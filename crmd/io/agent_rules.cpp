@@ -11,6 +11,7 @@
 #include <cstring>
 #include <map>
 
+#include "common/base/systemd_unit.hpp"
 #include "common/base/text.hpp"
 #include "common/base/time.hpp"
 #include "common/os/process.hpp"

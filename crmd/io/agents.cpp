@@ -154,8 +154,8 @@ void Agents::watch(const executor::RunAgent& asked) {
   question.timeout = question_time_max;
   begin_watching(question, [this, run, kind, watch_it](const AgentCall::Ended& end) {
     if (!watches_.contains(run.call)) return;
-    const bool told = end.outcome.status == cib::OpStatus::done && end.outcome.rc == 0;
-    if (!told) return watch_ended(run, true, end.outcome.exit_reason);  // ask again next time
+    const bool reported = end.outcome.status == cib::OpStatus::done && end.outcome.rc == 0;
+    if (!reported) return watch_ended(run, true, end.outcome.exit_reason);  // ask again next time
     can_watch_[kind] = offers_watch(end.output);
     if (can_watch_[kind]) return watch_it();
     watch_ended(run, false, "");

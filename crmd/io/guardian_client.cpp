@@ -37,7 +37,7 @@ constexpr auto check_interval_idle =
     std::chrono::milliseconds(1000);  // connected, and either no resource is active or feed() does the checks
 constexpr int send_buffer_bytes = 16 << 20;
 constexpr Duration spawn_interval = 200ms;                   // limits the restarts of a guardian that exits at once
-constexpr Duration patience_without = 2s;                    // then an error is logged
+constexpr Duration timeout_without = 2s;                     // then an error is logged
 constexpr auto time_to_die = std::chrono::milliseconds(10);  // until then its socket still accepts connections
 constexpr int stale_max = 2;                                 // a single one may mean that both processes were stopped
 
@@ -92,11 +92,11 @@ void GuardianClient::feed(Time until) {
     check();
   }
   until_ = until;
-  tell_lease();
+  send_lease();
 }
 
 /// Writes the page before it sets the timer: the timer must never be later than the lease in the page.
-void GuardianClient::tell_lease() {
+void GuardianClient::send_lease() {
   if (!page_) return;
   const std::int64_t until = until_.time_since_epoch().count();
   if (until <= page_->until_ns.load(std::memory_order_acquire)) return;
@@ -123,7 +123,7 @@ void GuardianClient::connect() {
   if (try_to_connect()) return;
   const Time now = boot_time();
   if (child_.pid() == 0 && now >= spawn_at_) spawn();
-  const bool long_time = now - trying_since_ > patience_without;
+  const bool long_time = now - trying_since_ > timeout_without;
   if (long_time && !std::exchange(complained_, true))
     log_.error(
         "no guardian has answered on {}/{} for {} ms: if crmd dies now, this node's resources keep running. If the "
@@ -178,7 +178,7 @@ void GuardianClient::spawn() {
           ? Error{Errc::not_found, "systole-guardian is missing beside crmd: reinstall the package"}
           : child_.start_apart(settings_.program, words, [this](const Subprocess::Exit& exit) { child_exited(exit); });
   if (started) return;
-  spawn_at_ = boot_time() + patience_without;
+  spawn_at_ = boot_time() + timeout_without;
   log_.error("{}; if crmd dies now, this node's resources keep running", started.error().what);
 }
 
@@ -203,7 +203,7 @@ void GuardianClient::map_page() {
             : MAP_FAILED;
   if (memory == MAP_FAILED) return kill_it(fmt::format("cannot map its lease page {}", path));
   page_.reset(static_cast<guardian::LeasePage*>(memory));
-  tell_lease();
+  send_lease();
 }
 
 // ---- messages

@@ -87,7 +87,7 @@ class GuardianClient {
   void listen();
   void receive();
   ssize_t receive_datagram();
-  void tell_lease();
+  void send_lease();
   void take(const guardian::State& state);
   void take(const guardian::Ack& ack);
   void take(const guardian::TeardownNews& news);

@@ -28,8 +28,8 @@ namespace asio = boost::asio;
 namespace ipc = wire::ipc;
 using asio::local::stream_protocol;
 
-constexpr Duration patience_with_reader = 30s;  // for a client that does not read its reply
-constexpr Duration patience_with_sender = 10s;  // from the first byte of a request to its last
+constexpr Duration reader_timeout = 30s;  // for a client that does not read its reply
+constexpr Duration sender_timeout = 10s;  // from the first byte of a request to its last
 // Root may use all connections; agents run as root.
 constexpr std::size_t connections_of_user_max = limits::clients_max / 4;
 constexpr std::size_t connections_of_users_max = limits::clients_max / 2;  // of all users together
@@ -63,7 +63,7 @@ class IpcServer::Session : public std::enable_shared_from_this<Session> {
   void read_head() {
     socket_.async_read_some(asio::buffer(head_), [self = shared_from_this()](const auto& error, std::size_t size) {
       if (error) return self->leave();
-      self->leave_after(patience_with_sender);
+      self->leave_after(sender_timeout);
       asio::async_read(self->socket_, asio::buffer(self->head_.data() + size, self->head_.size() - size),
                        [self](const auto& broken, std::size_t) {
                          if (broken) return self->leave();
@@ -76,7 +76,7 @@ class IpcServer::Session : public std::enable_shared_from_this<Session> {
     auto frame = ipc::make_frame(wire::encode(reply));
     if (!frame) frame = ipc::make_frame(wire::encode(answer(exit_code_of(frame.error()), frame.error().what)));
     out_ = std::move(*frame);
-    leave_after(patience_with_reader);
+    leave_after(reader_timeout);
     asio::async_write(socket_, asio::buffer(out_),
                       [self = shared_from_this(), then_leave](const auto& error, std::size_t) {
                         self->timer_.cancel();
@@ -147,8 +147,8 @@ class IpcServer::Session : public std::enable_shared_from_this<Session> {
     body_ = {};
   }
 
-  void leave_after(Duration patience) {
-    timer_.expires_after(patience);
+  void leave_after(Duration timeout) {
+    timer_.expires_after(timeout);
     timer_.async_wait([self = shared_from_this()](const auto& stopped) {
       if (!stopped) self->leave();
     });

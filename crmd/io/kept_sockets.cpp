@@ -100,7 +100,7 @@ KeptSockets KeptSockets::from_environment() {
 void KeptSockets::release_rest() {
   for (const Fd& socket : sockets_)
     if (const auto endpoint = endpoint_of(socket.get()))
-      tell_service_manager(fmt::format("FDSTOREREMOVE=1\nFDNAME={}", name_of(*endpoint)));
+      notify_service_manager(fmt::format("FDSTOREREMOVE=1\nFDNAME={}", name_of(*endpoint)));
   sockets_.clear();
 }
 
@@ -124,14 +124,14 @@ Fd KeptSockets::take_listener(std::string_view abstract_name) {
 }
 
 void keep_listener(int socket, std::string_view name) {
-  tell_service_manager(fmt::format("FDSTOREREMOVE=1\nFDNAME={}", name));
-  if (socket >= 0) tell_service_manager(fmt::format("FDSTORE=1\nFDPOLL=0\nFDNAME={}", name), socket);
+  notify_service_manager(fmt::format("FDSTOREREMOVE=1\nFDNAME={}", name));
+  if (socket >= 0) notify_service_manager(fmt::format("FDSTORE=1\nFDPOLL=0\nFDNAME={}", name), socket);
 }
 
 void keep_socket(int socket) {
   // FDPOLL=0: otherwise systemd would drop a socket that reports an error, for example while the network is down.
   if (const auto endpoint = endpoint_of(socket))
-    tell_service_manager(fmt::format("FDSTORE=1\nFDPOLL=0\nFDNAME={}", name_of(*endpoint)), socket);
+    notify_service_manager(fmt::format("FDSTORE=1\nFDPOLL=0\nFDNAME={}", name_of(*endpoint)), socket);
 }
 
 void hand_over(const std::vector<int>& sockets) {

@@ -320,7 +320,7 @@ void Links::answer_with(std::size_t key, NodeId witness) {
 
 std::vector<Received> Links::take() {
   const std::lock_guard lock(mutex_);
-  told_ = false;
+  reported_ = false;
   return std::exchange(received_, {});
 }
 
@@ -419,7 +419,7 @@ void Links::receive(std::size_t link, std::string_view datagram) {
   const Sealer::Opened opened = opener_->open(datagram);
   if (opened.refusal) return count(*opened.refusal);
   auto packet = wire::decode_packet(opened.plain);
-  bool tell = false;
+  bool notify = false;
   {
     const std::lock_guard lock(mutex_);
     if (!packet) {
@@ -446,9 +446,9 @@ void Links::receive(std::size_t link, std::string_view datagram) {
     // One lock for both: a thread that reads the clock and then takes the queue must get every older packet.
     beats_.heard(now, *packet);
     received_.push_back({now, link, std::move(*packet)});
-    tell = beats_.is_news(now, received_.back().packet) && !std::exchange(told_, true);
+    notify = beats_.is_news(now, received_.back().packet) && !std::exchange(reported_, true);
   }
-  if (tell) on_received_();
+  if (notify) on_received_();
 }
 
 }  // namespace systole::io

@@ -106,7 +106,7 @@ class Links {
   std::string complaint_;  // of the pulse thread, to be logged by the core's
   std::vector<Received> received_;
   Time armed_ = never;  // the time to which alarm_ is set
-  bool told_ = false, ending_ = false;
+  bool reported_ = false, ending_ = false;
   Fd alarm_;  // timerfd that wakes the pulse thread; reset with each change of a deadline
   std::thread thread_;
 };

@@ -13,7 +13,7 @@
 
 namespace systole::io {
 
-void tell_service_manager(std::string_view state, int fd) {
+void notify_service_manager(std::string_view state, int fd) {
   const char* const path = std::getenv("NOTIFY_SOCKET");
   if (path == nullptr || (path[0] != '/' && path[0] != '@')) return;
   sockaddr_un address{};
@@ -45,8 +45,8 @@ void tell_service_manager(std::string_view state, int fd) {
 }
 
 std::optional<std::chrono::microseconds> watchdog_interval() {
-  const char* const patience = std::getenv("WATCHDOG_USEC");
-  const auto microseconds = parse_int<std::int64_t>(patience == nullptr ? "" : patience);
+  const char* const timeout = std::getenv("WATCHDOG_USEC");
+  const auto microseconds = parse_int<std::int64_t>(timeout == nullptr ? "" : timeout);
   if (!microseconds || *microseconds < 3) return {};
   return std::chrono::microseconds(*microseconds / 3);
 }

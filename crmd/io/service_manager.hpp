@@ -10,7 +10,7 @@
 namespace systole::io {
 
 /// `fd` is a descriptor to send along, for FDSTORE; -1: none.
-void tell_service_manager(std::string_view state, int fd = -1);
+void notify_service_manager(std::string_view state, int fd = -1);
 
 /// Returns how often the service manager should get "WATCHDOG=1" so that it does not kill this process: a third of its
 /// timeout, so that one notification may be late. nullopt if it does not monitor this process.

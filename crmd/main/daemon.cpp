@@ -13,7 +13,7 @@
 #include "common/base/time.hpp"
 #include "common/config/key_file.hpp"
 #include "common/os/process.hpp"
-#include "crmd/controller/mode.hpp"
+#include "crmd/controller/cluster_info.hpp"
 #include "crmd/io/groups.hpp"
 #include "crmd/io/service_manager.hpp"
 #include "crmd/main/startup.hpp"
@@ -42,7 +42,7 @@ controller::DocumentRules rules_with(const std::vector<config::Key>& keys) {
       .parse = [](const std::string& document) { return cib::parse_configuration(document); },
       .apply =
           [](const std::string& document, const cib::Header& header, const cib::Status& status,
-             const cib::Request& request, std::int64_t epoch_s) {
+             const cib::Change& request, std::int64_t epoch_s) {
             const bool free = !cib::may_be_restricted(document, request.user);
             return cib::apply_as(free ? cib::Caller{request.user} : caller_named(request.user), document, header,
                                  status, request, epoch_s);
@@ -264,9 +264,9 @@ int Daemon::run() {
                                              io::present());
   follow_companions(core_->replica().head().document);
   wait_for_signal();
-  look_for_lost_configurations();
+  check_for_lost_configurations();
   put(membership::Tick{});
-  io::tell_service_manager("READY=1");
+  io::notify_service_manager("READY=1");
   say_alive();
   context_.run();
   return exit_code_;
@@ -276,7 +276,7 @@ int Daemon::run() {
 void Daemon::say_alive() {
   const auto interval = io::watchdog_interval();
   if (!interval) return;
-  io::tell_service_manager("WATCHDOG=1");
+  io::notify_service_manager("WATCHDOG=1");
   watchdog_timer_.expires_after(*interval);
   watchdog_timer_.async_wait([this](const boost::system::error_code& stopped) {
     if (!stopped) say_alive();
@@ -339,7 +339,7 @@ void Daemon::signalled(int number) {
   leaving_ = true;
   log_.notice("{}: leaving the cluster; send a second signal to exit immediately",
               number == SIGINT ? "SIGINT" : "SIGTERM");
-  io::tell_service_manager("STOPPING=1");
+  io::notify_service_manager("STOPPING=1");
   put(controller::Shutdown{});
 }
 
@@ -437,7 +437,7 @@ void Daemon::perform(const controller::KeepDecision& effect) {
 }
 
 /// Runs in the worker, because the disk may hang. Until then, replies have the previous result.
-void Daemon::look_for_lost_configurations() {
+void Daemon::check_for_lost_configurations() {
   worker_.run([this]() -> io::Worker::AtHome {
     return [this, found = memory_.store->lost()] { lost_configurations_ = found; };
   });
@@ -467,7 +467,7 @@ void Daemon::perform(const controller::Reply& effect) {
         fmt::format("a configuration of this node was replaced by the cluster's and saved in {}/{}: apply again what "
                     "you need from it, then remove the file",
                     options_.state_directory, name));
-  look_for_lost_configurations();
+  check_for_lost_configurations();
   reply.cluster->guarantee = config::guarantee_of(setting_.conf);
   reply.cluster->daemon_version = SYSTOLE_VERSION;
   if (hides_resources) {

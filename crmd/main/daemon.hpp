@@ -67,7 +67,7 @@ class Daemon {
   void perform(const controller::Reconfigured& effect);
   void perform(const controller::Ended& effect);
   void perform(const controller::Decide& question) { deciders_->ask(question); }
-  void perform(const controller::Try& question) { deciders_->ask(question); }
+  void perform(const controller::CheckChange& question) { deciders_->ask(question); }
   void asked(std::uint64_t client, wire::ipc::Request request, std::string user);
   void admit(std::uint64_t client, wire::ipc::Request request, std::string user);
   void store_vote(Vote vote);
@@ -80,9 +80,9 @@ class Daemon {
   /// A witness does not know what happens on the nodes.
   void follow_companions(const std::string& document);
   void learn_addresses(const std::string& document);
-  void look_for_lost_configurations();
+  void check_for_lost_configurations();
 
-  // ---- guarding.cpp
+  // ---- the guardian
   void find_guardian();
   void leave_without_watchdog(const std::string& watchdog);
   void run_accepted();

@@ -16,7 +16,7 @@ namespace {
 
 /// A change, together with the groups of its user, which the confined process cannot look up.
 struct TryAs {
-  controller::Try wanted;
+  controller::CheckChange wanted;
   bool restricted = false;  // ACLs may restrict the user
   std::vector<std::string> groups;
   template <class Archive>
@@ -37,7 +37,7 @@ bool is_sound(const controller::Decided& answer) {
            std::ranges::all_of(action.after_any, known);
   });
 }
-bool is_sound(const controller::Tried&) {
+bool is_sound(const controller::ChangeChecked&) {
   return true;
 }
 
@@ -51,7 +51,7 @@ Answer read(std::uint64_t number, const Result<std::string>& bytes, Answer faile
   return failed;
 }
 
-controller::Tried refusal(std::uint64_t number, std::string why) {
+controller::ChangeChecked refusal(std::uint64_t number, std::string why) {
   return {
       number,
       {},
@@ -99,12 +99,12 @@ void Deciders::ask(const controller::Decide& question) {
   put_(within_.answer(question));
 }
 
-void Deciders::ask(const controller::Try& question) {
+void Deciders::ask(const controller::CheckChange& question) {
   TryAs whole{question, cib::may_be_restricted(question.situation.document, question.request.user), {}};
   if (whole.restricted) whole.groups = io::groups_of_user(question.request.user);
   const auto answered = [this, number = question.number,
                          user = question.request.user](const Result<std::string>& answer) {
-    if (answer) return put_(read<controller::Tried>(number, answer, {}));
+    if (answer) return put_(read<controller::ChangeChecked>(number, answer, {}));
     log_.warning("refused a change by {}: the cluster could not decide what to run with the new configuration: {}",
                  user, answer.error().what);
     put_(refusal(number, answer.error().what));
@@ -124,7 +124,7 @@ int run_decider() {
       {.parse = [](const std::string& document) { return cib::parse_configuration(document); },
        .apply =
            [&caller](const std::string& document, const cib::Header& header, const cib::Status& status,
-                     const cib::Request& request, std::int64_t epoch_s) {
+                     const cib::Change& request, std::int64_t epoch_s) {
              return cib::apply_as(caller, document, header, status, request, epoch_s);
            }});
   return io::run_confined([&](std::string_view bytes) {

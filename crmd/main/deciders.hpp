@@ -22,7 +22,7 @@ class Deciders {
   Deciders(boost::asio::io_context& context, controller::DocumentRules rules, Log& log, Put put);
 
   void ask(const controller::Decide& question);
-  void ask(const controller::Try& question);
+  void ask(const controller::CheckChange& question);
   /// Starts the first two processes, so that the first question need not wait for them.
   void start();
   /// Ends all processes. A later question starts them again.

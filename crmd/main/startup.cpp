@@ -37,7 +37,7 @@
 namespace systole {
 namespace {
 
-constexpr Duration lock_patience = 1s, lock_pause = 20ms;
+constexpr Duration lock_timeout = 1s, lock_pause = 20ms;
 
 int code_of(const Error& error, int otherwise) {
   switch (error.code) {
@@ -220,7 +220,7 @@ Started<std::string> accept_loss(const Memory& memory, const std::string& direct
 
 Started<LockFile> take_run_directory(const std::string& directory) {
   if (const auto made = io::make_directory(directory, 0755); !made) return failed(made.error(), exit_code::io);
-  for (auto left = lock_patience;; left -= lock_pause) {
+  for (auto left = lock_timeout;; left -= lock_pause) {
     auto lock = LockFile::take(directory + "/crmd.pid");
     if (lock) return std::move(*lock);
     // 'systole invite' and the init script lock the file for a moment to see whether a daemon runs.
@@ -238,10 +238,10 @@ bool pacemaker_runs() {
   constexpr std::string_view name = "pacemakerd";
   std::ranges::copy(name, address.sun_path + 1);  // libqb pads its names with zeros to the full length
   const Fd socket(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
-  const timeval patience{.tv_sec = 1, .tv_usec = 0};
+  const timeval timeout{.tv_sec = 1, .tv_usec = 0};
   ucred owner{};
   socklen_t size = sizeof owner;
-  return socket && ::setsockopt(socket.get(), SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience) == 0 &&
+  return socket && ::setsockopt(socket.get(), SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout) == 0 &&
          ::connect(socket.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0 &&
          ::getsockopt(socket.get(), SOL_SOCKET, SO_PEERCRED, &owner, &size) == 0 && owner.uid == 0;
 }

@@ -126,7 +126,7 @@ class Election {
   Duration random_between(Duration low, Duration high);
   void say(Note::Level level, std::string text) { notes_.push_back({level, std::move(text)}); }
 
-  // election_witness.cpp
+  // Witnesses
   bool nodes_suffice(const std::set<NodeId>& peers) const;
   bool is_led_by_a_node() const;
   bool heeds_witnesses(Time now) const;

@@ -58,7 +58,7 @@ struct Membership::Impl {
   void lose(Peer& peer, const std::string& reason, Time released);
   void forgive_own_stall(Time now);
   void expire(Time now);
-  void look_at_links(Time now, Peer& peer);
+  void check_links(Time now, Peer& peer);
   void reconfigure(Time now, const std::vector<Member>& nodes);
   Peer unheard(const Member& member);
   void announce(Time now);
@@ -71,7 +71,7 @@ struct Membership::Impl {
   Time urge_at(const Session& session) const;
   Duration trusting() const;
   void follower_confirms(Time now, Peer& peer, Time sent);
-  void look_for_desertion(const Peer& peer, const wire::Packet& packet);
+  void check_for_desertion(const Peer& peer, const wire::Packet& packet);
   bool deserts(Time now, const Peer& peer);
   void desert(Time now);
   Time desert_at() const;
@@ -96,11 +96,11 @@ struct Membership::Impl {
   Time keepalive_at;
   Time beat_at{};                   // when the last heartbeat to all peers was sent
   Time wake_at;                     // when the last step asked to be called again; if it is later, this process stalled
-  Time led_since{};                 // when this node began to lead told_term
+  Time led_since{};                 // when this node began to lead reported_term
   std::uint64_t deserted_term = 0;  // the term in which this node deserted the leader; 0: none
   Time confirms_again_at{};         // until then, leases that this deserter granted may last
-  Term told_term;
-  bool told_quorate = false;
+  Term reported_term;
+  bool reported_quorate = false;
   std::map<std::string, Time> complained;
   std::vector<Effect> effects;
 };
@@ -115,7 +115,7 @@ Membership::Impl::Impl(Config&& configuration, std::uint64_t boot_id, Vote store
       lease(config),
       keepalive_at(now.at),
       wake_at(now.at),
-      told_term(election.term()) {
+      reported_term(election.term()) {
   ensure(config.keepalive > Duration::zero() && config.deadtime > config.keepalive);
   ensure(config.lease > Duration::zero() && config.lease < lost_after);
   ensure(config.mode == Mode::majority || config.nodes.size() <= 2);
@@ -278,7 +278,7 @@ void Membership::Impl::of_session(Time now, Peer& peer, const wire::Packet& pack
     if (packet.urgent) session.answer_due = true;
     election.heard(now, peer.id, packet.term, packet.role);
     announce(now);  // what an echo is worth depends on who leads
-    look_for_desertion(peer, packet);
+    check_for_desertion(peer, packet);
     echoed(now, peer, packet);
     keep_time_with(now, peer, packet);
   }
@@ -355,12 +355,12 @@ void Membership::Impl::reconfigure(Time now, const std::vector<Member>& nodes) {
   lease.reconfigure(config);
 }
 
-void Membership::Impl::look_at_links(Time now, Peer& peer) {
+void Membership::Impl::check_links(Time now, Peer& peer) {
   for (std::size_t i = 0; i < peer.links.size(); ++i) {
     Link& link = peer.links[i];
     const bool dead = link.health.state(now) == LinkState::dead;
-    if (dead == link.told_dead || peer.links.size() == 1) continue;
-    link.told_dead = dead;
+    if (dead == link.reported_dead || peer.links.size() == 1) continue;
+    link.reported_dead = dead;
     probe(dead ? "link dead" : "link recovered");
     std::string text = fmt::format("link {} to {} ", i, peer.name);
     if (dead)
@@ -395,7 +395,8 @@ Time Membership::Impl::next_deadline() const {
 /// before this term. That leader's own lease is over if all voters had waited for it. Only a leader elected by a
 /// majority must consider this.
 Time Membership::Impl::granted_until(const Peer& peer) const {
-  const bool may_be = config.mode == Mode::majority && told_term.node == config.self && peer.id != election.outlasted();
+  const bool may_be =
+      config.mode == Mode::majority && reported_term.node == config.self && peer.id != election.outlasted();
   return may_be ? led_since + lost_after : Time{};
 }
 
@@ -407,12 +408,12 @@ void Membership::Impl::count_silent_nodes() {
 void Membership::Impl::announce(Time now) {
   for (Note& note : election.take_notes()) effects.push_back(std::move(note));
   if (const auto vote = election.take_vote()) effects.push_back(StoreVote{*vote});
-  if (const Term term = election.term(); term != told_term) {
-    if (term.number != told_term.number) {
+  if (const Term term = election.term(); term != reported_term) {
+    if (term.number != reported_term.number) {
       lease.term_changed();
       confirms_again_at = {};
     }
-    told_term = term;
+    reported_term = term;
     if (term.node == config.self) {
       lease.led();
       led_since = now;
@@ -420,8 +421,8 @@ void Membership::Impl::announce(Time now) {
     }
     effects.push_back(LeaderChanged{term, term.node});
   }
-  if (const bool quorate = election.quorate(); quorate != told_quorate) {
-    told_quorate = quorate;
+  if (const bool quorate = election.quorate(); quorate != reported_quorate) {
+    reported_quorate = quorate;
     effects.push_back(QuorumChanged{quorate});
   }
 }
@@ -436,7 +437,7 @@ void Membership::Impl::flush(Time now) {
     keepalive_at = keeps_time ? now + config.keepalive * 5 / 4
                               : std::max(keepalive_at + config.keepalive, now + config.keepalive / 2);
     for (Peer& peer : peers)
-      if (peer.session) look_at_links(now, peer);
+      if (peer.session) check_links(now, peer);
   }
   if (heartbeat) {
     lease.heartbeat(now);
@@ -671,7 +672,7 @@ void Membership::Impl::follower_confirms(Time now, Peer& peer, Time sent) {
 }
 
 /// A follower may desert this leader, and the leader of a deserter may be back.
-void Membership::Impl::look_for_desertion(const Peer& peer, const wire::Packet& packet) {
+void Membership::Impl::check_for_desertion(const Peer& peer, const wire::Packet& packet) {
   const Term term = election.term();
   if (term.node == config.self && packet.term.number == term.number) election.deserted_by(peer.id, packet.deserts);
   if (term.node == peer.id && packet.term == term && packet.role == wire::Role::leader) deserted_term = 0;
@@ -714,8 +715,8 @@ bool Membership::Impl::hopes_for_echo(const Peer& peer) const {
 /// packet. A later one may be lost: we then ask repeatedly, so that packet loss alone does not end a lease, and earlier
 /// if this has happened recently.
 Time Membership::Impl::urge_at(const Session& session) const {
-  const Duration patience = session.lossy ? std::min(trusting(), config.lease / 2) : trusting();
-  return std::max(session.echoed + patience, session.urge_again);
+  const Duration timeout = session.lossy ? std::min(trusting(), config.lease / 2) : trusting();
+  return std::max(session.echoed + timeout, session.urge_again);
 }
 
 /// How old the newest echo may be before we suspect the link.

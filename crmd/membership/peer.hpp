@@ -48,7 +48,7 @@ struct Session {
 struct Link {
   LinkHealth health;  // judged by packets of sessions since this daemon started
   Window window{};    // of the current session: tells a replayed packet from a copy that another link delivered
-  bool told_dead = false;
+  bool reported_dead = false;
 };
 
 enum class Kind {

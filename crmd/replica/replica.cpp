@@ -87,7 +87,7 @@ std::vector<Effect> Replica::members(const std::set<NodeId>& members) {
     std::erase_if(*nodes, [&](NodeId node) { return !members_.contains(node); });
   std::vector<Effect> effects;
   for (const NodeId node : members_)
-    if (!before.contains(node) && is_restamped()) effects.push_back(Send{node, Keep{term_, head_}});
+    if (!before.contains(node) && is_restamped()) effects.push_back(Send{node, Replicate{term_, head_}});
   std::vector<Effect> safer = advance();  // with two nodes, no commit waits for one that is gone
   std::move(safer.begin(), safer.end(), std::back_inserter(effects));
   return effects;
@@ -98,7 +98,7 @@ std::vector<Effect> Replica::members(const std::set<NodeId>& members) {
 void Replica::put_head(std::vector<Effect>& effects) {
   effects.push_back(Store{head_});
   for (const NodeId node : members_)
-    if (node != self_) effects.push_back(Send{node, Keep{term_, head_}});
+    if (node != self_) effects.push_back(Send{node, Replicate{term_, head_}});
 }
 
 Replica::Proposed Replica::propose(std::string document) {
@@ -159,7 +159,7 @@ std::vector<Effect> Replica::advance() {
   return effects;
 }
 
-std::vector<Effect> Replica::kept(NodeId from, const Kept& kept) {
+std::vector<Effect> Replica::kept(NodeId from, const Replicated& kept) {
   if (!leading_ || kept.term != term_ || kept.stamp.term != term_ || kept.stamp.index > head_.stamp.index) return {};
   std::uint64_t& index = kept_[from];
   index = std::max(index, kept.stamp.index);
@@ -178,7 +178,7 @@ std::vector<Effect> Replica::forsake(NodeId member) {
 std::vector<Effect> Replica::ask_again(NodeId node) {
   if (!holds_head(node) || !doubted_.insert(node).second) return {};
   if (node == self_) return {Store{head_}};
-  return {Send{node, Keep{term_, head_}}};
+  return {Send{node, Replicate{term_, head_}}};
 }
 
 bool Replica::in_doubt(NodeId node) const {
@@ -187,13 +187,13 @@ bool Replica::in_doubt(NodeId node) const {
 
 // ---- follower
 
-std::vector<Effect> Replica::keep(NodeId from, const Keep& keep) {
+std::vector<Effect> Replica::keep(NodeId from, const Replicate& keep) {
   const Stamped& theirs = keep.document;
   if (leading_ || from != leader_ || keep.term != term_ || theirs.stamp.term != term_) return {};
   // Sent again after the session was lost.
   if (theirs.stamp == stored_ && (confirmed_ != stored_ || stored_ != head_.stamp)) {
     confirmed_ = stored_;
-    return {Send{from, Kept{term_, stored_}}};
+    return {Send{from, Replicated{term_, stored_}}};
   }
   if (theirs.stamp == stored_) {  // the leader knows that it is stored, and checks whether this disk still works
     if (std::exchange(storing_again_, true)) return {};
@@ -217,18 +217,18 @@ std::vector<Effect> Replica::keep(NodeId from, const Keep& keep) {
 }
 
 std::vector<Effect> Replica::message(NodeId from, const Message& message) {
-  if (const auto* keep_this = std::get_if<Keep>(&message)) return keep(from, *keep_this);
-  return kept(from, std::get<Kept>(message));
+  if (const auto* keep_this = std::get_if<Replicate>(&message)) return keep(from, *keep_this);
+  return kept(from, std::get<Replicated>(message));
 }
 
 std::vector<Effect> Replica::stored(Stamp stamp) {
   stored_ = std::max(stored_, stamp);
   storing_again_ = false;
   if (stamp.term != term_) return {};  // of an earlier term: no leader waits for it or may count it
-  if (leading_) return kept(self_, Kept{term_, stamp});
+  if (leading_) return kept(self_, Replicated{term_, stamp});
   if (!leader_) return {};
   confirmed_ = stamp;
-  return {Send{leader_, Kept{term_, stamp}}};
+  return {Send{leader_, Replicated{term_, stamp}}};
 }
 
 std::vector<Effect> Replica::store_failed(Stamp stamp) {

@@ -36,7 +36,7 @@ bool descends(const Stamped& newer, Stamp older);
 
 // ---- messages between replicas
 /// Leader to member: store this document.
-struct Keep {
+struct Replicate {
   Term term;  // of the leader; equals document.stamp.term
   Stamped document;
   template <class Archive>
@@ -45,7 +45,7 @@ struct Keep {
   }
 };
 /// Member to leader: this document is on my disk.
-struct Kept {
+struct Replicated {
   Term term;
   Stamp stamp;
   template <class Archive>
@@ -53,7 +53,7 @@ struct Kept {
     a(term)(stamp);
   }
 };
-using Message = std::variant<Keep, Kept>;
+using Message = std::variant<Replicate, Replicated>;
 
 // ---- effects
 /// Write the document durably, then call stored(stamp) or store_failed(stamp).
@@ -146,8 +146,8 @@ class Replica {
   std::uint64_t committed() const;
 
  private:
-  std::vector<Effect> keep(NodeId from, const Keep& keep);
-  std::vector<Effect> kept(NodeId from, const Kept& kept);
+  std::vector<Effect> keep(NodeId from, const Replicate& keep);
+  std::vector<Effect> kept(NodeId from, const Replicated& kept);
   std::vector<Effect> advance();
   void put_head(std::vector<Effect>& effects);
   bool has_enough_copies(std::uint64_t index) const;

@@ -166,7 +166,7 @@ void add_edge(Plan& plan, PlanAction& first, PlanAction& then, Flags flags) {
 }
 
 namespace {
-ActState look_at_group(PlanAction& act, int node) {
+ActState check_group(PlanAction& act, int node) {
   const Task task = beginning(act.task);
   ActState state{.optional = true, .runnable = true};
   for (Item* member : act.item->children) {
@@ -185,13 +185,13 @@ ActState look_at_group(PlanAction& act, int node) {
   return state;
 }
 
-ActState look_at_clone(PlanAction& act, int node) {
+ActState check_clone(PlanAction& act, int node) {
   ActState state{.optional = true, .runnable = false};
   for (Item* child : act.item->children) {
     PlanAction* below =
         find_action(*child, child->leaf() ? beginning(act.task) : act.task, child->leaf() ? node : nowhere);
     if (below == nullptr) continue;
-    const ActState each = look_at(*below, node);
+    const ActState each = inspect(*below, node);
     if (!each.optional) state.optional = act.optional = false;
     state.runnable = state.runnable || each.runnable;
   }
@@ -201,9 +201,9 @@ ActState look_at_clone(PlanAction& act, int node) {
 
 }  // namespace
 
-ActState look_at(PlanAction& act, int node) {
-  if (act.item->kind == Kind::clone) return look_at_clone(act, node);
-  if (act.item->kind == Kind::group) return look_at_group(act, node);
+ActState inspect(PlanAction& act, int node) {
+  if (act.item->kind == Kind::clone) return check_clone(act, node);
+  if (act.item->kind == Kind::group) return check_group(act, node);
   return {.optional = act.optional, .runnable = act.runnable};
 }
 

@@ -162,7 +162,7 @@ Brackets surround(Plan& plan, Item& clone, Task task, const cib::Pairs& lists) {
 }
 
 /// Fencing a node also stops its instance. The other instances are notified when the node is off.
-void tell_of_fenced(Plan& plan, Item& clone, Item& gone) {
+void notify_of_fenced(Plan& plan, Item& clone, Item& gone) {
   for (const PlanAction* stop : find_actions(gone, Task::stop)) {
     PlanAction* fence = stop->pseudo ? find_action(plan.cluster, Task::fence, stop->node) : nullptr;
     if (fence == nullptr) continue;
@@ -176,11 +176,11 @@ void tell_of_fenced(Plan& plan, Item& clone, Item& gone) {
     add_edge(plan, *fence, post, edge::order);
     add_edge(plan, post, confirmed, edge::order);
     for (Item* leaf : leaves(clone)) {
-      for (PlanAction* told : find_actions(*leaf, Task::notify)) {
-        if (told->notify_type != "post" || told->notify_operation != "stop") continue;
-        told->notify_key_operation = "stonith";
-        add_edge(plan, post, *told, edge::order);
-        add_edge(plan, *told, confirmed, edge::loose);
+      for (PlanAction* reported : find_actions(*leaf, Task::notify)) {
+        if (reported->notify_type != "post" || reported->notify_operation != "stop") continue;
+        reported->notify_key_operation = "stonith";
+        add_edge(plan, post, *reported, edge::order);
+        add_edge(plan, *reported, confirmed, edge::loose);
       }
     }
   }
@@ -199,7 +199,7 @@ void notify_about(Plan& plan, Item& clone) {
     made[task] = surround(plan, clone, task, lists);
     for (Item* leaf : leaves(clone)) {
       for (PlanAction* act : find_actions(*leaf, task)) act->extra_meta = lists;
-      if (task == Task::stop) tell_of_fenced(plan, clone, *leaf);
+      if (task == Task::stop) notify_of_fenced(plan, clone, *leaf);
     }
   }
   std::vector<Brackets> all;

@@ -435,7 +435,7 @@ struct ActState {
 };
 /// Returns the state of an action. That of a group or clone follows from its members and is updated here. node: only
 /// members on it count.
-ActState look_at(PlanAction& act, int node);
+ActState inspect(PlanAction& act, int node);
 const cib::Operation* find_operation(const Item& item, std::string_view name, Duration interval);
 /// Returns an operation's setting: from its attributes, its meta attributes or op_defaults, in this order.
 std::optional<std::string> operation_value(const Plan& plan, const cib::Operation* operation, std::string_view name);

@@ -46,10 +46,10 @@ int place_of(const PlanAction& act) {
 
 /// Seen from a node, a clone's action is required if the instance there requires it, and possible if any instance can
 /// do it.
-ActState look_from(PlanAction& act, int node) {
-  const ActState whole = look_at(act, nowhere);
+ActState view_from(PlanAction& act, int node) {
+  const ActState whole = inspect(act, nowhere);
   if (node == nowhere || act.item->kind != Kind::clone) return whole;
-  const ActState there = look_at(act, node);
+  const ActState there = inspect(act, node);
   return {.optional = there.optional, .runnable = there.runnable || whole.runnable};
 }
 
@@ -104,7 +104,7 @@ class Propagation {
   void run() {
     for (auto act = plan_.acts.rbegin(); act != plan_.acts.rend(); ++act) block_dependents(*act);
     for (std::size_t before = 0; pass(), changes_ != before;) before = changes_;
-    for (PlanAction& act : plan_.acts) look_at(act, nowhere);
+    for (PlanAction& act : plan_.acts) inspect(act, nowhere);
     // Instances that were never paired are not partners.
     std::erase_if(plan_.edges, [&](const Edge& each) { return waits_for_partner(each) && !paired_[index_of(each)]; });
   }
@@ -175,7 +175,7 @@ class Propagation {
       update(*each->first);
     }
     if (changed) {
-      look_at(then, nowhere);
+      inspect(then, nowhere);
       if (possible && !then.runnable) block_dependents(then);
       update(then);
       update_after(then);
@@ -186,7 +186,7 @@ class Propagation {
   /// Blocks a boundary if too few of its predecessors are possible.
   bool count_again(PlanAction& point) {
     const auto possible = std::ranges::count_if(before_[point.index], [](const Edge* each) {
-      return (each->flags & edge::one_of) != 0 && look_at(*each->first, nowhere).runnable;
+      return (each->flags & edge::one_of) != 0 && inspect(*each->first, nowhere).runnable;
     });
     if (!point.runnable || possible >= point.needed) return false;
     point.runnable = false;
@@ -219,7 +219,7 @@ class Propagation {
     const bool clone = act.item->kind == Kind::clone;
     for (Item* child : act.item->children) {
       PlanAction* below = find_action(*child, act.task, nowhere);
-      if (below == nullptr || (clone && !look_at(*below, nowhere).runnable)) continue;
+      if (below == nullptr || (clone && !inspect(*below, nowhere).runnable)) continue;
       if (!change_all(*below, change_one)) continue;
       changed = true;
       if (clone) update_after(*below);
@@ -253,8 +253,8 @@ class Propagation {
 
   static Change show(const Edge& each) {
     if (within(*each.first->item, *each.then->item)) {
-      if (each.first->runnable && !look_at(*each.first, nowhere).optional) each.then->always = true;
-    } else if (!look_at(*each.then, nowhere).optional) {
+      if (each.first->runnable && !inspect(*each.first, nowhere).optional) each.then->always = true;
+    } else if (!inspect(*each.then, nowhere).optional) {
       each.first->always = true;
     }
     return {};
@@ -266,8 +266,8 @@ class Propagation {
     if ((each.flags & ~edge::loose) == 0) return change;
     if (each.flags == edge::shown) return show(each);
     PlanAction &first = *each.first, &then = *each.then;
-    const ActState before = look_from(first, place_of(then));
-    const ActState then_state = look_from(then, place_of(first));
+    const ActState before = view_from(first, place_of(then));
+    const ActState then_state = view_from(then, place_of(first));
     if ((each.flags & edge::implies_then) != 0 && !before.optional)
       change.then = change_all(then, [&](PlanAction& act) {
         return act.optional && must(act, fmt::format("{} must happen first", name_of(plan_, first)), first);

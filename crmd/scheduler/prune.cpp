@@ -51,8 +51,8 @@ bool stays(const PlanAction& act) {
   if (act.needed > 0) return act.required() && act.runnable;
   if (act.task == Task::boundary) return true;
   if (!act.item->leaf()) return stays_whole(act);
-  const bool looks = act.task == Task::monitor || act.task == Task::probe || act.task == Task::cancel;
-  if (!act.item->managed && !looks && act.task != Task::notify) return false;
+  const bool checks = act.task == Task::monitor || act.task == Task::probe || act.task == Task::cancel;
+  if (!act.item->managed && !checks && act.task != Task::notify) return false;
   return (act.required() || act.always) && act.runnable;
 }
 

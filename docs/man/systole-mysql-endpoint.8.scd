@@ -44,7 +44,7 @@ has the port at the start, this one logs that and waits until the port is free.
 *--resource* _NAME_
 	The database resource in the cluster. Required only if there are several.
 
-*--patience* _MILLISECONDS_
+*--timeout* _MILLISECONDS_
 	If the database server does not answer within this time, respond with 503. 50 to 60000. Default: 1000. The timeout of the load balancer
 	must be longer.
 

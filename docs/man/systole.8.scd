@@ -45,7 +45,7 @@ configured resource does not run or does not work, or if that is unknown because
 ## systole events
 
 Tells what happened in the cluster: which node was lost, what was moved, and how long a service was missing. Events that belong together
-are one story with a headline. Every node that is connected knows what happened on all of them. The cluster remembers the last 2000 events.
+are one incident with a headline. Every node that is connected knows what happened on all of them. The cluster remembers the last 2000 events.
 
 *--since* _TIME_
 	Begin at this time: _today_, _yesterday_ (the default), a time such as _03:00_ or _'2026-12-19 03:00'_, or a duration before now, such
@@ -514,7 +514,7 @@ Answers the health checks of load balancers over HTTP or HTTPS. See *systole-mys
 *--resource* _NAME_
 	The database resource. Required only if there are several.
 
-*--patience* _MILLISECONDS_
+*--timeout* _MILLISECONDS_
 	How long to wait for an answer of the database server. Default: 1000.
 
 *--certificate* _FILE_

@@ -53,13 +53,13 @@ void Guardian::take(Time, const Remembered& event) {
 /// the last third is a margin in case the watchdog fires early.
 void Guardian::take(Time, const Armed& event) {
   settings_.watchdog_timeout = event.timeout;
-  settings_.watchdog_patience = event.timeout / 3;
+  settings_.starve_after = event.timeout / 3;
 }
 
 void Guardian::take(Time, const CrmdHere&) {
   crmd_here_ = true;
   leaving_ = false;
-  if (unheard_) out_.push_back(Tell{*unheard_});
+  if (unheard_) out_.push_back(Notify{*unheard_});
 }
 
 void Guardian::take(Time now, const CrmdGone&) {
@@ -109,7 +109,7 @@ void Guardian::take(Time now, const TeardownRan& event) {
   if (!event.all_gone || settings_.watchdog_fences) {
     teardown_->again = now + teardown_retry;
     teardown_->left = event.all_gone ? "what only a reset can undo (watchdog_fencing is set)" : event.what_is_left;
-    if (std::exchange(teardown_->told, true)) return;
+    if (std::exchange(teardown_->reported, true)) return;
     return report({teardown_->began, false,
                    fmt::format("self-fencing after the lease expired is not complete: {} should be stopped, but this "
                                "is left: {}; retrying every {} ms",
@@ -129,14 +129,14 @@ void Guardian::take(Time now, const TeardownRan& event) {
 void Guardian::report(TeardownReport news) {
   note(news.all_gone ? Note::Level::warning : Note::Level::error, news.text);
   unheard_ = std::move(news);
-  if (crmd_here_) out_.push_back(Tell{*unheard_});
+  if (crmd_here_) out_.push_back(Notify{*unheard_});
 }
 
 void Guardian::act(Time now) {
   was_over_ = was_over_ || lease_is_over(now);
   if (!teardown_ && !active_.empty() && lease_is_over(now)) {
     to_accept_.reset();
-    teardown_ = Teardown{.began = now, .again = now, .running = true, .told = false, .left = "everything"};
+    teardown_ = Teardown{.began = now, .again = now, .running = true, .reported = false, .left = "everything"};
     out_.push_back(RunTeardown{active_});
     note(Note::Level::warning, fmt::format("the lease expired {} ms ago and crmd {}: ending {}", to_ms(now - *until_),
                                            crmd_here_ ? "has not renewed it" : "is not running", names_of(active_)));
@@ -146,7 +146,7 @@ void Guardian::act(Time now) {
   }
   remember();
   if (to_accept_ && !teardown_) out_.push_back(Accept{*std::exchange(to_accept_, {})});
-  if (teardown_ && has_watchdog() && now - teardown_->began >= settings_.watchdog_patience) {
+  if (teardown_ && has_watchdog() && now - teardown_->began >= settings_.starve_after) {
     starving_ = true;
     out_.push_back(StopFeeding{});
     note(Note::Level::error,
@@ -170,8 +170,8 @@ void Guardian::remember() {
   out_.push_back(Remember{std::move(all)});
 }
 
-Time Guardian::looks_at(Time now) const {
-  return std::min(own_deadline(), now + (active_.empty() && !teardown_ ? look_while_idle : look_while_active));
+Time Guardian::checks_at(Time now) const {
+  return std::min(own_deadline(), now + (active_.empty() && !teardown_ ? check_while_idle : check_while_active));
 }
 
 Time Guardian::next_deadline() const {
@@ -183,7 +183,7 @@ Time Guardian::own_deadline() const {
   const auto by = [&due](Time time) { due = std::min(due, time); };
   if (teardown_) {
     if (!teardown_->running) by(teardown_->again);
-    if (has_watchdog()) by(teardown_->began + settings_.watchdog_patience);
+    if (has_watchdog()) by(teardown_->began + settings_.starve_after);
   } else if (has_watchdog()) {
     by(feed_at_);
   }

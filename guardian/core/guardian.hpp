@@ -98,7 +98,7 @@ struct Remember {
 };
 struct FeedWatchdog {};  // feed the watchdog
 struct StopFeeding {};   // stop feeding it until nothing is left; otherwise it resets the machine
-struct Tell {            // for the connected crmd
+struct Notify {          // for the connected crmd
   TeardownReport news;
 };
 struct Note {  // one line for the log
@@ -106,12 +106,12 @@ struct Note {  // one line for the log
   std::string text;
 };
 struct Exit {};
-using Effect = std::variant<RunTeardown, Accept, Remember, FeedWatchdog, StopFeeding, Tell, Note, Exit>;
+using Effect = std::variant<RunTeardown, Accept, Remember, FeedWatchdog, StopFeeding, Notify, Note, Exit>;
 
 struct Settings {
   Duration watchdog_timeout{};  // zero: there is no watchdog
   /// How long a teardown may leave something behind before the watchdog is no longer fed.
-  Duration watchdog_patience = 1s;
+  Duration starve_after = 1s;
   /// Other nodes count this one as fenced when it is silent. A teardown cannot undo a mount, for example, so it is
   /// never complete: only the reset ends it.
   bool watchdog_fences = false;
@@ -130,8 +130,8 @@ class Guardian {
   /// Returns the known end of the lease if something must be stopped then; otherwise `never`.
   Time lease_end() const { return until_ && !active_.empty() && !teardown_ ? *until_ : never; }
   /// Returns when to look at the lease page and tick next, apart from the lease's end: a renewal wakes no process.
-  Time looks_at(Time now) const;
-  Time wake_at(Time now) const { return std::min(looks_at(now), lease_end()); }
+  Time checks_at(Time now) const;
+  Time wake_at(Time now) const { return std::min(checks_at(now), lease_end()); }
 
   const std::vector<ActiveResource>& active() const { return active_; }
   std::optional<Time> until() const { return until_; }  // nullopt: no lease was ever known
@@ -143,9 +143,9 @@ class Guardian {
  private:
   struct Teardown {
     Time began, again;
-    bool running = true;  // RunTeardown was issued and has not been answered
-    bool told = false;    // it was reported that something is left
-    std::string left;     // what was left after the last RunTeardown
+    bool running = true;    // RunTeardown was issued and has not been answered
+    bool reported = false;  // it was reported that something is left
+    std::string left;       // what was left after the last RunTeardown
   };
 
   void take(Time, const Tick&) {}

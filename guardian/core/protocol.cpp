@@ -320,7 +320,7 @@ std::vector<FromCrmd> Conversation::done() {
 
 bool Conversation::meet(const State& state) {
   ready_ = true;
-  told_at_meeting_ = number_;
+  reported_at_meeting_ = number_;
   if (std::exchange(met_, true)) return false;
   // A list that was made before these resources were known would release them, so add them to it.
   for (const ActiveResource& left : state.active)
@@ -333,7 +333,7 @@ std::vector<FromCrmd> Conversation::follow_up(const State& state) {
   std::vector<FromCrmd> said;
   if (state.teardown) said.emplace_back(std::in_place_type<HeardNews>);
   // If guard() was called since meet(), the newer list has already been sent.
-  if (active_ && number_ == told_at_meeting_) said.emplace_back(GuardList{number_, *active_});
+  if (active_ && number_ == reported_at_meeting_) said.emplace_back(GuardList{number_, *active_});
   return said;
 }
 

@@ -111,8 +111,8 @@ inline bool belongs_to(const LeasePage& page, std::string_view boot) {
 }
 
 /// How often the guardian looks at the page while resources are active, and while none is.
-inline constexpr Duration look_while_active = 400ms;
-inline constexpr Duration look_while_idle = 1s;
+inline constexpr Duration check_while_active = 400ms;
+inline constexpr Duration check_while_idle = 1s;
 /// While resources are active, crmd considers the guardian stuck if its stamp is older than this.
 inline constexpr Duration guardian_silent_max = 1s;
 
@@ -145,7 +145,7 @@ class Conversation {
 
  private:
   std::optional<std::vector<ActiveResource>> active_;
-  std::uint64_t number_ = 0, accepted_ = 0, told_at_meeting_ = 0;
+  std::uint64_t number_ = 0, accepted_ = 0, reported_at_meeting_ = 0;
   bool ready_ = false, met_ = false;
 };
 

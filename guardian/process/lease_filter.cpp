@@ -105,7 +105,7 @@ Duration LeaseFilter::bring_up_to_date(const std::vector<Ip>& active) {
     if (updated.error().what != last_complaint_) complaint_ = last_complaint_ = updated.error().what;
   }
   const auto until = until_();
-  if (active.empty() || !until) return active.empty() ? Duration::max() : look_while_active;
+  if (active.empty() || !until) return active.empty() ? Duration::max() : check_while_active;
   return std::max((*until - boot_time()) / 3, shortest_wait);
 }
 

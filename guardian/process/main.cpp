@@ -79,7 +79,7 @@ std::optional<Options> read_options(int argc, char** argv, int* code) {
 }
 
 /// Writes to standard error only if that does not block: a full pipe must not stop the guardian.
-class PatientStderr final : public LogSink {
+class BlockingStderr final : public LogSink {
  public:
   void write(Level, std::string_view line, std::string_view) noexcept override {
     pollfd ready{STDERR_FILENO, POLLOUT, 0};
@@ -96,7 +96,7 @@ void open_log(Log& log) {
     log.add(make_journal_sink(program));
   else if (is_there(syslog_socket))
     log.add(make_syslog_sink(program, "daemon"));
-  if (!log.has_sinks() || ::isatty(STDERR_FILENO) == 1) log.add(std::make_unique<PatientStderr>());
+  if (!log.has_sinks() || ::isatty(STDERR_FILENO) == 1) log.add(std::make_unique<BlockingStderr>());
 }
 
 std::string granted(bool yes) {

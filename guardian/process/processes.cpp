@@ -18,6 +18,7 @@
 #include <optional>
 #include "common/base/handles.hpp"
 #include "common/base/result.hpp"
+#include "common/base/systemd_unit.hpp"
 #include "common/base/text.hpp"
 #include "common/base/time.hpp"
 #include "common/os/process.hpp"

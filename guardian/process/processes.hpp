@@ -39,7 +39,7 @@ Result<pid_t> read_pid_file(const std::string& path);
 std::string complaint_about(const ActiveResource& resource);
 
 // Stops a systemd unit through two directories, without systemd or D-Bus, which may hang: it withdraws the permit to
-// start the unit, and then looks for the unit's cgroup. See common/base/units.hpp.
+// start the unit, and then looks for the unit's cgroup. See common/base/systemd_unit.hpp.
 
 /// What was found of a unit when its permit was withdrawn.
 struct Forbidden {

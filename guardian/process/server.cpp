@@ -128,8 +128,8 @@ void Server::run() {
   recall();
   while (!ending_) {
     page_.stamp(boot_time());
-    look_at_page();
-    look_for_own_socket();
+    check_page();
+    check_for_own_socket();
     put(Tick{});
     if (const std::string complaint = filter_.take_complaint(); !complaint.empty())
       log_.warning(
@@ -153,7 +153,7 @@ void Server::recall() {
   // The kernel's rules stay as they are then, so that the forgotten addresses do not answer after the lease.
   if (!active) return log_.error("cannot read what the previous guardian guarded: {}", active.error().what);
   filter_.guard(addresses_of(*active), true);
-  look_at_page();
+  check_page();
   put(Remembered{std::move(*active)});
 }
 
@@ -170,7 +170,7 @@ void Server::arm() {
 /// a second for nothing. If crmd is late with that it fires early, and the page has the valid end.
 void Server::set_timers() {
   set_timer(lease_end_.get(), guardian_.lease_end());
-  set_timer(timer_.get(), guardian_.looks_at(boot_time()));
+  set_timer(timer_.get(), guardian_.checks_at(boot_time()));
 }
 
 void Server::wait() {
@@ -182,7 +182,7 @@ void Server::wait() {
   if (::poll(polled.data(), polled.size(), -1) <= 0) return;
   for (const Fd* const timer : {&timer_, &lease_end_}) silence(*timer);
   // Read the page before the messages and before closed connections, because crmd may have renewed the lease last.
-  look_at_page();
+  check_page();
   for (std::size_t i = 4; i < polled.size(); ++i)
     if (polled[i].revents != 0) read(connections_[i - 4]);
   std::erase_if(connections_, [](const Connection& connection) { return !connection.socket; });
@@ -190,7 +190,7 @@ void Server::wait() {
   if (polled[3].revents != 0) let_in();
 }
 
-void Server::look_at_page() {
+void Server::check_page() {
   if (const auto until = page_.until()) put(LeaseUntil{*until});
 }
 
@@ -200,7 +200,7 @@ bool Server::is_own_socket_there() const {
 }
 
 /// Notices that the run directory was cleared, so that no crmd can connect. Checked only when awake anyway.
-void Server::look_for_own_socket() {
+void Server::check_for_own_socket() {
   if (!connections_.empty() || !guardian_.active().empty() || is_own_socket_there()) return;
   put(Unreachable{fmt::format("{} was removed or replaced", socket_path_)});
 }
@@ -331,7 +331,7 @@ void Server::perform(const Remember& effect) {
   filter_.guard(addresses_of(effect.active));
 }
 
-void Server::perform(const Tell& effect) {
+void Server::perform(const Notify& effect) {
   if (const Connection* const here = crmd()) send(*here, TeardownNews{effect.news});
 }
 

@@ -49,8 +49,8 @@ class Server {
   void arm();
   void set_timers();
   void wait();
-  void look_at_page();
-  void look_for_own_socket();
+  void check_page();
+  void check_for_own_socket();
   bool is_own_socket_there() const;
   void take_signal();
   void let_in();
@@ -68,7 +68,7 @@ class Server {
   void perform(const Remember& effect);
   void perform(const FeedWatchdog&) { watchdog_.feed(); }
   void perform(const StopFeeding&) {}  // no FeedWatchdog comes while something is left, and the watchdog stays armed
-  void perform(const Tell& effect);
+  void perform(const Notify& effect);
   void perform(const Note& effect);
   void perform(const Exit&) { ending_ = true; }
 

@@ -10,9 +10,9 @@
 namespace systole::guardian {
 namespace {
 
-constexpr int looks_max = 80;   // at intervals of 1 ms plus the time for the check
-constexpr int clean_looks = 2;  // consecutive ones, because a process that we do not kill may add an address again
-constexpr useconds_t between_looks_us = 1'000;
+constexpr int checks_max = 80;   // at intervals of 1 ms plus the time for the check
+constexpr int clean_checks = 2;  // consecutive ones, because a process that we do not kill may add an address again
+constexpr useconds_t between_checks_us = 1'000;
 
 std::string left_of(const std::vector<Processes>& all) {
   std::vector<std::string> left;
@@ -38,12 +38,12 @@ TeardownRan Teardown::run(const std::vector<ActiveResource>& active, const std::
   for (const ActiveResource& resource : active) all.emplace_back(resource, spared);
   for (const Processes& processes : all) processes.kill();
   std::string left;
-  for (int look = 0, clean = 0; look < looks_max; ++look) {
+  for (int look = 0, clean = 0; look < checks_max; ++look) {
     left = left_of(all);
     dropped = addresses_.drop(unwanted);  // when all processes are dead, none of them can add one again
     clean = left.empty() && dropped && *dropped == 0 ? clean + 1 : 0;
-    if (clean == clean_looks) return {true, ""};
-    ::usleep(between_looks_us);
+    if (clean == clean_checks) return {true, ""};
+    ::usleep(between_checks_us);
   }
   if (!dropped)
     left += fmt::format("{}possibly addresses ({})", left.empty() ? "" : ", ", dropped.error().what);

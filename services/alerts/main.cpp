@@ -25,7 +25,7 @@ namespace {
 using namespace systole;
 using namespace systole::alerts;
 
-constexpr Duration look_every = 1s;
+constexpr Duration check_interval = 1s;
 constexpr std::string_view runner_option = "--run-programs";
 constexpr int queue_bytes = 8 << 20;  // some thousand calls
 
@@ -109,7 +109,7 @@ int report() {
     if (!now.empty() && now != trouble) log_line(now);
     trouble = now;
     if (!looked) daemon.disconnect();
-    context.run_for(look_every);
+    context.run_for(check_interval);
   }
   return exit_code::ok;
 }

@@ -15,17 +15,17 @@
 namespace systole::alerts {
 namespace {
 
-constexpr std::ptrdiff_t stories_max = 5;
+constexpr std::ptrdiff_t incidents_max = 5;
 
-/// Leaves out what is in the middle of a long story.
-health::Story shortened(health::Story story) {
+/// Leaves out what is in the middle of a long incident.
+health::Incident shortened(health::Incident incident) {
   constexpr std::ptrdiff_t shown = 20;  // at the beginning, and at the end
-  const std::ptrdiff_t omitted = std::ssize(story.lines) - 2 * shown;
-  if (omitted <= 1) return story;
-  const auto middle = story.lines.begin() + shown;
+  const std::ptrdiff_t omitted = std::ssize(incident.lines) - 2 * shown;
+  if (omitted <= 1) return incident;
+  const auto middle = incident.lines.begin() + shown;
   middle->text = fmt::format("[{} lines are left out; see 'systole events']", omitted);
-  story.lines.erase(middle + 1, middle + omitted);
-  return story;
+  incident.lines.erase(middle + 1, middle + omitted);
+  return incident;
 }
 
 std::string verdict_words(const health::StatusView& now, const Informed& known, bool had_outage) {
@@ -45,15 +45,15 @@ std::string verdict_words(const health::StatusView& now, const Informed& known, 
   return {};
 }
 
-/// Returns the headline of the story with the last new alarm, without what people did themselves.
+/// Returns the headline of the incident with the last new alarm, without what people did themselves.
 std::string last_incident(std::vector<wire::ChronicleEntry> entries, const Informed& known) {
   std::erase_if(entries, [](const auto& entry) { return entry.what == wire::Happened::configured; });
   std::int64_t alarm_ms = 0;
   for (const wire::ChronicleEntry& entry : health::noteworthy(entries))
     if (is_alarm(entry) && entry.at_ms > known.until_ms) alarm_ms = entry.at_ms;
   std::string headline;
-  for (const health::Story& story : health::stories_of(entries))
-    if (story.at_ms <= alarm_ms) headline = story.headline;
+  for (const health::Incident& incident : health::incidents_of(entries))
+    if (incident.at_ms <= alarm_ms) headline = incident.headline;
   return headline;
 }
 
@@ -68,7 +68,7 @@ std::string outages_text(const std::vector<wire::ChronicleEntry>& entries, const
   constexpr std::size_t lines_max = 10;
   std::vector<std::string> lines;
   for (const wire::ChronicleEntry& entry : entries) {
-    if (entry.what != wire::Happened::told || entry.resource != outage_record) continue;
+    if (entry.what != wire::Happened::reported || entry.resource != outage_record) continue;
     const bool is_out = static_cast<health::Health>(entry.rc) == health::Health::out_of_service;
     if (entry.at_ms <= known.until_ms) lines.clear();
     if (entry.at_ms <= known.until_ms && !is_out) continue;
@@ -134,21 +134,23 @@ Json for_teams(const Message& message) {
 
 Message message_about(const health::StatusView& now, const std::vector<wire::ChronicleEntry>& entries,
                       const Informed& known) {
-  std::vector<health::Story> stories = health::stories_of(entries);
-  std::erase_if(stories, [&](const health::Story& story) { return story.lines.back().at_ms <= known.until_ms; });
+  std::vector<health::Incident> incidents = health::incidents_of(entries);
+  std::erase_if(incidents,
+                [&](const health::Incident& incident) { return incident.lines.back().at_ms <= known.until_ms; });
   const std::string reason = now.health() == health::Health::well ? last_incident(entries, known) : main_reason(now);
   Message message{.cluster = now.cluster.cluster,
                   .subject = subject_of(now.cluster.cluster,
                                         verdict_words(now, known, had_outage(entries, known.until_ms)), reason),
                   .text = fmt::format("Now\n{}\n{}", health::verdict_with_problems(now), outages_text(entries, known)),
                   .health = now.health()};
-  if (!stories.empty()) message.text += "What happened\n";
-  if (std::ssize(stories) > stories_max) {
+  if (!incidents.empty()) message.text += "What happened\n";
+  if (std::ssize(incidents) > incidents_max) {
     message.text +=
-        fmt::format("[{} earlier incidents are left out; see 'systole events']\n\n", stories.size() - stories_max);
-    stories.erase(stories.begin(), stories.end() - stories_max);
+        fmt::format("[{} earlier incidents are left out; see 'systole events']\n\n", incidents.size() - incidents_max);
+    incidents.erase(incidents.begin(), incidents.end() - incidents_max);
   }
-  for (health::Story& story : stories) message.text += health::story_text(shortened(std::move(story))) + "\n";
+  for (health::Incident& incident : incidents)
+    message.text += health::incident_text(shortened(std::move(incident))) + "\n";
   message.text +=
       fmt::format("Sent by {}. For details, run 'systole status' and 'systole events'.\n", now.cluster.self);
   return message;

@@ -19,10 +19,10 @@ bool is_within(std::int64_t now_ms, std::int64_t since_ms, std::int64_t span_ms)
   return now_ms >= since_ms && now_ms < since_ms + span_ms;
 }
 
-wire::ChronicleEntry told_entry(const std::string& recipient, const health::StatusView& view, std::int64_t now_ms) {
+wire::ChronicleEntry reported_entry(const std::string& recipient, const health::StatusView& view, std::int64_t now_ms) {
   const Condition condition = condition_of(view);
   return {.at_ms = now_ms,
-          .what = wire::Happened::told,
+          .what = wire::Happened::reported,
           .resource = recipient,
           .rc = static_cast<std::int32_t>(condition.health),
           .status = condition.topic};
@@ -44,8 +44,8 @@ Result<void> Reporter::look(std::int64_t now_ms) {
   if (!reports(*reply->cluster, now_ms)) return {};
   run_programs(*reply->cluster, now_ms);
   const bool is_calm = before == chronicle_.mark && !schedule_.follows_outage();
-  if (people_.empty() || (is_calm && is_within(now_ms, looked_ms_, status_every_ms))) return {};
-  looked_ms_ = now_ms;
+  if (people_.empty() || (is_calm && is_within(now_ms, checked_ms_, status_every_ms))) return {};
+  checked_ms_ = now_ms;
   return inform(now_ms);
 }
 
@@ -130,7 +130,7 @@ Result<void> Reporter::inform(std::int64_t now_ms) {
   // Without a leader, this node does not know whether the others serve the clients.
   const Informed recorded = AlertSchedule::informed(chronicle_.entries, outage_record);
   if (const auto since_ms = schedule_.untold_change(recorded); since_ms && !view->cluster.leader.empty()) {
-    wire::ChronicleEntry change = told_entry(outage_record, *view, now_ms);
+    wire::ChronicleEntry change = reported_entry(outage_record, *view, now_ms);
     change.why = main_reason(*view);
     change.lasted_ms = now_ms - *since_ms;
     if (const auto noted = note(recorded, std::move(change)); !noted) return noted;
@@ -143,10 +143,10 @@ Result<void> Reporter::inform(std::int64_t now_ms) {
 
 Result<void> Reporter::inform(const cib::Recipient& recipient, const health::StatusView& view, std::int64_t now_ms) {
   const Informed known = AlertSchedule::informed(chronicle_.entries, recipient.id);
-  wire::ChronicleEntry told = told_entry(recipient.id, view, now_ms);
+  wire::ChronicleEntry reported = reported_entry(recipient.id, view, now_ms);
   if (known.until_ms == 0) {  // it is new: the past does not concern it, but an outage that lasts does
-    if (view.health() == health::Health::out_of_service) told.rc = static_cast<std::int32_t>(health::Health::well);
-    return note(known, std::move(told));
+    if (view.health() == health::Health::out_of_service) reported.rc = static_cast<std::int32_t>(health::Health::well);
+    return note(known, std::move(reported));
   }
   if (!schedule_.is_due(chronicle_.entries, recipient.id)) return {};
   if (const auto failed = failed_ms_.find(recipient.id);
@@ -157,14 +157,14 @@ Result<void> Reporter::inform(const cib::Recipient& recipient, const health::Sta
     outlets_.log(fmt::format("cannot tell {}: {}; trying again in a minute", recipient.id, sent.error().what));
     return {};
   }
-  const auto noted = note(known, std::move(told));
+  const auto noted = note(known, std::move(reported));
   if (noted) failed_ms_.erase(recipient.id);
   return noted;
 }
 
-Result<void> Reporter::note(const Informed& known, wire::ChronicleEntry told) {
-  told.at_ms = std::max(told.at_ms, known.until_ms + 1);  // the previous leader's clock may be ahead
-  const auto reply = daemon_.ask(ipc::WriteChronicle{std::move(told)});
+Result<void> Reporter::note(const Informed& known, wire::ChronicleEntry reported) {
+  reported.at_ms = std::max(reported.at_ms, known.until_ms + 1);  // the previous leader's clock may be ahead
+  const auto reply = daemon_.ask(ipc::WriteChronicle{std::move(reported)});
   if (!reply) return reply.error();
   return reply->exit_code == 0 ? Result<void>{} : Result<void>{refusal(*reply)};
 }

@@ -39,7 +39,7 @@ class Reporter {
   void run_programs(const wire::ipc::ClusterInfo& cluster, std::int64_t now_ms);
   Result<void> inform(std::int64_t now_ms);
   Result<void> inform(const cib::Recipient& recipient, const health::StatusView& view, std::int64_t now_ms);
-  Result<void> note(const Informed& known, wire::ChronicleEntry told);
+  Result<void> note(const Informed& known, wire::ChronicleEntry reported);
 
   DaemonLink& daemon_;
   Outlets outlets_;
@@ -53,7 +53,7 @@ class Reporter {
   AlertSchedule::Entries news_;                                 // not yet passed to the programs
   std::uint64_t sequence_ = 0;
   std::int64_t leaderless_ms_ = 0;                 // since when; 0: there is a leader
-  std::int64_t looked_ms_ = 0;                     // when the status was last judged
+  std::int64_t checked_ms_ = 0;                    // when the status was last judged
   std::map<std::string, std::int64_t> failed_ms_;  // by recipient: when the last attempt failed
 };
 

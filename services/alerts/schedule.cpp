@@ -20,7 +20,7 @@ using wire::Happened;
 
 /// An incident is over when nothing happens for a while. If it continues, people are told after a minute, or after five
 /// if the cluster is still repairing itself.
-constexpr std::int64_t quiet_ms = 10'000, patience_ms = 60'000, patience_while_healing_ms = 300'000;
+constexpr std::int64_t quiet_ms = 10'000, wait_max_ms = 60'000, wait_while_healing_max_ms = 300'000;
 
 /// An outage, and the end of one, are reported when they have lasted this long.
 constexpr std::int64_t steady_ms = 10'000;
@@ -34,12 +34,12 @@ constexpr std::int64_t worse_pause_max_ms = 25 * minute_ms;
 constexpr std::ptrdiff_t flood_messages = 10;
 constexpr std::int64_t flood_pause_ms = 10 * minute_ms;
 
-bool is_told(const ChronicleEntry& entry, const std::string& recipient) {
-  return entry.what == Happened::told && entry.resource == recipient;
+bool is_reported(const ChronicleEntry& entry, const std::string& recipient) {
+  return entry.what == Happened::reported && entry.resource == recipient;
 }
 
-bool tells_of_outage(const ChronicleEntry& told) {
-  return static_cast<health::Health>(told.rc) == health::Health::out_of_service;
+bool reports_outage(const ChronicleEntry& reported) {
+  return static_cast<health::Health>(reported.rc) == health::Health::out_of_service;
 }
 
 AlertSchedule::Entries since(const AlertSchedule::Entries& entries, std::int64_t until_ms) {
@@ -50,13 +50,13 @@ AlertSchedule::Entries since(const AlertSchedule::Entries& entries, std::int64_t
 }
 
 bool is_recorded_outage(const ChronicleEntry& entry) {
-  return is_told(entry, outage_record) && tells_of_outage(entry);
+  return is_reported(entry, outage_record) && reports_outage(entry);
 }
 
 std::int64_t reminder_pause_ms(const AlertSchedule::Entries& entries, const std::string& recipient) {
   std::size_t in_a_row = 0;
   for (const ChronicleEntry& entry : entries)
-    if (is_told(entry, recipient)) in_a_row = tells_of_outage(entry) ? in_a_row + 1 : 0;
+    if (is_reported(entry, recipient)) in_a_row = reports_outage(entry) ? in_a_row + 1 : 0;
   return reminder_pauses_ms.at(std::clamp<std::size_t>(in_a_row, 1, reminder_pauses_ms.size()) - 1);
 }
 
@@ -66,12 +66,12 @@ class Repetitions {
  public:
   Repetitions(const AlertSchedule::Entries& entries, const std::string& recipient, std::int64_t now_ms)
       : now_ms_(now_ms) {
-    std::set<health::Kind> covered;
+    std::set<Kind> covered;
     for (const ChronicleEntry& entry : since(entries, now_ms - day_ms)) {
       if (is_alarm(entry)) covered.insert(kind_of(entry));
-      if (!is_told(entry, recipient)) continue;
+      if (!is_reported(entry, recipient)) continue;
       covered.insert(kind_of(static_cast<health::Health>(entry.rc), entry.status));
-      for (const health::Kind& kind : std::exchange(covered, {})) told_ms_[kind].push_back(entry.at_ms);
+      for (const Kind& kind : std::exchange(covered, {})) reported_ms_[kind].push_back(entry.at_ms);
     }
   }
 
@@ -79,33 +79,33 @@ class Repetitions {
   bool delays(const Condition& worse) const { return delays(kind_of(worse.health, worse.topic), worse_pause_max_ms); }
 
  private:
-  using health::Kind = std::tuple<Happened, std::string, std::string>;
-  static health::Kind kind_of(const ChronicleEntry& alarm) {
+  using Kind = std::tuple<Happened, std::string, std::string>;
+  static Kind kind_of(const ChronicleEntry& alarm) {
     return {alarm.what, alarm.node, alarm.what == Happened::trouble ? alarm.why : alarm.resource};
   }
-  static health::Kind kind_of(health::Health health, std::int32_t topic) {
-    return {Happened::told, std::string(to_words(health)), std::to_string(topic)};
+  static Kind kind_of(health::Health health, std::int32_t topic) {
+    return {Happened::reported, std::string(to_words(health)), std::to_string(topic)};
   }
-  bool delays(const health::Kind& kind, std::int64_t pause_max_ms) const {
-    const auto told = told_ms_.find(kind);
-    if (told == told_ms_.end()) return false;
+  bool delays(const Kind& kind, std::int64_t pause_max_ms) const {
+    const auto reported = reported_ms_.find(kind);
+    if (reported == reported_ms_.end()) return false;
     const std::int64_t pause_ms =
-        repetition_pauses_ms.at(std::min(told->second.size(), repetition_pauses_ms.size()) - 1);
-    return now_ms_ < told->second.back() + std::min(pause_ms, pause_max_ms);
+        repetition_pauses_ms.at(std::min(reported->second.size(), repetition_pauses_ms.size()) - 1);
+    return now_ms_ < reported->second.back() + std::min(pause_ms, pause_max_ms);
   }
 
   std::int64_t now_ms_;
-  std::map<health::Kind, std::vector<std::int64_t>> told_ms_;
+  std::map<Kind, std::vector<std::int64_t>> reported_ms_;
 };
 
 /// Returns whether the entry is about a resource that had already failed on this node when people were last told.
 bool had_failed(const ChronicleEntry& entry, const AlertSchedule::Entries& entries, const std::string& recipient,
-                std::int64_t told_ms) {
+                std::int64_t reported_ms) {
   if (entry.what != Happened::failed) return false;
   bool failed = false;
   for (const ChronicleEntry& earlier : entries) {
-    if (earlier.at_ms > told_ms) continue;
-    if (is_told(earlier, recipient) && static_cast<health::Health>(earlier.rc) < health::Health::no_redundancy)
+    if (earlier.at_ms > reported_ms) continue;
+    if (is_reported(earlier, recipient) && static_cast<health::Health>(earlier.rc) < health::Health::no_redundancy)
       failed = false;
     if (earlier.what == Happened::failed && earlier.node == entry.node && earlier.resource == entry.resource)
       failed = true;
@@ -145,7 +145,7 @@ bool is_alarm(const ChronicleEntry& entry) {
     case Happened::recovered:
     case Happened::configured:
     case Happened::trouble_over:
-    case Happened::told:
+    case Happened::reported:
     case Happened::noted:
     case Happened::warned:  // if the problem lasts, the cluster's health changes
       return false;
@@ -178,7 +178,7 @@ bool had_outage(const AlertSchedule::Entries& entries, std::int64_t until_ms) {
 Informed AlertSchedule::informed(const Entries& entries, const std::string& recipient) {
   Informed newest;
   for (const ChronicleEntry& entry : entries)
-    if (is_told(entry, recipient) && entry.at_ms >= newest.until_ms)
+    if (is_reported(entry, recipient) && entry.at_ms >= newest.until_ms)
       newest = {entry.at_ms, static_cast<health::Health>(entry.rc), entry.status};
   return newest;
 }
@@ -218,7 +218,7 @@ bool AlertSchedule::is_incident_due(const Entries& entries, const std::string& r
   const Entries all = health::noteworthy(entries), news = since(all, known.until_ms);
   const Repetitions repetitions(all, recipient, now_ms_);
   const auto is_recent = [&](const auto& entry) {
-    return is_told(entry, recipient) && entry.at_ms > now_ms_ - hour_ms;
+    return is_reported(entry, recipient) && entry.at_ms > now_ms_ - hour_ms;
   };
   const bool floods =
       std::ranges::count_if(all, is_recent) >= flood_messages && std::ranges::none_of(news, is_recorded_outage);
@@ -229,7 +229,7 @@ bool AlertSchedule::is_incident_due(const Entries& entries, const std::string& r
   std::optional<std::int64_t> first;
   std::int64_t last = 0;
   for (const ChronicleEntry& entry : news) {
-    if (entry.what == Happened::told && entry.resource != outage_record) continue;
+    if (entry.what == Happened::reported && entry.resource != outage_record) continue;
     last = std::max(last, entry.at_ms);
     const bool is_news = is_alarm(entry) && !is_over(entry, news) && !repetitions.delays(entry) &&
                          !(awaits_repair && had_failed(entry, entries, recipient, known.until_ms));
@@ -246,8 +246,8 @@ bool AlertSchedule::is_incident_due(const Entries& entries, const std::string& r
     return entry.what == Happened::shuts_down;
   });
   const std::int64_t waited = now_ms_ - *first;
-  if (now_.heals || planned) return waited >= (outage ? patience_ms : patience_while_healing_ms);
-  return waited >= patience_ms || (waited >= quiet_ms && now_ms_ - last >= quiet_ms);
+  if (now_.heals || planned) return waited >= (outage ? wait_max_ms : wait_while_healing_max_ms);
+  return waited >= wait_max_ms || (waited >= quiet_ms && now_ms_ - last >= quiet_ms);
 }
 
 }  // namespace systole::alerts

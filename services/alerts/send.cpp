@@ -19,7 +19,7 @@
 namespace systole::alerts {
 namespace {
 
-constexpr Duration patience = 30s;
+constexpr Duration timeout = 30s;
 constexpr const char* sendmail = "/usr/sbin/sendmail";
 
 using Curl = std::unique_ptr<CURL, Release<curl_easy_cleanup>>;
@@ -51,7 +51,7 @@ std::size_t read_rest(char* to, std::size_t size, std::size_t count, void* user)
 Result<void> perform(const Curl& transfer, std::string_view what) {
   std::array<char, CURL_ERROR_SIZE> reason{};
   curl_easy_setopt(transfer.get(), CURLOPT_ERRORBUFFER, reason.data());
-  curl_easy_setopt(transfer.get(), CURLOPT_TIMEOUT_MS, static_cast<long>(to_ms(patience)));
+  curl_easy_setopt(transfer.get(), CURLOPT_TIMEOUT_MS, static_cast<long>(to_ms(timeout)));
   curl_easy_setopt(transfer.get(), CURLOPT_NOSIGNAL, 1L);
   curl_easy_setopt(transfer.get(), CURLOPT_WRITEFUNCTION, &ignore);
   const CURLcode code = curl_easy_perform(transfer.get());
@@ -93,7 +93,7 @@ Result<void> send_by_smtp(const std::string& mail, const std::string& server, co
 
 Result<void> send_by_sendmail(const std::string& mail, const std::string& from, const std::string& to) {
   const Command command{.argv = {sendmail, "-i", "-f", from, "--", to}};
-  const auto ran = run_child(command, boot_time() + patience, mail);
+  const auto ran = run_child(command, boot_time() + timeout, mail);
   if (!ran)
     return Error{Errc::io, fmt::format("{}; name a mail server instead: systole alert add {} --smtp smtp://SERVER",
                                        ran.error().what, to)};

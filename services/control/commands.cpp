@@ -22,8 +22,8 @@ namespace {
 namespace ipc = wire::ipc;
 
 constexpr std::string_view systole_tool = "systole";
-constexpr Duration look_again = 200ms, tell_after = 5s, tell_again = 10s;
-constexpr int quiet_looks = 3;
+constexpr Duration check_again = 200ms, report_after = 5s, report_again = 10s;
+constexpr int quiet_checks = 3;
 
 int answer(ToolContext& here, const Result<ipc::Reply>& reply) {
   if (!reply) return fail(here, systole_tool, reply.error());
@@ -32,10 +32,10 @@ int answer(ToolContext& here, const Result<ipc::Reply>& reply) {
 }
 
 /// client: the command, as 'systole events' and the CIB show it.
-Result<ipc::Reply> change(DaemonLink& daemon, const std::string& client, cib::Change kind, std::string xpath,
+Result<ipc::Reply> change(DaemonLink& daemon, const std::string& client, cib::ChangeKind kind, std::string xpath,
                           std::string xml) {
   ipc::ChangeCib change;
-  change.request.change = kind;
+  change.request.kind = kind;
   change.request.scope = "constraints";
   change.request.xpath = std::move(xpath);
   change.request.xml = std::move(xml);
@@ -94,7 +94,7 @@ int clear_moves(ToolContext& here, const std::string& resource) {
                                 ? "//rsc_location[starts-with(@id,'cli-prefer-') or starts-with(@id,'cli-ban-')]"
                                 : own_constraints(resource);
   const auto reply =
-      change(*here.daemon, fmt::format("systole move {} --clear", resource), cib::Change::erase, xpath, "");
+      change(*here.daemon, fmt::format("systole move {} --clear", resource), cib::ChangeKind::erase, xpath, "");
   if (const int code = answer(here, reply); code != 0 && code != exit_code::no_such) return code;
   here.out += fmt::format("Cleared the moves of {}. The cluster now places {} by its own rules again.\n",
                           resource.empty() ? "all resources" : resource, resource.empty() ? "them" : "it");
@@ -135,11 +135,11 @@ int refuse_to_end(ToolContext& here, const std::vector<health::Ending>& endings,
 }
 
 /// Waits until the cluster is idle and everything that worked before works again.
-int wait_for_service(ToolContext& here, Duration patience, const Pause& pause, const health::StatusView& before) {
-  return wait_until(here, patience, pause, [&](const health::StatusView& now) -> std::string {
+int wait_for_service(ToolContext& here, Duration timeout, const Pause& pause, const health::StatusView& before) {
+  return wait_until(here, timeout, pause, [&](const health::StatusView& now) -> std::string {
     for (const health::Finding& outage : now.findings.of(health::Health::out_of_service)) {
       const auto is_same = [&](const health::Finding& old) {
-        return old.kind == outage.kind && old.resource == outage.resource;
+        return old.kind == outage.kind && old.resource == outage.resource && old.node == outage.node;
       };
       if (std::ranges::none_of(before.findings.all(), is_same)) return outage.text;
     }
@@ -150,7 +150,7 @@ int wait_for_service(ToolContext& here, Duration patience, const Pause& pause, c
 namespace ipc = wire::ipc;
 
 /// Returns, by node, the values of a private attribute.
-Result<std::map<std::string, std::string>> told(DaemonLink& daemon, const std::string& attribute) {
+Result<std::map<std::string, std::string>> reported(DaemonLink& daemon, const std::string& attribute) {
   ipc::QueryAttribute query;
   query.name = attribute;
   query.all_nodes = true;
@@ -175,12 +175,12 @@ std::string why_no_leader(const ipc::ClusterInfo& cluster) {
 }  // namespace
 
 /// Needs several queries in a row, because the cluster does not react to a change immediately.
-int wait_until(ToolContext& here, Duration patience, const Pause& pause,
-               const std::function<std::string(const health::StatusView&)>& what_is_missing, const Tell& tell) {
+int wait_until(ToolContext& here, Duration timeout, const Pause& pause,
+               const std::function<std::string(const health::StatusView&)>& what_is_missing, const Notify& notify) {
   int quiet = 0;
-  std::string last = "crmd did not answer", told;
-  Duration tell_at = tell_after;
-  for (Duration waited{}; waited <= patience; waited += look_again) {
+  std::string last = "crmd did not answer", reported;
+  Duration report_at = report_after;
+  for (Duration waited{}; waited <= timeout; waited += check_again) {
     const auto reply = here.daemon->ask(ipc::QueryCluster{});
     if (!reply) return fail(here, systole_tool, reply.error());
     if (!reply->cluster) return fail(here, systole_tool, refusal(*reply));
@@ -189,20 +189,20 @@ int wait_until(ToolContext& here, Duration patience, const Pause& pause,
     last = cluster.leader.empty()      ? why_no_leader(cluster)
            : cluster.under_way.empty() ? "the cluster is still working"
                                        : cluster.under_way.front();
-    if (quiet >= quiet_looks) {
+    if (quiet >= quiet_checks) {
       const auto status = gather_status(*here.daemon);
       if (!status) return fail(here, systole_tool, status.error());
       last = what_is_missing(*status);
       if (last.empty()) return exit_code::ok;
     }
-    if (tell && waited >= tell_at && last != told) {
-      tell(fmt::format("waiting: {}\n", last));
-      told = last;
-      tell_at = waited + tell_again;
+    if (notify && waited >= report_at && last != reported) {
+      notify(fmt::format("waiting: {}\n", last));
+      reported = last;
+      report_at = waited + report_again;
     }
-    pause(look_again);
+    pause(check_again);
   }
-  here.err += fmt::format("{}: timed out after {}: {}\n", systole_tool, to_text(patience), last);
+  here.err += fmt::format("{}: timed out after {}: {}\n", systole_tool, to_text(timeout), last);
   return exit_code::timeout;
 }
 
@@ -240,10 +240,10 @@ int move_resource(ToolContext& here, const MoveOptions& options, const Pause& pa
   }
   // An earlier move of the resource would contradict this one.
   const std::string client(trim(fmt::format("systole move {} {}", target->id, options.node)));
-  const auto forgotten = change(*here.daemon, client, cib::Change::erase, own_constraints(target->id), "");
+  const auto forgotten = change(*here.daemon, client, cib::ChangeKind::erase, own_constraints(target->id), "");
   if (!forgotten) return fail(here, systole_tool, forgotten.error());
   const std::int64_t until_s = options.lasts > Duration{} ? situation->now_s + to_ms(options.lasts) / 1000 : 0;
-  const auto reply = change(*here.daemon, client, cib::Change::modify, "", xml_of(wanted, until_s));
+  const auto reply = change(*here.daemon, client, cib::ChangeKind::modify, "", xml_of(wanted, until_s));
   if (const int code = answer(here, reply); code != 0) return code;
   here.out += options.node.empty() ? fmt::format("{} moves away from {}.", target->id, target->now_on)
                                    : fmt::format("{} {} on {}.", target->id,
@@ -251,7 +251,7 @@ int move_resource(ToolContext& here, const MoveOptions& options, const Pause& pa
   here.out += fmt::format(" This applies {}until you run: systole move {} --clear\n",
                           until_s > 0 ? fmt::format("for {} s, or ", to_ms(options.lasts) / 1000) : "", target->id);
   if (!options.wait) return 0;
-  if (const int code = wait_for_service(here, options.patience, pause, before); code != 0) return code;
+  if (const int code = wait_for_service(here, options.timeout, pause, before); code != 0) return code;
   const auto status = gather_status(*here.daemon);
   if (!status) return fail(here, systole_tool, status.error());
   const std::string home = home_of(*status, target->id, target->promotable);
@@ -308,7 +308,7 @@ int standby(ToolContext& here, const StandbyOptions& options, const Pause& pause
                   ? fmt::format("{} may run resources again.\n", attribute.node)
                   : fmt::format("{0} goes to standby: its resources move away. Undo: systole standby {0} --off\n",
                                 attribute.node);
-  return options.wait ? wait_for_service(here, options.patience, pause, health::make_status(*situation)) : 0;
+  return options.wait ? wait_for_service(here, options.timeout, pause, health::make_status(*situation)) : 0;
 }
 
 int maintenance(ToolContext& here, bool off) {
@@ -392,7 +392,7 @@ int why(ToolContext& here, const std::string& resource) {
   return exit_code::ok;
 }
 
-int wait_until_ready(ToolContext& here, Duration patience, const Pause& pause, const Tell& tell) {
+int wait_until_ready(ToolContext& here, Duration timeout, const Pause& pause, const Notify& notify) {
   std::string verdict;
   int code = 0;
   const auto heals = [&](const health::StatusView& now) {
@@ -400,7 +400,7 @@ int wait_until_ready(ToolContext& here, Duration patience, const Pause& pause, c
     code = now.exit_code();
     return now.findings.healing() == nullptr ? std::string() : now.findings.healing()->text;
   };
-  const int waited = wait_until(here, patience, pause, heals, tell);
+  const int waited = wait_until(here, timeout, pause, heals, notify);
   if (waited != exit_code::ok) return waited;
   if (code != 0) here.err += verdict;
   return code;
@@ -439,11 +439,11 @@ Result<health::Situation> gather_situation(DaemonLink& daemon) {
     if (!node.online) node.history.clear();
   situation.databases = health::recorded_databases(situation.configuration);
   for (auto& [resource, facts] : situation.databases) {
-    const auto notices = told(daemon, mysql::notice_attribute(resource));
-    const auto troubles = told(daemon, mysql::trouble_attribute(resource));
-    const auto figures = told(daemon, mysql::figures_attribute(resource));
+    const auto notices = reported(daemon, mysql::notice_attribute(resource));
+    const auto troubles = reported(daemon, mysql::trouble_attribute(resource));
+    const auto figures = reported(daemon, mysql::metrics_attribute(resource));
     if (!figures) return figures.error();
-    for (const auto& [node, text] : *figures) facts.figures[node] = mysql::parse_figures(text);
+    for (const auto& [node, text] : *figures) facts.figures[node] = mysql::parse_metrics(text);
     if (!notices) return notices.error();
     if (!troubles) return troubles.error();
     for (const auto& [node, text] : *notices)
@@ -452,7 +452,7 @@ Result<health::Situation> gather_situation(DaemonLink& daemon) {
       if (const auto trouble = mysql::parse_trouble(text)) facts.troubles[node] = *trouble;
   }
   if (std::ranges::count(situation.configuration.cluster_properties, web_properties, &cib::AttributeSet::id) > 0)
-    if (auto web = told(daemon, web_attribute)) situation.web = std::move(*web);
+    if (auto web = reported(daemon, web_attribute)) situation.web = std::move(*web);
   return situation;
 }
 

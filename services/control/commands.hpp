@@ -22,7 +22,7 @@ struct MoveOptions {
   bool clear = false, wait = false;
   bool force = false;  // even if a service stops
   Duration lasts{};    // how long the constraint stays; zero keeps it until it is cleared
-  Duration patience = 120s;
+  Duration timeout = 120s;
   DryRun dry_run = {};
 };
 int move_resource(ToolContext& here, const MoveOptions& options, const Pause& pause);
@@ -31,7 +31,7 @@ struct StandbyOptions {
   std::string node;  // "" is the local node
   bool off = false, wait = false;
   bool force = false;  // even if a service stops
-  Duration patience = 120s;
+  Duration timeout = 120s;
   DryRun dry_run = {};
 };
 int standby(ToolContext& here, const StandbyOptions& options, const Pause& pause);
@@ -48,13 +48,13 @@ int reload(ToolContext& here);
 int why(ToolContext& here, const std::string& resource);
 
 /// Prints a line at once, while a command is still running.
-using Tell = std::function<void(const std::string&)>;
+using Notify = std::function<void(const std::string&)>;
 /// Waits until the cluster is idle and `what_is_missing` returns "". Returns exit code 124 on a timeout. If this takes
 /// longer than a few seconds, `tell` gets what it waits for.
-int wait_until(ToolContext& here, Duration patience, const Pause& pause,
-               const std::function<std::string(const health::StatusView&)>& what_is_missing, const Tell& tell = {});
+int wait_until(ToolContext& here, Duration timeout, const Pause& pause,
+               const std::function<std::string(const health::StatusView&)>& what_is_missing, const Notify& notify = {});
 /// Waits until the cluster is idle and no replica is still catching up. Returns the exit code of `systole status`.
-int wait_until_ready(ToolContext& here, Duration patience, const Pause& pause, const Tell& tell = {});
+int wait_until_ready(ToolContext& here, Duration timeout, const Pause& pause, const Notify& notify = {});
 
 // ---- queries
 

@@ -58,7 +58,7 @@ std::string differences(const std::map<std::string, std::string>& before,
 }
 
 /// Simulates transitions until nothing is left to do. Returns false if that never happens.
-bool react(health::SimulatedCluster& cluster, std::string& out, bool with_differences = true) {
+bool react(health::SimulatedCluster& cluster, std::string& out, bool in_detail = true) {
   const auto before = places(cluster);
   std::vector<std::string> said;
   bool rests = false;
@@ -70,12 +70,12 @@ bool react(health::SimulatedCluster& cluster, std::string& out, bool with_differ
       if (std::ranges::find(said, line) == said.end()) said.push_back(std::move(line));
     }
     for (const Action* action : cluster.run(transition))
-      if (const auto words = health::in_words(*action)) said.push_back(fmt::format("  * {}\n", *words));
+      if (const auto words = health::in_words(*action, in_detail)) said.push_back(fmt::format("  * {}\n", *words));
   }
   for (const std::string& line : said) out += line;
   const std::string changed = differences(before, places(cluster));
   if (said.empty() && changed.empty()) out += "  no actions\n";
-  if (with_differences && !changed.empty()) out += "  then:\n" + changed;
+  if (in_detail && !changed.empty()) out += "  then:\n" + changed;
   if (!rests)
     out += fmt::format("  ! after {} transitions the cluster still had actions to run: it never becomes idle\n",
                        rounds_max);
@@ -182,26 +182,26 @@ int predict_loss(ToolContext& here, const std::string& node) {
 }
 
 int run_interaction(ToolContext& here, const Interaction& wanted, bool confirmed) {
-  using health::Kind = Interaction::Kind;
+  using Kind = Interaction::Kind;
   const DryRun dry_run =
       confirmed ? DryRun() : [&](const health::Situation& after) { return show_reaction(here, after); };
   switch (wanted.kind) {
-    case health::Kind::why:
+    case Kind::why:
       return why(here, wanted.resource);
-    case health::Kind::loss:
+    case Kind::loss:
       return predict_loss(here, wanted.node);
-    case health::Kind::standby:
-    case health::Kind::online:
-      return standby(here, {.node = wanted.node, .off = wanted.kind == health::Kind::online, .dry_run = dry_run}, {});
-    case health::Kind::switch_over:
-    case health::Kind::move:
+    case Kind::standby:
+    case Kind::online:
+      return standby(here, {.node = wanted.node, .off = wanted.kind == Kind::online, .dry_run = dry_run}, {});
+    case Kind::switch_over:
+    case Kind::move:
       return move_resource(here,
                            {.resource = wanted.resource,
                             .node = wanted.node,
-                            .lasts = wanted.kind == health::Kind::move ? Duration{} : switch_over_lasts,
+                            .lasts = wanted.kind == Kind::move ? Duration{} : switch_over_lasts,
                             .dry_run = dry_run},
                            {});
-    case health::Kind::cleanup:
+    case Kind::cleanup:
       if (confirmed) return cleanup(here, wanted.resource, "");
       here.out += fmt::format("The cluster would forget the failures of {}, and try again where it has failed.\n",
                               wanted.resource);

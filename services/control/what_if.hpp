@@ -8,6 +8,7 @@
 #include <vector>
 #include "common/client/daemon_link.hpp"
 #include "common/client/tool.hpp"
+#include "health/status.hpp"
 
 namespace systole::control {
 
@@ -25,9 +26,8 @@ struct WhatIfOptions {
 };
 int what_if(ToolContext& here, const WhatIfOptions& options);
 
-struct Situation;
 /// Prints what the cluster would do in this situation, and where its resources would run in the end.
-int show_reaction(ToolContext& here, const Situation& situation);
+int show_reaction(ToolContext& here, const health::Situation& situation);
 
 /// An empty `cib_file` is the running cluster.
 int why_not_on(ToolContext& here, const std::string& cib_file, const std::string& resource, const std::string& node);

@@ -118,8 +118,8 @@ Reply Answers::state(std::int64_t now_ms) {
                   {"databases", databases_json(*situation)}};
   std::string text = printed(head, Layout::one_line);
   text.erase(text.rfind('}'));
-  return {200, fmt::format(R"({},"status":{},"stories":{},"outages":{}}})", text, health::status_json(view), stories_,
-                           outages_)};
+  return {200, fmt::format(R"({},"status":{},"incidents":{},"outages":{}}})", text, health::status_json(view),
+                           incidents_, outages_)};
 }
 
 Result<void> Answers::read_chronicle(std::int64_t now_ms) {
@@ -129,14 +129,16 @@ Result<void> Answers::read_chronicle(std::int64_t now_ms) {
   if (!*changed) return {};
   mark_ = chronicle.mark;
   std::erase_if(chronicle.entries, [&](const ChronicleEntry& entry) { return entry.at_ms < now_ms - week_ms; });
-  const auto line_json = [](const health::StoryLine& line) { return Json{{"at_ms", line.at_ms}, {"text", line.text}}; };
-  stories_ = printed(
-      array(
-          health::stories_of(chronicle.entries),
-          [&](const health::Story& story) {
-            return Json{{"at_ms", story.at_ms}, {"headline", story.headline}, {"lines", array(story.lines, line_json)}};
-          }),
-      Layout::one_line);
+  const auto line_json = [](const health::IncidentLine& line) {
+    return Json{{"at_ms", line.at_ms}, {"text", line.text}};
+  };
+  incidents_ = printed(array(health::incidents_of(chronicle.entries),
+                             [&](const health::Incident& incident) {
+                               return Json{{"at_ms", incident.at_ms},
+                                           {"headline", incident.headline},
+                                           {"lines", array(incident.lines, line_json)}};
+                             }),
+                       Layout::one_line);
   outages_ = printed(outages_json(chronicle.entries), Layout::one_line);
   return {};
 }

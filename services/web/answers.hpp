@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// What a desk answers to the page: the state of the cluster, questions, and actions. It works as the user who has
+// What a worker answers to the page: the state of the cluster, questions, and actions. It works as the user who has
 // logged in, so that crmd applies its ACLs.
 #pragma once
 
@@ -29,7 +29,7 @@ class Answers {
   DaemonLink& daemon_;
   const std::string user_;
   std::uint64_t mark_ = 0;  // of the chronicle that these show:
-  std::string stories_ = "[]", outages_ = "[]";
+  std::string incidents_ = "[]", outages_ = "[]";
 };
 
 }  // namespace systole::web

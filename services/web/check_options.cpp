@@ -12,8 +12,7 @@ void describe(CLI::App& app, Options& options) {
                  "can be given several times")
       ->allow_extra_args(false)
       ->capture_default_str();
-  app.add_option("--patience", options.patience_ms,
-                 "how many milliseconds to wait for an answer of the database server")
+  app.add_option("--timeout", options.timeout_ms, "how many milliseconds to wait for an answer of the database server")
       ->check(CLI::Range(50, 60'000))
       ->capture_default_str();
   CLI::Option* const certificate =
@@ -23,7 +22,7 @@ void describe(CLI::App& app, Options& options) {
 }
 
 std::vector<std::string> words_of(const Options& options) {
-  std::vector<std::string> words{"--patience", std::to_string(options.patience_ms)};
+  std::vector<std::string> words{"--timeout", std::to_string(options.timeout_ms)};
   if (!options.resource.empty()) words.push_back("--resource=" + options.resource);
   for (const std::string& each : options.listen) words.push_back("--listen=" + each);
   if (!options.certificate.empty()) words.push_back("--certificate=" + options.certificate);

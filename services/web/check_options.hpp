@@ -15,7 +15,7 @@ namespace systole::endpoint {
 struct Options {
   std::string resource = {};  // "" is the only database
   std::vector<std::string> listen = {"*:9200"};
-  unsigned patience_ms = 1000;
+  unsigned timeout_ms = 1000;
   std::string certificate = {}, key = {};  // files; without a certificate, the service is plain HTTP
 };
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "services/web/database_sampler.hpp"
 #include <fmt/format.h>
+#include <unistd.h>
 #include <array>
 #include <ctime>
 #include <tuple>
@@ -12,6 +13,8 @@
 #include "common/client/manager.hpp"
 #include "common/os/child.hpp"
 #include "common/os/clock.hpp"
+#include "common/os/files.hpp"
+#include "common/wire/codec.hpp"
 #include "health/readiness.hpp"
 
 namespace systole::endpoint {
@@ -29,11 +32,11 @@ std::string time_in_words() {
 }
 
 /// For every client: without accounts, and without texts from the server or files.
-std::string words_of(const Error& error, const mysql::Settings& settings, Duration patience) {
+std::string words_of(const Error& error, const mysql::Settings& settings, Duration timeout) {
   if (settings.credentials_fault)
     return "the state of the database is unknown: the credentials file cannot be used; see the endpoint's log";
   if (error.code == Errc::not_connected) return fmt::format("no server listens at {}", settings.socket);
-  if (error.code == Errc::timeout) return fmt::format("the server did not answer within {} ms", to_ms(patience));
+  if (error.code == Errc::timeout) return fmt::format("the server did not answer within {} ms", to_ms(timeout));
   if (error.code == sql::no_free_connection) return "the server has no free connection";
   if (error.code == Errc::permission)
     return "the server rejects the account in the resource's parameters; see the endpoint's log";
@@ -48,7 +51,7 @@ void read_record(const Parameters& parameters, const agents::Paths& paths, Seen&
   if (seen.helper) seen.record = mysql::newer(seen.record, seen.helper->record);
 }
 
-constexpr Duration tool_patience = 3s;
+constexpr Duration tool_timeout = 3s;
 constexpr Duration read_every = 60s;       // a parameter may change without an effect on the server
 constexpr Duration read_again_after = 5s;  // after an error
 constexpr std::string_view agent_type = "mysql";
@@ -93,7 +96,7 @@ Environment call_environment(const Chosen& chosen) {
 }  // namespace
 
 Seen NodeSampler::look() {
-  const Deadline deadline = Deadline::in(patience_);
+  const Deadline deadline = Deadline::in(timeout_);
   Seen seen;
   const auto known = keeper_.known();
   if (!known) {
@@ -112,12 +115,13 @@ Seen NodeSampler::look() {
   seen.resource = now.resource;
   seen.max_slave_lag_s = now.settings.max_slave_lag_s;
   const bool kept = server_.has_value();
-  auto told = ask(now.settings, seen, deadline);
-  if (!told && kept && told.error().code == Errc::io) {  // the server has restarted or closed the idle connection
+  auto reported = ask(now.settings, seen, deadline);
+  if (!reported && kept &&
+      reported.error().code == Errc::io) {  // the server has restarted or closed the idle connection
     server_.reset();
-    told = ask(now.settings, seen, deadline);
+    reported = ask(now.settings, seen, deadline);
   }
-  if (!told) note_silence(seen, told.error());
+  if (!reported) note_silence(seen, reported.error());
   // Read the record after the server's answer, so that a newer one is not missed.
   read_record(now, agents::paths_from(process_environment()), seen);
   note_role(seen);
@@ -145,7 +149,7 @@ Result<void> NodeSampler::ask(const mysql::Settings& settings, Seen& seen, Deadl
   seen.writable = *read_only == 0;
   seen.applied = mysql::merged(list("replicated"), list("written"));
   if (!seen.writable)
-    if (const auto told = ask_stream(seen, deadline); !told) return told;
+    if (const auto reported = ask_stream(seen, deadline); !reported) return reported;
   // If the server is full, close the connection: it may be the extra one that is reserved for administrators.
   if (number("taken").value_or(0) > number("places").value_or(0)) server_.reset();
   return {};
@@ -201,7 +205,7 @@ void NodeSampler::ask_beat(Stream& stream, Deadline deadline) {
 void NodeSampler::note_silence(Seen& seen, const Error& error) {
   server_.reset();
   keeper_.doubt();
-  seen.silence = words_of(error, parameters_->settings, patience_);
+  seen.silence = words_of(error, parameters_->settings, timeout_);
   seen.detail = error.what;
   seen.writable = false;
   seen.stream.reset();
@@ -250,19 +254,16 @@ Result<cib::Configuration> read_printed(std::string_view configuration) {
   return cib::xml::read_configuration(*tree);
 }
 
-Result<Parameters> read_parameters(const std::string& wanted, const Environment& env) {
-  const auto node = own_node_name();
-  if (!node) return node.error();
-  const auto printed = query_cib("/cib/configuration");
-  if (!printed) return printed.error();
-  const auto configuration = read_printed(*printed);
+Result<Parameters> parameters_in(const std::string& printed, const std::string& node, const std::string& wanted,
+                                 const Environment& env) {
+  const auto configuration = read_printed(printed);
   if (!configuration) return configuration.error();
-  Parameters parameters{.node = std::string(trim(*node)), .resource = {}, .settings = {}};
+  Parameters parameters{.node = std::string(trim(node)), .resource = {}, .settings = {}};
   const auto chosen = choose_database(*configuration, wanted, parameters.node);
   if (!chosen) return chosen.error();
   agents::Values values(mysql::about_mysql(), call_environment(*chosen));
   if (!values.given("socket")) {
-    const auto asked = mysql::configured_options(mysql::settings_from(values), env, Deadline::in(tool_patience));
+    const auto asked = mysql::configured_options(mysql::settings_from(values), env, Deadline::in(tool_timeout));
     if (!asked) return asked.error();
     values.fall_back(mysql::about_mysql(), mysql::fallbacks_from(*asked, values));
   }
@@ -272,11 +273,29 @@ Result<Parameters> read_parameters(const std::string& wanted, const Environment&
   return parameters;
 }
 
-ParameterKeeper::ParameterKeeper(std::string wanted)
+ParameterKeeper::ParameterKeeper(std::string wanted, int memory)
     : wanted_(std::move(wanted)),
+      memory_(memory),
       env_(process_environment()),
-      known_(Error{Errc::not_connected, "waiting for the cluster to send the resource's parameters"}),
-      thread_([this] { run(); }) {}
+      known_(Error{Errc::not_connected, "waiting for the cluster to send the resource's parameters"}) {
+  const auto saved = read_file(fmt::format("/proc/self/fd/{}", memory), 2 * limits::document_bytes_max);
+  if (const auto answers = wire::decode<std::vector<std::string>>(saved ? *saved : ""); answers && answers->size() == 2)
+    if (auto earlier = parameters_in(answers->front(), answers->back(), wanted_, env_))
+      known_ = std::make_shared<const Parameters>(std::move(*earlier));
+  thread_ = std::thread([this] { run(); });
+}
+
+Result<Parameters> ParameterKeeper::ask_cluster() const {
+  const auto node = own_node_name();
+  if (!node) return node.error();
+  const auto printed = query_cib("/cib/configuration");
+  if (!printed) return printed.error();
+  auto parameters = parameters_in(*printed, *node, wanted_, env_);
+  // A successor cannot decode a part of this, and then waits for the cluster.
+  if (const std::string bytes = wire::encode(std::vector{*printed, *node}); parameters && ::ftruncate(memory_, 0) == 0)
+    std::ignore = ::pwrite(memory_, bytes.data(), bytes.size(), 0);
+  return parameters;
+}
 
 ParameterKeeper::~ParameterKeeper() {
   {
@@ -301,7 +320,7 @@ void ParameterKeeper::doubt() {
 }
 
 void ParameterKeeper::read_again() {
-  auto read = read_parameters(wanted_, env_);
+  auto read = ask_cluster();
   const std::scoped_lock lock(guard_);
   if (read && known_ && essence_of(*read) == essence_of(**known_)) return;  // keep open connections
   if (read)

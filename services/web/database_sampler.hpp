@@ -39,14 +39,17 @@ Result<Chosen> choose_database(const cib::Configuration& configuration, std::str
 /// Parses the output of `cibadmin --query --scope configuration`.
 Result<cib::Configuration> read_printed(std::string_view configuration);
 
-/// Queries the cluster, and reads other settings from the server's configuration.
-Result<Parameters> read_parameters(const std::string& wanted, const Environment& env);
+/// Reads the settings that the CIB does not have from the server's configuration.
+Result<Parameters> parameters_in(const std::string& printed, const std::string& node, const std::string& wanted,
+                                 const Environment& env);
 
 class ParameterKeeper {
  public:
   using Known = Result<std::shared_ptr<const Parameters>>;
 
-  explicit ParameterKeeper(std::string wanted);
+  /// memory: a file in which the cluster's last answer outlasts this process, because the cluster manager may be down
+  /// when the next one starts. It contains passwords.
+  ParameterKeeper(std::string wanted, int memory);
   ~ParameterKeeper();
   ParameterKeeper(const ParameterKeeper&) = delete;
   ParameterKeeper& operator=(const ParameterKeeper&) = delete;
@@ -59,8 +62,10 @@ class ParameterKeeper {
  private:
   void run();
   void read_again();
+  Result<Parameters> ask_cluster() const;
 
   const std::string wanted_;
+  const int memory_;
   const Environment env_;
   mutable std::mutex guard_;
   std::condition_variable wake_;
@@ -71,8 +76,8 @@ class ParameterKeeper {
 
 class NodeSampler {
  public:
-  /// `keeper` must outlive this object. A query takes at most `patience`.
-  NodeSampler(ParameterKeeper& keeper, Duration patience) : keeper_(keeper), patience_(patience) {}
+  /// `keeper` must outlive this object. A query takes at most `timeout`.
+  NodeSampler(ParameterKeeper& keeper, Duration timeout) : keeper_(keeper), timeout_(timeout) {}
 
   /// Must always be called from the same thread.
   Seen look();
@@ -85,7 +90,7 @@ class NodeSampler {
   void note_role(Seen& seen);
 
   ParameterKeeper& keeper_;
-  const Duration patience_;
+  const Duration timeout_;
   std::shared_ptr<const Parameters> parameters_;
   std::optional<mysql::Server> server_;
   std::string progress_;  // of the receiver, to see whether it still receives

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// How the web server talks to its desks over a stream socket: frames with a 32-bit length in the order of this machine.
-// A request is a list of fields, see request_text(). A reply begins with the three digits of the HTTP status, and then
-// has the body.
+// How the web server talks to its workers over a stream socket: frames with a 32-bit length in the order of this
+// machine. A request is a list of fields, see request_text(). A reply begins with the three digits of the HTTP status,
+// and then has the body.
 #pragma once
 
 #include <cstddef>
@@ -21,8 +21,8 @@ inline constexpr std::size_t request_bytes_max = 64 << 10, reply_bytes_max = 16 
 std::optional<std::string> read_frame(int socket, std::size_t bytes_max);
 bool write_frame(int socket, std::string_view text);
 
-/// A desk reads its first request with root's rights, so the format is as simple as possible: the fields are separated
-/// by NUL bytes. A login has user, password and the browser's address; other requests have path and body.
+/// A worker reads its first request with root's rights, so the format is as simple as possible: the fields are
+/// separated by NUL bytes. A login has user, password and the browser's address; other requests have path and body.
 std::string request_text(const std::vector<std::string>& fields);
 /// Blocks. Returns nullopt as read_frame() does, and if the number of fields is not `count`.
 std::optional<std::vector<std::string>> read_request(int socket, std::size_t count);

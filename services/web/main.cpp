@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // systole-web serves the web page, the metrics and the health checks. It begins as root and becomes two processes: the
-// gate, which keeps root's rights only to start desks, and the server, which has none and can see no files.
+// supervisor, which keeps root's rights only to start workers, and the server, which has none and can see no files.
 //
 // usage: systole-web ADDRESS [WHY]     crmd runs it while the page is enabled. stdin listens on the address, or WHY
 // says why crmd cannot listen there.
@@ -20,6 +20,7 @@
 #include <filesystem>
 #include <map>
 
+#include <sys/mman.h>
 #include <sys/wait.h>
 #include <CLI/CLI.hpp>
 #include "agents/kit/logging.hpp"
@@ -94,14 +95,23 @@ struct Service {
   std::optional<http::ServerCertificate> certificate;
   std::map<std::string, Response> page;
   endpoint::Options checks;
+  Fd checks_memory;  // only for their worker
   Log log;
 };
 
-int serve(Service& service, const Fd& gate, pid_t parent) {
+int serve(Service& service, const Fd& supervisor, pid_t parent) {
   ::setsid();  // without the terminal of an administrator
+  service.checks_memory.reset();
+  if (!service.page
+           .empty()) {  // the supervisor must not read this key: workers inherit its memory, and become other users
+    const auto file = certificate_file();
+    auto certificate = file ? http::ServerCertificate::read(*file, *file, [](const Result<void>&) {}) : file.error();
+    if (!certificate) return fail(certificate.error());
+    service.certificate = std::move(*certificate);
+  }
   boost::asio::io_context context(1);
-  Site site(context, gate.get(), service.page, service.log,
-            std::chrono::milliseconds(service.checks.patience_ms) + hand_over);
+  Site site(context, supervisor.get(), service.page, service.log,
+            std::chrono::milliseconds(service.checks.timeout_ms) + hand_over);
   HttpServer server(context, std::bind_front(&Site::answer, &site),
                     service.certificate ? &*service.certificate : nullptr);
   for (Fd& each : service.listeners) server.accept_on(std::move(each));
@@ -112,27 +122,25 @@ int serve(Service& service, const Fd& gate, pid_t parent) {
   return exit_code::ok;
 }
 
-/// Runs one server, until it ends or `continues` returns false. The desks end with it.
+/// Runs one server, until it ends or `continues` returns false. The workers end with it.
 Result<void> run(Service& service, const std::function<bool()>& continues) {
   std::array<int, 2> ends{-1, -1};
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0) return errno_error("socketpair");
   Fd ours(ends[0]), theirs(ends[1]);
-  const pid_t gate = ::getpid(), server = ::fork();
+  const pid_t supervisor = ::getpid(), server = ::fork();
   if (server < 0) return errno_error("fork");
   if (server == 0) {
     ours.reset();
-    ::_exit(serve(service, theirs, gate));
+    ::_exit(serve(service, theirs, supervisor));
   }
   theirs.reset();
-  const auto serve_desk = [&](DeskKind kind, const Fd& socket) {
-    // Desks work as other users, who must get neither the port nor the key.
+  const auto serve_worker = [&](WorkerKind kind, const Fd& socket) {
     service.listeners.clear();
-    service.certificate.reset();
-    if (kind == DeskKind::checks) return serve_checks(socket, service.checks, service.log);
-    if (service.page.empty()) return;
-    kind == DeskKind::metrics ? serve_metrics(socket, given_certificate_end()) : serve_user(socket);
+    if ((kind == WorkerKind::checks) != service.page.empty()) return;
+    if (kind == WorkerKind::checks) return serve_checks(socket, service.checks, service.checks_memory, service.log);
+    kind == WorkerKind::metrics ? serve_metrics(socket, given_certificate_end()) : serve_user(socket);
   };
-  run_gate(ours, serve_desk, continues);
+  run_supervisor(ours, serve_worker, continues);
   ::kill(server, SIGKILL);
   int status = 0;
   if (::waitpid(server, &status, 0) == server && WIFEXITED(status) && WEXITSTATUS(status) == exit_code::permission)
@@ -149,12 +157,8 @@ int serve_page() {
       std::freopen("/dev/null", "r", stdin) == nullptr)
     return fail(errno_error("cannot move the socket"));
   const auto version = http::version_of_file(given_certificate);
-  const auto file = certificate_file();
-  auto certificate = file ? http::ServerCertificate::read(*file, *file, [](const Result<void>&) {}) : file.error();
-  if (!certificate) return fail(certificate.error());
   auto page = read_page();
   if (!page) return fail(page.error());
-  service.certificate = std::move(*certificate);
   service.page = std::move(*page);
   // The server cannot read a renewed certificate, so all processes end then, and crmd starts them again.
   const auto ran = run(service, [version] { return http::version_of_file(given_certificate) == version; });
@@ -186,6 +190,7 @@ Result<void> listen(Service& service) {
 int serve_only_checks(const endpoint::Options& options) {
   Service service;
   service.checks = options;
+  service.checks_memory = Fd(::memfd_create("parameters", MFD_CLOEXEC));
   Environment env = process_environment();
   env["OCF_RESOURCE_INSTANCE"] = options.resource.empty() ? "database" : options.resource;
   const bool terminal = ::isatty(STDERR_FILENO) == 1;

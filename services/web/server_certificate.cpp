@@ -48,11 +48,14 @@ Result<std::int64_t> use_certificate(ssl::context& context, const std::string& p
 
 }  // namespace
 
-ServerCertificate::ServerCertificate(std::string certificate, std::string key, Receiver told)
-    : certificate_(std::move(certificate)), key_(std::move(key)), told_(std::move(told)), context_(new_context()) {}
+ServerCertificate::ServerCertificate(std::string certificate, std::string key, Receiver reported)
+    : certificate_(std::move(certificate)),
+      key_(std::move(key)),
+      reported_(std::move(reported)),
+      context_(new_context()) {}
 
-Result<ServerCertificate> ServerCertificate::read(std::string certificate, std::string key, Receiver told) {
-  ServerCertificate one(std::move(certificate), std::move(key), std::move(told));
+Result<ServerCertificate> ServerCertificate::read(std::string certificate, std::string key, Receiver reported) {
+  ServerCertificate one(std::move(certificate), std::move(key), std::move(reported));
   one.version_ = one.version();
   if (auto loaded = one.load(); !loaded) return loaded.error();
   return one;
@@ -80,7 +83,7 @@ Result<void> ServerCertificate::load() {
 ssl::context& ServerCertificate::current() {
   if (const Version now = version(); now != version_) {
     version_ = now;
-    told_(load());
+    reported_(load());
   }
   return context_;
 }

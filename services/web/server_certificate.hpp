@@ -31,7 +31,7 @@ class ServerCertificate {
   using Receiver = std::function<void(const Result<void>&)>;
 
   /// Both files are in PEM format. They may be the same file.
-  static Result<ServerCertificate> read(std::string certificate, std::string key, Receiver told);
+  static Result<ServerCertificate> read(std::string certificate, std::string key, Receiver reported);
 
   /// Returns the context for a new connection. If the files have changed but cannot be used, for example because only
   /// one of them has been replaced so far, the previous certificate stays in use.
@@ -43,12 +43,12 @@ class ServerCertificate {
  private:
   using Version = std::array<FileVersion, 2>;
 
-  ServerCertificate(std::string certificate, std::string key, Receiver told);
+  ServerCertificate(std::string certificate, std::string key, Receiver reported);
   Version version() const;
   Result<void> load();
 
   std::string certificate_, key_;
-  Receiver told_;
+  Receiver reported_;
   Version version_{};
   std::int64_t expires_s_ = 0;
   boost::asio::ssl::context context_;

@@ -70,18 +70,18 @@ Response response_of(Reply reply) {
 
 }  // namespace
 
-Site::Site(boost::asio::io_context& context, int gate, std::map<std::string, Response> files, Log& log,
+Site::Site(boost::asio::io_context& context, int supervisor, std::map<std::string, Response> files, Log& log,
            Duration check_timeout)
     : context_(context),
-      gate_(gate),
+      supervisor_(supervisor),
       files_(std::move(files)),
       log_(log),
       check_timeout_(check_timeout),
-      broom_(context) {}
+      sweep_timer_(context) {}
 
 void Site::begin() {
   end_old_sessions();
-  if (files_.empty())  // the desks need some time to start
+  if (files_.empty())  // the workers need some time to start
     answer_check({.target = "/health"}, [](const Response&) {});
   else
     ask_metrics({.target = "/api/history"}, [](const Response&) {});
@@ -89,7 +89,7 @@ void Site::begin() {
 
 void Site::answer(const Request& request, const Receiver& receiver) {
   const std::string path = request.path(), token = token_in(request.header("cookie"));
-  const bool is_check = files_.empty() || (!files_.contains(path) && endpoint::parse_question(path));
+  const bool is_check = files_.empty();
   if (request.lacks_tls) return receiver(demand_tls(request, !is_check));
   if (is_check) return answer_check(request, receiver);
   const bool reads = request.method == "GET";
@@ -103,7 +103,7 @@ void Site::answer(const Request& request, const Receiver& receiver) {
     return receiver(response_of(refusal(405, "this method is not allowed")));
   if (path == "/api/login") return log_in(request, receiver);
   const auto session = sessions_.find(token);
-  if (session == sessions_.end() || session->second.desk->has_ended())
+  if (session == sessions_.end() || session->second.worker->has_ended())
     return receiver(response_of(refusal(401, "you are not logged in")));
   if (path == "/api/logout") {
     log_out(token);
@@ -111,8 +111,8 @@ void Site::answer(const Request& request, const Receiver& receiver) {
   }
   session->second.used = boot_time();
   if (path == "/api/history") return ask_metrics(request, receiver);
-  session->second.desk->ask(request_text({path, request.body}),
-                            [receiver](Reply reply) { receiver(response_of(std::move(reply))); });
+  session->second.worker->ask(request_text({path, request.body}),
+                              [receiver](Reply reply) { receiver(response_of(std::move(reply))); });
 }
 
 void Site::log_in(const Request& request, const Receiver& receiver) {
@@ -141,24 +141,24 @@ void Site::check_waiting_logins() {
 }
 
 void Site::check(const Login& login) {
-  auto socket = open_desk(gate_, DeskKind::user);
+  auto socket = open_worker(supervisor_, WorkerKind::user);
   if (!socket) {
     logins_.erase(login.address);
     return refuse_unchecked(login, 503, socket.error().what);
   }
-  const auto link = std::make_shared<DeskLink>(context_, std::move(*socket));
+  const auto link = std::make_shared<WorkerLink>(context_, std::move(*socket));
   ++checks_;
   // A refusal always takes the same time. It slows down this address, but no other.
   const auto delay = std::make_shared<boost::asio::steady_timer>(context_, refusal_delay);
   const std::string question = request_text({login.user, login.password, login.address});
   link->ask(question, [this, weak = std::weak_ptr(link), delay, receiver = login.receiver, user = login.user,
                        address = login.address](Reply reply) {
-    const auto desk = weak.lock();  // it is the caller, and would never be freed if it owned itself
+    const auto worker = weak.lock();  // it is the caller, and would never be freed if it owned itself
     --checks_;
     check_waiting_logins();
     if (reply.status != 200) {
       log_.warning("login from {} failed for user {}", address, quoted_name(user));
-      desk->end();
+      worker->end();
       return delay->async_wait([this, delay, receiver, address, reply](const boost::system::error_code&) {
         logins_.erase(address);
         receiver(response_of(reply));
@@ -169,14 +169,14 @@ void Site::check(const Login& login) {
     logins_.erase(address);
     const std::string token = new_token();
     make_room_for(user);
-    sessions_[token] = {.desk = desk, .user = user, .began = boot_time(), .used = boot_time()};
+    sessions_[token] = {.worker = worker, .user = user, .began = boot_time(), .used = boot_time()};
     Response response = response_of(std::move(reply));
     response.headers["Set-Cookie"] = cookie(token);
     receiver(std::move(response));
   });
 }
 
-/// Ends the session that the user has not used for the longest time, so that one user cannot occupy all desks.
+/// Ends the session that the user has not used for the longest time, so that one user cannot occupy all workers.
 void Site::make_room_for(const std::string& user) {
   std::multimap<Time, std::string> own;
   for (const auto& [token, session] : sessions_)
@@ -187,13 +187,13 @@ void Site::make_room_for(const std::string& user) {
 void Site::log_out(const std::string& token) {
   const auto session = sessions_.find(token);
   if (session == sessions_.end()) return;
-  session->second.desk->end();
+  session->second.worker->end();
   sessions_.erase(session);
 }
 
 void Site::ask_metrics(const Request& request, const Receiver& receiver) {
   const std::string type = request.path() == "/metrics" ? metrics_type(request.header("accept")) : "application/json";
-  ask_shared(DeskKind::metrics, request.path(), metrics_timeout, [type, receiver](const Reply& reply) {
+  ask_shared(WorkerKind::metrics, request.path(), metrics_timeout, [type, receiver](const Reply& reply) {
     receiver(reply.status == 200 ? Response{.type = type, .body = reply.body} : response_of(reply));
   });
 }
@@ -209,34 +209,34 @@ void Site::answer_check(const Request& request, const Receiver& receiver) {
   const auto question = endpoint::parse_question(request.target);
   if (!question)
     return send(endpoint::refusal(question.error().code == Errc::not_found ? 404 : 400, question.error().what));
-  ask_shared(DeskKind::checks, "/health", check_timeout_, [send, question = *question](const Reply& state) {
+  ask_shared(WorkerKind::checks, "/health", check_timeout_, [send, question = *question](const Reply& state) {
     send(endpoint::answer(question, state.status == 200 ? state.body : ""));
   });
 }
 
-void Site::ask_shared(DeskKind kind, const std::string& path, Duration timeout, DeskLink::Receiver receiver) {
-  std::shared_ptr<DeskLink>& desk = shared_desks_[kind];
-  if (!desk || desk->has_ended()) {
-    auto socket = open_desk(gate_, kind);
+void Site::ask_shared(WorkerKind kind, const std::string& path, Duration timeout, WorkerLink::Receiver receiver) {
+  std::shared_ptr<WorkerLink>& worker = shared_workers_[kind];
+  if (!worker || worker->has_ended()) {
+    auto socket = open_worker(supervisor_, kind);
     if (!socket) return receiver(refusal(503, socket.error().what));
-    desk = std::make_shared<DeskLink>(context_, std::move(*socket));
+    worker = std::make_shared<WorkerLink>(context_, std::move(*socket));
   }
   Shared& shared = shared_.try_emplace(path, Shared{boost::asio::steady_timer(context_)}).first->second;
   const auto answer_all = [&shared](const Reply& reply) {
     shared.timeout.expires_at(boost::asio::steady_timer::time_point::max());
-    for (const DeskLink::Receiver& each : std::exchange(shared.waiting, {})) each(reply);
+    for (const WorkerLink::Receiver& each : std::exchange(shared.waiting, {})) each(reply);
   };
   shared.waiting.push_back(std::move(receiver));
   if (shared.waiting.size() == 1) {
     shared.timeout.expires_after(timeout);
     shared.timeout.async_wait([&shared, answer_all](const boost::system::error_code& stopped) {
-      // The request to the desk continues, and later clients wait for its result.
+      // The request to the worker continues, and later clients wait for its result.
       if (!stopped && shared.timeout.expiry() <= std::chrono::steady_clock::now())
         answer_all(refusal(503, "no answer in time"));
     });
   }
   if (std::exchange(shared.is_asked, true)) return;
-  desk->ask(path, [&shared, answer_all](const Reply& reply) {
+  worker->ask(path, [&shared, answer_all](const Reply& reply) {
     shared.is_asked = false;
     answer_all(reply);
   });
@@ -248,12 +248,12 @@ void Site::end_old_sessions() {
   const Time now = boot_time();
   std::erase_if(sessions_, [now](const auto& each) {
     const Session& session = each.second;
-    const bool over = session.desk->has_ended() || now - session.used > idle_max || now - session.began > session_max;
-    if (over) session.desk->end();
+    const bool over = session.worker->has_ended() || now - session.used > idle_max || now - session.began > session_max;
+    if (over) session.worker->end();
     return over;
   });
-  broom_.expires_after(sweep_every);
-  broom_.async_wait([this](const boost::system::error_code& stopped) {
+  sweep_timer_.expires_after(sweep_every);
+  sweep_timer_.async_wait([this](const boost::system::error_code& stopped) {
     if (!stopped) end_old_sessions();
   });
 }

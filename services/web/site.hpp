@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Decides how the web server answers each request: with a file of the page, with what a desk says to the user who has
-// logged in, with the metrics, or with the result of a health check.
+// Decides how the web server answers each request: with a file of the page, with what a worker says to the user who has
+// logged in, or with the metrics. A server without a page answers only health checks, and only it does: they need no
+// login.
 //
 // A stranger's page cannot use a user's session: the cookie is sent to no request from elsewhere (SameSite=Strict), and
 // every request to /api/ needs a header that other pages cannot send.
@@ -58,9 +59,9 @@ class Site {
   static constexpr unsigned lines_per_minute_max = 300;
   static constexpr Duration idle_max = 1h, session_max = 12h;
 
-  /// `gate`: the socket to the gate. `files`: by path, such as "/app.js"; without any, it answers only health checks.
-  /// `log` gets each attempt to log in. A health check fails after `check_timeout`.
-  Site(boost::asio::io_context& context, int gate, std::map<std::string, Response> files, Log& log,
+  /// `supervisor`: the socket to the supervisor. `files`: by path, such as "/app.js"; without any, it answers only
+  /// health checks. `log` gets each attempt to log in. A health check fails after `check_timeout`.
+  Site(boost::asio::io_context& context, int supervisor, std::map<std::string, Response> files, Log& log,
        Duration check_timeout = 1200ms);
   /// Begins to collect values for the plots.
   void begin();
@@ -68,7 +69,7 @@ class Site {
 
  private:
   struct Session {
-    std::shared_ptr<DeskLink> desk;
+    std::shared_ptr<WorkerLink> worker;
     std::string user;
     Time began{}, used{};
   };
@@ -76,13 +77,13 @@ class Site {
     std::string user, password, address;
     Receiver receiver;
   };
-  /// All clients that wait for the same thing share one request to the desk, so that none can fill its queue.
+  /// All clients that wait for the same thing share one request to the worker, so that none can fill its queue.
   struct Shared {
     boost::asio::steady_timer timeout;
-    std::vector<DeskLink::Receiver> waiting = {};
+    std::vector<WorkerLink::Receiver> waiting = {};
     bool is_asked = false;
   };
-  void ask_shared(DeskKind kind, const std::string& path, Duration timeout, DeskLink::Receiver receiver);
+  void ask_shared(WorkerKind kind, const std::string& path, Duration timeout, WorkerLink::Receiver receiver);
   void answer_check(const Request& request, const Receiver& receiver);
   void log_in(const Request& request, const Receiver& receiver);
   void refuse_unchecked(const Login& login, unsigned status, std::string_view why);
@@ -94,19 +95,19 @@ class Site {
   void end_old_sessions();
 
   boost::asio::io_context& context_;
-  const int gate_;
+  const int supervisor_;
   const std::map<std::string, Response> files_;
   Log& log_;
   std::map<std::string, Session> sessions_;  // by token
   const Duration check_timeout_;
-  std::map<DeskKind, std::shared_ptr<DeskLink>> shared_desks_;
+  std::map<WorkerKind, std::shared_ptr<WorkerLink>> shared_workers_;
   std::map<std::string, Shared> shared_;      // by path
   unsigned checks_ = 0;                       // of passwords, in progress
   std::set<std::string> logins_;              // addresses that wait for the answer to a login
   std::multimap<unsigned, Login> unchecked_;  // by the failures of their address, so that guesses wait for other logins
   LoginLimits limits_;
   unsigned refusals_ = 0;  // without a check, in this minute
-  boost::asio::steady_timer broom_;
+  boost::asio::steady_timer sweep_timer_;
 };
 
 }  // namespace systole::web

@@ -15,7 +15,7 @@
 namespace systole::web {
 namespace {
 
-/// One byte, and the socket to the new desk; without a socket, there are too many desks.
+/// One byte, and the socket to the new worker; without a socket, there are too many workers.
 struct Message {
   char byte = 0;
   iovec data{&byte, 1};
@@ -45,25 +45,25 @@ bool send_socket(int server, int socket) {
   return ::sendmsg(server, &message.head, MSG_NOSIGNAL) == 1;
 }
 
-/// Users with a shell could stop their own desks, so that they never end and others get none.
-void reap(std::set<pid_t>& desks) {
-  std::erase_if(desks, [](pid_t desk) {
+/// Users with a shell could stop their own workers, so that they never end and others get none.
+void reap(std::set<pid_t>& workers) {
+  std::erase_if(workers, [](pid_t worker) {
     int status = 0;
-    if (::waitpid(desk, &status, WNOHANG | WUNTRACED) == 0) return false;
-    return !WIFSTOPPED(status) || ::kill(desk, SIGKILL) != 0;
+    if (::waitpid(worker, &status, WNOHANG | WUNTRACED) == 0) return false;
+    return !WIFSTOPPED(status) || ::kill(worker, SIGKILL) != 0;
   });
 }
 
 }  // namespace
 
-void run_gate(const Fd& server, const std::function<void(DeskKind, Fd socket)>& serve,
-              const std::function<bool()>& continues) {
-  constexpr int look_every_ms = 1000;
-  static std::set<pid_t> desks;  // those of an earlier server may still have to be reaped
+void run_supervisor(const Fd& server, const std::function<void(WorkerKind, Fd socket)>& serve,
+                    const std::function<bool()>& continues) {
+  constexpr int check_interval_ms = 1000;
+  static std::set<pid_t> workers;  // those of an earlier server may still have to be reaped
   while (continues()) {
     pollfd waits{server.get(), POLLIN, 0};
-    const bool is_asked = ::poll(&waits, 1, look_every_ms) > 0;
-    reap(desks);
+    const bool is_asked = ::poll(&waits, 1, check_interval_ms) > 0;
+    reap(workers);
     if (!is_asked) continue;
     char kind = 0;
     const ssize_t got = ::recv(server.get(), &kind, 1, 0);
@@ -71,26 +71,26 @@ void run_gate(const Fd& server, const std::function<void(DeskKind, Fd socket)>& 
     if (got <= 0) return;
     std::array<int, 2> ends{-1, -1};
     const bool possible =
-        desks.size() < desks_max && ::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) == 0;
+        workers.size() < workers_max && ::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) == 0;
     Fd theirs(ends[0]), ours(ends[1]);
     const pid_t child = possible ? ::fork() : -1;
     if (child == 0) {
       theirs.reset();
       ::close(server.get());
-      serve(static_cast<DeskKind>(kind), std::move(ours));
+      serve(static_cast<WorkerKind>(kind), std::move(ours));
       ::_exit(0);
     }
-    if (child > 0) desks.insert(child);
+    if (child > 0) workers.insert(child);
     if (!send_socket(server.get(), child > 0 ? theirs.get() : -1)) return;
   }
 }
 
-Result<Fd> open_desk(int gate, DeskKind kind) {
+Result<Fd> open_worker(int supervisor, WorkerKind kind) {
   const char byte = static_cast<char>(kind);
-  if (::send(gate, &byte, 1, MSG_NOSIGNAL) != 1) return errno_error("cannot ask for a desk");
+  if (::send(supervisor, &byte, 1, MSG_NOSIGNAL) != 1) return errno_error("cannot ask for a worker");
   Message message;
   message.make_room();
-  if (::recvmsg(gate, &message.head, MSG_CMSG_CLOEXEC) != 1) return errno_error("no answer from the gate");
+  if (::recvmsg(supervisor, &message.head, MSG_CMSG_CLOEXEC) != 1) return errno_error("no answer from the supervisor");
   const cmsghdr* const rights = CMSG_FIRSTHDR(&message.head);
   if (rights == nullptr || rights->cmsg_type != SCM_RIGHTS) return Error{Errc::refused, "too many users are logged in"};
   int socket = -1;

@@ -11,14 +11,14 @@ using Code = boost::system::error_code;
 
 namespace {
 
-constexpr auto patience = std::chrono::seconds(120);
+constexpr auto timeout = std::chrono::seconds(120);
 
 }  // namespace
 
-DeskLink::DeskLink(boost::asio::io_context& context, Fd socket)
+WorkerLink::WorkerLink(boost::asio::io_context& context, Fd socket)
     : socket_(context, boost::asio::local::stream_protocol(), socket.release()), bound_(context) {}
 
-void DeskLink::ask(const std::string& request, Receiver receiver) {
+void WorkerLink::ask(const std::string& request, Receiver receiver) {
   if (has_ended()) return receiver(refusal(502, "your session has ended"));
   if (waiting_.size() >= waiting_max) return receiver(refusal(429, "too many requests at once"));
   const auto size = static_cast<std::uint32_t>(request.size());
@@ -27,8 +27,8 @@ void DeskLink::ask(const std::string& request, Receiver receiver) {
   if (waiting_.size() == 1) next();
 }
 
-void DeskLink::next() {
-  bound_.expires_after(patience);
+void WorkerLink::next() {
+  bound_.expires_after(timeout);
   bound_.async_wait([self = shared_from_this()](const Code& stopped) {
     if (!stopped) self->end();
   });
@@ -39,7 +39,7 @@ void DeskLink::next() {
                            });
 }
 
-void DeskLink::read_reply() {
+void WorkerLink::read_reply() {
   boost::asio::async_read(socket_, boost::asio::buffer(&size_, sizeof size_),
                           [self = shared_from_this()](const Code& error, std::size_t) {
                             if (error || self->size_ > reply_bytes_max) return self->end();
@@ -52,7 +52,7 @@ void DeskLink::read_reply() {
                           });
 }
 
-void DeskLink::answer(Reply reply) {
+void WorkerLink::answer(Reply reply) {
   if (waiting_.empty()) return;
   bound_.cancel();
   const Receiver receiver = std::move(waiting_.front().receiver);
@@ -61,7 +61,7 @@ void DeskLink::answer(Reply reply) {
   receiver(std::move(reply));
 }
 
-void DeskLink::end() {
+void WorkerLink::end() {
   if (has_ended()) return;
   Code ignored;
   socket_.close(ignored);

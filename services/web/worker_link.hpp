@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The server's end of the connection to a desk. Requests are answered one after the other.
+// The server's end of the connection to a worker. Requests are answered one after the other.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
@@ -16,17 +16,18 @@
 
 namespace systole::web {
 
-class DeskLink : public std::enable_shared_from_this<DeskLink> {
+class WorkerLink : public std::enable_shared_from_this<WorkerLink> {
  public:
   using Receiver = std::function<void(Reply)>;
   static constexpr std::size_t waiting_max = 32;
 
-  DeskLink(boost::asio::io_context& context, Fd socket);
+  WorkerLink(boost::asio::io_context& context, Fd socket);
 
-  /// `request`: see request_text(). The answer has status 502 if the desk has ended, and 429 if too many requests wait.
+  /// `request`: see request_text(). The answer has status 502 if the worker has ended, and 429 if too many requests
+  /// wait.
   void ask(const std::string& request, Receiver receiver);
   bool has_ended() const { return !socket_.is_open(); }
-  /// The desk then ends, too.
+  /// The worker then ends, too.
   void end();
 
  private:

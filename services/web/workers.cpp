@@ -88,7 +88,7 @@ class Collector {
  public:
   Collector(Fd file, std::string_view saved, std::int64_t certificate_end_s)
       : file_(std::move(file)), history_(saved), state_(std::to_string(certificate_end_s)) {
-    daemon_.set_patience(daemon_timeout);
+    daemon_.set_timeout(daemon_timeout);
   }
 
   void sample() {
@@ -138,7 +138,7 @@ void serve_user(const Fd& server) {
   auto login = read_request(server.get(), 3);
   if (!login) return;
   const std::string name = (*login)[0];
-  // Without root, a desk cannot see whose account was locked or got a new password. So any such change ends it.
+  // Without root, a worker cannot see whose account was locked or got a new password. So any such change ends it.
   const auto passwords = http::version_of_file("/etc/shadow");
   const auto user = log_in(name, (*login)[1], (*login)[2]);
   ::alarm(0);
@@ -147,7 +147,7 @@ void serve_user(const Fd& server) {
   if (!become_user(*user)) return refuse("this server cannot work as that user");
   if (!write_frame(server.get(), reply_text({200, printed({{"user", name}}, Layout::one_line)}))) return;
   SocketLink daemon;
-  daemon.set_patience(daemon_timeout);
+  daemon.set_timeout(daemon_timeout);
   Answers answers(daemon, name);
   Time checked = boot_time();
   while (const auto request = read_request(server.get(), 2)) {
@@ -179,10 +179,10 @@ void serve_metrics(const Fd& server, std::int64_t certificate_end_s) {
   }
 }
 
-void serve_checks(const Fd& server, const endpoint::Options& options, Log& log) {
+void serve_checks(const Fd& server, const endpoint::Options& options, const Fd& memory, Log& log) {
   constexpr Duration sample_valid = 100ms;
-  endpoint::ParameterKeeper keeper(options.resource);
-  endpoint::NodeSampler sampler(keeper, std::chrono::milliseconds(options.patience_ms));
+  endpoint::ParameterKeeper keeper(options.resource, memory.get());
+  endpoint::NodeSampler sampler(keeper, std::chrono::milliseconds(options.timeout_ms));
   std::string state, logged;
   for (Time valid_until{}; read_request(server.get(), 1);) {
     if (boot_time() >= valid_until) {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// What the processes do that the gate starts: each begins as root, becomes another user, and then answers the server.
+// What the processes do that the supervisor starts: each begins as root, becomes another user, and then answers the
+// server.
 #pragma once
 
 #include "common/base/handles.hpp"
@@ -17,8 +18,8 @@ void serve_user(const Fd& server);
 void serve_metrics(const Fd& server, std::int64_t certificate_end_s);
 
 /// Stays root, and answers each request with the public state of this node's database. It logs each change of that
-/// state.
-void serve_checks(const Fd& server, const endpoint::Options& options, Log& log);
+/// state. memory: see ParameterKeeper.
+void serve_checks(const Fd& server, const endpoint::Options& options, const Fd& memory, Log& log);
 /// Sets web_attribute, so that `systole status` knows whether the page works.
 void publish_state(DaemonLink& daemon, const std::string& state);
 

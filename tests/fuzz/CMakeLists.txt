@@ -20,6 +20,7 @@ function(systole_fuzz name)
   endif()
   add_test(NAME ${name} COMMAND ${name} ${arguments})
   set_tests_properties(${name} PROPERTIES LABELS fuzz TIMEOUT 900)
+  systole_sanitize_in_ci(${name})
 endfunction()
 
 systole_fuzz(fuzz_cib cib_xml)

@@ -98,8 +98,8 @@ void promise(bool kept, const std::string& what) {
 void try_change(Dice& dice, const std::string& document, const std::string& fragment, const std::string& xpath) {
   static const std::vector<std::string> scopes = {
       "", "resources", "status", "constraints", "configuration", "rsc_defaults"};
-  Request request;
-  request.change = static_cast<Change>(dice.below(7));
+  Change request;
+  request.kind = static_cast<ChangeKind>(dice.below(7));
   request.scope = scopes[dice.below(scopes.size())];
   if (dice.chance(1, 3)) request.xpath = xpath;
   request.xml = fragment;
@@ -113,7 +113,7 @@ void try_change(Dice& dice, const std::string& document, const std::string& frag
   const auto patch = diff(document, changed->document, false);
   promise(static_cast<bool>(patch), "no difference could be made");
   if (patch->empty()) return;
-  const auto again = apply(document, {}, {}, {.change = Change::patch, .xml = *patch}, 0);
+  const auto again = apply(document, {}, {}, {.kind = ChangeKind::patch, .xml = *patch}, 0);
   promise(static_cast<bool>(again), "a difference does not fit: " + *patch + document);
   const auto left = query(again->document, "configuration", "", false),
              right = query(changed->document, "configuration", "", false);

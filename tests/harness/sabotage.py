@@ -7,7 +7,9 @@ person could. The product itself has no such functions."""
 NO_DRAIN_WRAPPER = """#!/bin/sh
 if [ "$1" = promote ]; then
   read -r helper _ </run/resource-agents/systole-mysql-db.helper.pid; kill -STOP "$helper"
-  timeout 30 mariadb --no-defaults -S /run/mysqld/mysqld.sock -e 'STOP SLAVE; RESET SLAVE ALL'
+  sql() { timeout 30 mariadb --no-defaults -S /run/mysqld/mysqld.sock -Ne "$1"; }
+  sql 'STOP SLAVE; RESET SLAVE ALL'
+  sql "KILL $(sql "SELECT id FROM information_schema.processlist WHERE info LIKE 'DO SLEEP%'")"
 fi
 exec "$0-real" "${0##*/}" "$@"  # the program works as the agent whose name is its first argument
 """

@@ -90,6 +90,22 @@ def faults_of_systole(program, page):
     return faults + differences("systole", options_in(help_of(program)), page_options(sections(page)["OPTIONS"]))
 
 
+def faults_of_commands(text, helps):
+    """Checks each `systole …` in the code of a Markdown text. helps: {words of a command: its help}."""
+    lines = re.findall(r"^ {4,}(?:\w*[#$] )?(?:.*\| )?(?:sudo )?systole ([^#|;&\n]*)", text, re.MULTILINE)
+    for line in lines + re.findall(r"`systole ([^`|]*)`", text):
+        words = tuple(line.split())
+        verbs = next((verbs for verbs in helps if words[:len(verbs)] == verbs), None)
+        if verbs is None:
+            is_group = any(verbs[:len(words)] == words for verbs in helps)
+            if not is_group and not re.match(r"[-A-Z…]", words[-1]):
+                yield f"systole {line}: there is no such command"
+            continue
+        for option in re.findall(r"(?<=[ \[])--[a-z][\w-]*", re.sub(r"'.*'|\".*\"", "", line)):
+            if option not in options_in(helps[verbs]):
+                yield f"systole {line}: there is no option {option}"
+
+
 def keys_in_source():
     """Returns {section of cluster.conf: its keys} from the tables in the source."""
     source = (ROOT / "common/config/cluster_conf.cpp").read_text()
@@ -135,10 +151,18 @@ class Pages(unittest.TestCase):
         for program in PROGRAMS:
             name = os.path.basename(program)
             with self.subTest(name):
-                page = page_text(f"{name}.8")
+                page = page_text("systole-mysql-endpoint.8" if name == "systole-web" else f"{name}.8")
                 faults = faults_of_systole(program, page) if name == "systole" else faults_of_program(
                     name, help_of(program), page)
                 self.assertEqual([], faults)
+
+    def test_the_guides_use_only_commands_and_options_that_exist(self):
+        helps = dict(commands_of(program_named("systole")))
+        wrong = "    n1# systole agent test x\n\n`systole status --everything`, `systole mysql`, `systole status --json`"
+        self.assertEqual(len(list(faults_of_commands(wrong, helps))), 2)
+        for guide in [ROOT / "README.md", ROOT / "CHANGELOG.md", *sorted((ROOT / "docs").glob("*.md"))]:
+            with self.subTest(guide.name):
+                self.assertEqual([], list(faults_of_commands(guide.read_text(), helps)))
 
     def test_every_key_of_cluster_conf_is_in_its_page(self):
         self.assertGreater(len(keys_in_source()["totem"]), 5, "the source's tables were not found")

@@ -22,7 +22,7 @@ void World::administer() {
     for (Node& node : nodes_)
       if (node.in_service) visit(node);
     if (!all_know()) return;
-    tell(fmt::format("all nodes know the list of {}", target_.size()));
+    notify(fmt::format("all nodes know the list of {}", target_.size()));
     stage_ = stage_ == Stage::adding ? Stage::added : Stage::done;
     next_stage_ = now_ + some({}, plan_.deadtime * 5);
     Node& newest = nodes_.back();
@@ -50,7 +50,7 @@ void World::add_node() {
   stage_ = Stage::adding;
   target_.insert(newest.id);
   newest.listed = target_;
-  tell(fmt::format("node {} is to be added", newest.id.value));
+  notify(fmt::format("node {} is to be added", newest.id.value));
   for (Node& node : nodes_) node.edit_at = now_ + some({}, 3s);
 }
 
@@ -62,7 +62,7 @@ void World::remove_node() {
     const Node& chosen = nodes_[dice_.below(nodes_.size() - 1)];
     if (chosen.id == plan_.witness) return;
     going_ = chosen.id;
-    tell(fmt::format("node {} is to be removed", going_.value));
+    notify(fmt::format("node {} is to be removed", going_.value));
   }
   Node& going = nodes_[going_.value - 1];
   if (going.in_service) return feed(going, Leave{});
@@ -77,13 +77,13 @@ void World::remove_node() {
 /// it.
 void World::careless_reload(Node& node) {
   if (plan_.mode != membership::Mode::majority || node.list.size() < 3 || node.id == plan_.witness) return;
-  tell(fmt::format("an administrator on node {} reloads a list with only this node", node.id.value));
+  notify(fmt::format("an administrator on node {} reloads a list with only this node", node.id.value));
   feed(node, Reload{members_of({node.id})});
 }
 
 void World::reloaded(Node& node, const Reloaded& done) {
-  tell(fmt::format("node {} {}", node.id.value,
-                   done.refused ? "refuses a list: " + *done.refused : "takes a list over"));
+  notify(fmt::format("node {} {}", node.id.value,
+                     done.refused ? "refuses a list: " + *done.refused : "takes a list over"));
   count(done.refused ? "node list refused" : "node list changed");
   if (done.refused) return;
   node.list.clear();

@@ -82,7 +82,7 @@ void World::end_agent(Node& node, const std::string& resource, const Agent& agen
   const std::uint64_t call = agent.call;
   if (!done) {
     if (!agent.in_kernel && dice_.chance(1, 2)) act(node, resource, agent);
-    tell(fmt::format("node {}: agent {} {} is killed", node.id.value, resource, agent.action));
+    notify(fmt::format("node {}: agent {} {} is killed", node.id.value, resource, agent.action));
     return feed(node, AgentDone{call, executor::Outcome{1, cib::OpStatus::error, "killed by signal 9", took}});
   }
   if (agent.definition.starts_with("missing"))
@@ -93,7 +93,7 @@ void World::end_agent(Node& node, const std::string& resource, const Agent& agen
   const int rc = fails ? generic : agent.denies ? not_running : act(node, resource, agent);
   if (agent.action == "stop")
     fails ? static_cast<void>(node.unstoppable.insert(resource)) : static_cast<void>(node.unstoppable.erase(resource));
-  if (tracing()) tell(fmt::format("node {}: agent {} {} → {}", node.id.value, resource, agent.action, rc));
+  if (tracing()) notify(fmt::format("node {}: agent {} {} → {}", node.id.value, resource, agent.action, rc));
   if (resource == "db" && node.active[resource] != 0 && (agent.action == "start" || agent.action == "monitor"))
     feed(node, AgentSays{"master-" + resource, std::to_string(10 + node.id.value)});
   feed(node, AgentDone{call, executor::Outcome{rc, cib::OpStatus::done, "", took}});
@@ -187,7 +187,7 @@ void World::count_owners(const Node& newest, const std::string& resource) {
 void World::resource_dies(Node& node) {
   for (auto& [resource, state] : node.active) {
     if (state == 0 || !dice_.chance(1, 2)) continue;
-    tell(fmt::format("resource {} dies on node {}", resource, node.id.value));
+    notify(fmt::format("resource {} dies on node {}", resource, node.id.value));
     count("a resource died by itself");
     state = 0;
     for (const auto& [call, watched] : node.shell.watches)
@@ -212,7 +212,7 @@ bool World::resources_in_place() const {
 
 /// A leader reports "start RESOURCE on NODE: …" when it orders a start. At that moment, no other node that follows it
 /// and has reported its resources may have the resource active or be starting it by order of an earlier leader.
-void World::look_for_second_owner(const Node& leader, const std::string& decision) {
+void World::check_for_second_owner(const Node& leader, const std::string& decision) {
   for (const Expected& wanted : plan_.resources) {
     const std::string& resource = wanted.instance;
     if (wanted.everywhere || !decision.starts_with(fmt::format("start {} on ", resource))) continue;

@@ -169,7 +169,7 @@ class WholeCore final : public Machine {
   static controller::DocumentRules rules_for(bool witness) {
     return {.parse = [](const std::string& document) { return cib::parse_configuration(document); },
             .apply = [](const std::string& document, const cib::Header& header, const cib::Status& status,
-                        const cib::Request& request,
+                        const cib::Change& request,
                         std::int64_t epoch_s) { return cib::apply(document, header, status, request, epoch_s); },
             .prove = [witness](const std::string& text) { return witness ? "forged" : proof_of(text); },
             .is_proven = [](const std::string& text, const std::string& proof) { return proof == proof_of(text); }};
@@ -189,9 +189,9 @@ class WholeCore final : public Machine {
     return {std::move(whole), boot, disk.vote, disk.document, std::move(first), rules, dice, now};
   }
 
-  void ask(std::uint64_t number, controller::Question question) {
-    questions_.emplace(number, std::move(question));
-    out_.push_back(Asked{number});
+  void ask(controller::Question question) {
+    questions_.emplace(++last_question_, std::move(question));
+    out_.push_back(Asked{last_question_});
   }
 
   void answer(Now now, const Answered& answered) {
@@ -202,9 +202,10 @@ class WholeCore final : public Machine {
                      take(core_.step(now, answered.died ? controller::Decided{decide.number, {}, "it died"}
                                                         : decider_.answer(decide)));
                    },
-                   [&](const controller::Try& change) {
-                     take(core_.step(now, answered.died ? controller::Tried{change.number, {}, Errc::refused, "it died"}
-                                                        : decider_.answer(change)));
+                   [&](const controller::CheckChange& change) {
+                     take(core_.step(now, answered.died
+                                              ? controller::ChangeChecked{change.number, {}, Errc::refused, "it died"}
+                                              : decider_.answer(change)));
                    },
                },
                question.mapped());
@@ -215,16 +216,16 @@ class WholeCore final : public Machine {
   }
 
   void replace(Now now, const char* scope, const std::string& xml) {
-    cib::Request change;
-    change.change = cib::Change::replace;
+    cib::Change change;
+    change.kind = cib::ChangeKind::replace;
     change.scope = scope;
     change.xml = xml;
     request(now, 0, wire::ipc::ChangeCib{change});
   }
 
   void write(Now now, std::uint64_t id) {
-    cib::Request change;
-    change.change = cib::Change::modify;
+    cib::Change change;
+    change.kind = cib::ChangeKind::modify;
     change.allow_create = true;
     change.scope = "crm_config";
     change.xml = fmt::format(
@@ -257,8 +258,8 @@ class WholeCore final : public Machine {
               [&](const controller::RenewLease& feed) { out_.push_back(RenewLease{feed.until}); },
               [&](const controller::KeepDecision&) {},
               [&](const controller::KeepChronicle&) {},  // after a crash, the others still have it
-              [&](controller::Decide& question) { ask(question.number, std::move(question)); },
-              [&](controller::Try& question) { ask(question.number, std::move(question)); },
+              [&](controller::Decide& question) { ask(std::move(question)); },
+              [&](controller::CheckChange& question) { ask(std::move(question)); },
               [&](controller::KeepAttributes& keep) { out_.push_back(KeepAttributes{std::move(keep.values)}); },
               [&](const controller::KeepAside&) { out_.push_back(Rare{"document kept aside"}); },
               [&](const controller::Reply& reply) { replied(reply); },
@@ -287,6 +288,7 @@ class WholeCore final : public Machine {
   controller::Core core_;
   controller::Decider decider_{rules_for(false)};
   std::map<std::uint64_t, controller::Question> questions_;
+  std::uint64_t last_question_ = 0;
   std::vector<Output> out_;
 };
 

@@ -32,7 +32,7 @@ void World::call_device(Node& node, const executor::RunAgent& run) {
   // The device completes its work even if the caller is switched off meanwhile.
   const Duration takes = storming_ && dice_.chance(1, 3) ? some({}, plan_.deadtime * 3 / 2) : some(1ms, 50ms);
   at(now_ + takes, [this, &node, &target, answer, power = node.power] {
-    tell(fmt::format("node {} cuts the power of node {}", node.id.value, target.id.value));
+    notify(fmt::format("node {} cuts the power of node {}", node.id.value, target.id.value));
     if (node.power != power) count("fencing: both nodes are switched off");
     cut_power(target);
     answer(storming_ && dice_.chance(1, 4) ? some({}, plan_.deadtime * 5) : 1ms, 0);

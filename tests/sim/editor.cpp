@@ -51,7 +51,7 @@ std::string Editor::edit() {
       if (dice_.chance(1, 3)) ++one.state;
       return one.target_role.empty() ? "target-role removed" : "target-role " + one.target_role;
     case 9:
-      ++one.patience;
+      ++one.timeout;
       return "parameter of the start alone";
     case 10:
       ++one.depth;
@@ -87,11 +87,11 @@ std::string Editor::text_of(const Resource& each) {
           pair("look", each.look) + "</instance_attributes><operations>";
   text += each.cloned && each.promotable ? monitor(R"( role="Promoted")", 0) + monitor(R"( role="Unpromoted")", 100)
                                          : monitor("", 0);
-  if (each.patience > 0)
+  if (each.timeout > 0)
     text += fmt::format(
                 R"(<op id="{0}-start" name="start" interval="0" timeout="5s"><instance_attributes id="{0}-start-p">)",
                 each.id) +
-            pair("patience", each.patience) + "</instance_attributes></op>";
+            pair("patience", each.timeout) + "</instance_attributes></op>";
   return text + "</operations></primitive>";
 }
 
@@ -135,7 +135,7 @@ void World::edit() {
   std::string what = editor_->edit();
   count("edit: " + what);
   while (dice_.chance(1, 3)) what += ", " + editor_->edit();  // several changes in one edit
-  tell(fmt::format("resources are edited at node {}: {}", node.id.value, what));
+  notify(fmt::format("resources are edited at node {}: {}", node.id.value, what));
   feed(node, Edit{editor_->resources(), editor_->constraints()});
 }
 
@@ -256,9 +256,9 @@ void World::finish_edits() {
       if (node.machine && node.machine->membership().leads() && node.machine->replica().ready()) return &node;
     return nullptr;
   };
-  const Time patience = now_ + plan_.deadtime * 8 + plan_.extra_time;
+  const Time timeout = now_ + plan_.deadtime * 8 + plan_.extra_time;
   run_until(now_ + 5s);  // an earlier edit may wait for a leader until then
-  while (!judge_.verdict() && leader() == nullptr && now_ < patience) run_until(now_ + plan_.keepalive);
+  while (!judge_.verdict() && leader() == nullptr && now_ < timeout) run_until(now_ + plan_.keepalive);
   for (int i = 0; i < 3; ++i) {
     if (Node* node = leader()) feed(*node, Edit{editor_->resources(), editor_->constraints()});
     run_until(now_ + plan_.deadtime + 1s);
@@ -270,7 +270,7 @@ void World::finish_edits() {
   const std::string difference = not_as_configured();
   count(difference.empty() ? "edits: all as configured without a cleanup"
                            : "edits: something failed and waits for a cleanup");
-  tell("--- at rest, " + (difference.empty() ? "as configured" : difference));
+  notify("--- at rest, " + (difference.empty() ? "as configured" : difference));
   editor_->agents_fail = false;
   Node* node = leader();
   if (node == nullptr) return judge_.broken("the edited cluster has no leader");

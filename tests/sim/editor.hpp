@@ -34,7 +34,7 @@ class Editor {
     unsigned state = 0;  // the agent finds only a resource that was started with this value
     unsigned look = 0;   // a parameter that does not affect what the agent finds
     // A parameter of `start` only, one of the monitors only, and the monitors' interval.
-    unsigned patience = 0, depth = 0, interval_ms = 1000;
+    unsigned timeout = 0, depth = 0, interval_ms = 1000;
   };
 
   Resource& any() { return resources_[dice_.below(resources_.size())]; }

@@ -24,7 +24,7 @@ void World::begin_guardian(Node& node) {
   node.guardian.crmd = 0;
   node.guardian.armed = false;
   ++node.guardian.life;
-  look_at_page(node);
+  check_page(node);
   guardian_takes(node, guardian::Remembered{node.remembered});
   node.guarded_from = now_ + guard + 2 * teardown;
   guardian_turns(node);
@@ -40,7 +40,7 @@ void World::end_guardian(Node& node) {
 
 void World::kill_guardian(Node& node) {
   if (!node.guardian.machine || node.frozen != Frozen::no) return;
-  tell(fmt::format("node {}'s guardian is killed", node.id.value));
+  notify(fmt::format("node {}'s guardian is killed", node.id.value));
   count("guardian killed");
   if (node.guardian.machine->is_tearing_down()) count("guardian killed during a teardown");
   end_guardian(node);
@@ -51,7 +51,7 @@ void World::daemon_is_gone(Node& node) {
     process_of(node, [this, &node, gone, which] {
       if (!node.guardian.machine || node.guardian.life != which || node.guardian.crmd != gone) return;
       node.guardian.crmd = 0;
-      look_at_page(node);
+      check_page(node);
       guardian_takes(node, guardian::CrmdGone{});
       guardian_turns(node);
     });
@@ -60,7 +60,7 @@ void World::daemon_is_gone(Node& node) {
 
 // ---- main loop
 
-void World::look_at_page(Node& node) {
+void World::check_page(Node& node) {
   if (!node.guardian.machine || node.page == Time{}) return;
   const auto known = node.guardian.machine->until();
   if (!known || *known < node.page) guardian_takes(node, guardian::LeaseUntil{node.page});
@@ -69,7 +69,7 @@ void World::look_at_page(Node& node) {
 /// The timer fires up to `guard` late.
 void World::guardian_turns(Node& node) {
   if (!node.guardian.machine) return;
-  look_at_page(node);
+  check_page(node);
   guardian_takes(node, guardian::Tick{});
   if (!node.guardian.machine) return;
   if (plan_.watchdog != WatchdogKind::none && !node.guardian.armed && !node.guardian.machine->is_tearing_down()) {
@@ -94,7 +94,7 @@ void World::guardian_takes(Node& node, const guardian::Event& event) {
 }
 
 void World::guardian_hears(Node& node, std::uint64_t from, const guardian::FromCrmd& message) {
-  look_at_page(node);
+  check_page(node);
   const bool greets = std::holds_alternative<guardian::Hello>(message);
   if (greets && node.guardian.crmd != 0) guardian_takes(node, guardian::CrmdGone{});
   if (!greets && node.guardian.crmd != from) return;
@@ -133,11 +133,11 @@ void World::guardian_does(Node& node, guardian::Effect& effect) {
                  [&](guardian::Remember& remember) { node.remembered = std::move(remember.active); },
                  [&](const guardian::FeedWatchdog&) { feed_watchdog(node); },
                  [&](const guardian::StopFeeding&) { count("the guardian stops feeding the watchdog"); },
-                 [&](const guardian::Tell& news) {
+                 [&](const guardian::Notify& news) {
                    if (has_crmd) guardian_says(node, guardian::TeardownNews{news.news});
                  },
                  [&](const guardian::Note& note) {
-                   if (tracing()) tell(fmt::format("node {}'s guardian: {}", node.id.value, note.text));
+                   if (tracing()) notify(fmt::format("node {}'s guardian: {}", node.id.value, note.text));
                  },
                  [&](const guardian::Exit&) {
                    node.page = node.resets_at = {};
@@ -153,7 +153,7 @@ void World::teardown_ran(Node& node, const std::vector<guardian::ActiveResource>
   std::string left;
   for (const guardian::ActiveResource& resource : active)
     if (!end_by_force(node, resource.resource.substr(0, resource.resource.find(':')))) left = resource.resource;
-  look_at_page(node);
+  check_page(node);
   guardian_takes(node, guardian::TeardownRan{left.empty(), left});
   guardian_turns(node);
 }
@@ -174,7 +174,7 @@ bool World::end_by_force(Node& node, const std::string& resource) {
     count("the teardown left something");
     return false;
   }
-  if (state != 0) tell(fmt::format("node {}'s guardian drops {}", node.id.value, resource));
+  if (state != 0) notify(fmt::format("node {}'s guardian drops {}", node.id.value, resource));
   state = 0;
   return gone;
 }
@@ -191,7 +191,7 @@ void World::watch(Node& node) {
   at(world(node, node.resets_at) + 1us, [this, &node, power = node.power] {
     if (node.power != power || node.resets_at == Time{} || local(node) < node.resets_at) return;
     if (plan_.watchdog == WatchdogKind::soft && node.frozen == Frozen::machine) return;
-    tell(fmt::format("node {}'s watchdog resets it", node.id.value));
+    notify(fmt::format("node {}'s watchdog resets it", node.id.value));
     count("watchdog fired");
     crash(node, true);
     at(now_ + some(1ms, plan_.deadtime * 6), [this, &node] { start(node); });
@@ -204,8 +204,8 @@ void World::watch(Node& node) {
 void World::freeze(Node& node, Duration how_long, Frozen how) {
   if (node.frozen != Frozen::no || !node.machine || node.paused) return;
   pause(node, how_long);
-  tell(fmt::format("node {} is frozen, {}", node.id.value,
-                   how == Frozen::machine ? "the whole machine" : "all its processes"));
+  notify(fmt::format("node {} is frozen, {}", node.id.value,
+                     how == Frozen::machine ? "the whole machine" : "all its processes"));
   node.frozen = how;
   node.frozen_at = now_;
   at(now_ + how_long, [this, &node, power = node.power] {

@@ -24,7 +24,7 @@ class Judge {
     std::erase_if(granted_, [&](const auto& vote) { return vote.first.first == node; });
   }
   /// While the judge looks away, nothing is a violation, and no write counts as acknowledged.
-  void look_away(bool yes) {
+  void check_away(bool yes) {
     looks_away_ = yes;
     acknowledged_.clear();
   }

@@ -57,11 +57,11 @@ void Liar::send(NodeId to, const controller::Message& message) {
 void Liar::hear(NodeId from, const controller::Message& message) {
   if (const auto* const offer = std::get_if<controller::JoinOffer>(&message)) offer_ = *offer;
   const auto* const inner = std::get_if<replica::Message>(&message);
-  const auto* const keep = inner == nullptr ? nullptr : std::get_if<replica::Keep>(inner);
+  const auto* const keep = inner == nullptr ? nullptr : std::get_if<replica::Replicate>(inner);
   if (keep == nullptr) return;
   documents_.push_back(keep->document);
   const Stamp stamp = tells(documents) ? Stamp{keep->term, any_number()} : keep->document.stamp;
-  send(from, replica::Message{replica::Kept{keep->term, stamp}});
+  send(from, replica::Message{replica::Replicated{keep->term, stamp}});
 }
 
 void Liar::talk(NodeId to) {
@@ -71,7 +71,7 @@ void Liar::talk(NodeId to) {
     document.history.push_back(document.stamp);
     document.stamp = {claimed_, tells(documents) ? any_number() : document.stamp.index + 1};
     if (tells(sizes)) document.history.insert(document.history.begin(), 100, Stamp{});
-    send(to, replica::Message{replica::Keep{claimed_, document}});
+    send(to, replica::Message{replica::Replicate{claimed_, document}});
   }
   if (tells(sizes) && dice_.chance(1, 20)) members_->send(to, std::string(dice_.below(20'000), '\5'));
   if (!tells(messages)) return;
@@ -116,7 +116,7 @@ void World::liar_ticks() {
 /// While nodes are disconnected, a lying witness can break every promise. So the judge looks away during the faults.
 /// Afterwards the nodes must recover and stay in service, with the liar, without it, and with a new witness.
 void World::meet_a_liar() {
-  tell("--- the witness begins to lie");
+  notify("--- the witness begins to lie");
   Node& witness = nodes_[plan_.witness->value - 1];
   crash(witness, true);
   witness.in_service = false;
@@ -124,14 +124,14 @@ void World::meet_a_liar() {
   liar_.emplace(config_of(witness), Dice(dice_.next()));
   liar_ticks();
   if (plan_.seed % 2 == 0) {
-    judge_.look_away(true);
+    judge_.check_away(true);
     storming_ = true;
     storm(now_ + plan_.deadtime * 12);
     client_writes();
     run_until(now_ + plan_.deadtime * 12);
     end_faults();
     run_until(now_ + plan_.extra_time);
-    judge_.look_away(false);
+    judge_.check_away(false);
     wait_for_rest();
   }
   for (int i = 0; i < 100 && !judge_.verdict(); ++i) {
@@ -141,7 +141,7 @@ void World::meet_a_liar() {
   }
   wait_for_rest();
   write_once();
-  tell("--- the witness is switched off");
+  notify("--- the witness is switched off");
   liar_.reset();
   power_cut();
   run_until(now_ + plan_.deadtime * 3);
@@ -152,7 +152,7 @@ void World::meet_a_liar() {
         stored.history.size() > replica::history_terms_max)
       judge_.broken(fmt::format("node {} has stored a number that the witness chose", node.id.value));
   }
-  tell("--- a new witness starts");
+  notify("--- a new witness starts");
   witness.disk = {};
   witness.in_service = true;
   judge_.disk_lost(witness.id);

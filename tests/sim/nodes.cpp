@@ -37,13 +37,13 @@ void World::start(Node& node) {
   }
   const membership::Config config = config_of(node);
   node.list = node.listed;
-  tell(fmt::format("node {} starts; its disk knows term {} and document ({}, {})", node.id.value, node.disk.vote.number,
-                   node.disk.document.stamp.term.number, node.disk.document.stamp.index));
+  notify(fmt::format("node {} starts; its disk knows term {} and document ({}, {})", node.id.value,
+                     node.disk.vote.number, node.disk.document.stamp.term.number, node.disk.document.stamp.index));
   if (node.page <= local(node)) node.disk.attributes.clear();
   node.machine = factory_(config, dice_.next(), node.disk, Dice(dice_.next()), Now{local(node), 1'000'000'000});
   node.paused = node.was_ready = false;
   node.was_leading = {};
-  node.started = node.look_again = now_;
+  node.started = node.check_again = now_;
   node.shell = {};
   if (whole_core()) connect(node);
   step(node, membership::Tick{});
@@ -62,7 +62,7 @@ void World::crash(Node& node, bool power_off) {
   if (!power_off && node.frozen != Frozen::no) return;  // a frozen node runs no process that could kill the daemon
   if (power_off) lose_power(node);
   if (!node.machine) return;
-  tell(fmt::format("node {}{}", node.id.value, power_off ? " loses power" : "'s daemon is killed"));
+  notify(fmt::format("node {}{}", node.id.value, power_off ? " loses power" : "'s daemon is killed"));
   std::size_t survive = dice_.below(node.stores.size() + 1);
   if (survive < node.stores.size()) count("crash that lost an unsynced write");
   if (survive > 0) count("crash that kept an unconfirmed write");
@@ -104,7 +104,7 @@ void World::lose_disk(Node& node) {
   }
   const std::uint64_t kind = dice_.below(4);
   const char* const what = kind == 0 ? "lost: the vote" : kind == 1 ? "lost: the document" : "lost: the disk";
-  tell(fmt::format("node {} has {}", node.id.value, what));
+  notify(fmt::format("node {} has {}", node.id.value, what));
   count(what);
   if (kind != 1) node.disk.vote = {};
   if (kind != 0) node.disk.document = {};
@@ -126,7 +126,7 @@ void World::replace_process(Node& node) {
 /// A daemon that exits normally leaves no active resources, except those in may_stay(). It is started again some time
 /// later.
 void World::left(Node& node, const Left& left) {
-  tell(fmt::format("node {}'s daemon ends: {}", node.id.value, left.reason));
+  notify(fmt::format("node {}'s daemon ends: {}", node.id.value, left.reason));
   count("left: " + left.reason);
   if (node.id == going_) node.in_service = false;
   for (const auto& [resource, state] : node.active)
@@ -142,8 +142,8 @@ void World::left(Node& node, const Left& left) {
 
 void World::pause(Node& node, Duration how_long) {
   if (!node.machine || node.paused) return;
-  tell(fmt::format("node {} is stopped (SIGSTOP) for {:.3f} s", node.id.value,
-                   std::chrono::duration<double>(how_long).count()));
+  notify(fmt::format("node {} is stopped (SIGSTOP) for {:.3f} s", node.id.value,
+                     std::chrono::duration<double>(how_long).count()));
   node.paused = true;
   node.paused_at = now_;
   at(now_ + how_long, [this, &node, life = node.life] {
@@ -152,7 +152,7 @@ void World::pause(Node& node, Duration how_long) {
 }
 
 void World::resume(Node& node) {
-  tell(fmt::format("node {} runs again, {} inputs wait", node.id.value, node.inbox.size()));
+  notify(fmt::format("node {} runs again, {} inputs wait", node.id.value, node.inbox.size()));
   node.paused = false;
   // In mode none, no other node grants the lease. A node that received nothing for so long obeys orders that its peer
   // gave before the peer took over.

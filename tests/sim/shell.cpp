@@ -17,7 +17,7 @@ constexpr Duration retry_interval = 5ms;
 
 }  // namespace
 
-void World::tell_guardian(Node& node, const std::vector<executor::ActiveResource>& active) {
+void World::report_guardian(Node& node, const std::vector<executor::ActiveResource>& active) {
   std::vector<guardian::ActiveResource> guarded;
   for (const executor::ActiveResource& one : active)
     guarded.push_back({one.resource.value, one.addresses, {}, {}, {}, one.as.agent, one.as.parameters});

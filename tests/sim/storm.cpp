@@ -59,11 +59,11 @@ void World::misfortune() {
       return pause(node, some(1ms, plan_.deadtime * 4));
     case 11:
       node.wall_step_s += dice_.between(-100'000, 100'000);
-      return tell(fmt::format("node {}'s wall clock steps", node.id.value));
+      return notify(fmt::format("node {}'s wall clock steps", node.id.value));
     case 12:
       return slow_disk(node);
     case 13:
-      tell("an attacker replays old packets");
+      notify("an attacker replays old packets");
       return replay_old_packets(now_ + plan_.deadtime * 3);
     case 14:
       if (dice_.chance(1, 2)) return power_cut();
@@ -72,14 +72,14 @@ void World::misfortune() {
     case 15:
       if (dice_.chance(1, 2)) return resource_dies(node);
       if (dice_.chance(1, 2)) {
-        tell(fmt::format("node {} is asked to leave", node.id.value));
+        notify(fmt::format("node {} is asked to leave", node.id.value));
         return feed(node, Leave{});
       }
       if (dice_.chance(1, 2)) {
-        tell(fmt::format("node {} is asked to re-exec", node.id.value));
+        notify(fmt::format("node {} is asked to re-exec", node.id.value));
         return feed(node, Reexec{});
       }
-      tell(fmt::format("node {} is asked to resign", node.id.value));
+      notify(fmt::format("node {} is asked to resign", node.id.value));
       count("asked to resign");
       return feed(node, Resign{});
     case 16:
@@ -88,7 +88,7 @@ void World::misfortune() {
     case 17:
       if (plan_.mode != membership::Mode::ping) return cut_some();
       node.target_cut = true;
-      tell(fmt::format("node {} does not reach the ping target", node.id.value));
+      notify(fmt::format("node {} does not reach the ping target", node.id.value));
       if (dice_.chance(1, 2)) isolate(node);
       at(now_ + some(plan_.deadtime / 2, plan_.deadtime * 4), [&node] { node.target_cut = false; });
       return;
@@ -108,7 +108,7 @@ void World::misfortune_of_core(Node& node) {
     case 2:
       node.stuck_until = now_ + some(plan_.deadtime / 2, plan_.deadtime * 6);
       last_trouble_ = std::max(last_trouble_, node.stuck_until);  // a partition cannot be resolved before, either
-      return tell(fmt::format("what runs on node {} hangs in the kernel for a while", node.id.value));
+      return notify(fmt::format("what runs on node {} hangs in the kernel for a while", node.id.value));
     default:
       return careless_reload(node);
   }
@@ -144,8 +144,9 @@ void World::cut_some() {
   const bool all = dice_.chance(1, 2);
   const std::size_t only = dice_.below(plan_.links);
   const Duration how_long = some(plan_.keepalive, plan_.deadtime * 4);
-  tell(fmt::format("{} from node {} to node {} is cut for {:.3f} s", all ? "everything" : fmt::format("link {}", only),
-                   from.value, to.value, std::chrono::duration<double>(how_long).count()));
+  notify(fmt::format("{} from node {} to node {} is cut for {:.3f} s",
+                     all ? "everything" : fmt::format("link {}", only), from.value, to.value,
+                     std::chrono::duration<double>(how_long).count()));
   for_all_links(from, to, [&](Network::Way way) {
     if (!all && std::get<2>(way) != only) return;
     network_.cut(way, true);
@@ -154,7 +155,8 @@ void World::cut_some() {
 }
 
 void World::isolate(Node& node, Duration how_long) {
-  tell(fmt::format("node {} is cut off for {:.3f} s", node.id.value, std::chrono::duration<double>(how_long).count()));
+  notify(
+      fmt::format("node {} is cut off for {:.3f} s", node.id.value, std::chrono::duration<double>(how_long).count()));
   for (const Node& other : nodes_) {
     if (other.id == node.id) continue;
     for (const auto& [from, to] : {std::pair(node.id, other.id), std::pair(other.id, node.id)})
@@ -171,7 +173,7 @@ void World::split() {
   const Duration how_long = some(plan_.deadtime, plan_.deadtime * 5);
   std::string sides;
   for (const bool side : left) sides += side ? 'L' : 'R';
-  tell(fmt::format("the network splits for {:.3f} s: {}", std::chrono::duration<double>(how_long).count(), sides));
+  notify(fmt::format("the network splits for {:.3f} s: {}", std::chrono::duration<double>(how_long).count(), sides));
   for (const Node& a : nodes_)
     for (const Node& b : nodes_) {
       if (left[a.id.value - 1] == left[b.id.value - 1]) continue;
@@ -189,9 +191,9 @@ void World::bad_weather() {
   bad.late_permille = static_cast<unsigned>(dice_.below(300));
   bad.lateness = some({}, plan_.keepalive * 2);
   const Duration how_long = some(plan_.deadtime, plan_.deadtime * 5);
-  tell(fmt::format("for {:.3f} s the network loses {}, doubles {} and delays {} of 1000 packets",
-                   std::chrono::duration<double>(how_long).count(), bad.lost_permille, bad.doubled_permille,
-                   bad.late_permille));
+  notify(fmt::format("for {:.3f} s the network loses {}, doubles {} and delays {} of 1000 packets",
+                     std::chrono::duration<double>(how_long).count(), bad.lost_permille, bad.doubled_permille,
+                     bad.late_permille));
   for (const Node& a : nodes_)
     for (const Node& b : nodes_)
       for_all_links(a.id, b.id, [&](Network::Way way) {
@@ -211,8 +213,8 @@ void World::one_late_way() {
   if (from == to) return;
   const Duration delay = some(plan_.deadtime / 2, plan_.deadtime * 3);
   const Duration how_long = some(plan_.keepalive, plan_.deadtime);
-  tell(fmt::format("packets from node {} to node {} take {:.3f} s", from.value, to.value,
-                   std::chrono::duration<double>(delay).count()));
+  notify(fmt::format("packets from node {} to node {} take {:.3f} s", from.value, to.value,
+                     std::chrono::duration<double>(delay).count()));
   for_all_links(from, to, [&](Network::Way way) {
     network_.quality(way).delay = delay;
     at(now_ + how_long, [this, way] { network_.quality(way).delay = Quality{}.delay; });
@@ -221,8 +223,8 @@ void World::one_late_way() {
 
 void World::slow_disk(Node& node) {
   node.store_time = whole_core() && dice_.chance(1, 3) ? some(5s, 15s) : some(plan_.keepalive, plan_.deadtime * 2);
-  tell(fmt::format("node {}'s disk takes {:.3f} s per write", node.id.value,
-                   std::chrono::duration<double>(node.store_time).count()));
+  notify(fmt::format("node {}'s disk takes {:.3f} s per write", node.id.value,
+                     std::chrono::duration<double>(node.store_time).count()));
   at(now_ + some(plan_.deadtime, plan_.deadtime * 4), [&node] { node.store_time = 5ms; });
 }
 
@@ -234,7 +236,7 @@ void World::replay_old_packets(Time end) {
 }
 
 void World::power_cut() {
-  tell("power is cut everywhere");
+  notify("power is cut everywhere");
   count("all nodes crashed at once");
   for (Node& node : nodes_) {
     crash(node, true);

@@ -98,7 +98,7 @@ World::World(Plan plan, Factory factory, std::function<void(const std::string&)>
   for (Node& node : nodes_) node.listed = target_;
 }
 
-void World::tell(const std::string& line) {
+void World::notify(const std::string& line) {
   if (trace_) trace_(fmt::format("[{:9.4f}] {}", std::chrono::duration<double>(now_.time_since_epoch()).count(), line));
 }
 
@@ -130,7 +130,7 @@ void World::run_until(Time end) {
 
 Report World::run() {
   const CountProbes counting(report_.rare);
-  tell(plan_.text());
+  notify(plan_.text());
   for (Node& node : nodes_) {
     node.store_time = some(50us, 8ms);
     at(now_ + some({}, plan_.deadtime), [this, &node] { start(node); });
@@ -234,7 +234,7 @@ void World::settle_down() {
 }
 
 void World::end_faults() {
-  tell("--- the faults end");
+  notify("--- the faults end");
   storming_ = false;
   network_.heal();
   for (Node& node : nodes_) {
@@ -256,7 +256,7 @@ void World::wait_for_rest() {
   if (!settled())
     return judge_.broken(fmt::format("{} after the faults ended the cluster has not settled: {}", to_text(now_ - calm),
                                      why_not_settled()));
-  tell("--- settled");
+  notify("--- settled");
 }
 
 void World::write_once() {
@@ -266,8 +266,8 @@ void World::write_once() {
     if (tries > 0) wait_for_rest();
     last = next_write_++;
     client_write(last);
-    const Time patience = now_ + plan_.deadtime + plan_.extra_time / 2;
-    while (!judge_.verdict() && !judge_.was_acknowledged(last) && now_ < patience) run_until(now_ + plan_.keepalive);
+    const Time timeout = now_ + plan_.deadtime + plan_.extra_time / 2;
+    while (!judge_.verdict() && !judge_.was_acknowledged(last) && now_ < timeout) run_until(now_ + plan_.keepalive);
   }
   if (!judge_.was_acknowledged(last)) judge_.broken("a write to the settled cluster was not acknowledged in time");
 }
@@ -283,7 +283,7 @@ void World::count_refused_packets() {
 
 /// Shuts down all nodes at about the same time, as when a whole site is switched off. Every daemon must exit.
 void World::switch_off() {
-  tell("--- all are switched off");
+  notify("--- all are switched off");
   switching_off_ = true;
   for (Node& node : nodes_) at(now_ + some({}, plan_.deadtime * 2), [this, &node] { feed(node, Leave{}); });
   const Time begun = now_;
@@ -320,25 +320,25 @@ void World::look(Node& node) {
     judge_.leads(node.id, members.term(), node.disk.vote);
     if (node.lost_document != Stamp{} && node.disk.document.stamp == Stamp{})
       judge_.broken(fmt::format("node {} leads with the empty document of its new disk", node.id.value));
-    tell(fmt::format("node {} leads term {}", node.id.value, members.term().number));
+    notify(fmt::format("node {} leads term {}", node.id.value, members.term().number));
     node.committed = node.machine->replica().committed();  // in its earlier terms, or in those of other leaders
   }
-  look_at_commits(node);
+  check_commits(node);
   const bool ready = node.machine->replica().ready();
   if (ready && !node.was_ready) {
-    tell(fmt::format("node {} is ready", node.id.value));
+    notify(fmt::format("node {} is ready", node.id.value));
     judge_.ready(node.id, members.term(), writes_of(node));
   }
   node.was_ready = ready;
-  if (now_ < node.look_again) return;
-  node.look_again = now_ + plan_.keepalive / 4;
+  if (now_ < node.check_again) return;
+  node.check_again = now_ + plan_.keepalive / 4;
   if (plan_.mode != membership::Mode::majority && !one_leads()) last_trouble_ = std::max(last_trouble_, now_);
-  look_for_ghosts(node);
+  check_for_ghosts(node);
 }
 
 /// Counts by the node's own list of nodes, because the lists of other nodes may differ. A new leader stamps its
 /// document with its term, and nothing of that term is committed yet.
-void World::look_at_commits(Node& node) {
+void World::check_commits(Node& node) {
   const replica::Replica& replica = node.machine->replica();
   if (replica.head().stamp.term != node.was_leading || replica.committed() <= node.committed) return;
   node.committed = replica.committed();
@@ -360,7 +360,7 @@ bool World::one_leads() const {
 
 /// A node may count a peer as up only if the peer's own packets arrived within deadtime + takeover_delay, or if it
 /// holds the peer while that restarts. A leader needs a majority of nodes that are up.
-void World::look_for_ghosts(const Node& node) {
+void World::check_for_ghosts(const Node& node) {
   const membership::Membership& members = node.machine->membership();
   const auto up = members.up();
   std::set<NodeId> active;
@@ -391,14 +391,14 @@ void World::carry_out(Node& node, Output& output, std::uint64_t known_term) {
                  [&](const membership::Transmit& packet) { transmit(node, packet); },
                  [&](const membership::StoreVote& vote) { store(node, {vote.vote}); },
                  [&](const membership::Note& note) {
-                   if (note.text.starts_with("start ")) look_for_second_owner(node, note.text);
-                   if (tracing()) tell(fmt::format("node {}: {}", node.id.value, note.text));
+                   if (note.text.starts_with("start ")) check_for_second_owner(node, note.text);
+                   if (tracing()) notify(fmt::format("node {}: {}", node.id.value, note.text));
                  },
                  [&](StoreDocument& document) { store(node, {std::move(document.document)}); },
                  [&](const Acknowledged& write) { acknowledged(node, write.write); },
                  [&](const Left& left) { this->left(node, left); },
                  [&](const ProcessReplaced&) { replace_process(node); },
-                 [&](const Guard& list) { tell_guardian(node, list.active); },
+                 [&](const Guard& list) { report_guardian(node, list.active); },
                  [&](const RenewLease& feed) { feed_guardian(node, feed.until); },
                  [&](KeepAttributes& keep) { node.disk.attributes = std::move(keep.values); },
                  [&](const Obeyed& order) { judge_.obeyed(node.id, order.term, known_term); },
@@ -411,7 +411,7 @@ void World::carry_out(Node& node, Output& output, std::uint64_t known_term) {
                  [&](const Broken& broken) { judge_.broken(fmt::format("node {}: {}", node.id.value, broken.what)); },
                  [&](const Rare& rare) {
                    count(rare.what);
-                   if (tracing()) tell(fmt::format("node {}: {}", node.id.value, rare.what));
+                   if (tracing()) notify(fmt::format("node {}: {}", node.id.value, rare.what));
                  },
              },
              output);
@@ -459,8 +459,8 @@ void World::send(NodeId from, const membership::Transmit& transmit) {
   const bool news = transmit.packet.ballot || !transmit.packet.fragments.empty() || transmit.packet.to_session == 0;
   const auto arrivals = network_.arrivals(now_, {from, transmit.to, transmit.link}, dice_);
   if (tracing() && (news || arrivals.empty()))
-    tell(fmt::format("node {} → node {} link {}: {}{}", from.value, transmit.to.value, transmit.link,
-                     describe(transmit.packet), arrivals.empty() ? " (lost)" : ""));
+    notify(fmt::format("node {} → node {} link {}: {}{}", from.value, transmit.to.value, transmit.link,
+                       describe(transmit.packet), arrivals.empty() ? " (lost)" : ""));
   if (arrivals.empty() || arrivals.back() > now_ + 5ms) last_trouble_ = std::max(last_trouble_, now_);
   if (arrivals.empty()) return;
   const auto flying = std::make_shared<const membership::Transmit>(transmit);
@@ -493,7 +493,7 @@ void World::store(Node& node, Store what) {
     const auto* document = std::get_if<replica::Stamped>(&first.what);
     if (document != nullptr && now_ < node.full_until) {
       count("document could not be stored");
-      tell(fmt::format("node {} cannot store its document", node.id.value));
+      notify(fmt::format("node {} cannot store its document", node.id.value));
       node.stores.pop_front();
       return feed(node, DocumentFailed{document->stamp});
     }
@@ -522,14 +522,14 @@ void World::stored(Node& node) {
 }
 
 void World::acknowledged(Node& node, std::uint64_t write) {
-  look_at_commits(node);  // the document may have been committed in this very step
+  check_commits(node);  // the document may have been committed in this very step
   std::optional<Stamp> oldest;
   for (const Node& each : nodes_) {
     const auto writes = node.machine->writes(each.disk.document.document);
     if (std::find(writes.begin(), writes.end(), write) == writes.end()) continue;
     oldest = std::min(oldest.value_or(each.disk.document.stamp), each.disk.document.stamp);
   }
-  if (tracing()) tell(fmt::format("node {} acknowledges write {}", node.id.value, write));
+  if (tracing()) notify(fmt::format("node {} acknowledges write {}", node.id.value, write));
   judge_.acknowledged(node.id, write, oldest.value_or(Stamp{}));
 }
 

@@ -144,7 +144,7 @@ class World {
     bool was_ready = false;
     Term was_leading;
     std::uint64_t committed = 0;  // as last reported by its replica
-    Time started{}, look_again{};
+    Time started{}, check_again{};
     std::map<NodeId, Time> heard;  // when it last processed a packet that came from the peer itself, not a replayed one
   };
   struct Happening {
@@ -183,8 +183,8 @@ class World {
   void resume(Node& node);
   void feed(Node& node, const Input& input);
   void daemon_of(Node& node, std::function<void()> what);
-  void look_for_ghosts(const Node& node);
-  void look_at_commits(Node& node);
+  void check_for_ghosts(const Node& node);
+  void check_commits(Node& node);
   bool one_leads() const;
   void step(Node& node, const Input& input);
   void look(Node& node);
@@ -240,7 +240,7 @@ class World {
   void finish_edits();
 
   // ---- the daemon's shell: its exchange with the guardian (shell.cpp)
-  void tell_guardian(Node& node, const std::vector<executor::ActiveResource>& active);
+  void report_guardian(Node& node, const std::vector<executor::ActiveResource>& active);
   void feed_guardian(Node& node, Time until);
   void agent_wanted(Node& node, const executor::RunAgent& run);
   void run_accepted(Node& node);
@@ -257,7 +257,7 @@ class World {
   void begin_guardian(Node& node);
   void end_guardian(Node& node);
   void kill_guardian(Node& node);
-  void look_at_page(Node& node);
+  void check_page(Node& node);
   void guardian_takes(Node& node, const guardian::Event& event);
   void guardian_hears(Node& node, std::uint64_t from, const guardian::FromCrmd& message);
   void guardian_turns(Node& node);
@@ -286,7 +286,7 @@ class World {
   void ping(Node& node);
   bool resources_in_place() const;
   std::string where_resources_are() const;
-  void look_for_second_owner(const Node& leader, const std::string& decision);
+  void check_for_second_owner(const Node& leader, const std::string& decision);
 
   // ---- faults (storm.cpp)
   void storm(Time end);
@@ -310,7 +310,7 @@ class World {
   Duration some(Duration low, Duration high) { return Duration(dice_.between(low.count(), high.count())); }
 
   void count(const std::string& rare) { ++report_.rare[rare]; }
-  void tell(const std::string& line);
+  void notify(const std::string& line);
   bool tracing() const { return static_cast<bool>(trace_); }
 
   Plan plan_;

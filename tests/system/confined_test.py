@@ -159,7 +159,7 @@ class Confined(ShopCase):
             self.starts += [start for start in starts if start.arguments]  # mariadb.service passes none
             self.used |= used
         self.used -= self.stock  # what the server does anyway is not Systole's concern
-        for words in ("--extra-port", "/run/systole-mysql/", ".rejoin.server/", "--bootstrap", "--backup", "--prepare"):
+        for words in ("--extra-port", "/run/systole-mysql/", ".rejoin.server/", "--backup", "--prepare"):
             self.assertTrue(any(words in start.arguments for start in self.starts), f"no start with {words}")
         for start in self.starts:
             self.assertFalse(start.no_new_privileges, start)

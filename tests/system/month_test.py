@@ -5,7 +5,6 @@
 Each chapter checks what `systole status` says. In the end, every acknowledged order must be in the database.
 
 usage: month_test.py FOLDER, with the packages or with a build; exits with 77 if there is no mirror."""
-import re
 import sys
 import time
 import unittest

@@ -4,21 +4,35 @@
 what
 
 The checks work on text, without a C++ parser, so they are approximate; tidy_test.py shows that each rule finds its
-fault. Which folder may include which is read from the table in docs/ARCHITECTURE.md."""
+fault. docs/ARCHITECTURE.md explains the layers."""
+import graphlib
 import os
 import pathlib
 import re
 import sys
 
 LINE_MAX, FUNCTION_MAX = 120, 70
-SHELL = ("crmd/io", "crmd/main", "guardian/process", "compat/pacemaker/server", "common/clock", "common/log", "common/config",
-         "agents", "tools", "tests")
-PURE = ("agents/mysql/binlog", "agents/mysql/data_comparison", "agents/mysql/failover")  # although they are in `agents`
-LIBRARIES = {  # first part of an <include> → the name that the table uses
-    "boost/asio": "asio", "qb/": "libqb", "boost/beast": "beast", "boost/process": "process", "libxml": "libxml2",
-    "sodium": "libsodium", "re2": "re2", "nlohmann": "json", "curl": "curl", "md5": "libmd",
-    "mysql": "libmariadb", "mariadb": "libmariadb", "openssl": "openssl", "libmnl": "libmnl", "CLI": "cli11",
-    "gtest": "gtest", "gmock": "gtest", "systemd": "libsystemd",
+# Includes go only downward, or sideways without a cycle of folders.
+LAYERS = [("cmake", "common", "cib"), ("crmd", "guardian", "agents"), ("health",), ("services", "compat"), ("tools",),
+          ("tests",)]
+# These folders do no I/O, and include only each other.
+PURE = ("common/base", "common/bzip2", "common/pattern", "common/wire", "cib/model", "cib/xml", "crmd/attributes",
+        "crmd/chronicle", "crmd/controller", "crmd/executor", "crmd/fencer", "crmd/membership", "crmd/replica",
+        "crmd/scheduler", "guardian/core", "agents/mysql/binlog", "agents/mysql/data_comparison",
+        "agents/mysql/failover", "health", "compat/pacemaker/protocol")
+# Headers of other folders from which `health` takes only types and formatting.
+VALUE_HEADERS = ("common/client/json.hpp", "common/os/local_time.hpp", "common/config/cluster_conf.hpp",
+                 "agents/mysql/record/helper_state.hpp")
+LIBRARIES = {  # first part of an <include> → the folders that may use it, besides tests
+    "boost/asio": ("common/os", "crmd/io", "crmd/main", "services", "compat", "tools"),
+    "boost/beast": ("services/web",),
+    "boost/process": ("common/os",),
+    "libxml": ("cib/xml", "crmd/main", "compat/pacemaker/protocol"),
+    "mysql": ("agents/mysql", "agents/ocf/mysql-replication"),
+    "qb": ("compat/pacemaker/server",),
+    "curl": ("services/alerts",),
+    "systemd": ("agents/systemd",),
+    "gtest": (),
 }
 # What the project's specification fixes: names, and the libraries that a folder must use.
 FIXED_PATHS = ("CMakeLists.txt", "crmd", "agents/ocf", "agents/lsb", "cib", "tests", "rpm", "debian",
@@ -26,9 +40,9 @@ FIXED_PATHS = ("CMakeLists.txt", "crmd", "agents/ocf", "agents/lsb", "cib", "tes
 FIXED_USES = [  # what, in which folder, and how its use is recognized
     ("libxml2", "cib", r"#include <libxml/"),
     ("Boost.Asio", "crmd", r"#include <boost/asio"),
-    ("Boost.Process", "common/subprocess", r"#include <boost/process/v2"),
-    ("Boost.Process", "crmd", r'#include "common/subprocess/'),
-    ("Boost.Process", "tools", r'#include "common/subprocess/'),
+    ("Boost.Process", "common/os", r"#include <boost/process/v2"),
+    ("Boost.Process", "crmd", r'#include "common/os/subprocess'),
+    ("Boost.Process", "tools", r'#include "common/os/subprocess'),
     ("sd-bus", "agents", r"#include <systemd/sd-bus\.h>"),
     ("GoogleTest", "tests", r"#include <gtest/"),
 ]
@@ -63,29 +77,23 @@ PHRASES = [
     (r"may not (?:use|be used|write|read|send|open|contain|do|run)", "write must not or cannot"),
     (r"ladder|climb(?:s|ed)?|pet(?:s|ted)?|bites?|giver(?!\.pid)|surroundings", "use the term of docs/glossary.md"),
 ]
+# The same for identifiers.
+DIALECT = [(r"\w*patience\w*", "timeout or deadline"),
+           (r"tell(?:_\w+)?|\w*_told_?|told\w*", "notify, publish or report"),
+           (r"look_at\w*|see_to_\w+", "check or handle")]
 VAGUE_ACTORS = [(r"(?<!user )(?<![\"`])nobody|somebody|whoever", "name the actor, such as the leader or an operator")]
 TEST_NAME = re.compile(r"(?:\bTEST\w*\(\w+, |\bdef test_(?:\d+[a-z]?_)?)(\w+)")
 TEST_WORDS_MAX = 10
 PROSE = (".cpp", ".hpp", ".ts", ".tsx", ".md", ".scd")
-QUOTING = ("tests/tidy/tidy.py", "tests/tidy/tidy_test.py", "docs/lossless-results.md")  # the last has recorded output
+QUOTING = ("tests/tidy/tidy.py", "tests/tidy/tidy_test.py")
 
 
-def architecture(root):
-    """Returns {folder: (folders that it may include, libraries)} from the table in docs/ARCHITECTURE.md."""
-    table = {}
-    for line in (root / "docs/ARCHITECTURE.md").read_text().splitlines():
-        cells = [c.strip() for c in line.split("|")]
-        if len(cells) != 6 or not cells[1].startswith("`"):
-            continue
-        uses = ["all"] if cells[3] == "all" else re.findall(r"`([^`]+)`", cells[3])
-        table[cells[1].strip("`")] = (uses, cells[4].split())
-    return table
+def is_below(name, folders):
+    return any((name + "/").startswith(folder + "/") for folder in folders)
 
 
-def folder_of(path, table):
-    """Returns the row of the table for a file: the longest folder name that its path begins with."""
-    rows = [row for row in table if path == row or path.startswith(row + "/")]
-    return max(rows, key=len) if rows else None
+def layer_of(name):
+    return next((number for number, folders in enumerate(LAYERS) if is_below(name, folders)), None)
 
 
 def blank(text):
@@ -164,43 +172,51 @@ def check_head(name, raw):
         yield f"{name}:1: the header has no #pragma once"
 
 
-def allowed(target, uses):
-    """`uses` has names of folders; `x/*` stands for all folders below x, and `all` for every folder."""
-    return uses == ["all"] or any(target == use or use.endswith("/*") and target.startswith(use[:-1]) for use in uses)
-
-
-def check_includes(name, raw, table):
-    folder = folder_of(name, table)
-    if folder is None:
-        yield f"{name}:1: the folder has no row in docs/ARCHITECTURE.md"
+def check_includes(name, raw):
+    if layer_of(name) is None:
+        yield f"{name}:1: the folder is in no layer"
         return
-    uses, libraries = table[folder]
     for number, line in enumerate(raw.split("\n"), 1):
-        match = re.match(r'\s*#\s*include\s*([<"])([^>"]+)', line)
-        if not match:
-            continue
-        target = folder_of(match.group(2), table)
-        if match.group(1) == '"':
-            if target is None:
-                yield f"{name}:{number}: '{match.group(2)}': write the path from the source root"
-            elif target == "tests" and folder != "tests":
-                yield f"{name}:{number}: only tests may include tests"
-            elif target not in (folder, "common/base") and not allowed(target, uses):
-                yield f"{name}:{number}: {folder} must not use {target} (docs/ARCHITECTURE.md)"
-            continue
-        library = next((LIBRARIES[start] for start in LIBRARIES
-                        if re.match(re.escape(start) + r"(?:[/._]|$)", match.group(2))), None)
-        if library and library not in libraries and libraries != ["any"]:
-            yield f"{name}:{number}: {folder} must not use {library} (docs/ARCHITECTURE.md)"
+        if own := re.match(r'\s*#\s*include\s*"([^"]+)', line):
+            if layer_of(own[1]) is None:
+                yield f"{name}:{number}: '{own[1]}': write the path from the source root"
+            elif layer_of(own[1]) > layer_of(name):
+                yield f"{name}:{number}: {own[1]} is in a higher layer"
+            elif name.startswith("health/") and own[1] in VALUE_HEADERS:
+                pass
+            elif is_below(name, PURE) and not is_below(own[1], PURE):
+                yield f"{name}:{number}: this folder is pure, and {own[1]} is not"
+        for library, folders in LIBRARIES.items():
+            if re.match(rf"\s*#\s*include\s*<{library}[/.]", line) and not is_below(name, (*folders, "tests")):
+                yield f"{name}:{number}: this folder must not use {library}"
+
+
+def check_cycles(texts):
+    """texts: {path: content} of the product's C++ files."""
+    uses = {}
+    for name, raw in texts.items():
+        for header in re.findall(r'^\s*#\s*include\s*"([^"]+)', raw, re.MULTILINE):
+            if os.path.dirname(header) != os.path.dirname(name):
+                uses.setdefault(os.path.dirname(name), set()).add(os.path.dirname(header))
+    try:
+        graphlib.TopologicalSorter(uses).prepare()
+    except graphlib.CycleError as error:
+        yield f"{error.args[1][0]}:1: these folders include each other: {' → '.join(reversed(error.args[1]))}"
 
 
 def check_purity(name, text):
-    if name.startswith(SHELL) and not name.startswith(PURE):
+    if not is_below(name, PURE):
         return
     for number, line in enumerate(text.split("\n"), 1):
         for pattern, what in IMPURE:
             if pattern.search(line):
-                yield f"{name}:{number}: {what}; only {', '.join(SHELL)} may"
+                yield f"{name}:{number}: {what} in a pure folder"
+
+
+def check_dialect(name, text):
+    for pattern, instead in [] if name.startswith("tests/") else DIALECT:
+        for match in re.finditer(rf"\b(?:{pattern})\b", text):
+            yield f"{name}:{text.count(chr(10), 0, match.start()) + 1}: '{match[0]}': use {instead}"
 
 
 def check_await(name, text):
@@ -321,13 +337,14 @@ def test_names(root):
     return names
 
 
-def check_source(name, raw, table):
+def check_source(name, raw):
     """Yields all findings in a C++ file. name: its path from the source root."""
     text = blank(raw)
     yield from check_lines(name, raw)
     yield from check_head(name, raw)
-    yield from check_includes(name, raw, table)
+    yield from check_includes(name, raw)
     yield from check_purity(name, text)
+    yield from check_dialect(name, text)
     yield from check_await(name, text)
     yield from check_scopes(name, text)
     yield from check_skips(name, text)
@@ -372,9 +389,12 @@ def is_python(path):
 
 
 def check_tree(root):
-    table = architecture(root)
-    if not table:
-        yield "docs/ARCHITECTURE.md:1: the table of folders is missing"
+    product = {str(path.relative_to(root)): path.read_text() for path in sources(root)
+               if path.suffix in (".cpp", ".hpp") and not path.is_relative_to(root / "tests")}
+    yield from check_cycles(product)
+    for folder in sorted({os.path.dirname(name) for name in product}):
+        if f"`{folder}`" not in text_of(root / "docs/ARCHITECTURE.md"):
+            yield f"docs/ARCHITECTURE.md:1: the folder {folder} is not described"
     files = [f"/{path.relative_to(root)}" for path in sources(root)]
     exceptions = process_exceptions(root)
     for path in sources(root):
@@ -384,7 +404,7 @@ def check_tree(root):
         if (path.suffix in PROSE or is_python(path)) and name not in QUOTING:
             yield from check_language(name, path.read_text())
         if path.suffix in (".cpp", ".hpp"):
-            yield from check_source(name, path.read_text(), table)
+            yield from check_source(name, path.read_text())
             yield from check_processes(name, path.read_text(), exceptions)
         elif is_python(path):
             raw = path.read_text()

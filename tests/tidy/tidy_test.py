@@ -8,17 +8,10 @@ import unittest
 import tidy
 
 HEAD = "// SPDX-License-Identifier: GPL-2.0-or-later\n// What the file is for.\n"
-TABLE = {
-    "common/base": ([], []), "common/wire": ([], []), "cib/model": ([], []), "crmd/scheduler": (["cib/model"], []),
-    "crmd/io": (["common/wire"], ["asio"]), "crmd/main": (["all"], ["asio"]), "agents": ([], []),
-    "agents/mysql/binlog": ([], []),
-    "agents/ocf": (["agents/mysql/*"], []),
-    "tests": (["all"], ["any"]),
-}
 
 
 def findings(body, name="crmd/scheduler/a.cpp", head=HEAD):
-    return list(tidy.check_source(name, head + body, TABLE))
+    return list(tidy.check_source(name, head + body))
 
 
 class Rules(unittest.TestCase):
@@ -45,23 +38,34 @@ class Rules(unittest.TestCase):
     def test_braces_in_strings_and_comments_do_not_count(self):
         self.holds('int f() { return g("{", \'{\', R"x({{{)x"); }  // {\n/* { */\n' + "int a;\n" * 80)
 
-    def test_an_include_against_the_table(self):
+    def test_an_include_against_the_layers(self):
         self.holds('#include "cib/model/status.hpp"\n#include "common/base/ids.hpp"\n#include "crmd/scheduler/b.hpp"\n')
-        self.breaks("crmd/scheduler must not use common/wire", '#include "common/wire/packet.hpp"\n')
-        self.breaks("crmd/scheduler must not use crmd/io", '#include "crmd/io/socket.hpp"\n')
+        self.breaks("higher layer", '#include "health/finding.hpp"\n')
+        self.breaks("higher layer", '#include "tools/top/top.hpp"\n', name="services/web/a.cpp")
+        self.breaks("higher layer", '#include "tests/fakes/net.hpp"\n', name="tools/main.cpp")
+        self.breaks("is pure", '#include "crmd/io/socket.hpp"\n')
         self.breaks("from the source root", '#include "status.hpp"\n')
         self.holds('#include "crmd/io/socket.hpp"\n', name="crmd/main/main.cpp")
-        self.breaks("only tests may include tests", '#include "tests/fakes/net.hpp"\n', name="crmd/main/main.cpp")
-        self.holds('#include "agents/mysql/binlog/gtid.hpp"\n', name="agents/ocf/a.cpp")
-        self.breaks("must not use crmd/io", '#include "crmd/io/socket.hpp"\n', name="agents/ocf/a.cpp")
-        self.breaks("has no row", "int a;\n", name="extra/a.cpp")
+        self.breaks("in no layer", "int a;\n", name="extra/a.cpp")
 
-    def test_a_library_against_the_table(self):
-        self.breaks("must not use asio", "#include <boost/asio.hpp>\n")
-        self.breaks("must not use libxml2", "#include <libxml/tree.h>\n")
-        self.breaks("must not use libmariadb", "#include <mysql.h>\n")
+    def test_a_cycle_of_folders(self):
+        texts = {"tools/a/a.cpp": '#include "tools/b/b.hpp"\n#include "tools/a/a.hpp"',
+                 "tools/b/b.cpp": '#include "tools/c/c.hpp"'}
+        self.assertEqual(list(tidy.check_cycles(texts)), [])
+        texts["tools/c/c.cpp"] = '#include "tools/a/a.hpp"'
+        self.assertIn("tools/b → tools/c", next(tidy.check_cycles(texts)))
+
+    def test_a_library_outside_its_folders(self):
+        self.breaks("must not use boost/asio", "#include <boost/asio.hpp>\n")
+        self.breaks("must not use libxml", "#include <libxml/tree.h>\n")
+        self.breaks("must not use mysql", "#include <mysql.h>\n")
         self.holds("#include <boost/asio.hpp>\n", name="crmd/io/a.cpp")
         self.holds("#include <fmt/core.h>\n#include <boost/system/result.hpp>\n#include <vector>\n")
+
+    def test_a_name_in_the_private_dialect(self):
+        for name in ("stop_patience", "tell", "look_at_disk", "see_to_it"):
+            self.breaks(name, f"int {name};\n")
+        self.holds("int look_up;  // tell the user\n")
 
     def test_clocks_sleep_dice_and_shells_outside_the_shell(self):
         for call in ("sleep(1);", "std::this_thread::sleep_for(d);", 'system("x");', "Clock::now();", "time(nullptr);",
@@ -146,8 +150,8 @@ class Specification(unittest.TestCase):
         "agents/ocf/mysql/a": "", "agents/ocf/mysql-replication/a": "",
         "agents/ocf/CMakeLists.txt": "set(agents Dummy IPaddr)\nset(database_agents mysql mysql-replication)\n",
         "cib/a.cpp": "#include <libxml/tree.h>", "crmd/a.cpp": "#include <boost/asio/post.hpp>",
-        "common/subprocess/a.cpp": "#include <boost/process/v2/process.hpp>",
-        "crmd/b.cpp": '#include "common/subprocess/a.hpp"', "tools/a.cpp": '#include "common/subprocess/a.hpp"',
+        "common/os/a.cpp": "#include <boost/process/v2/process.hpp>",
+        "crmd/b.cpp": '#include "common/os/subprocess.hpp"', "tools/a.cpp": '#include "common/os/subprocess.hpp"',
         "agents/systemd/a.cpp": "#include <systemd/sd-bus.h>", "tests/a.cpp": "#include <gtest/gtest.h>",
     }
 
@@ -165,7 +169,7 @@ class Specification(unittest.TestCase):
                 self.assertTrue(self.findings({name: text for name, text in self.FILES.items() if name != missing}))
 
     def test_a_comment_is_not_a_use(self):
-        found = self.findings({**self.FILES, "common/subprocess/a.cpp": "// #include <boost/process/v2/process.hpp>"})
+        found = self.findings({**self.FILES, "common/os/a.cpp": "// #include <boost/process/v2/process.hpp>"})
         self.assertEqual(len(found), 1)
         self.assertIn("Boost.Process", found[0])
 
@@ -178,12 +182,12 @@ class Specification(unittest.TestCase):
         for code in ("::fork();", "vfork();", "posix_spawnp(&p);", "::syscall(SYS_clone3, &a);", "::clone(f, s);",
                      'popen("x");', 'std::system("x");', "launch_and_wait({});", "agents::run_program({});",
                      "run_with_input(c);", "agents::Child c;", "::daemon(0, 0);"):
-            for name in ("crmd/io/a.cpp", "tools/a.cpp", "guardian/process/a.cpp", "tools/website/a.cpp"):
+            for name in ("crmd/io/a.cpp", "tools/a.cpp", "guardian/process/a.cpp", "services/website/a.cpp"):
                 self.assertEqual(found(name, code), 1, (name, code))
             self.assertEqual(found("tests/a.cpp", code), 0)
         self.assertEqual(found("agents/kit/resident.cpp", "::fork();"), 0)
         self.assertEqual(found("agents/kit/a.cpp", "::fork();"), 1)
-        self.assertEqual(found("tools/web/a.cpp", "::fork(); posix_spawn(&p);"), 1)
+        self.assertEqual(found("services/web/a.cpp", "::fork(); posix_spawn(&p);"), 1)
         self.assertEqual(found("tools/a.cpp", "names.clone(); SocketLink daemon(folder);  // fork()"), 0)
 
 
@@ -202,24 +206,17 @@ class Claims(unittest.TestCase):
 
 
 class Tree(unittest.TestCase):
-    def test_the_table_is_read_from_the_document(self):
-        table = tidy.architecture(pathlib.Path(__file__).resolve().parents[2])
-        self.assertEqual(table["crmd/scheduler"][0], ["cib/model", "common/pattern"])
-        self.assertEqual(table["crmd/main"][0], ["all"])
-        self.assertIn("libxml2", table["cib/xml"][1])
-
-    def test_violations_and_a_missing_table_are_both_reported(self):
+    def test_violations_and_an_undescribed_folder_are_reported(self):
         with tempfile.TemporaryDirectory() as folder:
             root = pathlib.Path(folder)
             (root / "docs").mkdir()
-            table = "| folder | holds | may include | libraries |\n| `cib/model` | x | | |\n"
-            (root / "docs/ARCHITECTURE.md").write_text(table)
+            (root / "docs/ARCHITECTURE.md").write_text("| `cib/model` | plain values |\n")
             (root / "cib/model").mkdir(parents=True)
             (root / "cib/model/a.cpp").write_text(HEAD + "#include <libxml/tree.h>\n")
             (root / "tool").write_text("#!/usr/bin/python3\nprint()\n")
             self.assertEqual([f.split(":")[0] for f in tidy.check_tree(root)], ["tool", "cib/model/a.cpp"])
             (root / "docs/ARCHITECTURE.md").write_text("nothing\n")
-            self.assertIn("table of folders", next(iter(tidy.check_tree(root))))
+            self.assertIn("cib/model is not described", next(tidy.check_tree(root)))
 
 
 if __name__ == "__main__":

@@ -17,7 +17,7 @@ namespace {
 
 constexpr std::string_view agent_tool = "systole agent";
 constexpr std::size_t columns = 100;
-constexpr Duration tool_patience = 10s;
+constexpr Duration tool_timeout = 10s;
 
 /// Wraps the text at `columns` columns and indents each line.
 std::string folded(std::string_view text, std::size_t indent) {
@@ -128,7 +128,7 @@ Result<AgentRequest> request_for_resource(const std::string& agent, const std::s
   if (listed)
     for (cib::Pairs& each : cib::select(*listed, "//nvpair")) request.parameters[each["name"]] = each["value"];
   const Environment env = process_environment();
-  request.meta["on_node"] = agents::Attributes(env).local_node(boot_time() + tool_patience);
+  request.meta["on_node"] = agents::Attributes(env).local_node(boot_time() + tool_timeout);
   request.tools_folder = default_tools_folder();
   return request;
 }

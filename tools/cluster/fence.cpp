@@ -62,9 +62,9 @@ int add_device(ToolContext& here, const FenceOptions& options, const health::Sit
                   operations_xml(id, {{"monitor", "60s", "30s"}}));
   // Its monitor shows whether the other nodes reach the device, so it must not run on the node that it fences.
   const std::string ban = location_xml({id + "-elsewhere", id, node.name, "-INFINITY"});
-  cib::Request request{.change = cib::Change::replace, .xml = device};
+  cib::Change request{.kind = cib::ChangeKind::replace, .xml = device};
   if (cib::find_primitive(now.configuration, ResourceId{id}) == nullptr) {
-    request.change = cib::Change::modify;
+    request.kind = cib::ChangeKind::modify;
     request.allow_create = true;
     request.xml = fmt::format("<configuration><resources>{}</resources><constraints>{}</constraints></configuration>",
                               device, ban);

@@ -40,8 +40,8 @@ struct InviteOptions {
   std::uint16_t port = 0;  // 0 is the cluster's port + 1
   std::string again;       // name of a listed node that lost its files; "" invites a new node
   bool witness = false;    // the new node only votes and runs no resources
-  Duration patience = 15min;
-  Duration proof_patience = 3s;  // for a caller to show that it has the token
+  Duration timeout = 15min;
+  Duration proof_timeout = 3s;  // for a caller to show that it has the token
 };
 int invite(const Console& console, const InviteOptions& options);
 
@@ -56,9 +56,6 @@ int join_cluster(const Console& console, JoinOptions options);
 
 // ---- shared by the three commands
 
-/// Returns the command that starts crmd: its systemd unit, or the init script if systemd is not running. A witness has
-/// its own unit with fewer privileges.
-std::string start_command(bool witness = false, const std::string& config = "");
 /// Returns Errc::exists if this machine has files or the running daemon of a cluster. The error names all of them and
 /// the commands that remove them.
 Result<void> belongs_to_no_cluster(const FoundingPaths& paths);

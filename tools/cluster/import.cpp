@@ -26,7 +26,7 @@ namespace {
 
 // Finds what the translation must know about this machine.
 
-constexpr Duration patience = 5s;
+constexpr Duration timeout = 5s;
 constexpr const char* server_socket = "/run/mysqld/mysqld.sock";
 
 std::vector<std::string> programs_in(const std::string& folder) {
@@ -52,7 +52,7 @@ bool is_unit(const std::string& name) {
 
 std::vector<std::string> addresses_of(const std::string& name) {
   std::vector<std::string> addresses;
-  const auto lines = run_tool({"getent", "ahosts", name}, patience);
+  const auto lines = run_tool({"getent", "ahosts", name}, timeout);
   for (const std::string& line : split(lines ? *lines : "", '\n'))
     if (const auto fields = words(line); !fields.empty() && !has(addresses, fields.front()))
       addresses.push_back(fields.front());
@@ -66,7 +66,7 @@ HaMachine::Replication replication() {
   for (const char* const question :
        {"SHOW ALL SLAVES STATUS", "SHOW SLAVE HOSTS",
         "SELECT User FROM mysql.user WHERE Repl_slave_priv = 'Y' AND Super_priv = 'N' AND @@log_bin LIMIT 1"}) {
-    const auto rows = client.ask(question, patience);
+    const auto rows = client.ask(question, timeout);
     if (rows && !rows->empty()) return HaMachine::Replication::yes;
     answers = answers || rows;
   }
@@ -75,7 +75,7 @@ HaMachine::Replication replication() {
 
 /// `folder` has Heartbeat's files and its resource.d. Asks the name service for the nodes, and the database server
 /// for its replicas.
-HaMachine look_at_machine(const std::string& folder, const HaCf& conf, const std::vector<HaGroup>& groups) {
+HaMachine check_machine(const std::string& folder, const HaCf& conf, const std::vector<HaGroup>& groups) {
   HaMachine machine;
   machine.host = host_name();
   machine.addresses = addresses_with_networks();
@@ -297,7 +297,7 @@ Result<std::string> running_cib(ToolContext& here, const ImportOptions& options)
 }
 
 /// Adds what others have configured since the first import. Imported addresses are known by their ids.
-Result<void> look_at_cluster(std::string_view cib, HaMachine& machine) {
+Result<void> check_cluster(std::string_view cib, HaMachine& machine) {
   const auto configuration = cib::parse_whole(cib);
   if (!configuration) return configuration.error();
   for (const cib::Primitive* const each : cib::primitives_of(configuration->configuration)) {
@@ -318,7 +318,7 @@ Result<void> replace_cib(ToolContext& here, const ImportOptions& options, std::s
     const auto merged = merge(cib, translation.elements, host_name());
     if (!merged) return merged.error();
     wire::ipc::ChangeCib change;
-    change.request = {.change = cib::Change::replace, .xml = merged->cib, .client = "systole"};
+    change.request = {.kind = cib::ChangeKind::replace, .xml = merged->cib, .client = "systole"};
     const auto done = here.daemon->ask(change);
     if (!done) return done.error();
     if (done->exit_code == exit_code::ok) return {};
@@ -376,11 +376,11 @@ int import_heartbeat(ToolContext& here, const ImportOptions& options) {
   if (!faults.empty()) return refuse(here, faults);
   std::error_code code;
   const bool exists = std::filesystem::exists(options.paths.config, code);
-  HaMachine machine = look_at_machine(options.folder, files->conf, files->resources.groups);
+  HaMachine machine = check_machine(options.folder, files->conf, files->resources.groups);
   const auto cib = exists ? running_cib(here, options) : Result<std::string>(std::string());
   if (!cib) return fail(here, tool, cib.error());
   if (exists)
-    if (const auto done = look_at_cluster(*cib, machine); !done) return fail(here, tool, done.error());
+    if (const auto done = check_cluster(*cib, machine); !done) return fail(here, tool, done.error());
   if (exists) follow_cluster_conf(options, files->conf, *ha_options);
   const HaTranslation translation = translate(files->conf, files->resources.groups, machine, *ha_options);
   if (!translation.faults.empty()) return refuse(here, translation.faults);

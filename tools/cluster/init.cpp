@@ -149,32 +149,22 @@ std::string FoundingPaths::first_cib() const {
   return folder() + "/first-cib.xml";
 }
 
-std::string start_command(bool witness, const std::string& config) {
-  std::error_code code;
-  if (!std::filesystem::exists("/run/systemd/system", code)) return "/etc/init.d/systole start";
-  if (!witness) return "systemctl enable --now systole";
-  const std::filesystem::path folder = std::filesystem::path(config).parent_path();
-  if (folder.parent_path() == "/etc/systole")  // one of several clusters
-    return fmt::format("systemctl enable --now systole-witness@{}", folder.filename().string());
-  return "systemctl enable --now systole-witness";
-}
-
 Result<void> belongs_to_no_cluster(const FoundingPaths& paths) {
   std::error_code code;
   const std::string& state = paths.state_directory;
   std::vector<std::string> left;
-  const auto look_for = [&](const std::string& path) {
+  const auto check_for = [&](const std::string& path) {
     if (std::filesystem::exists(std::filesystem::symlink_status(path, code))) left.push_back(path);
   };
   for (const std::string& file : {paths.config, paths.folder() + "/authkey", paths.first_cib(), state + "/term"})
-    look_for(file);
+    check_for(file);
   // Without cib.xml, crmd would take an earlier one.
   for (const auto& entry : std::filesystem::directory_iterator(state, code))
     if (entry.path().filename().string().starts_with("cib") && (left.empty() || left.back() != state + "/cib*"))
       left.push_back(state + "/cib*");
   const auto daemon = running_daemon(paths.run_directory);
   if (left.empty() && !daemon) return {};
-  for (const char* const folder : {"/lineage", "/pengine"}) look_for(state + folder);
+  for (const char* const folder : {"/lineage", "/pengine"}) check_for(state + folder);
   const bool systemd = std::filesystem::exists("/run/systemd/system", code);
   std::string todo = systemd ? "  systemctl disable --now systole systole-witness\n" : "  /etc/init.d/systole stop\n";
   if (!left.empty())

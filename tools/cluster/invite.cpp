@@ -92,7 +92,7 @@ Result<void> check_room(const Cluster& cluster, const InviteOptions& options) {
   return {};
 }
 
-Result<void> tell_daemon(const std::string& run_directory) {
+Result<void> notify_daemon(const std::string& run_directory) {
   SocketLink daemon(run_directory);
   const auto reply = daemon.ask(wire::ipc::Reload{});
   if (!reply) return reply.error();
@@ -190,15 +190,15 @@ void Invitation::say_what_is_left() const {
   for (const config::NodeConf& node : cluster_.conf.nodes)
     if (node.id != cluster_.here().id) others.push_back(title_of(node));
   const bool runs = running_daemon(options_.paths.run_directory).has_value();
-  const auto told = runs ? tell_daemon(options_.paths.run_directory) : Result<void>();
-  if (!told)
-    console_.err(fmt::format("crmd on this node must be restarted first: {}.\n", told.error().what));
+  const auto reported = runs ? notify_daemon(options_.paths.run_directory) : Result<void>();
+  if (!reported)
+    console_.err(fmt::format("crmd on this node must be restarted first: {}.\n", reported.error().what));
   else if (runs)
     console_.err("crmd on this node knows it already.\n");
   if (!others.empty())
     console_.err(fmt::format("These nodes do not know it yet; copy {} to each of them: {}\n", options_.paths.config,
                              systole::join(others, ", ")));
-  if (!told)
+  if (!reported)
     console_.err(others.empty()
                      ? "Then run 'systemctl restart systole' here.\n"
                      : "Then run 'systemctl restart systole' and 'systole wait' on one node after the other, "
@@ -218,8 +218,8 @@ Result<void> wait_for_guest(const InviteOptions& options, Invitation& invitation
                     : why.code == Errc::permission ? "it uses another token"
                                                    : "the connection did not come from 'systole join'");
   };
-  net::TlsAcceptor acceptor(listener, invite::key_of(token), options.proof_patience, refused);
-  for (const Deadline end = Deadline::in(options.patience);;) {
+  net::TlsAcceptor acceptor(listener, invite::key_of(token), options.proof_timeout, refused);
+  for (const Deadline end = Deadline::in(options.timeout);;) {
     auto guest = acceptor.accept(end);
     if (!guest && guest.error().code != Errc::timeout) return guest.error();
     if (!guest)
@@ -227,7 +227,7 @@ Result<void> wait_for_guest(const InviteOptions& options, Invitation& invitation
           Errc::timeout,
           fmt::format(
               "no machine joined within {}, and the token has expired. Run 'systole invite' again for a new one",
-              to_text(options.patience))};
+              systole::to_text(options.timeout))};
     if (invitation.talk_to(invite::Conversation(std::move(*guest)))) return {};
   }
 }
@@ -262,7 +262,7 @@ int invite(const Console& console, const InviteOptions& options) {
     return exit_code::unavailable;
   }
   console.err(fmt::format("Waiting for the new {}. Run this there within {} (it connects to TCP port {} here):\n\n",
-                          options.witness ? "witness" : "node", to_text(options.patience), at->port));
+                          options.witness ? "witness" : "node", systole::to_text(options.timeout), at->port));
   // Other users can read a program's arguments, but not those of the shell's built-in 'echo'.
   console.out(fmt::format("echo {} | systole join {}\n", invite::to_text(token), to_text(*at)));
   console.err("\n");

@@ -26,9 +26,9 @@ Result<std::vector<cib::Recipient>> recipients(DaemonLink& daemon) {
   return own->recipients;
 }
 
-int change_alerts(ToolContext& here, cib::Request request) {
+int change_alerts(ToolContext& here, cib::Change request) {
   request.scope = "alerts";
-  request.client = request.change == cib::Change::erase ? "systole alert remove" : "systole alert add";
+  request.client = request.kind == cib::ChangeKind::erase ? "systole alert remove" : "systole alert add";
   return change_cib(here, alert_tool, std::move(request));
 }
 
@@ -50,9 +50,9 @@ std::string pair_xml(const std::string& id, std::string_view name, const std::st
 
 constexpr std::string_view web_tool = "systole web";
 
-int change(ToolContext& here, cib::Request request) {
+int change(ToolContext& here, cib::Change request) {
   request.scope = "crm_config";
-  request.client = request.change == cib::Change::erase ? "systole web disable" : "systole web enable";
+  request.client = request.kind == cib::ChangeKind::erase ? "systole web disable" : "systole web enable";
   return change_cib(here, web_tool, std::move(request));
 }
 
@@ -68,7 +68,7 @@ int add_recipient(ToolContext& here, const AlertOptions& options) {
   const std::string settings =
       pairs.empty() ? "" : fmt::format(R"(<instance_attributes id="{}-settings">{}</instance_attributes>)", id, pairs);
   const int code =
-      change_alerts(here, {.change = cib::Change::modify,
+      change_alerts(here, {.kind = cib::ChangeKind::modify,
                            .xml = fmt::format(R"(<alerts><alert id="{}" path="/usr/lib/systole/systole-alerts">)"
                                               R"(<recipient id="{}" value="{}">{}</recipient></alert></alerts>)",
                                               alert_id, id, escape_xml(options.recipient), settings),
@@ -87,7 +87,7 @@ int remove_recipient(ToolContext& here, const std::string& recipient) {
   // Without recipients, the alert itself has no purpose.
   const std::string xpath = all->size() == 1 ? fmt::format("//alert[@id='{}']", alert_id)
                                              : fmt::format("//alert/recipient[@id='{}']", found->id);
-  const int code = change_alerts(here, {.change = cib::Change::erase, .xpath = xpath});
+  const int code = change_alerts(here, {.kind = cib::ChangeKind::erase, .xpath = xpath});
   if (code == exit_code::ok) here.out += fmt::format("{} is no longer told.\n", recipient);
   return code;
 }
@@ -113,7 +113,7 @@ int enable_web(ToolContext& here, const std::string& listen) {
   const std::string address = to_text(*at);
   const bool everywhere = at->ip.is_unspecified();
   const int code =
-      change(here, {.change = cib::Change::modify,
+      change(here, {.kind = cib::ChangeKind::modify,
                     .xml = fmt::format(R"(<crm_config><cluster_property_set id="systole-web">)"
                                        R"(<nvpair id="systole-web-listen" name="systole-web-listen" value="{}"/>)"
                                        R"(</cluster_property_set></crm_config>)",
@@ -130,7 +130,7 @@ int enable_web(ToolContext& here, const std::string& listen) {
 
 int disable_web(ToolContext& here) {
   // Not by XPath, which finds nothing to delete if ACLs hide the set from this user.
-  const int code = change(here, {.change = cib::Change::erase, .xml = R"(<cluster_property_set id="systole-web"/>)"});
+  const int code = change(here, {.kind = cib::ChangeKind::erase, .xml = R"(<cluster_property_set id="systole-web"/>)"});
   if (code == exit_code::ok) here.out += "The web page is off.\n";
   return code;
 }

@@ -65,7 +65,7 @@ std::string sql_literal(std::string_view text) {
   return literal + "'";
 }
 
-Result<Rows> MysqlClient::ask(std::string_view statements, Duration patience) const {
+Result<Rows> MysqlClient::ask(std::string_view statements, Duration timeout) const {
   const auto options = SecretText::of(option_file(login_), login_.as);
   if (!options) return options.error();
   const std::string where = login_.socket.empty() ? fmt::format("{}:{}", login_.host, login_.port) : login_.socket;
@@ -73,7 +73,7 @@ Result<Rows> MysqlClient::ask(std::string_view statements, Duration patience) co
                                  "--connect-timeout=10", fmt::format("--init-command={}", sql::session_settings)},
                         .inherits = {options->fd()},
                         .as = login_.as};
-  const auto ran = run_child(command, boot_time() + patience, statements);
+  const auto ran = run_child(command, boot_time() + timeout, statements);
   if (!ran) return Error{ran.error().code, fmt::format("asking the server at {}: {}", where, ran.error().what)};
   if (ran->code != 0)
     return Error{code_of(ran->err),
@@ -87,14 +87,14 @@ Result<Rows> MysqlClient::ask(std::string_view statements, Duration patience) co
   return rows;
 }
 
-Result<std::string> MysqlClient::value(std::string_view statement, Duration patience) const {
-  const auto rows = ask(statement, patience);
+Result<std::string> MysqlClient::value(std::string_view statement, Duration timeout) const {
+  const auto rows = ask(statement, timeout);
   if (!rows) return rows.error();
   return rows->empty() ? std::string() : rows->front().front();
 }
 
-Result<void> MysqlClient::run(std::string_view statements, Duration patience) const {
-  const auto rows = ask(statements, patience);
+Result<void> MysqlClient::run(std::string_view statements, Duration timeout) const {
+  const auto rows = ask(statements, timeout);
   if (!rows) return rows.error();
   return {};
 }

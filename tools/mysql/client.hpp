@@ -36,10 +36,10 @@ class MysqlClient {
   explicit MysqlClient(Login login) : login_(std::move(login)) {}
 
   /// Returns the rows of all statements. permission: the account is rejected. not_connected: no server answers.
-  Result<Rows> ask(std::string_view statements, Duration patience) const;
+  Result<Rows> ask(std::string_view statements, Duration timeout) const;
   /// Returns the first column of the first row, or "".
-  Result<std::string> value(std::string_view statement, Duration patience) const;
-  Result<void> run(std::string_view statements, Duration patience) const;
+  Result<std::string> value(std::string_view statement, Duration timeout) const;
+  Result<void> run(std::string_view statements, Duration timeout) const;
 
   const Login& login() const { return login_; }
 

@@ -59,10 +59,15 @@ std::optional<int> show_unrecorded(ToolContext& here, const std::string& resourc
   if (mysql::keeps_record(parameter("durability"), parameter("semi_sync"))) return std::nullopt;
 
   const agents::Attributes attributes(env);
-  const auto scores = attributes.everywhere("master-" + resource, boot_time() + tool_patience);
-  const auto readable = attributes.everywhere(parameter("reader_attribute", "readable"), boot_time() + tool_patience);
+  const auto scores = attributes.everywhere("master-" + resource, boot_time() + tool_timeout);
+  const auto readable = attributes.everywhere(parameter("reader_attribute", "readable"), boot_time() + tool_timeout);
   here.out += fmt::format("Database {}\n\n  {:<12} available: there is no primary record\n", resource, "durability");
-  if (!scores || !readable || is_cut_off(here)) {
+  const auto maintenance = attributes.property("maintenance-mode", "", boot_time() + tool_timeout);
+  if (maintenance && parse_bool(*maintenance).value_or(false)) {
+    here.out += "\nUNKNOWN: no monitor runs while the cluster is in maintenance.\n";
+    return 2;
+  }
+  if (const auto cut_off = read_cut_off(here); !scores || !readable || !cut_off || *cut_off) {
     here.out += "\nUNKNOWN: no monitor has reported a server, or the cluster does not answer. See 'systole status'.\n";
     return 2;
   }
@@ -112,7 +117,7 @@ int become_endpoint(ToolContext& here, const endpoint::Options& options) {
 }
 
 constexpr std::string_view mysql_tool = "systole mysql";
-constexpr Duration stall_patience = 3s;
+constexpr Duration stall_timeout = 3s;
 
 /// Returns the databases with a primary record.
 Result<std::vector<std::string>> recorded() {
@@ -156,12 +161,12 @@ std::string notice_words(const mysql::Notice& notice) {
 /// Returns the agent's judgement of a promotion on that node. Only proof counts here: silence and the operator's
 /// confirmation allow a promotion, but do not show that the node has every acknowledged write.
 mysql::Permission judge_promotion(const MysqlView& view, const std::string& node) {
-  const auto told = view.notices.find(node);
+  const auto reported = view.notices.find(node);
   mysql::PromotionFacts facts{.self = node,
                               .identity = identity_of(facts_of(view), node),
                               .shared = view.unknown ? std::nullopt : view.shared,
                               .own = node == view.self ? view.own : view.record,
-                              .why_incomplete = told == view.notices.end() ? "" : told->second.why_incomplete,
+                              .why_incomplete = reported == view.notices.end() ? "" : reported->second.why_incomplete,
                               .majority = view.cluster.majority && !view.cut_off};
   if (!view.cut_off) facts.other = mysql::what_is_known_of(mysql::other_node(facts), view.cluster, view.record);
   return mysql::may_promote(facts);
@@ -169,10 +174,10 @@ mysql::Permission judge_promotion(const MysqlView& view, const std::string& node
 
 /// Warns that a node may lack writes although the record names it, because the other one may have continued alone.
 std::string doubt_about(const MysqlView& view, const std::string& node) {
-  const auto told = view.notices.find(node);
+  const auto reported = view.notices.find(node);
   const std::string other = mysql::other_node(view.record, node), ahead = mysql::who_knows_more(facts_of(view));
   const std::string why =
-      told != view.notices.end() && !told->second.why_incomplete.empty() ? told->second.why_incomplete
+      reported != view.notices.end() && !reported->second.why_incomplete.empty() ? reported->second.why_incomplete
       : !ahead.empty() ? fmt::format("{} has a newer primary record", ahead)
                        : fmt::format("{} has not confirmed the primary record, and may have acknowledged writes alone",
                                      other.empty() ? "the other node" : other);
@@ -261,7 +266,7 @@ std::string sentence(const MysqlView& view) {
   if (record.in_sync.empty() || !mysql::who_knows_more(facts_of(view)).empty())
     return fmt::format("ONLY ONE COPY: new writes are stored only on {} until a replica is in sync again.{}",
                        record.primary, obstacles(view));
-  const auto has_lost = [](const auto& told) { return told.second.receipts == mysql::Receipts::lost; };
+  const auto has_lost = [](const auto& reported) { return reported.second.receipts == mysql::Receipts::lost; };
   if (std::ranges::any_of(view.notices, has_lost))
     return fmt::format("New writes are stored on {} and on {}.{}", record.primary, record.in_sync, obstacles(view));
   const auto replica = view.notices.find(record.in_sync);
@@ -283,8 +288,8 @@ MysqlView with_evidence(MysqlView view, Environment env, Log& log) {
   const agents::Paths paths = agents::paths_from(env);
   if (crmd_answers()) env["SYSTOLE_RUNDIR"] = paths.rundir;  // as crmd sets it for its agents
   view.cluster =
-      mysql::look_at_cluster(mysql::SharedRecord(env, log, view.resource), mysql::OwnCopy(paths, view.resource),
-                             boot_time() + tool_patience, mysql::Looker::command);
+      mysql::check_cluster(mysql::SharedRecord(env, log, view.resource), mysql::OwnCopy(paths, view.resource),
+                           boot_time() + tool_timeout, mysql::Asker::command);
   return view;
 }
 
@@ -299,7 +304,7 @@ int force(ToolContext& here, const MysqlView& view, const MysqlOptions& options,
     return exit_code::needs_force;
   }
   const auto given = mysql::OwnCopy(agents::paths_from(env), resource)
-                         .give_operator_word(view.record, identity_of(facts_of(view), view.self));
+                         .set_override(view.record, identity_of(facts_of(view), view.self));
   if (!given) return fail(here, mysql_tool, given.error());
   log.warning("{}: an administrator confirmed that the other node is gone for good ({})", resource,
               mysql::to_string(view.record));
@@ -318,11 +323,11 @@ int force(ToolContext& here, const MysqlView& view, const MysqlOptions& options,
 
 }  // namespace
 
-MysqlView look_at_database(const std::string& resource, const Environment& env, Log& log) {
+MysqlView check_database(const std::string& resource, const Environment& env, Log& log) {
   const agents::Paths paths = agents::paths_from(env);
   const mysql::SharedRecord shared(env, log, resource);
   const mysql::OwnCopy own(paths, resource);
-  const Time deadline = boot_time() + tool_patience;
+  const Time deadline = boot_time() + tool_timeout;
   MysqlView view{.resource = resource, .self = agents::Attributes(env).local_node(deadline)};
   const auto record = shared.read(deadline);
   const auto copy = own.read();
@@ -599,8 +604,10 @@ int mysql_command(ToolContext& here, const CLI::App& verb, const MysqlOptions& o
   Log log;
   agents::open_log(log, env, "mysql", {.stderr_is_terminal = false});
   const auto look = [&] {
-    MysqlView view = look_at_database(*resource, env, log);
-    view.cut_off = is_cut_off(here);
+    MysqlView view = check_database(*resource, env, log);
+    const auto cut_off = read_cut_off(here);
+    view.cut_off = cut_off && *cut_off;
+    if (!cut_off && !view.unknown && name == "status") view.unknown = cut_off.error();
     return view;
   };
   if (name == "force") return force(here, with_evidence(look(), env, log), options, env, log);
@@ -610,7 +617,7 @@ int mysql_command(ToolContext& here, const CLI::App& verb, const MysqlOptions& o
   MysqlView view = look();
   // Writers also wait for a moment when the replica reconnects. That needs no action.
   if (is_stalled(view))
-    await(look, boot_time() + stall_patience, [&](const MysqlView& now) {
+    await(look, boot_time() + stall_timeout, [&](const MysqlView& now) {
       view = now;
       return !is_stalled(view);
     });

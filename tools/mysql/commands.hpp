@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // `systole mysql status` shows which database is the true one, what is safe now, and why. `force` promotes a database
 // if only the administrator can tell that the other node is down. They work with Systole's cluster manager and with
-// Pacemaker. The options of `create` and `join` (setup.hpp), `switch` (switch.hpp) and `endpoint`
-// (endpoint.hpp) are here, too.
+// Pacemaker. The options of `create` and `join` (setup.hpp) and `switch` (switch.hpp) are here, too.
 #pragma once
 
 #include <map>
@@ -25,7 +24,7 @@ class App;
 namespace systole::tools {
 
 /// How long a tool of the cluster manager, or a short statement, may take.
-inline constexpr Duration tool_patience = std::chrono::seconds(10);
+inline constexpr Duration tool_timeout = std::chrono::seconds(10);
 
 /// For `create` and `join`; see setup.hpp.
 struct SetupOptions {
@@ -72,7 +71,7 @@ struct MysqlView {
   bool maintenance = false;                               // of the cluster; only known without a primary
   bool cut_off = false;                                   // set by `status`: knowledge of other nodes may be outdated
 };
-MysqlView look_at_database(const std::string& resource, const Environment& env, Log& log);
+MysqlView check_database(const std::string& resource, const Environment& env, Log& log);
 mysql::DatabaseFacts facts_of(const MysqlView& view);
 /// Returns whether the recorded primary says that it is the primary.
 bool is_primary(const MysqlView& view);

@@ -59,10 +59,10 @@ std::vector<std::string> compare_settings(const OwnServer& server, const MysqlCl
       fmt::format("SELECT LOWER(VARIABLE_NAME), VARIABLE_VALUE FROM information_schema.GLOBAL_VARIABLES WHERE "
                   "VARIABLE_NAME IN ({})",
                   join(names, ", ")),
-      tool_patience);
+      tool_timeout);
   const auto printed =
       run_child({server.settings.binary, "--defaults-file=" + server.settings.config, "--verbose", "--help"},
-                process_environment(), boot_time() + tool_patience);
+                process_environment(), boot_time() + tool_timeout);
   if (!rows || !printed) return {};
   ServerSettings there;
   for (const auto& row : *rows)

@@ -75,7 +75,7 @@ Result<void> restore_in_cluster(const ClusterAddress& address) {
   return add_to_cib("configuration", address.saved);
 }
 
-constexpr Duration primary_patience = 180s;
+constexpr Duration primary_timeout = 180s;
 constexpr std::string_view no_home = "none";  // --home
 
 /// The account of the replicas.
@@ -100,7 +100,7 @@ struct Creation {
   std::vector<std::string> faults = {}, warnings = {};
 };
 
-void look_at_home(Creation& it) {
+void check_home(Creation& it) {
   const std::string& home = it.options.home;
   const auto& nodes = it.cluster.cib.nodes;
   if (!home.empty() && home != no_home && std::ranges::find(nodes, home) == nodes.end())
@@ -130,7 +130,7 @@ Result<void> set_home(const Creation& it) {
   return {};
 }
 
-void look_at_address(Creation& it) {
+void check_address(Creation& it) {
   if (it.options.ip.empty()) return;
   it.address = parse_wanted_address(it.options.ip);
   if (!it.address) {
@@ -162,7 +162,7 @@ void look_at_address(Creation& it) {
     it.faults.push_back(fmt::format("another machine already uses {}: choose an unused address", it.address->ip));
 }
 
-void look_at_network(Creation& it) {
+void check_network(Creation& it) {
   it.pattern = it.options.replication_network;
   if (it.pattern.empty() && !it.cluster.address.empty())
     if (const auto network = network_of(addresses_with_networks(), it.cluster.address))
@@ -173,7 +173,7 @@ void look_at_network(Creation& it) {
         "such as --replication-network '192.0.2.%'");
 }
 
-void look_at_cib(Creation& it) {
+void check_cib(Creation& it) {
   const CibFacts& cib = it.cluster.cib;
   for (const std::string& id : cib.taken)
     it.faults.push_back(
@@ -198,20 +198,20 @@ void look_at_cib(Creation& it) {
 }
 
 /// A client that connects to 127.0.0.1 is "localhost" only by name, and would be rejected without names.
-void look_at_names(Creation& it, const MysqlClient& client) {
+void check_names(Creation& it, const MysqlClient& client) {
   const auto needed = client.value(
       fmt::format("SELECT ({}) + (SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE HOST LIKE 'localhost:%')",
                   mysql::host_names_question()),
-      tool_patience);
+      tool_timeout);
   it.server.names_needed = !needed || *needed != "0";
 }
 
 /// In the cluster, scheduled events run only if the configuration enables them, whatever was set at run time.
-void look_at_events(Creation& it, const MysqlClient& client) {
+void check_events(Creation& it, const MysqlClient& client) {
   if (mysql::is_switched_on(it.server.options, "event-scheduler")) return;
   const auto events = client.value(
       "SELECT COUNT(*) FROM information_schema.EVENTS WHERE STATUS = 'ENABLED' AND @@global.event_scheduler = 'ON'",
-      tool_patience);
+      tool_timeout);
   if (events && *events != "0")
     it.warnings.push_back(
         fmt::format("{} scheduled events will no longer run in the cluster: event_scheduler is ON in the running "
@@ -220,9 +220,9 @@ void look_at_events(Creation& it, const MysqlClient& client) {
 }
 
 /// The statements are the agent's own.
-void look_into_server(Creation& it) {
+void inspect_server(Creation& it) {
   const MysqlClient client(control_login(it.server));
-  const auto version = client.value("SELECT VERSION()", tool_patience);
+  const auto version = client.value("SELECT VERSION()", tool_timeout);
   if (!version) {
     it.faults.push_back(fmt::format(
         "{}. The agent logs in as '{}' through the socket, which needs no password with the plugin unix_socket. To use "
@@ -231,7 +231,7 @@ void look_into_server(Creation& it) {
     return;
   }
   const auto listed = [&](const std::string& question) {
-    const auto rows = client.ask("SET STATEMENT max_statement_time=5 FOR " + question, tool_patience);
+    const auto rows = client.ask("SET STATEMENT max_statement_time=5 FOR " + question, tool_timeout);
     std::vector<std::string> cells;
     if (rows)
       for (const auto& row : *rows) cells.push_back(row.front());
@@ -252,17 +252,17 @@ void look_into_server(Creation& it) {
       !open.empty())
     it.warnings.push_back(
         fmt::format("these accounts have no password, and will be reachable from the network: {}", open));
-  look_at_names(it, client);
-  look_at_events(it, client);
-  if (const auto follows = client.ask("SHOW ALL SLAVES STATUS", tool_patience); follows && !follows->empty())
+  check_names(it, client);
+  check_events(it, client);
+  if (const auto follows = client.ask("SHOW ALL SLAVES STATUS", tool_timeout); follows && !follows->empty())
     it.faults.emplace_back(
         "this server is a replica of another one (see SHOW ALL SLAVES STATUS). To make it the primary with its current "
         "data, run: STOP ALL SLAVES; RESET SLAVE ALL");
 }
 
-void look_at_data(Creation& it) {
+void check_data(Creation& it) {
   const std::string& datadir = it.server.settings.datadir;
-  const DataDir data = look_at_datadir(datadir);
+  const DataDir data = check_datadir(datadir);
   using State = DataDir::State;
   if (data.state == State::missing || data.state == State::strange)
     it.faults.push_back(
@@ -281,7 +281,7 @@ void look_at_data(Creation& it) {
     it.faults.push_back(fmt::format(
         "the server is running (pid {}), but was not started by a service of this machine: stop it", *it.server.pid));
   if (it.server.pid)
-    look_into_server(it);
+    inspect_server(it);
   else
     it.warnings.emplace_back("the server is stopped, so its accounts and tables were not checked");
 }
@@ -289,8 +289,8 @@ void look_at_data(Creation& it) {
 Creation prepare_creation(const SetupOptions& options, Log& log) {
   Creation it{.options = options, .names = {options.resource}};
   if (::geteuid() != 0) it.faults.emplace_back("this command needs root");
-  it.cluster = look_at_cluster(options, it.names, log);
-  it.server = look_at_server(it.names.credentials_file());
+  it.cluster = check_cluster(options, it.names, log);
+  it.server = check_server(it.names.credentials_file());
   for (const auto* from : {&it.cluster.faults, &it.server.faults})
     it.faults.insert(it.faults.end(), from->begin(), from->end());
   if (const auto services = find_services())
@@ -298,17 +298,17 @@ Creation prepare_creation(const SetupOptions& options, Log& log) {
   else
     it.faults.push_back(services.error().what);
   if (!it.server.include_folder.empty()) {
-    it.drop_in = look_at_drop_in(it.server, options.resource);
+    it.drop_in = check_drop_in(it.server, options.resource);
     if (!it.drop_in.fault.empty()) it.faults.push_back(it.drop_in.fault);
   }
   it.before = services_before(it.drop_in, it.services);
   if (!it.server.mariadb) return it;
-  look_at_data(it);
+  check_data(it);
   if (!it.cluster.answers) return it;
-  look_at_cib(it);
-  look_at_address(it);
-  look_at_home(it);
-  look_at_network(it);
+  check_cib(it);
+  check_address(it);
+  check_home(it);
+  check_network(it);
   const std::string& kept = it.server.settings.replication.password;
   const auto passwords = kept.empty() ? possible_passwords(options, it.cluster.crmd) : std::vector{kept};
   if (passwords)
@@ -361,13 +361,13 @@ Result<void> make_account(const Creation& it, Undo& undo) {
                                  sql_literal(replication_user), sql_literal(it.pattern));
   if (it.server.pid) {
     const MysqlClient client(control_login(it.server));
-    const auto before = client.value(known, tool_patience);
-    if (const auto done = client.run(statements, tool_patience); !done) return done;
+    const auto before = client.value(known, tool_timeout);
+    if (const auto done = client.run(statements, tool_timeout); !done) return done;
     if (before && *before == "0")
       undo.add(fmt::format("drop the account {}", account),
-               [client, account] { return client.run("DROP USER " + account, tool_patience); });
+               [client, account] { return client.run("DROP USER " + account, tool_timeout); });
   } else {
-    const auto make = [&](const MysqlClient& client) { return client.run(statements, tool_patience); };
+    const auto make = [&](const MysqlClient& client) { return client.run(statements, tool_timeout); };
     if (const auto done = ask_privately(it.server, make); !done)
       return Error{done.error().code,
                    fmt::format("cannot create the account '{}': {}", replication_user, done.error().what)};
@@ -409,7 +409,7 @@ Result<void> act(const Creation& it, Undo& undo, Log& log) {
   SetupSteps steps(it.names, it.server, undo);
   if (const auto done = steps.publish(it.names.address_attribute(), it.cluster.self, it.cluster.address); !done)
     return done;
-  const auto look_again = [&] { return look_at_database(it.names.resource, process_environment(), log); };
+  const auto check_again = [&] { return check_database(it.names.resource, process_environment(), log); };
   const Time begin = boot_time();
   if (!it.cluster.cib.resource) {
     const unsigned id = server_id_of(it.cluster.cib, it.cluster.self);
@@ -429,7 +429,7 @@ Result<void> act(const Creation& it, Undo& undo, Log& log) {
     say(fmt::format("  - '{}' is in the cluster already\n", it.names.clone()));
   }
   say(fmt::format("  - waiting until {} is the primary\n", it.cluster.self));
-  const auto reached = await_cluster(it.names, primary_patience, look_again, [&](const MysqlView& view) {
+  const auto reached = await_cluster(it.names, primary_timeout, check_again, [&](const MysqlView& view) {
     return view.record.primary == it.cluster.self && is_primary(view);
   });
   if (!reached) return reached;

@@ -52,7 +52,7 @@ DataDir::State state_of(const std::vector<std::string>& folders, const std::vect
   return files.empty() ? DataDir::State::missing : DataDir::State::strange;
 }
 
-DataDir look_at_datadir(const std::string& path) {
+DataDir check_datadir(const std::string& path) {
   std::vector<std::string> folders, files;
   std::error_code unread, none;
   for (const fs::directory_entry& entry : fs::directory_iterator(path, unread)) {

@@ -32,7 +32,7 @@ DataDir::State state_of(const std::vector<std::string>& folders, const std::vect
 /// Returns the user's databases.
 std::vector<std::string> databases_in(const std::vector<std::string>& folders);
 
-DataDir look_at_datadir(const std::string& path);
+DataDir check_datadir(const std::string& path);
 
 /// The mark of an incomplete copy, which the agent knows (prepare.cpp).
 std::string unfinished_mark(const std::string& datadir);

@@ -41,22 +41,22 @@ namespace {
 // Copies the primary's database for `systole mysql join`. The agent does that with its action "copy", as for a replica
 // that needs a new copy.
 
-constexpr Duration copy_patience = 24h, tell_every = 10s;
+constexpr Duration copy_timeout = 24h, report_every = 10s;
 
 /// Prints the agent's latest line from time to time.
 class Progress {
  public:
   Result<void> look(const std::string& line) {
     if (InterruptMark::is_set()) return Error{Errc::refused, "interrupted"};
-    if (line == shown_ || boot_time() - told_ < tell_every) return {};
-    told_ = boot_time();
+    if (line == shown_ || boot_time() - reported_ < report_every) return {};
+    reported_ = boot_time();
     shown_ = line;
     say(fmt::format("     {}\n", line));
     return {};
   }
 
  private:
-  Time told_ = boot_time();
+  Time reported_ = boot_time();
   std::string shown_;
 };
 
@@ -66,7 +66,7 @@ class Progress {
 Result<void> fetch_copy(const std::string& resource) {
   auto request = request_for_resource("ocf:systole:mysql", resource, "copy");
   if (!request) return request.error();
-  request->timeout = copy_patience;
+  request->timeout = copy_timeout;
   const Command command{.argv = {request->agent.program, request->action}, .environment = environment_of(*request)};
   Progress progress;
   const auto ran = run_watched(command, [&](const std::string& line) { return progress.look(line); });
@@ -74,7 +74,7 @@ Result<void> fetch_copy(const std::string& resource) {
   // The agent withdraws its request itself, unless it was killed.
   const Environment env = process_environment();
   const auto withdrawn =
-      mysql::publish_first_request(agents::Attributes(env), resource, "", boot_time() + tool_patience);
+      mysql::publish_first_request(agents::Attributes(env), resource, "", boot_time() + tool_timeout);
   if (!withdrawn) complain(fmt::format("systole mysql join: {}\n", withdrawn.error().what));
   if (!ran) return ran.error();
   const std::string why = io::exit_reason_of(ran->err);
@@ -83,7 +83,7 @@ Result<void> fetch_copy(const std::string& resource) {
 
 using State = DataDir::State;
 
-constexpr Duration sync_patience = 180s;
+constexpr Duration sync_timeout = 180s;
 constexpr std::uint64_t room_beside = 512ULL << 20;  // for the redo log, system tables and the relay log
 
 struct Joining {
@@ -113,7 +113,7 @@ std::uint64_t free_bytes_for(std::string path) {
   return static_cast<std::uint64_t>(about.f_bavail) * about.f_frsize;
 }
 
-void look_at_cib(Joining& it) {
+void check_cib(Joining& it) {
   const CibFacts& cib = it.cluster.cib;
   const mysql::Record& record = it.cluster.view.record;
   const std::string name = it.names.resource;
@@ -126,7 +126,7 @@ void look_at_cib(Joining& it) {
   }
   const bool listed = std::ranges::find(cib.databases, it.cluster.self) != cib.databases.end();
   const bool prepared = it.drop_in.ours && ::access(it.names.credentials_file().c_str(), F_OK) == 0 &&
-                        look_at_datadir(it.server.settings.datadir).state != State::missing;
+                        check_datadir(it.server.settings.datadir).state != State::missing;
   it.joined = listed && prepared;
   it.replaced = listed && !prepared;
   if (it.joined) return;
@@ -147,8 +147,7 @@ void log_in(Joining& it) {
   it.primary = *primary;
   std::vector<std::string> passwords;
   if (const std::string& kept = it.server.settings.replication.password; !kept.empty()) passwords.push_back(kept);
-  const auto round =
-      agents::Attributes(env).permanent(it.names.password_attribute(), node, boot_time() + tool_patience);
+  const auto round = agents::Attributes(env).permanent(it.names.password_attribute(), node, boot_time() + tool_timeout);
   if (!round && round.error().code != Errc::not_found) return it.faults.push_back(round.error().what);
   it.password_round = round ? *round : std::string{};
   const auto possible = possible_passwords(it.options, it.cluster.crmd, it.password_round);
@@ -160,7 +159,7 @@ void log_in(Joining& it) {
   Error last{};
   for (const std::string& password : passwords) {
     it.primary.password = password;
-    const auto version = MysqlClient(it.primary).value("SELECT VERSION()", tool_patience);
+    const auto version = MysqlClient(it.primary).value("SELECT VERSION()", tool_timeout);
     if (version) {
       it.primary_version = *version;
       return;
@@ -180,7 +179,7 @@ void log_in(Joining& it) {
 }
 
 /// The copy will contain the primary's accounts, and the agent must be able to log in.
-void look_at_control_account(Joining& it, const std::string& node) {
+void check_control_account(Joining& it, const std::string& node) {
   const sql::Account& control = it.server.settings.control;
   if (!control.password.empty()) return;
   // Transfer only the answer, not the password hash.
@@ -189,7 +188,7 @@ void look_at_control_account(Joining& it, const std::string& node) {
                                               "'%\"authentication_string\":\"\"%' FROM mysql.global_priv WHERE "
                                               "Host='localhost' AND User={}",
                                               sql_literal(control.user)),
-                                  tool_patience);
+                                  tool_timeout);
   if (!lets_in || *lets_in == "1") return;
   it.faults.push_back(
       fmt::format("the account {0} has a password on {1}, and will have the same one in the copy: copy {2} from {1} to "
@@ -197,11 +196,11 @@ void look_at_control_account(Joining& it, const std::string& node) {
                   control.user, node, it.names.credentials_file()));
 }
 
-void look_at_primary(Joining& it) {
+void check_primary(Joining& it) {
   log_in(it);
   if (it.primary_version.empty()) return;
   const std::string node = it.cluster.view.record.primary;
-  look_at_control_account(it, node);
+  check_control_account(it, node);
   const auto theirs = mysql::Dialect::of(it.primary_version);
   const bool same = theirs && !theirs->is_mysql() && theirs->version().series() == it.server.mariadb->series();
   if (!same)
@@ -211,7 +210,7 @@ void look_at_primary(Joining& it) {
                     node, it.primary_version, it.server.version));
   if (std::string why = mysql::why_no_copy(mysql::releases_of(facts_of(it.cluster.view)), "", node); !why.empty())
     it.faults.push_back(std::move(why));
-  const auto names = MysqlClient(it.primary).value("SELECT @@global.skip_name_resolve", tool_patience);
+  const auto names = MysqlClient(it.primary).value("SELECT @@global.skip_name_resolve", tool_timeout);
   it.server.names_needed = !names || *names != "1";
   it.differences = compare_settings(it.server, MysqlClient(it.primary), node);
   const auto size =
@@ -226,7 +225,7 @@ void look_at_primary(Joining& it) {
 }
 
 /// Files outside the datadir are not moved aside with it.
-void look_at_other_files(Joining& it) {
+void check_other_files(Joining& it) {
   for (const std::string& option : files_elsewhere(it.server.options))
     it.faults.push_back(
         fmt::format("the server keeps database files outside its datadir ({}), where they would conflict with those of "
@@ -245,10 +244,10 @@ void look_at_other_files(Joining& it) {
     }
 }
 
-void look_at_data(Joining& it) {
+void check_data(Joining& it) {
   const std::string& datadir = it.server.settings.datadir;
-  it.data = look_at_datadir(datadir);
-  if (it.data.state != State::seeded) look_at_other_files(it);
+  it.data = check_datadir(datadir);
+  if (it.data.state != State::seeded) check_other_files(it);
   const bool somebodys = it.data.state == State::in_use || it.data.state == State::strange;
   if (!somebodys) return;
   const std::string what = it.data.state == State::in_use
@@ -265,15 +264,15 @@ void look_at_data(Joining& it) {
 Joining prepare_joining(const SetupOptions& options, Log& log) {
   Joining it{.options = options, .names = {options.resource}};
   if (::geteuid() != 0) it.faults.emplace_back("this command needs root");
-  it.cluster = look_at_cluster(options, it.names, log);
-  it.server = look_at_server(it.names.credentials_file());
+  it.cluster = check_cluster(options, it.names, log);
+  it.server = check_server(it.names.credentials_file());
   for (const auto* from : {&it.cluster.faults, &it.server.faults})
     it.faults.insert(it.faults.end(), from->begin(), from->end());
   if (!it.server.include_folder.empty()) {
-    it.drop_in = look_at_drop_in(it.server, options.resource);
+    it.drop_in = check_drop_in(it.server, options.resource);
     if (!it.drop_in.fault.empty()) it.faults.push_back(it.drop_in.fault);
   }
-  if (it.cluster.answers) look_at_cib(it);
+  if (it.cluster.answers) check_cib(it);
   if (it.joined) return it;
   if (const auto services = find_services())
     it.services = *services;
@@ -281,12 +280,12 @@ Joining prepare_joining(const SetupOptions& options, Log& log) {
     it.faults.push_back(services.error().what);
   it.before = services_before(it.drop_in, it.services);
   if (!it.server.mariadb) return it;
-  look_at_data(it);
+  check_data(it);
   const bool ours = std::ranges::any_of(it.services, [](const OwnService& each) { return each.active; });
   if (it.server.pid && !ours && it.data.state != State::unfinished)
     it.faults.push_back(fmt::format(
         "the server is running (pid {}), but was not started by a service of this machine: stop it", *it.server.pid));
-  if (it.cluster.cib.resource && is_primary(it.cluster.view)) look_at_primary(it);
+  if (it.cluster.cib.resource && is_primary(it.cluster.view)) check_primary(it);
   return it;
 }
 
@@ -395,14 +394,14 @@ Result<std::string> clear_datadir(const Joining& it, Undo& undo) {
 /// Changes the configuration, and repeats that if another node joined at the same time and the number of instances is
 /// wrong.
 Result<void> enter_cluster(const SetupNames& names, const std::string& self) {
-  for (std::size_t told = 0;;) {
+  for (std::size_t reported = 0;;) {
     const auto cib = query_cib("/cib/configuration");
     if (!cib) return cib.error();
     const CibFacts now = read_cib(*cib, names);
     const bool listed = std::ranges::find(now.databases, self) != now.databases.end();
     const std::size_t instances = now.databases.size() + (listed ? 0 : 1);
-    if (listed && instances == told) return {};
-    told = instances;
+    if (listed && instances == reported) return {};
+    reported = instances;
     const auto set = modify_cib(joined_xml(names, self, instances));
     if (!set) return set.error();
   }
@@ -420,7 +419,7 @@ Result<void> seed_here(const Joining& it, Undo& undo, std::string& aside) {
   const Time begin = boot_time();
   if (const auto copied = fetch_copy(it.names.resource); !copied) return copied;
   say(fmt::format("  - copied in {:.1f} s: {}\n", static_cast<double>(to_ms(boot_time() - begin)) / 1000,
-                  look_at_datadir(it.server.settings.datadir).note));
+                  check_datadir(it.server.settings.datadir).note));
   return {};
 }
 
@@ -435,7 +434,7 @@ Result<void> forget_failures(const SetupNames& names, bool crmd) {
 Result<void> take_out(const Joining& it) {
   if (!it.replaced) return {};
   const auto out =
-      unlist(it.names, it.cluster.self, [&] { return control::wait_until_idle(it.cluster.crmd, tool_patience); });
+      unlist(it.names, it.cluster.self, [&] { return control::wait_until_idle(it.cluster.crmd, tool_timeout); });
   if (!out) return out;
   if (const auto forgotten = forget_failures(it.names, it.cluster.crmd); !forgotten) return forgotten;
   say(fmt::format("  - removed the cluster's entry for a copy on another machine named {}\n", it.cluster.self));
@@ -487,9 +486,9 @@ bool is_whole(const MysqlView& view) {
 /// A failure is not rolled back: the node has a complete copy, and the cluster knows it.
 int wait_for_sync(const Joining& it, Log& log) {
   const Time begin = boot_time();
-  const auto look_again = [&] { return look_at_database(it.names.resource, process_environment(), log); };
+  const auto check_again = [&] { return check_database(it.names.resource, process_environment(), log); };
   say(fmt::format("  - waiting until {} is in sync\n", it.cluster.self));
-  const auto reached = await_cluster(it.names, sync_patience, look_again, is_whole);
+  const auto reached = await_cluster(it.names, sync_timeout, check_again, is_whole);
   if (!reached) {
     complain(
         fmt::format("systole mysql join: {} is in the cluster and stays there, but is not in sync yet: {}\n"
@@ -499,12 +498,12 @@ int wait_for_sync(const Joining& it, Log& log) {
   }
   // The cluster manager learns a moment later that the replica can be promoted; 'systole status' would report a
   // problem.
-  if (it.cluster.crmd) (void)control::wait_until_idle(true, tool_patience);
+  if (it.cluster.crmd) (void)control::wait_until_idle(true, tool_timeout);
   const std::string mark = seeded_mark(it.server.settings.datadir);
   if (::unlink(mark.c_str()) != 0 && errno != ENOENT)
     complain(fmt::format("systole mysql join: cannot remove '{}', which is no longer needed\n", mark));
   say(fmt::format("\n{} is a replica in sync now ({:.1f} s after the copy).\n\n{}", it.cluster.self,
-                  static_cast<double>(to_ms(boot_time() - begin)) / 1000, mysql_status_text(look_again())));
+                  static_cast<double>(to_ms(boot_time() - begin)) / 1000, mysql_status_text(check_again())));
   return exit_code::ok;
 }
 
@@ -565,8 +564,8 @@ int mysql_join_again(SetupOptions options) {
   Log log;
   agents::open_log(log, process_environment(), "mysql", {.stderr_is_terminal = false});
   const SetupNames names{options.resource};
-  const ClusterSeen cluster = look_at_cluster(options, names, log);
-  const OwnServer server = look_at_server(names.credentials_file());
+  const ClusterSeen cluster = check_cluster(options, names, log);
+  const OwnServer server = check_server(names.credentials_file());
   for (const auto* const faults : {&cluster.faults, &server.faults})
     if (!faults->empty()) return refuse("reseed", *faults);
   say(fmt::format("The server of '{}' does not run on {}, so its database is replaced by a new copy.\n", names.resource,

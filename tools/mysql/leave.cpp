@@ -36,7 +36,7 @@ struct Leaving {
 };
 
 /// Another node must have the data before this copy leaves.
-void look_at_others(Leaving& it) {
+void check_others(Leaving& it) {
   const mysql::Record& record = it.cluster.view.record;
   if (record.primary == it.cluster.self)
     it.faults.push_back(fmt::format("{} is the primary: 'systole mysql switch {}' makes another node the primary",
@@ -50,11 +50,11 @@ void look_at_others(Leaving& it) {
 Leaving prepare_leaving(const SetupOptions& options, Log& log) {
   Leaving it{.options = options, .names = {options.resource}};
   if (::geteuid() != 0) it.faults.emplace_back("this command needs root");
-  it.cluster = look_at_cluster(options, it.names, log);
-  it.server = look_at_server(it.names.credentials_file());
+  it.cluster = check_cluster(options, it.names, log);
+  it.server = check_server(it.names.credentials_file());
   for (const auto* from : {&it.cluster.faults, &it.server.faults})
     it.faults.insert(it.faults.end(), from->begin(), from->end());
-  if (!it.server.include_folder.empty()) it.drop_in = look_at_drop_in(it.server, options.resource);
+  if (!it.server.include_folder.empty()) it.drop_in = check_drop_in(it.server, options.resource);
   const std::vector<std::string>& databases = it.cluster.cib.databases;
   it.listed = std::ranges::find(databases, it.cluster.self) != databases.end();
   it.last = it.listed && std::ranges::none_of(databases, [&](const std::string& node) {
@@ -63,13 +63,13 @@ Leaving prepare_leaving(const SetupOptions& options, Log& log) {
   const Environment env = process_environment();  // the attributes refer to it
   const auto events =
       agents::Attributes(env).property(mysql::events_property(it.names.resource),
-                                       std::string(mysql::replication_properties), boot_time() + tool_patience);
+                                       std::string(mysql::replication_properties), boot_time() + tool_timeout);
   it.events = (events && *events == "on") || mysql::is_switched_on(it.server.options, "event-scheduler");
   if (!it.faults.empty()) return it;
   if (!it.listed && !it.drop_in.ours)
     it.faults.push_back(
         fmt::format("the server on {} does not belong to the cluster's '{}'", it.cluster.self, options.resource));
-  if (it.listed && !it.last) look_at_others(it);
+  if (it.listed && !it.last) check_others(it);
   return it;
 }
 
@@ -106,9 +106,8 @@ std::vector<std::string> plan_of(const Leaving& it) {
 /// Removes the replication setup. Otherwise the server would follow its former primary when its service starts it.
 Result<void> forget_replication(const Leaving& it) {
   const auto forget = [](const MysqlClient& client) -> Result<void> {
-    const auto accounts =
-        client.ask(fmt::format("SELECT Host FROM mysql.global_priv WHERE User = {}", sql_literal(replication_user)),
-                   tool_patience);
+    const auto accounts = client.ask(
+        fmt::format("SELECT Host FROM mysql.global_priv WHERE User = {}", sql_literal(replication_user)), tool_timeout);
     if (!accounts) return accounts.error();
     std::string statements = "STOP ALL SLAVES;\nRESET SLAVE ALL;\n";
     for (const auto& row : *accounts)
@@ -117,10 +116,10 @@ Result<void> forget_replication(const Leaving& it) {
     const auto others = client.value(
         "SELECT COUNT(*) FROM information_schema.TABLES WHERE TABLE_SCHEMA = 'systole' AND TABLE_NAME NOT IN "
         "('heartbeat', 'lineage', 'rejoin')",
-        tool_patience);
+        tool_timeout);
     if (!others) return others.error();
     if (*others == "0") statements += "DROP DATABASE IF EXISTS systole;\n";
-    return client.run(statements, tool_patience);
+    return client.run(statements, tool_timeout);
   };
   if (const auto done = ask_privately(it.server, forget); !done) return done;
   say("  - the server is no longer a replica\n");
@@ -153,7 +152,7 @@ Result<void> act(const Leaving& it) {
   const std::string services = names_of(it.drop_in.services);
   say(services.empty() ? "\nThe server is stopped and no longer belongs to the cluster.\n"
                        : fmt::format("\nThe server is managed by {} again.\n", services));
-  const OwnServer after = look_at_server(it.names.credentials_file());  // without the drop-in file
+  const OwnServer after = check_server(it.names.credentials_file());  // without the drop-in file
   const auto listens = mysql::option_value(after.options, "bind-address");
   if (listens && (*listens == "localhost" || listens->starts_with("127.")))
     say(

@@ -21,7 +21,7 @@
 namespace systole::tools {
 namespace {
 
-constexpr Duration kill_patience = 30s;
+constexpr Duration kill_timeout = 30s;
 
 constexpr mysql::Version oldest{.major = 10, .minor = 11};
 
@@ -37,7 +37,7 @@ void take_version(OwnServer& server, std::string_view printed) {
 }
 
 void find_layout(OwnServer& server, agents::Values values, const Environment& env) {
-  const auto asked = mysql::configured_options(server.settings, env, Deadline::in(tool_patience));
+  const auto asked = mysql::configured_options(server.settings, env, Deadline::in(tool_timeout));
   if (!asked) {
     server.faults.push_back(asked.error().what);
     return;
@@ -77,7 +77,7 @@ void take_control_account(OwnServer& server, const std::string& credentials) {
 
 }  // namespace
 
-OwnServer look_at_server(const std::string& credentials, const Environment& parameters) {
+OwnServer check_server(const std::string& credentials, const Environment& parameters) {
   const Environment env = process_environment();
   const agents::Values values(mysql::about_mysql(), parameters);
   OwnServer server{.settings = mysql::settings_from(values)};
@@ -86,7 +86,7 @@ OwnServer look_at_server(const std::string& credentials, const Environment& para
     return server;
   }
   if (const auto ran =
-          run_child({server.settings.binary, "--no-defaults", "--version"}, env, boot_time() + tool_patience))
+          run_child({server.settings.binary, "--no-defaults", "--version"}, env, boot_time() + tool_timeout))
     take_version(server, ran->out);
   find_layout(server, values, env);
   find_include_folder(server);
@@ -110,7 +110,7 @@ OwnServer look_at_server(const std::string& credentials, const Environment& para
 std::function<Result<void>(const std::string&)> answers_to(Login login) {
   return [login = std::move(login)](const std::string& socket) mutable {
     login.socket = socket;
-    return MysqlClient(login).run("SELECT 1", tool_patience);
+    return MysqlClient(login).run("SELECT 1", tool_timeout);
   };
 }
 
@@ -124,8 +124,8 @@ Result<void> end_left_server(const OwnServer& server) {
   for (;;) {
     const auto left = mysql::ServerProcess::find(server.settings.place());
     if (!left) return is_absent(left) ? Result<void>() : left.error();
-    if (const auto told = left->signal(SIGKILL); !told) return told;
-    if (!left->ended_by(Deadline::in(kill_patience)))
+    if (const auto reported = left->signal(SIGKILL); !reported) return reported;
+    if (!left->ended_by(Deadline::in(kill_timeout)))
       return Error{Errc::timeout, fmt::format("the server, pid {}, cannot be killed", left->pid())};
   }
 }

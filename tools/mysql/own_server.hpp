@@ -28,7 +28,7 @@ struct OwnServer {
 };
 /// `credentials` is the agent's file with the account, and may be missing. `parameters` are those of the resource, as
 /// the agent's environment has them.
-OwnServer look_at_server(const std::string& credentials, const Environment& parameters = {});
+OwnServer check_server(const std::string& credentials, const Environment& parameters = {});
 
 /// The agent's own account.
 Login control_login(const OwnServer& server);

@@ -19,7 +19,7 @@ namespace {
 namespace fs = std::filesystem;
 
 // A large server takes minutes to write its pages to the disk.
-constexpr Duration service_patience = 15min;
+constexpr Duration service_timeout = 15min;
 constexpr std::array<std::string_view, 3> script_names{"mariadb", "mysql", "mysqld"};
 
 std::string script_of(std::string_view name) {
@@ -31,7 +31,7 @@ bool systemd_runs() {
 }
 
 Result<Ran> run(const std::vector<std::string>& argv) {
-  return run_child(argv, process_environment(), boot_time() + service_patience);
+  return run_child(argv, process_environment(), boot_time() + service_timeout);
 }
 
 Result<std::string> output_of(const std::vector<std::string>& argv) {
@@ -81,7 +81,7 @@ Result<void> set_at_boot(const OwnService& service, bool on) {
 
 }  // namespace
 
-std::string to_text(const OwnService& service) {
+std::string describe(const OwnService& service) {
   return fmt::format("{} {} {} {}", service.kind == OwnService::Kind::unit ? "unit" : "script", service.name,
                      service.active ? "active" : "inactive", service.enabled ? "enabled" : "disabled");
 }

@@ -20,7 +20,7 @@ struct OwnService {
 };
 
 /// "unit mariadb.service active enabled".
-std::string to_text(const OwnService& service);
+std::string describe(const OwnService& service);
 std::optional<OwnService> parse_service(std::string_view text);
 
 /// Parses the output of `systemctl show --property=Id,LoadState,ActiveState,UnitFileState UNIT…`. A unit with several

@@ -23,7 +23,7 @@
 namespace systole::tools {
 namespace {
 
-constexpr Duration apply_patience = 5s, resync_patience = 60s;
+constexpr Duration apply_timeout = 5s, resync_timeout = 60s;
 
 struct Renewal {
   SetupOptions options;
@@ -43,7 +43,7 @@ struct Renewal {
 /// Returns "" before the first change.
 Result<std::string> round_of(const SetupNames& names, const std::string& node) {
   static const Environment env = process_environment();
-  const auto round = agents::Attributes(env).permanent(names.password_attribute(), node, boot_time() + tool_patience);
+  const auto round = agents::Attributes(env).permanent(names.password_attribute(), node, boot_time() + tool_timeout);
   return round || round.error().code != Errc::not_found ? round : std::string{};
 }
 
@@ -72,11 +72,11 @@ void choose_round(Renewal& it) {
                                     join(others, ", ")));
 }
 
-void look_at_tls(Renewal& it) {
+void check_tls(Renewal& it) {
   auto login = login_at(it.primary(), it.names, it.server);
   const Environment env = process_environment();
   const auto offers = mysql::PeerTls(agents::paths_from(env), it.names.resource)
-                          .offers(agents::Attributes(env), boot_time() + tool_patience);
+                          .offers(agents::Attributes(env), boot_time() + tool_timeout);
   if (!login || !offers) return it.faults.push_back(login ? offers.error().what : login.error().what);
   it.at_primary = std::move(*login);
   it.at_primary.password = it.password;
@@ -89,8 +89,8 @@ void look_at_tls(Renewal& it) {
 Renewal prepare_renewal(const SetupOptions& options, Log& log) {
   Renewal it{.options = options, .names = {options.resource}};
   if (::geteuid() != 0) it.faults.emplace_back("this command needs root");
-  it.cluster = look_at_cluster(options, it.names, log);
-  it.server = look_at_server(it.names.credentials_file());
+  it.cluster = check_cluster(options, it.names, log);
+  it.server = check_server(it.names.credentials_file());
   for (const auto* from : {&it.cluster.faults, &it.server.faults})
     it.faults.insert(it.faults.end(), from->begin(), from->end());
   if (!it.faults.empty()) return it;
@@ -105,13 +105,13 @@ Renewal prepare_renewal(const SetupOptions& options, Log& log) {
     it.password = passwords->front();
   else
     it.faults.push_back(passwords.error().what);
-  look_at_tls(it);
+  check_tls(it);
   return it;
 }
 
 /// The binary log and other logs show the statement that sets the password; therefore it contains only the hash.
 Result<std::string> hash_of(const MysqlClient& client, const std::string& password) {
-  const auto hash = client.value(fmt::format("SELECT PASSWORD({})", sql_literal(password)), tool_patience);
+  const auto hash = client.value(fmt::format("SELECT PASSWORD({})", sql_literal(password)), tool_timeout);
   if (hash && hash->empty()) return Error{Errc::invalid, "the server returned no hash for the password"};
   return hash;
 }
@@ -122,7 +122,7 @@ Result<void> let_both_in(const Renewal& it) {
   if (!before) return before.error();
   if (!after) return after.error();
   auto hosts = client.ask(
-      fmt::format("SELECT Host FROM mysql.global_priv WHERE User = {}", sql_literal(replication_user)), tool_patience);
+      fmt::format("SELECT Host FROM mysql.global_priv WHERE User = {}", sql_literal(replication_user)), tool_timeout);
   if (!hosts) return hosts.error();
   if (hosts->empty()) {  // the account was deleted
     const auto network = network_of(addresses_with_networks(), it.cluster.address);
@@ -143,19 +143,19 @@ Result<void> let_both_in(const Renewal& it) {
         // then sets it up with TLS.
         it.tls ? " REQUIRE SSL" : "", replication_rights(account));
   }
-  return client.run(statements, tool_patience);
+  return client.run(statements, tool_timeout);
 }
 
 /// Waits until everything received is applied. Starting both threads deletes the rest, and possibly no other node has
 /// it.
 Result<void> wait_until_applied(const MysqlClient& client) {
-  const Time deadline = boot_time() + apply_patience;
+  const Time deadline = boot_time() + apply_timeout;
   for (;;) {
     const auto busy = client.value(
         "SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE (COMMAND = 'Slave_SQL' AND STATE NOT LIKE 'Slave "
         "has "
         "read all relay log%') OR (COMMAND = 'Slave_worker' AND STATE NOT LIKE 'Waiting for work%')",
-        tool_patience);
+        tool_timeout);
     if (!busy) return busy.error();
     if (*busy == "0") return {};
     if (!pause_for(10ms, deadline)) return Error{Errc::timeout, "the replica has not applied what it received"};
@@ -165,10 +165,10 @@ Result<void> wait_until_applied(const MysqlClient& client) {
 /// A replica in sync keeps acknowledging, so that the primary's commits wait only for a moment.
 Result<void> renew_receiver(const Renewal& it) {
   const MysqlClient client(control_login(it.server));
-  if (const auto stopped = client.run("STOP SLAVE IO_THREAD", tool_patience); !stopped) return stopped;
+  if (const auto stopped = client.run("STOP SLAVE IO_THREAD", tool_timeout); !stopped) return stopped;
   const auto applied = wait_until_applied(client);
   if (!applied) {
-    static_cast<void>(client.run("START SLAVE IO_THREAD", tool_patience));
+    static_cast<void>(client.run("START SLAVE IO_THREAD", tool_timeout));
     return applied;
   }
   const bool in_sync = it.cluster.view.record.in_sync == it.cluster.self;
@@ -177,13 +177,13 @@ Result<void> renew_receiver(const Renewal& it) {
   return client.run(
       fmt::format("STOP SLAVE;\nCHANGE MASTER TO MASTER_PASSWORD={}{};\n{}START SLAVE;\n", sql_literal(it.password),
                   tls, in_sync ? "SET GLOBAL rpl_semi_sync_slave_enabled=ON;\n" : ""),
-      tool_patience);
+      tool_timeout);
 }
 
 Result<void> note_round(const Renewal& it) {
   static const Environment env = process_environment();
   return agents::Attributes(env).set_permanent(it.names.password_attribute(), it.round, it.cluster.self,
-                                               boot_time() + tool_patience);
+                                               boot_time() + tool_timeout);
 }
 
 int fail_with(const Error& error) {
@@ -196,7 +196,7 @@ int fail_with(const Error& error) {
 int finish(const Renewal& it) {
   const MysqlClient primary(it.at_primary);
   const auto hash = hash_of(primary, it.password);
-  const auto only = hash ? primary.run(fmt::format("SET PASSWORD = {}", sql_literal(*hash)), tool_patience)
+  const auto only = hash ? primary.run(fmt::format("SET PASSWORD = {}", sql_literal(*hash)), tool_timeout)
                          : Result<void>(hash.error());
   if (!only) return fail_with(only.error());
   say("All nodes use the new replication password; the old one is no longer valid.\n");
@@ -222,11 +222,11 @@ int begin_on_primary(const Renewal& it) {
 
 int go_over_to_it(const Renewal& it, Log& log) {
   const MysqlClient primary(it.at_primary);
-  if (const auto in = primary.run("SELECT 1", tool_patience); !in) return fail_with(in.error());
+  if (const auto in = primary.run("SELECT 1", tool_timeout); !in) return fail_with(in.error());
   for (const auto& step : {write_credentials, renew_receiver})
     if (const auto done = step(it); !done) return fail_with(done.error());
-  const auto look_again = [&] { return look_at_database(it.names.resource, process_environment(), log); };
-  const auto follows = await_cluster(it.names, resync_patience, look_again, [&](const MysqlView& view) {
+  const auto check_again = [&] { return check_database(it.names.resource, process_environment(), log); };
+  const auto follows = await_cluster(it.names, resync_timeout, check_again, [&](const MysqlView& view) {
     const auto own = view.notices.find(view.self);
     return own != view.notices.end() && own->second.streams && !view.record.in_sync.empty() && !is_stalled(view);
   });

@@ -15,7 +15,7 @@ namespace systole::tools {
 namespace {
 
 constexpr std::string_view reseed_tool = "systole mysql reseed";
-constexpr Duration answer_patience = 3s;
+constexpr Duration answer_timeout = 3s;
 
 /// Whether the agent has found that this database cannot follow the primary.
 bool needs_copy(const MysqlView& view) {
@@ -27,15 +27,15 @@ bool needs_copy(const MysqlView& view) {
 /// The helper withdraws a request that it refuses, and leaves the reason in its state.
 std::optional<Error> why_refused(const MysqlView& view, const Environment& env) {
   const agents::Paths paths = agents::paths_from(env);
-  const Time end = boot_time() + answer_patience;
+  const Time end = boot_time() + answer_timeout;
   while (mysql::copy_is_asked_for(paths, view.resource)) {
     if (mysql::rejoin_state(paths, view.resource) || !pause_for(100ms, end)) return std::nullopt;
   }
   const auto helper = mysql::read_helper_state(paths, view.resource);
-  const std::string told = helper ? helper->undone : std::string{};
-  const std::size_t after_time = told.find(": ");
+  const std::string reported = helper ? helper->undone : std::string{};
+  const std::size_t after_time = reported.find(": ");
   if (after_time == std::string::npos) return Error{Errc::refused, "it was refused; see the log of the database"};
-  return Error{Errc::refused, told.substr(after_time + 2)};
+  return Error{Errc::refused, reported.substr(after_time + 2)};
 }
 
 }  // namespace
@@ -68,8 +68,8 @@ int reseed(ToolContext& here, const MysqlView& view, const MysqlOptions& options
     const std::string why = why_versions_forbid_reseed(with_versions(view), server_of(view.resource).mariadb);
     if (!why.empty()) return fail(here, reseed_tool, {Errc::refused, "nothing was changed: " + why});
   }
-  const auto told = view.notices.find(view.self);
-  const bool runs = told != view.notices.end() && told->second.kind != mysql::Notice::Kind::down;
+  const auto reported = view.notices.find(view.self);
+  const bool runs = reported != view.notices.end() && reported->second.kind != mysql::Notice::Kind::down;
   if (!runs && is_primary(view) && view.record.primary != view.self) {  // a server that does not start has no monitor
     SetupOptions setup = options.setup;
     setup.resource = view.resource;

@@ -20,7 +20,7 @@
 namespace systole::tools {
 namespace {
 
-constexpr Duration stop_patience = 180s, catch_up_patience = 600s;
+constexpr Duration stop_timeout = 180s, catch_up_timeout = 600s;
 
 using Look = std::function<MysqlView()>;
 
@@ -59,15 +59,15 @@ class Ban {
 };
 
 bool has_stopped(const MysqlView& view, const std::string& node) {
-  const auto told = view.notices.find(node);
-  return told == view.notices.end() || told->second.kind == mysql::Notice::Kind::down;
+  const auto reported = view.notices.find(node);
+  return reported == view.notices.end() || reported->second.kind == mysql::Notice::Kind::down;
 }
 
 /// Returns whether the node is a replica again, and the primary has one in sync.
 bool is_back(const MysqlView& view, const std::string& node) {
-  const auto told = view.notices.find(node);
-  return told != view.notices.end() && told->second.kind == mysql::Notice::Kind::replica && told->second.streams &&
-         is_primary(view) && !is_stalled(view) && !view.record.in_sync.empty();
+  const auto reported = view.notices.find(node);
+  return reported != view.notices.end() && reported->second.kind == mysql::Notice::Kind::replica &&
+         reported->second.streams && is_primary(view) && !is_stalled(view) && !view.record.in_sync.empty();
 }
 
 Result<void> restart_replica(const std::string& clone, const std::string& node, const Look& look) {
@@ -78,12 +78,12 @@ Result<void> restart_replica(const std::string& clone, const std::string& node, 
     Ban ban(clone, node);
     if (!ban.set()) return ban.set().error();
     const auto stopped =
-        await_cluster(names, stop_patience, look, [&](const MysqlView& view) { return has_stopped(view, node); });
+        await_cluster(names, stop_timeout, look, [&](const MysqlView& view) { return has_stopped(view, node); });
     if (const auto lifted = ban.lift(); !lifted) return lifted;
     if (!stopped) return stopped;
   }
   const auto back = await_cluster(
-      names, catch_up_patience, look, [&](const MysqlView& view) { return is_back(view, node); }, "start");
+      names, catch_up_timeout, look, [&](const MysqlView& view) { return is_back(view, node); }, "start");
   if (!back && back.error().code == Errc::refused)
     return Error{Errc::refused, fmt::format("the server on {0} does not start ({1}). Correct the cause there, for "
                                             "example in my.cnf, and run 'systole cleanup {2}'",

@@ -12,6 +12,7 @@
 #include "common/base/exit_codes.hpp"
 #include "common/base/text.hpp"
 #include "common/client/manager.hpp"
+#include "common/client/tool.hpp"
 #include "common/config/cluster_conf.hpp"
 #include "common/config/key_file.hpp"
 #include "common/os/child.hpp"
@@ -43,7 +44,7 @@ Error no_manager(const Error& why) {
 /// Returns the given address, or else the node's attribute, or else the address of its first link.
 std::string address_of_self(const SetupOptions& options, const SetupNames& names, const ClusterSeen& seen,
                             const Environment& env) {
-  const auto set = agents::Attributes(env).permanent(names.address_attribute(), seen.self, boot_time() + tool_patience);
+  const auto set = agents::Attributes(env).permanent(names.address_attribute(), seen.self, boot_time() + tool_timeout);
   if (!options.address.empty()) return options.address;
   if (set && !set->empty()) return *set;
   const std::string path = seen.crmd ? std::string(config::default_cluster_conf) : corosync_conf;
@@ -79,7 +80,7 @@ void complain(std::string_view text) {
   print(stderr, text);
 }
 
-ClusterSeen look_at_cluster(const SetupOptions& options, const SetupNames& names, Log& log) {
+ClusterSeen check_cluster(const SetupOptions& options, const SetupNames& names, Log& log) {
   const Environment env = process_environment();
   ClusterSeen seen;
   const auto cib = query_cib("/cib/configuration");
@@ -98,7 +99,7 @@ ClusterSeen look_at_cluster(const SetupOptions& options, const SetupNames& names
     seen.faults.emplace_back(
         "this node is cut off from the cluster, so nothing can be changed here: 'systole status' says what to do");
   seen.cib = read_cib(*cib, names);
-  seen.view = look_at_database(options.resource, env, log);
+  seen.view = check_database(options.resource, env, log);
   // Without notices, it would seem that no other node has a copy. A damaged record is replaced together with the copy.
   if (seen.view.unknown && seen.view.unknown->code != Errc::corrupt)
     seen.faults.push_back(fmt::format("the state of the database is unknown: {}", seen.view.unknown->what));
@@ -147,14 +148,14 @@ Result<std::vector<std::string>> possible_passwords(const SetupOptions& options,
 Result<Login> login_at(const std::string& node, const SetupNames& names, const OwnServer& server) {
   const Environment env = process_environment();
   const agents::Attributes attributes(env);
-  const auto address = attributes.permanent(names.address_attribute(), node, boot_time() + tool_patience);
+  const auto address = attributes.permanent(names.address_attribute(), node, boot_time() + tool_timeout);
   Login login{.host = address && !address->empty() ? *address : node,
               .port = server.settings.replication_port,
               .user = std::string(replication_user)};
   if (const auto user = mysql::Owner(server.settings).user()) login.as = *user;
   const mysql::PeerTls peers(agents::paths_from(env), names.resource);
   // A node that was lost for a moment announces its certificate again when it has rejoined.
-  const Time until = boot_time() + tool_patience;
+  const Time until = boot_time() + tool_timeout;
   auto learned = peers.learn(attributes, until);
   while (!learned && pause_for(500ms, until)) learned = peers.learn(attributes, until);
   if (!learned)

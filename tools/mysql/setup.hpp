@@ -73,7 +73,7 @@ struct ClusterSeen {
   std::string address;  // of this node's server; "" if unknown
   std::vector<std::string> faults = {};
 };
-ClusterSeen look_at_cluster(const SetupOptions& options, const SetupNames& names, Log& log);
+ClusterSeen check_cluster(const SetupOptions& options, const SetupNames& names, Log& log);
 
 /// Returns the node's numeric id in the CIB, or else its position in the list.
 unsigned server_id_of(const CibFacts& cib, const std::string& self);

@@ -31,7 +31,7 @@
 namespace systole::tools {
 namespace {
 
-constexpr Duration start_patience = 10min, end_patience = 10min, idle_patience = 180s, look_again = 250ms;
+constexpr Duration start_timeout = 10min, end_timeout = 10min, idle_timeout = 180s, check_again = 250ms;
 constexpr int secret_mode = 0600, public_mode = 0644;
 constexpr std::string_view log_folder = "/var/log/mysql", log_rotation = "/etc/logrotate.d/mariadb";
 
@@ -145,12 +145,12 @@ class Failures {
 /// Waits until the server and the address are gone and the cluster is idle: a probe in progress could find, and the
 /// cluster then stop, a server that is started afterwards.
 Result<void> wait_for_end(bool crmd, const mysql::ServerPlace& place, const std::string& ip) {
-  if (const auto idle = control::wait_until_idle(crmd, idle_patience); !idle) return idle;
+  if (const auto idle = control::wait_until_idle(crmd, idle_timeout); !idle) return idle;
   const auto ours = [&] {
     const auto all = addresses_with_networks();
     return std::ranges::find(all, ip, &LocalAddress::address) != all.end();
   };
-  const Time deadline = boot_time() + idle_patience;
+  const Time deadline = boot_time() + idle_timeout;
   while (!is_absent(mysql::ServerProcess::find(place)) || ours())
     if (!pause_for(100ms, deadline))
       return Error{Errc::timeout, "the server or its address is still active on this node"};
@@ -159,7 +159,7 @@ Result<void> wait_for_end(bool crmd, const mysql::ServerPlace& place, const std:
 
 }  // namespace
 
-DropInSeen look_at_drop_in(const OwnServer& server, const std::string& resource) {
+DropInSeen check_drop_in(const OwnServer& server, const std::string& resource) {
   std::vector<std::string> files;
   std::error_code none;
   for (const auto& entry : std::filesystem::directory_iterator(server.include_folder, none))
@@ -191,10 +191,10 @@ Result<void> SetupSteps::publish(const std::string& name, const std::string& nod
   static const Environment env = process_environment();
   const auto set = [name, node](const std::string& to) {
     const agents::Attributes attributes(env);
-    return to.empty() ? attributes.delete_permanent(name, node, boot_time() + tool_patience)
-                      : attributes.set_permanent(name, to, node, boot_time() + tool_patience);
+    return to.empty() ? attributes.delete_permanent(name, node, boot_time() + tool_timeout)
+                      : attributes.set_permanent(name, to, node, boot_time() + tool_timeout);
   };
-  const auto known = agents::Attributes(env).permanent(name, node, boot_time() + tool_patience);
+  const auto known = agents::Attributes(env).permanent(name, node, boot_time() + tool_timeout);
   if (is_unknown(known)) return known.error();
   const std::string before = known ? *known : std::string{};
   if (before == value) return {};
@@ -229,13 +229,13 @@ Result<void> SetupSteps::write_drop_in(const DropInSeen& seen, unsigned server_i
   facts.relay_log_set = !seen.ours && mysql::sets_option(server_.options, "relay-log");
   if (!seen.ours && !mysql::sets_option(server_.options, "log-error") && has_log_folder())
     facts.error_log = fmt::format("{}/error.log", log_folder);
-  for (const OwnService& each : before) facts.services.push_back(to_text(each));
+  for (const OwnService& each : before) facts.services.push_back(describe(each));
   std::string text = drop_in_text(facts);
   if (seen.ours)
     if (const auto old = read_file(seen.path)) text = *old;
   if (seen.ours) undo_.add(fmt::format("remove {}", seen.path), [path = seen.path] { return remove_file(path); });
   if (const auto done = put_file(seen.path, text, public_mode, undo_); !done) return done;
-  const auto obeyed = mysql::configured_options(server_.settings, process_environment(), Deadline::in(tool_patience));
+  const auto obeyed = mysql::configured_options(server_.settings, process_environment(), Deadline::in(tool_timeout));
   if (!obeyed) return obeyed.error();
   for (const auto& [option, value] :
        {std::pair{"bind-address", std::string("*")}, std::pair{"server-id", std::to_string(server_id)}})
@@ -256,11 +256,11 @@ Result<void> SetupSteps::retire_services(const std::vector<OwnService>& now, con
     if (each.active)
       if (const auto done = stop_service(each); !done) return done;
   }
-  const Deadline deadline = Deadline::in(end_patience);
+  const Deadline deadline = Deadline::in(end_timeout);
   const mysql::ServerPlace place = server_.settings.place();
   for (auto left = mysql::ServerProcess::find(place); !is_absent(left); left = mysql::ServerProcess::find(place)) {
     if (!left) return left.error();
-    if (!left->ended_by(deadline.within(look_again)) && deadline.over())
+    if (!left->ended_by(deadline.within(check_again)) && deadline.over())
       return Error{Errc::timeout,
                    fmt::format("the server (pid {}) is still running, although its service was stopped", left->pid())};
   }
@@ -280,7 +280,7 @@ Result<void> await_cluster(const SetupNames& names, Duration limit, const std::f
   while (!reached(view)) {
     if (const auto interrupted = not_interrupted(); !interrupted) return interrupted;
     if (const auto fatal = failures.look()) return *fatal;
-    if (!pause_for(look_again, deadline.at()))
+    if (!pause_for(check_again, deadline.at()))
       return Error{Errc::timeout, fmt::format("timed out after {} s{}\n{}", to_ms(limit) / 1000, failures.last(),
                                               mysql_status_text(view))};
     view = look();
@@ -293,13 +293,13 @@ Result<void> ask_privately(const OwnServer& server, const std::function<Result<v
   auto started = mysql::PrivateServer::start(server.settings, {.folder = private_folder,
                                                                .answers = answers_to(login),
                                                                .interrupted = InterruptMark::is_set,
-                                                               .patience = start_patience});
+                                                               .timeout = start_timeout});
   if (!started)
     return Error{started.error().code, fmt::format("cannot start the server to prepare it: {}", started.error().what)};
   login.socket = started->socket();
   const auto done = ask(MysqlClient(login));
   // Stop the server in any case: it has user data.
-  if (const auto stopped = started->stop(start_patience); !stopped) return stopped;
+  if (const auto stopped = started->stop(start_timeout); !stopped) return stopped;
   return done;
 }
 
@@ -341,7 +341,7 @@ Result<void> forget_in_cluster(const std::string& resource, const std::string& n
   const agents::Attributes attributes(env);
   Log log;
   const mysql::SharedRecord shared(env, log, resource);
-  const Time deadline = boot_time() + tool_patience;
+  const Time deadline = boot_time() + tool_timeout;
   const auto notices = shared.notices(deadline);
   if (!notices) return notices.error();
   for (const auto& [each, notice] : *notices)
@@ -371,7 +371,7 @@ Result<void> give_back(const SetupNames& names, const DropInSeen& drop_in, const
   const Environment env = process_environment();  // `attributes` refers to it
   const agents::Attributes attributes(env);
   for (const std::string& name : {names.address_attribute(), names.password_attribute()})
-    if (const auto gone = attributes.delete_permanent(name, node, boot_time() + tool_patience); !gone) return gone;
+    if (const auto gone = attributes.delete_permanent(name, node, boot_time() + tool_timeout); !gone) return gone;
   const mysql::PeerTls tls(agents::paths_from(env), names.resource);
   for (const std::string& file : {names.credentials_file(), tls.own_file(), tls.kept_file()})
     if (const auto gone = remove_file(file); !gone) return gone;

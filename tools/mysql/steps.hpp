@@ -20,7 +20,7 @@ struct DropInSeen {
   std::vector<OwnService> services = {};  // what started the server before that run
   std::string fault = {};
 };
-DropInSeen look_at_drop_in(const OwnServer& server, const std::string& resource);
+DropInSeen check_drop_in(const OwnServer& server, const std::string& resource);
 
 /// Returns the services as they were before the first run.
 std::vector<OwnService> services_before(const DropInSeen& drop_in, const std::vector<OwnService>& now);
@@ -48,7 +48,7 @@ class SetupSteps {
 
 /// Waits until `reached`, and prints each failure of an agent. Fails on a fatal one, on a timeout, and on Ctrl-C.
 /// The first failure of the operation `must_succeed` ends the wait.
-Result<void> await_cluster(const SetupNames& names, Duration patience, const std::function<MysqlView()>& look,
+Result<void> await_cluster(const SetupNames& names, Duration timeout, const std::function<MysqlView()>& look,
                            const std::function<bool(const MysqlView&)>& reached, std::string_view must_succeed = {});
 
 /// Starts a stopped server that only this program can reach, runs `ask`, and stops it again.

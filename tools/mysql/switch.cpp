@@ -23,12 +23,12 @@ namespace systole::tools {
 namespace {
 
 constexpr std::string_view switch_tool = "systole mysql";
-constexpr Duration switch_patience = 60s, switch_poll = 100ms;
-/// The move expires after this time if this program is killed. It is longer than `switch_patience`, because the nodes'
+constexpr Duration switch_timeout = 60s, switch_poll = 100ms;
+/// The move expires after this time if this program is killed. It is longer than `switch_timeout`, because the nodes'
 /// clocks may differ.
 constexpr Duration order_lasts = 300s;
 /// Right after another switchover, or while a replica reconnects, obstacles soon disappear.
-constexpr Duration patience_with_refusals = 5s;
+constexpr Duration refusal_timeout = 5s;
 
 Error no_name(const std::string& resource) {
   return {Errc::invalid, fmt::format("'{}' is not a valid resource name", resource)};
@@ -48,15 +48,15 @@ class Move {
 
   Result<void> to(const std::string& node) const {
     if (systole_) return move({.resource = clone_, .node = node, .lasts = order_lasts});
-    const auto told = run_tool({"crm_resource", "--move", "--promoted", "--resource", clone_, "--node", node,
-                                "--lifetime", fmt::format("PT{}S", to_ms(order_lasts) / 1000)});
-    return told ? Result<void>() : told.error();
+    const auto reported = run_tool({"crm_resource", "--move", "--promoted", "--resource", clone_, "--node", node,
+                                    "--lifetime", fmt::format("PT{}S", to_ms(order_lasts) / 1000)});
+    return reported ? Result<void>() : reported.error();
   }
 
   Result<void> take_back() const {
     if (systole_) return move({.resource = clone_, .node = {}, .clear = true});
-    const auto told = run_tool({"crm_resource", "--clear", "--resource", clone_});
-    return told ? Result<void>() : told.error();
+    const auto reported = run_tool({"crm_resource", "--clear", "--resource", clone_});
+    return reported ? Result<void>() : reported.error();
   }
 
   /// For an administrator.
@@ -100,10 +100,18 @@ bool await(const std::function<MysqlView()>& look, Time deadline,
 }
 
 bool is_cut_off(const ToolContext& here) {
+  const auto known = read_cut_off(here);
+  return known && *known;
+}
+
+Result<bool> read_cut_off(const ToolContext& here) {
   const auto reply = here.daemon == nullptr ? Error{} : here.daemon->ask(wire::ipc::QueryCluster{});
   if (!reply || !reply->cluster) {
-    const auto quorum = run_child({"crm_node", "--quorum"}, process_environment(), boot_time() + tool_patience);
-    return quorum && trim(quorum->out) == "0";
+    const auto quorum = run_child({"crm_node", "--quorum"}, process_environment(), boot_time() + tool_timeout);
+    const std::string_view answer = quorum ? trim(quorum->out) : "";
+    if (answer != "0" && answer != "1")
+      return Error{Errc::not_connected, "the cluster manager does not say whether it has quorum"};
+    return answer == "0";
   }
   const auto& nodes = reply->cluster->nodes;
   const auto self = std::ranges::find(nodes, reply->cluster->self, &wire::ipc::NodeInfo::name);
@@ -217,7 +225,7 @@ int switch_over(ToolContext& here, const MysqlOptions& options, MysqlView view,
   };
   auto target = switch_target(view, options.to);
   if (!target && target.error().code == Errc::refused)
-    await(look, boot_time() + patience_with_refusals, [&](const MysqlView& now) {
+    await(look, boot_time() + refusal_timeout, [&](const MysqlView& now) {
       view = now;
       target = switch_target(view, options.to);
       return bool(target);
@@ -237,12 +245,12 @@ int switch_over(ToolContext& here, const MysqlOptions& options, MysqlView view,
   if (!move) return refuse(move.error());
   const bool will_follow = why_versions_forbid_switch(with_versions(view), *target).empty();
   const InterruptMark mark;
-  const Time begin = boot_time(), deadline = begin + switch_patience;
+  const Time begin = boot_time(), deadline = begin + switch_timeout;
   // The manager may learn only a moment later that the replica can be promoted.
-  auto told = move->to(*target);
-  while (!told && !InterruptMark::is_set() && pause_for(switch_poll, begin + patience_with_refusals))
-    told = move->to(*target);
-  const bool moved = told && await(look, deadline, [&](const MysqlView& now) { return leads(now, *target); });
+  auto reported = move->to(*target);
+  while (!reported && !InterruptMark::is_set() && pause_for(switch_poll, begin + refusal_timeout))
+    reported = move->to(*target);
+  const bool moved = reported && await(look, deadline, [&](const MysqlView& now) { return leads(now, *target); });
   const Time arrived = boot_time();
   std::string in_sync;
   const bool whole = moved && will_follow && await(look, deadline, [&](const MysqlView& now) {
@@ -263,9 +271,9 @@ int switch_over(ToolContext& here, const MysqlOptions& options, MysqlView view,
           switch_tool, now.self, *target);
       return exit_code::error;
     }
-    const std::string when = !told                     ? ": " + told.error().what
+    const std::string when = !reported                 ? ": " + reported.error().what
                              : InterruptMark::is_set() ? " before you interrupted this command"
-                                                       : fmt::format(" within {} s", to_ms(switch_patience) / 1000);
+                                                       : fmt::format(" within {} s", to_ms(switch_timeout) / 1000);
     here.err += fmt::format("{}: {} was not promoted{}{}.\n{}", switch_tool, *target, when,
                             back ? "; the move was cancelled" : "", mysql_status_text(now));
     return InterruptMark::is_set() ? interrupted_exit_code : exit_code::error;

@@ -28,7 +28,7 @@
 namespace systole::tools {
 namespace {
 
-constexpr Duration standby_timeout = 10min, catch_up_timeout = 1h, report_timeout = 30s, tables_timeout = 24h;
+constexpr Duration standby_timeout = 10min, follow_timeout = 1h, report_timeout = 30s, tables_timeout = 24h;
 
 bool is_locked(const char* path) {
   const Fd file(::open(path, O_RDONLY | O_CLOEXEC));
@@ -72,11 +72,11 @@ class Upgrade {
       if (notice.kind != mysql::Notice::Kind::down && !notice.release.running) facts.earlier_agent.insert(node);
     }
     for (const std::string& node : nodes) {
-      const auto on = is_switched_on(attributes_.permanent("standby", node, boot_time() + tool_patience));
+      const auto on = is_switched_on(attributes_.permanent("standby", node, boot_time() + tool_timeout));
       if (!on) return on.error();
       if (*on) facts.standby.insert(node);
     }
-    const auto maintenance = is_switched_on(attributes_.property("maintenance-mode", "", boot_time() + tool_patience));
+    const auto maintenance = is_switched_on(attributes_.property("maintenance-mode", "", boot_time() + tool_timeout));
     if (!maintenance) return maintenance.error();
     facts.view.maintenance = *maintenance;
     facts.view = with_versions(std::move(facts.view));
@@ -109,8 +109,8 @@ class Upgrade {
 
  private:
   static mysql::Notice own_notice(const MysqlView& view) {
-    const auto told = view.notices.find(view.self);
-    return told == view.notices.end() ? mysql::Notice{} : told->second;
+    const auto reported = view.notices.find(view.self);
+    return reported == view.notices.end() ? mysql::Notice{} : reported->second;
   }
 
   /// A third database follows without being in sync.
@@ -123,7 +123,7 @@ class Upgrade {
   /// A replica that needs a copy gets it by itself, but only from a primary of its own series.
   Result<void> catch_up() const {
     std::string hopeless;
-    const auto ended = await_cluster(names_, catch_up_timeout, look_, [&](const MysqlView& view) {
+    const auto ended = await_cluster(names_, follow_timeout, look_, [&](const MysqlView& view) {
       if (const std::string lacks = own_notice(view).why_incomplete; !lacks.empty() && is_primary(view))
         if (const auto why =
                 mysql::why_no_copy(mysql::releases_of(facts_of(with_versions(view))), self_, view.record.primary);
@@ -147,13 +147,13 @@ class Upgrade {
   Result<void> set_standby(bool on) const {
     if (crmd_)
       return run_command([&](ToolContext& here) { return control::standby(here, {.node = self_, .off = !on}, {}); });
-    return attributes_.set_permanent("standby", on ? "on" : "off", self_, boot_time() + tool_patience);
+    return attributes_.set_permanent("standby", on ? "on" : "off", self_, boot_time() + tool_timeout);
   }
 
   /// The scripts of MariaDB's packages restart its service if that is enabled or active, and a new package may have
   /// enabled it. The cluster's server does not run now, so stopping a service cannot affect it.
   Result<void> retire_services() const {
-    const OwnServer stock = look_at_server("");
+    const OwnServer stock = check_server("");
     // A service whose configuration cannot be read might start on the cluster's data once that is corrected.
     if (stock.layout_known && real_datadir(stock.settings.datadir) != real_datadir(server_.settings.datadir))
       return {};  // it is another server

@@ -18,7 +18,7 @@ Result<std::string> ask_version(const MysqlView& view, const std::string& node, 
     login->user = server.settings.replication.user;
     login->password = server.settings.replication.password;
   }
-  return MysqlClient(*login).value("SELECT VERSION()", tool_patience);
+  return MysqlClient(*login).value("SELECT VERSION()", tool_timeout);
 }
 
 }  // namespace
@@ -28,7 +28,7 @@ OwnServer server_of(const std::string& resource) {
   if (!request) return {.settings = {}, .faults = {request.error().what}};
   Environment parameters;
   for (const auto& [name, value] : request->parameters) parameters["OCF_RESKEY_" + name] = value;
-  return look_at_server(SetupNames{resource}.credentials_file(), parameters);
+  return check_server(SetupNames{resource}.credentials_file(), parameters);
 }
 
 MysqlView with_versions(MysqlView view) {

@@ -66,7 +66,8 @@ constexpr std::string_view quantities =
     "master-.+ fail-count-.+ last-failure-.+ pingd readable writable terminate #health.* #node-unfenced "
     // agents
     "(ack|sql|semi-sync)-timeout (apply-lag-max|max-slave-lag|return-slave-lag) arp-(count|count-refresh|interval) "
-    "attempts dampen dwell multiplier failure-score heartbeat-interval op-sleep notify-delay patience preferred-lft "
+    "attempts dampen dwell multiplier failure-score heartbeat-interval op-sleep notify-delay answer-timeout "
+    "preferred-lft "
     "repair-(limit|rows) (copy-|extra-|replication-|mcast)?port "
     // cluster.conf
     "version keepalive deadtime initdead lease guard takeover-delay linknumber nodeid expected-votes two-node "

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Keeps secrets out of a report. Of configurations, only the values in harmless.hpp stay. All others are remembered,
-// and removed from the logs, too. Pure.
+// Keeps secrets out of a report. Of configurations, only values that are known to be harmless stay. All others are
+// remembered, and removed from the logs, too. Pure.
 #pragma once
 
 #include <map>

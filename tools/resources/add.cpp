@@ -58,22 +58,22 @@ const cib::Primitive* database_in(const cib::Resource& top) {
   return primitive != nullptr && primitive->provider == "systole" && primitive->type == "mysql" ? primitive : nullptr;
 }
 
-int change_resources(ToolContext& here, cib::Request request) {
+int change_resources(ToolContext& here, cib::Change request) {
   request.client = add_tool;
   return change_cib(here, add_tool, std::move(request));
 }
 
 int start(ToolContext& here, const std::string& id, const std::string& resource, const std::string& constraints,
-          Duration patience, const control::Pause& pause) {
+          Duration timeout, const control::Pause& pause) {
   const int changed = change_resources(
-      here, {.change = cib::Change::modify,
+      here, {.kind = cib::ChangeKind::modify,
              .scope = "configuration",
              .xml = fmt::format("<configuration><resources>{}</resources><constraints>{}</constraints></configuration>",
                                 resource, constraints),
              .allow_create = true});
   if (changed != exit_code::ok) return changed;
   if (const int code =
-          control::wait_until(here, patience, pause, [](const health::StatusView&) { return std::string(); });
+          control::wait_until(here, timeout, pause, [](const health::StatusView&) { return std::string(); });
       code != 0)
     return code;
   const auto situation = control::gather_situation(*here.daemon);
@@ -166,7 +166,7 @@ int add_address(ToolContext& here, const AddOptions& options, const control::Pau
             ? following_xml(*id, *leader)
             : readers_xml(*id, *leader, cib::value_of(database->instance, "reader_attribute").value_or("readable"));
   }
-  return start(here, *id, address_xml(*id, *address), constraints, options.patience, pause);
+  return start(here, *id, address_xml(*id, *address), constraints, options.timeout, pause);
 }
 
 int add_service(ToolContext& here, const AddOptions& options, const control::Pause& pause) {
@@ -192,7 +192,7 @@ int add_service(ToolContext& here, const AddOptions& options, const control::Pau
       pairs_xml("meta_attributes", *id + "-meta", meta) +
       operations_xml(*id, {{"start", "0", "100s"}, {"stop", "0", "100s"}, {"monitor", "10s", "60s"}}) + "</primitive>";
   if (options.everywhere) resource = fmt::format(R"(<clone id="{}">{}</clone>)", top, resource);
-  const int code = start(here, top, resource, constraints, options.patience, pause);
+  const int code = start(here, top, resource, constraints, options.timeout, pause);
   if (code == exit_code::ok && systemd)
     here.out +=
         fmt::format("The cluster starts and stops it from now on. On each node run: systemctl disable {}\n", unit);
@@ -204,7 +204,7 @@ int add_service(ToolContext& here, const AddOptions& options, const control::Pau
   return code;
 }
 
-int remove_resource(ToolContext& here, const std::string& name, Duration patience, const control::Pause& pause) {
+int remove_resource(ToolContext& here, const std::string& name, Duration timeout, const control::Pause& pause) {
   const auto situation = control::gather_situation(*here.daemon);
   if (!situation) return fail(here, add_tool, situation.error());
   const cib::Resource* const top = cib::find_top(situation->configuration, ResourceId{name});
@@ -217,13 +217,13 @@ int remove_resource(ToolContext& here, const std::string& name, Duration patienc
   const std::string constraints = join(*ids, ", ");
   ids->push_back(id.value);
   for (std::string& each : *ids) each = fmt::format("@id='{}'", each);
-  const int changed = change_resources(here, {.change = cib::Change::erase,
+  const int changed = change_resources(here, {.kind = cib::ChangeKind::erase,
                                               .xpath = fmt::format("//configuration//*[{}]", join(*ids, " or ")),
                                               .all_matches = true});
   if (changed != exit_code::ok) return changed;
   here.out += fmt::format("{} is no longer in the configuration{}{}.\n", id.value,
                           constraints.empty() ? "" : "; its constraints went with it: ", constraints);
-  return control::wait_until(here, patience, pause, [](const health::StatusView&) { return std::string(); });
+  return control::wait_until(here, timeout, pause, [](const health::StatusView&) { return std::string(); });
 }
 
 }  // namespace systole::tools

@@ -17,12 +17,12 @@ struct AddOptions {
   std::string nic = {};            // addresses only: the interface; "" selects it by network
   bool everywhere = false;         // services only: run on every node
   bool guardian_can_stop = false;  // services only: nothing is left of it when its processes are killed
-  Duration patience = 120s;
+  Duration timeout = 120s;
 };
 int add_address(ToolContext& here, const AddOptions& options, const control::Pause& pause);
 int add_service(ToolContext& here, const AddOptions& options, const control::Pause& pause);
 
 /// Stops the resource and deletes it with the constraints that name it.
-int remove_resource(ToolContext& here, const std::string& name, Duration patience, const control::Pause& pause);
+int remove_resource(ToolContext& here, const std::string& name, Duration timeout, const control::Pause& pause);
 
 }  // namespace systole::tools

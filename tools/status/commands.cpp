@@ -100,7 +100,7 @@ std::string_view name_of(Happened what) {
       return "trouble";
     case Happened::trouble_over:
       return "trouble-over";
-    case Happened::told:
+    case Happened::reported:
       return "told";
     case Happened::noted:
       return "noted";
@@ -134,13 +134,14 @@ int events(ToolContext& here, const EventsOptions& options, std::int64_t now_ms)
   }
   const auto view = control::gather_status(*here.daemon);
   if (!view) return fail(here, "systole", view.error());
-  std::vector<health::Story> stories = health::stories_of(chronicle.entries);
-  std::erase_if(stories,
-                [&](const health::Story& story) { return story.lines.empty() || story.lines.back().at_ms < *since; });
-  for (const health::Story& story : stories) here.out += health::story_text(story) + "\n";
-  if (stories.empty())
+  std::vector<health::Incident> incidents = health::incidents_of(chronicle.entries);
+  std::erase_if(incidents, [&](const health::Incident& incident) {
+    return incident.lines.empty() || incident.lines.back().at_ms < *since;
+  });
+  for (const health::Incident& incident : incidents) here.out += health::incident_text(incident) + "\n";
+  if (incidents.empty())
     here.out += fmt::format("Nothing has happened since {}.\n", local_time(*since / 1000, "%Y-%m-%d %H:%M"));
-  here.out += fmt::format("{}Now: {}", stories.empty() ? "\n" : "", health::verdict_with_problems(*view));
+  here.out += fmt::format("{}Now: {}", incidents.empty() ? "\n" : "", health::verdict_with_problems(*view));
   return exit_code::ok;
 }
 
@@ -163,7 +164,7 @@ std::string links_json(const ipc::ClusterInfo& cluster) {
   Json peers = Json::array();
   for (const ipc::NodeInfo& node : cluster.nodes)
     if (node.name != cluster.self)
-      peers.push_back({{"name", node.name}, {"up", node.up}, {"links", array(node.links, link_json)}});
+      peers.push_back({{"name", node.name}, {"up", node.up}, {"links", array(node.links, health::link_json)}});
   return printed({{"cluster", cluster.cluster}, {"self", cluster.self}, {"peers", peers}});
 }
 

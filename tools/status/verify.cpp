@@ -11,6 +11,7 @@
 
 #include "cib/model/lasting.hpp"
 #include "cib/xml/cib_xml.hpp"
+#include "common/base/systemd_unit.hpp"
 #include "common/base/text.hpp"
 #include "common/base/time.hpp"
 #include "common/client/cib_file.hpp"
@@ -90,7 +91,7 @@ Result<std::string> cib_in_file(const std::string& path) {
   auto text = read_whole(path);
   if (!text || text->find("<cib") != std::string::npos || text->find("<configuration") == std::string::npos)
     return text;
-  cib::Request replace{.change = cib::Change::replace, .scope = "configuration", .xml = std::move(*text)};
+  cib::Change replace{.kind = cib::ChangeKind::replace, .scope = "configuration", .xml = std::move(*text)};
   auto whole = cib::apply(cib::empty_document(""), {}, {}, replace, 0);
   if (!whole) return Error{whole.error().code, fmt::format("{}: {}", path, whole.error().what)};
   return std::move(whole->document);

@@ -56,7 +56,7 @@ int main() {
   }
   set_up_terminal();
   SocketLink daemon;
-  daemon.set_patience(10s);
+  daemon.set_timeout(10s);
   top::Screen screen(daemon);
   for (Time next{}; ::isatty(STDIN_FILENO) == 1;) {  // the terminal may hang up without a signal
     if (boot_time() >= next) {

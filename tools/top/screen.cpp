@@ -70,7 +70,7 @@ void Screen::update() {
   view_ = control::gather_status(daemon_);
   if (!view_) return;
   if (const auto changed = control::update_chronicle(daemon_, chronicle_); changed && *changed)
-    stories_ = health::stories_of(chronicle_.entries);
+    incidents_ = health::incidents_of(chronicle_.entries);
   move_selection(0);
 }
 
@@ -106,8 +106,8 @@ bool Screen::press(int key) {
   if (key == 'd') dialog_ = Dialog{"Details", health::status_text(*view_, false)};
   if (key == 'e') {
     dialog_ = Dialog{"Events, newest first", ""};
-    for (auto story = stories_.rbegin(); story != stories_.rend(); ++story)
-      dialog_->text += health::story_text(*story) + "\n";
+    for (auto incident = incidents_.rbegin(); incident != incidents_.rend(); ++incident)
+      dialog_->text += health::incident_text(*incident) + "\n";
   }
   return true;
 }
@@ -189,11 +189,12 @@ Lines Screen::overview(std::size_t width, std::size_t height) const {
   const auto needed =
       lines.size() + static_cast<std::size_t>(std::ranges::find_if(all, &Line::selected) - all.begin()) + 1;
   append(lines, all, needed - std::min(needed, height));
-  if (stories_.empty() || lines.size() + 2 >= height) return lines;
+  if (incidents_.empty() || lines.size() + 2 >= height) return lines;
   append(lines, {{}, {"Events", Tone::heading}});
-  for (auto story = stories_.rbegin(); story != stories_.rend() && lines.size() < height; ++story)
-    append(lines,
-           wrapped(fmt::format("  {}  {}", local_time(story->at_ms / 1000, "%b %d %H:%M"), story->headline), width));
+  for (auto incident = incidents_.rbegin(); incident != incidents_.rend() && lines.size() < height; ++incident)
+    append(
+        lines,
+        wrapped(fmt::format("  {}  {}", local_time(incident->at_ms / 1000, "%b %d %H:%M"), incident->headline), width));
   return lines;
 }
 

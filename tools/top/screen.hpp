@@ -63,7 +63,7 @@ class Screen {
   DaemonLink& daemon_;
   Result<health::StatusView> view_ = Error{};
   wire::ipc::ChronicleReply chronicle_;
-  std::vector<health::Story> stories_;
+  std::vector<health::Incident> incidents_;
   Item selected_;
   std::optional<Dialog> dialog_;
 };

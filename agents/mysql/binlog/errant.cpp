@@ -128,12 +128,12 @@ class ErrantScanner {
   }
 
   void take(const LogEvent& event) {
-    if (ours_) look_at(event);
+    if (ours_) inspect(event);
     const bool statement = event.type == event_query || event.type == event_query_compressed;
     if (ends_transaction(event) || (standalone_ && statement)) open_ = false;
   }
 
-  void look_at(const LogEvent& event) {
+  void inspect(const LogEvent& event) {
     ErrantTransaction& transaction = errant_.transactions.back();
     switch (event.type) {
       case event_xid:
@@ -154,15 +154,15 @@ class ErrantScanner {
       case event_write_rows:
       case event_update_rows:
       case event_delete_rows:
-        return look_at_rows(event);
+        return check_rows(event);
       case event_query:
-        return look_at_statement(event, transaction);
+        return check_statement(event, transaction);
       default:
         hinder(fmt::format("it has an event of type {}, which cannot be undone", event.type));
     }
   }
 
-  void look_at_rows(const LogEvent& event) {
+  void check_rows(const LogEvent& event) {
     auto unlogged = unlogged_in(event);
     const auto table = mapped_.find(table_id_of(event));
     if (!unlogged || table == mapped_.end())
@@ -170,7 +170,7 @@ class ErrantScanner {
     if (!unlogged->empty()) errant_.unlogged_columns[table->second].merge(*unlogged);
   }
 
-  void look_at_statement(const LogEvent& event, ErrantTransaction& transaction) {
+  void check_statement(const LogEvent& event, ErrantTransaction& transaction) {
     const Statement statement = statement_of(event);
     transaction.thread = statement.thread;
     transaction.maintenance = standalone_ && is_maintenance(without_checksum(statement.text));

@@ -32,7 +32,7 @@ namespace fs = std::filesystem;
 
 constexpr std::size_t length_bytes = 4, chunk_bytes = 256 << 10, line_bytes_max = 512, words_bytes_max = 300;
 constexpr Duration silence_max = 60s;  // a disk may stall for a while
-constexpr int silent_look_ms = 250;
+constexpr int silent_check_ms = 250;
 constexpr std::string_view greeting = "systole-copy 1 ";
 
 Result<Pipe> make_large_pipe() {
@@ -115,7 +115,7 @@ Result<void> send_all(net::TlsChannel& channel, const Fd& from, const std::funct
   std::vector<std::byte> buffer(length_bytes + chunk_bytes);
   for (;;) {
     pollfd one{.fd = from.get(), .events = POLLIN, .revents = 0};
-    for (const Deadline silence = Deadline::in(silence_max); ::poll(&one, 1, silent_look_ms) == 0;) {
+    for (const Deadline silence = Deadline::in(silence_max); ::poll(&one, 1, silent_check_ms) == 0;) {
       if (silence.over()) return Error{Errc::timeout, "the tool that makes the copy has stopped sending data"};
       if (while_silent) while_silent();
     }

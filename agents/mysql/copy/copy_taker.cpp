@@ -18,19 +18,19 @@ namespace systole::mysql {
 
 namespace {
 
-constexpr Duration look_for_answer_every = 200ms;
-constexpr Duration position_patience = 10min;  // a copy that took hours is not discarded because of a short outage
+constexpr Duration check_for_answer_every = 200ms;
+constexpr Duration position_timeout = 10min;  // a copy that took hours is not discarded because of a short outage
 constexpr std::uint64_t room_to_spare = 64ULL << 20;
 
 /// The databases of a node share the port. Each one needs it only until its donor has connected, which can take two
 /// timeouts: one for the answer, and one for the connection.
 Result<CopyListener> listen_in_turn(const CopySource& from, Deadline deadline) {
-  const Deadline limit = deadline.within(from.patience * 2);
+  const Deadline limit = deadline.within(from.timeout * 2);
   for (bool reported = false;; reported = true) {
     auto listener = listen_for_copy(from.address, from.port);
     if (listener || listener.error().code != Errc::exists) return listener;
-    if (!reported) from.tell(fmt::format("waiting for TCP port {}, which is in use", from.port));
-    if (!pause_for(look_for_answer_every, limit.at()))
+    if (!reported) from.notify(fmt::format("waiting for TCP port {}, which is in use", from.port));
+    if (!pause_for(check_for_answer_every, limit.at()))
       return Error{Errc::timeout, fmt::format("{}. If the copy of another database does not use it, set the parameter "
                                               "copy_port to a free port",
                                               listener.error().what)};
@@ -59,20 +59,20 @@ Result<void> CopyTaker::admits(const CopyHead& head, const std::string& folder) 
   return check_room(head.bytes, folder);
 }
 
-void CopyTaker::tell_progress(std::uint64_t bytes, std::uint64_t all, Time begin) const {
+void CopyTaker::report_progress(std::uint64_t bytes, std::uint64_t all, Time begin) const {
   const double seconds = std::chrono::duration<double>(boot_time() - begin).count();
   const double rate = seconds > 0 ? static_cast<double>(bytes) / seconds : 0;
   const double left = rate > 0 && all > bytes ? static_cast<double>(all - bytes) / rate : 0;
   constexpr double slow_start = 5;  // s in which the rate says nothing about the rest
-  from_.tell(fmt::format("copying from {}: {} of about {}, {:.0f} MB/s{}", from_.donor, size_in_words(bytes),
-                         size_in_words(std::max(all, bytes)), rate / (1 << 20),
-                         seconds < slow_start ? "" : fmt::format(", about {:.0f} s left", left)));
+  from_.notify(fmt::format("copying from {}: {} of about {}, {:.0f} MB/s{}", from_.donor, size_in_words(bytes),
+                           size_in_words(std::max(all, bytes)), rate / (1 << 20),
+                           seconds < slow_start ? "" : fmt::format(", about {:.0f} s left", left)));
 }
 
 /// Waits until the donor has published its half of the key. The donor sends one copy at a time, so a busy one gets more
 /// time.
 Result<net::PresharedKey> CopyTaker::agree_with_donor(const KeyHalf& half, Deadline deadline) const {
-  Deadline limit = deadline.within(from_.patience);
+  Deadline limit = deadline.within(from_.timeout);
   do {
     bool busy = false;
     for (const std::string& answer : from_.answers()) {
@@ -81,12 +81,12 @@ Result<net::PresharedKey> CopyTaker::agree_with_donor(const KeyHalf& half, Deadl
       busy = busy || !trim(answer).empty();
     }
     if (!busy) continue;
-    from_.tell(fmt::format("waiting until {} has sent a copy to another node", from_.donor));
-    limit = deadline.within(from_.patience);
-  } while (pause_for(look_for_answer_every, limit.at()));
+    from_.notify(fmt::format("waiting until {} has sent a copy to another node", from_.donor));
+    limit = deadline.within(from_.timeout);
+  } while (pause_for(check_for_answer_every, limit.at()));
   return Error{Errc::timeout, fmt::format("it did not answer the request within {} s: see its log, and install the "
                                           "same version of the agents on both nodes",
-                                          to_ms(from_.patience) / 1000)};
+                                          to_ms(from_.timeout) / 1000)};
 }
 
 Result<std::uint64_t> CopyTaker::take(const std::string& folder, Deadline deadline) {
@@ -96,12 +96,12 @@ Result<std::uint64_t> CopyTaker::take(const std::string& folder, Deadline deadli
   if (!listener) return listener.error();
   const auto half = KeyHalf::draw();
   if (!half) return half.error();
-  from_.tell(fmt::format("asking {} for a copy", from_.donor));
+  from_.notify(fmt::format("asking {} for a copy", from_.donor));
   const CopyRequest request{.donor = from_.donor, .host = from_.address, .port = listener->port, .half = half->shown()};
   if (const auto asked = from_.publish(to_text(request)); !asked) return asked.error();
   const auto key = agree_with_donor(*half, deadline);
   if (!key) return Error{key.error().code, fmt::format("{} refuses to send a copy: {}", from_.donor, key.error().what)};
-  auto channel = accept_copy(*listener, *key, deadline.within(from_.patience));
+  auto channel = accept_copy(*listener, *key, deadline.within(from_.timeout));
   if (!channel)
     return Error{channel.error().code,
                  fmt::format("{0} answered, but did not connect to {1}: {2}. Open TCP port {3} for {0} in the firewall "
@@ -117,19 +117,19 @@ Result<std::uint64_t> CopyTaker::take(const std::string& folder, Deadline deadli
     if (admitted) from_.begins();
     return admitted;
   };
-  const auto progress = [&](std::uint64_t bytes) { tell_progress(bytes, all, begin); };
+  const auto progress = [&](std::uint64_t bytes) { report_progress(bytes, all, begin); };
   return take_copy(*channel, settings_, folder, {.begin = admit, .look = progress});
 }
 
 /// Completes the received database, so that a server can use it. Returns the position at which the copy was made.
 Result<GtidList> CopyTaker::finish(const std::string& folder, Deadline deadline) {
-  from_.tell("preparing the copy");
+  from_.notify("preparing the copy");
   const auto place = place_of_backup(settings_, folder);
   if (!place) return place.error();
   // Ask before prepare_copy(), which may take long: the donor deletes old logs.
-  const Deadline patience = deadline.within(position_patience);
+  const Deadline until = deadline.within(position_timeout);
   auto position = ask_position_at(settings_, from_.primary, *place, deadline.within(settings_.sql_timeout));
-  while (!position && position.error().code != Errc::invalid && pause_for(1s, patience.at()))
+  while (!position && position.error().code != Errc::invalid && pause_for(1s, until.at()))
     position = ask_position_at(settings_, from_.primary, *place, deadline.within(settings_.sql_timeout));
   if (!position) return position.error();
   if (const auto ready = prepare_copy(settings_, folder, deadline.at()); !ready) return ready.error();

@@ -18,13 +18,13 @@ namespace systole::mysql {
 
 /// Where a copy comes from, and how the two nodes communicate.
 struct CopySource {
-  std::string donor;                             // the donor: the node's name, or its server's address
-  Duration patience;                             // how long the donor may take to answer
-  PrimaryAddress primary;                        // the donor's server
-  std::string address;                           // of this node, where it listens for the copy
-  unsigned port = 0;                             // 0: any free port
-  std::function<void(const std::string&)> tell;  // reports the current step
-  std::function<void()> begins = [] {};          // is called when the donor sends, and there is room for the copy
+  std::string donor;                               // the donor: the node's name, or its server's address
+  Duration timeout;                                // how long the donor may take to answer
+  PrimaryAddress primary;                          // the donor's server
+  std::string address;                             // of this node, where it listens for the copy
+  unsigned port = 0;                               // 0: any free port
+  std::function<void(const std::string&)> notify;  // reports the current step
+  std::function<void()> begins = [] {};            // is called when the donor sends, and there is room for the copy
   std::function<Result<void>(const std::string&)> publish;  // publishes the request; "" withdraws it
   std::function<std::vector<std::string>()> answers;        // returns the answers that donors have published
 };
@@ -53,7 +53,7 @@ class CopyTaker {
   Result<net::PresharedKey> agree_with_donor(const KeyHalf& half, Deadline deadline) const;
   Result<std::uint64_t> take(const std::string& folder, Deadline deadline);
   Result<GtidList> finish(const std::string& folder, Deadline deadline);
-  void tell_progress(std::uint64_t bytes, std::uint64_t all, Time begin) const;
+  void report_progress(std::uint64_t bytes, std::uint64_t all, Time begin) const;
 
   const Settings& settings_;
   const CopySource& from_;

@@ -21,7 +21,7 @@ namespace systole::mysql {
 
 namespace {
 
-constexpr int look_every_ms = 100;
+constexpr int check_interval_ms = 100;
 constexpr std::size_t piece_bytes = 64 << 10;
 constexpr pid_t no_process = -1;
 
@@ -64,14 +64,14 @@ bool connect_both(const Fd& tool, const std::string& path, pid_t process, const 
   if (!address || ::connect(server.get(), reinterpret_cast<const sockaddr*>(&*address), sizeof *address) != 0 ||
       !is_at(server, process))
     return false;
-  const timeval patience{.tv_sec = 0, .tv_usec = look_every_ms * 1000};
+  const timeval timeout{.tv_sec = 0, .tv_usec = check_interval_ms * 1000};
   for (const Fd* const each : {&tool, &server})
-    ::setsockopt(each->get(), SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience);
+    ::setsockopt(each->get(), SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout);
   std::array<char, piece_bytes> piece;
   bool quit = false;
   while (!stop.stop_requested()) {
     std::array<pollfd, 2> wait{pollfd{tool.get(), POLLIN, 0}, pollfd{server.get(), POLLIN, 0}};
-    if (::poll(wait.data(), wait.size(), look_every_ms) <= 0) continue;
+    if (::poll(wait.data(), wait.size(), check_interval_ms) <= 0) continue;
     if (wait[0].revents != 0) {
       const std::string_view passed = pass(tool, server, piece, stop);
       if (passed.empty()) break;
@@ -88,7 +88,7 @@ void accept_all(const Fd& listener, const std::string& server, pid_t process, Lo
   bool broken = false;
   while (!stop.stop_requested()) {
     pollfd wait{listener.get(), POLLIN, 0};
-    if (::poll(&wait, 1, look_every_ms) <= 0) continue;
+    if (::poll(&wait, 1, check_interval_ms) <= 0) continue;
     Fd tool(::accept4(listener.get(), nullptr, nullptr, SOCK_CLOEXEC));
     if (!tool || broken) continue;
     if (sessions == LoginRelay::Sessions::until_one_breaks) {

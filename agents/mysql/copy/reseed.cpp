@@ -23,7 +23,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr Duration donor_patience = 30s;
+constexpr Duration donor_timeout = 30s;
 /// How long a session of the primary may hold up a copy. Writers wait behind the copy meanwhile.
 constexpr Duration copy_grace = 5s;
 
@@ -92,20 +92,20 @@ Result<void> Reseed::make_ready(const GtidList& position, bool disposable, Deadl
 }
 
 /// Reads the server's series, and checks that all of its data is in the datadir, because a copy replaces only that.
-Result<void> Reseed::look_at_server(Deadline deadline) {
+Result<void> Reseed::check_server(Deadline deadline) {
   auto server = Server::connect(settings_, deadline.within(settings_.sql_timeout));
   if (!server) return server.error();
-  const auto told = server->ask(
+  const auto reported = server->ask(
       "SELECT COALESCE(@@global.innodb_data_home_dir, '') AS innodb_data_home_dir, "
       "COALESCE(@@global.innodb_log_group_home_dir, '') AS innodb_log_group_home_dir, "
       "COALESCE(@@global.innodb_undo_directory, '') AS innodb_undo_directory",
       deadline.within(settings_.sql_timeout));
-  if (!told) return told.error();
+  if (!reported) return reported.error();
   const auto version = running_version(server->connection(), deadline.within(settings_.sql_timeout));
   if (!version) return version.error();
   series_ = series_of(*version);
   for (const char* const name : {"innodb_data_home_dir", "innodb_log_group_home_dir", "innodb_undo_directory"}) {
-    const std::string folder = told->text(0, name);
+    const std::string folder = reported->text(0, name);
     if (!is_within(folder, settings_.datadir))
       return Error{
           Errc::refused,
@@ -115,7 +115,7 @@ Result<void> Reseed::look_at_server(Deadline deadline) {
 }
 
 Result<void> Reseed::run(Deadline deadline, bool disposable) {
-  if (auto good = look_at_server(deadline); !good) return good;
+  if (auto good = check_server(deadline); !good) return good;
   const Time begin = boot_time();
   if (auto begun = places_.begin_incoming(); !begun) return begun;
   if (auto unmarked = places_.unmark_as_kept(); !unmarked) return unmarked;  // left by an attempt that did not finish
@@ -143,7 +143,7 @@ Result<void> answer_copy_request(const Settings& settings, const CopyRequest& re
   const auto key = half->with(request.half, settings.replication.password);
   if (!key) return key.error();
   if (auto published = publish(answer_text(request.half, half->shown())); !published) return published;
-  auto channel = connect_for_copy(request.host, request.port, *key, Deadline::in(donor_patience));
+  auto channel = connect_for_copy(request.host, request.port, *key, Deadline::in(donor_timeout));
   if (!channel) return channel.error();
   const CopyHead head{.bytes = size_of_database(settings), .series = series_of(*version)};
   const SessionId first_session = server->session_id();  // those of the tool come later

@@ -27,7 +27,7 @@ class Reseed {
   Result<void> run(Deadline deadline, bool disposable = false);
 
  private:
-  Result<void> look_at_server(Deadline deadline);
+  Result<void> check_server(Deadline deadline);
   Result<void> make_ready(const GtidList& position, bool disposable, Deadline deadline) const;
   Result<void> keep_surplus(const PeerHistory& peer, Deadline deadline) const;
 

@@ -15,7 +15,7 @@ namespace {
 // A difference must be found this many times in a row, because then the replica is no longer in sync and its database
 // is replaced by a new copy.
 constexpr unsigned suspicions = 3;
-constexpr Duration look_again_after = 1s;
+constexpr Duration check_again_after = 1s;
 constexpr Duration range_target = 50ms;
 // Reading fewer than rows_usual takes no less time. So a range is smaller only after the server aborted a larger one.
 constexpr unsigned rows_min = 16, rows_usual = 1000, rows_max = 100'000;
@@ -165,7 +165,7 @@ void Comparison::ended(std::int64_t now, const RangeEnded& range) {
     case Match::different:
       return suspect(fmt::format("table {} differs", state_.table->words()));
     case Match::apart:
-      pause_ = look_again_after;
+      pause_ = check_again_after;
       state_.rows = std::min(state_.rows, rows_usual);  // a short query is more likely to run between two writes
       if (++apart_ >= apart_max) leave_out(now, "it is written to too often");
       return;
@@ -176,7 +176,7 @@ void Comparison::ended(std::int64_t now, const RangeEnded& range) {
       return;
     case Match::changed:
       listed_ = false;
-      pause_ = look_again_after;
+      pause_ = check_again_after;
       if (++changed_ >= changed_max) leave_out(now, "it cannot be read");
       return;
   }
@@ -190,7 +190,7 @@ void Comparison::hindered(std::string why) {
 void Comparison::suspect(std::string what) {
   suspected_ = what == suspicion_ ? suspected_ + 1 : 1;
   suspicion_ = std::move(what);
-  pause_ = look_again_after;
+  pause_ = check_again_after;
   if (suspected_ >= suspicions) difference_ = suspicion_;
 }
 

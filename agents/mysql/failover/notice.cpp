@@ -166,14 +166,14 @@ bool agrees_with(const Notice& notice, const Record& record) {
 }
 
 OtherNode what_is_known_of(const std::string& node, const SeenCluster& cluster, const Record& record) {
-  const auto told = cluster.notices.find(node);
-  const bool has_told = told != cluster.notices.end();
+  const auto reported = cluster.notices.find(node);
+  const bool has_reported = reported != cluster.notices.end();
   return {.member = has(cluster.members, node),
-          .agrees = has_told && agrees_with(told->second, record),
-          .disagrees = has_told && !agrees_with(told->second, record),
+          .agrees = has_reported && agrees_with(reported->second, record),
+          .disagrees = has_reported && !agrees_with(reported->second, record),
           .fenced = has(cluster.fenced, node),
           .seen = has(cluster.seen, node),
-          .doubts = has_told && casts_doubt(told->second, record)};
+          .doubts = has_reported && casts_doubt(reported->second, record)};
 }
 
 }  // namespace systole::mysql

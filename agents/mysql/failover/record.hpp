@@ -26,7 +26,7 @@ struct Record {
   std::uint64_t sequence = 0;
   std::string primary = {};
   std::string in_sync = {};     // "": none
-  std::string primary_id = {};  // the identity of the primary's database (database_identity.hpp); "": not recorded
+  std::string primary_id = {};  // the identity of the primary's database; "": not recorded
   std::string in_sync_id = {};
   /// How often the primary's binary log has ceased to describe its data, for example by RESET MASTER. A replica from
   /// before the last time cannot continue, whatever its position says.

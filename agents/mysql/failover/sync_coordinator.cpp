@@ -78,7 +78,7 @@ PromotionFacts SyncCoordinator::promotion_facts() const {
                                  .majority = cluster_.majority,
                                  .wanted = rules_.instances};
   promotion_facts.other = what_is_known_of(other_node(promotion_facts), cluster_, record());
-  promotion_facts.operator_confirmed = operator_word_ && *operator_word_ == record();
+  promotion_facts.operator_confirmed = override_ && *override_ == record();
   for (const auto& [node, notice] : cluster_.notices)
     if (notice.kind != Notice::Kind::down && is_member(node)) promotion_facts.present += 1;
   return promotion_facts;
@@ -165,7 +165,7 @@ void SyncCoordinator::on(Time now, const Confirmed& confirmed, Effects& out) {
 }
 
 void SyncCoordinator::on(Time now, const OperatorConfirmation& word, Effects&) {
-  operator_word_ = word.record;
+  override_ = word.record;
   next_read_ = now;
 }
 
@@ -270,7 +270,7 @@ bool SyncCoordinator::is_out(const std::string& node) const {
   if (reading_ || asked_at_ < left_at_) return false;
   Record before = record();
   before.in_sync = node;
-  const bool word = operator_word_ && operator_word_->epoch == before.epoch && operator_word_->in_sync == node;
+  const bool word = override_ && override_->epoch == before.epoch && override_->in_sync == node;
   return may_release({.self = rules_.self,
                       .durability = durability(),
                       .shared = before,
@@ -288,9 +288,9 @@ void SyncCoordinator::note_release() {
                     shared->primary == rules_.self && shared->in_sync.empty() && is_newer(*shared, own_);
   if (left && leaving_.empty()) left_by_ = *shared;
   if (left) leaving_ = own_.in_sync;
-  const Notice* const told = notice_of(leaving_);
-  const bool knows = told != nullptr && is_member(leaving_) &&
-                     std::tie(told->epoch, told->sequence) >= std::tie(left_by_.epoch, left_by_.sequence);
+  const Notice* const reported = notice_of(leaving_);
+  const bool knows = reported != nullptr && is_member(leaving_) &&
+                     std::tie(reported->epoch, reported->sequence) >= std::tie(left_by_.epoch, left_by_.sequence);
   renounced_ = !leaving_.empty() && (renounced_ || knows);
 }
 
@@ -362,8 +362,9 @@ void SyncCoordinator::release(Time now, Effects& out) {
 /// to take over. Only its own node can give that place up, and nothing of the agent runs there any more.
 void SyncCoordinator::ask_stopped(Time now, Effects& out) {
   const std::string& replica = record().in_sync;
-  const Notice* const told = notice_of(replica);
-  if (now < next_question_ || told == nullptr || told->kind != Notice::Kind::down || !is_member(replica)) return;
+  const Notice* const reported = notice_of(replica);
+  if (now < next_question_ || reported == nullptr || reported->kind != Notice::Kind::down || !is_member(replica))
+    return;
   next_question_ = now + question_every;
   out.push_back(AskStopped{replica});
 }
@@ -501,8 +502,8 @@ const Notice* SyncCoordinator::notice_of(const std::string& node) const {
 }
 
 std::string SyncCoordinator::identity_of(const std::string& node) const {
-  const Notice* const told = notice_of(node);
-  return told == nullptr ? std::string{} : told->identity;
+  const Notice* const reported = notice_of(node);
+  return reported == nullptr ? std::string{} : reported->identity;
 }
 
 bool SyncCoordinator::is_member(const std::string& node) const {
@@ -510,18 +511,18 @@ bool SyncCoordinator::is_member(const std::string& node) const {
 }
 
 bool SyncCoordinator::is_fit(const std::string& node) const {
-  const Notice* const told = notice_of(node);
-  return told != nullptr && told->kind == Notice::Kind::replica && told->streams && told->behind_s == 0 &&
-         told->epoch == record().epoch && node != rules_.self && is_member(node);
+  const Notice* const reported = notice_of(node);
+  return reported != nullptr && reported->kind == Notice::Kind::replica && reported->streams &&
+         reported->behind_s == 0 && reported->epoch == record().epoch && node != rules_.self && is_member(node);
 }
 
 /// Returns the replica to invite: the last one if it is still fit, or else the first by name. To accept an invitation,
 /// a replica restarts its receiver, and does not stream meanwhile. So that alone does not end the invitation.
 std::string SyncCoordinator::candidate(Time now) const {
   if (is_fit(invited_)) return invited_;
-  const Notice* const told = notice_of(invited_);
-  const bool reconnects = told != nullptr && told->kind == Notice::Kind::replica && !told->streams &&
-                          told->why_incomplete.empty() && is_member(invited_);
+  const Notice* const reported = notice_of(invited_);
+  const bool reconnects = reported != nullptr && reported->kind == Notice::Kind::replica && !reported->streams &&
+                          reported->why_incomplete.empty() && is_member(invited_);
   if (reconnects && now < right_left_at_ + rules_.join_lag) return invited_;
   for (const auto& [node, notice] : cluster_.notices)
     if (is_fit(node)) return node;
@@ -584,7 +585,7 @@ void SyncCoordinator::hold_place(Time now, const Notice* primary, Effects& out) 
       primary != nullptr && primary->kind == Notice::Kind::primary && is_member(record().primary);
   const bool waits =
       primary_lives && primary->stalled && primary->epoch == record().epoch && primary->sequence == record().sequence;
-  look_whether_heard(waits && !broken_since_ && server_.acknowledges, out);
+  check_whether_heard(waits && !broken_since_ && server_.acknowledges, out);
   if (primary_lives && server_.delays) return give_up_place("MASTER_DELAY would delay a failover", out);
   if (!primary_lives || !broken_since_) return restarted_at_.reset();
   // A replica keeps its place if its primary is gone, because it is the one to be promoted.
@@ -602,7 +603,7 @@ void SyncCoordinator::hold_place(Time now, const Notice* primary, Effects& out) 
 
 /// Detects acknowledgements that were lost with their connection. They are not sent again, and two commits that wait
 /// for them block all others. Only a change of the record can release these.
-void SyncCoordinator::look_whether_heard(bool waits_in_vain, Effects& out) {
+void SyncCoordinator::check_whether_heard(bool waits_in_vain, Effects& out) {
   if (!waits_in_vain || !read_at_) return unheard_since_.reset();
   if (!unheard_since_) unheard_since_ = *read_at_;
   if (*read_at_ - *unheard_since_ >= 2 * rules_.ack_timeout)

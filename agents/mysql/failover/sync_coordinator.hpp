@@ -282,11 +282,11 @@ class SyncCoordinator {
   bool repair_history(Effects& out);
   void doubt(Time now, std::string_view why, Effects& out);
   void hold_writes(bool on, Effects& out);
-  // sync_replica.cpp
+  // As a replica
   void follow(Time now, Effects& out);
   void acknowledge(Time now, bool wanted, Effects& out);
   void hold_place(Time now, const Notice* primary, Effects& out);
-  void look_whether_heard(bool waits_in_vain, Effects& out);
+  void check_whether_heard(bool waits_in_vain, Effects& out);
   void give_up_place(std::string_view why, Effects& out);
   void note_received();
 
@@ -366,7 +366,7 @@ class SyncCoordinator {
   std::optional<Time> unheard_since_;  // it receives and acknowledges, but the primary still waits for it
   std::optional<Time> restarted_at_;   // the receiver, because the primary asked for it
 
-  std::optional<Record> operator_word_;
+  std::optional<Record> override_;
   std::optional<Notice> published_;
 };
 

@@ -79,9 +79,9 @@ const Trouble* find(const DatabaseFacts& facts, const std::string& node) {
 
 /// Returns why the primary relies on no replica now, whatever the replicas say.
 std::optional<Obstacle> objection_of_primary(const DatabaseFacts& facts) {
-  const auto told = facts.notices.find(facts.record.primary);
-  if (told == facts.notices.end()) return std::nullopt;
-  const auto& [primary, notice] = *told;
+  const auto reported = facts.notices.find(facts.record.primary);
+  if (reported == facts.notices.end()) return std::nullopt;
+  const auto& [primary, notice] = *reported;
   if (!notice.outsiders.empty())
     return Obstacle{
         fmt::format("a replica outside the cluster, at {}, can acknowledge the writes of {}, so no node is in sync",
@@ -163,8 +163,8 @@ std::optional<Trouble> trouble_of_replication(bool receives, const ReplicationEr
 }
 
 std::string identity_of(const DatabaseFacts& facts, const std::string& node) {
-  const auto told = facts.notices.find(node);
-  return told == facts.notices.end() ? std::string{} : told->second.identity;
+  const auto reported = facts.notices.find(node);
+  return reported == facts.notices.end() ? std::string{} : reported->second.identity;
 }
 
 std::int64_t lag_of(const DatabaseFacts& facts, const std::string& node) {
@@ -181,8 +181,8 @@ Releases releases_of(const DatabaseFacts& facts) {
 
 std::string who_knows_more(const DatabaseFacts& facts) {
   for (const std::string& node : {facts.record.primary, facts.record.in_sync})
-    if (const auto told = facts.notices.find(node);
-        told != facts.notices.end() && !agrees_with(told->second, facts.record))
+    if (const auto reported = facts.notices.find(node);
+        reported != facts.notices.end() && !agrees_with(reported->second, facts.record))
       return node;
   return {};
 }
@@ -190,8 +190,8 @@ std::string who_knows_more(const DatabaseFacts& facts) {
 std::optional<Durability> durability_of(const DatabaseFacts& facts) {
   std::optional<Durability> weakest;
   for (const std::string& node : {facts.record.primary, facts.record.in_sync})
-    if (const auto told = facts.notices.find(node); told != facts.notices.end())
-      weakest = std::max(weakest, told->second.durability);
+    if (const auto reported = facts.notices.find(node); reported != facts.notices.end())
+      weakest = std::max(weakest, reported->second.durability);
   return weakest;
 }
 
@@ -208,8 +208,8 @@ std::vector<std::string> holders(const DatabaseFacts& facts) {
 std::optional<Obstacle> obstacle_to_takeover(const DatabaseFacts& facts, std::string_view resource,
                                              const std::string& node) {
   const Record& record = facts.record;
-  const auto told = facts.notices.find(node);
-  const Notice notice = told == facts.notices.end() ? Notice{} : told->second;
+  const auto reported = facts.notices.find(node);
+  const Notice notice = reported == facts.notices.end() ? Notice{} : reported->second;
   const bool runs = notice.kind != Notice::Kind::down;
   if (!runs && !notice.wants_copy)
     return Obstacle{fmt::format("no database runs on {}", node), fmt::format("'systole why {}' says why", resource)};
@@ -253,12 +253,13 @@ std::optional<Obstacle> obstacle_to_takeover(const DatabaseFacts& facts, std::st
 
 bool is_closed_to_clients(const DatabaseFacts& facts, const std::string& node) {
   return std::ranges::any_of(facts.notices,
-                             [&](const auto& told) { return has(split(told.second.closed_ports, ','), node); });
+                             [&](const auto& reported) { return has(split(reported.second.closed_ports, ','), node); });
 }
 
 bool has_whole_copy_elsewhere(const DatabaseFacts& facts, const std::string& node) {
-  const auto told = facts.notices.find(facts.record.primary);
-  return facts.record.primary != node && told != facts.notices.end() && told->second.kind == Notice::Kind::primary;
+  const auto reported = facts.notices.find(facts.record.primary);
+  return facts.record.primary != node && reported != facts.notices.end() &&
+         reported->second.kind == Notice::Kind::primary;
 }
 
 std::vector<std::string> warnings_of(const DatabaseFacts& facts, std::string_view resource) {
@@ -348,8 +349,8 @@ std::vector<std::string> uncompared_tables(const DatabaseFacts& facts) {
 }
 
 std::optional<Obstacle> trouble_of_primary(const DatabaseFacts& facts) {
-  const auto told = facts.notices.find(facts.record.primary);
-  if (told != facts.notices.end() && told->second.kind == Notice::Kind::down) return std::nullopt;
+  const auto reported = facts.notices.find(facts.record.primary);
+  if (reported != facts.notices.end() && reported->second.kind == Notice::Kind::down) return std::nullopt;
   const std::string& primary = facts.record.primary;
   const Trouble* const own = find(facts, primary);
   if (own != nullptr && own->kind == Trouble::Kind::disk) {
@@ -357,11 +358,11 @@ std::optional<Obstacle> trouble_of_primary(const DatabaseFacts& facts) {
     obstacle.heals = true;
     return obstacle;
   }
-  if (told == facts.notices.end()) return std::nullopt;
-  if (told->second.at_max_connections)
+  if (reported == facts.notices.end()) return std::nullopt;
+  if (reported->second.at_max_connections)
     return Obstacle{fmt::format("the database on {} refuses clients, because max_connections are open", primary),
                     "'SHOW PROCESSLIST' shows the connections: end some of them, or raise max_connections"};
-  if (told->second.locked)
+  if (reported->second.locked)
     return Obstacle{fmt::format("writes on {} wait for a lock of all tables", primary),
                     "a backup may hold it. 'SHOW PROCESSLIST' shows the connections: KILL the one with the lock"};
   if (is_closed_to_clients(facts, primary))
@@ -374,15 +375,15 @@ bool keeps_record(std::string_view durability, std::string_view semi_sync) {
   return parse_durability(trim(durability)) != Durability::available && parse_bool(trim(semi_sync)).value_or(true);
 }
 
-std::string figures_attribute(std::string_view resource) {
+std::string metrics_attribute(std::string_view resource) {
   return fmt::format("{}-figures", resource);
 }
 
-std::string to_string(const Figures& figures) {
+std::string to_string(const Metrics& figures) {
   return fmt::format("since={} lag={} expires={}", figures.since_s, figures.lag_s, figures.expires_s);
 }
 
-Figures parse_figures(std::string_view text) {
+Metrics parse_metrics(std::string_view text) {
   const auto value = [padded = fmt::format(" {} ", text)](std::string_view name) {
     const auto number = parse_int<std::int64_t>(between(padded, fmt::format(" {}=", name), " ").value_or(""));
     return std::max<std::int64_t>(number.value_or(0), 0);

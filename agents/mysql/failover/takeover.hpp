@@ -17,18 +17,18 @@ namespace systole::mysql {
 // Values that a resident helper publishes for status displays and metrics. No decision depends on them.
 
 /// Times are in seconds since 1970; 0 means unknown.
-struct Figures {
+struct Metrics {
   std::int64_t since_s = 0;    // when the helper first saw the present primary and in-sync replica
   std::int64_t lag_s = 0;      // Seconds_Behind_Master of a replica
   std::int64_t expires_s = 0;  // the end of the server's TLS certificate
-  bool operator==(const Figures&) const = default;
+  bool operator==(const Metrics&) const = default;
 };
 
 /// Returns the name of the private node attribute.
-std::string figures_attribute(std::string_view resource);
-std::string to_string(const Figures& figures);
+std::string metrics_attribute(std::string_view resource);
+std::string to_string(const Metrics& figures);
 /// Ignores unknown and invalid words.
-Figures parse_figures(std::string_view text);
+Metrics parse_metrics(std::string_view text);
 
 /// A server's problem, in its own words. It is published in a private node attribute, so it must be short.
 struct Trouble {
@@ -67,7 +67,7 @@ struct DatabaseFacts {
   Record record = {};
   std::map<std::string, Notice> notices = {};
   std::map<std::string, Trouble> troubles = {};
-  std::map<std::string, Figures> figures = {};
+  std::map<std::string, Metrics> figures = {};
 };
 
 /// Returns what the node reports about its database; "" if unknown.

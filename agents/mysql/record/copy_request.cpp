@@ -15,7 +15,7 @@ namespace systole::mysql {
 namespace {
 
 constexpr std::size_t name_bytes_max = 255;
-constexpr Duration answers_patience = 5s;
+constexpr Duration answers_timeout = 5s;
 
 bool is_name(std::string_view text) {
   return !text.empty() && text.size() <= name_bytes_max && text.front() != '-' &&
@@ -55,7 +55,7 @@ Result<void> publish_first_request(const agents::Attributes& attributes, std::st
 
 std::vector<std::string> published_answers(const agents::Attributes& attributes, std::string_view resource) {
   std::vector<std::string> texts;
-  if (const auto all = attributes.everywhere(copy_answer_name(resource), boot_time() + answers_patience))
+  if (const auto all = attributes.everywhere(copy_answer_name(resource), boot_time() + answers_timeout))
     for (const auto& [node, text] : *all) texts.push_back(text);
   return texts;
 }

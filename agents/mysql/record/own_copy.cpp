@@ -63,12 +63,12 @@ std::optional<Record> OwnCopy::operator_confirmed(const std::string& identity) c
   return parse_record(trim(lines[0]));
 }
 
-Result<void> OwnCopy::give_operator_word(const Record& record, const std::string& identity) const {
+Result<void> OwnCopy::set_override(const Record& record, const std::string& identity) const {
   if (const auto made = make_folder(folder_of(word_path_)); !made) return made;
   return write_file(word_path_, fmt::format("{}\n{}\n", to_string(record), identity), true);
 }
 
-void OwnCopy::forget_operator_word() const {
+void OwnCopy::clear_override() const {
   ::unlink(word_path_.c_str());
 }
 

@@ -36,8 +36,8 @@ class OwnCopy {
   /// Returns the record for which the operator confirmed that the other node is out. That is valid only for the
   /// database of that time: after a disk was replaced, it does not apply to the new one.
   std::optional<Record> operator_confirmed(const std::string& identity) const;
-  Result<void> give_operator_word(const Record& record, const std::string& identity) const;
-  void forget_operator_word() const;
+  Result<void> set_override(const Record& record, const std::string& identity) const;
+  void clear_override() const;
 
   struct Sighting {
     std::int64_t member_s = 0;  // when the node was last a member, in seconds since 1970

@@ -41,12 +41,12 @@ Result<Safeguards> safeguards_of_mode(std::string_view mode) {
 
 /// Returns the valid values of an attribute, by node.
 template <class T>
-Result<std::map<std::string, T>> parsed(const Result<std::map<std::string, std::string>>& told,
+Result<std::map<std::string, T>> parsed(const Result<std::map<std::string, std::string>>& reported,
                                         std::optional<T> (*parse)(std::string_view)) {
   std::map<std::string, T> all;
-  if (!told && told.error().code != Errc::not_found) return told.error();
-  if (told)
-    for (const auto& [node, text] : *told)
+  if (!reported && reported.error().code != Errc::not_found) return reported.error();
+  if (reported)
+    for (const auto& [node, text] : *reported)
       if (auto value = parse(text)) all[node] = std::move(*value);
   return all;
 }
@@ -134,11 +134,11 @@ Result<void> SharedRecord::have_probed(const std::string& node, Time deadline) c
 }
 
 Result<DatabaseFacts> SharedRecord::facts(const Record& record, Time deadline) const {
-  const auto told = notices(deadline);
-  if (!told) return told.error();
+  const auto reported = notices(deadline);
+  if (!reported) return reported.error();
   const auto troubles = parsed(attributes_.everywhere(trouble_attribute(resource_), deadline), parse_trouble);
   if (!troubles) return troubles.error();
-  return DatabaseFacts{.record = record, .notices = *told, .troubles = *troubles};
+  return DatabaseFacts{.record = record, .notices = *reported, .troubles = *troubles};
 }
 
 Result<void> SharedRecord::publish(const std::optional<Trouble>& trouble, Time deadline) const {
@@ -212,7 +212,7 @@ void note_member(OwnCopy::Sightings& all, const std::string& node, const SeenClu
 
 }  // namespace
 
-SeenCluster look_at_cluster(const SharedRecord& shared, const OwnCopy& own, Time deadline, Looker looker) {
+SeenCluster check_cluster(const SharedRecord& shared, const OwnCopy& own, Time deadline, Asker asker) {
   SeenCluster seen;
   if (const auto copy = own.read()) seen.own = *copy;
   const auto record = shared.read(deadline);
@@ -243,7 +243,7 @@ SeenCluster look_at_cluster(const SharedRecord& shared, const OwnCopy& own, Time
     }
     if (sighting.fenced) seen.fenced.push_back(node);
   }
-  if (looker == Looker::agent && sightings != *before) own.keep_members(sightings);
+  if (asker == Asker::agent && sightings != *before) own.keep_members(sightings);
   return seen;
 }
 

@@ -75,8 +75,7 @@ class SharedRecord {
 
 /// Returns a snapshot of all of this. The agent also notes which members it has seen; a command that shows them does
 /// not.
-enum class Looker { agent, command };
-SeenCluster look_at_cluster(const SharedRecord& shared, const OwnCopy& own, Time deadline,
-                            Looker looker = Looker::agent);
+enum class Asker { agent, command };
+SeenCluster check_cluster(const SharedRecord& shared, const OwnCopy& own, Time deadline, Asker asker = Asker::agent);
 
 }  // namespace systole::mysql

@@ -20,8 +20,8 @@ namespace systole::mysql {
 
 namespace {
 
-Result<void> look_for_lost_tables(Server& server, const Settings& settings, std::span<const LogFile> logs, bool replica,
-                                  Deadline deadline) {
+Result<void> check_for_lost_tables(Server& server, const Settings& settings, std::span<const LogFile> logs,
+                                   bool replica, Deadline deadline) {
   const auto created = created_with_rows(logs);
   if (!created) return created.error();
   std::vector<std::string> lost;
@@ -39,8 +39,8 @@ Result<void> look_for_lost_tables(Server& server, const Settings& settings, std:
   return LostTables(settings).set(join(lost, ", ") + "\n");
 }
 
-Result<void> look_for_lost_xa(Server& server, const Settings& settings, std::span<const LogFile> logs,
-                              Deadline deadline) {
+Result<void> check_for_lost_xa(Server& server, const Settings& settings, std::span<const LogFile> logs,
+                               Deadline deadline) {
   const auto logged = logged_xa(logs);
   if (!logged) return logged.error();
   if (logged->empty()) return {};
@@ -68,11 +68,11 @@ Result<void> check_recovery(Server& server, const Settings& settings, bool repli
   if (!logs) return logs.error();
   // The newest log belongs to this start, and the one before it may belong to a failed start.
   const std::span<const LogFile> all(logs->files);
-  const std::size_t before = all.empty() ? 0 : all.size() - 1, looked_at = std::min<std::size_t>(before, 2);
-  const auto last = all.subspan(before - looked_at, looked_at);
+  const std::size_t before = all.empty() ? 0 : all.size() - 1, checked_at = std::min<std::size_t>(before, 2);
+  const auto last = all.subspan(before - checked_at, checked_at);
   if (settings.keeps_record())
-    if (const auto looked = look_for_lost_xa(server, settings, last, deadline); !looked) return looked;
-  return look_for_lost_tables(server, settings, last, replica, deadline);
+    if (const auto looked = check_for_lost_xa(server, settings, last, deadline); !looked) return looked;
+  return check_for_lost_tables(server, settings, last, replica, deadline);
 }
 
 Result<void> drop_lost_tables(Server& server, const Settings& settings, Deadline deadline) {

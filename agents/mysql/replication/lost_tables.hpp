@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Handles tables that crash recovery removed although the binary log contains them (created_tables.hpp). If this server
+// Handles tables that crash recovery removed although the binary log contains them. If this server
 // ran the statement as the primary, no client was told that it succeeded. So a server that is promoted drops the tables
 // in its log, too, and its replicas do the same. A server that follows a primary needs a new copy, because the primary
 // may have the tables.

@@ -25,7 +25,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr Duration node_patience = 5s;
+constexpr Duration node_timeout = 5s;
 
 class Writer {
  public:
@@ -152,7 +152,7 @@ Result<void> fill(const ReceiptPlace& at, const std::string& folder, const Erran
 }  // namespace
 
 ReceiptPlace receipt_place(const agents::Call& call) {
-  const auto node = [&call] { return agents::Attributes(call.environment()).local_node(boot_time() + node_patience); };
+  const auto node = [&call] { return agents::Attributes(call.environment()).local_node(boot_time() + node_timeout); };
   return {.folder = receipts_folder(call.paths()),
           .resource = call.meta().resource(),
           .node = node,

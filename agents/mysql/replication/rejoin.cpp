@@ -88,11 +88,11 @@ Result<GtidList> written(Server& server, Deadline deadline) {
 }
 
 Result<GtidList> written_when_quiet(Server& server, Deadline deadline) {
-  const Deadline patience = Deadline::in(quiet_within);
+  const Deadline until = Deadline::in(quiet_within);
   for (auto before = written(server, deadline);;) {
     if (!before || !pause_for(quiet_for, deadline.at())) return before;
     auto now = written(server, deadline);
-    if (!now || *now == *before || patience.over()) return now;
+    if (!now || *now == *before || until.over()) return now;
     before = std::move(now);
   }
 }
@@ -215,13 +215,14 @@ Result<RejoinOutcome> Rejoin::roll_back_errant(Server& server, const PrimaryAddr
   const auto name = RejoinMark(settings_).set_once(
       receipt_name(utc(std::time(nullptr)), at_.place.resource, at_.place.was_primary_alone()));
   if (!name) return name.error();
-  at_.tell(fmt::format("saving {} transactions that the primary {} does not have", errant->transactions.size(),
-                       primary.host));
+  at_.notify(fmt::format("saving {} transactions that the primary {} does not have", errant->transactions.size(),
+                         primary.host));
   const auto folder = archive_errant(
       at_.place, *name, {.settings = settings_, .errant = *errant, .files = logs->files, .primary = primary.host},
       deadline);
   if (!folder) return folder.error();
-  at_.tell(fmt::format("rolling back {} transactions; they are archived in {}", errant->transactions.size(), *folder));
+  at_.notify(
+      fmt::format("rolling back {} transactions; they are archived in {}", errant->transactions.size(), *folder));
   if (const auto done = apply_undo(server, *folder + "/undo.sql", undone, deadline); !done || !done->needs_copy.empty())
     return done;
   log_.notice("rolled back {} transactions that the primary {} does not have; they are archived in {}",
@@ -315,7 +316,7 @@ Result<RejoinOutcome> Rejoin::set_positions(Server& server, Deadline deadline) {
   const auto state = parse_gtids(row.substr(0, blank)), seen = parse_gtids(row.substr(blank));
   if (!state || !seen)
     return RejoinOutcome{fmt::format("systole.rejoin contains '{}', which is not a valid state", row)};
-  at_.tell("setting positions");
+  at_.notify("setting positions");
   if (auto still = run_all(
           server, {"SET SESSION sql_log_bin=0", "STOP SLAVE", "BACKUP STAGE START", "BACKUP STAGE BLOCK_COMMIT"},
           deadline);

@@ -43,7 +43,7 @@ class Rejoin {
  public:
   struct Outputs {
     ReceiptPlace place;
-    std::function<void(const std::string&)> tell;  // reports the progress
+    std::function<void(const std::string&)> notify;  // reports the progress
   };
   Rejoin(const Settings& settings, Outputs outputs, Log& log)
       : settings_(settings), at_(std::move(outputs)), log_(log) {}

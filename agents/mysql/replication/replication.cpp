@@ -253,8 +253,8 @@ Result<GtidList> ask_position_at(const Settings& settings, const PrimaryAddress&
   const auto answer = connection->query(
       fmt::format("SELECT BINLOG_GTID_POS({}, {})", connection->quoted(place.file), place.position), deadline);
   if (!answer) return answer.error();
-  const bool told = !answer->rows.empty() && !answer->rows.front().empty() && answer->rows.front().front();
-  auto position = told ? parse_gtids(answer->value()) : std::nullopt;
+  const bool reported = !answer->rows.empty() && !answer->rows.front().empty() && answer->rows.front().front();
+  auto position = reported ? parse_gtids(answer->value()) : std::nullopt;
   if (position) return std::move(*position);
   return Error{Errc::invalid, fmt::format("{} does not know which transactions come before {} of its binary log {}",
                                           peer.host, place.position, place.file)};

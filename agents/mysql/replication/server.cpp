@@ -122,7 +122,7 @@ std::vector<sql::Account> accounts_of(const Settings& settings) {
   return all;
 }
 
-Result<sql::Connection> open_patiently(const Settings& settings, const sql::Account& account, Deadline deadline) {
+Result<sql::Connection> open_with_retries(const Settings& settings, const sql::Account& account, Deadline deadline) {
   std::optional<Error> full;
   for (;;) {
     auto opened = sql::Connection::open(settings.local(), account, deadline);
@@ -140,7 +140,7 @@ Result<Server> Server::connect(const Settings& settings, Deadline deadline, bool
   std::string refusal = settings.credentials_fault ? settings.credentials_fault->what : std::string{};
   std::vector<std::string> others;  // that were also refused
   for (const sql::Account& account : accounts_of(settings)) {
-    auto opened = patient ? open_patiently(settings, account, deadline)
+    auto opened = patient ? open_with_retries(settings, account, deadline)
                           : sql::Connection::open(settings.local(), account, deadline);
     if (opened) {
       const auto dialect = dialect_of(*opened, deadline);
@@ -326,10 +326,10 @@ Result<void> Server::stop_receiver(Deadline deadline) {
   if (!waits) return run(Phrase::stop_receiver, deadline);
   const auto status = replication(deadline);  // only to stop sooner, so it may fail
   const auto pid = connection_.server_pid();
-  const Deadline patience = Deadline::in(100ms);
+  const Deadline until = Deadline::in(100ms);
   const auto stopped = connection_.query(std::string(dialect_[Phrase::stop_receiver]), deadline, 20ms, [&] {
     if (meanwhile_) meanwhile_();
-    if (patience.over() && pid && status && *status) end_connections(*pid, (*status)->port);
+    if (until.over() && pid && status && *status) end_connections(*pid, (*status)->port);
   });
   return stopped ? Result<void>() : stopped.error();
 }

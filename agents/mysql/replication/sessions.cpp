@@ -13,7 +13,7 @@ namespace systole::mysql {
 
 namespace {
 
-constexpr Duration calm_look_every = 100ms, blocked_look_every = 20ms, look_timeout = 2s;
+constexpr Duration calm_check_interval = 100ms, blocked_check_interval = 20ms, check_timeout = 2s;
 /// InnoDB renews its cache of transactions only if no session has read it for 100 ms.
 constexpr Duration transactions_every = 150ms;
 constexpr Duration refusal_lasts = 5s;
@@ -179,7 +179,11 @@ void SessionGuard::write_refusal(Server& server, const std::vector<std::string>&
 }
 
 Precedence::Precedence(Server& server, const Settings& settings, SessionGuard& guard, Duration grace)
-    : server_(server), settings_(settings), guard_(guard), grace_(grace), next_look_(boot_time() + calm_look_every) {
+    : server_(server),
+      settings_(settings),
+      guard_(guard),
+      grace_(grace),
+      next_check_(boot_time() + calm_check_interval) {
   if (server_.dialect().is_mysql()) return;
   connect();
   server_.meanwhile([this] { look(); });
@@ -187,27 +191,27 @@ Precedence::Precedence(Server& server, const Settings& settings, SessionGuard& g
 
 Precedence::~Precedence() {
   server_.meanwhile({});
-  if (second_) guard_.admit_all(*second_, Deadline::in(look_timeout));
+  if (second_) guard_.admit_all(*second_, Deadline::in(check_timeout));
 }
 
 /// If clients have taken all connections, the first one of the agent has taken the reserved one. A limit that is higher
 /// by one makes another reserved connection, and none for the clients.
 void Precedence::connect() {
-  auto opened = Server::connect(settings_, Deadline::in(look_timeout), false);
+  auto opened = Server::connect(settings_, Deadline::in(check_timeout), false);
   const auto change_limit = [&](int by) {
     return server_.run(fmt::format("SET GLOBAL max_connections = @@global.max_connections + {}", by),
-                       Deadline::in(look_timeout));
+                       Deadline::in(check_timeout));
   };
   if (!opened && opened.error().code == sql::no_free_connection && change_limit(1)) {
-    opened = Server::connect(settings_, Deadline::in(look_timeout));
+    opened = Server::connect(settings_, Deadline::in(check_timeout));
     [[maybe_unused]] const auto restored = change_limit(-1);
   }
   if (opened) second_.emplace(std::move(*opened));
 }
 
 void Precedence::look() {
-  if (boot_time() < next_look_) return;
-  const Deadline deadline = Deadline::in(look_timeout);
+  if (boot_time() < next_check_) return;
+  const Deadline deadline = Deadline::in(check_timeout);
   if (!second_)
     if (auto opened = Server::connect(settings_, deadline, false)) second_.emplace(std::move(*opened));
   if (second_) {
@@ -219,7 +223,7 @@ void Precedence::look() {
       second_.reset();
     }
   }
-  next_look_ = boot_time() + (guard_.blockers().holds_up() ? blocked_look_every : calm_look_every);
+  next_check_ = boot_time() + (guard_.blockers().holds_up() ? blocked_check_interval : calm_check_interval);
 }
 
 }  // namespace systole::mysql

@@ -65,7 +65,7 @@ class Precedence {
   SessionGuard& guard_;
   Duration grace_;
   std::optional<Server> second_;
-  Time next_look_;
+  Time next_check_;
 };
 
 /// How long a session may hold up a replica that must follow a primary.

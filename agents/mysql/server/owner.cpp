@@ -92,7 +92,7 @@ Result<void> Owner::remove_file(const std::string& path) const {
 
 Result<std::string> Owner::read_file(const std::string& path, std::size_t limit) const {
   const auto mine = rights();
-  return mine ? read_file(path, limit) : mine.error();
+  return mine ? systole::read_file(path, limit) : mine.error();
 }
 
 }  // namespace systole::mysql

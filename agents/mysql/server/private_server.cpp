@@ -74,7 +74,7 @@ Result<PrivateServer> PrivateServer::start(const Settings& settings, const Optio
   const Command command{.argv = std::move(argv), .as = std::move(*user)};
   if (const auto begun = made.process_.begin(command, {null.get(), made.log_.get(), made.log_.get()}); !begun)
     return begun.error();
-  const Deadline deadline = Deadline::in(wanted.patience);
+  const Deadline deadline = Deadline::in(wanted.timeout);
   for (;;) {
     const auto answer = wanted.answers(made.socket_);
     if (answer) return made;
@@ -87,9 +87,9 @@ Result<PrivateServer> PrivateServer::start(const Settings& settings, const Optio
   }
 }
 
-Result<void> PrivateServer::stop(Duration patience) {
-  if (const auto told = process_.signal(SIGTERM); !told) return told;
-  if (!process_.ended_by(Deadline::in(patience).at()))
+Result<void> PrivateServer::stop(Duration timeout) {
+  if (const auto reported = process_.signal(SIGTERM); !reported) return reported;
+  if (!process_.ended_by(Deadline::in(timeout).at()))
     return Error{Errc::timeout, fmt::format("the server, pid {}, did not exit in time", process_.pid())};
   if (const int code = process_.reap(); code != 0)
     return Error{Errc::io, fmt::format("the server exited with {}: {}", code, last_words())};

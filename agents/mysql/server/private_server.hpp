@@ -18,18 +18,17 @@ namespace systole::mysql {
 class PrivateServer {
  public:
   struct Options {
-    std::string folder;        // for socket, pid file and log; only root and the server's user may enter
-                               // it
+    std::string folder;        // for socket, pid file and log; only for root and the server's user
     std::string datadir = {};  // "": as in the settings
     std::vector<std::string> options = {};
     std::function<Result<void>(const std::string& socket)> answers;  // permission: login refused
     std::function<bool()> interrupted = [] { return false; };
-    Duration patience = 120s;
+    Duration timeout = 120s;
   };
   static Result<PrivateServer> start(const Settings& settings, const Options& wanted);
   const std::string& socket() const { return socket_; }
   /// Shuts the server down cleanly: all data is on the disk afterwards.
-  Result<void> stop(Duration patience);
+  Result<void> stop(Duration timeout);
 
  private:
   PrivateServer(std::string folder, Fd log)

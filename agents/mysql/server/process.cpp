@@ -30,7 +30,7 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr Duration halt_in_passing = 2s;  // snapshots and debuggers stop a process for a moment
-constexpr Duration halt_look = 100ms;
+constexpr Duration halt_check = 100ms;
 constexpr rlim_t descriptors_wanted = 65536;
 constexpr std::size_t arguments_bytes_max = 8 << 20;
 constexpr std::string_view deleted_mark = " (deleted)";  // ends a link in /proc whose file was replaced or removed
@@ -208,7 +208,7 @@ std::string ServerProcess::halted() const {
     const auto stat = read_process_stat(pid_);
     return stat && stat->state == 'T';
   };
-  while (is_stopped() && !ended_by(deadline.within(halt_look)))
+  while (is_stopped() && !ended_by(deadline.within(halt_check)))
     if (deadline.over())
       return fmt::format(
           "the server, pid {}, was suspended by a signal and does not answer: 'kill -CONT {}' resumes it", pid_, pid_);

@@ -104,7 +104,7 @@ bool chance_of_one_in_five() {
 }
 
 /// Performs the checks of OCF_CHECK_LEVEL for a running resource.
-OcfCode look_closely(Call& call, const std::string& state) {
+OcfCode check_closely(Call& call, const std::string& state) {
   switch (call.meta().check_level()) {
     case 10:
       pause_for(30s, never);
@@ -127,7 +127,7 @@ OcfCode look(Call& call) {
     return call.explain(OcfCode::error, taken.error().what);
   const auto state = read_state(call);
   if (!state) return call.explain(OcfCode::error, state.error().what);
-  return *state ? look_closely(call, **state) : OcfCode::not_running;
+  return *state ? check_closely(call, **state) : OcfCode::not_running;
 }
 
 OcfCode begin(Call& call) {

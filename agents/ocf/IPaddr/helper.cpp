@@ -16,7 +16,7 @@
 namespace systole::agents::ipaddr {
 namespace {
 
-constexpr Duration kernel_patience = 2s;
+constexpr Duration kernel_timeout = 2s;
 constexpr std::size_t neighbours_max = 256;  // notified separately; more would flood a large network
 
 std::string helper_file(const Place& at, std::string_view kind) {
@@ -57,7 +57,7 @@ class Helper {
  private:
   ResidentEvent looked() {
     ResidentEvent event;
-    const auto seen = look(at_.options, false, boot_time() + kernel_patience);
+    const auto seen = look(at_.options, false, boot_time() + kernel_timeout);
     if (!seen) return event;  // no verdict without facts
     const auto there = served(at_.options, seen->facts);
     event.looked = seen->verdict;
@@ -85,9 +85,9 @@ class Helper {
 
   std::string announce() {
     // Check again immediately before: announcing an address that has left would take it away from its next owner.
-    const auto seen = look(at_.options, false, boot_time() + kernel_patience);
+    const auto seen = look(at_.options, false, boot_time() + kernel_timeout);
     if (!link_ || !seen || served(at_.options, seen->facts).empty()) return {};
-    auto route = net::Netlink::open(NETLINK_ROUTE, boot_time() + kernel_patience);
+    auto route = net::Netlink::open(NETLINK_ROUTE, boot_time() + kernel_timeout);
     if (!route) return route.error().what;
     const auto sent = announce_once(*link_, *route, nic_, at_.options.ip.family);
     return sent ? std::string() : sent.error().what;
@@ -103,10 +103,10 @@ class Helper {
     at_.call.log().error("{}", verdict.why);
     if (!at_.options.report_faults) return;
     at_.net.step_out();
-    const auto told = report_failure(at_.call);
+    const auto reported = report_failure(at_.call);
     at_.net.step_in();
-    if (!told) at_.call.log().warning("{}; the next monitor will report it", told.error().what);
-    replaced_ = told && *told == Managed::replaced;
+    if (!reported) at_.call.log().warning("{}; the next monitor will report it", reported.error().what);
+    replaced_ = reported && *reported == Managed::replaced;
   }
 
   /// Removes the helper's files, because no stop will do it.

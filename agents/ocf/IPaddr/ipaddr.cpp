@@ -24,8 +24,8 @@ namespace systole::agents::ipaddr {
 namespace {
 
 /// Long enough for a link to be negotiated. A cable that stays out delays the failover by this much.
-constexpr Duration carrier_patience = 3s;
-constexpr Duration network_look = 20ms;
+constexpr Duration carrier_timeout = 3s;
+constexpr Duration network_check = 20ms;
 
 OcfCode code_of(const Error& error) {
   return error.code == Errc::permission ? OcfCode::permission : OcfCode::error;
@@ -57,10 +57,10 @@ Result<void> await_network(Call& call, net::Netlink& route, const Options& optio
       } else if (nic.carrier || !options.check_link) {
         return {};
       }
-      carrier_until = std::min(carrier_until, boot_time() + carrier_patience);
+      carrier_until = std::min(carrier_until, boot_time() + carrier_timeout);
       why = fmt::format("the link of '{}' is down (cable, switch port, or bond without a link)", nic.name);
     }
-    if (!pause_for(network_look, std::min(until, carrier_until))) return Error{Errc::not_connected, why};
+    if (!pause_for(network_check, std::min(until, carrier_until))) return Error{Errc::not_connected, why};
   }
 }
 
@@ -133,10 +133,10 @@ void check_optimistic(Call& call, Address& address, const std::string& nic) {
 }
 
 /// The beginning of every action: it reads the parameters and enters the network namespace.
-class Scene {
+class Context {
  public:
-  explicit Scene(Call& call) : Scene(options_from(call.params(), call.meta())) {}
-  explicit Scene(Result<Options> options) : options_(std::move(options)) {
+  explicit Context(Call& call) : Context(options_from(call.params(), call.meta())) {}
+  explicit Context(Result<Options> options) : options_(std::move(options)) {
     if (options_) net_ = NetworkNamespace::enter(options_->network_namespace);
   }
   /// Returns the exit code and reports the reason if the action cannot continue; nullopt if it can.
@@ -186,7 +186,7 @@ OcfCode IPaddr::validate(Call& call) {
     const auto options = options_from(call.params(), call.meta());
     return options ? OcfCode::ok : call.explain(OcfCode::not_configured, options.error().what);
   }
-  const Scene scene(call);
+  const Context scene(call);
   if (const auto code = scene.refused(call, OcfCode::error)) return *code;
   const Options& options = scene.place(call).options;
   auto route = net::Netlink::open(NETLINK_ROUTE, call.deadline());
@@ -200,7 +200,7 @@ OcfCode IPaddr::validate(Call& call) {
 }
 
 OcfCode IPaddr::start(Call& call) {
-  const Scene scene(call);
+  const Context scene(call);
   if (const auto code = scene.refused(call, OcfCode::error)) return *code;
   const Place place = scene.place(call);
   auto route = net::Netlink::open(NETLINK_ROUTE, call.deadline());
@@ -270,7 +270,7 @@ OcfCode IPaddr::stop(Call& call) {
   for (const std::string& fault : faults)
     call.log().warning("{}; {}", fault, known ? "proceeding without it" : "nothing can have been started");
   if (!known) return OcfCode::ok;
-  const Scene scene(*known);
+  const Context scene(*known);
   if (const auto code = scene.refused(call, OcfCode::ok)) return *code;
   return stop_address(scene.place(call));
 }
@@ -297,7 +297,7 @@ Verdict ask_helper(const Place& place, const Facts& facts) {
 }  // namespace
 
 OcfCode IPaddr::monitor(Call& call) {
-  const Scene scene(call);
+  const Context scene(call);
   const bool probe = call.is_probe();
   if (const auto code = scene.refused(call, probe ? OcfCode::not_running : OcfCode::error)) return *code;
   const Place place = scene.place(call);
@@ -314,7 +314,7 @@ OcfCode IPaddr::monitor(Call& call) {
 
 /// Performs watch: waits until something is wrong, and then ends like a monitor.
 OcfCode IPaddr::extra(Call& call) {
-  const Scene scene(call);
+  const Context scene(call);
   if (const auto code = scene.refused(call, OcfCode::error)) return *code;
   const Place place = scene.place(call);
   auto changes = Changes::open(place.options.ip.family);

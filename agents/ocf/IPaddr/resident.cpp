@@ -11,7 +11,7 @@ namespace {
 constexpr Duration conflict_round_gap = 5s;  // then check whether the other owner is still there
 constexpr Duration defend_interval = 10s;
 // If the address is missing for this long, it was removed without a stop.
-constexpr Duration gone_patience = 60s;
+constexpr Duration gone_timeout = 60s;
 constexpr Duration report_pause = 1s;  // a manager rejects reports while its start is still running
 
 std::string one_line(std::string text) {
@@ -138,7 +138,7 @@ ResidentEffects Resident::step(Time now, const ResidentEvent& event) {
     effects.report = true;
     report_at_.reset();
   }
-  effects.end = gone_since_ && now - *gone_since_ >= gone_patience;
+  effects.end = gone_since_ && now - *gone_since_ >= gone_timeout;
   effects.write = !(state_ == before);
   return effects;
 }
@@ -148,7 +148,7 @@ Time Resident::wake_at() const {
   if (next_ < schedule_.size()) at = std::min(at, schedule_begin_ + schedule_[next_]);
   at = std::min(at, round_ ? round_->wake_at() : round_at_);
   if (report_at_) at = std::min(at, *report_at_);
-  if (gone_since_) at = std::min(at, *gone_since_ + gone_patience);
+  if (gone_since_) at = std::min(at, *gone_since_ + gone_timeout);
   return at;
 }
 

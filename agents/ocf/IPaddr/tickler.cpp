@@ -24,7 +24,7 @@ namespace systole::agents::ipaddr {
 namespace {
 
 constexpr Duration period = 1s;
-constexpr Duration list_patience = 1s, tool_patience = 3s;
+constexpr Duration list_timeout = 1s, tool_timeout = 3s;
 constexpr Duration others_for = 10s;  // how long the names of the other nodes are considered valid
 // A client answers only one wrong packet in half a second, and packets may be lost in both directions.
 constexpr int rounds = 4;
@@ -46,11 +46,11 @@ Tickler::Tickler(const Place& at)
 }
 
 void Tickler::run(const std::stop_token& stop) {
-  self_ = attributes_.local_node(boot_time() + tool_patience);
+  self_ = attributes_.local_node(boot_time() + tool_timeout);
   const std::vector<Client> inherited = take_over();
   for (int round = 0; !stop.stop_requested(); ++round) {
     const auto next = std::chrono::steady_clock::now() + period;
-    if (round < rounds && !inherited.empty()) tell(inherited);
+    if (round < rounds && !inherited.empty()) notify(inherited);
     copy();
     std::unique_lock lock(mutex_);
     wake_.wait_until(lock, stop, next, [] { return false; });
@@ -58,21 +58,21 @@ void Tickler::run(const std::stop_token& stop) {
 }
 
 std::vector<Client> Tickler::take_over() {
-  const auto list = attributes_.transient(name_, self_, boot_time() + tool_patience);
+  const auto list = attributes_.transient(name_, self_, boot_time() + tool_timeout);
   if (!list || list->empty()) return {};
   // Delete the list, so that a helper that is started later does not use it again.
-  static_cast<void>(attributes_.delete_transient(name_, self_, boot_time() + tool_patience));
+  static_cast<void>(attributes_.delete_transient(name_, self_, boot_time() + tool_timeout));
   auto clients = parse_clients(*list, options_.ip.family);
   call_.log().info("notifying {} that {} has moved", plural(clients.size(), "client"), to_text(options_.ip));
   return clients;
 }
 
-void Tickler::tell(const std::vector<Client>& clients) {
+void Tickler::notify(const std::vector<Client>& clients) {
   if (const auto sent = send_tickles(options_.ip, options_.nic, clients); !sent) complain(sent.error().what);
 }
 
 void Tickler::copy() {
-  const auto clients = list_clients(options_.ip, boot_time() + list_patience);
+  const auto clients = list_clients(options_.ip, boot_time() + list_timeout);
   if (!clients) return complain(clients.error().what);
   const ClientList list = to_text(*clients, limits::attribute_value_bytes_max);
   if (list.left_out > 0 && !too_many_) {
@@ -93,7 +93,7 @@ void Tickler::copy() {
 
 Result<void> Tickler::copy_to_others(const std::string& list) {
   if (others_known_at_ == never || boot_time() - others_known_at_ >= others_for) {
-    const auto here = run_program({"crm_node", "-p"}, call_.environment(), boot_time() + tool_patience);
+    const auto here = run_program({"crm_node", "-p"}, call_.environment(), boot_time() + tool_timeout);
     if (!here) return here.error();
     if (here->code != 0) return Error{Errc::refused, fmt::format("crm_node exited with {}: {}", here->code, here->err)};
     others_ = words(here->out);
@@ -102,7 +102,7 @@ Result<void> Tickler::copy_to_others(const std::string& list) {
   }
   Result<void> all;
   for (const std::string& node : others_) {
-    const Time until = boot_time() + tool_patience;
+    const Time until = boot_time() + tool_timeout;
     auto one = list.empty() ? attributes_.delete_transient(name_, node, until)
                             : attributes_.set_private(name_, list, node, until);
     if (!one) all = std::move(one);

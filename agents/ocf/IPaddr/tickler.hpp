@@ -35,7 +35,7 @@ class Tickler {
  private:
   void run(const std::stop_token& stop);
   std::vector<Client> take_over();
-  void tell(const std::vector<Client>& clients);
+  void notify(const std::vector<Client>& clients);
   void copy();
   Result<void> copy_to_others(const std::string& list);
   void complain(const std::string& why);

@@ -16,7 +16,7 @@ namespace systole::agents::endpoint {
 namespace {
 
 constexpr const char* program = "systole";
-constexpr Duration pause = 50ms, end_patience = 3s;
+constexpr Duration pause = 50ms, end_timeout = 3s;
 
 About make_about() {
   return {.name = "mysql-endpoint",
@@ -34,7 +34,7 @@ About make_about() {
                      {.name = "resource",
                       .brief = "The database's resource",
                       .about = "Id of the resource of ocf:systole:mysql; only needed if there are several."},
-                     {.name = "patience",
+                     {.name = "answer_timeout",
                       .type = ParamType::time,
                       .fallback = "1s",
                       .brief = "Time after which a server that does not answer counts as silent"},
@@ -51,7 +51,8 @@ About make_about() {
                       {.name = "status", .timeout = "20s"},
                       {.name = "monitor", .timeout = "20s", .interval = "10s"},
                       {.name = "validate-all", .timeout = "5s"},
-                      {.name = "meta-data", .timeout = "5s"}}};
+                      {.name = "meta-data", .timeout = "5s"}},
+          .retired = {{"patience", "use answer_timeout"}}};
 }
 
 std::string pid_file(const Call& call) {
@@ -59,8 +60,8 @@ std::string pid_file(const Call& call) {
 }
 
 std::vector<std::string> command_line(const Call& call) {
-  std::vector<std::string> argv{program, "mysql", "endpoint", "--patience",
-                                std::to_string(to_ms(call.params().time("patience")))};
+  std::vector<std::string> argv{program, "mysql", "endpoint", "--timeout",
+                                std::to_string(to_ms(call.params().time("answer_timeout")))};
   for (const char* const name : {"resource", "certificate", "key"})
     if (call.params().given(name)) argv.push_back(fmt::format("--{}={}", name, call.params().text(name)));
   for (const std::string& each : words(call.params().text("listen"))) argv.push_back("--listen=" + each);
@@ -105,8 +106,8 @@ OcfCode MysqlEndpoint::validate(Call& call) {
   for (const std::string& each : places)
     if (const auto place = net::parse_endpoint(each, default_port); !place)
       return call.fail(OcfCode::not_configured, "parameter 'listen': {}", place.error().what);
-  if (const Duration patience = call.params().time("patience"); patience < 50ms || patience > 60s)
-    return call.explain(OcfCode::not_configured, "parameter 'patience' must be from 50ms to 60s");
+  if (const Duration timeout = call.params().time("answer_timeout"); timeout < 50ms || timeout > 60s)
+    return call.explain(OcfCode::not_configured, "parameter 'answer_timeout' must be from 50ms to 60s");
   if (call.params().given("key") && !call.params().given("certificate"))
     return call.explain(OcfCode::not_configured, "parameter 'key' needs 'certificate'");
   if (call.action() == "start" && !is_in_path(call.environment()))
@@ -137,9 +138,9 @@ OcfCode MysqlEndpoint::start(Call& call) {
 
 OcfCode MysqlEndpoint::stop(Call& call) {
   if (const auto process = find_background(pid_file(call))) {
-    if (const auto told = kill_process(*process, SIGTERM); !told)
-      return call.explain(OcfCode::error, told.error().what);
-    const Time end = std::min(call.deadline(), boot_time() + end_patience);
+    if (const auto reported = kill_process(*process, SIGTERM); !reported)
+      return call.explain(OcfCode::error, reported.error().what);
+    const Time end = std::min(call.deadline(), boot_time() + end_timeout);
     while (is_alive(*process) && pause_for(pause, end)) continue;
   }
   const auto ended = end_background(pid_file(call));

@@ -13,7 +13,7 @@ namespace systole::mysql_replication {
 
 namespace {
 
-constexpr Duration patience_least = 1s, idle_pause = 1s, table_patience = 5s;
+constexpr Duration timeout_min = 1s, idle_pause = 1s, table_timeout = 5s;
 constexpr std::size_t statement_bytes_compared = 30;
 constexpr std::int64_t old_row_us = 86'400'000'000;  // one day: older rows of other servers are deleted
 
@@ -24,7 +24,7 @@ std::string pid_file(const Settings& settings) {
 class Writer {
  public:
   Writer(Log& log, const Settings& settings)
-      : log_(log), settings_(settings), patience_(std::max(settings.heartbeat_interval, patience_least)) {}
+      : log_(log), settings_(settings), timeout_(std::max(settings.heartbeat_interval, timeout_min)) {}
 
   [[noreturn]] void run() {
     for (Time next = boot_time();;) {
@@ -47,7 +47,7 @@ class Writer {
   }
 
   bool connect() {
-    const Deadline deadline = Deadline::in(patience_);
+    const Deadline deadline = Deadline::in(timeout_);
     auto opened = sql::Connection::open(settings_.server.local(), settings_.server.control, deadline);
     if (!opened) {
       complain(opened.error().what);
@@ -75,14 +75,14 @@ class Writer {
         ask(fmt::format("SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE ID = {} AND LEFT(INFO, "
                         "{}) = {}",
                         waiting_->id, waiting_->does.size(), connection_->quoted(waiting_->does)),
-            Deadline::in(patience_));
+            Deadline::in(timeout_));
     if (!found || found->value() != "0") return true;
     waiting_.reset();
     return false;
   }
 
   std::optional<std::string> writable_id() {
-    const Deadline deadline = Deadline::in(patience_);
+    const Deadline deadline = Deadline::in(timeout_);
     const auto answer = ask("SELECT @@global.read_only AS ro, @@global.server_id AS id", deadline);
     if (!answer || answer->text(0, "ro") != "0") return std::nullopt;
     const auto dialect = mysql::dialect_of(*connection_, deadline);
@@ -119,13 +119,13 @@ class Writer {
                       "ENGINE=InnoDB COMMENT='microseconds since 1970 of each primary; replicas tell their lag by it'",
                       settings_.heartbeat_table)}) {
       if (!connection_) return;
-      if (const auto made = write_statement(statement, table_patience); !made) return complain(made.error().what);
+      if (const auto made = write_statement(statement, table_timeout); !made) return complain(made.error().what);
     }
     log_.notice("made the table {}", settings_.heartbeat_table);
   }
 
-  sql::Reply write_statement(const std::string& statement, std::optional<Duration> patience = {}) {
-    return ask(statement, Deadline::in(patience.value_or(patience_)));
+  sql::Reply write_statement(const std::string& statement, std::optional<Duration> timeout = {}) {
+    return ask(statement, Deadline::in(timeout.value_or(timeout_)));
   }
 
   /// A connection that missed its deadline is closed. Its session may still wait in the server; nothing is written
@@ -147,7 +147,7 @@ class Writer {
 
   Log& log_;
   const Settings& settings_;
-  Duration patience_;
+  Duration timeout_;
   std::optional<sql::Connection> connection_;
   struct Waiting {
     unsigned long id = 0;

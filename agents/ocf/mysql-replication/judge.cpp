@@ -15,7 +15,7 @@ namespace {
 using mysql::IoThread;
 
 constexpr std::int64_t hour_ms = 3'600'000, first_pause_ms = 1000, longest_pause_ms = 300'000;
-constexpr std::int64_t flips_told = 4;
+constexpr std::int64_t flips_reported = 4;
 constexpr std::int64_t calm_ms = 60'000;  // replication that works for so long resets `tries`
 
 Score score(int points) {
@@ -286,7 +286,7 @@ Verdict judge_replica(const Facts& facts, Memory& memory, const Settings& settin
 
   if (const auto doubt = judge_doubt(channel, receiver, applier, facts, memory, settings)) return *doubt;
   Verdict verdict = judge_age(channel, receiver, applier, facts, memory, settings);
-  if (memory.flips >= flips_told)
+  if (memory.flips >= flips_reported)
     verdict.reason += fmt::format(
         "{}the receiver keeps losing its connection without an error: another replica may have the server_id {}",
         verdict.reason.empty() ? "" : "; ", facts.server_id);
@@ -343,7 +343,7 @@ Verdict judge_answer(const Facts& facts, Memory& memory, const Settings& setting
   if (!facts.read_only && !replicates(facts)) {
     memory.errant.clear();  // what a primary writes is not errant
     // If two servers are writable, the one that was the primary so far remains it.
-    const bool is_new = memory.told_writable != "1";
+    const bool is_new = memory.reported_writable != "1";
     if (settings.type != ClusterType::replication || !facts.channel || !memory.other_writes || !is_new)
       return judge_primary(facts, settings);
     return judge_second_writer(*facts.channel, settings);

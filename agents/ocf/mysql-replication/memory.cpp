@@ -38,7 +38,7 @@ std::vector<std::pair<std::string_view, std::int64_t*>> moments(Memory& memory) 
           {"flipped", &memory.flipped_ms},
           {"asked_peer", &memory.asked_peer_ms},
           {"window", &memory.window_ms},
-          {"told", &memory.told_ms}};
+          {"told", &memory.reported_ms}};
 }
 
 std::vector<std::pair<std::string_view, std::int64_t*>> numbers(Memory& memory) {
@@ -51,9 +51,9 @@ std::vector<std::pair<std::string_view, std::int64_t*>> numbers(Memory& memory) 
 std::vector<std::pair<std::string_view, std::string*>> texts(Memory& memory) {
   return {{"errant", &memory.errant},
           {"receiver", &memory.receiver},
-          {"told_readable", &memory.told_readable},
-          {"told_writable", &memory.told_writable},
-          {"told_score", &memory.told_score},
+          {"told_readable", &memory.reported_readable},
+          {"told_writable", &memory.reported_writable},
+          {"told_score", &memory.reported_score},
           {"condition", &memory.condition},
           {"reason", &memory.reason}};
 }

@@ -35,8 +35,8 @@ struct Memory {
   std::int64_t repairs = 0, window_ms = -1;  // within the hour that began at window_ms
 
   // What was last published in the cluster; "": nothing.
-  std::string told_readable = {}, told_writable = {}, told_score = {};
-  std::int64_t told_ms = -1;
+  std::string reported_readable = {}, reported_writable = {}, reported_score = {};
+  std::int64_t reported_ms = -1;
 
   // For people, and to log each change only once.
   std::string condition = {}, reason = {};

@@ -16,7 +16,7 @@ using mysql::IoThread;
 using mysql::Phrase;
 
 constexpr std::int64_t peer_is_old_ms = 60'000;
-constexpr Duration peer_patience = 2s;
+constexpr Duration peer_timeout = 2s;
 
 Contact contact_of(const Error& error) {
   if (error.code == Errc::not_connected) return Contact::down;
@@ -90,7 +90,7 @@ bool wants_peer(const Facts& facts, const Memory& memory, const Settings& settin
   if (facts.channel->io != IoThread::running && !doubtful_role) return false;
   if (facts.read_only && !memory.errant.empty()) return true;
   // Ask again: the last answer may be a minute old, and this server may just have been promoted.
-  if (doubtful_role && memory.other_writes && memory.told_writable != "1") return true;
+  if (doubtful_role && memory.other_writes && memory.reported_writable != "1") return true;
   if (memory.asked_peer_ms < 0 || now_ms - memory.asked_peer_ms >= peer_is_old_ms) return true;
   if (!settings.heartbeat) return false;
   return lag_is_doubtful(facts, memory, to_ms(settings.max_lag));
@@ -186,7 +186,7 @@ Seen look(const Settings& settings, Memory& memory, Deadline deadline) {
     if (const std::int64_t now = boot_ms(); wants_peer(facts, memory, settings, now)) {
       memory.asked_peer_ms = now;
       memory.other_writes = false;
-      if (auto peer = ask_primary(settings, facts, deadline.within(peer_patience))) facts.peer = std::move(*peer);
+      if (auto peer = ask_primary(settings, facts, deadline.within(peer_timeout))) facts.peer = std::move(*peer);
     }
   }
   seen.server.emplace(std::move(*server));

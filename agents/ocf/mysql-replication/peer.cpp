@@ -17,7 +17,7 @@ namespace {
 using mysql::GtidList;
 
 constexpr int clock_questions = 5;
-constexpr Duration partner_patience = 1s;
+constexpr Duration partner_timeout = 1s;
 
 /// Reads the primary's history, and sets `errant` to what the primary lacks.
 Result<void> ask_history(sql::Connection& connection, const Facts& facts, Peer& peer, Deadline deadline) {
@@ -101,7 +101,7 @@ std::string find_partner(const Settings& settings, const Environment& env, Deadl
   for (const std::string& host : asked) {
     if (host == found) continue;
     const auto peer = mysql::ask_peer(settings.server, {.host = host, .port = settings.server.replication_port},
-                                      deadline.within(partner_patience));
+                                      deadline.within(partner_timeout));
     if (!peer || !peer->writable) continue;
     if (!found.empty()) {
       log.error("both {} and {} are writable, so this server follows neither until one of them is read-only", found,

@@ -14,7 +14,7 @@
 #include "agents/ocf/mysql-replication/heartbeat.hpp"
 #include "agents/ocf/mysql-replication/observe.hpp"
 #include "agents/ocf/mysql-replication/peer.hpp"
-#include "agents/ocf/mysql-replication/tell.hpp"
+#include "agents/ocf/mysql-replication/publisher.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
 
@@ -56,7 +56,7 @@ void log_change(Call& call, const Memory& before, const Memory& now, bool good) 
   call.log().warning("{}: {}", now.condition, now.reason);
 }
 
-void see_to_heartbeat(Call& call, const Settings& settings) {
+void handle_heartbeat(Call& call, const Settings& settings) {
   const bool lives = heartbeat_lives(settings);
   if (lives == settings.heartbeat) return;
   const auto done = settings.heartbeat ? launch_heartbeat(call, settings) : end_heartbeat(settings);
@@ -87,9 +87,9 @@ OcfCode update(Call& call, const Settings& settings, Memory memory, bool insist)
     keep(call, settings, judged.memory);  // remembers the attempt, in case the agent does not survive it
     repair(call, settings, seen, partner, judged);
   }
-  Cluster(call, settings, judged.memory).tell(judged.verdict, insist);
+  Cluster(call, settings, judged.memory).notify(judged.verdict, insist);
   keep(call, settings, judged.memory);
-  see_to_heartbeat(call, settings);
+  handle_heartbeat(call, settings);
   const Verdict& verdict = judged.verdict;
   log_change(call, before, judged.memory, verdict.code == OcfCode::ok);
   if (verdict.code == OcfCode::ok) return OcfCode::ok;

@@ -20,7 +20,7 @@ namespace systole::mysql {
 
 namespace {
 
-constexpr Duration port_look_every = 1s, port_patience = 500ms, port_nodes_every = 5s;
+constexpr Duration port_check_interval = 1s, port_timeout = 500ms, port_nodes_every = 5s;
 
 std::string port_file(const agents::Call& call, std::string_view kind) {
   return helper_file(call.paths(), call.meta().resource(), kind);
@@ -52,7 +52,7 @@ class Checker {
       const Time now = boot_time();
       if (now >= next_nodes_) learn_nodes(now);
       for (const auto& [node, host] : hosts_) look(node, host);
-      pause_for(port_look_every, now + port_look_every);
+      pause_for(port_check_interval, now + port_check_interval);
     }
     return 0;
   }
@@ -62,7 +62,7 @@ class Checker {
     next_nodes_ = now + port_nodes_every;
     refresh_accounts(settings_, call_.params());
     const SharedRecord shared(call_.environment(), call_.log(), call_.meta().resource());
-    const auto notices = shared.notices(now + tool_patience);
+    const auto notices = shared.notices(now + tool_timeout);
     if (!notices) return;
     hosts_.clear();
     for (const auto& [node, notice] : *notices)
@@ -85,7 +85,7 @@ class Checker {
 
   bool can_log_in(const std::string& host, unsigned port) {
     const auto opened =
-        sql::Connection::open(settings_.peer(host, port), settings_.replication, Deadline::in(port_patience));
+        sql::Connection::open(settings_.peer(host, port), settings_.replication, Deadline::in(port_timeout));
     return opened || !is_unreachable(opened.error());
   }
 
@@ -113,8 +113,9 @@ void ClientPorts::look(bool has_clients) {
 }
 
 void ClientPorts::hear(std::map<std::string, Notice> notices) {
-  std::erase_if(notices,
-                [&](const auto& told) { return told.first == self_ || told.second.kind == Notice::Kind::down; });
+  std::erase_if(notices, [&](const auto& reported) {
+    return reported.first == self_ || reported.second.kind == Notice::Kind::down;
+  });
   if (!notices.empty()) note_own(is_closed_to_clients({.notices = std::move(notices)}, self_));
 }
 

@@ -22,7 +22,7 @@ namespace systole::mysql {
 namespace {
 
 constexpr std::int64_t memo_is_old_s = 300;
-constexpr Duration lock_patience = 500ms;
+constexpr Duration lock_timeout = 500ms;
 
 }  // namespace
 
@@ -73,7 +73,7 @@ void Cluster::remember(const std::function<void(Memo&)>& change) {
   const Result<void> folder = make_folder(call_.paths().state);
   // A process that is frozen while it has the lock must not block the operations, so they continue without it.
   const Fd lock(::open(call_.paths().state.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  const Time end = boot_time() + lock_patience;
+  const Time end = boot_time() + lock_timeout;
   while (lock && ::flock(lock.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK && pause_for(1ms, end)) continue;
   if (const auto text = read_file(memo_path_)) memo_ = parse_memo(*text);
   change(memo_);

@@ -24,7 +24,7 @@ namespace systole::mysql {
 
 namespace {
 
-constexpr Duration connect_patience = 15s, answer_patience = 30s, nap = 500ms;
+constexpr Duration connect_timeout = 15s, answer_timeout = 30s, nap = 500ms;
 constexpr unsigned attempts = 30;
 constexpr std::int64_t keep_every_s = 5;
 
@@ -49,7 +49,7 @@ class Comparer {
         comparison_.hindered(done.error().what);
       }
       keep();
-      if (!comparison_.difference().empty()) return tell_difference();
+      if (!comparison_.difference().empty()) return report_difference();
       rest();
     }
     return 0;
@@ -58,7 +58,7 @@ class Comparer {
  private:
   static std::int64_t now() { return std::time(nullptr); }
 
-  int tell_difference() {
+  int report_difference() {
     std::string difference = comparison_.difference();
     const bool undecided = settings_.keeps_record() && !comparison_.primary_is_right();
     if (undecided)
@@ -109,7 +109,7 @@ class Comparer {
   Result<void> connect() {
     if (here_ && there_) return {};
     refresh_accounts(settings_, call_.params());  // the password may have changed since this process started
-    const Deadline deadline = Deadline::in(connect_patience);
+    const Deadline deadline = Deadline::in(connect_timeout);
     auto local = Server::connect(settings_, deadline);
     if (!local) return local.error();
     const auto replication = local->replication(deadline);
@@ -157,7 +157,7 @@ class Comparer {
   }
 
   Result<void> list() {
-    const Deadline deadline = Deadline::in(answer_patience);
+    const Deadline deadline = Deadline::in(answer_timeout);
     const auto there = there_->query(list_question(), deadline);
     if (!there) return there.error();
     const auto caught_up = catch_up(deadline);
@@ -242,9 +242,9 @@ class Comparer {
 
   Result<void> compare(const Comparison::Range& range) {
     const Time begin = boot_time();
-    auto ended = look_at(range);
+    auto ended = inspect(range);
     // Release both snapshots immediately, even after an error.
-    for (const Result<void>& left : {here_->run("COMMIT", Deadline::in(answer_patience)), leave_primary()})
+    for (const Result<void>& left : {here_->run("COMMIT", Deadline::in(answer_timeout)), leave_primary()})
       if (!left) return left;
 
     if (!ended) return ended.error();
@@ -266,13 +266,13 @@ class Comparer {
   }
 
   Result<void> leave_primary() {
-    const auto left = there_->query("COMMIT", Deadline::in(answer_patience));
+    const auto left = there_->query("COMMIT", Deadline::in(answer_timeout));
     return left ? Result<void>{} : left.error();
   }
 
-  Result<RangeEnded> look_at(const Comparison::Range& range) {
+  Result<RangeEnded> inspect(const Comparison::Range& range) {
     using Match = RangeEnded::Match;
-    const Deadline deadline = Deadline::in(answer_patience);
+    const Deadline deadline = Deadline::in(answer_timeout);
     const auto known = learn_shape(range.table, deadline);
     if (!known) return known.error();
     if (*known != Match::equal) return RangeEnded{.match = *known};
@@ -330,7 +330,7 @@ ComparisonState ComparedMark::state() const {
   return kept ? parse_comparison(*kept) : ComparisonState{};
 }
 
-Result<void> see_to_comparison(agents::Call& call, const Settings& settings) {
+Result<void> handle_comparison(agents::Call& call, const Settings& settings) {
   const std::string pid_file = run_file(call, "compare.pid");
   if (agents::may_be_running(pid_file)) return {};
   const auto child = agents::launch_resident(call, "compare", pid_file,

@@ -19,7 +19,7 @@ class ComparedMark : public DatadirMark {
 };
 
 /// Starts the process unless it is running.
-Result<void> see_to_comparison(agents::Call& call, const Settings& settings);
+Result<void> handle_comparison(agents::Call& call, const Settings& settings);
 Result<void> end_comparison(const agents::Call& call);
 
 }  // namespace systole::mysql

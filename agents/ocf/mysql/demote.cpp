@@ -143,16 +143,16 @@ OcfCode MysqlAgent::demote(Call& call) {
   cluster.note_role(*process, false);
   [[maybe_unused]] const auto ended = server->disconnect_clients(deadline.within(settings.sql_timeout), false);
   if (!before->read_only) keep_event_states(*server, settings, deadline.within(settings.sql_timeout), call.log());
-  const Deadline patience = deadline.within(std::min<Duration>(5s, deadline.left() / 2));
+  const Deadline until = deadline.within(std::min<Duration>(5s, deadline.left() / 2));
   const auto track = position_kind_of(settings, *server, *before);
   std::string at, unsure;
   if (track && *track != PositionKind::mariadb_gtid) {
-    unsure = wait_for_replicas_plain(*server, hosts, settings, *track, cluster, patience);
+    unsure = wait_for_replicas_plain(*server, hosts, settings, *track, cluster, until);
   } else {
     const auto last = server->applied(deadline.within(settings.sql_timeout));
     if (!last) return call.explain(OcfCode::error, last.error().what);
     if (!last->empty()) at = fmt::format(" at {}", to_string(*last));
-    unsure = wait_for_replicas(hosts, settings, *last, patience);
+    unsure = wait_for_replicas(hosts, settings, *last, until);
   }
   if (!unsure.empty())
     call.log().warning("demoted{}; some transactions may not have reached a replica: {}", at, unsure);

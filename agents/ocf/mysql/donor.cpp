@@ -27,7 +27,7 @@ int give(agents::Call& own, const Settings& settings, const std::string& node, c
   const agents::Attributes attributes(own.environment());
   const std::string name = copy_answer_name(own.meta().resource());
   const auto publish = [&](const std::string& text) {
-    return attributes.set_private(name, text, {}, boot_time() + tool_patience);
+    return attributes.set_private(name, text, {}, boot_time() + tool_timeout);
   };
   const auto scratch = ScratchFolder::in(own.paths().state, "systole-copy");
   const auto given =
@@ -50,14 +50,14 @@ bool Donor::is_giving() const {
 void Donor::see(const std::string& node) {
   if (is_giving()) return;
   const agents::Attributes attributes(call_.environment());
-  const auto text = attributes.transient(copy_request_name(call_.meta().resource()), node, boot_time() + tool_patience);
+  const auto text = attributes.transient(copy_request_name(call_.meta().resource()), node, boot_time() + tool_timeout);
   if (text) consider(node, *text);
 }
 
 void Donor::look() {
   if (is_giving()) return;
   const agents::Attributes attributes(call_.environment());
-  const auto all = attributes.everywhere(copy_request_name(call_.meta().resource()), boot_time() + tool_patience);
+  const auto all = attributes.everywhere(copy_request_name(call_.meta().resource()), boot_time() + tool_timeout);
   if (!all) return;
   for (const auto& [node, text] : *all)
     if (consider(node, text)) return;

@@ -39,7 +39,7 @@ Result<PromotionFacts> promotion_facts_now(agents::Call& call, const Settings& s
   if (!identity) return identity.error();
   const auto lacks = IncompleteMark(settings).text();
   if (!lacks && lacks.error().code != Errc::not_found) return lacks.error();
-  const SeenCluster seen = look_at_cluster(shared, own, deadline);
+  const SeenCluster seen = check_cluster(shared, own, deadline);
   PromotionFacts promotion_facts{.self = self,
                                  .identity = *identity,
                                  .durability = durability_in_force(settings.durability, seen.unguarded),
@@ -158,8 +158,8 @@ void publish_down(agents::Call& call, const Settings& settings, const std::strin
     notice.doubts = *doubts;
     return shared.publish(notice, deadline);
   };
-  if (const auto told = knows ? publish() : shared.withdraw_notice(deadline); !told)
-    call.log().info("{}", told.error().what);
+  if (const auto reported = knows ? publish() : shared.withdraw_notice(deadline); !reported)
+    call.log().info("{}", reported.error().what);
 }
 
 namespace {
@@ -194,8 +194,8 @@ void give_up_place(agents::Call& call, const Settings& settings, const SharedRec
   // Write the own copy first: from now on this node must not be promoted, even if the rest fails.
   if (const auto kept = keep_own(own, settings, record.in_sync, without); !kept)
     return call.log().error("{}", kept.error().what);
-  if (const auto told = shared.publish(down_notice(without, database_identity(settings)), deadline); !told)
-    call.log().info("{}", told.error().what);
+  if (const auto reported = shared.publish(down_notice(without, database_identity(settings)), deadline); !reported)
+    call.log().info("{}", reported.error().what);
   if (shared.swap(record, without, deadline) != Outcome::done) return;
   call.log().notice("this replica is no longer in sync, because its server is off");
   wait_for_primary(shared, without, std::min(deadline, boot_time() + 2s));

@@ -24,12 +24,12 @@ using agents::Call;
 
 namespace {
 
-constexpr Duration donor_patience = 30s, start_patience = 10min, stop_patience = 30min, peer_patience = 1min;
+constexpr Duration donor_timeout = 30s, start_timeout = 10min, stop_timeout = 30min, peer_timeout = 1min;
 
 /// Returns the primary's node according to the record, and the address of its server.
 Result<std::pair<std::string, PrimaryAddress>> find_primary(Call& call, const Settings& settings, Cluster& cluster) {
   const SharedRecord shared(call.environment(), call.log(), call.meta().resource());
-  const auto record = shared.read(boot_time() + tool_patience);
+  const auto record = shared.read(boot_time() + tool_timeout);
   if (!record) return record.error();
   if (record->primary.empty() || record->primary == cluster.self())
     return Error{Errc::refused, "the cluster's record names no other node as the primary"};
@@ -49,8 +49,8 @@ Result<void> try_copy(const Settings& settings, const std::string& scratch) {
     return server->refusal().empty() ? Result<void>() : Error{Errc::permission, server->refusal()};
   };
   auto server = PrivateServer::start(
-      settings, {.folder = scratch, .options = {"--skip-log-bin"}, .answers = answers, .patience = start_patience});
-  if (server) return server->stop(stop_patience);
+      settings, {.folder = scratch, .options = {"--skip-log-bin"}, .answers = answers, .timeout = start_timeout});
+  if (server) return server->stop(stop_timeout);
   if (server.error().code != Errc::permission)
     return Error{server.error().code, fmt::format("no server can start with the copy: {}", server.error().what)};
   return Error{Errc::permission,
@@ -59,17 +59,17 @@ Result<void> try_copy(const Settings& settings, const std::string& scratch) {
                            server.error().what)};
 }
 
-Result<PeerHistory> ask_patiently(const Settings& settings, const PrimaryAddress& primary, Duration timeout) {
-  const Deadline patience = Deadline::in(timeout);
+Result<PeerHistory> ask_with_retries(const Settings& settings, const PrimaryAddress& primary, Duration timeout) {
+  const Deadline until = Deadline::in(timeout);
   for (;;) {
     auto peer = ask_peer(settings, primary, Deadline::in(settings.sql_timeout));
-    if (peer || !pause_for(1s, patience.at())) return peer;
+    if (peer || !pause_for(1s, until.at())) return peer;
   }
 }
 
 /// A copy can be completed only if the primary's server answers on the port for replicas, so check that first.
 Result<void> check_replication_port(const Settings& settings, const std::string& node, const PrimaryAddress& primary) {
-  const auto peer = ask_patiently(settings, primary, settings.sql_timeout * 2);
+  const auto peer = ask_with_retries(settings, primary, settings.sql_timeout * 2);
   if (peer) return {};
   if (peer.error().code != Errc::timeout && peer.error().code != Errc::not_connected) return peer.error();
   return Error{peer.error().code, fmt::format("{}. Open TCP port {} for this node in the firewall of {}",
@@ -84,12 +84,12 @@ Result<void> take_first_copy(Call& call, const Settings& settings, const std::st
   if (auto open = check_replication_port(settings, node, primary); !open) return open;
   const agents::Attributes attributes(call.environment());
   const CopySource source{.donor = node,
-                          .patience = donor_patience,
+                          .timeout = donor_timeout,
                           .primary = primary,
                           .address = cluster.address_of(cluster.self()),
                           // As for later copies, so that a closed port is found now and not after a failure.
                           .port = settings.copy_port,
-                          .tell =
+                          .notify =
                               [](const std::string& text) {
                                 fmt::print("{}\n", text);
                                 std::fflush(stdout);
@@ -97,15 +97,15 @@ Result<void> take_first_copy(Call& call, const Settings& settings, const std::st
                           .publish =
                               [&](const std::string& text) {
                                 return publish_first_request(attributes, call.meta().resource(), text,
-                                                             boot_time() + tool_patience);
+                                                             boot_time() + tool_timeout);
                               },
                           .answers = [&] { return published_answers(attributes, call.meta().resource()); }};
   const auto copied =
       CopyTaker(settings, source, series, call.log()).take_into(settings.datadir, Deadline(call.deadline()));
   if (!copied) return copied.error();
-  const auto peer = ask_patiently(settings, primary, peer_patience);
+  const auto peer = ask_with_retries(settings, primary, peer_timeout);
   if (!peer) return peer.error();
-  source.tell("starting a server with the copy, to test it");
+  source.notify("starting a server with the copy, to test it");
   if (auto good = try_copy(settings, rejoin_file(call.paths(), call.meta().resource(), "server")); !good) return good;
   if (auto marked = mark_copy(settings, settings.datadir, copied->position, peer->state); !marked) return marked;
   ::sync();  // before the mark says that the copy is complete

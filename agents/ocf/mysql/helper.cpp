@@ -39,20 +39,20 @@
 namespace systole::mysql {
 namespace {
 
-constexpr Duration look_every = 100ms;
+constexpr Duration check_interval = 100ms;
 // A helper that hangs in spite of its time limits would keep writers waiting. It exits, and the monitor restarts it.
-constexpr Duration longest_look = 60s;
-constexpr Duration stuck_before_look = 500ms, stuck_look_again = 10s;
-constexpr Duration silence_told_after = 3s, silence_told_again = 57s;
-constexpr Duration comparison_looked_at = 5s, receipts_looked_at = 10s;
+constexpr Duration longest_check = 60s;
+constexpr Duration stuck_before_check = 500ms, stuck_check_again = 10s;
+constexpr Duration silence_reported_after = 3s, silence_reported_again = 57s;
+constexpr Duration comparison_checked_at = 5s, receipts_checked_at = 10s;
 // The in-sync replica can take over regardless of the reason, and must not lose time then.
 constexpr Duration unheard_before_question = 500ms, unheard_in_sync = 5s, question_again = 2s;
-constexpr Duration takeover_patience = 3s;
-constexpr Duration address_look_every = 5s, address_patience = 30s;
+constexpr Duration takeover_timeout = 3s;
+constexpr Duration address_check_interval = 5s, address_timeout = 30s;
 constexpr Duration score_again = 5min, score_after_failure = 1s;
 // How long the helper stays after its server has ended. Then there is nothing left to report, and a start launches a
 // new helper.
-constexpr Duration dead_server_patience = 5min;
+constexpr Duration dead_server_timeout = 5min;
 
 std::string file_of(const agents::Call& call, std::string_view kind) {
   return helper_file(call.paths(), call.meta().resource(), kind);
@@ -78,13 +78,13 @@ class Helper {
     if (!process) return 0;
     std::optional<Time> died;
     for (;;) {
-      agents::end_process_after(longest_look + 20 * settings_.ack_timeout, "", 1);
-      const bool alive = !process->ended_by(Deadline::in(look_every));
+      agents::end_process_after(longest_check + 20 * settings_.ack_timeout, "", 1);
+      const bool alive = !process->ended_by(Deadline::in(check_interval));
       SeenServer seen = sampler_.at(alive, settings_.ack_timeout);
       if (close_if_opened(seen)) seen = sampler_.at(alive, settings_.ack_timeout);
       readers_.check(seen.readers, members_, sync_.record().in_sync);
       if (seen.alive && !seen.writable) seen.uncovered = sampler_.uncovered_tables(settings_.ack_timeout);
-      look_at_files(seen);
+      check_files(seen);
       seen.wants_copy = wants_copy_;
       seen.receipts = receipts_;
       seen.release = releases_.look(*process, seen);
@@ -92,25 +92,25 @@ class Helper {
       seen.closed_ports = ports_.closed();
       lacks_ = seen.why_incomplete = seen.writable ? "" : IncompleteMark(settings_).note(seen.why_incomplete);
       undo_changes(seen.answers);
-      see_to_equality(seen);
+      handle_equality(seen);
       sessions_.step(seen, sync_.record());
-      tell_of_silence(seen);
-      see_to_apart(seen);
+      report_silence(seen);
+      handle_apart(seen);
       feed(seen);
-      tell();
-      sessions_.see_to_full_disk(*process);
-      see_to_address();
+      notify();
+      sessions_.handle_full_disk(*process);
+      handle_address();
       ask_silent_primary(seen);
       give_up_takeover(seen);
-      if (alive) see_to_troubles();
+      if (alive) handle_troubles();
       publisher_.step(seen, sync_.record(), troubles_.published());
       if (alive) continue;
       if (!died) {
         died = boot_time();
         report();
       }
-      if (boot_time() - *died > dead_server_patience) return 0;
-      pause_for(look_every, boot_time() + look_every);
+      if (boot_time() - *died > dead_server_timeout) return 0;
+      pause_for(check_interval, boot_time() + check_interval);
     }
   }
 
@@ -141,10 +141,10 @@ class Helper {
   using Answer = std::optional<SyncEvent>;
 
   Answer act(const ReadCluster&) {
-    SeenCluster seen = look_at_cluster(shared_, own_, patience(tool_patience));
+    SeenCluster seen = check_cluster(shared_, own_, timeout(tool_timeout));
     if (seen.shared && has_forgotten(sync_.promotion_facts().own, seen.shared, cluster_.self(), identity_)) {
       // The cluster may have had no record at the start. This one must not be adopted before the database was asked.
-      const auto own = recover_own(own_, settings_, cluster_.self(), *seen.shared, Deadline::in(tool_patience));
+      const auto own = recover_own(own_, settings_, cluster_.self(), *seen.shared, Deadline::in(tool_timeout));
       if (own) seen.own = *own;
       if (!own) seen.shared.reset();
     }
@@ -162,8 +162,8 @@ class Helper {
 
   Answer act(const SetSource& set) {
     if (set.first)
-      if (const auto told = shared_.publish(*set.first, patience(tool_patience)); !told)
-        return done(told, "notice");  // leave the source as it is; the next look tries again
+      if (const auto reported = shared_.publish(*set.first, timeout(tool_timeout)); !reported)
+        return done(reported, "notice");  // leave the source as it is; the next look tries again
     return done(sampler_.set_source(set.on, settings_.ack_timeout), "semi-sync");
   }
 
@@ -193,7 +193,7 @@ class Helper {
   bool confirms(const std::string& node) {
     const auto answer = ask(node);
     if (!answer || !answer->acknowledges || first_lost(barrier_, answer->logged)) return false;
-    const auto notices = shared_.notices(patience(tool_patience));
+    const auto notices = shared_.notices(timeout(tool_timeout));
     if (!notices) return false;
     for (const auto& [other, notice] : *notices) {
       if (other == node || other == cluster_.self() || notice.kind != Notice::Kind::replica) continue;
@@ -214,8 +214,7 @@ class Helper {
       }
       not_kept_.reset();
     }
-    return WriteEnded{.wanted = write.wanted,
-                      .outcome = shared_.swap(write.from, write.wanted, patience(tool_patience))};
+    return WriteEnded{.wanted = write.wanted, .outcome = shared_.swap(write.from, write.wanted, timeout(tool_timeout))};
   }
 
   Answer act(const KeepOwn& keep) {
@@ -228,20 +227,20 @@ class Helper {
     call_.log().notice("{}",
                        set.on ? "this replica now acknowledges the transactions that it receives"
                               : "this replica no longer acknowledges transactions, because it is not the one in sync");
-    return done(sampler_.acknowledge(set.on, tool_patience), "semi-sync");
+    return done(sampler_.acknowledge(set.on, tool_timeout), "semi-sync");
   }
   Answer act(const EndStreams&) { return done(sampler_.end_streams(settings_.ack_timeout), "connections of replicas"); }
-  Answer act(const Flush& flush) { return done(sampler_.flush(flush.on, tool_patience), "the relay log"); }
+  Answer act(const Flush& flush) { return done(sampler_.flush(flush.on, tool_timeout), "the relay log"); }
   Answer act(const HoldWrites& hold) { return done(sampler_.hold_writes(hold.on, settings_.ack_timeout), "the lock"); }
   Answer act(const RepairHistory& repair) {
     report_undone(std::string(repair.words()));
-    return done(sampler_.repair_history(repair, sync_.record(), tool_patience), "the history");
+    return done(sampler_.repair_history(repair, sync_.record(), tool_timeout), "the history");
   }
   Answer act(const AskStopped& ask) {
     call_.log().notice("commits wait for {}, where the database was stopped: having the cluster probe it", ask.node);
-    return done(shared_.have_probed(ask.node, patience(tool_patience)), "the probe");
+    return done(shared_.have_probed(ask.node, timeout(tool_timeout)), "the probe");
   }
-  Answer act(const RevokeAckOnReconnect&) { return done(sampler_.bind_right(tool_patience), "semi-sync"); }
+  Answer act(const RevokeAckOnReconnect&) { return done(sampler_.rebind_acknowledgement(tool_timeout), "semi-sync"); }
 
   Answer act(const KillServer& kill) {
     const auto process = ServerProcess::find(settings_.place());
@@ -252,8 +251,8 @@ class Helper {
 
   Answer act(const Publish& publish) {
     if (const PromotionFacts now = sync_.promotion_facts(); has_forgotten(now.own, now.shared, now.self, identity_))
-      return done(shared_.withdraw_notice(patience(tool_patience)), "notice");
-    return done(shared_.publish(publish.notice, patience(tool_patience)), "notice");
+      return done(shared_.withdraw_notice(timeout(tool_timeout)), "notice");
+    return done(shared_.publish(publish.notice, timeout(tool_timeout)), "notice");
   }
 
   Answer act(const Say& line) {
@@ -272,19 +271,19 @@ class Helper {
     return std::nullopt;
   }
 
-  static Time patience(Duration span) { return boot_time() + span; }
+  static Time timeout(Duration span) { return boot_time() + span; }
 
   /// Reports to Pacemaker that the server has failed. An operation that stops it on purpose ends the helper first.
   void report() {
     if (!settings_.report_faults || !agents::pacemaker_called(call_.environment())) return;
     step_aside(call_, settings_, cluster_);
-    if (const auto told = agents::report_failure(call_); !told)
-      call_.log().warning("{}; the next monitor will report it", told.error().what);
+    if (const auto reported = agents::report_failure(call_); !reported)
+      call_.log().warning("{}; the next monitor will report it", reported.error().what);
   }
 
   /// Finds a replaced database that an administrator should look at. One whose errant transactions are all archived is
   /// deleted automatically.
-  void look_for_replaced() {
+  void check_for_replaced() {
     std::string left;
     for (const CopyPlaces::Replaced& each : CopyPlaces(settings_).replaced())
       if (!each.kept) left = each.path;
@@ -293,29 +292,29 @@ class Helper {
     written_ = false;
   }
 
-  void see_to_apart(const SeenServer& seen) {
+  void handle_apart(const SeenServer& seen) {
     const Time now = boot_time();
     const bool replica = seen.alive && seen.answers && !seen.writable && sync_.record().primary != cluster_.self();
     const bool flows = seen.streams && !seen.applier_failed && seen.why_incomplete.empty();
     if (!replica || flows) return stuck_since_.reset();
     if (!stuck_since_) stuck_since_ = now;
-    if (now - *stuck_since_ < stuck_before_look || now < next_look_) return;
-    next_look_ = now + stuck_look_again;
-    look_whether_apart(call_, settings_);
+    if (now - *stuck_since_ < stuck_before_check || now < next_check_) return;
+    next_check_ = now + stuck_check_again;
+    check_whether_apart(call_, settings_);
   }
 
   /// Starts the comparison with the primary if this replica follows it and no comparison is running.
-  void see_to_equality(SeenServer& seen) {
+  void handle_equality(SeenServer& seen) {
     const Time now = boot_time();
     const bool follows = seen.answers && !seen.writable && seen.streams && seen.why_incomplete.empty();
     if (now >= next_comparison_ && !seen.writable) {
-      next_comparison_ = now + comparison_looked_at;
+      next_comparison_ = now + comparison_checked_at;
       const ComparisonState state = ComparedMark(settings_).state();
       if (state.finished != compared_) omitted_ = named(state.left_out);  // a round adds to this list until its end
       compared_ = state.finished;
-      look_for_replaced();
+      check_for_replaced();
       if (follows)
-        if (const auto launched = see_to_comparison(call_, settings_); !launched)
+        if (const auto launched = handle_comparison(call_, settings_); !launched)
           call_.log().warning("the comparison with the primary: {}", launched.error().what);
     }
     seen.compared = compared_;
@@ -332,7 +331,7 @@ class Helper {
     if (!closed) call_.log().warning("a writable replica cannot be made read-only: {}", closed.error().what);
     if (!closed || !*closed) return false;
     report_undone(std::string(opened_replica_closed));
-    look_whether_apart(call_, settings_, true);
+    check_whether_apart(call_, settings_, true);
     return true;
   }
 
@@ -357,8 +356,8 @@ class Helper {
         adapted.push_back(fmt::format("{}={}", change.variable, change.wanted));
       } else if (undone) {
         report_undone(fmt::format("{}, and is '{}' again: {}", what, change.wanted, change.why));
-      } else if (now >= next_change_told_) {
-        next_change_told_ = now + silence_told_again;
+      } else if (now >= next_change_reported_) {
+        next_change_reported_ = now + silence_reported_again;
         say(Level::error, fmt::format("{}: {}. It cannot be set back to '{}': {}", what, change.why, change.wanted,
                                       undone.error().what));
       }
@@ -372,22 +371,22 @@ class Helper {
 
   /// Publishes another address if this machine has lost its own. It waits first, because an interface can be down for a
   /// moment.
-  void see_to_address() {
+  void handle_address() {
     const Time now = boot_time();
-    if (now < next_address_look_) return;
-    next_address_look_ = now + address_look_every;
+    if (now < next_address_check_) return;
+    next_address_check_ = now + address_check_interval;
     if (!cluster_.has_lost_address()) return address_lost_at_.reset();
     if (!address_lost_at_) address_lost_at_ = now;
-    if (now - *address_lost_at_ < address_patience) return;
+    if (now - *address_lost_at_ < address_timeout) return;
     cluster_.renew_address(members_);
-    const Deadline deadline = Deadline::in(tool_patience);
+    const Deadline deadline = Deadline::in(tool_timeout);
     auto own = Server::connect(settings_, deadline);
     done(own ? announce_tls(settings_, *own, cluster_, deadline) : own.error(), "the server's certificate");
   }
 
   /// Reads the accounts, requests, and the state of a rejoin from their files, once per second. Lists the receipts less
   /// often.
-  void look_at_files(const SeenServer& seen) {
+  void check_files(const SeenServer& seen) {
     const Time now = boot_time();
     if (now - files_seen_at_ < 1s) return;
     files_seen_at_ = now;
@@ -398,15 +397,15 @@ class Helper {
     wants_copy_ = rejoin && rejoin->running && rejoin->wants_copy;
     if (seen.alive) ports_.look(sampler_.has_clients());
     rejoin_obstacle_ = rejoin ? rejoin->obstacle : std::string{};
-    if (seen.answers) see_to_request(seen.writable);
-    if (now < next_receipts_look_) return;
-    next_receipts_look_ = now + receipts_looked_at;
+    if (seen.answers) handle_request(seen.writable);
+    if (now < next_receipts_check_) return;
+    next_receipts_check_ = now + receipts_checked_at;
     receipts_ = unread_receipts(cluster_.receipts().folder, call_.meta().resource());
   }
 
   /// If an administrator wants a new copy of a replica, it counts as incomplete from now on. On a primary the request
   /// is void.
-  void see_to_request(bool writable) {
+  void handle_request(bool writable) {
     if (writable) return forget_request(call_.paths(), call_.meta().resource());
     const std::string why = requested_replacement(call_.paths(), call_.meta().resource());
     if (why.empty() || IncompleteMark(settings_).is_set()) return;
@@ -435,8 +434,8 @@ class Helper {
     const Time now = boot_time();
     if (!unheard_since_) unheard_since_ = now;
     const bool in_sync = sync_.state() == SyncState::in_sync;
-    const Duration patience = in_sync ? unheard_in_sync : unheard_before_question;
-    if (now - *unheard_since_ < patience || now < next_question_) return;
+    const Duration timeout = in_sync ? unheard_in_sync : unheard_before_question;
+    if (now - *unheard_since_ < timeout || now < next_question_) return;
     [[maybe_unused]] const auto answer = ask(primary);
     next_question_ = boot_time() + question_again;
   }
@@ -448,15 +447,15 @@ class Helper {
     const bool waits = seen.answers && !seen.streams && (has_no_successor || sync_.state() == SyncState::in_sync);
     if (!waits) return let_return_at_.reset();
     const Time now = boot_time();
-    if (!let_return_at_) let_return_at_ = now + (has_no_successor ? Duration(1s) : takeover_patience);
+    if (!let_return_at_) let_return_at_ = now + (has_no_successor ? Duration(1s) : takeover_timeout);
     if (now < *let_return_at_) return;
-    let_return_at_ = now + takeover_patience;
+    let_return_at_ = now + takeover_timeout;
     let_return(call_, sync_.record().primary);
   }
 
   bool leads() const { return sync_.state() != SyncState::replica && sync_.state() != SyncState::in_sync; }
 
-  void see_to_troubles() {
+  void handle_troubles() {
     const bool leads = this->leads();
     if (sync_.state() == SyncState::sync) not_asked_.reset();
     std::optional<Trouble> trouble = leads || !sampler_.trouble() ? not_asked_ : sampler_.trouble();
@@ -473,17 +472,17 @@ class Helper {
   }
 
   /// Logs that the server does not answer: its helper cannot release waiting writers then.
-  void tell_of_silence(const SeenServer& seen) {
+  void report_silence(const SeenServer& seen) {
     const Time now = boot_time();
     if (seen.answers || !seen.alive) return silent_since_.reset();
     if (!silent_since_) silent_since_ = now;
-    if (now - *silent_since_ < silence_told_after) return;
-    silent_since_ = now + silence_told_again;
+    if (now - *silent_since_ < silence_reported_after) return;
+    silent_since_ = now + silence_reported_again;
     say(Level::warning, fmt::format("the server does not answer its helper: {}", sampler_.why_not()));
   }
 
   /// Publishes the promotion score and writes the state file, if they have changed.
-  void tell() {
+  void notify() {
     if (feed_word_) {
       feed_word_ = false;
       feed(OperatorConfirmation{*given_word_});
@@ -506,18 +505,18 @@ class Helper {
   /// The score is sent again now and then, because the cluster may have lost it.
   void publish_score(std::optional<int> score) {
     const Time now = boot_time();
-    if (told_ && *told_ == score && now - told_at_ < score_again) return;
-    if (!told_ && now - told_at_ < score_after_failure) return;
+    if (reported_ && *reported_ == score && now - reported_at_ < score_again) return;
+    if (!reported_ && now - reported_at_ < score_after_failure) return;
     const agents::Attributes attributes(call_.environment());
     // Without any score, a constraint from a manual move could win, and the primary would be demoted in vain.
-    const auto sent = attributes.set_promotion(score ? Score{*score} : Score{score_never}, patience(tool_patience));
-    told_at_ = now;
+    const auto sent = attributes.set_promotion(score ? Score{*score} : Score{score_never}, timeout(tool_timeout));
+    reported_at_ = now;
     if (sent) {
-      told_ = score;
+      reported_ = score;
       score_complaint_.clear();
       return;
     }
-    told_.reset();
+    reported_.reset();
     if (sent.error().what == score_complaint_) return;
     score_complaint_ = sent.error().what;
     call_.log().warning("the promotion score could not be set: {}", score_complaint_);
@@ -534,8 +533,8 @@ class Helper {
   GtidList barrier_;
   std::optional<Record> given_word_;
   bool feed_word_ = false;
-  std::optional<std::optional<int>> told_;
-  Time told_at_{};
+  std::optional<std::optional<int>> reported_;
+  Time reported_at_{};
   std::string score_complaint_;
   std::string lacks_;  // from the last look
   Donor donor_;
@@ -549,15 +548,15 @@ class Helper {
   std::optional<Time> silent_since_, unheard_since_, let_return_at_;
   Time next_question_{};
   std::optional<Time> stuck_since_;
-  Time next_look_{};
-  Time next_change_told_{}, next_comparison_{};
+  Time next_check_{};
+  Time next_change_reported_{}, next_comparison_{};
   std::int64_t compared_ = 0;
   std::string omitted_;
   std::vector<std::string> members_;  // of the cluster
   std::optional<Time> address_lost_at_;
-  Time next_address_look_{};
+  Time next_address_check_{};
   std::optional<Record> not_kept_;  // could not be written to this node's copy of the record
-  Time files_seen_at_{}, next_receipts_look_{};
+  Time files_seen_at_{}, next_receipts_check_{};
   bool wants_copy_ = false;
   Receipts receipts_ = Receipts::none;
   std::string rejoin_obstacle_;

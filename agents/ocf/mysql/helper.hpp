@@ -14,7 +14,7 @@
 
 namespace systole::mysql {
 
-constexpr Duration tool_patience = 5s;  // for one call of the cluster manager's tools
+constexpr Duration tool_timeout = 5s;  // for one call of the cluster manager's tools
 
 /// The helper's main function. `own` is this node's copy of the record.
 int run_helper(agents::Call& call, Settings settings, std::string identity, Record own);

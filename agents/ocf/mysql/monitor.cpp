@@ -92,7 +92,7 @@ void take_from_other_manager(Call& call, const ServerProcess& process) {
 
 /// Restarts the resident helper if it was killed or is outdated, and repeats its last error, because operators rarely
 /// read old log lines.
-void see_to_helper(Call& call, const Settings& settings) {
+void handle_helper(Call& call, const Settings& settings) {
   const bool moved = has_helper_of_other_manager(call);
   if (call.is_probe() && !moved) return;
   const auto state = helper_state(call);
@@ -114,7 +114,7 @@ void see_to_helper(Call& call, const Settings& settings) {
 
 /// Starts the rejoin of a server with errant transactions. Meanwhile the instance is degraded, not failed: a restart
 /// would not help.
-void see_to_rejoin(Call& call, const Settings& settings, Server& server, const Facts& facts, const Error& cause,
+void handle_rejoin(Call& call, const Settings& settings, Server& server, const Facts& facts, const Error& cause,
                    Verdict& verdict, Deadline deadline) {
   PrimaryAddress primary{.host = facts.primary_host, .port = facts.primary_port};
   if (primary.host.empty() && facts.replication)
@@ -168,7 +168,7 @@ void repair(Call& call, const Settings& settings, Cluster& cluster, Server& serv
     return mend_plain(server, settings, cluster, facts, verdict, deadline, call.log());
   if (verdict.may_have_diverged) {
     const Error cause{Errc::refused, verdict.reason};
-    see_to_rejoin(call, settings, server, facts, cause, verdict, deadline);
+    handle_rejoin(call, settings, server, facts, cause, verdict, deadline);
     return;
   }
   if (verdict.repair == Repair::none) return;
@@ -176,7 +176,7 @@ void repair(Call& call, const Settings& settings, Cluster& cluster, Server& serv
       repair(server, verdict, facts, settings, cluster, deadline.within(settings.sql_timeout), call.log());
   if (repaired) return;
   if (repaired.error().code == Errc::refused) {
-    see_to_rejoin(call, settings, server, facts, repaired.error(), verdict, deadline);
+    handle_rejoin(call, settings, server, facts, repaired.error(), verdict, deadline);
   } else if (repaired.error().code == Errc::protocol) {  // neither waiting nor a restart helps
     verdict = {.code = static_cast<int>(OcfCode::degraded), .reason = repaired.error().what};
   } else {
@@ -214,7 +214,8 @@ OcfCode refused(Call& call, const Settings& settings, const Cluster& cluster, co
                 const std::string& why) {
   const bool promoted = call.meta().is_promotable() && cluster.was_promoted(process);
   if (call.is_probe()) return promoted ? OcfCode::promoted : OcfCode::ok;
-  if (const auto told = not_joined_yet(call, settings, promoted ? OcfCode::promoted : OcfCode::ok)) return *told;
+  if (const auto reported = not_joined_yet(call, settings, promoted ? OcfCode::promoted : OcfCode::ok))
+    return *reported;
   return call.fail(promoted ? OcfCode::degraded_promoted : OcfCode::degraded,
                    "login refused: {}. The server is running, but can neither be monitored nor promoted. {}", why,
                    how_to_let_in(call));
@@ -233,14 +234,14 @@ OcfCode full(Call& call, const Cluster& cluster, const ServerProcess& process, c
 
 /// Closes a replica that was opened for writers, and reads the facts again. If it cannot be closed, it is
 /// reported as promoted, and the cluster manager demotes it.
-void see_to_opened(Call& call, const Settings& settings, const Cluster& cluster, const ServerProcess& process,
+void handle_opened(Call& call, const Settings& settings, const Cluster& cluster, const ServerProcess& process,
                    std::optional<Server>& server, Facts& facts, Deadline deadline) {
   if (!server || !facts.variables || facts.variables->read_only || cluster.was_promoted(process)) return;
   const auto closed = close_opened_replica(*server, settings, deadline.within(settings.sql_timeout));
   if (!closed) call.log().warning("a writable replica cannot be made read-only: {}", closed.error().what);
   if (!closed || !*closed) return;
   call.log().warning("{}", opened_replica_closed);
-  look_whether_apart(call, settings, true);
+  check_whether_apart(call, settings, true);
   facts = gather(settings, deadline, true, &server);
 }
 
@@ -252,7 +253,7 @@ void end_events(Server& server, Deadline deadline, Log& log) {
 
 /// MariaDB's documentation turns events on with SET GLOBAL, which is not replicated. The cluster stores the last
 /// setting of a primary, so that events do not stop silently after a failover.
-Result<void> see_to_events(Server& server, Cluster& cluster, bool run, bool configured, Deadline deadline, Log& log) {
+Result<void> handle_events(Server& server, Cluster& cluster, bool run, bool configured, Deadline deadline, Log& log) {
   std::string known = cluster.memo().events;
   if (known == (run ? "on" : "off")) return {};
   if (!run && known.empty()) {  // this server was just promoted
@@ -275,13 +276,13 @@ void watch_events(Call& call, const Settings& settings, Server& server, Cluster&
   const Deadline deadline(call.deadline());
   // With a record, the helper does this.
   if (!settings.keeps_record()) keep_event_states(server, settings, deadline.within(settings.sql_timeout), call.log());
-  if (const auto kept = see_to_events(server, cluster, run, configured, deadline, call.log()); !kept)
+  if (const auto kept = handle_events(server, cluster, run, configured, deadline, call.log()); !kept)
     call.log().warning("cannot save whether scheduled events should run: {}", kept.error().what);
 }
 
 /// Reports a refused test_user even if all else is well: the other account may not exist tomorrow.
 OcfCode with_refusal(Call& call, const Settings& settings, const Server& server, OcfCode code) {
-  if (const auto told = not_joined_yet(call, settings, code)) return *told;
+  if (const auto reported = not_joined_yet(call, settings, code)) return *reported;
   const bool sound = code == OcfCode::ok || code == OcfCode::promoted;
   if (server.refusal().empty() || !sound || call.is_probe()) return code;
   return call.fail(code == OcfCode::ok ? OcfCode::degraded : OcfCode::degraded_promoted,
@@ -322,7 +323,7 @@ OcfCode MysqlAgent::monitor(Call& call) {
     return with_refusal(call, settings, *server,
                         deep ? deep_check(*server, settings, call, deadline, OcfCode::ok) : OcfCode::ok);
   }
-  see_to_opened(call, settings, cluster, *process, server, facts, deadline);
+  handle_opened(call, settings, cluster, *process, server, facts, deadline);
   const MustFollow mark(settings);
   if (facts.variables && mark.is_set()) mark.clear_when_reached(facts.variables->applied());
   facts.must_follow = mark.may_be_set();
@@ -339,7 +340,7 @@ OcfCode MysqlAgent::monitor(Call& call) {
                                   .evict_outdated = settings.evict_outdated,
                                   .no_delay = settings.keeps_record()});
   if (server) repair(call, settings, cluster, *server, *by, facts, verdict, deadline);
-  if (verdict.readable && !facts.must_follow && !call.is_probe()) see_to_replaced(call, settings);
+  if (verdict.readable && !facts.must_follow && !call.is_probe()) handle_replaced(call, settings);
   const OcfCode code = static_cast<OcfCode>(verdict.code);
   if (facts.variables) cluster.note_role(*process, code == OcfCode::promoted);
   if (facts.variables && facts.variables->read_only && facts.variables->events)
@@ -347,8 +348,8 @@ OcfCode MysqlAgent::monitor(Call& call) {
   const bool due = cluster.is_time_to_repeat();
   cluster.publish(verdict, call.is_probe());
   if (server && (due || call.is_probe()))
-    if (const auto told = announce_tls(settings, *server, cluster, deadline); !told)
-      call.log().warning("the other nodes do not know this server's certificate: {}", told.error().what);
+    if (const auto reported = announce_tls(settings, *server, cluster, deadline); !reported)
+      call.log().warning("the other nodes do not know this server's certificate: {}", reported.error().what);
   if (code == OcfCode::promoted) {
     cluster.publish_primary();
     const bool gives = *by == PositionKind::mariadb_gtid && !settings.keeps_record() && !call.is_probe();
@@ -357,7 +358,7 @@ OcfCode MysqlAgent::monitor(Call& call) {
     if (gives && (due || misses_a_replica(call, *facts.variables)))
       Donor(call, settings, {cluster.self(), cluster.memo().published}).look();
   }
-  if (settings.keeps_record()) see_to_helper(call, settings);
+  if (settings.keeps_record()) handle_helper(call, settings);
   if (code == OcfCode::error || code == OcfCode::not_installed || code == OcfCode::degraded)
     return call.explain(code, verdict.reason);
   if (!verdict.reason.empty()) call.log().warning("{}", verdict.reason);

@@ -65,10 +65,10 @@ OcfCode without_server(agents::Call& call, const Result<ServerProcess>& found);
 /// Returns whether the action needs all that a start needs. The server's configuration is then read again and checked.
 bool prepares_server(std::string_view action);
 
-/// Calls follow() and waits up to `patience` until this server has reached the primary's position. Updates the
+/// Calls follow() and waits up to `timeout` until this server has reached the primary's position. Updates the
 /// MustFollow mark and the memo.
 Result<void> follow_and_wait(Server& server, const Settings& settings, Cluster& cluster, const PrimaryAddress& primary,
-                             Deadline deadline, Duration patience, Log& log);
+                             Deadline deadline, Duration timeout, Log& log);
 
 /// Returns the addresses of the other live instances as the cluster knows them, or of all connected replicas if the
 /// resource gets no notifications.

@@ -17,7 +17,7 @@ using agents::Call;
 
 namespace {
 
-constexpr Duration follow_patience = 60s;
+constexpr Duration follow_timeout = 60s;
 
 /// Publishes the history of this instance before a promotion, unless there is no other live instance to compare with.
 void before_promotion(Server& server, const Settings& settings, Call& call, Cluster& cluster, Deadline deadline) {
@@ -55,8 +55,8 @@ void follow_promoted(Server& server, const Settings& settings, Call& call, Clust
   if (!variables->read_only)
     return call.log().error("{} was promoted, but this server is writable, too, so it is not made a replica", node);
   const PrimaryAddress primary{.host = cluster.address_of(node), .port = settings.peer_port()};
-  const Duration patience = settings.keeps_record() ? Duration::zero() : Duration(1s);
-  const auto followed = follow_and_wait(server, settings, cluster, primary, deadline, patience, call.log());
+  const Duration timeout = settings.keeps_record() ? Duration::zero() : Duration(1s);
+  const auto followed = follow_and_wait(server, settings, cluster, primary, deadline, timeout, call.log());
   if (followed) return;
   const auto track = track_now(server, settings, deadline);
   if (!track || *track != PositionKind::mariadb_gtid)
@@ -70,7 +70,7 @@ void follow_promoted(Server& server, const Settings& settings, Call& call, Clust
 /// notification, so a process of its own does the rest.
 void follow_beside(const Settings& settings, Call& call, const std::string& node) {
   const auto child = agents::launch_resident(call, "follow", follow_pid_file(call), [&](Call& own) {
-    const Deadline deadline = Deadline::in(follow_patience);
+    const Deadline deadline = Deadline::in(follow_timeout);
     Cluster cluster(own, settings);
     auto server = Server::connect(settings, deadline.within(settings.sql_timeout));
     if (server)
@@ -84,7 +84,7 @@ void follow_beside(const Settings& settings, Call& call, const std::string& node
 
 /// Enables semi-sync on the primary as soon as the replica that was just started is connected.
 void after_start(Server& server, const Settings& settings, Call& call, Deadline deadline) {
-  const Deadline patience = deadline.within(500ms);
+  const Deadline until = deadline.within(500ms);
   do {
     const auto variables = server.variables(deadline);
     if (!variables || variables->read_only || variables->semi_sync_source) return;
@@ -93,7 +93,7 @@ void after_start(Server& server, const Settings& settings, Call& call, Deadline 
     if (const auto on = server.set_semi_sync(true, settings, deadline); !on)
       call.log().warning("semi-sync stays off: {}", on.error().what);
     return;
-  } while (pause_for(20ms, patience.at()));
+  } while (pause_for(20ms, until.at()));
 }
 
 }  // namespace
@@ -128,7 +128,7 @@ OcfCode MysqlAgent::notify(Call& call) {
 // How a server becomes a replica of the primary, in all actions; see mysql_agent.hpp.
 
 Result<void> follow_and_wait(Server& server, const Settings& settings, Cluster& cluster, const PrimaryAddress& primary,
-                             Deadline deadline, Duration patience, Log& log) {
+                             Deadline deadline, Duration timeout, Log& log) {
   if (const auto known = cluster.learn_tls(primary.host); !known) return known;
   if (RejoinMark(settings).may_be_set())
     return Error{Errc::refused, "the errant transactions of this database are being rolled back"};
@@ -159,14 +159,14 @@ Result<void> follow_and_wait(Server& server, const Settings& settings, Cluster& 
     // is empty.
     const MustFollow empty(settings);
     empty.set_target({});
-    if (caught_up_plain(server, *track, deadline.within(patience))) empty.clear_when_reached({});
+    if (caught_up_plain(server, *track, deadline.within(timeout))) empty.clear_when_reached({});
     return {};
   }
   const auto position = follow(server, settings, primary, cluster.receipts(), acknowledges, deadline, log);
   if (!position) return position.error();
   const MustFollow mark(settings);
   mark.set_target(*position);
-  if (caught_up(server, *position, deadline.within(patience))) mark.clear_when_reached(*position);
+  if (caught_up(server, *position, deadline.within(timeout))) mark.clear_when_reached(*position);
   return {};
 }
 

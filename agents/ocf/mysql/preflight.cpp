@@ -14,7 +14,7 @@ using agents::Call;
 namespace {
 
 constexpr int long_transaction_s = 3;
-constexpr Duration apply_patience = 3s;
+constexpr Duration apply_timeout = 3s;
 
 /// Warns of long transactions, because a demotion ends all client connections. Returns "" if there are none.
 std::string long_transactions(Server& server, Deadline deadline) {
@@ -47,7 +47,7 @@ std::string behind(Server& server, const std::string& host, const Settings& sett
     if (pause_for(50ms, deadline.at())) continue;
     return fmt::format(
         "{} lacks {} of the transactions that were committed here {} ago: wait until it has applied them", host,
-        missing(peer->position, committed), systole::to_text(apply_patience));
+        missing(peer->position, committed), systole::to_text(apply_timeout));
   }
 }
 
@@ -67,7 +67,7 @@ OcfCode MysqlAgent::preflight(Call& call) {
   Cluster cluster(call, settings);
   const auto hosts = replica_hosts(*server, call, cluster, deadline.within(settings.sql_timeout));
   if (hosts.empty()) faults.emplace_back("no replica is connected");
-  const Deadline patience = deadline.within(apply_patience);
+  const Deadline until = deadline.within(apply_timeout);
   const auto track = position_kind_of(settings, *server, *variables);
   if (!track) return call.explain(OcfCode::bad_arguments, track.error().what);
   if (*track != PositionKind::mariadb_gtid)
@@ -75,7 +75,7 @@ OcfCode MysqlAgent::preflight(Call& call) {
                      "without MariaDB's GTIDs, a switchover cannot be checked in advance: let the replica catch up, "
                      "then move the promoted role with the cluster manager");
   for (const std::string& host : hosts)
-    if (std::string found = behind(*server, host, settings, variables->applied(), patience); !found.empty())
+    if (std::string found = behind(*server, host, settings, variables->applied(), until); !found.empty())
       faults.push_back(std::move(found));
   return faults.empty() ? OcfCode::ok : call.explain(OcfCode::error, systole::join(faults, "; "));
 }

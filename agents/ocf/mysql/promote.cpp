@@ -26,7 +26,7 @@ using agents::Call;
 
 namespace {
 
-constexpr Duration promotion_grace = 200ms, events_patience = 2s;
+constexpr Duration promotion_grace = 200ms, events_timeout = 2s;
 constexpr Duration retry_pause = 100ms;
 
 /// Returns until when a promotion waits for an answer that may come at any moment. The rest of the time is for the
@@ -61,7 +61,7 @@ Result<std::pair<PromotionFacts, Permission>> await_permission(
 /// one, as the former primary does in a planned switchover.
 Result<Election> hold_election(Server& server, const Settings& settings, Cluster& cluster,
                                const std::vector<Candidate>& candidates, Deadline deadline) {
-  const Deadline patience = deadline.within(std::min<Duration>(5s, deadline.left() / 4));
+  const Deadline until = deadline.within(std::min<Duration>(5s, deadline.left() / 4));
   for (;;) {
     auto history = history_here(server, settings, deadline);
     if (!history) return history.error();
@@ -69,7 +69,7 @@ Result<Election> hold_election(Server& server, const Settings& settings, Cluster
     if (election.may_promote || !election.conflict.empty()) return election;
     const auto status = server.replication(deadline);
     const bool flowing = status && *status && (*status)->io != IoThread::stopped;
-    if (!flowing || !pause_for(5ms, patience.at())) return election;
+    if (!flowing || !pause_for(5ms, until.at())) return election;
   }
 }
 
@@ -194,8 +194,8 @@ Result<void> record_promotion(Call& call, const Settings& settings, const Promot
                       .sequence = next.sequence,
                       .identity = before.identity,
                       .doubts = *doubts && !next.in_sync.empty()};
-  const auto told = retried(call, [&] { return shared.publish(notice, deadline.within(5s).at()); });
-  return told ? OwnCopy(call.paths(), call.meta().resource()).keep(next) : told;
+  const auto reported = retried(call, [&] { return shared.publish(notice, deadline.within(5s).at()); });
+  return reported ? OwnCopy(call.paths(), call.meta().resource()).keep(next) : reported;
 }
 
 /// Waits until the in-sync replica has everything that this server committed during crash recovery. No client got an
@@ -206,11 +206,11 @@ Result<void> settle_with_replica(Call& call, const Settings& settings, Cluster& 
   if (record.in_sync.empty()) return {};
   const std::string host = cluster.address_of(record.in_sync);
   cluster.learn_missing_tls({host});
-  const Deadline patience = deadline.within(2 * settings.ack_timeout);
+  const Deadline until = deadline.within(2 * settings.ack_timeout);
   do {
-    const auto answer = ask_peer_state(settings, host, patience);
+    const auto answer = ask_peer_state(settings, host, until);
     if (answer && contains(answer->applied, position)) return {};
-  } while (pause_for(20ms, patience.at()));
+  } while (pause_for(20ms, until.at()));
   const SharedRecord shared(call.environment(), call.log(), call.meta().resource());
   if (const auto guards = shared.safeguards(deadline.within(5s).at()); !guards || !guards->majority) {
     call.log().warning("the in-sync replica {} lacks transactions of this server that were never acknowledged",
@@ -226,7 +226,7 @@ Result<void> settle_with_replica(Call& call, const Settings& settings, Cluster& 
 /// Unless the configuration turns the scheduler on, the monitor does so, because asking the cluster takes time.
 void take_over_events(Server& server, const Settings& settings, Call& call, Cluster& cluster, bool configured) {
   const Deadline deadline(call.deadline());
-  keep_event_states(server, settings, deadline.within(events_patience), call.log());
+  keep_event_states(server, settings, deadline.within(events_timeout), call.log());
   if (!configured || server.dialect().is_mysql()) return;
   if (const auto wanted = cluster.kept_events(true); !wanted || !*wanted) return;
   start_events(server, deadline, call.log());
@@ -266,7 +266,7 @@ OcfCode MysqlAgent::promote_by_record(Call& call, const Settings& settings, Serv
   if (!drained) return call.fail(OcfCode::error, "not promoted, as data would be lost: {}", drained.error().what);
   if (const auto written = record_promotion(call, settings, promotion_facts, permission.next, deadline); !written)
     return call.fail(OcfCode::error, "not promoted: {}", written.error().what);
-  OwnCopy(call.paths(), call.meta().resource()).forget_operator_word();
+  OwnCopy(call.paths(), call.meta().resource()).clear_override();
   if (const auto settled = settle_with_replica(call, settings, cluster, *drained, permission.next, deadline); !settled)
     return call.fail(OcfCode::error, "not promoted: {}", settled.error().what);
   const bool commits_wait = !permission.next.in_sync.empty();
@@ -308,7 +308,7 @@ OcfCode MysqlAgent::promote_plain(Call& call, const Settings& settings, Server& 
   if (!around) return call.explain(OcfCode::error, around.error().what);
   const auto others = retried(call, [&] { return cluster.progress_of(cluster.live_others()); });
   if (!others) return call.explain(OcfCode::error, others.error().what);
-  const Deadline patience = deadline.within(std::min<Duration>(5s, deadline.left() / 4));
+  const Deadline until = deadline.within(std::min<Duration>(5s, deadline.left() / 4));
   for (;;) {
     const auto own = progress_here(server, track, *around, deadline);
     if (!own) return call.explain(OcfCode::error, own.error().what);
@@ -316,7 +316,7 @@ OcfCode MysqlAgent::promote_plain(Call& call, const Settings& settings, Server& 
     if (!better) return call.explain(OcfCode::error, better.error().what);
     if (better->empty()) break;
     const auto status = server.replication(deadline);  // the other node may still send what is missing here
-    if (status && *status && (*status)->io != IoThread::stopped && pause_for(5ms, patience.at())) continue;
+    if (status && *status && (*status)->io != IoThread::stopped && pause_for(5ms, until.at())) continue;
     cluster.prefer(*better);
     return call.fail(OcfCode::error, "{} has received more than this node ({}): it must be promoted instead", *better,
                      *own);

@@ -27,9 +27,9 @@ class Publisher {
   Sampler& sampler_;
   News news_;
   std::pair<std::string, std::string> copies_;  // the primary and the in-sync replica
-  Figures figures_;
-  std::optional<Figures> published_;
-  Time next_figures_{}, next_certificate_{};
+  Metrics metrics_;
+  std::optional<Metrics> published_;
+  Time next_metrics_{}, next_certificate_{};
 };
 
 }  // namespace systole::mysql

@@ -24,8 +24,8 @@ namespace {
 
 constexpr Duration first_pause = 500ms, last_pause = 30s, poll_interval = 500ms;
 // A helper reads a request within seconds; without a helper, the next monitor of the primary does.
-constexpr Duration helper_patience = 30s, monitor_patience = 3min;
-constexpr Duration patience_for_all = 24h, server_stop_patience = 60s;
+constexpr Duration helper_timeout = 30s, monitor_timeout = 3min;
+constexpr Duration overall_timeout = 24h, server_stop_timeout = 60s;
 constexpr Duration short_obstacle = 5s;
 constexpr std::string_view requested = "an administrator requested it";
 
@@ -136,18 +136,16 @@ class Worker {
     const std::string name = copy_request_name(call_.meta().resource());
     const CopySource source{
         .donor = donor,
-        .patience = settings_.keeps_record() ? helper_patience : monitor_patience,
+        .timeout = settings_.keeps_record() ? helper_timeout : monitor_timeout,
         .primary = primary,
         .address = cluster_.address_of(cluster_.self()),
         .port = settings_.copy_port,
-        .tell = [this](const std::string& text) { note({.needs_copy = true, .wants_copy = true, .text = text}); },
+        .notify = [this](const std::string& text) { note({.needs_copy = true, .wants_copy = true, .text = text}); },
         .begins = [this] { obstacle_.clear(); },
         .publish =
-            [&](const std::string& text) {
-              return attributes.set_private(name, text, {}, boot_time() + tool_patience);
-            },
+            [&](const std::string& text) { return attributes.set_private(name, text, {}, boot_time() + tool_timeout); },
         .answers = [&] { return published_answers(attributes, call_.meta().resource()); }};
-    return Reseed(settings_, source, receipt_place(call_), call_.log()).run(Deadline::in(patience_for_all), disposable);
+    return Reseed(settings_, source, receipt_place(call_), call_.log()).run(Deadline::in(overall_timeout), disposable);
   }
 
   /// A monitor of the primary looks for requests when a replica is missing.
@@ -161,8 +159,8 @@ class Worker {
     forget_request(call_.paths(), call_.meta().resource());
     call_.log().notice("the copy is ready: stopping the server, which will be restarted with it");
     note({.needs_copy = true, .text = "the copy is ready; the server will be started with it"});
-    if (const auto told = process.signal(SIGTERM); !told) call_.log().warning("{}", told.error().what);
-    if (!process.ended_by(Deadline::in(server_stop_patience)))
+    if (const auto reported = process.signal(SIGTERM); !reported) call_.log().warning("{}", reported.error().what);
+    if (!process.ended_by(Deadline::in(server_stop_timeout)))
       if (const auto killed = process.signal(SIGKILL); !killed) call_.log().warning("{}", killed.error().what);
     return 0;
   }
@@ -170,9 +168,9 @@ class Worker {
   Result<RejoinOutcome> attempt() {
     const PrimaryAddress primary = primary_now();
     Rejoin rejoin(settings_,
-                  {.place = receipt_place(call_), .tell = [this](const std::string& text) { note({.text = text}); }},
+                  {.place = receipt_place(call_), .notify = [this](const std::string& text) { note({.text = text}); }},
                   call_.log());
-    const Deadline deadline = Deadline::in(patience_for_all);
+    const Deadline deadline = Deadline::in(overall_timeout);
     if (auto done = rejoin.run(primary, deadline); !done || !done->needs_copy.empty()) return done;
     auto server = Server::connect(settings_, deadline.within(settings_.sql_timeout));
     if (!server) return server.error();
@@ -271,7 +269,7 @@ Result<std::string> rejoin_instead(agents::Call& call, const Settings& settings,
   return fmt::format("rejoining, which repairs this automatically: {}", cause.what.substr(0, cause.what.find(". ")));
 }
 
-void look_whether_apart(agents::Call& call, const Settings& settings, bool written_to) {
+void check_whether_apart(agents::Call& call, const Settings& settings, bool written_to) {
   const std::string pid_file = rejoin_file(call.paths(), call.meta().resource(), "look.pid");
   if (!settings.rejoin || agents::may_be_running(pid_file)) return;
   const auto child = agents::launch_resident(call, "rejoin", pid_file, [&](agents::Call& own) {
@@ -290,7 +288,7 @@ void look_whether_apart(agents::Call& call, const Settings& settings, bool writt
   if (!child) call.log().warning("{}", child.error().what);
 }
 
-void see_to_replaced(agents::Call& call, const Settings& settings) {
+void handle_replaced(agents::Call& call, const Settings& settings) {
   const std::string pid_file = rejoin_file(call.paths(), call.meta().resource(), "removal.pid");
   if (!CopyPlaces(settings).can_remove_replaced() || agents::may_be_running(pid_file)) return;
   call.log().notice("removed the old database, because the copy that replaced it follows the primary");

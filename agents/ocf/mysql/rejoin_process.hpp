@@ -23,13 +23,13 @@ Result<std::string> rejoin_instead(agents::Call& call, const Settings& settings,
 Result<void> launch_rejoin(agents::Call& call, const Settings& settings, const PrimaryAddress& primary);
 /// Does now, in a process of its own, what the next monitor would do: if the server has errant transactions, the rejoin
 /// begins. `written_to`: clients may have written here, so the primary is asked even if replication works.
-void look_whether_apart(agents::Call& call, const Settings& settings, bool written_to = false);
+void check_whether_apart(agents::Call& call, const Settings& settings, bool written_to = false);
 /// The pid file of the process that makes this server a replica of a new primary.
 std::string follow_pid_file(const agents::Call& call);
 /// Ends all of these processes.
 Result<void> end_rejoin(const agents::Call& call);
 /// Deletes the databases that copies have replaced, in a process of its own. Call it once this server follows its
 /// primary.
-void see_to_replaced(agents::Call& call, const Settings& settings);
+void handle_replaced(agents::Call& call, const Settings& settings);
 
 }  // namespace systole::mysql

@@ -15,9 +15,9 @@ namespace {
 // server itself still reports "Yes" for slave_net_timeout after a connection was cut silently.
 constexpr Duration receiver_silence_max = 3s;
 constexpr Duration refusal_remembered = 5s, lock_remembered = 2s, short_lock = 1s, long_block = 3s;
-constexpr Duration connecting_pause = 5ms, connecting_patience = 1s;
+constexpr Duration connecting_pause = 5ms, connecting_timeout = 1s;
 constexpr Duration barrier_grace = 1500ms;  // of several attempts together; a backup needs its lock for less
-constexpr int row_patience_s = 2;           // longer than any grace, so that a session with the lock is ended first
+constexpr int row_timeout_s = 2;            // longer than any grace, so that a session with the lock is ended first
 
 std::string table_cells(const sql::Table& table, const std::vector<std::string_view>& columns) {
   std::string all;
@@ -87,7 +87,7 @@ Server* Sampler::server(Deadline deadline) {
   return &*server_;
 }
 
-SeenServer Sampler::at(bool alive, Duration patience) {
+SeenServer Sampler::at(bool alive, Duration timeout) {
   SeenServer seen{.alive = alive};
   changes_.clear();
   waits_for_room_ = 0;
@@ -95,14 +95,14 @@ SeenServer Sampler::at(bool alive, Duration patience) {
     server_.reset();
     return seen;
   }
-  const Deadline deadline = Deadline::in(patience);
+  const Deadline deadline = Deadline::in(timeout);
   Server* const own = server(deadline);
   if (own == nullptr) return seen;
   trouble_.reset();
-  auto told = source_facts(*own, seen, deadline);
-  if (told && !seen.writable) told = replica_facts(*own, seen, deadline);
-  if (!told) {
-    why_not_ = told.error().what;
+  auto reported = source_facts(*own, seen, deadline);
+  if (reported && !seen.writable) reported = replica_facts(*own, seen, deadline);
+  if (!reported) {
+    why_not_ = reported.error().what;
     server_.reset();
     return {.alive = alive};
   }
@@ -112,13 +112,13 @@ SeenServer Sampler::at(bool alive, Duration patience) {
 }
 
 /// With very many tables the server takes too long. Their files then show all but those that are only in memory.
-const std::string& Sampler::uncovered_tables(Duration patience) {
+const std::string& Sampler::uncovered_tables(Duration timeout) {
   constexpr Duration listing_every = 5s;
   constexpr int rest_per_work = 30;
   const Time begin = boot_time();
   if (!server_ || begin < next_listing_) return uncovered_;
   const auto answer =
-      server_->ask("SET STATEMENT max_statement_time=0.5 FOR " + tables_question(), Deadline::in(patience));
+      server_->ask("SET STATEMENT max_statement_time=0.5 FOR " + tables_question(), Deadline::in(timeout));
   std::vector<std::string> names;
   for (std::size_t row = 0; answer && row < answer->rows.size(); ++row)
     names.push_back(answer->rows[row][0].value_or(""));
@@ -225,15 +225,15 @@ Result<void> Sampler::replica_facts(Server& server, SeenServer& seen, Deadline d
   return {};
 }
 
-Result<void> Sampler::set_source(bool on, Duration patience) {
-  const Deadline deadline = Deadline::in(patience);
+Result<void> Sampler::set_source(bool on, Duration timeout) {
+  const Deadline deadline = Deadline::in(timeout);
   Server* const own = server(deadline);
   if (own == nullptr) return Error{Errc::not_connected, "the server does not answer"};
   return own->set_semi_sync(on, settings_, deadline);
 }
 
-Result<void> Sampler::acknowledge(bool on, Duration patience) {
-  const Deadline deadline = Deadline::in(patience);
+Result<void> Sampler::acknowledge(bool on, Duration timeout) {
+  const Deadline deadline = Deadline::in(timeout);
   Server* const own = server(deadline);
   if (own == nullptr) return Error{Errc::not_connected, "the server does not answer"};
   if (const auto set = own->set_may_acknowledge(on, deadline); !set) return set;
@@ -241,8 +241,8 @@ Result<void> Sampler::acknowledge(bool on, Duration patience) {
   return on ? own->set_may_acknowledge(false, deadline) : Result<void>{};
 }
 
-Result<void> Sampler::flush(bool on, Duration patience) {
-  const Deadline deadline = Deadline::in(patience);
+Result<void> Sampler::flush(bool on, Duration timeout) {
+  const Deadline deadline = Deadline::in(timeout);
   Server* const own = server(deadline);
   if (own == nullptr) return Error{Errc::not_connected, "the server does not answer"};
   return own->run(fmt::format("SET GLOBAL sync_relay_log={}", on ? "1" : "DEFAULT"), deadline);
@@ -259,7 +259,7 @@ Result<void> Sampler::restart_receiver(Server& server, bool acknowledges, Deadli
   if (!(*status)->sql_running) return {};
   if (const auto started = server.run("START SLAVE IO_THREAD", deadline); !started) return started;
   // Permission to acknowledge is read when the connection is made, so wait for that.
-  const Deadline connecting = deadline.within(connecting_patience);
+  const Deadline connecting = deadline.within(connecting_timeout);
   while (acknowledges && pause_for(connecting_pause, connecting.at())) {
     const auto now = server.ask(
         "SELECT VARIABLE_VALUE FROM information_schema.GLOBAL_STATUS WHERE VARIABLE_NAME = "
@@ -271,30 +271,30 @@ Result<void> Sampler::restart_receiver(Server& server, bool acknowledges, Deadli
   return {};
 }
 
-Result<void> Sampler::undo(const Change& change, Duration patience) {
-  const Deadline deadline = Deadline::in(patience);
+Result<void> Sampler::undo(const Change& change, Duration timeout) {
+  const Deadline deadline = Deadline::in(timeout);
   Server* const own = server(deadline);
   if (own == nullptr) return Error{Errc::not_connected, "the server does not answer"};
   return own->run(undoing(change), deadline);
 }
 
-Result<bool> Sampler::close_opened(Duration patience) {
-  const Deadline deadline = Deadline::in(patience);
+Result<bool> Sampler::close_opened(Duration timeout) {
+  const Deadline deadline = Deadline::in(timeout);
   Server* const own = server(deadline);
   if (own == nullptr) return Error{Errc::not_connected, "the server does not answer"};
   return close_opened_replica(*own, settings_, deadline);
 }
 
-Result<void> Sampler::end_connection(unsigned long id, Duration patience) {
-  const Deadline deadline = Deadline::in(patience);
+Result<void> Sampler::end_connection(unsigned long id, Duration timeout) {
+  const Deadline deadline = Deadline::in(timeout);
   Server* const own = server(deadline);
   if (own == nullptr) return Error{Errc::not_connected, "the server does not answer"};
   return own->run(fmt::format("KILL CONNECTION {}", id), deadline);
 }
 
 /// The server tells this only on an encrypted connection. Its file may already contain a newer certificate.
-Result<std::int64_t> Sampler::certificate_end(Duration patience) {
-  const Deadline deadline = Deadline::in(patience);
+Result<std::int64_t> Sampler::certificate_end(Duration timeout) {
+  const Deadline deadline = Deadline::in(timeout);
   Server* const own = server(deadline);
   if (own == nullptr) return Error{Errc::not_connected, "the server does not answer"};
   const auto file = own->ask("SELECT @@global.ssl_cert", deadline);
@@ -313,8 +313,8 @@ Result<std::int64_t> Sampler::certificate_end(Duration patience) {
   return ::strptime(answer->text(0, "Value").c_str(), "%b %d %H:%M:%S %Y GMT", &end) != nullptr ? ::timegm(&end) : 0;
 }
 
-Result<void> Sampler::end_streams(Duration patience) {
-  const Deadline deadline = Deadline::in(patience);
+Result<void> Sampler::end_streams(Duration timeout) {
+  const Deadline deadline = Deadline::in(timeout);
   Server* const own = server(deadline);
   if (own == nullptr) return Error{Errc::not_connected, "the server does not answer"};
   const auto threads =
@@ -326,24 +326,24 @@ Result<void> Sampler::end_streams(Duration patience) {
   return {};
 }
 
-Result<void> Sampler::bind_right(Duration patience) {
-  const Deadline deadline = Deadline::in(patience);
+Result<void> Sampler::rebind_acknowledgement(Duration timeout) {
+  const Deadline deadline = Deadline::in(timeout);
   Server* const own = server(deadline);
   if (own == nullptr) return Error{Errc::not_connected, "the server does not answer"};
   return own->set_may_acknowledge(false, deadline);
 }
 
 /// The lock is never granted while a commit waits, but the request for it already blocks further writes.
-Result<void> Sampler::hold_writes(bool on, Duration patience) {
+Result<void> Sampler::hold_writes(bool on, Duration timeout) {
   if (!on && holder_) {
     // The server notices late that the client of a waiting statement has gone.
-    const auto ended = end_connection(holder_->connection().thread_id(), patience);
+    const auto ended = end_connection(holder_->connection().thread_id(), timeout);
     holder_.reset();
     return ended;
   }
   if (!on || holder_ || boot_time() < next_hold_) return {};
   // Waiting clients may have taken all connections. That must not delay their release for long.
-  const Deadline deadline = Deadline::in(patience / 2);
+  const Deadline deadline = Deadline::in(timeout / 2);
   auto opened = Server::connect(settings_, deadline);
   const auto sent =
       opened ? opened->connection().send(
@@ -351,12 +351,12 @@ Result<void> Sampler::hold_writes(bool on, Duration patience) {
                    deadline)
              : opened.error();
   if (sent) holder_.emplace(std::move(*opened));
-  if (!sent) next_hold_ = boot_time() + 5 * patience;
+  if (!sent) next_hold_ = boot_time() + 5 * timeout;
   return sent;
 }
 
-Result<void> Sampler::repair_history(const RepairHistory& repair, const Record& record, Duration patience) {
-  const Deadline deadline = Deadline::in(patience);
+Result<void> Sampler::repair_history(const RepairHistory& repair, const Record& record, Duration timeout) {
+  const Deadline deadline = Deadline::in(timeout);
   auto own = Server::connect(settings_, deadline);
   if (!own) return own.error();
   // The server refuses a position before the last transaction with its present server_id.
@@ -364,19 +364,19 @@ Result<void> Sampler::repair_history(const RepairHistory& repair, const Record& 
   const auto set = own->run("SET GLOBAL gtid_slave_pos=" + own->quoted(to_string(repair.replicated)), deadline);
   if (!repair.rewound) return set;
   if (const auto begun = begin_history(*own, record, deadline); !begun) return begun;
-  return set ? end_streams(patience) : set;
+  return set ? end_streams(timeout) : set;
 }
 
 namespace {
 
 /// Logs a transaction, if possible by writing the record to its row. A prepared XA transaction may have locked that
-/// row, and has no session that could be ended. So after `patience_s`, a statement that needs no row is logged instead.
-Result<void> log_transaction(Server& server, const Record& record, int patience_s, Deadline deadline) {
+/// row, and has no session that could be ended. So after `timeout_s`, a statement that needs no row is logged instead.
+Result<void> log_transaction(Server& server, const Record& record, int timeout_s, Deadline deadline) {
   constexpr unsigned lock_wait_timeout = 1205;
   const std::string row = fmt::format(
       "SET STATEMENT innodb_lock_wait_timeout={1} FOR INSERT INTO systole.lineage VALUES (1, {0}, 0) ON DUPLICATE KEY "
       "UPDATE record = {0}, barrier = barrier + 1",
-      server.quoted(to_string(record)), patience_s);
+      server.quoted(to_string(record)), timeout_s);
   const auto written = server.ask(row, deadline);
   if (written) return {};
   if (written.error().number == lock_wait_timeout) return server.run("ANALYZE TABLE systole.lineage", deadline);
@@ -393,7 +393,7 @@ Result<void> log_transaction(Server& server, const Record& record, int patience_
 }  // namespace
 
 Result<void> begin_history(Server& server, const Record& record, Deadline deadline) {
-  if (const auto written = log_transaction(server, record, row_patience_s, deadline); !written) return written;
+  if (const auto written = log_transaction(server, record, row_timeout_s, deadline); !written) return written;
   const auto id = server.take_fresh_server_id(deadline);
   return id ? Result<void>{} : id.error();
 }
@@ -402,9 +402,9 @@ Result<GtidList> Sampler::commit_barrier(const Record& record, SessionGuard& gua
   auto own = Server::connect(settings_, deadline);
   if (!own) return own.error();
   const Precedence precedence(*own, settings_, guard, barrier_grace);
-  // The deadline may come before the patience ends. The next attempt then knows what this one has waited for.
-  const int patience_s = guard.blockers().waits_for_prepared() ? 0 : row_patience_s;
-  if (const auto written = log_transaction(*own, record, patience_s, deadline); !written) return written.error();
+  // The deadline may come before the timeout ends. The next attempt then knows what this one has waited for.
+  const int timeout_s = guard.blockers().waits_for_prepared() ? 0 : row_timeout_s;
+  if (const auto written = log_transaction(*own, record, timeout_s, deadline); !written) return written.error();
   guard.restart();
   const auto gtid = own->ask("SELECT @@last_gtid", deadline);
   if (!gtid) return gtid.error();

@@ -46,14 +46,14 @@ class Sampler {
   /// `settings` must outlive this object.
   explicit Sampler(const Settings& settings) : settings_(settings) {}
 
-  SeenServer at(bool alive, Duration patience);
+  SeenServer at(bool alive, Duration timeout);
   /// Returns the tables with another engine than InnoDB. It asks the server only now and then.
-  const std::string& uncovered_tables(Duration patience);
+  const std::string& uncovered_tables(Duration timeout);
   /// Guarded settings that were changed, as of the last sample.
   const std::vector<Change>& changes() const { return changes_; }
-  Result<void> undo(const Change& change, Duration patience);
+  Result<void> undo(const Change& change, Duration timeout);
   /// See opened_replica.hpp.
-  Result<bool> close_opened(Duration patience);
+  Result<bool> close_opened(Duration timeout);
   /// Why the last sample that failed was not answered.
   const std::string& why_not() const { return why_not_; }
   /// Why replication did not work at the last sample; nullopt: no reason was found.
@@ -69,16 +69,16 @@ class Sampler {
   const std::string& log() const { return log_; }
 
   // These run statements for the helper on the same connection.
-  Result<void> end_connection(unsigned long id, Duration patience);
-  Result<void> set_source(bool on, Duration patience);
-  Result<void> acknowledge(bool on, Duration patience);
-  Result<void> end_streams(Duration patience);
-  Result<void> flush(bool on, Duration patience);
-  Result<void> bind_right(Duration patience);
-  Result<void> hold_writes(bool on, Duration patience);
-  Result<void> repair_history(const RepairHistory& repair, const Record& record, Duration patience);
+  Result<void> end_connection(unsigned long id, Duration timeout);
+  Result<void> set_source(bool on, Duration timeout);
+  Result<void> acknowledge(bool on, Duration timeout);
+  Result<void> end_streams(Duration timeout);
+  Result<void> flush(bool on, Duration timeout);
+  Result<void> rebind_acknowledgement(Duration timeout);
+  Result<void> hold_writes(bool on, Duration timeout);
+  Result<void> repair_history(const RepairHistory& repair, const Record& record, Duration timeout);
   /// Returns when the server's TLS certificate expires, in seconds since 1970; 0 if there is none that does.
-  Result<std::int64_t> certificate_end(Duration patience);
+  Result<std::int64_t> certificate_end(Duration timeout);
 
   /// Commits a row under semi-synchronous replication, on a connection of its own, and returns its GTID. If a replica
   /// acknowledges it, the replica has everything that was committed before.

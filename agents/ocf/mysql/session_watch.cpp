@@ -51,7 +51,7 @@ void note_extra_port(SeenSessions& seen, unsigned port) {
 void SessionWatch::step(SeenServer& seen, const Record& record) {
   const Time now = boot_time();
   const bool urgent = record.in_sync.empty();
-  const bool sessions_due = now >= next_look_ && (urgent || !seen.writable);
+  const bool sessions_due = now >= next_check_ && (urgent || !seen.writable);
   // While commits wait, the helper must not wait with them.
   const bool events_due = now >= next_events_ && seen.writable && seen.longest_wait == Duration::zero();
   const Deadline deadline = Deadline::in(sessions_timeout);
@@ -60,7 +60,7 @@ void SessionWatch::step(SeenServer& seen, const Record& record) {
         sessions_due ? watch_sessions(*server, seen.writable, urgent, deadline) : watch_event_states(*server, deadline);
     // Thousands of sessions or events must not take all of the helper's time.
     const Duration pause = sessions_due && applier_.blockers().holds_up() ? Duration::zero() : sessions_every;
-    (sessions_due ? next_look_ : next_events_) = boot_time() + std::max(pause, 4 * (boot_time() - now));
+    (sessions_due ? next_check_ : next_events_) = boot_time() + std::max(pause, 4 * (boot_time() - now));
     if (!done) {
       sampler_.disconnect();
       if (std::exchange(complaint_, done.error().what) != done.error().what)
@@ -70,7 +70,7 @@ void SessionWatch::step(SeenServer& seen, const Record& record) {
   (seen.writable ? seen.events_off : seen.held_up_by) = seen.writable ? events_off_ : applier_.blockers().culprit();
 }
 
-void SessionWatch::see_to_full_disk(const ServerProcess& process) {
+void SessionWatch::handle_full_disk(const ServerProcess& process) {
   const unsigned long waits = sampler_.waits_for_room();
   if (waits == 0 || !has_room_again(process.pid(), sampler_.log())) return;
   log_.warning(

@@ -19,8 +19,8 @@ class SessionWatch {
 
   /// Call this after each sample. It adds what the other nodes should know to `seen`.
   void step(SeenServer& seen, const Record& record);
-  /// Ends the connection whose commit blocks all others, when the disk has space again. See full_disk.hpp.
-  void see_to_full_disk(const ServerProcess& process);
+  /// Ends the connection whose commit blocks all others, when the disk has space again.
+  void handle_full_disk(const ServerProcess& process);
   SessionGuard& barrier_guard() { return barrier_; }
 
  private:
@@ -33,7 +33,7 @@ class SessionWatch {
   SessionGuard applier_{settings_, log_, "replication"};
   SessionGuard barrier_{settings_, log_, "the way of a replica into sync"};
   SessionGuard logins_{settings_, log_, "the logins of the cluster by taking their connections"};
-  Time next_look_{}, next_events_{};
+  Time next_check_{}, next_events_{};
   bool was_urgent_ = false;
   std::optional<Time> crowded_since_;
   std::optional<std::string> kept_digest_;  // of the events whose states are noted

@@ -298,8 +298,8 @@ OcfCode ready(Server& server, const Settings& settings, Call& call, Cluster& clu
   if (const auto adopted = adopt_copy(server, settings, deadline, call.log()); !adopted)
     return call.explain(OcfCode::error, adopted.error().what);
   if (const auto id = server.take_fresh_server_id(deadline); !id) return call.explain(OcfCode::error, id.error().what);
-  if (const auto told = announce_tls(settings, server, cluster, deadline); !told)
-    call.log().warning("the other nodes do not know this server's certificate: {}", told.error().what);
+  if (const auto reported = announce_tls(settings, server, cluster, deadline); !reported)
+    call.log().warning("the other nodes do not know this server's certificate: {}", reported.error().what);
   if (const OcfCode joined = join_replication(server, settings, call, cluster, deadline); joined != OcfCode::ok)
     return joined;
   Facts facts = gather(settings, deadline, true);

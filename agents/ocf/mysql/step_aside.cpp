@@ -32,7 +32,7 @@ void step_aside(agents::Call& call, const Settings& settings, Cluster& cluster) 
   const auto record = cluster.own_copy();
   if (!settings.keeps_record() || !record || record->primary != cluster.self() || record->in_sync.empty()) return;
   const SharedRecord shared(call.environment(), call.log(), call.meta().resource());
-  const Time deadline = Deadline(call.deadline()).within(tool_patience).at();
+  const Time deadline = Deadline(call.deadline()).within(tool_timeout).at();
   const auto facts = shared.facts(*record, deadline);
   if (!facts || !can_take_over(*facts, call.meta().resource())) return;
   const auto set =
@@ -43,7 +43,7 @@ void step_aside(agents::Call& call, const Settings& settings, Cluster& cluster) 
 
 void let_return(agents::Call& call, const std::string& node) {
   const auto done =
-      agents::Attributes(call.environment()).delete_transient(fail_count(call), node, boot_time() + tool_patience);
+      agents::Attributes(call.environment()).delete_transient(fail_count(call), node, boot_time() + tool_timeout);
   if (!done && done.error().code != Errc::not_found)
     call.log().warning("{} may run the database again only later: {}", node, done.error().what);
 }

@@ -24,7 +24,7 @@ using agents::Call;
 namespace {
 
 /// Limits a step before the server is told to end, so that an unresponsive manager or server leaves time to kill it.
-Duration patience_of(const Call& call, Duration usual) {
+Duration timeout_of(const Call& call, Duration usual) {
   return std::min(usual, call.left() / 4);
 }
 
@@ -39,8 +39,8 @@ bool ends_by_itself(Call& call, const Settings& settings, const ServerProcess& p
     if (full && !was_full && settings.keeps_record()) {
       const Trouble trouble{.kind = Trouble::Kind::disk, .text = settings.datadir + ": No space left on device"};
       const SharedRecord shared(call.environment(), call.log(), call.meta().resource());
-      if (const auto told = shared.publish(trouble, deadline.within(1s).at()); !told)
-        call.log().info("{}", told.error().what);
+      if (const auto reported = shared.publish(trouble, deadline.within(1s).at()); !reported)
+        call.log().info("{}", reported.error().what);
     }
     was_full = full;
   }
@@ -66,7 +66,7 @@ Result<void> end(Call& call, const Settings& settings, const ServerProcess& proc
 int first_signal(Call& call, const Settings& settings, Cluster& cluster) {
   const auto record = cluster.own_copy();
   if (record && (record->primary != cluster.self() || record->in_sync.empty())) return SIGTERM;
-  const SeenServer seen = Sampler(settings).at(true, patience_of(call, settings.ack_timeout));
+  const SeenServer seen = Sampler(settings).at(true, timeout_of(call, settings.ack_timeout));
   if (seen.answers && seen.longest_wait == Duration::zero()) return SIGTERM;
   call.log().warning("commits are waiting for the replica{}: killing the server, so that none of them is acknowledged",
                      record ? " " + record->in_sync : "");
@@ -79,7 +79,7 @@ int part_from_protocol(Call& call, const Settings& settings, Cluster& cluster) {
   if (const auto ended = end_helper(call); !ended) call.log().warning("the resident helper: {}", ended.error().what);
   if (const auto own = cluster.own_copy(); !settings.keeps_record() && own && !own->exists()) return SIGTERM;
   if (is_absent(ServerProcess::find(settings.place()))) return SIGTERM;
-  const Time deadline = Deadline(call.deadline()).within(patience_of(call, 5s)).at();
+  const Time deadline = Deadline(call.deadline()).within(timeout_of(call, 5s)).at();
   give_up_place_before_stop(call, settings, cluster.self(), deadline);
   return first_signal(call, settings, cluster);
 }

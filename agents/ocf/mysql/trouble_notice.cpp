@@ -37,7 +37,7 @@ void TroubleNotice::step(const Seen& seen) {
   const Time now = boot_time();
   disk_.add(seen.log_folder);
   disk_.step(now);
-  tell(disk_.trouble() ? disk_.trouble() : seen.replication, now);
+  notify(disk_.trouble() ? disk_.trouble() : seen.replication, now);
   if (!disk_.has_answer()) return;
   const auto& since = disk_.failing_since();
   if (!since) {
@@ -50,23 +50,23 @@ void TroubleNotice::step(const Seen& seen) {
   }
 }
 
-void TroubleNotice::tell(const std::optional<Trouble>& trouble, Time now) {
+void TroubleNotice::notify(const std::optional<Trouble>& trouble, Time now) {
   std::string text = to_string(trouble);
   if (text != present_) {
     present_ = std::move(text);
     since_ = now;
   }
   const bool may_pass = !present_.empty() && !disk_.trouble();  // a full disk was confirmed by a test
-  if (told_ == present_ || now < next_telling_ || (may_pass && now - since_ < lasts)) return;
+  if (reported_ == present_ || now < next_telling_ || (may_pass && now - since_ < lasts)) return;
   next_telling_ = now + pause_between;
-  if (shared_.publish(trouble, now + tool_patience)) told_ = present_;
+  if (shared_.publish(trouble, now + tool_timeout)) reported_ = present_;
 }
 
 /// Only a server that has every acknowledged write may take over, and only if it has no trouble itself.
 bool TroubleNotice::can_give_way(const Seen& seen) const {
   const Record& record = seen.record;
   if (record.primary != self_ || record.in_sync.empty()) return false;
-  const Time deadline = boot_time() + tool_patience;
+  const Time deadline = boot_time() + tool_timeout;
   const auto facts = shared_.facts(record, deadline);
   return facts && !obstacle_to_takeover(*facts, resource_, record.in_sync);
 }

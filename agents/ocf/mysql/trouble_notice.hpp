@@ -28,20 +28,21 @@ class TroubleNotice {
   /// helper.
   std::optional<bool> gives_way() const { return gives_way_; }
   /// Returns the problem that the other nodes know about.
-  std::optional<Trouble> published() const { return parse_trouble(told_.value_or("")); }
+  std::optional<Trouble> published() const { return parse_trouble(reported_.value_or("")); }
   /// Returns whether the server's disk is nearly full.
   bool disk_is_scarce() const { return disk_.is_scarce(); }
 
  private:
-  void tell(const std::optional<Trouble>& trouble, Time now);
+  void notify(const std::optional<Trouble>& trouble, Time now);
   bool can_give_way(const Seen& seen) const;
 
   const SharedRecord& shared_;
   std::string self_, resource_;
   DiskCheck disk_;
   std::optional<bool> gives_way_;
-  std::string present_;              // the present problem, as text
-  std::optional<std::string> told_;  // what was published last; nullopt: unknown, an earlier helper may have done so
+  std::string present_;  // the present problem, as text
+  std::optional<std::string>
+      reported_;  // what was published last; nullopt: unknown, an earlier helper may have done so
   Time since_{}, next_telling_{}, next_question_{};
 };
 

@@ -118,8 +118,8 @@ OcfCode MysqlAgent::upgrade(agents::Call& call) {
 
 const Release& ReleaseWatch::look(const ServerProcess& process, const SeenServer& seen) {
   const Time now = boot_time();
-  if (now < next_look_ || !seen.answers) return release_;
-  next_look_ = now + 1s;
+  if (now < next_check_ || !seen.answers) return release_;
+  next_check_ = now + 1s;
   const Deadline deadline = Deadline::in(settings_.ack_timeout);
   if (Server* const server = release_.running ? nullptr : sampler_.server(deadline)) {
     if (const auto running = running_version(server->connection(), deadline))
@@ -130,12 +130,12 @@ const Release& ReleaseWatch::look(const ServerProcess& process, const SeenServer
   if (!release_.running || seen.longest_wait > settings_.ack_timeout / 4) return release_;
   if (const auto data = read_data_version(settings_)) release_.old_tables = data->needs_upgrade_for(*release_.running);
   release_.replaced = release_.replaced || process.runs_replaced_program();
-  if (release_.replaced) look_at_new_program();
+  if (release_.replaced) check_new_program();
   return release_;
 }
 
 /// Runs the program once for each new file. While packages are being installed, it may lack its libraries.
-void ReleaseWatch::look_at_new_program() {
+void ReleaseWatch::check_new_program() {
   struct stat about {};
   if (boot_time() < next_question_ || ::stat(settings_.binary.c_str(), &about) != 0) return;
   const std::pair file(about.st_ino, about.st_ctime);

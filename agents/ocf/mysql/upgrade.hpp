@@ -31,12 +31,12 @@ class ReleaseWatch {
   const Release& look(const ServerProcess& process, const SeenServer& seen);
 
  private:
-  void look_at_new_program();
+  void check_new_program();
 
   const Settings& settings_;
   Sampler& sampler_;
   Release release_;
-  Time next_look_{}, next_question_{};
+  Time next_check_{}, next_question_{};
   std::optional<std::pair<ino_t, std::time_t>> asked_;  // the file whose version is in release_
 };
 

@@ -27,9 +27,8 @@ Time end_of_asking(const Call& call) {
 
 Result<std::vector<Answer>> ask_hosts(Call& call, const Settings& settings) {
   const Time end = end_of_asking(call);
-  const Duration patience = std::min(settings.timeout * settings.attempts, (end - boot_time()) / 2);
-  const auto addresses =
-      addresses_of(settings.hosts, settings.options.only, call.environment(), boot_time() + patience);
+  const Duration timeout = std::min(settings.timeout * settings.attempts, (end - boot_time()) / 2);
+  const auto addresses = addresses_of(settings.hosts, settings.options.only, call.environment(), boot_time() + timeout);
   const Duration wait = wait_of_attempt(settings, end - boot_time());
   return ask(addresses, {.attempts = settings.attempts, .wait = wait, .options = settings.options});
 }
@@ -39,17 +38,17 @@ std::vector<std::string> silent_before(const Settings& settings) {
   return text ? words(*text) : std::vector<std::string>{};
 }
 
-void tell(Call& call, const Settings& settings, const std::vector<Answer>& answers,
-          const std::vector<std::string>& before) {
+void notify(Call& call, const Settings& settings, const std::vector<Answer>& answers,
+            const std::vector<std::string>& before) {
   for (std::size_t i = 0; i < answers.size(); ++i) {
     const std::string& host = settings.hosts[i];
     const Answer& answer = answers[i];
     const bool was_silent = std::ranges::find(before, host) != before.end();
     if (answer.came && was_silent) call.log().notice("host '{}' answers again", host);
-    if (answer.came && !was_silent && settings.telling == Telling::everything)
+    if (answer.came && !was_silent && settings.telling == Verbosity::everything)
       call.log().info("host '{}' answered after {}", host,
                       systole::to_text(std::chrono::floor<std::chrono::microseconds>(answer.round_trip)));
-    if (!answer.came && (!was_silent || settings.telling != Telling::changes))
+    if (!answer.came && (!was_silent || settings.telling != Verbosity::changes))
       call.log().warning("host '{}' does not answer: {}", host, answer.why);
   }
 }
@@ -74,7 +73,7 @@ OcfCode update(Call& call, const Settings& settings, Dampening::Kind dampening) 
   const auto before = silent_before(settings);
   const auto answers = ask_hosts(call, settings);
   if (!answers) return call.explain(code_of(answers.error()), answers.error().what);
-  tell(call, settings, *answers, before);
+  notify(call, settings, *answers, before);
   remember_silent(call, settings, *answers, before);
   const Verdict verdict = judge(settings, static_cast<std::size_t>(std::ranges::count_if(*answers, &Answer::came)));
   const auto set = Attributes(call.environment())

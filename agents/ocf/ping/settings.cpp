@@ -40,12 +40,12 @@ Result<std::vector<std::string>> hosts_from(const std::string& text) {
   return hosts;
 }
 
-std::optional<Telling> telling_from(std::string_view text) {
+std::optional<Verbosity> telling_from(std::string_view text) {
   const std::string word = lower(trim(text));
-  if (word == "verbose" || word == "2") return Telling::everything;
+  if (word == "verbose" || word == "2") return Verbosity::everything;
   const auto flag = parse_bool(word);
   if (!flag) return std::nullopt;
-  return *flag ? Telling::all_silent : Telling::changes;
+  return *flag ? Verbosity::all_silent : Verbosity::changes;
 }
 
 std::string pid_file_from(const Values& values, const Meta& meta, const Paths& paths) {
@@ -93,7 +93,7 @@ Result<Settings> settings_from(const Values& values, const Meta& meta, const Pat
   settings.multiplier = values.number("multiplier");
   if (values.given("failure_score")) settings.failure_score = values.number("failure_score");
   settings.place = place_from(values, meta, paths);
-  settings.telling = telling_from(values.text("debug")).value_or(Telling::changes);
+  settings.telling = telling_from(values.text("debug")).value_or(Verbosity::changes);
   add_notices(settings, values);
   return settings;
 }

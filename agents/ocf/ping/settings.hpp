@@ -16,7 +16,7 @@ namespace systole::agents::ping {
 
 extern const About about;
 
-enum class Telling { changes, all_silent, everything };  // parameter debug: false, true, verbose
+enum class Verbosity { changes, all_silent, everything };  // parameter debug: false, true, verbose
 
 /// What stop needs. It is known even if other parameters are invalid.
 struct Place {
@@ -31,7 +31,7 @@ struct Settings {
   std::int64_t multiplier = 1;
   std::optional<std::int64_t> failure_score;
   Place place;
-  Telling telling = Telling::changes;
+  Verbosity telling = Verbosity::changes;
   Options options;
   std::vector<std::string> notices;  // warnings, for example about parameters without effect
 };

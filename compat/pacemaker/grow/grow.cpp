@@ -42,7 +42,7 @@ constexpr const char* kept_folder = "/var/lib/systole/grow";
 constexpr const char* kept_cib = "/var/lib/systole/grow/cib.xml";
 constexpr const char* kept_runs = "/var/lib/systole/grow/runs";
 
-constexpr Duration tool_patience = 20s, others_patience = 1h, stop_patience = 10min, start_patience = 5min;
+constexpr Duration tool_timeout = 20s, others_timeout = 1h, stop_timeout = 10min, start_timeout = 5min;
 
 struct Manager {
   const char* name;
@@ -180,14 +180,14 @@ class Growing {
         !is_installed(from_.package) || run_tool({"systemctl", "is-active", from_.services.back()}).has_error();
     if (continues_ && !read_file(kept_cib))
       return faults_.push_back(fmt::format("{} does not run here, so there is nothing to move", from_.name));
-    if (!continues_) look_at_cluster();
-    if (!is_installed(to_.package)) look_at_packages();
+    if (!continues_) check_cluster();
+    if (!is_installed(to_.package)) check_packages();
   }
 
-  void look_at_cluster() {
+  void check_cluster() {
     const std::string cib = query_cib();
     if (cib.empty()) return faults_.push_back("the configuration cannot be read");
-    if (grows() && !has_option(cib, cib::shutdown_keeps_resources)) look_at_health();  // set: an earlier run was killed
+    if (grows() && !has_option(cib, cib::shutdown_keeps_resources)) check_health();  // set: an earlier run was killed
     for (const std::string& node : missing_members()) faults_.push_back(fmt::format("{} is offline", node));
     const auto classes = cib::select(cib, "//primitive", "class");
     if (!grows() && std::ranges::find(classes, "stonith") != classes.end())
@@ -205,7 +205,7 @@ class Growing {
       faults_.push_back(fmt::format("the cluster is about to change something:\n{}", future->changes));
   }
 
-  void look_at_health() {
+  void check_health() {
     SocketLink daemon;
     const auto view = control::gather_status(daemon);
     if (!view) return faults_.push_back(view.error().what);
@@ -214,7 +214,7 @@ class Growing {
         faults_.push_back("the cluster is not well: " + each);
   }
 
-  void look_at_packages() {
+  void check_packages() {
     const auto removed = removed_by(wanted_);
     if (!removed) {
       const char* const advice =
@@ -272,7 +272,7 @@ class Growing {
     if (!is_installed(from_.package)) return {};
     std::vector<std::string> stop{"systemctl", "stop"};
     stop.insert(stop.end(), from_.services.rbegin(), from_.services.rend());
-    if (const auto stopped = run_tool(stop, stop_patience); !stopped) return stopped.error();
+    if (const auto stopped = run_tool(stop, stop_timeout); !stopped) return stopped.error();
     say(fmt::format("{} has left the resources as they are", from_.name));
     return {};
   }
@@ -282,9 +282,9 @@ class Growing {
     const std::string go = options_.to + " go";
     std::optional<std::map<std::string, std::string>> first;
     int count = 0;
-    for (const Time end = boot_time() + others_patience; boot_time() < end; pause()) {
+    for (const Time end = boot_time() + others_timeout; boot_time() < end; pause()) {
       if (InterruptMark::is_set()) return Error{Errc::refused, "interrupted"};
-      if (auto told = tell_others(fmt::format("{} {}", options_.to, ++count)); !told) return told;
+      if (auto reported = notify_others(fmt::format("{} {}", options_.to, ++count)); !reported) return reported;
       const auto seen = words_of_others();
       if (!first) first = seen;
       const bool all = std::ranges::all_of(nodes_, [&](const std::string& node) {
@@ -294,27 +294,27 @@ class Growing {
         const bool lives = word->second == go || before == first->end() || before->second != word->second;
         return lives && word->second.starts_with(options_.to);
       });
-      if (all) return tell_others(go);
+      if (all) return notify_others(go);
       if (count == 1) say(fmt::format("run the same command on {} now (Ctrl-C cancels)", others()));
     }
     return Error{Errc::timeout, fmt::format("the command did not run on {} within an hour", others())};
   }
 
-  static Result<void> tell_others(const std::string& word) {
+  static Result<void> notify_others(const std::string& word) {
     const Environment env = process_environment();
-    return agents::Attributes(env).set_private(std::string(ready_attribute), word, "", boot_time() + tool_patience);
+    return agents::Attributes(env).set_private(std::string(ready_attribute), word, "", boot_time() + tool_timeout);
   }
 
   static std::map<std::string, std::string> words_of_others() {
     const Environment env = process_environment();
-    const auto seen = agents::Attributes(env).everywhere(std::string(ready_attribute), boot_time() + tool_patience);
+    const auto seen = agents::Attributes(env).everywhere(std::string(ready_attribute), boot_time() + tool_timeout);
     return seen ? *seen : std::map<std::string, std::string>{};
   }
 
   void cancel() const {
     const Environment env = process_environment();
     static_cast<void>(
-        agents::Attributes(env).delete_transient(std::string(ready_attribute), "", boot_time() + tool_patience));
+        agents::Attributes(env).delete_transient(std::string(ready_attribute), "", boot_time() + tool_timeout));
     static_cast<void>(set_option(maintenance, false));
     if (grows()) static_cast<void>(set_option(cib::shutdown_keeps_resources, false));
     std::error_code ignored;
@@ -324,7 +324,7 @@ class Growing {
   static Result<void> set_option(std::string_view name, bool on) {
     const Environment env = process_environment();
     const agents::Attributes attributes(env);
-    const Time end = boot_time() + tool_patience;
+    const Time end = boot_time() + tool_timeout;
     return on ? attributes.set_property(std::string(name), "true", "", end)
               : attributes.delete_property(std::string(name), "", end);
   }
@@ -334,6 +334,7 @@ class Growing {
     if (cib.empty()) return Error{Errc::io, "the configuration cannot be read"};
     const auto now = predict(cib);
     if (!now) return now.error();
+    if (auto made = make_folder(kept_folder); !made) return made;
     if (auto kept = write_file(kept_runs, now->runs, true, 0600); !kept) return kept;
     const auto next = for_the_next_manager(cib);
     if (!next) return next.error();
@@ -375,10 +376,10 @@ class Growing {
       if (auto written = write_pacemakers_files(); !written) return written;
     std::vector<std::string> start{"systemctl", "enable", "--now"};
     start.insert(start.end(), to_.services.begin(), to_.services.end());
-    if (const auto started = run_tool(start, start_patience); !started) return started.error();
+    if (const auto started = run_tool(start, start_timeout); !started) return started.error();
     put_own_tools_into_path();
     say(fmt::format("{} is looking for the resources", to_.name));
-    return wait_for_same_picture();
+    return wait_for_same_state();
   }
 
   Result<void> write_pacemakers_files() const {
@@ -397,11 +398,11 @@ class Growing {
     return {};
   }
 
-  Result<void> wait_for_same_picture() {
+  Result<void> wait_for_same_state() {
     const auto before = read_file(kept_runs);
     if (!before) return before.error();
     std::string why = "it does not answer";
-    for (const Time end = boot_time() + start_patience; boot_time() < end; pause()) {
+    for (const Time end = boot_time() + start_timeout; boot_time() < end; pause()) {
       const std::string cib = query_cib();
       const auto missing = missing_members();
       if (cib.empty()) continue;
@@ -422,7 +423,7 @@ class Growing {
             : now->changes.empty() ? fmt::format("it sees this:\n{}instead of:\n{}", now->runs, *before)
                                    : fmt::format("it would change this:\n{}", now->changes);
     }
-    return Error{Errc::timeout, fmt::format("{} was not ready within {}: {}", to_.name, to_text(start_patience), why)};
+    return Error{Errc::timeout, fmt::format("{} was not ready within {}: {}", to_.name, to_text(start_timeout), why)};
   }
 
   void say_next() const {

@@ -17,7 +17,7 @@
 namespace systole::tools {
 namespace {
 
-constexpr Duration patience = 15min;
+constexpr Duration timeout = 15min;
 
 Result<std::string> apt_get(const std::vector<std::string>& options, const std::vector<std::string>& wanted) {
   // Another apt-get may be running, such as the nightly upgrade.
@@ -32,7 +32,7 @@ Result<std::string> apt_get(const std::vector<std::string>& options, const std::
   command.insert(command.end(), options.begin(), options.end());
   command.emplace_back("install");
   command.insert(command.end(), wanted.begin(), wanted.end());
-  return run_tool(command, patience);
+  return run_tool(command, timeout);
 }
 
 /// While this object exists, packages start no services (see invoke-rc.d(8)). An administrator's own rule stays.
@@ -128,7 +128,7 @@ Result<Prediction> predict_for_crmd(std::string_view cib, std::int64_t now_s) {
   Prediction prediction;
   for (const std::string& line : runs) prediction.runs += line;
   for (const scheduler::Action& action : scheduler::schedule(cluster->view()).actions)
-    if (const auto words = health::in_words(action); words && action.kind != scheduler::ActionKind::clear_failure)
+    if (const auto words = health::in_words(action, true); words && action.kind != scheduler::ActionKind::clear_failure)
       prediction.changes += fmt::format("  {}\n", *words);
   return prediction;
 }

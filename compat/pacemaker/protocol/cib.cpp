@@ -42,14 +42,14 @@ int error_number(int code) {
 }
 constexpr int not_supported = -95, not_allowed = -1;
 
-std::optional<cib::Change> change_of(std::string_view operation) {
-  if (operation == "cib_create") return cib::Change::create;
-  if (operation == "cib_modify") return cib::Change::modify;
-  if (operation == "cib_replace" || operation == "cib_erase") return cib::Change::replace;
-  if (operation == "cib_delete") return cib::Change::erase;
-  if (operation == "cib_apply_diff") return cib::Change::patch;
-  if (operation == "cib_bump") return cib::Change::bump;
-  if (operation == "cib_upgrade") return cib::Change::upgrade;
+std::optional<cib::ChangeKind> change_of(std::string_view operation) {
+  if (operation == "cib_create") return cib::ChangeKind::create;
+  if (operation == "cib_modify") return cib::ChangeKind::modify;
+  if (operation == "cib_replace" || operation == "cib_erase") return cib::ChangeKind::replace;
+  if (operation == "cib_delete") return cib::ChangeKind::erase;
+  if (operation == "cib_apply_diff") return cib::ChangeKind::patch;
+  if (operation == "cib_bump") return cib::ChangeKind::bump;
+  if (operation == "cib_upgrade") return cib::ChangeKind::upgrade;
   return {};
 }
 
@@ -95,7 +95,7 @@ class AboutCib final : public Conversation {
     // A client that gets its answer as an event may still wait for a confirmation.
     if ((call.options & in_response) == 0) acknowledge(message);
     if (call.operation == "cib_query") return query(call, section);
-    if (call.operation == "cib_ismaster") return tell_whether_leader(call);
+    if (call.operation == "cib_ismaster") return report_whether_leader(call);
     // crmd copies the configuration to all nodes by itself.
     for (const std::string_view idle : {"noop", "ping", "cib_sync", "cib_sync_one"})
       if (call.operation == idle) return answer(call, 0);
@@ -137,10 +137,10 @@ class AboutCib final : public Conversation {
     });
   }
 
-  void make(cib::Change change, const Call& call, const std::string& section) {
+  void make(cib::ChangeKind change, const Call& call, const std::string& section) {
     ipc::ChangeCib wanted;
-    cib::Request& request = wanted.request;
-    request.change = change;
+    cib::Change& request = wanted.request;
+    request.kind = change;
     ((call.options & by_xpath) != 0 ? request.xpath : request.scope) = section;
     request.xml = call.data;
     request.allow_create = (call.options & may_create) != 0;
@@ -167,7 +167,7 @@ class AboutCib final : public Conversation {
                        attribute("operation", call.operation), attribute("reason", "File exists"), call.data);
   }
 
-  void tell_whether_leader(const Call& call) {
+  void report_whether_leader(const Call& call) {
     ask(ipc::QueryCluster{}, [this, call](const Reply& reply) {
       const bool leads = reply.cluster && !reply.cluster->self.empty() && reply.cluster->leader == reply.cluster->self;
       answer(call, leads ? 0 : not_allowed);
@@ -178,11 +178,11 @@ class AboutCib final : public Conversation {
     acknowledge(message);
     if (xml::text_of(request, "cib_notify_type") != "cib_diff_notify") return;
     wants_changes_ = xml::text_of(request, "cib_notify_activate") == "1";
-    if (wants_changes_) look_again();  // the CIB may have changed since the client read it
+    if (wants_changes_) check_again();  // the CIB may have changed since the client read it
   }
 
   /// Each client gets the difference between the CIBs that it was allowed to see.
-  void look_for_changes() override {
+  void check_for_changes() override {
     ask(ipc::QueryCib{}, [this](const Reply& reply) {
       if (reply.exit_code != 0 || !wants_changes_) return;
       const std::string before = std::exchange(known_, reply.text);

@@ -59,14 +59,14 @@ class AboutCluster final : public Conversation {
     acknowledge(message);
   }
 
-  void look_at_cluster(const Message& message, std::function<void(const ipc::ClusterInfo&)> then) {
+  void check_cluster(const Message& message, std::function<void(const ipc::ClusterInfo&)> then) {
     acknowledge(message, answer_follows);
     ask(ipc::QueryCluster{},
         [then = std::move(then)](const Reply& reply) { then(reply.cluster ? *reply.cluster : ipc::ClusterInfo{}); });
   }
 
   void ping(const Message& message, const Asked& asked, const std::string& host) {
-    look_at_cluster(message, [this, asked, host](const ipc::ClusterInfo& cluster) {
+    check_cluster(message, [this, asked, host](const ipc::ClusterInfo& cluster) {
       // A node that is not connected does not answer, and neither does a leader that does not exist.
       const std::string node = asked.to == "dc" ? cluster.leader : host.empty() ? cluster.self : host;
       const ipc::NodeInfo* const known = find_node(cluster, node);
@@ -81,7 +81,7 @@ class AboutCluster final : public Conversation {
   }
 
   void node_info(const Message& message, const Asked& asked, const std::string& id, const std::string& name) {
-    look_at_cluster(message, [this, asked, id, name](const ipc::ClusterInfo& cluster) {
+    check_cluster(message, [this, asked, id, name](const ipc::ClusterInfo& cluster) {
       const ipc::NodeInfo* node = nullptr;
       for (const ipc::NodeInfo& each : cluster.nodes)
         if (id.empty() || id == "0" ? each.name == (name.empty() ? cluster.self : name) : std::to_string(each.id) == id)
@@ -96,7 +96,7 @@ class AboutCluster final : public Conversation {
   }
 
   void list_nodes(const Message& message, const Asked& asked) {
-    look_at_cluster(message, [this, asked](const ipc::ClusterInfo& cluster) {
+    check_cluster(message, [this, asked](const ipc::ClusterInfo& cluster) {
       std::string nodes;
       for (const ipc::NodeInfo& each : cluster.nodes)
         if (!each.witness)

@@ -111,7 +111,7 @@ Effects Conversation::advance() {
   while (!then_ && (!waiting_.empty() || change_pending_)) {
     if (waiting_.empty()) {
       change_pending_ = false;
-      look_for_changes();
+      check_for_changes();
       continue;
     }
     const Message message = std::move(waiting_.front());

@@ -46,8 +46,8 @@ class Conversation {
   using Reply = wire::ipc::Reply;
 
   virtual void handle(const Message& message, xmlNode* request) = 0;
-  virtual void look_for_changes() {}
-  void look_again() { change_pending_ = true; }
+  virtual void check_for_changes() {}
+  void check_again() { change_pending_ = true; }
 
   void respond(const Message& to, std::string xml) { effects_.push_back(Say{to.id, std::move(xml)}); }
   void notify(std::string xml) { effects_.push_back(Say{0, std::move(xml)}); }

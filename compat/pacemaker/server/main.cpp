@@ -41,7 +41,7 @@ int main(int argc, char** argv) {
   signals.async_wait([&](const boost::system::error_code&, int) { context.stop(); });
   pacemaker::ShownConf shown(context, conf, shown_conf, log);
   if (!shown_conf.empty()) shown.keep();
-  io::tell_service_manager("READY=1");
+  io::notify_service_manager("READY=1");
   context.run();
   return exit_code::ok;
 }

@@ -55,8 +55,8 @@ namespace asio = boost::asio;
 namespace ipc = wire::ipc;
 using boost::system::error_code;
 
-constexpr Duration look_interval = 500ms, name_retry_interval = 1s;
-constexpr Duration retry_interval = 5ms, patience_with_reader = 30s;
+constexpr Duration check_interval = 500ms, name_retry_interval = 1s;
+constexpr Duration retry_interval = 5ms, reader_timeout = 30s;
 constexpr std::size_t queued_bytes_max = 16 << 20, clients_max = 200;
 
 struct Socket {
@@ -205,7 +205,7 @@ class QbServer::Client : public std::enable_shared_from_this<Client> {
       const ssize_t sent = next.is_event ? ::qb_ipcs_event_send(connection_, next.bytes.data(), next.bytes.size())
                                          : ::qb_ipcs_response_send(connection_, next.bytes.data(), next.bytes.size());
       if (sent == -EAGAIN || sent == -ETIMEDOUT) {
-        if (waited_ > patience_with_reader) return disconnect("it does not read its answers");
+        if (waited_ > reader_timeout) return disconnect("it does not read its answers");
         waited_ += retry_interval;
         retry_.expires_after(retry_interval);
         return retry_.async_wait([self = weak_from_this()](const error_code& stopped) {
@@ -281,7 +281,7 @@ QbServer::QbServer(asio::io_context& context, std::string crmd_socket, Log& log)
       log_(log),
       next_try_(context),
       watcher_(context, crmd_socket_, ::geteuid()),
-      next_look_(context) {
+      next_check_(context) {
   server = this;
   loop = &context;
 }
@@ -313,7 +313,7 @@ Result<void> QbServer::open(io::KeptSockets kept) {
   if (obstacle != std::exchange(obstacle_, obstacle)) {
     if (obstacle.empty()) log_.notice("all sockets are served now");
     if (!obstacle.empty()) log_.warning("{}; Pacemaker's tools fail until it is free again", obstacle);
-    io::tell_service_manager("STATUS=" + obstacle);
+    io::notify_service_manager("STATUS=" + obstacle);
   }
   if (obstacle.empty()) return {};
   retry_open();
@@ -359,8 +359,8 @@ void QbServer::watch() {
 }
 
 void QbServer::schedule_watch() {
-  next_look_.expires_after(look_interval);
-  next_look_.async_wait([this](const error_code& stopped) {
+  next_check_.expires_after(check_interval);
+  next_check_.async_wait([this](const error_code& stopped) {
     if (stopped) return;
     watching_ = std::ranges::any_of(clients_, [](const auto& each) { return each.second->wants_changes(); });
     if (!watching_) return;

@@ -53,7 +53,7 @@ class QbServer {
   std::uint64_t next_client_ = 1;
   // Looks for changes of the CIB, only while a client wants to know of them.
   CrmdConnection watcher_;
-  boost::asio::steady_timer next_look_;
+  boost::asio::steady_timer next_check_;
   bool watching_ = false;
   std::string seen_;
 };

@@ -12,7 +12,7 @@
 namespace systole::pacemaker {
 namespace {
 
-constexpr Duration look_every = 2s;
+constexpr Duration conf_check_interval = 2s;
 constexpr std::string_view notice =
     "# A copy of {}, which Systole keeps for pcs and crmsh.\n"
     "# Changes here are lost. Edit the original, and run 'systole reload'.\n";
@@ -20,7 +20,7 @@ constexpr std::string_view notice =
 }  // namespace
 
 ShownConf::ShownConf(boost::asio::io_context& context, std::string from, std::string to, Log& log)
-    : next_look_(context), from_(std::move(from)), to_(std::move(to)), log_(log) {}
+    : next_check_(context), from_(std::move(from)), to_(std::move(to)), log_(log) {}
 
 void ShownConf::keep() {
   std::ostringstream text;
@@ -33,8 +33,8 @@ void ShownConf::keep() {
     out.close();
     if (!out || std::rename(fresh.c_str(), to_.c_str()) != 0) log_.warning("cannot write '{}'", to_);
   }
-  next_look_.expires_after(look_every);
-  next_look_.async_wait([this](const boost::system::error_code& stopped) {
+  next_check_.expires_after(conf_check_interval);
+  next_check_.async_wait([this](const boost::system::error_code& stopped) {
     if (!stopped) keep();
   });
 }

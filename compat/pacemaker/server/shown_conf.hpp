@@ -18,7 +18,7 @@ class ShownConf {
   void keep();
 
  private:
-  boost::asio::steady_timer next_look_;
+  boost::asio::steady_timer next_check_;
   const std::string from_, to_;
   Log& log_;
   std::string copied_;

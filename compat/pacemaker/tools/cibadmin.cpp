@@ -131,31 +131,31 @@ Result<std::string> given_xml(const Arguments& arguments) {
   }
 }
 
-cib::Change change_of(char action) {
+cib::ChangeKind change_of(char action) {
   switch (action) {
     case 'R':
     case 'E':
-      return cib::Change::replace;
+      return cib::ChangeKind::replace;
     case 'C':
-      return cib::Change::create;
+      return cib::ChangeKind::create;
     case 'D':
     case 'd':
-      return cib::Change::erase;
+      return cib::ChangeKind::erase;
     case 'P':
-      return cib::Change::patch;
+      return cib::ChangeKind::patch;
     case 'B':
-      return cib::Change::bump;
+      return cib::ChangeKind::bump;
     case 'u':
-      return cib::Change::upgrade;
+      return cib::ChangeKind::upgrade;
     default:
-      return cib::Change::modify;
+      return cib::ChangeKind::modify;
   }
 }
 
 int change(ToolContext& here, const Arguments& arguments, char action) {
   ipc::ChangeCib change;
-  cib::Request& request = change.request;
-  request.change = change_of(action);
+  cib::Change& request = change.request;
+  request.kind = change_of(action);
   request.scope = arguments.value('o').value_or("");
   request.xpath = arguments.value('A').value_or("");
   request.allow_create = arguments.has('c');

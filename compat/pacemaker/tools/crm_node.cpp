@@ -71,7 +71,7 @@ int remove_node(ToolContext& here, const ipc::ClusterInfo& cluster, const std::s
   const auto literal = xpath_literal(name);
   if (!literal) return usage(here, node_tool, fmt::format("'{}' is not a valid node name", name));
   ipc::ChangeCib change;
-  change.request.change = cib::Change::erase;
+  change.request.kind = cib::ChangeKind::erase;
   change.request.xpath = fmt::format("/cib/configuration/nodes/node[@uname={}]", *literal);
   change.request.client = node_tool;
   const auto reply = here.daemon->ask(change);

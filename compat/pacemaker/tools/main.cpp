@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The tools that agents call thousands of times a day, in one program without shared libraries. Each tool is the
-// function of its name in program.hpp. This program cannot read XML: if CIB_file is set, which agents never do, tools
+// function of its name. This program cannot read XML: if CIB_file is set, which agents never do, tools
 // that need the CIB are run by the program that is also cibadmin.
 #include <fmt/format.h>
 #include <unistd.h>

@@ -59,6 +59,7 @@ export interface Status {
   nodes: ClusterNode[];
   resources: Resource[];
   databases: {resource: string; copies: string[]; since_s: number; risk: string}[];
+  cut_off: boolean;
   under_way: string[];
   problems: string[];
   failures: string[];
@@ -84,7 +85,7 @@ export interface Database {
   nodes: DatabaseNode[];
 }
 
-export interface Story {
+export interface Incident {
   at_ms: number;
   headline: string;
   lines: {at_ms: number; text: string}[];
@@ -104,7 +105,7 @@ export interface State {
   verdict: {title: string; reasons: string[]}[];  // the most important statement first
   status: Status;
   databases: Database[];
-  stories: Story[];  // oldest first
+  incidents: Incident[];  // oldest first
   outages: Outage[];
 }
 

@@ -124,7 +124,7 @@ class App extends Component<{}, AppState> {
           <Resources state={data} onWish={this.wishFor} />
           <Timeline now={Math.max(data.now_ms, Date.now())} resources={resources} outages={data.outages}
             series={series} />
-          <Events stories={data.stories} />
+          <Events incidents={data.incidents} />
         </main>
         <footer class="quiet">Systole {data.status.version}</footer>
         {wish && <AnswerDialog wish={wish} onClose={this.closeDialog} />}

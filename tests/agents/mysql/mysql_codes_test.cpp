@@ -55,8 +55,8 @@ void check(Rig& rig, const std::string& action, const std::vector<Row>& rows) {
   for (const Row& row : rows) {
     const Answer answer = rig.call("n1", action, row.extra);
     EXPECT_EQ(answer.code, row.code) << action << ": " << row.name << ": " << answer.err;
-    const bool told = answer.code == 0 || answer.code == 7 || answer.err.find(row.word) != std::string::npos;
-    EXPECT_TRUE(told) << action << ": " << row.name << ": " << answer.err;
+    const bool reported = answer.code == 0 || answer.code == 7 || answer.err.find(row.word) != std::string::npos;
+    EXPECT_TRUE(reported) << action << ": " << row.name << ": " << answer.err;
   }
 }
 

@@ -23,6 +23,7 @@
 #include "agents/mysql/copy/reseed.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/mysql/server/owner.hpp"
+#include "agents/mysql/server/private_server.hpp"
 #include "common/os/child.hpp"
 #include "common/os/clock.hpp"
 #include "tests/agents/mysql/rejoin_rig.hpp"
@@ -201,7 +202,7 @@ pid_t intrude(const CopyRequest& request, const std::string& password) {
 /// Gives n2 a new copy of n1's database. Functions and files replace the cluster, through which both nodes communicate.
 /// An intruder connects before n1 does.
 Result<void> reseed(
-    Rig& rig, Log& log, std::vector<std::string>& told, const std::string& series = {},
+    Rig& rig, Log& log, std::vector<std::string>& reported, const std::string& series = {},
     const std::function<void()>& at_step = [] {}, Writer* writer = nullptr) {
   pid_t donor = 0, intruder = 0;
   const Settings here = settings_on(rig, "n2"), there = settings_on(rig, "n1");
@@ -233,13 +234,13 @@ Result<void> reseed(
   receipts.between_steps = at_step;
   const auto done = Reseed(here,
                            {.donor = "n1",
-                            .patience = 10s,
+                            .timeout = 10s,
                             .primary = {.host = rig.address("n1"), .port = rig.port()},
                             .address = rig.address("n2"),
-                            .tell =
+                            .notify =
                                 [&](const std::string& text) {
                                   at_step();
-                                  told.push_back(text);
+                                  reported.push_back(text);
                                 },
                             .publish = publish,
                             .answers = answers},
@@ -264,13 +265,13 @@ TEST(MysqlReseed, copies_beside_the_running_server_for_the_next_start) {
   ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));
   ASSERT_NO_FATAL_FAILURE(run_each(rig, "n2", {"STOP SLAVE", "CREATE TABLE d.mine (a INT)"}));
   Log log;
-  std::vector<std::string> told;
-  const auto done = reseed(rig, log, told);
+  std::vector<std::string> reported;
+  const auto done = reseed(rig, log, reported);
   ASSERT_TRUE(done) << done.error().what;
   EXPECT_TRUE(rig.server("n2")) << "until the copy is ready, and then a start has the word";
   EXPECT_EQ(beside_datadir(rig, "n2"), std::vector<std::string>{"data.systole-copy"});
   EXPECT_TRUE(
-      std::ranges::any_of(told, [](const std::string& text) { return text.find("MB/s") != std::string::npos; }));
+      std::ranges::any_of(reported, [](const std::string& text) { return text.find("MB/s") != std::string::npos; }));
 
   rig.kill_server("n2");
   ASSERT_EQ(rig.call("n2", "start", joining("n1")).code, 0);
@@ -296,8 +297,8 @@ TEST(MysqlReseed, from_an_idle_new_primary_resumes_at_the_right_position) {
   ASSERT_NO_FATAL_FAILURE(run_each(rig, "n1", {"SET GLOBAL server_id=4711"}));
   ASSERT_EQ(rig.sql("n1", "SELECT @@gtid_current_pos"), "");
   Log log;
-  std::vector<std::string> told;
-  const auto done = reseed(rig, log, told);
+  std::vector<std::string> reported;
+  const auto done = reseed(rig, log, reported);
   ASSERT_TRUE(done) << done.error().what;
   rig.kill_server("n2");
   ASSERT_EQ(rig.call("n2", "start", joining("n1")).code, 0);
@@ -319,8 +320,8 @@ TEST(MysqlReseed, keeps_the_old_database_if_errant_transactions_cannot_be_archiv
            words(rig.sql("n2", "SHOW BINARY LOGS")).front() == newest;
   }));
   Log log;
-  std::vector<std::string> told;
-  ASSERT_TRUE(reseed(rig, log, told));
+  std::vector<std::string> reported;
+  ASSERT_TRUE(reseed(rig, log, reported));
   rig.kill_server("n2");
   ASSERT_EQ(rig.call("n2", "start", joining("n1")).code, 0);
   ASSERT_TRUE(eventually([&] { return rig.call("n2", "monitor").code == 0; }));
@@ -330,7 +331,7 @@ TEST(MysqlReseed, keeps_the_old_database_if_errant_transactions_cannot_be_archiv
 
   // The old database must survive a second copy as well.
   ASSERT_NO_FATAL_FAILURE(run_each(rig, "n2", {"STOP SLAVE"}));
-  ASSERT_TRUE(reseed(rig, log, told));
+  ASSERT_TRUE(reseed(rig, log, reported));
   rig.kill_server("n2");
   ASSERT_EQ(rig.call("n2", "start", joining("n1")).code, 0);
   EXPECT_TRUE(eventually([&] { return rig.call("n2", "monitor").code == 0; }));
@@ -364,8 +365,8 @@ TEST(MysqlReseed, of_a_mounted_datadir_resumes_an_interrupted_move) {
   ASSERT_EQ(rig.call("n2", "start", joining("n1")).code, 0);
   ASSERT_NO_FATAL_FAILURE(run_each(rig, "n2", {"STOP SLAVE", "CREATE TABLE d.mine (a INT)"}));
   Log log;
-  std::vector<std::string> told;
-  const auto done = reseed(rig, log, told);
+  std::vector<std::string> reported;
+  const auto done = reseed(rig, log, reported);
   ASSERT_TRUE(done) << done.error().what;
   EXPECT_EQ(hidden_in_datadir(rig), std::vector<std::string>{".systole-copy"});
   EXPECT_EQ(rig.sql("n2", "SHOW DATABASES LIKE '%systole-%'"), "") << "it is not a database";
@@ -401,9 +402,9 @@ TEST(MysqlReseed, may_die_at_any_step_and_is_retried) {
     const pid_t child = ::fork();
     if (child == 0) {
       Log log;
-      std::vector<std::string> told;
+      std::vector<std::string> reported;
       int step = 0;
-      const auto done = reseed(rig, log, told, {}, [&] {
+      const auto done = reseed(rig, log, reported, {}, [&] {
         if (step++ == deaths) ::kill(::getpid(), SIGKILL);
       });
       if (!done) fmt::print(stderr, "reseed: {}\n", done.error().what);
@@ -428,8 +429,8 @@ TEST(MysqlReseed, takes_nothing_from_a_server_of_another_series) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));
   Log log;
-  std::vector<std::string> told;
-  const auto done = reseed(rig, log, told, "12.3");
+  std::vector<std::string> reported;
+  const auto done = reseed(rig, log, reported, "12.3");
   ASSERT_FALSE(done);
   EXPECT_EQ(done.error().code, Errc::refused);
   EXPECT_NE(done.error().what.find("12.3"), std::string::npos) << done.error().what;
@@ -440,13 +441,13 @@ TEST(MysqlReseed, leaves_nothing_behind_when_no_donor_answers) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));
   const Settings here = settings_on(rig, "n2");
-  std::string published = "never", told;
+  std::string published = "never", reported;
   Log log;
   CopySource source{.donor = "n1",
-                    .patience = 1s,
+                    .timeout = 1s,
                     .primary = {.host = rig.address("n1"), .port = rig.port()},
                     .address = rig.address("n2"),
-                    .tell = [&](const std::string& text) { told = text; },
+                    .notify = [&](const std::string& text) { reported = text; },
                     .publish = [&](const std::string& text) -> Result<void> {
                       published = text;
                       return {};
@@ -459,12 +460,12 @@ TEST(MysqlReseed, leaves_nothing_behind_when_no_donor_answers) {
   EXPECT_EQ(published, "") << "withdrawn";
   EXPECT_TRUE(beside_datadir(rig, "n2").empty());
 
-  // While the donor serves another node, `patience` does not expire.
+  // While the donor serves another node, `timeout` does not expire.
   source.answers = [] { return std::vector{answer_text("another", "half")}; };
   const Time begin = boot_time();
   EXPECT_FALSE(Reseed(here, source, receipts_on(rig), log).run(Deadline::in(3s)));
   EXPECT_GE(boot_time() - begin, 3s);
-  EXPECT_NE(told.find("to another node"), std::string::npos) << told;
+  EXPECT_NE(reported.find("to another node"), std::string::npos) << reported;
 }
 
 /// A server that starts deletes the temporary tables in its tmpdir, and the server that uses them crashes.
@@ -474,7 +475,20 @@ TEST(MysqlReseed, a_second_server_leaves_the_temporary_tables_alone) {
   const std::string table = rig.sql("n2", "SELECT @@tmpdir") + "/#sql-temptable-1-2-3.MAI";
   std::ofstream{table};
   give_to_server(table);
-  const auto second = DumpTarget::make(settings_on(rig, "n2"), fresh_folder(rig, "copy"), rig.folder("n2") + "/beside");
+  Settings settings = settings_on(rig, "n2");
+  const std::string folder = fresh_folder(rig, "copy");
+  ASSERT_TRUE(install_database(settings, folder, {"--auth-root-authentication-method=socket"}, Deadline::in(120s)));
+  settings.control = {.user = settings.user, .password = {}, .system_user = *Owner(settings).user()};
+  const auto answers = [settings](const std::string& socket) mutable -> Result<void> {
+    settings.socket = socket;
+    const auto server = Server::connect(settings, Deadline::in(10s));
+    return server ? Result<void>() : server.error();
+  };
+  const auto second = PrivateServer::start(
+      settings, {.folder = rig.folder("n2") + "/beside",
+                 .datadir = folder,
+                 .options = {"--skip-log-bin", "--relay-log=beside", "--relay-log-index=beside.index"},
+                 .answers = answers});
   ASSERT_TRUE(second) << second.error().what;
   EXPECT_TRUE(fs::remove(table));
 }

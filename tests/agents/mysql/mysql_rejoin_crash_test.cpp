@@ -26,7 +26,7 @@ class Bench {
 
   /// Runs the rejoin in a process of its own and returns the exit code; 2: it needs a copy; 128: it was killed. The
   /// process calls `at_step` with the number of each step, and `told` with each progress message.
-  int run(const std::function<void(int)>& at_step, const std::function<void(const std::string&)>& told = {}) {
+  int run(const std::function<void(int)>& at_step, const std::function<void(const std::string&)>& reported = {}) {
     const pid_t child = ::fork();
     if (child == 0) {
       int step = 0;
@@ -37,7 +37,7 @@ class Bench {
                                .node = [] { return std::string("n2"); },
                                .env = env_,
                                .between_steps = [&] { at_step(++step); }},
-                     .tell = [&](const std::string& text) { return told ? told(text) : void(); }},
+                     .notify = [&](const std::string& text) { return reported ? reported(text) : void(); }},
                     log);
       const auto done = rejoin.run({.host = rig_.address("n1"), .port = rig_.port()}, Deadline::in(30s));
       if (!done) fmt::print(stderr, "rejoin: {}\n", done.error().what);

@@ -204,7 +204,7 @@ TEST(MysqlSecrets, are_not_sent_to_servers_that_request_cleartext_passwords) {
 TEST(MysqlSecrets, are_not_sent_without_the_required_tls) {
   Impostor impostor;
   impostor.endpoint.tls = {.required = true, .ca = "/etc/hostname", .cert = {}, .key = {}, .verifies_host = true};
-  EXPECT_EQ(impostor.heard_from_clients("mysql_native_password"), std::vector<std::string>(3));
+  EXPECT_EQ(impostor.heard_from_clients("mysql_native_password"), std::vector<std::string>(2));
   for (const std::string ca : {"", "/etc/hostname"}) {
     impostor.endpoint.tls = {.required = true, .ca = ca, .cert = {}, .key = {}};
     EXPECT_EQ(impostor.heard_from_clients("caching_sha2_password").front(), "") << "the agent's own connection";

@@ -18,45 +18,6 @@ def agent(*words):
     return room.run(SYSTOLE, "agent", *words)
 
 
-start() {
-  crm_node -n | grep -qx "$(uname -n)" || fail 1 "crm_node"
-  crm_attribute -N "$(uname -n)" -n color -l reboot -v 'dark red' || fail 1 "set"
-  [ "$(crm_attribute --node="$(uname -n)" --name=color --lifetime=reboot -G -q)" = 'dark red' ] || fail 1 "query"
-  crm_attribute -n color -l reboot -D && crm_attribute -n color -l reboot -G -q 2>/dev/null && fail 1 "delete"
-  [ "$(crm_attribute -t crm_config -n stage -G -q -d 7)" = 7 ] || fail 1 "default"
-  crm_attribute -l reboot --promotion -v 10 && [ "$(crm_master -l reboot -G -q)" = 10 ] || fail 1 "score"
-  attrd_updater -n pings -U 3 -d 5s && attrd_updater -n pings -Q | grep -q 'value="3"' || fail 1 "updater"
-""")
-        with open(path, "w", encoding="utf-8") as file:
-            file.write(text)
-        ended = agent("test", "--stand-ins", "--quiet", path, "level=3")
-        self.assertEqual((ended.returncode, self.broken_rules(ended)), (0, []), ended.stdout)
-        self.assertEqual(os.listdir(os.environ["TMPDIR"]), [])
-
-    def test_an_interrupted_test_stops_what_it_started(self):
-        path = self.sabotaged("interrupted")
-        with open(path, encoding="utf-8") as file:
-            text = file.read().replace("monitor() {\n", 'monitor() {\n[ -e "$state" ] && sleep 0.2\n', 1)
-        with open(path, "w", encoding="utf-8") as file:
-            file.write(text)
-        test = subprocess.Popen([SYSTOLE, "agent", "test", path, "level=3"], text=True, stdout=subprocess.DEVNULL,
-                                stderr=subprocess.PIPE)
-        deadline = time.monotonic() + 20
-        while not os.path.exists("/run/sabotaged.interrupted") and time.monotonic() < deadline:
-            time.sleep(0.01)
-        test.send_signal(signal.SIGINT)
-        _, errors = test.communicate(timeout=30)
-        self.assertEqual(test.returncode, 130, errors)
-        self.assertIn("interrupted;", errors)
-        self.assertFalse(os.path.exists("/run/sabotaged.interrupted"))
-
-    def test_a_missing_parameter_ends_the_test_before_anything_is_started(self):
-        ended = agent("test", "--quiet", self.sabotaged("lonely"))
-        self.assertEqual(ended.returncode, 1)
-        self.assertIn("needs 'level'", ended.stdout)
-        self.assertFalse(os.path.exists("/run/sabotaged.lonely"))
-
-
 class Agents(unittest.TestCase):
     def test_the_shell_agents_of_debian_run(self):
         for action, code in (("monitor", 7), ("start", 0), ("monitor", 0), ("stop", 0)):

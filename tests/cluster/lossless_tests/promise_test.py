@@ -128,10 +128,10 @@ class Page(unittest.TestCase):
         self.assertIn("1,234", text)
         self.assertIn("BROKEN", text)
 
-    def test_the_table_has_one_column_per_database(self):
-        three = result(nodes={"n1": SOUND, "n2": SOUND, "n3": SOUND | {"lost": 77}})
-        self.assertIn("77/0/0/0", page.table([three, result(begun=False, nodes={})]))
-        self.assertNotIn("n3", page.table([result()]))
+    def test_a_loss_on_a_third_database_is_named(self):
+        three = result(nodes={"n1": SOUND, "n2": SOUND, "n3": SOUND | {"lost": 77}}, version="v", date="d",
+                       durability="lossless")
+        self.assertRegex(page.markdown([three]), "BROKEN: .*77")
 
     def test_a_skipped_scenario_has_its_reason(self):
         self.assertIn("no witness", page.line({"scenario": "x", "skipped": "no witness"}))

@@ -139,6 +139,9 @@ class Story(PairTest):
                      data=f"#!/bin/bash\nREAL=/tmp/real/{program}\n{script}\n")
         code, said = self.systole("n2", "join", "--discard-data", "--yes")
         self.pair.at(node, "sh", "-c", f"umount {place}; rm -r /tmp/real /tmp/fake")
+        return self.expect_undone(code, said)
+
+    def expect_undone(self, code, said):
         self.assertNotEqual(code, 0, said)
         self.assertIn("Everything is as it was before", said)
         self.assertTrue(self.pair.service_runs("n2"))
@@ -157,8 +160,11 @@ class Story(PairTest):
         said = self.join_with("n1", "mariadb-backup", 'echo "disk is on fire" >&2; exit 2')
         self.assertIn("'mariadb-backup' exited with 2: disk is on fire", said)
 
-    def test_fc_rollback_removes_a_node_added_despite_a_cibadmin_error(self):
-        said = self.join_with("n2", "cibadmin", '$REAL "$@" || exit; [[ "$*" != *db-databases-n2*uname* ]] || exit 124')
+    def test_fc_rollback_removes_a_node_added_without_a_reply(self):
+        proxy = pathlib.Path(__file__).with_name("lose_reply.py").read_text()
+        done = self.pair.at("n2", "/usr/bin/python3", "-c", proxy, "(?s)db-databases-n2.*uname", "systole", "mysql",
+                            "join", "--discard-data", "--yes", check=False)
+        said = self.expect_undone(done.returncode, done.stdout + done.stderr)
         self.assertIn("rollback: remove n2 from the nodes of the database", said)
 
     def begin_copy(self, name):

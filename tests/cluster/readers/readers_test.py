@@ -7,6 +7,7 @@ login.
 usage: readers_test.py BUILD_FOLDER [unittest's arguments]"""
 import json
 import os
+import re
 import shutil
 import signal
 import subprocess
@@ -188,10 +189,11 @@ class Readers(unittest.TestCase):
     def test_h_a_rejected_account_is_reported_without_its_name(self):
         node = self.heals()
         real = self.cluster.at(node, "which", "cibadmin").stdout.strip()
-        script = (f"#!/bin/sh\nunset SYSTOLE_RUNDIR\n{real} \"$@\" | sed -e 's#<instance_attributes id=\"db-params\">#&<nvpair id=\"x\" "
+        script = (f"#!/bin/sh\nunset SYSTOLE_RUNDIR\n{real} \"$@\" | "
+                  "sed -e 's#<instance_attributes id=\"db-params\">#&<nvpair id=\"x\" "
                   "name=\"test_user\" value=\"stranger\"/>#' -e 's#value=\"repl\"#value=\"nobody\"#'\n")
-        self.cluster.at(node, "sh", "-c", "mkdir -p /tmp/fake; cat >/tmp/fake/cibadmin; chmod 755 /tmp/fake/cibadmin",
-                        data=script)
+        for tool, text in (("cibadmin", script), ("crm_node", f"#!/bin/sh\necho {node}\n")):
+            self.cluster.at(node, "install", "-D", "/dev/stdin", f"/tmp/fake/{tool}", data=text)
         self.cluster.background("refused", node, "sh", "-c",
                                 "PATH=/tmp/fake:$PATH SYSTOLE_RUNDIR=/tmp/fake "  # as under Pacemaker
                                 "exec systole mysql endpoint --resource db-clone --listen *:9300")
@@ -202,6 +204,12 @@ class Readers(unittest.TestCase):
         self.assertEqual(said["status"], 503)
         for name in ("stranger", "nobody"):
             self.assertNotIn(name, said["body"])
+        # New processes know the parameters although the cluster manager no longer answers.
+        self.cluster.at(node, "sh", "-c", "printf '#!/bin/sh\\nexit 1' >/tmp/fake/cibadmin")
+        holders = re.findall(r"pid=(\d+)", self.cluster.at(node, "ss", "-Hltnp", "sport = :9300").stdout)
+        server, = (pid for pid in holders if self.cluster.at(node, "ps", "-o", "uid=", pid).stdout.strip() != "0")
+        self.cluster.at(node, "kill", "-KILL", server)
+        wait_until(lambda: "rejects the account" in asker.ask("/primary")["body"], 20, "the same answer again")
         self.cluster.end_children("refused")
 
     def test_i_a_broken_replica_loses_its_readers_until_repaired(self):

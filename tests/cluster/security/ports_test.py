@@ -127,11 +127,11 @@ class Ports(Case):
             wait_until(lambda: str(WEB) in str(self.daemon.status()["problems"]), PATIENCE, "a problem", 0.2)
         wait_until(lambda: status_of(f"https://127.0.0.1:{WEB}/") == 200, PATIENCE, "the page", 0.2)
         with self.intruder(WEB, succeeds=False) as has_port:
-            server, = holders_of(WEB) - {self.daemon.process.pid, os.getpid()}
+            old = holders_of(WEB) - {self.daemon.process.pid, os.getpid()}
             self.root("systole", "daemon", "reexec")
-            wait_until(lambda: server not in holders_of(WEB), PATIENCE, "the old server to end")
+            wait_until(lambda: not old & holders_of(WEB), PATIENCE, "the old server to end")
             wait_for_page()
-            os.kill(*holders_of(WEB) - {self.daemon.process.pid, os.getpid()}, signal.SIGKILL)
+            os.kill(max(holders_of(WEB) - {self.daemon.process.pid, os.getpid()}), signal.SIGKILL)
             wait_for_page()
             restart_daemon()
             wait_for_page()

@@ -49,7 +49,7 @@ class WebTest(unittest.TestCase):
             self.assertTrue(state["may_act"])
             self.assertEqual(state["databases"][0]["primary"], self.primary)
             self.assertEqual([each["name"] for each in state["status"]["nodes"]], self.cluster.names)
-            self.assertTrue(state["stories"])
+            self.assertTrue(state["incidents"])
 
     def test_questions_are_answered(self):
         browser = self.browser()
@@ -136,12 +136,21 @@ class WebTest(unittest.TestCase):
         self.assertRegex(text, r'systole_database_in_sync{resource="db",node="n[12]"} 1\n')
 
     def test_the_server_has_no_rights(self):
-        listening = self.cluster.at("n1", "ss", "-Hltnp", f"sport = :{PORT}").stdout
-        pid, = re.findall(r'"systole-web",pid=(\d+)', listening)
+        self.cluster.background("caller", "n1", "bash", "-c",
+                                f"while :; do exec 3<>/dev/tcp/127.0.0.1/{PORT}; sleep 1; done")
+        self.addCleanup(self.cluster.end_children, "caller")
+        sockets = ("ss", "-Htnp", "state", "established", f"sport = :{PORT}")
+        pid, = wait_until(lambda: set(re.findall(r"pid=(\d+)", self.cluster.at("n1", *sockets).stdout)), 60,
+                          "the server to accept a connection")
         status = self.cluster.at("n1", "cat", f"/proc/{pid}/status").stdout
         self.assertRegex(status, r"Uid:\s+[1-9]")
         self.assertRegex(status, r"CapPrm:\s+0+\n")
-        self.assertEqual(self.cluster.at("n1", "ls", "-A", f"/proc/{pid}/root/").stdout, "")
+        self.assertRegex(self.cluster.at("n1", "readlink", f"/proc/{pid}/root").stdout, r"^/proc/\d+/fdinfo$")
+
+    def test_the_port_of_the_page_answers_no_health_checks(self):
+        url = f"https://127.0.0.1:{PORT}/health"
+        code = self.cluster.at("n1", "curl", "-sko", "/dev/null", "-w", "%{http_code}", url)
+        self.assertEqual(code.stdout, "404")
 
     def test_what_is_in_the_plots(self):
         status, history = self.browser().ask("/api/history")

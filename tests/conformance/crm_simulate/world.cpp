@@ -141,7 +141,7 @@ bool World::do_action(const Action& action, const std::vector<ImaginedResult>& f
     const cib::Pairs before = state.transient;
     scheduler::fail(status_, action, imagined->rc, call_id_, now_s_);
     lines.push_back(fmt::format("Pretending action {} failed with rc={}", action.id + 1, imagined->rc));
-    tell_attributes(before, state, lines);
+    report_attributes(before, state, lines);
   }
   if (call) mention(action.node, action.resource);
   return imagined != nullptr;

@@ -47,7 +47,7 @@ class World {
   Result<cib::NodeState*> state_of(const NodeName& node);
   Result<void> happen(const ImaginedResult& result, std::vector<std::string>& lines);
   /// Adds a line for each new or changed attribute.
-  static void tell_attributes(const cib::Pairs& before, const cib::NodeState& state, std::vector<std::string>& lines);
+  static void report_attributes(const cib::Pairs& before, const cib::NodeState& state, std::vector<std::string>& lines);
   bool do_action(const scheduler::Action& action, const std::vector<ImaginedResult>& failing,
                  std::vector<std::string>& lines);
   void mention(const NodeName& node, const ResourceId& resource);

@@ -45,7 +45,7 @@ Result<void> World::set_property(const std::string& name, const std::string& val
       fmt::format(R"(<cluster_property_set id="cib-bootstrap-options"><nvpair )"
                   R"(id="cib-bootstrap-options-{0}" name="{0}" value="{1}"/></cluster_property_set>)",
                   name, value);
-  const cib::Request request{.change = cib::Change::modify, .scope = "crm_config", .xml = xml, .allow_create = true};
+  const cib::Change request{.kind = cib::ChangeKind::modify, .scope = "crm_config", .xml = xml, .allow_create = true};
   const auto changed = cib::apply(*document, header(), status_, request, now_s_);
   if (!changed) return changed.error();
   auto configuration = cib::parse_configuration(changed->document);
@@ -76,7 +76,7 @@ void World::mention(const NodeName& node, const ResourceId& resource) {
   if (found != order_.end() && mentioned_.emplace(node, resource).second) found->resources.push_back(resource);
 }
 
-void World::tell_attributes(const cib::Pairs& before, const cib::NodeState& state, std::vector<std::string>& lines) {
+void World::report_attributes(const cib::Pairs& before, const cib::NodeState& state, std::vector<std::string>& lines) {
   for (const auto& [name, value] : state.transient) {
     const auto old = before.find(name);
     if (old != before.end() && old->second == value) continue;
@@ -111,7 +111,7 @@ Result<void> World::happen(const ImaginedResult& imagined, std::vector<std::stri
   mention(imagined.node, id);
   const cib::Pairs before = (*state)->transient;
   scheduler::count_failure(**state, result, now_s_);
-  tell_attributes(before, **state, lines);
+  report_attributes(before, **state, lines);
   return {};
 }
 

@@ -2,7 +2,7 @@
 <!DOCTYPE resource-agent SYSTEM "/usr/share/systole/resource-agent.dtd">
 <resource-agent name="IPaddr" version="0.2">
 <version>1.1</version>
-<longdesc lang="en">Adds an address to a network interface and removes it again. At start, the agent notifies the neighbours by gratuitous ARP, in the request and in the reply form, or by unsolicited neighbour advertisements, several times within the first seconds. A resident helper, one small process from start to stop, sends the later announcements, detects whether another machine claims the address, and notices at once if the address or the link is lost. At stop, the TCP connections to the address are reset, so that clients reconnect at once instead of waiting for their timeouts; with Systole's own cluster manager, this also works for the connections of a node that lost power. The agent uses the kernel's interfaces directly and needs neither ip(8) nor arping(8). It accepts configurations of ocf:heartbeat:IPaddr2 and ocf:heartbeat:IPaddr unchanged.</longdesc>
+<longdesc lang="en">Adds an address to a network interface and removes it again. At start, the agent notifies the neighbours by gratuitous ARP, in the request and in the reply form, or by unsolicited neighbour advertisements, several times within the first seconds. A resident helper, one small process from start to stop, sends the later announcements, detects whether another machine claims the address, and notices at once if the address or the link is lost. At stop, the TCP connections to the address are reset, so that clients reconnect at once instead of waiting for their timeouts; with Systole's own cluster manager, this also works for the connections of a node that lost power. The agent uses the kernel's interfaces directly and needs neither ip(8) nor arping(8). It accepts configurations of ocf:heartbeat:IPaddr2 and ocf:heartbeat:IPaddr unchanged, except for one address on several nodes at once.</longdesc>
 <shortdesc lang="en">Manages an IPv4 or IPv6 address</shortdesc>
 <parameters>
 <parameter name="ip" unique="1" required="1" reloadable="0" unique-group="ip">
@@ -155,50 +155,17 @@
 </content>
 </parameter>
 <parameter name="mac" unique="0" required="0" reloadable="0">
-<longdesc lang="en">In a clone with globally-unique=true and without unique_clone_address, all nodes have the address at the same time, and each answers its share of the clients. Neighbours learn this group address for it (its first byte is odd). Default: 03:56 and the four bytes of 'ip'. It has no effect on an ordinary address.</longdesc>
-<shortdesc lang="en">Common hardware address of a cloned address</shortdesc>
+<longdesc lang="en">IPaddr2 uses it for one address that is on several nodes at once, which this agent does not support.</longdesc>
+<shortdesc lang="en">No effect here</shortdesc>
 <content type="string"/>
 </parameter>
 <parameter name="clusterip_hash" unique="0" required="0" reloadable="0">
-<longdesc lang="en">For a cloned address. sourceip: all connections of a client go to one node. With the ports, they are distributed more evenly. Packets without ports are always assigned by their source. The value must be the same on all nodes, as it is within one resource.</longdesc>
-<shortdesc lang="en">What determines which instance answers</shortdesc>
-<content type="select" default="sourceip-sourceport">
-<option value="sourceip"/>
-<option value="sourceip-sourceport"/>
-<option value="sourceip-sourceport-destport"/>
-</content>
-</parameter>
-<parameter name="clusterip_hash_seed" unique="0" required="0" reloadable="0">
-<longdesc lang="en">0 to 0xffffffff. Another value distributes the clients differently. Default: derived from 'ip'.</longdesc>
-<shortdesc lang="en">Start value of that hash</shortdesc>
-<content type="string"/>
-</parameter>
-<parameter name="clusterip_firewall" unique="0" required="0" reloadable="0">
-<longdesc lang="en">IPaddr2's choice between nft and iptables for a cloned address. This agent always uses nft.</longdesc>
-<shortdesc lang="en">No effect here</shortdesc>
-<content type="select" default="auto">
-<option value="auto"/>
-<option value="nft"/>
-<option value="iptables"/>
-</content>
-</parameter>
-<parameter name="clusterip_table" unique="0" required="0" reloadable="0">
-<longdesc lang="en">IPaddr2's table for rules. This agent creates its own tables for each cloned address, named systole-vip-IP, and removes them when the last instance has stopped.</longdesc>
+<longdesc lang="en">IPaddr2 uses it for one address that is on several nodes at once, which this agent does not support.</longdesc>
 <shortdesc lang="en">No effect here</shortdesc>
 <content type="string"/>
-</parameter>
-<parameter name="clusterip_chain" unique="0" required="0" reloadable="0">
-<longdesc lang="en">IPaddr2's chain for rules; see clusterip_table.</longdesc>
-<shortdesc lang="en">No effect here</shortdesc>
-<content type="string"/>
-</parameter>
-<parameter name="clusterip_mac_mangle" unique="0" required="0" reloadable="0">
-<longdesc lang="en">IPaddr2's option to put the common hardware address into the kernel's ARP packets. This agent always does that, because a neighbour that learns a node's own address reaches only that node's share.</longdesc>
-<shortdesc lang="en">No effect here</shortdesc>
-<content type="boolean" default="true"/>
 </parameter>
 <parameter name="unique_clone_address" unique="0" required="0" reloadable="0">
-<longdesc lang="en">If true, an instance adds its number to the last byte of 'ip'. Requires a clone with globally-unique=true and IPv4. If false, such a clone has one address on all its nodes: see 'mac'.</longdesc>
+<longdesc lang="en">If true, an instance adds its number to the last byte of 'ip'. Requires a clone with globally-unique=true and IPv4. If false, the agent refuses to run as a clone.</longdesc>
 <shortdesc lang="en">One address for each instance of a clone</shortdesc>
 <content type="boolean" default="false"/>
 </parameter>

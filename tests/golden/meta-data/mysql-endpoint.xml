@@ -15,7 +15,7 @@
 <shortdesc lang="en">The database's resource</shortdesc>
 <content type="string"/>
 </parameter>
-<parameter name="patience" unique="0" required="0" reloadable="0">
+<parameter name="answer_timeout" unique="0" required="0" reloadable="0">
 <longdesc lang="en">Time after which a server that does not answer counts as silent</longdesc>
 <shortdesc lang="en">Time after which a server that does not answer counts as silent</shortdesc>
 <content type="time" default="1s"/>

@@ -21,7 +21,7 @@
 <content type="string"/>
 </parameter>
 <parameter name="user" unique="0" required="0" reloadable="1">
-<longdesc lang="en">User with which the agent connects to its own server over the unix socket. It needs SLAVE MONITOR, BINLOG MONITOR and PROCESS. For repairs it also needs REPLICATION SLAVE ADMIN, CONNECTION ADMIN and RELOAD; with heartbeat=true also SELECT, INSERT, UPDATE, DELETE and CREATE on the table's database and BINLOG ADMIN. Do not grant READ_ONLY ADMIN unless repair_rows needs it: without it, the server itself prevents the heartbeat from writing to a replica.</longdesc>
+<longdesc lang="en">User with which the agent connects to its own server over the unix socket. It needs SLAVE MONITOR, BINLOG MONITOR and PROCESS. For repairs it also needs REPLICATION SLAVE ADMIN, CONNECTION ADMIN and RELOAD; with heartbeat=true also SELECT, INSERT, UPDATE, DELETE and CREATE on the table's database and BINLOG ADMIN. Do not grant READ_ONLY ADMIN: without it, the server itself prevents the heartbeat from writing to a replica.</longdesc>
 <shortdesc lang="en">User of local statements</shortdesc>
 <content type="string" default="root"/>
 </parameter>
@@ -132,20 +132,12 @@
 </content>
 </parameter>
 <parameter name="repair" unique="0" required="0" reloadable="1">
-<longdesc lang="en">reconnect: replication threads that have stopped are started again, in the order that loses no received transactions, with increasing pauses; a damaged relay log is fetched again if the primary is known to have all of it; an account that the primary refuses is replaced by replication_user; and see repair_rows. setup: in addition, the agent sets up replication by GTID from the writable partner if there is none or the server follows another one, unless their histories have diverged. none: the agent changes nothing. A transaction is never skipped.</longdesc>
+<longdesc lang="en">reconnect: replication threads that have stopped are started again, in the order that loses no received transactions, with increasing pauses; a damaged relay log is fetched again if the primary is known to have all of it; and an account that the primary refuses is replaced by replication_user. setup: in addition, the agent sets up replication by GTID from the writable partner if there is none or the server follows another one, unless their histories have diverged. none: the agent changes nothing. A transaction is never skipped.</longdesc>
 <shortdesc lang="en">none, reconnect or setup</shortdesc>
 <content type="select" default="reconnect">
 <option value="none"/>
 <option value="reconnect"/>
 <option value="setup"/>
-</content>
-</parameter>
-<parameter name="repair_rows" unique="0" required="0" reloadable="1">
-<longdesc lang="en">identical: if the relay log proves that the existing row equals, in every column, the row to be inserted, the agent removes it without logging, so that the transaction can insert it; a missing row that is to be deleted is put back for the same reason. This is done only for transactions that contain nothing else, InnoDB tables with a primary key and without triggers and foreign keys, complete row images, and columns of whole numbers, strings and blobs. The user needs BINLOG ADMIN, READ_ONLY ADMIN and privileges on the table, and the agent must be able to read the relay log. none: an administrator must check the rows each time.</longdesc>
-<shortdesc lang="en">Whether to repair a duplicate or missing row that stops the applier</shortdesc>
-<content type="select" default="identical">
-<option value="identical"/>
-<option value="none"/>
 </content>
 </parameter>
 <parameter name="repair_limit" unique="0" required="0" reloadable="1">

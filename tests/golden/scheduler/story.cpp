@@ -355,8 +355,8 @@ class Reader {
 
   /// OP[/ms][@epoch][!expected]=RC[~PARAMETERS]
   bool result(const std::string& word, cib::OperationResult& result) {
-    const auto [told, with] = cut(word, '~');
-    const auto [left, right] = cut(told, '=');
+    const auto [reported, with] = cut(word, '~');
+    const auto [left, right] = cut(reported, '=');
     auto [rest, expected] = cut(left, '!');
     auto [name, when] = cut(rest, '@');
     auto [operation, interval] = cut(name, '/');

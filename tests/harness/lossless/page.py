@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Formats the results: a line for each scenario, and the page for docs."""
 import json
+import re
 
 from harness.lossless import catalogue, promise
 
@@ -46,53 +47,41 @@ acknowledged. Each test waits until the cluster has settled, breaks something, a
 it has recovered. After that, all databases are compared with the records, row by row. `tests/cluster/lossless` runs the
 tests and writes this page; `--help` explains its options, and `--list` shows what is guaranteed in each scenario.
 
-* *lost / dup / extra / altered*: acknowledged rows that are missing, rows that exist more than once, rows that no
-  client has written, and rows with other content; for each node, after the cluster had time to recover
-* *gap*: the longest time without an acknowledged write, measured by a new connection every 20 ms
-* *redundant*: the time from the end of the fault until commits wait for another node again, without manual intervention
-* *promised*: *no loss* (and writes are accepted during the fault), *refuse or no loss* (writes may be refused until the
-  fault ends), or *counted* (nothing is guaranteed, and losses are only counted)
+Each cell shows the longest time without an acknowledged write, measured by a new connection every 20 ms. Unless the
+cell names a loss, no acknowledged write was lost. *Refused* means that writes were refused until the fault ended,
+because that was the only way to lose none. An empty cell was not tested.
 
 `kill -9` and the simulated power failures keep the data in the kernel's cache. So these tests do not show whether a
 disk keeps data that it has confirmed. Each scenario was run once.
 """
 
 
-def table(results):
-    nodes = sorted({"n1", "n2"}.union(*(r.get("nodes", ()) for r in results)))
-    rows = [["scenario", *nodes, "acknowledged", "gap", "redundant", "end", "promised", "verdict"]]
-    for result in results:
-        if "skipped" in result or not result["begun"]:
-            rows.append([result["scenario"], *[""] * len(nodes), "", "", "", "", result.get("promised", ""),
-                         "skipped" if "skipped" in result else promise.verdict(result) + ", not started"])
-            continue
-        audits = [rows_of(result["nodes"].get(node)) for node in nodes]
-        rows.append([result["scenario"], *audits, f"{result['acknowledged']:,}", f"{result['gap_ms']:,} ms",
-                     seconds(result["redundant_s"]), result["end"], result["promised"], promise.verdict(result)])
-    widths = [max(len(row[i]) for row in rows) for i in range(len(rows[0]))]
-    lines = ["| " + " | ".join(text.ljust(width) for text, width in zip(row, widths)) + " |" for row in rows]
-    return "\n".join([lines[0], "|" + "|".join("-" * (width + 2) for width in widths) + "|", *lines[1:]])
+def cell(result):
+    if "skipped" in result:
+        return "skipped"
+    if not result["begun"]:
+        return "did not start"
+    return cell_of(result["gap_ms"], promise.verdict(result))
 
 
-def remarks(results):
-    """Returns the notes below a table: broken promises and observations."""
-    found = []
-    for result in results:
-        words = [f"BROKEN: {w}" for w in promise.broken(result)] + result.get("notes", [])
-        words += [result["skipped"]] if "skipped" in result else []
-        if words:
-            found.append(f"* {result['scenario']}: {'; '.join(words)}")
-    return "\n".join(found)
+def cell_of(gap_ms, verdict):
+    words = ", ".join(part for part in verdict.split(", ") if part not in ("kept", "nothing lost"))
+    words = f"**{words}**" if re.search(r"BROKEN|lost \d", words) else words
+    return ", ".join(filter(None, [f"{gap_ms / 1000:.1f} s", words]))
 
 
-def markdown(results, said=()):
-    """Returns the page. said: additional remarks."""
-    order = {s.name: number for number, s in enumerate(catalogue.ALL)}
-    parts = [PAGE, *([f"{chr(10).join(f'* {text}' for text in said)}\n"] if said else [])]
-    for column in dict.fromkeys(r["column"] for r in results):
-        own = sorted((r for r in latest(results) if r["column"] == column), key=lambda r: order[r["scenario"]])
-        wrong = sum(1 for r in own if promise.broken(r))
-        versions = "; ".join(dict.fromkeys(r["version"] for r in own))
-        parts.append(f"## {column}\n\n{versions}, {own[0]['date']}, judged as {own[0]['durability']}: "
-                     f"{len(own)} scenarios, {wrong} with a broken promise.\n\n{table(own)}\n\n{remarks(own)}\n")
-    return "\n".join(parts)
+def render(cells, tested, remarks):
+    """cells: {(column, scenario): text}. tested: {column: (durability, date, versions)}."""
+    names = [s.name for s in catalogue.ALL if any((column, s.name) in cells for column in tested)]
+    lines = [PAGE, f"| scenario | {' | '.join(tested)} |", "|---" * (len(tested) + 1) + "|"]
+    lines += [f"| {name} | {' | '.join(cells.get((column, name), '') for column in tested)} |" for name in names]
+    lines += ["", "| cluster | durability | date | versions |", "|---|---|---|---|"]
+    lines += [f"| {column} | {' | '.join(facts)} |" for column, facts in tested.items()]
+    return "\n".join([*lines, *([""] if remarks else []), *(f"* {text}" for text in remarks), ""])
+
+
+def markdown(results, remarks=()):
+    results = latest(results)
+    broken = [f"BROKEN: {r['column']}, {r['scenario']}: {words}" for r in results for words in promise.broken(r)]
+    return render({(r["column"], r["scenario"]): cell(r) for r in results},
+                  {r["column"]: (r["durability"], r["date"], r["version"]) for r in results}, [*broken, *remarks])

@@ -78,11 +78,11 @@ PromotionFacts World::fresh_promotion_facts(int n) {
   const int other = index_of(other_node(promotion_facts));
   if (other >= 0) {
     const Node& there = node(other);
-    const auto told = here.notices.find(other);
+    const auto reported = here.notices.find(other);
     promotion_facts.other = {
         .member = shows_member(n, other),
         .promoted = member(n, other) && (there.rsc == Rsc::promoted || there.was_promoted),
-        .agrees = told != here.notices.end() && agrees_with(told->second, record_of(promotion_facts)),
+        .agrees = reported != here.notices.end() && agrees_with(reported->second, record_of(promotion_facts)),
         .fenced = (here.fenced.contains(other) && was_agreed_with(n, other)) || here.rejoined.contains(other),
         .seen = was_agreed_with(n, other)};
   }
@@ -183,7 +183,7 @@ void World::promote_action(int n) {
     keep_own(n, node(n).action->permission.next);
     return Go::next;
   };
-  const auto tell = [this, n] {
+  const auto notify = [this, n] {
     const Record& next = node(n).action->permission.next;
     publish(n, {.kind = Notice::Kind::replica,
                 .epoch = next.epoch,
@@ -203,7 +203,7 @@ void World::promote_action(int n) {
   };
   begin(n, "promote",
         {[this, n] { return without_helper(n); }, stop_receiving, drain, decide, write,
-         [this, n] { return record_written(n); }, ask_again, tell, keep, take_id,
+         [this, n] { return record_written(n); }, ask_again, notify, keep, take_id,
          [this, n] { return wait_for_replica(n); }, source, [this, n] { return become_writable(n); },
          [] { return Go::done; }});
 }
@@ -232,8 +232,8 @@ Go World::wait_for_replica(int n) {
   const Server& replica = node(other).server;
   const bool answers = replica.alive && !replica.frozen && replicates(n, other) && replicates(other, n);
   if (answers && has_trx(other, server.log.back().id, false)) return Go::next;
-  if (action.patience == Time{}) action.patience = now_ + 2 * plan_.ack_timeout;
-  if (now_ < action.patience) return Go::again;
+  if (action.timeout == Time{}) action.timeout = now_ + 2 * plan_.ack_timeout;
+  if (now_ < action.timeout) return Go::again;
   count("promotion: the replica lacks what is here");
   if (plan_.mode == Mode::majority) return write_out_replica(n);
   node(n).server.unsure = true;
@@ -301,16 +301,16 @@ void World::demote_action(int n) {
 void World::give_up_place(int n, const Record& shared, std::function<void(Outcome)> answer) {
   const Record without = with_in_sync(newer(shared, node(n).own), "");
   keep_own(n, without);
-  tell_own_version(n);
+  report_own_version(n);
   request(n, shared, without, std::move(answer));
 }
 
 /// Returns the notice of the record's primary while it is a member and serves.
 std::optional<Notice> World::serving_primary(int n, const Record& record) const {
   const int primary = index_of(record.primary);
-  const auto told = node(n).notices.find(primary);
-  if (primary == n || told == node(n).notices.end() || !shows_member(n, primary)) return std::nullopt;
-  return told->second.kind == Notice::Kind::primary ? std::optional(told->second) : std::nullopt;
+  const auto reported = node(n).notices.find(primary);
+  if (primary == n || reported == node(n).notices.end() || !shows_member(n, primary)) return std::nullopt;
+  return reported->second.kind == Notice::Kind::primary ? std::optional(reported->second) : std::nullopt;
 }
 
 void World::stop_action(int n) {
@@ -336,7 +336,7 @@ void World::stop_action(int n) {
     Server& server = node(n).server;
     if (server.frozen || !server.waiters.empty()) kill_server(n);
     end_server(n);
-    tell_own_version(n);
+    report_own_version(n);
     node(n).score = 0;
     return Go::done;
   };
@@ -347,7 +347,7 @@ void World::stop_action(int n) {
 void World::probe_stopped(int n) {
   const Node& here = node(n);
   if (!here.up || here.helper.alive || here.server.alive || here.action) return;
-  tell_own_version(n);
+  report_own_version(n);
   const std::optional<Record> record = read_cib(n);
   const auto primary = record && record->in_sync == here.name ? serving_primary(n, *record) : std::nullopt;
   if (!primary || !primary->stalled) return;

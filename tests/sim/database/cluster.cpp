@@ -32,9 +32,9 @@ bool World::member(int viewer, int other) const {
 /// Returns whether the other node was a member since this node booted, and reported then that it knew no newer record.
 bool World::was_agreed_with(int n, int other) const {
   const Node& here = node(n);
-  const auto told = here.heard.find(other);
+  const auto reported = here.heard.find(other);
   const Record& record = mysql::newer(here.own, here.cib);
-  return here.seen.contains(other) && told != here.heard.end() && agrees_with(told->second, record);
+  return here.seen.contains(other) && reported != here.heard.end() && agrees_with(reported->second, record);
 }
 
 bool World::quorate(int n) const {
@@ -335,7 +335,7 @@ void World::keep_own(int n, const Record& record) {
 }
 
 /// Publishes the version of this node's record, as the agent does while no helper runs.
-void World::tell_own_version(int n) {
+void World::report_own_version(int n) {
   const Record& own = node(n).own;
   const std::optional<Notice> last = node(n).notice;
   Notice notice = down_notice(own, node(n).server.identity);

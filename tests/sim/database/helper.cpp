@@ -46,7 +46,7 @@ void World::look(int n) {
   const Helper& helper = here.helper;
   if (!helper.alive || helper.frozen || helper.busy || !helper.queue.empty()) return;
   if (helper.inbox.empty()) {
-    if (has_outsider(n)) outsider_.looks += 1;
+    if (has_outsider(n)) outsider_.checks += 1;
     take(n, seen_server(n));
     publish_score(n);
   }
@@ -153,7 +153,7 @@ void World::perform(int n, const SyncEffect& effect) {
             say_so(kill.why);
             kill_server(n);
           },
-          [&](const Publish& tell) { publish(n, tell.notice); },
+          [&](const Publish& notify) { publish(n, notify.notice); },
           [&](const Say& word) {
             if (word.level != Say::Level::notice) say_so(word.text);
           },

@@ -94,8 +94,9 @@ bool World::steps_aside(int n) {
   const Node& here = node(n);
   const int replica = index_of(here.own.in_sync);
   if (here.server.alive || here.own.primary != here.name || replica < 0) return false;
-  const auto told = here.notices.find(replica);
-  return told != here.notices.end() && told->second.kind == Notice::Kind::replica && told->second.behind_s == 0;
+  const auto reported = here.notices.find(replica);
+  return reported != here.notices.end() && reported->second.kind == Notice::Kind::replica &&
+         reported->second.behind_s == 0;
 }
 
 /// A manager that no longer knows n's score, because it had lost the node or after a cleanup, may promote another

@@ -331,10 +331,10 @@ void World::outsider_tick() {
   if (n < 0 || !has_outsider(n) || !outsider_.acks) return;
   const Node& here = node(n);
   if (std::exchange(outsider_.helper_life, here.helper.life) != here.helper.life || here.server.frozen)
-    outsider_.looks = 0;
+    outsider_.checks = 0;
   if (here.server.frozen || !here.server.source_on) return;
   for (const Trx& trx : std::span(here.server.log).subspan(here.server.committed))
-    if (outsider_.looks < 3) excused_.insert(trx.id);
+    if (outsider_.checks < 3) excused_.insert(trx.id);
   commit_up_to(n, here.server.log.size());
 }
 

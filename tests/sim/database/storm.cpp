@@ -104,13 +104,13 @@ void World::strike_process() {
   }
 }
 
-/// Freezes the helper, if possible in the middle of an effect. `patience` is for how many
+/// Freezes the helper, if possible in the middle of an effect. `timeout` is for how many
 /// milliseconds to wait for that.
-void World::freeze_helper(int n, int patience) {
+void World::freeze_helper(int n, int timeout) {
   Helper& helper = node(n).helper;
   if (!helper.alive || helper.frozen || !storming_) return;
-  if (patience > 0 && !helper.busy) {
-    after(1ms, [this, n, patience] { freeze_helper(n, patience - 1); });
+  if (timeout > 0 && !helper.busy) {
+    after(1ms, [this, n, timeout] { freeze_helper(n, timeout - 1); });
     return;
   }
   say(fmt::format("{}: helper frozen{}", node(n).name, helper.busy ? " in an effect" : ""));

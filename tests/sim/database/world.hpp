@@ -130,7 +130,7 @@ struct Outsider {
   std::uint64_t conn = 0, source_life = 0;
   bool acks = false;
   std::uint64_t helper_life = 0;
-  int looks = 0;  // of that helper at the server, since the outsider has connected
+  int checks = 0;  // of that helper at the server, since the outsider has connected
 };
 
 enum class Go { next, again, failed, done };
@@ -145,7 +145,7 @@ struct Action {
   mysql::Permission permission{};
   std::optional<Outcome> outcome = {};
   Time wait_until{};
-  Time patience{};
+  Time timeout{};
   bool writes_out = false, asked_twice = false;
 };
 
@@ -275,7 +275,7 @@ class World {
   void lose_store(int n);
   void boot(int n);
   void keep_own(int n, const Record& record);
-  void tell_own_version(int n);
+  void report_own_version(int n);
   void publish(int n, const Notice& notice);
 
   // daemon.cpp
@@ -342,7 +342,7 @@ class World {
   void strike_machine();
   void strike_process();
   void strike_database();
-  void freeze_helper(int n, int patience);
+  void freeze_helper(int n, int timeout);
   void damage_relay(int n);
   void connect_outsider(int n);
   void administer();

@@ -42,14 +42,14 @@ struct EndingTest : testing::Test, Shop {
     options.node = node;
     options.force = force;
     options.wait = wait;
-    options.patience = 2s;
+    options.timeout = 2s;
     return standby(here, options, [](Duration) {});
   }
 };
 
 TEST_F(EndingTest, standby_of_the_primary_is_refused_without_a_successor) {
   record("-");
-  tell("n2", "lineage", "replica 3.7 streams behind=20");
+  notify("n2", "lineage", "replica 3.7 streams behind=20");
   const std::string before = daemon.document;
   EXPECT_EQ(to_standby("n1"), 107);
   EXPECT_TRUE(has_facts(here.err, {"db", "n2", "20 s"}));
@@ -85,14 +85,14 @@ TEST_F(EndingTest, banning_the_last_available_node_needs_force) {
 
 TEST_F(EndingTest, waiting_continues_while_a_replica_is_on_its_way) {
   record("-");
-  int looks = 0;
+  int checks = 0;
   const Pause then_in_sync = [&](Duration) {
-    if (++looks == 20) record("n2");
+    if (++checks == 20) record("n2");
   };
   EXPECT_EQ(wait_until_ready(here, 10s, then_in_sync), 0) << here.err;
-  EXPECT_GE(looks, 20);
+  EXPECT_GE(checks, 20);
   record("-");
-  tell("n2", "trouble", "applier error 1062");
+  notify("n2", "trouble", "applier error 1062");
   EXPECT_EQ(wait_until_ready(here, 10s, [](Duration) {}), 1) << "a person is needed";
   EXPECT_NE(here.err.find("systole mysql reseed db"), std::string::npos) << here.err;
 }
@@ -100,12 +100,12 @@ TEST_F(EndingTest, waiting_continues_while_a_replica_is_on_its_way) {
 TEST_F(EndingTest, waiting_says_what_it_waits_for) {
   lose("n2");
   daemon.cluster.leader.clear();
-  std::string told;
+  std::string reported;
   EXPECT_EQ(wait_until_ready(
-                here, 60s, [](Duration) {}, [&](const std::string& line) { told += line; }),
+                here, 60s, [](Duration) {}, [&](const std::string& line) { reported += line; }),
             124);
-  EXPECT_TRUE(has_facts(told, {"leader", "n1", "n2"}));
-  EXPECT_EQ(std::ranges::count(told, '\n'), 1) << "it is said once: " << told;
+  EXPECT_TRUE(has_facts(reported, {"leader", "n1", "n2"}));
+  EXPECT_EQ(std::ranges::count(reported, '\n'), 1) << "it is said once: " << reported;
 }
 
 TEST_F(EndingTest, a_crash_noticed_by_demote_is_reported_as_a_crash) {
@@ -138,7 +138,7 @@ TEST_F(EndingTest, the_last_quorum_is_not_redundancy) {
 
 TEST_F(EndingTest, a_missing_witness_does_not_hide_missing_redundancy) {
   record("-");
-  tell("n2", "trouble", "login Access denied for user 'systole_replication'");
+  notify("n2", "trouble", "login Access denied for user 'systole_replication'");
   daemon.cluster.mode = "witness";
   daemon.cluster.nodes.push_back({3, "mon", false, false, true, {}});
   const std::string verdict = verdict_text(view());

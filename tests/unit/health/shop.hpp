@@ -111,16 +111,16 @@ struct Shop {
     set_properties(fmt::format(R"(<cluster_property_set id="systole-lineage"><nvpair id="l" name="db" )"
                                R"(value="e=3 q=7 p=n1 s={}"/></cluster_property_set>)",
                                in_sync));
-    tell("n1", "lineage", "primary 3.7");
-    tell("n2", "lineage", "replica 3.7 streams");
+    notify("n1", "lineage", "primary 3.7");
+    notify("n2", "lineage", "replica 3.7 streams");
     score("n2") = in_sync == "n2" ? "100" : "-INFINITY";
   }
   void begin_maintenance() {
     set_properties(R"(<cluster_property_set id="systole-lineage"><nvpair id="l" name="db" value="e=3 q=7 p=n1 s=n2"/>)"
                    R"(</cluster_property_set><cluster_property_set id="mm"><nvpair id="mm-on" name="maintenance-mode" )"
                    R"(value="true"/></cluster_property_set>)");
-    tell("n1", "lineage", "primary 3.7");
-    tell("n2", "lineage", "replica 3.7 streams");
+    notify("n1", "lineage", "primary 3.7");
+    notify("n2", "lineage", "replica 3.7 streams");
   }
   void set_properties(const std::string& more) {
     daemon.change(R"(<crm_config><cluster_property_set id="b"><nvpair id="s" name="stonith-enabled" value="false"/>)"
@@ -128,7 +128,7 @@ struct Shop {
                       more + "</crm_config>",
                   "crm_config");
   }
-  void tell(const std::string& node, const std::string& what, const std::string& value) {
+  void notify(const std::string& node, const std::string& what, const std::string& value) {
     daemon.attributes[{node, "db-" + what}] = value;
   }
 

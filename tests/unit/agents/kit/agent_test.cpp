@@ -55,8 +55,9 @@ Outcome run(std::string action, const Environment& env, OcfCode valid = OcfCode:
   ::testing::internal::CaptureStderr();
   const OcfCode code = run_call(agent, call);
   const std::string err = ::testing::internal::GetCapturedStderr();
-  const bool told = call.reason().empty() || err.find("ocf-exit-reason:" + call.reason() + "\n") != std::string::npos;
-  EXPECT_TRUE(told) << err;
+  const bool reported =
+      call.reason().empty() || err.find("ocf-exit-reason:" + call.reason() + "\n") != std::string::npos;
+  EXPECT_TRUE(reported) << err;
   return {code, agent.ran, call.reason()};
 }
 

@@ -92,7 +92,7 @@ TEST_F(AgentLog, goes_where_the_manager_says) {
   EXPECT_EQ(journal.next(), "");
 }
 
-TEST_F(AgentLog, is_silent_when_told_so) {
+TEST_F(AgentLog, is_silent_when_reported_so) {
   const Listener journal(around_.journal);
   EXPECT_EQ(say({{"HA_LOGFILE", "/dev/null"}}), "");
   EXPECT_EQ(journal.next(), "");

@@ -90,11 +90,11 @@ TEST(CopyTaker, two_copies_at_once_share_one_port) {
       return {};
     };
     const CopySource source{.donor = "n1",
-                            .patience = 30s,
+                            .timeout = 30s,
                             .primary = {},
                             .address = "127.0.0.1",
                             .port = port,
-                            .tell = [&](const std::string& text) { waits.count_down(text.ends_with("in use")); },
+                            .notify = [&](const std::string& text) { waits.count_down(text.ends_with("in use")); },
                             .publish = publish,
                             .answers = [&] { return std::vector{answer}; }};
     const auto taken = CopyTaker(here, source, "10.11", log).take_into(testing::TempDir(), Deadline::in(120s));

@@ -84,7 +84,7 @@ TEST_F(Action, does_not_count_an_instance_being_demoted_as_promoted) {
 
 TEST_F(Action, honours_an_operators_override_only_for_its_record) {
   keep("e=3 q=7 p=n2 s=n1");
-  ASSERT_TRUE(own().give_operator_word(parse_record("e=3 q=7 p=n2 s=n1").value(), ""));
+  ASSERT_TRUE(own().set_override(parse_record("e=3 q=7 p=n2 s=n1").value(), ""));
   EXPECT_TRUE(promotion_facts().value().operator_confirmed);
   cluster_says("e=3 q=8 p=n2 s=-");
   EXPECT_FALSE(promotion_facts().value().operator_confirmed);
@@ -264,9 +264,9 @@ TEST_F(Action, repeats_the_doubt_of_a_stopped_primary) {
                                      {"primary 3.6 doubts", false},
                                      {"primary 3.7", false}}) {
     notices_are(last, "replica 3.7 streams");
-    const std::string told = published();
-    EXPECT_NE(told.find("down 3.7"), std::string::npos) << last;
-    EXPECT_EQ(told.find("doubts") != std::string::npos, doubts) << last;
+    const std::string reported = published();
+    EXPECT_NE(reported.find("down 3.7"), std::string::npos) << last;
+    EXPECT_EQ(reported.find("doubts") != std::string::npos, doubts) << last;
   }
   fake("attrd_updater", "exit 102");
   EXPECT_EQ(published().find("down"), std::string::npos) << "the last notice may have a doubt";

@@ -43,10 +43,10 @@ TEST_F(NewsTest, tells_how_long_commits_waited_when_it_is_over) {
   EXPECT_TRUE(tests::each_has_facts(during(1s), {{"1.3 s"}, {"no replica"}}));
 }
 
-TEST(Figures, survive_their_text_and_ignore_nonsense) {
-  const Figures figures{1, 2, 3};
-  EXPECT_EQ(parse_figures(to_string(figures) + " new=4"), figures);
-  EXPECT_EQ(parse_figures("lag=-1 since=x expires"), Figures{});
+TEST(Metrics, survive_their_text_and_ignore_nonsense) {
+  const Metrics figures{1, 2, 3};
+  EXPECT_EQ(parse_metrics(to_string(figures) + " new=4"), figures);
+  EXPECT_EQ(parse_metrics("lag=-1 since=x expires"), Metrics{});
 }
 
 }  // namespace

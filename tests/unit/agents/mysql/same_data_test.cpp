@@ -220,14 +220,14 @@ TEST_F(InSync, a_replica_with_a_gap_cannot_replace_a_lost_primary) {
 
 TEST_F(InSync, a_gap_is_told_to_the_other_nodes) {
   server_.why_incomplete = "streams & 'copy'\nof \xc3\xa4";
-  std::optional<Notice> told;
+  std::optional<Notice> reported;
   for (const SyncEffect& effect : look())
-    if (const auto* const publish = std::get_if<Publish>(&effect)) told = publish->notice;
-  ASSERT_TRUE(told);
-  EXPECT_FALSE(told->streams);
-  EXPECT_FALSE(told->wants_copy);
-  EXPECT_EQ(parse_notice(to_string(*told)), *told);
-  EXPECT_EQ(told->why_incomplete, "streams ? ?copy? of ??");
+    if (const auto* const publish = std::get_if<Publish>(&effect)) reported = publish->notice;
+  ASSERT_TRUE(reported);
+  EXPECT_FALSE(reported->streams);
+  EXPECT_FALSE(reported->wants_copy);
+  EXPECT_EQ(parse_notice(to_string(*reported)), *reported);
+  EXPECT_EQ(reported->why_incomplete, "streams ? ?copy? of ??");
 }
 
 }  // namespace

@@ -71,7 +71,7 @@ TEST_F(InTheCluster, only_members_that_know_no_newer_record_count_as_seen) {
        "echo 'name=\"db-lineage\" host=\"n4\" value=\"no notice at all\"'\n"
        "echo 'name=\"db-lineage\" host=\"n5\" value=\"replica 3.7\"'");
   const OwnCopy own(agents::paths_from(env_), "db");
-  const SeenCluster seen = look_at_cluster(shared(), own, soon());
+  const SeenCluster seen = check_cluster(shared(), own, soon());
   EXPECT_EQ(seen.shared, old_one);
   EXPECT_EQ(seen.members, (std::vector<std::string>{"n1", "n2", "n3", "n4"}));
   EXPECT_EQ(seen.notices.size(), 4U);
@@ -91,7 +91,7 @@ TEST_F(InTheCluster, of_a_removed_database_no_property_remains) {
 TEST_F(InTheCluster, of_a_removed_database_no_copy_of_the_record_remains) {
   const OwnCopy own(agents::paths_from(env_), "db");
   ASSERT_TRUE(own.keep(old_one));
-  ASSERT_TRUE(own.give_operator_word(old_one, "aa"));
+  ASSERT_TRUE(own.set_override(old_one, "aa"));
   EXPECT_TRUE(own.remove());
   EXPECT_EQ(own.read().value(), Record{});
   EXPECT_FALSE(own.operator_confirmed("aa"));
@@ -125,7 +125,7 @@ class AfterALoss : public InTheCluster {
     ASSERT_EQ(look().seen.size(), 2U);
     fake("crm_node", "echo n1");
   }
-  SeenCluster look() { return look_at_cluster(shared(), OwnCopy(agents::paths_from(env_), "db"), soon()); }
+  SeenCluster look() { return check_cluster(shared(), OwnCopy(agents::paths_from(env_), "db"), soon()); }
   void tools_say(const std::string& expected, const std::string& status, std::int64_t ago_s = 0) {
     fake("cibadmin",
          "echo '<node_state id=\"2\" uname=\"n2\" in_ccm=\"false\" crmd=\"offline\" expected=\"" + expected + "\"/>'");
@@ -176,10 +176,10 @@ TEST_F(AfterALoss, fencing_that_was_enabled_later_counts_at_the_next_loss) {
   const OwnCopy own(agents::paths_from(env_), "db");
   fake("crm_attribute", "case $* in *stonith-enabled*) echo false;; *) echo 'e=3 q=7 p=n1 s=n2';; esac");
   fake("crm_node", "echo n1 n2");
-  EXPECT_TRUE(look_at_cluster(lasting, own, soon()).unguarded);
+  EXPECT_TRUE(check_cluster(lasting, own, soon()).unguarded);
   fake("crm_attribute", "case $* in *stonith-enabled*) echo true;; *) echo 'e=3 q=7 p=n1 s=n2';; esac");
   fake("crm_node", "echo n1");
-  EXPECT_FALSE(look_at_cluster(lasting, own, soon()).unguarded);
+  EXPECT_FALSE(check_cluster(lasting, own, soon()).unguarded);
 }
 
 TEST_F(AfterALoss, a_fenced_node_stays_out_until_it_publishes_anything) {
@@ -217,7 +217,7 @@ TEST_F(InTheCluster, a_primary_replaced_while_alone_remembers_that_until_it_rejo
 TEST_F(InTheCluster, nothing_is_made_up_when_no_tool_answers) {
   for (const char* const tool : {"crm_attribute", "attrd_updater", "crm_node"}) fake(tool, "exit 102");
   const OwnCopy own(agents::paths_from(env_), "db");
-  const SeenCluster seen = look_at_cluster(shared(), own, soon());
+  const SeenCluster seen = check_cluster(shared(), own, soon());
   EXPECT_FALSE(seen.shared);
   EXPECT_TRUE(seen.members.empty());
   EXPECT_TRUE(seen.notices.empty());

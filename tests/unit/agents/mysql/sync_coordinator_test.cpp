@@ -19,12 +19,12 @@ TEST_F(Story, a_replica_is_recorded_only_after_barrier_and_confirmation) {
   EXPECT_LT(index_of<SetSource>(joining), index_of<CommitBarrier>(joining));
   EXPECT_EQ(find<WriteRecord>(joining), nullptr);
   server_.source_on = true;
-  EXPECT_EQ(find<WriteRecord>(tell(BarrierEnded{true})), nullptr);
+  EXPECT_EQ(find<WriteRecord>(notify(BarrierEnded{true})), nullptr);
   const Effects back = look();
   ASSERT_NE(find<Confirm>(back), nullptr);
   EXPECT_EQ(find<Confirm>(back)->node, "n2");
   EXPECT_EQ(find<WriteRecord>(back), nullptr);
-  const Effects confirmed = tell(Confirmed{true});
+  const Effects confirmed = notify(Confirmed{true});
   ASSERT_NE(find<WriteRecord>(confirmed), nullptr);
   EXPECT_EQ(to_string(find<WriteRecord>(confirmed)->wanted), "e=1 q=1 p=n1 s=n2");
   EXPECT_TRUE(find<WriteRecord>(confirmed)->own_first);
@@ -39,10 +39,10 @@ TEST_F(Story, an_unknown_write_of_a_new_replica_counts_as_written) {
   server_.clients = 1;
   look();
   server_.source_on = true;
-  tell(BarrierEnded{true});
+  notify(BarrierEnded{true});
   look();
-  tell(Confirmed{true});
-  tell(WriteEnded{.wanted = coordinator_->record(), .outcome = Outcome::unknown});
+  notify(Confirmed{true});
+  notify(WriteEnded{.wanted = coordinator_->record(), .outcome = Outcome::unknown});
   EXPECT_EQ(coordinator_->state(), SyncState::sync);
   server_.source_on = true;
   EXPECT_EQ(find<SetSource>(look()), nullptr);
@@ -56,7 +56,7 @@ TEST_F(Story, a_late_barrier_aborts_the_attempt_and_delays_the_next) {
   server_.clients = 1;
   look();
   server_.source_on = true;
-  const Effects late = tell(BarrierEnded{false});
+  const Effects late = notify(BarrierEnded{false});
   ASSERT_NE(find<SetSource>(late), nullptr);
   EXPECT_FALSE(find<SetSource>(late)->on);
   server_.source_on = false;
@@ -72,13 +72,13 @@ TEST_F(Story, a_slow_replica_is_polled_until_the_attempt_times_out) {
   server_.clients = 1;
   look();
   server_.source_on = true;
-  tell(BarrierEnded{true});
+  notify(BarrierEnded{true});
   for (int i = 0; i < 90; ++i) {
     EXPECT_NE(find<Confirm>(look()), nullptr);
-    EXPECT_EQ(find<SetSource>(tell(Confirmed{false})), nullptr);
+    EXPECT_EQ(find<SetSource>(notify(Confirmed{false})), nullptr);
   }
   look(2s);
-  const Effects out = tell(Confirmed{.in_sync = false, .why_not = "access denied"});
+  const Effects out = notify(Confirmed{.in_sync = false, .why_not = "access denied"});
   EXPECT_NE(find<Say>(out)->text.find("access denied"), std::string::npos);
   ASSERT_NE(find<SetSource>(out), nullptr);
   EXPECT_FALSE(find<SetSource>(out)->on);
@@ -208,10 +208,10 @@ TEST_F(Story, the_right_to_acknowledge_is_bound_to_one_connection) {
   // The connection broke, and the server opened a new one.
   server_.acknowledges = false;
   now_ += 100ms;
-  Effects out = tell(server_);
+  Effects out = notify(server_);
   EXPECT_EQ(find<Acknowledge>(out), nullptr) << "by what the cluster said before the connection broke";
   ASSERT_NE(find<ReadCluster>(out), nullptr);
-  out = tell(cluster_);
+  out = notify(cluster_);
   for (int i = 0; i < 2 && find<Acknowledge>(out) == nullptr; ++i) out = look();
   ASSERT_NE(find<Acknowledge>(out), nullptr);
   EXPECT_TRUE(find<Acknowledge>(out)->on);
@@ -222,15 +222,15 @@ TEST_F(Story, with_two_databases_slow_cluster_reads_still_allow_acknowledging) {
   make_replica();
   server_.acknowledges = false;
   cluster_.notices["n2"] = {.kind = Notice::Kind::primary, .invites = "n1", .epoch = 1, .sequence = 0};
-  ASSERT_NE(find<ReadCluster>(tell(server_)), nullptr);
+  ASSERT_NE(find<ReadCluster>(notify(server_)), nullptr);
   const Time then = now_;
   now_ += 4s;
-  const Effects fresh = tell(cluster_);
+  const Effects fresh = notify(cluster_);
   ASSERT_NE(find<Acknowledge>(fresh), nullptr);
   EXPECT_LE(find<Acknowledge>(fresh)->until, then + 5s);
   ASSERT_NE(find<ReadCluster>(look(3s)), nullptr);
   now_ += 6s;
-  EXPECT_EQ(find<Acknowledge>(tell(cluster_)), nullptr);
+  EXPECT_EQ(find<Acknowledge>(notify(cluster_)), nullptr);
 }
 
 TEST_F(Story, with_three_databases_acknowledging_needs_a_fresh_cluster_read) {
@@ -238,14 +238,14 @@ TEST_F(Story, with_three_databases_acknowledging_needs_a_fresh_cluster_read) {
   make_replica();
   server_.acknowledges = false;
   cluster_.notices["n2"] = {.kind = Notice::Kind::primary, .invites = "n1", .epoch = 1, .sequence = 0};
-  const Effects asked = tell(server_);
+  const Effects asked = notify(server_);
   ASSERT_NE(find<ReadCluster>(asked), nullptr);
   const Time then = now_;
   now_ += 700ms;  // the answer took long
-  EXPECT_EQ(find<Acknowledge>(tell(cluster_)), nullptr);
-  ASSERT_NE(find<ReadCluster>(tell(server_)), nullptr);
+  EXPECT_EQ(find<Acknowledge>(notify(cluster_)), nullptr);
+  ASSERT_NE(find<ReadCluster>(notify(server_)), nullptr);
   now_ += 50ms;
-  const Effects fresh = tell(cluster_);
+  const Effects fresh = notify(cluster_);
   ASSERT_NE(find<Acknowledge>(fresh), nullptr);
   EXPECT_GT(find<Acknowledge>(fresh)->until, then + 700ms);
   EXPECT_LE(find<Acknowledge>(fresh)->until, then + 1200ms);
@@ -359,13 +359,13 @@ TEST_F(Story, a_lagging_replica_reports_coarse_lag_and_is_not_invited) {
   begin("e=1 q=0 p=n2 s=-");
   make_replica();
   look();
-  std::vector<unsigned> told;
+  std::vector<unsigned> reported;
   for (const unsigned behind : {5, 9, 10, 11, 15, 19, 20, 39, 45, 30, 12, 8, 6, 5, 4, 8}) {
     server_.behind = std::chrono::seconds(behind);
     const Effects out = look();
-    if (const auto* const publish = find<Publish>(out)) told.push_back(publish->notice.behind_s);
+    if (const auto* const publish = find<Publish>(out)) reported.push_back(publish->notice.behind_s);
   }
-  EXPECT_EQ(told, (std::vector<unsigned>{10, 20, 40, 20, 10, 0}));
+  EXPECT_EQ(reported, (std::vector<unsigned>{10, 20, 40, 20, 10, 0}));
   begin("e=1 q=0 p=n1 s=-");
   make_primary();
   replica_streams(1);
@@ -414,9 +414,9 @@ TEST_F(Story, an_operators_override_counts_only_for_its_record) {
   server_ = {.alive = true, .answers = true, .writable = true, .source_on = true, .longest_wait = 1100ms};
   cluster_.members = {"n1"};
   look(1s);
-  tell(OperatorConfirmation{parse_record("e=1 q=0 p=n1 s=n2").value()});
+  notify(OperatorConfirmation{parse_record("e=1 q=0 p=n1 s=n2").value()});
   for (int i = 0; i < 30; ++i) EXPECT_EQ(find<WriteRecord>(look()), nullptr);
-  Effects out = tell(OperatorConfirmation{coordinator_->record()});
+  Effects out = notify(OperatorConfirmation{coordinator_->record()});
   for (int i = 0; i < 30 && find<WriteRecord>(out) == nullptr; ++i) out = look();
   EXPECT_NE(find<WriteRecord>(out), nullptr);
 }

@@ -107,9 +107,9 @@ TEST_F(ProofStory, a_replica_that_looks_like_an_outsider_gets_in_sync) {
   replica_streams(1);
   server_ = {.answers = true, .writable = true, .clients = 1, .readers = {outsider(1)}};
   ASSERT_NE(find<CommitBarrier>(run(1s)), nullptr);
-  tell(BarrierEnded{true});
+  notify(BarrierEnded{true});
   ASSERT_NE(find<Confirm>(run(200ms)), nullptr);
-  const Effects confirmed = tell(Confirmed{true});
+  const Effects confirmed = notify(Confirmed{true});
   written(*find<WriteRecord>(confirmed));
   EXPECT_EQ(find<WriteRecord>(run(10s)), nullptr);
   EXPECT_EQ(notice_.outsiders, "");
@@ -122,9 +122,9 @@ TEST_F(ProofStory, without_a_majority_writes_wait_until_the_replica_leaves) {
   server_.clients = 1;  // the doubt outlasts its cause
   EXPECT_EQ(find<WriteRecord>(run(10s)), nullptr);
   EXPECT_TRUE(server_.holds_writes);
-  const Notice told = notice_;
+  const Notice reported = notice_;
   follow_in_sync();
-  cluster_.notices["n2"] = told;
+  cluster_.notices["n2"] = reported;
   run(2s);
   EXPECT_EQ(cluster_.shared->in_sync, "");
 }

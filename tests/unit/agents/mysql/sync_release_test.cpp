@@ -46,7 +46,7 @@ TEST_F(ReleaseStory, an_unknown_or_refused_write_releases_no_writers) {
     Effects out = look();
     for (int i = 0; i < 50 && find<WriteRecord>(out) == nullptr; ++i) out = look();
     ASSERT_NE(find<WriteRecord>(out), nullptr);
-    const Effects after = tell(WriteEnded{.wanted = find<WriteRecord>(out)->wanted, .outcome = outcome});
+    const Effects after = notify(WriteEnded{.wanted = find<WriteRecord>(out)->wanted, .outcome = outcome});
     EXPECT_EQ(find<SetSource>(after), nullptr);
     EXPECT_EQ(coordinator_->state(), SyncState::stalled);
   }
@@ -64,7 +64,7 @@ TEST_F(ReleaseStory, a_release_that_was_only_read_must_be_rewritten_first) {
     const WriteRecord* const write = find<WriteRecord>(out);
     if (write == nullptr) continue;
     cluster_.shared = write->wanted;
-    EXPECT_EQ(find<SetSource>(tell(WriteEnded{.wanted = write->wanted, .outcome = Outcome::unknown})), nullptr);
+    EXPECT_EQ(find<SetSource>(notify(WriteEnded{.wanted = write->wanted, .outcome = Outcome::unknown})), nullptr);
   }
   EXPECT_GT(cluster_.shared->sequence, 2U) << "what was read is written once more";
   Effects out;

@@ -38,13 +38,13 @@ class Story : public ::testing::Test {
     coordinator_.emplace(SyncRules{.self = "n1", .durability = durability, .instances = instances}, own_, now_);
   }
 
-  Effects tell(const SyncEvent& event) { return coordinator_->step(now_, event); }
+  Effects notify(const SyncEvent& event) { return coordinator_->step(now_, event); }
   /// Advances the clock, reports the state of the server, and reports that of the cluster if the helper asks for it.
   Effects look(Duration later = 100ms) {
     now_ += later;
-    Effects out = tell(server_);
+    Effects out = notify(server_);
     if (find<ReadCluster>(out) != nullptr)
-      for (SyncEffect& more : tell(cluster_)) out.push_back(std::move(more));
+      for (SyncEffect& more : notify(cluster_)) out.push_back(std::move(more));
     return out;
   }
 
@@ -62,7 +62,7 @@ class Story : public ::testing::Test {
   /// Completes a write: from now on, the cluster has this record.
   Effects written(const WriteRecord& write) {
     cluster_.shared = write.wanted;
-    return tell(WriteEnded{.wanted = write.wanted, .outcome = Outcome::done});
+    return notify(WriteEnded{.wanted = write.wanted, .outcome = Outcome::done});
   }
 
   Time now_{1h};

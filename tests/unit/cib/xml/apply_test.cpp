@@ -28,14 +28,14 @@ class CibChange : public testing::Test {
     status_.nodes[node.uname] = node;
   }
 
-  Result<Changed> change(Request request) { return apply(document_, header_, status_, request, sunday); }
-  Changed done(Request request) {
+  Result<ChangeResult> change(Change request) { return apply(document_, header_, status_, request, sunday); }
+  ChangeResult done(Change request) {
     const auto result = change(std::move(request));
     EXPECT_TRUE(result) << result.error().what;
-    return result ? *result : Changed{};
+    return result ? *result : ChangeResult{};
   }
-  Configuration now(const Changed& changed) { return good(parse_configuration(changed.document)); }
-  Errc failure(Request request) {
+  Configuration now(const ChangeResult& changed) { return good(parse_configuration(changed.document)); }
+  Errc failure(Change request) {
     const auto result = change(std::move(request));
     EXPECT_FALSE(result);
     return result ? Errc{} : result.error().code;
@@ -54,12 +54,12 @@ class CibChange : public testing::Test {
 };
 
 TEST_F(CibChange, create_adds_to_a_section_and_raises_the_epoch) {
-  const Changed changed = done({.change = Change::create,
-                                .scope = "resources",
-                                .xml = dummy("d3"),
-                                .origin = "n1",
-                                .client = "cibadmin",
-                                .user = "root"});
+  const ChangeResult changed = done({.kind = ChangeKind::create,
+                                     .scope = "resources",
+                                     .xml = dummy("d3"),
+                                     .origin = "n1",
+                                     .client = "cibadmin",
+                                     .user = "root"});
   EXPECT_TRUE(changed.configuration);
   EXPECT_FALSE(changed.status);
   EXPECT_EQ(now(changed).version, (Version{0, 6, 0}));
@@ -74,32 +74,34 @@ TEST_F(CibChange, create_adds_to_a_section_and_raises_the_epoch) {
 }
 
 TEST_F(CibChange, create_takes_a_section_with_several_children) {
-  const Changed changed = done({.change = Change::create,
-                                .scope = "resources",
-                                .xml = "<resources>" + dummy("x") + dummy("y") + "</resources>"});
+  const ChangeResult changed = done({.kind = ChangeKind::create,
+                                     .scope = "resources",
+                                     .xml = "<resources>" + dummy("x") + dummy("y") + "</resources>"});
   EXPECT_EQ(primitives_of(now(changed)).size(), 4U);
 }
 
 TEST_F(CibChange, create_makes_a_section_that_the_schema_lets_be_absent) {
   const std::string set =
       R"(<meta_attributes id="rd"><nvpair id="rd1" name="resource-stickiness" value="1"/></meta_attributes>)";
-  EXPECT_EQ(now(done({.change = Change::create, .scope = "rsc_defaults", .xml = set})).resource_defaults.size(), 1U);
-  EXPECT_EQ(
-      now(done({.change = Change::create, .scope = "configuration", .xml = "<rsc_defaults>" + set + "</rsc_defaults>"}))
-          .resource_defaults.size(),
-      1U);
+  EXPECT_EQ(now(done({.kind = ChangeKind::create, .scope = "rsc_defaults", .xml = set})).resource_defaults.size(), 1U);
+  EXPECT_EQ(now(done({.kind = ChangeKind::create,
+                      .scope = "configuration",
+                      .xml = "<rsc_defaults>" + set + "</rsc_defaults>"}))
+                .resource_defaults.size(),
+            1U);
 }
 
 TEST_F(CibChange, create_puts_a_child_into_the_element_of_an_xpath) {
-  const Changed changed =
-      done({.change = Change::create, .xpath = "//primitive[@id='d2']", .xml = "<meta_attributes id=\"d2-m\"/>"});
+  const ChangeResult changed =
+      done({.kind = ChangeKind::create, .xpath = "//primitive[@id='d2']", .xml = "<meta_attributes id=\"d2-m\"/>"});
   EXPECT_EQ(find_primitive(now(changed), ResourceId{"d2"})->meta.size(), 1U);
-  EXPECT_EQ(failure({.change = Change::create, .xpath = "//primitive[@id='zz']", .xml = "<meta_attributes id=\"m\"/>"}),
-            Errc::not_found);
+  EXPECT_EQ(
+      failure({.kind = ChangeKind::create, .xpath = "//primitive[@id='zz']", .xml = "<meta_attributes id=\"m\"/>"}),
+      Errc::not_found);
 }
 
 TEST_F(CibChange, create_of_what_exists_is_refused) {
-  const auto result = change({.change = Change::create, .scope = "resources", .xml = dummy("d1")});
+  const auto result = change({.kind = ChangeKind::create, .scope = "resources", .xml = dummy("d1")});
   ASSERT_FALSE(result);
   EXPECT_TRUE(
       has_facts(result.error().what, {"<primitive id=\"d1\">", "/cib/configuration/resources/primitive[@id='d1']"}));
@@ -107,13 +109,13 @@ TEST_F(CibChange, create_of_what_exists_is_refused) {
 }
 
 TEST_F(CibChange, create_needs_a_known_scope_and_well_formed_xml) {
-  EXPECT_EQ(failure({.change = Change::create, .xml = dummy("d3")}), Errc::not_found);
-  EXPECT_EQ(failure({.change = Change::create, .scope = "nosuch", .xml = dummy("d3")}), Errc::schema);
-  EXPECT_EQ(failure({.change = Change::create, .scope = "resources", .xml = "<primitive id="}), Errc::invalid);
+  EXPECT_EQ(failure({.kind = ChangeKind::create, .xml = dummy("d3")}), Errc::not_found);
+  EXPECT_EQ(failure({.kind = ChangeKind::create, .scope = "nosuch", .xml = dummy("d3")}), Errc::schema);
+  EXPECT_EQ(failure({.kind = ChangeKind::create, .scope = "resources", .xml = "<primitive id="}), Errc::invalid);
 }
 
 TEST_F(CibChange, create_whose_result_is_not_a_valid_cib_is_refused) {
-  const auto result = change({.change = Change::create,
+  const auto result = change({.kind = ChangeKind::create,
                               .scope = "constraints",
                               .xml = R"(<rsc_location id="l" rsc="nope" node="n1" score="1"/>)"});
   ASSERT_FALSE(result);
@@ -122,8 +124,8 @@ TEST_F(CibChange, create_whose_result_is_not_a_valid_cib_is_refused) {
 }
 
 TEST_F(CibChange, modify_merges_attributes_and_children) {
-  const Changed changed =
-      done({.change = Change::modify,
+  const ChangeResult changed =
+      done({.kind = ChangeKind::modify,
             .scope = "resources",
             .xml = R"(<primitive id="d1" provider="heartbeat"><operations><op id="d1-mon" interval="5s"/>
                                 <op id="d1-start" name="start" interval="0"/></operations></primitive>)"});
@@ -137,49 +139,50 @@ TEST_F(CibChange, modify_merges_attributes_and_children) {
 }
 
 TEST_F(CibChange, modify_finds_an_element_by_its_id_wherever_it_is) {
-  const Changed changed =
-      done({.change = Change::modify, .xml = R"(<nvpair id="cib-bootstrap-options-stonith-enabled" value="true"/>)"});
+  const ChangeResult changed =
+      done({.kind = ChangeKind::modify, .xml = R"(<nvpair id="cib-bootstrap-options-stonith-enabled" value="true"/>)"});
   EXPECT_EQ(property(now(changed), "stonith-enabled"), "true");
 }
 
 TEST_F(CibChange, modify_of_what_is_missing_fails_unless_it_may_create) {
-  EXPECT_EQ(failure({.change = Change::modify, .scope = "resources", .xml = dummy("d7")}), Errc::not_found);
-  const Changed changed =
-      done({.change = Change::modify, .scope = "resources", .xml = dummy("d7"), .allow_create = true});
+  EXPECT_EQ(failure({.kind = ChangeKind::modify, .scope = "resources", .xml = dummy("d7")}), Errc::not_found);
+  const ChangeResult changed =
+      done({.kind = ChangeKind::modify, .scope = "resources", .xml = dummy("d7"), .allow_create = true});
   EXPECT_NE(find_primitive(now(changed), ResourceId{"d7"}), nullptr);
 }
 
 TEST_F(CibChange, modify_can_count_upwards) {
-  const Changed changed = done({.change = Change::modify, .xml = R"(<nvpair id="status-1-pingd" value="value++"/>)"});
+  const ChangeResult changed =
+      done({.kind = ChangeKind::modify, .xml = R"(<nvpair id="status-1-pingd" value="value++"/>)"});
   ASSERT_TRUE(changed.status);
   EXPECT_FALSE(changed.configuration);
   EXPECT_EQ(changed.document, document_);
   EXPECT_EQ(changed.status->nodes.at(NodeName{"n1"}).transient.at("pingd"), "101");
-  const Changed more =
-      done({.change = Change::modify, .xml = R"(<nvpair id="status-1-pingd" value="value+=INFINITY"/>)"});
+  const ChangeResult more =
+      done({.kind = ChangeKind::modify, .xml = R"(<nvpair id="status-1-pingd" value="value+=INFINITY"/>)"});
   EXPECT_EQ(more.status->nodes.at(NodeName{"n1"}).transient.at("pingd"), "INFINITY");
 }
 
 TEST_F(CibChange, that_changes_nothing_raises_no_version) {
-  const Changed changed = done({.change = Change::modify, .scope = "resources", .xml = dummy("d2")});
+  const ChangeResult changed = done({.kind = ChangeKind::modify, .scope = "resources", .xml = dummy("d2")});
   EXPECT_FALSE(changed.configuration);
   EXPECT_FALSE(changed.status);
   EXPECT_EQ(changed.document, document_);
 }
 
 TEST_F(CibChange, replace_puts_the_new_element_into_the_old_ones_place) {
-  const Changed changed =
-      done({.change = Change::replace, .scope = "resources", .xml = R"(<primitive id="d1" class="lsb" type="x"/>)"});
+  const ChangeResult changed =
+      done({.kind = ChangeKind::replace, .scope = "resources", .xml = R"(<primitive id="d1" class="lsb" type="x"/>)"});
   const Configuration after = now(changed);
   EXPECT_EQ(id_of(after.resources.at(0)).value, "d1");
   EXPECT_EQ(std::get<Primitive>(after.resources[0]).standard, "lsb");
   EXPECT_TRUE(std::get<Primitive>(after.resources[0]).operations.empty());
-  EXPECT_EQ(failure({.change = Change::replace, .scope = "resources", .xml = dummy("zz")}), Errc::not_found);
+  EXPECT_EQ(failure({.kind = ChangeKind::replace, .scope = "resources", .xml = dummy("zz")}), Errc::not_found);
 }
 
 TEST_F(CibChange, replace_of_the_configuration_keeps_the_status) {
-  const Changed changed =
-      done({.change = Change::replace,
+  const ChangeResult changed =
+      done({.kind = ChangeKind::replace,
             .xml = "<configuration><crm_config/><nodes/><resources/><constraints/></configuration>"});
   EXPECT_TRUE(now(changed).resources.empty());
   EXPECT_FALSE(changed.status);
@@ -189,7 +192,7 @@ TEST_F(CibChange, replace_of_everything_never_brings_an_old_status_back) {
   const std::string saved =
       R"(<cib epoch="5" num_updates="3" admin_epoch="0"><configuration><crm_config/><nodes/><resources/>
       <constraints/></configuration><status><node_state id="9" uname="ghost" crmd="online"/></status></cib>)";
-  const Changed changed = done({.change = Change::replace, .xml = saved});
+  const ChangeResult changed = done({.kind = ChangeKind::replace, .xml = saved});
   EXPECT_EQ(now(changed).version, (Version{0, 6, 0}));
   EXPECT_FALSE(changed.status);
   EXPECT_NE(changed.document.find("validate-with=\"pacemaker-3.9\""), std::string::npos);
@@ -202,42 +205,43 @@ TEST_F(CibChange, replace_refuses_an_older_version_and_increments_a_newer_one) {
   };
   for (const char* older :
        {R"(epoch="4" num_updates="9" admin_epoch="0")", R"(epoch="5" num_updates="2" admin_epoch="0")"}) {
-    const auto result = change({.change = Change::replace, .xml = whole(older)});
+    const auto result = change({.kind = ChangeKind::replace, .xml = whole(older)});
     ASSERT_FALSE(result);
     EXPECT_EQ(exit_code_of(result.error()), 103);
   }
   EXPECT_EQ(
-      now(done({.change = Change::replace, .xml = whole(R"(epoch="9" num_updates="0" admin_epoch="0")")})).version,
+      now(done({.kind = ChangeKind::replace, .xml = whole(R"(epoch="9" num_updates="0" admin_epoch="0")")})).version,
       (Version{0, 10, 0}));
   EXPECT_EQ(
-      now(done({.change = Change::replace, .xml = whole(R"(epoch="0" num_updates="0" admin_epoch="1")")})).version,
+      now(done({.kind = ChangeKind::replace, .xml = whole(R"(epoch="0" num_updates="0" admin_epoch="1")")})).version,
       (Version{1, 1, 0}));
 }
 
 TEST_F(CibChange, erase_takes_the_first_element_whose_attributes_all_match) {
-  EXPECT_EQ(primitives_of(now(done({.change = Change::erase, .xml = "<primitive id=\"d2\"/>"}))).size(), 1U);
-  EXPECT_EQ(now(done({.change = Change::erase, .scope = "nodes", .xml = "<node uname=\"n1\"/>"})).nodes.size(), 1U);
-  EXPECT_EQ(now(done({.change = Change::erase,
+  EXPECT_EQ(primitives_of(now(done({.kind = ChangeKind::erase, .xml = "<primitive id=\"d2\"/>"}))).size(), 1U);
+  EXPECT_EQ(now(done({.kind = ChangeKind::erase, .scope = "nodes", .xml = "<node uname=\"n1\"/>"})).nodes.size(), 1U);
+  EXPECT_EQ(now(done({.kind = ChangeKind::erase,
                       .scope = "nodes",
                       .xml = "<nodes><node id=\"9\"/><node uname=\"n1\"/></nodes>"}))
                 .nodes.size(),
             1U);
-  EXPECT_FALSE(done({.change = Change::erase, .xml = "<primitive id=\"d2\" class=\"lsb\"/>"}).configuration);
-  EXPECT_FALSE(done({.change = Change::erase, .xml = "<primitive id=\"d9\"/>"}).configuration);
+  EXPECT_FALSE(done({.kind = ChangeKind::erase, .xml = "<primitive id=\"d2\" class=\"lsb\"/>"}).configuration);
+  EXPECT_FALSE(done({.kind = ChangeKind::erase, .xml = "<primitive id=\"d9\"/>"}).configuration);
 }
 
 TEST_F(CibChange, erase_by_xpath_takes_one_match_or_all) {
-  EXPECT_EQ(primitives_of(now(done({.change = Change::erase, .xpath = "//primitive"}))).size(), 1U);
+  EXPECT_EQ(primitives_of(now(done({.kind = ChangeKind::erase, .xpath = "//primitive"}))).size(), 1U);
   EXPECT_TRUE(
-      now(done({.change = Change::erase, .xpath = "//primitive | //op", .all_matches = true})).resources.empty());
-  EXPECT_FALSE(done({.change = Change::erase, .xpath = "//nothing"}).configuration);
-  EXPECT_EQ(failure({.change = Change::erase, .xpath = "/cib"}), Errc::invalid);
-  EXPECT_EQ(failure({.change = Change::erase, .xpath = "//resources"}), Errc::schema);
-  EXPECT_EQ(failure({.change = Change::erase, .xpath = "///["}), Errc::invalid);
+      now(done({.kind = ChangeKind::erase, .xpath = "//primitive | //op", .all_matches = true})).resources.empty());
+  EXPECT_FALSE(done({.kind = ChangeKind::erase, .xpath = "//nothing"}).configuration);
+  EXPECT_EQ(failure({.kind = ChangeKind::erase, .xpath = "/cib"}), Errc::invalid);
+  EXPECT_EQ(failure({.kind = ChangeKind::erase, .xpath = "//resources"}), Errc::schema);
+  EXPECT_EQ(failure({.kind = ChangeKind::erase, .xpath = "///["}), Errc::invalid);
 }
 
 TEST_F(CibChange, erase_of_a_node_state_touches_the_status_alone) {
-  const Changed changed = done({.change = Change::erase, .scope = "status", .xml = "<node_state uname=\"n1\"/>"});
+  const ChangeResult changed =
+      done({.kind = ChangeKind::erase, .scope = "status", .xml = "<node_state uname=\"n1\"/>"});
   ASSERT_TRUE(changed.status);
   EXPECT_TRUE(changed.status->nodes.empty());
   EXPECT_FALSE(changed.configuration);
@@ -245,7 +249,7 @@ TEST_F(CibChange, erase_of_a_node_state_touches_the_status_alone) {
 }
 
 TEST_F(CibChange, patch_of_a_transient_attribute_reaches_the_status) {
-  const Changed changed = done({.change = Change::patch, .xml = R"(<diff format="2"><change operation="create"
+  const ChangeResult changed = done({.kind = ChangeKind::patch, .xml = R"(<diff format="2"><change operation="create"
       path="/cib/status/node_state[@id='1']/transient_attributes[@id='1']/instance_attributes[@id='status-1']"
       position="0">
       <nvpair id="status-1-standby" name="standby" value="on"/></change></diff>)"});
@@ -263,68 +267,68 @@ TEST_F(CibChange, a_versioned_patch_applies_only_to_its_source_version) {
                        source, target);
   };
   const char* const current = R"(epoch="5" num_updates="3")";
-  const Changed changed = done({.change = Change::patch, .xml = patch(current, R"(epoch="8" num_updates="0")")});
+  const ChangeResult changed = done({.kind = ChangeKind::patch, .xml = patch(current, R"(epoch="8" num_updates="0")")});
   EXPECT_EQ(now(changed).version, (Version{0, 8, 0}));
   EXPECT_EQ(primitives_of(now(changed)).size(), 1U);
-  EXPECT_EQ(
-      failure({.change = Change::patch, .xml = patch(R"(epoch="4" num_updates="3")", R"(epoch="8" num_updates="0")")}),
-      Errc::old_version);
-  EXPECT_EQ(failure({.change = Change::patch, .xml = patch(current, current)}), Errc::old_version);
-  EXPECT_EQ(
-      failure({.change = Change::patch, .xml = patch(R"(epoch="7" num_updates="0")", R"(epoch="8" num_updates="0")")}),
-      Errc::refused);
+  EXPECT_EQ(failure({.kind = ChangeKind::patch,
+                     .xml = patch(R"(epoch="4" num_updates="3")", R"(epoch="8" num_updates="0")")}),
+            Errc::old_version);
+  EXPECT_EQ(failure({.kind = ChangeKind::patch, .xml = patch(current, current)}), Errc::old_version);
+  EXPECT_EQ(failure({.kind = ChangeKind::patch,
+                     .xml = patch(R"(epoch="7" num_updates="0")", R"(epoch="8" num_updates="0")")}),
+            Errc::refused);
 }
 
 TEST_F(CibChange, an_inapplicable_patch_is_refused_and_names_the_change) {
-  const auto result = change({.change = Change::patch, .xml = R"(<diff format="2">
+  const auto result = change({.kind = ChangeKind::patch, .xml = R"(<diff format="2">
       <change operation="delete" path="/cib/configuration/resources/primitive[@id='d1']"/>
       <change operation="create" path="/cib/configuration/nope" position="0"><x/></change></diff>)"});
   ASSERT_FALSE(result);
   EXPECT_TRUE(has_facts(result.error().what, {"create", "'/cib/configuration/nope'"}));
   EXPECT_EQ(exit_code_of(result.error()), 1);
   for (const char* bad : {"<foo/>", "<diff/>", "<diff format=\"1\"/>"}) {
-    EXPECT_EQ(failure({.change = Change::patch, .xml = bad}), Errc::invalid) << bad;
+    EXPECT_EQ(failure({.kind = ChangeKind::patch, .xml = bad}), Errc::invalid) << bad;
   }
   for (const char* bad :
        {"<change operation=\"frob\" path=\"/cib\"/>", "<change operation=\"delete\" path=\"/cib\"/>",
         "<change operation=\"move\" path=\"/cib\" position=\"1\"/>", "<change operation=\"modify\" path=\"/cib\"/>",
         "<change operation=\"create\" path=\"/cib\"/>"}) {
-    EXPECT_EQ(failure({.change = Change::patch, .xml = std::string("<diff format=\"2\">") + bad + "</diff>"}),
+    EXPECT_EQ(failure({.kind = ChangeKind::patch, .xml = std::string("<diff format=\"2\">") + bad + "</diff>"}),
               Errc::refused)
         << bad;
   }
 }
 
 TEST_F(CibChange, bump_raises_the_epoch_alone) {
-  const Changed changed = done({.change = Change::bump});
+  const ChangeResult changed = done({.kind = ChangeKind::bump});
   EXPECT_TRUE(changed.configuration);
   EXPECT_EQ(now(changed).version, (Version{0, 6, 0}));
 }
 
 TEST_F(CibChange, of_the_version_itself_may_only_rise) {
-  EXPECT_EQ(now(done({.change = Change::modify, .xml = "<cib admin_epoch=\"3\"/>"})).version, (Version{3, 5, 0}));
-  EXPECT_EQ(failure({.change = Change::modify, .xml = "<cib epoch=\"3\"/>"}), Errc::old_version);
+  EXPECT_EQ(now(done({.kind = ChangeKind::modify, .xml = "<cib admin_epoch=\"3\"/>"})).version, (Version{3, 5, 0}));
+  EXPECT_EQ(failure({.kind = ChangeKind::modify, .xml = "<cib epoch=\"3\"/>"}), Errc::old_version);
 }
 
 TEST_F(CibChange, upgrade_moves_to_the_newest_schema) {
   document_ = good(to_document(cib_of({.resources = dummy("a")}, "validate-with=\"pacemaker-3.4\"")));
-  const Changed changed = done({.change = Change::upgrade});
+  const ChangeResult changed = done({.kind = ChangeKind::upgrade});
   EXPECT_NE(changed.document.find("validate-with=\"pacemaker-3.9\""), std::string::npos);
   document_ = changed.document;
-  EXPECT_FALSE(done({.change = Change::upgrade}).configuration);
+  EXPECT_FALSE(done({.kind = ChangeKind::upgrade}).configuration);
 }
 
 TEST_F(CibChange, an_upgrade_keeps_a_newer_schema) {
-  document_ = done({.change = Change::modify, .xml = R"(<cib validate-with="pacemaker-4.0"/>)"}).document;
-  EXPECT_NE(done({.change = Change::upgrade}).document.find("pacemaker-4.0"), std::string::npos);
+  document_ = done({.kind = ChangeKind::modify, .xml = R"(<cib validate-with="pacemaker-4.0"/>)"}).document;
+  EXPECT_NE(done({.kind = ChangeKind::upgrade}).document.find("pacemaker-4.0"), std::string::npos);
 }
 
 TEST_F(CibChange, may_delete_the_status_but_not_the_configuration) {
-  EXPECT_EQ(failure({.change = Change::patch,
+  EXPECT_EQ(failure({.kind = ChangeKind::patch,
                      .xml = R"(<diff format="2"><change operation="delete" path="/cib/configuration"/></diff>)"}),
             Errc::schema);
-  const Changed changed = done(
-      {.change = Change::patch, .xml = R"(<diff format="2"><change operation="delete" path="/cib/status"/></diff>)"});
+  const ChangeResult changed = done(
+      {.kind = ChangeKind::patch, .xml = R"(<diff format="2"><change operation="delete" path="/cib/status"/></diff>)"});
   ASSERT_TRUE(changed.status);
   EXPECT_TRUE(changed.status->nodes.empty());
 }
@@ -338,13 +342,13 @@ TEST(CibAccess, an_xpath_does_not_leak_hidden_values) {
                     R"(<nvpair id="secret" name="password" value="swordfish"/></instance_attributes></primitive>)",
        .more = R"(<acls><acl_target id="ann"><role id="r"/></acl_target><acl_role id="r">)"
                R"(<acl_permission id="p" kind="write" xpath="//nodes"/></acl_role></acls>)"})));
-  for (const Change change : {Change::erase, Change::modify}) {
+  for (const ChangeKind change : {ChangeKind::erase, ChangeKind::modify}) {
     std::vector<std::string> answers;
     for (const std::string guess : {"s", "x"}) {
-      Request request;
-      request.change = change;
+      Change request;
+      request.kind = change;
       request.xpath = "//nvpair[@id='secret' and starts-with(@value,'" + guess + "')]";
-      request.xml = change == Change::erase ? "" : R"(<nvpair id="secret" name="password"/>)";
+      request.xml = change == ChangeKind::erase ? "" : R"(<nvpair id="secret" name="password"/>)";
       const auto done = apply_as({"ann"}, cib, {}, {}, request, sunday);
       answers.push_back(done ? "ok" : std::to_string(exit_code_of(done.error())));
       EXPECT_TRUE(!done || done->document == cib);
@@ -365,10 +369,10 @@ std::string with_acl(std::string_view permissions, const std::string& more = {})
 
 TEST(CibAccess, an_error_does_not_name_hidden_elements) {
   const std::string cib = with_acl(R"(<acl_permission id="p" kind="write" xpath="//constraints"/>)");
-  for (const Request& request :
-       {Request{.change = Change::erase, .scope = "resources", .xml = R"(<primitive type="Dummy"/>)"},
-        Request{.change = Change::replace, .scope = "resources", .xml = "<resources/>"},
-        Request{.change = Change::modify, .scope = "resources", .xml = R"(<primitive id="hidden" class="x"/>)"}}) {
+  for (const Change& request :
+       {Change{.kind = ChangeKind::erase, .scope = "resources", .xml = R"(<primitive type="Dummy"/>)"},
+        Change{.kind = ChangeKind::replace, .scope = "resources", .xml = "<resources/>"},
+        Change{.kind = ChangeKind::modify, .scope = "resources", .xml = R"(<primitive id="hidden" class="x"/>)"}}) {
     const auto done = apply_as({"ann"}, cib, {}, {}, request, sunday);
     ASSERT_FALSE(done) << request.xml;
     EXPECT_EQ(done.error().what.find("hidden"), std::string::npos) << done.error().what;
@@ -380,9 +384,9 @@ TEST(CibAccess, references_and_text_need_permission) {
   const std::string cib = with_acl(R"(<acl_permission id="p" kind="write" xpath="//nodes"/>)",
                                    R"(<tags><tag id="t"><obj_ref id="seen"/></tag></tags>)");
   const auto add = [&](std::string scope, std::string xml) {
-    return apply_as({"ann"}, cib, {}, {},
-                    {.change = Change::modify, .scope = std::move(scope), .xml = std::move(xml), .allow_create = true},
-                    sunday);
+    return apply_as(
+        {"ann"}, cib, {}, {},
+        {.kind = ChangeKind::modify, .scope = std::move(scope), .xml = std::move(xml), .allow_create = true}, sunday);
   };
   const auto tagged = add("tags", R"(<tag id="t"><obj_ref id="hidden"/></tag>)");
   ASSERT_FALSE(tagged);
@@ -391,9 +395,10 @@ TEST(CibAccess, references_and_text_need_permission) {
   EXPECT_TRUE(!said || said->document.find("words") == std::string::npos);
 }
 
-Result<Changed> modify_as_ann(const std::string& cib, std::string scope, std::string xml, const Status& status = {}) {
+Result<ChangeResult> modify_as_ann(const std::string& cib, std::string scope, std::string xml,
+                                   const Status& status = {}) {
   return apply_as({"ann"}, cib, {}, status,
-                  {.change = Change::modify, .scope = std::move(scope), .xml = std::move(xml), .allow_create = true},
+                  {.kind = ChangeKind::modify, .scope = std::move(scope), .xml = std::move(xml), .allow_create = true},
                   sunday);
 }
 
@@ -439,18 +444,17 @@ TEST(CibAccess, a_writer_of_properties_cannot_switch_acls_off) {
   for (const char* const xml : {R"(<nvpair id="o-a" value="false"/>)", R"(<nvpair id="o-a" name="other"/>)"})
     EXPECT_TRUE(is_denied(modify_as_ann(cib, "crm_config", xml))) << xml;
   for (const auto& [change, xml] :
-       {std::pair{Change::erase, R"(<cluster_property_set id="o"/>)"},
-        {Change::replace, "<crm_config/>"},
-        {Change::replace, R"(<cluster_property_set id="o"><nvpair id="f" name="enable-acl" value="false"/>)"
-                          R"(<nvpair id="o-a" name="enable-acl" value="true"/></cluster_property_set>)"},
-        {Change::replace,
+       {std::pair{ChangeKind::erase, R"(<cluster_property_set id="o"/>)"},
+        {ChangeKind::replace, "<crm_config/>"},
+        {ChangeKind::replace, R"(<cluster_property_set id="o"><nvpair id="f" name="enable-acl" value="false"/>)"
+                              R"(<nvpair id="o-a" name="enable-acl" value="true"/></cluster_property_set>)"},
+        {ChangeKind::replace,
          R"(<crm_config><cluster_property_set id="x"><nvpair id="f" name="enable-acl"/></cluster_property_set>)"
          R"(<cluster_property_set id="o"><nvpair id="o-a" name="enable-acl" value="true"/>)"
          "</cluster_property_set></crm_config>"},
-        {Change::patch, R"(<diff format="2"><change operation="delete" path="/cib/configuration/crm_config/)"
-                        R"(cluster_property_set[@id='o']"/></diff>)"}})
-    EXPECT_TRUE(
-        is_denied(apply_as({"ann"}, cib, {}, {}, {.change = change, .scope = "crm_config", .xml = xml}, sunday)))
+        {ChangeKind::patch, R"(<diff format="2"><change operation="delete" path="/cib/configuration/crm_config/)"
+                            R"(cluster_property_set[@id='o']"/></diff>)"}})
+    EXPECT_TRUE(is_denied(apply_as({"ann"}, cib, {}, {}, {.kind = change, .scope = "crm_config", .xml = xml}, sunday)))
         << xml;
   EXPECT_TRUE(modify_as_ann(cib, "crm_config",
                             R"(<cluster_property_set id="o"><nvpair id="m" )"
@@ -470,7 +474,7 @@ TEST(CibAccess, removing_status_needs_permission_for_all_of_it) {
                                    R"(<acl_permission id="d" kind="deny" xpath="//lrm_resource[@id='hidden']"/>)");
   EXPECT_TRUE(
       is_denied(apply_as({"ann"}, cib, {}, status_with({}),
-                         {.change = Change::erase, .scope = "status", .xml = R"(<node_state id="1"/>)"}, sunday)));
+                         {.kind = ChangeKind::erase, .scope = "status", .xml = R"(<node_state id="1"/>)"}, sunday)));
 }
 
 TEST(CibAccess, digests_are_hidden_together_with_any_parameter) {

@@ -43,7 +43,7 @@ Ran run(const std::string& command) {
 
 struct Case {
   const char* options;
-  Request request;
+  Change request;
 };
 
 const std::string start =
@@ -51,14 +51,14 @@ const std::string start =
             .resources = dummy("d1", R"(<operations><op id="d1-m" name="monitor" interval="10s"/></operations>)") +
                          dummy("d2")});
 
-Request request(Change change, std::string scope, std::string xml, bool allow_create = false) {
-  Request made{.change = change, .scope = std::move(scope), .xml = std::move(xml)};
+Change request(ChangeKind change, std::string scope, std::string xml, bool allow_create = false) {
+  Change made{.kind = change, .scope = std::move(scope), .xml = std::move(xml)};
   made.allow_create = allow_create;
   return made;
 }
 
-Request patch(const std::string& changes) {
-  return request(Change::patch, "", R"(<diff format="2">)" + changes + "</diff>");
+Change patch(const std::string& changes) {
+  return request(ChangeKind::patch, "", R"(<diff format="2">)" + changes + "</diff>");
 }
 
 class BesidePacemaker : public testing::Test {
@@ -140,19 +140,19 @@ TEST_F(BesidePacemaker, acls_give_the_same_rights) {
   const std::string cib =
       cib_of({.properties = enabled, .nodes = R"(<node id="1" uname="n1"/>)", .resources = resources, .more = acls});
   const std::vector<Case> changes = {
-      {"-M -c", request(Change::modify, "resources", R"(<primitive id="web" description="a"/>)", true)},
-      {"-M -c", request(Change::modify, "resources", R"(<primitive id="db" description="a"/>)", true)},
-      {"-M -c", request(Change::modify, "resources", R"(<primitive id="old" description="b"/>)", true)},
-      {"-M -c", request(Change::modify, "resources",
+      {"-M -c", request(ChangeKind::modify, "resources", R"(<primitive id="web" description="a"/>)", true)},
+      {"-M -c", request(ChangeKind::modify, "resources", R"(<primitive id="db" description="a"/>)", true)},
+      {"-M -c", request(ChangeKind::modify, "resources", R"(<primitive id="old" description="b"/>)", true)},
+      {"-M -c", request(ChangeKind::modify, "resources",
                         R"(<primitive id="web"><meta_attributes id="m"><nvpair id="n" name="a" value="b"/>)"
                         R"(</meta_attributes></primitive>)",
                         true)},
-      {"-C", request(Change::create, "resources", dummy("new"))},
-      {"-C", request(Change::create, "constraints", R"(<rsc_location id="l" rsc="web" node="n1" score="1"/>)")},
-      {"-C", request(Change::create, "acls", R"(<acl_target id="games"><role id="all"/></acl_target>)")},
-      {"-D", request(Change::erase, "resources", R"(<nvpair id="db-x"/>)")},
-      {"-D", request(Change::erase, "resources", R"(<primitive id="db"/>)")},
-      {"-M -c", request(Change::modify, "nodes", R"(<node id="1" uname="n1" description="a"/>)", true)}};
+      {"-C", request(ChangeKind::create, "resources", dummy("new"))},
+      {"-C", request(ChangeKind::create, "constraints", R"(<rsc_location id="l" rsc="web" node="n1" score="1"/>)")},
+      {"-C", request(ChangeKind::create, "acls", R"(<acl_target id="games"><role id="all"/></acl_target>)")},
+      {"-D", request(ChangeKind::erase, "resources", R"(<nvpair id="db-x"/>)")},
+      {"-D", request(ChangeKind::erase, "resources", R"(<primitive id="db"/>)")},
+      {"-M -c", request(ChangeKind::modify, "nodes", R"(<node id="1" uname="n1" description="a"/>)", true)}};
   for (const std::string user : {"nobody", "daemon", "sys", "bin", "mail", "news", "root"}) {
     const Caller caller{user, user == "news" ? std::vector<std::string>{"games"} : std::vector<std::string>{}};
     const auto ours = readable(cib, caller);
@@ -186,7 +186,7 @@ TEST_F(BesidePacemaker, each_sides_patches_lead_the_other_to_the_same_configurat
     EXPECT_EQ(theirs.rc, ours.empty() ? 0 : 1) << "seed " << seed;
     if (ours.empty()) continue;
     if (applied_by_them(from, theirs.output) == configuration_of(to)) {  // crm_diff sometimes omits a moved comment
-      const auto by_us = apply(from, {}, {}, {.change = Change::patch, .xml = theirs.output}, 0);
+      const auto by_us = apply(from, {}, {}, {.kind = ChangeKind::patch, .xml = theirs.output}, 0);
       ASSERT_TRUE(by_us) << "seed " << seed << ": " << by_us.error().what << theirs.output;
       EXPECT_EQ(configuration_of(by_us->document), configuration_of(to)) << "seed " << seed << theirs.output;
       ++theirs_compared;
@@ -200,40 +200,41 @@ TEST_F(BesidePacemaker, each_sides_patches_lead_the_other_to_the_same_configurat
 
 TEST_F(BesidePacemaker, edits_give_the_same_configuration_and_exit_code) {
   const Case cases[] = {
-      {"-C", request(Change::create, "resources", dummy("d3"))},
-      {"-C", request(Change::create, "resources", dummy("d1"))},
-      {"-C", request(Change::create, "resources", "<resources>" + dummy("x") + dummy("y") + "</resources>")},
-      {"-C", request(Change::create, "constraints", R"(<rsc_location id="l" rsc="no" node="n1" score="1"/>)")},
-      {"-C", request(Change::create, "constraints", R"(<rsc_location id="d1" rsc="d1" node="n1" score="1"/>)")},
-      {"-C", request(Change::create, "constraints", R"(<rsc_location id="l" rsc="d1" node="n1" score="x"/>)")},
-      {"-C", request(Change::create, "configuration", R"(<rsc_defaults><meta_attributes id="m"/></rsc_defaults>)")},
-      {"-M", request(Change::modify, "resources",
+      {"-C", request(ChangeKind::create, "resources", dummy("d3"))},
+      {"-C", request(ChangeKind::create, "resources", dummy("d1"))},
+      {"-C", request(ChangeKind::create, "resources", "<resources>" + dummy("x") + dummy("y") + "</resources>")},
+      {"-C", request(ChangeKind::create, "constraints", R"(<rsc_location id="l" rsc="no" node="n1" score="1"/>)")},
+      {"-C", request(ChangeKind::create, "constraints", R"(<rsc_location id="d1" rsc="d1" node="n1" score="1"/>)")},
+      {"-C", request(ChangeKind::create, "constraints", R"(<rsc_location id="l" rsc="d1" node="n1" score="x"/>)")},
+      {"-C", request(ChangeKind::create, "configuration", R"(<rsc_defaults><meta_attributes id="m"/></rsc_defaults>)")},
+      {"-M", request(ChangeKind::modify, "resources",
                      R"(<primitive id="d1" provider="heartbeat"><meta_attributes id="m"/></primitive>)")},
-      {"-M", request(Change::modify, "", R"(<op id="d1-m" interval="5s"/>)")},
-      {"-M", request(Change::modify, "resources", dummy("d7"))},
-      {"-M -c", request(Change::modify, "resources", dummy("d7"), true)},
-      {"-R", request(Change::replace, "resources", R"(<primitive id="d1" class="lsb" type="q"/>)")},
-      {"-R", request(Change::replace, "resources", "<resources>" + dummy("d9") + "</resources>")},
-      {"-R", request(Change::replace, "resources", dummy("zz"))},
+      {"-M", request(ChangeKind::modify, "", R"(<op id="d1-m" interval="5s"/>)")},
+      {"-M", request(ChangeKind::modify, "resources", dummy("d7"))},
+      {"-M -c", request(ChangeKind::modify, "resources", dummy("d7"), true)},
+      {"-R", request(ChangeKind::replace, "resources", R"(<primitive id="d1" class="lsb" type="q"/>)")},
+      {"-R", request(ChangeKind::replace, "resources", "<resources>" + dummy("d9") + "</resources>")},
+      {"-R", request(ChangeKind::replace, "resources", dummy("zz"))},
+      {"-R", request(ChangeKind::replace, "",
+                     "<configuration><crm_config/><nodes/><resources/><constraints/></configuration>")},
       {"-R",
-       request(Change::replace, "", "<configuration><crm_config/><nodes/><resources/><constraints/></configuration>")},
-      {"-R",
-       request(Change::replace, "", R"(<cib epoch="4" num_updates="0" admin_epoch="0" validate-with="pacemaker-3.9">
+       request(ChangeKind::replace, "", R"(<cib epoch="4" num_updates="0" admin_epoch="0" validate-with="pacemaker-3.9">
         <configuration><crm_config/><nodes/><resources/><constraints/></configuration></cib>)")},
-      {"-D", request(Change::erase, "", R"(<primitive id="d2"/>)")},
-      {"-D", request(Change::erase, "", R"(<primitive id="d2" class="lsb"/>)")},
-      {"-D", request(Change::erase, "nodes", R"(<node uname="n1"/>)")},
-      {"-D", request(Change::erase, "resources", R"(<resources><primitive id="d9"/><primitive id="d2"/></resources>)")},
-      {"-D", request(Change::erase, "", R"(<primitive id="d9"/>)")},
-      {"-C", request(Change::create, "nosuch", dummy("d3"))},
-      {"-M", request(Change::modify, "nosuch", dummy("d3"))},
-      {"-M", request(Change::modify, "nosuch", R"(<op id="d1-m" interval="5s"/>)")},
-      {"-M -c", request(Change::modify, "nosuch", dummy("d3"), true)},
-      {"-M -c", request(Change::modify, "nosuch", R"(<op id="d1-m" interval="5s"/>)", true)},
-      {"-R", request(Change::replace, "nosuch", dummy("d1"))},
-      {"-D", request(Change::erase, "nosuch", dummy("d1"))},
+      {"-D", request(ChangeKind::erase, "", R"(<primitive id="d2"/>)")},
+      {"-D", request(ChangeKind::erase, "", R"(<primitive id="d2" class="lsb"/>)")},
+      {"-D", request(ChangeKind::erase, "nodes", R"(<node uname="n1"/>)")},
+      {"-D",
+       request(ChangeKind::erase, "resources", R"(<resources><primitive id="d9"/><primitive id="d2"/></resources>)")},
+      {"-D", request(ChangeKind::erase, "", R"(<primitive id="d9"/>)")},
+      {"-C", request(ChangeKind::create, "nosuch", dummy("d3"))},
+      {"-M", request(ChangeKind::modify, "nosuch", dummy("d3"))},
+      {"-M", request(ChangeKind::modify, "nosuch", R"(<op id="d1-m" interval="5s"/>)")},
+      {"-M -c", request(ChangeKind::modify, "nosuch", dummy("d3"), true)},
+      {"-M -c", request(ChangeKind::modify, "nosuch", R"(<op id="d1-m" interval="5s"/>)", true)},
+      {"-R", request(ChangeKind::replace, "nosuch", dummy("d1"))},
+      {"-D", request(ChangeKind::erase, "nosuch", dummy("d1"))},
       {"-R",
-       request(Change::replace, "", R"(<cib epoch="3" num_updates="0" admin_epoch="0" validate-with="pacemaker-3.9">
+       request(ChangeKind::replace, "", R"(<cib epoch="3" num_updates="0" admin_epoch="0" validate-with="pacemaker-3.9">
         <configuration><crm_config/><nodes/><resources/><constraints/></configuration></cib>)")},
   };
   for (const Case& one : cases) compare(one);

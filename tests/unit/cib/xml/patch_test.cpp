@@ -87,7 +87,7 @@ TEST(Patch, turns_any_old_document_into_the_new_one) {
       ASSERT_EQ(from, to) << "seed " << seed;
       continue;
     }
-    const auto changed = apply(from, {}, {}, {.change = Change::patch, .xml = patch}, 0);
+    const auto changed = apply(from, {}, {}, {.kind = ChangeKind::patch, .xml = patch}, 0);
     ASSERT_TRUE(changed) << "seed " << seed << ": " << changed.error().what;
     ASSERT_EQ(good(query(changed->document, "configuration", "", false)), good(query(to, "configuration", "", false)))
         << "seed " << seed << "\n"

@@ -84,8 +84,8 @@ TEST(Schema, counts_what_is_referred_to_each_time) {
 TEST(Schema, refuses_new_unknown_set_attributes_but_reads_stored_ones) {
   const std::string set =
       "<rsc_order id='o'><resource_set id='s' sequental='false'><resource_ref id='a'/></resource_set></rsc_order>";
-  const Request add{.change = Change::create, .scope = "constraints", .xml = set};
-  const Request bump{.change = Change::bump};
+  const Change add{.kind = ChangeKind::create, .scope = "constraints", .xml = set};
+  const Change bump{.kind = ChangeKind::bump};
   const std::string sound = cib_of({.resources = dummy("a")});
   EXPECT_TRUE(
       has_facts(apply(sound, {}, {}, add, 0).error().what, {"<resource_set id=\"s\">", "line 1", "'sequental'"}));
@@ -97,7 +97,7 @@ TEST(Schema, refuses_new_unknown_set_attributes_but_reads_stored_ones) {
 
 TEST(Schema, refuses_names_that_are_paths_options_or_several_words) {
   const auto added = [](const std::string& resource, const std::string& header) {
-    return apply(cib_of({}, header), {}, {}, {.change = Change::create, .scope = "resources", .xml = resource}, 0);
+    return apply(cib_of({}, header), {}, {}, {.kind = ChangeKind::create, .scope = "resources", .xml = resource}, 0);
   };
   const std::string primitive =
       R"(<primitive id="{}" class="{}" provider="{}" type="{}"><operations><op id="o" name="{}"
@@ -123,7 +123,7 @@ TEST(Schema, refuses_names_that_are_paths_options_or_several_words) {
   const std::string stored = cib_of({.resources = with("a", "ocf", "p", "../sh", "start")});
   EXPECT_TRUE(parse_configuration(stored));
   EXPECT_FALSE(check_fully(stored));
-  EXPECT_TRUE(apply(stored, {}, {}, {.change = Change::bump}, 0));
+  EXPECT_TRUE(apply(stored, {}, {}, {.kind = ChangeKind::bump}, 0));
 }
 
 TEST(Schema, refuses_in_changes_what_an_earlier_version_ignored) {
@@ -147,11 +147,11 @@ TEST(Schema, refuses_in_changes_what_an_earlier_version_ignored) {
       {"constraints", "<rsc_order id='o'>" + set + lifetime + "</rsc_order>", {"<lifetime>", "<resource_set>"}}};
   const std::string sound = cib_of({.resources = dummy("a")});
   for (const auto& [section, xml, facts] : cases) {
-    const auto changed = apply(sound, {}, {}, {.change = Change::create, .scope = section, .xml = xml}, 0);
+    const auto changed = apply(sound, {}, {}, {.kind = ChangeKind::create, .scope = section, .xml = xml}, 0);
     EXPECT_TRUE(has_facts(changed ? "" : changed.error().what, facts));
     std::string stored = sound;
     stored.insert(stored.find(fmt::format("</{}>", section)), xml);
-    EXPECT_TRUE(apply(stored, {}, {}, {.change = Change::bump}, 0)) << xml;
+    EXPECT_TRUE(apply(stored, {}, {}, {.kind = ChangeKind::bump}, 0)) << xml;
   }
 }
 

@@ -28,8 +28,8 @@ class FakeDaemon : public DaemonLink {
   }
 
   void change(const std::string& xml, const std::string& scope) {
-    cib::Request request;
-    request.change = cib::Change::replace;
+    cib::Change request;
+    request.kind = cib::ChangeKind::replace;
     request.scope = scope;
     request.xml = xml;
     document = cib::apply(document, {}, status, request, 0).value().document;

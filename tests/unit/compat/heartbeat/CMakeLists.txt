@@ -1,2 +1,2 @@
 systole_test(heartbeat_test SOURCES files_test.cpp merge_test.cpp samples_test.cpp
-  USES heartbeat)
+  USES cluster_commands)

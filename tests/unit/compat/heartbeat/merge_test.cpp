@@ -31,7 +31,7 @@ HaMerge merged(const std::string& cib, const std::vector<HaElement>& wanted) {
   return result ? *result : HaMerge{};
 }
 
-std::string edited(const std::string& cib, const cib::Request& request) {
+std::string edited(const std::string& cib, const cib::Change& request) {
   const auto changed = cib::apply(*cib::to_document(cib), {}, {}, request, 0);
   EXPECT_TRUE(changed) << changed.error().what;
   return changed->document;
@@ -66,7 +66,7 @@ TEST(HeartbeatMerge, groups_can_exchange_their_members) {
   };
   const HaElement a = dummy("a"), b = dummy("b"), c = dummy("c"), d = dummy("d");
   std::string cib = merged(first_cib("x"), {group("g1", a, b), group("g2", c, d)}).cib;
-  cib = edited(cib, {.change = cib::Change::create,
+  cib = edited(cib, {.kind = cib::ChangeKind::create,
                      .scope = "constraints",
                      .xml = R"(<rsc_location id="mine" rsc="g1" node="n" score="7"/>)"});
   const HaMerge swapped = merged(cib, {group("g1", a, d), group("g2", c, b)});
@@ -80,8 +80,8 @@ TEST(HeartbeatMerge, groups_can_exchange_their_members) {
 TEST(HeartbeatMerge, changes_of_administrators_survive) {
   const std::string imported = merged(first_cib("x"), {dummy("one"), dummy("two"), dummy("three")}).cib;
   std::string cib =
-      edited(imported, {.change = cib::Change::replace, .scope = "resources", .xml = dummy("one", "mine").xml});
-  cib = edited(cib, {.change = cib::Change::erase, .xpath = "//primitive[@id='two']"});
+      edited(imported, {.kind = cib::ChangeKind::replace, .scope = "resources", .xml = dummy("one", "mine").xml});
+  cib = edited(cib, {.kind = cib::ChangeKind::erase, .xpath = "//primitive[@id='two']"});
   EXPECT_TRUE(merged(cib, {dummy("one"), dummy("two"), dummy("three")}).conflicts.empty()) << "the files are unchanged";
   const HaMerge result = merged(cib, {dummy("one", "new"), dummy("two", "new"), dummy("three", "new")});
   EXPECT_EQ(result.changed, (std::vector<std::string>{"three"}));
@@ -95,7 +95,7 @@ TEST(HeartbeatMerge, changes_of_administrators_survive) {
 
 TEST(HeartbeatMerge, what_others_created_is_not_overwritten) {
   const std::string cib =
-      edited(first_cib("x"), {.change = cib::Change::create, .scope = "resources", .xml = dummy("one").xml});
+      edited(first_cib("x"), {.kind = cib::ChangeKind::create, .scope = "resources", .xml = dummy("one").xml});
   const HaMerge result = merged(cib, {dummy("one", "new")});
   EXPECT_TRUE(result.empty());
   EXPECT_EQ(result.conflicts.size(), 1U);

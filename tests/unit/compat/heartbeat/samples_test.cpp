@@ -35,7 +35,7 @@ std::string text_in(const std::filesystem::path& path) {
 std::vector<Sample> samples() {
   std::vector<Sample> all;
   for (const auto& folder :
-       std::filesystem::directory_iterator(tests::source_folder() + "/tests/unit/tools/heartbeat/samples")) {
+       std::filesystem::directory_iterator(tests::source_folder() + "/tests/unit/compat/heartbeat/samples")) {
     if (!folder.is_directory()) continue;
     const auto& path = folder.path();
     all.push_back({path.filename(), text_in(path / "ha.cf"), text_in(path / "haresources"), text_in(path / "ha.cf.n2"),

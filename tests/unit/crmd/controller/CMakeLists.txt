@@ -1,1 +1,1 @@
-systole_test(unit_controller SOURCES chronicle_test.cpp core_stories_test.cpp core_test.cpp decider_test.cpp definition_test.cpp fencing_test.cpp lasting_test.cpp leaving_test.cpp run_test.cpp updates_test.cpp voters_test.cpp USES controller)
+systole_test(unit_controller SOURCES chronicle_test.cpp core_scenarios_test.cpp leader_machines_test.cpp core_machines_test.cpp core_test.cpp decider_test.cpp definition_test.cpp fencing_test.cpp lasting_test.cpp leaving_test.cpp action_graph_test.cpp updates_test.cpp voters_test.cpp USES controller)

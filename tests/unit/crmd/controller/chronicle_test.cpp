@@ -27,7 +27,7 @@ class ChronicleOfCores : public testing::Test {
     cluster_.run(5s);
   }
 
-  std::vector<wire::ChronicleEntry> told_by(std::uint32_t node, Happened what) {
+  std::vector<wire::ChronicleEntry> reported_by(std::uint32_t node, Happened what) {
     std::vector<wire::ChronicleEntry> found = cluster_.core(node).chronicle().entries();
     std::erase_if(found, [&](const wire::ChronicleEntry& entry) { return entry.what != what; });
     return found;
@@ -45,8 +45,8 @@ TEST_F(ChronicleOfCores, records_a_lost_node_and_the_outage_of_its_service) {
   runs_on_ = 0;
   cluster_.run(5s);
   ASSERT_EQ(runs_on_, other);
-  const auto lost = told_by(other, Happened::lost), out = told_by(other, Happened::out_of_service),
-             in = told_by(other, Happened::in_service);
+  const auto lost = reported_by(other, Happened::lost), out = reported_by(other, Happened::out_of_service),
+             in = reported_by(other, Happened::in_service);
   ASSERT_EQ(lost.size(), 1U);
   EXPECT_EQ(lost[0].node, fmt::format("n{}", victim));
   EXPECT_GE(lost[0].lasted_ms, 900);
@@ -67,7 +67,7 @@ TEST_F(ChronicleOfCores, a_node_learns_what_happened_while_it_was_away) {
   cluster_.start(victim);
   cluster_.run(5s);
   EXPECT_EQ(cluster_.core(victim).chronicle().entries(), cluster_.core(other).chronicle().entries());
-  EXPECT_EQ(told_by(victim, Happened::in_service).size(), 1U);
+  EXPECT_EQ(reported_by(victim, Happened::in_service).size(), 1U);
 }
 
 /// Values in a change may be secret.
@@ -75,7 +75,7 @@ TEST_F(ChronicleOfCores, records_user_and_id_of_changes_but_no_values) {
   const std::uint32_t asked = 3 - cluster_.leader();
   cluster_.change(asked, 7, R"(<nvpair id="db-passwd" value="hunter2"/>)", "ann");
   cluster_.run(1s);
-  const wire::ChronicleEntry last = told_by(asked, Happened::configured).back();
+  const wire::ChronicleEntry last = reported_by(asked, Happened::configured).back();
   EXPECT_EQ(last.why, "ann changed db-passwd");
   EXPECT_EQ(last.node, fmt::format("n{}", asked));
 }

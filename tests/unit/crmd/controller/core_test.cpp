@@ -31,8 +31,8 @@ class OneNode : public testing::Test {
       configuration.nodes.push_back({"1", NodeName{"n1"}, "", {}});
       return configuration;
     };
-    made.apply = [this](const std::string&, const cib::Header&, const cib::Status&, const cib::Request&,
-                        std::int64_t) -> Result<cib::Changed> { return refusal_; };
+    made.apply = [this](const std::string&, const cib::Header&, const cib::Status&, const cib::Change&,
+                        std::int64_t) -> Result<cib::ChangeResult> { return refusal_; };
     return made;
   }
 

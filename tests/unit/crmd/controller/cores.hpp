@@ -46,7 +46,7 @@ class Cores {
         .parse = [this](const std::string&) { return configuration; },
         .apply =
             [](const std::string& document, const auto&, const auto&, const auto& request, auto) {
-              return cib::Changed{document + request.xml, !request.xml.empty(), {}, {}};
+              return cib::ChangeResult{document + request.xml, !request.xml.empty(), {}, {}};
             },
         .prove = [witness](const std::string& text) { return witness ? "forged" : sum_of(text); },
         .is_proven = [](const std::string& text, const std::string& proof) { return proof == sum_of(text); }};
@@ -94,7 +94,7 @@ class Cores {
   }
 
   void change(std::uint32_t id, std::uint64_t client, std::string text, const std::string& user = "root") {
-    cib::Request request;
+    cib::Change request;
     request.xml = std::move(text);
     step(id, ClientRequest{client, wire::ipc::ChangeCib{request}, user});
   }
@@ -136,7 +136,7 @@ class Cores {
                        later(id, Gone{}, last_words);
                      },
                      [&](const Reconfigured& done) { refused[id] = done.refused; },
-                     [&](const membership::Note& note) { told[id] += note.text + "\n"; },
+                     [&](const membership::Note& note) { reported[id] += note.text + "\n"; },
                      [&](const executor::RunAgent& run) {
                        if (agent) later(id, AgentDone{run.call, agent(id, run)});
                      },
@@ -145,10 +145,10 @@ class Cores {
                        later(id, no_decisions ? Decided{question.number, {}, "it crashed"} : decider.answer(question),
                              decision_time);
                      },
-                     [&](const Try& change) {
-                       if (no_changes) return later(id, Tried{change.number, {}, Errc::refused, "it crashed"});
-                       cib::Changed changed{change.situation.document + change.request.xml, true, {}, {}};
-                       later(id, Tried{change.number, std::move(changed), {}, {}});
+                     [&](const CheckChange& change) {
+                       if (no_changes) return later(id, ChangeChecked{change.number, {}, Errc::refused, "it crashed"});
+                       cib::ChangeResult changed{change.situation.document + change.request.xml, true, {}, {}};
+                       later(id, ChangeChecked{change.number, std::move(changed), {}, {}});
                      },
                      [&](const Reply& reply) { replies[reply.client] = reply.reply; },
                      [&](const auto&) {},
@@ -188,7 +188,7 @@ class Cores {
   Time now{};
   cib::Configuration configuration;                   // the result of parsing any document
   std::map<std::uint64_t, wire::ipc::Reply> replies;  // by client
-  std::map<std::uint32_t, std::string> told;          // log messages, by node
+  std::map<std::uint32_t, std::string> reported;      // log messages, by node
   std::set<std::uint32_t> reexecuted;
   Duration decision_time = 1ms;
   bool is_split = false;                          // all packets are lost

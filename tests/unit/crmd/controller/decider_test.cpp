@@ -21,7 +21,9 @@ struct Decisions : testing::Test {
     cluster.agent = Cores::nothing_runs;
     cluster.run(5s);
   }
-  bool told(const char* what) const { return cluster.told.at(cluster.leader()).find(what) != std::string::npos; }
+  bool reported(const char* what) const {
+    return cluster.reported.at(cluster.leader()).find(what) != std::string::npos;
+  }
   std::vector<std::string> problems() {
     cluster.step(cluster.leader(), ClientRequest{99, wire::ipc::QueryCluster{}, "root"});
     return cluster.replies[99].cluster->problems;
@@ -36,12 +38,12 @@ TEST_F(Decisions, that_fail_start_nothing_and_name_the_last_change) {
   cluster.change(cluster.leader(), 1, "a");
   cluster.run(1s);
   EXPECT_EQ(cluster.replies[1].exit_code, 0);
-  EXPECT_FALSE(told("start vip"));
+  EXPECT_FALSE(reported("start vip"));
   ASSERT_EQ(problems().size(), 1U);
   EXPECT_TRUE(has_facts(problems().front(), {"it crashed", "version 0.7", "admin"}));
   cluster.no_decisions = false;
   cluster.run(6s);
-  EXPECT_TRUE(told("start vip"));
+  EXPECT_TRUE(reported("start vip"));
   const std::vector<std::string> left = problems();  // problems of the agent may remain
   EXPECT_TRUE(std::ranges::none_of(left, [](const auto& one) { return one.find("it crashed") != std::string::npos; }));
 }

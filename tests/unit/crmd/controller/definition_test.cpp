@@ -80,8 +80,9 @@ class Definitions : public testing::Test {
   }
   std::size_t transitions() const {
     std::size_t found = 0;
-    for (const auto& [node, told] : cluster.told)
-      for (std::size_t at = told.find("transition "); at != std::string::npos; at = told.find("transition ", at + 1))
+    for (const auto& [node, reported] : cluster.reported)
+      for (std::size_t at = reported.find("transition "); at != std::string::npos;
+           at = reported.find("transition ", at + 1))
         ++found;
     return found;
   }

@@ -137,7 +137,7 @@ TEST_F(ModeFencing, fences_an_expelled_node_although_its_guardian_has_dropped_al
   begin();
   cores.hold_disk(1);
   cores.change(2, 1, "a change that n1 cannot store");
-  while (cores.told[1].find("expelled by") == std::string::npos && cores.now < Time{} + 60s) cores.run(1ms);
+  while (cores.reported[1].find("expelled by") == std::string::npos && cores.now < Time{} + 60s) cores.run(1ms);
   ASSERT_EQ(calls, Calls{});
   cores.step(1, Dropped{"nothing is left"});
   cores.run(3s);
@@ -297,7 +297,7 @@ TEST_F(ModeFencing, a_leaving_follower_never_continues_alone) {
   cores.step(follower, Shutdown{});
   cores.run(15s);
   EXPECT_TRUE(cores.ended.contains(follower));
-  EXPECT_EQ(cores.told[follower].find("leads alone"), std::string::npos);
+  EXPECT_EQ(cores.reported[follower].find("leads alone"), std::string::npos);
 }
 
 struct WithoutNetwork : ModeFencing, testing::WithParamInterface<std::pair<cib::Pairs, cib::Pairs>> {

@@ -52,7 +52,7 @@ struct LastingTest : testing::Test {
     cores.run(3s);
   }
   bool says_all_are_stopped(std::uint32_t node) {
-    return cores.told[node].find("all resources on") != std::string::npos;
+    return cores.reported[node].find("all resources on") != std::string::npos;
   }
 
   Cores cores{3, membership::Mode::majority, {3}};
@@ -132,7 +132,7 @@ TEST_F(LastingTest, is_not_called_stopped_without_its_agents_word) {
   cores.start(1);
   cores.step(1, Dropped{});
   cores.run(10s);
-  EXPECT_FALSE(says_all_are_stopped(1)) << cores.told[1];
+  EXPECT_FALSE(says_all_are_stopped(1)) << cores.reported[1];
 }
 
 TEST_F(LastingTest, is_taken_over_when_an_expelled_node_reports_its_stop) {

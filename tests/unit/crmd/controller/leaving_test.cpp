@@ -96,7 +96,7 @@ TEST(Core, shutdown_waits_for_the_probe_of_an_inherited_resource) {
   cluster.step(node, Inherited{{{ResourceId{"deleted"}, {}, {"ocf:test:plain", {}}}}, cluster.now + 300ms});
   cluster.step(node, Shutdown{});
   cluster.run(1s);
-  ASSERT_TRUE(cluster.core(node).executor().looks());
+  ASSERT_TRUE(cluster.core(node).executor().checks());
   cluster.agent = [](std::uint32_t, const executor::RunAgent& run) {
     ADD_FAILURE() << run.action << " of a resource that does not run";
     return executor::Outcome{};

@@ -174,9 +174,9 @@ TEST_F(Redefined, an_active_resource_without_a_history_is_probed) {
   run(orphaned("stop"), 1);
   executor.forget_failures(ResourceId{"db"});
   ASSERT_TRUE(executor.history().empty());
-  const auto looks = only<RunAgent>(executor.look_at_unasked(at(now)));
-  ASSERT_EQ(looks.size(), 1U);
-  EXPECT_EQ(looks[0].environment.at("OCF_RESKEY_datadir"), "/old");
+  const auto checks = only<RunAgent>(executor.check_unasked(at(now)));
+  ASSERT_EQ(checks.size(), 1U);
+  EXPECT_EQ(checks[0].environment.at("OCF_RESKEY_datadir"), "/old");
 }
 
 /// The resource may still be active, but another probe would only delay its recovery.
@@ -186,7 +186,7 @@ TEST_F(Redefined, a_failed_monitor_is_not_followed_by_a_probe) {
   const auto again = only<RunAgent>(executor.tick(at(now + 10s)));
   static_cast<void>(executor.done(at(now + 10s), again.at(0).call, {off, cib::OpStatus::done, {}, 10ms}));
   EXPECT_FALSE(executor.active().empty());
-  EXPECT_TRUE(executor.look_at_unasked(at(now + 10s)).empty());
+  EXPECT_TRUE(executor.check_unasked(at(now + 10s)).empty());
 }
 
 TEST_F(Redefined, forgetting_a_resource_cancels_its_monitor) {

@@ -198,11 +198,11 @@ TEST(Executor, a_probe_falls_back_to_the_configured_definition) {
 TEST(Executor, probes_an_unrequested_inherited_resource_once_with_its_old_definition) {
   Executor executor(AgentEnvironment{});
   executor.inherit(left_by_an_earlier_life);
-  const auto runs = only<RunAgent>(executor.look_at_unasked(at(0s)));
+  const auto runs = only<RunAgent>(executor.check_unasked(at(0s)));
   ASSERT_EQ(runs.size(), 1U);
   EXPECT_EQ(runs[0].action, "monitor");
   EXPECT_EQ(runs[0].environment.at("OCF_RESKEY_datadir"), "/old");
-  EXPECT_TRUE(executor.look_at_unasked(at(0s)).empty());
+  EXPECT_TRUE(executor.check_unasked(at(0s)).empty());
   const auto reports = only<Report>(executor.done(at(1s), runs[0].call, ok()));
   ASSERT_EQ(reports.size(), 1U) << "the leader learns of it, and stops it";
   EXPECT_EQ(reports[0].provider, "heartbeat");
@@ -210,7 +210,7 @@ TEST(Executor, probes_an_unrequested_inherited_resource_once_with_its_old_defini
   Executor asked(AgentEnvironment{});
   asked.inherit(left_by_an_earlier_life);
   asked.request(at(0s), probe());
-  EXPECT_TRUE(asked.look_at_unasked(at(0s)).empty());
+  EXPECT_TRUE(asked.check_unasked(at(0s)).empty());
 }
 
 TEST(Executor, digests_cover_the_parameters_and_a_monitors_timeout) {

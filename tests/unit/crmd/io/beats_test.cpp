@@ -253,7 +253,7 @@ TEST_F(PatientBeats, every_packet_is_news_to_a_late_core) {
   EXPECT_TRUE(beats.is_news(now, second));
 }
 
-TEST_F(BeatsTest, without_patience_everything_is_news) {
+TEST_F(BeatsTest, without_timeout_everything_is_news) {
   core_says(said());
   wire::Packet packet;
   packet.from = peer;

@@ -218,15 +218,15 @@ TEST_F(GuardianClientTest, a_returning_crmd_learns_of_the_teardown_it_missed) {
   ASSERT_TRUE(run_until([&] { return ::waitpid(victim, &status, WNOHANG) == victim; }));
   victim = 0;
   // The guardian checks once more that the process has ended, and keeps the resource in its list until then.
-  guardian::State told;
-  for (const Time until = boot_time() + 10s; boot_time() < until && !(told.teardown && told.active.empty());) {
+  guardian::State reported;
+  for (const Time until = boot_time() + 10s; boot_time() < until && !(reported.teardown && reported.active.empty());) {
     Crmd next(*this);
     ASSERT_TRUE(run_until([&] { return !next.states.empty(); }));
-    told = next.states[0];
+    reported = next.states[0];
   }
-  EXPECT_TRUE(told.active.empty());
-  ASSERT_TRUE(told.teardown);
-  EXPECT_NE(told.teardown->text.find("db"), std::string::npos);
+  EXPECT_TRUE(reported.active.empty());
+  ASSERT_TRUE(reported.teardown);
+  EXPECT_NE(reported.teardown->text.find("db"), std::string::npos);
 }
 
 TEST_F(GuardianClientTest, an_orderly_end_ends_the_guardian_too) {

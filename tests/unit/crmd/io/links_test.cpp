@@ -98,10 +98,10 @@ TEST_F(LinksTest, a_packet_goes_from_one_node_to_the_other) {
 }
 
 TEST_F(LinksTest, the_core_is_told_once_until_it_takes) {
-  std::atomic<int> told = 0;
+  std::atomic<int> reported = 0;
   const std::map<NodeId, std::vector<std::string>> peers{{NodeId{1}, {"127.0.0.1"}}};
   const auto two = Links::open(NodeId{2}, {{"127.0.0.2", port(), ""}}, peers, Sealer({key_of(1)}), BeatTimes{}, log,
-                               [&] { ++told; });
+                               [&] { ++reported; });
   ASSERT_TRUE(two);
   const auto one = open("127.0.0.1");
   ASSERT_TRUE(one);
@@ -111,13 +111,13 @@ TEST_F(LinksTest, the_core_is_told_once_until_it_takes) {
     packet.seq = static_cast<std::uint64_t>(n);
     (*one)->transmit(NodeId{2}, 0, packet, never);
   }
-  ASSERT_TRUE(test::run_until(context, [&] { return told > 0; }));
+  ASSERT_TRUE(test::run_until(context, [&] { return reported > 0; }));
   std::this_thread::sleep_for(20ms);
-  EXPECT_EQ(told, 1);
+  EXPECT_EQ(reported, 1);
   came += taken(**two).size();
   packet.seq = 4;
   (*one)->transmit(NodeId{2}, 0, packet, never);
-  ASSERT_TRUE(test::run_until(context, [&] { return told == 2; }));
+  ASSERT_TRUE(test::run_until(context, [&] { return reported == 2; }));
   EXPECT_EQ(came + taken(**two).size(), 4u);
 }
 

@@ -21,7 +21,7 @@ std::uint64_t permitted_in(std::istream&& status) {
 }
 
 /// Returns 0 if everything is right, otherwise the number of the failed check.
-int drop_and_look(const std::string& file) {
+int drop_and_check(const std::string& file) {
   const std::uint64_t before = permitted_in(std::ifstream("/proc/self/status"));
   Log log;
   drop_capabilities(log);
@@ -37,7 +37,7 @@ TEST(Privileges, unneeded_ones_are_dropped_but_started_programs_regain_them) {
   if (::geteuid() != 0) GTEST_SKIP() << "needs root";
   const std::string file = testing::TempDir() + "systole-capabilities-" + std::to_string(::getpid());
   const pid_t child = ::fork();
-  if (child == 0) ::_exit(drop_and_look(file));
+  if (child == 0) ::_exit(drop_and_check(file));
   int status = 0;
   ASSERT_EQ(::waitpid(child, &status, 0), child);
   EXPECT_EQ(status, 0) << "step " << WEXITSTATUS(status);

@@ -78,7 +78,7 @@ class Cluster {
           step(id, VoteStored{vote});
         });
       } else {
-        told[id].emplace_back(now, std::move(effect));
+        reported[id].emplace_back(now, std::move(effect));
       }
     }
   }
@@ -116,22 +116,22 @@ class Cluster {
   /// Returns when node `id` first caused an effect of type T for which `which` is true.
   template <class T>
   std::optional<Time> when(std::uint32_t id, const std::function<bool(const T&)>& which = {}) const {
-    const auto found = told.find(id);
-    if (found == told.end()) return std::nullopt;
+    const auto found = reported.find(id);
+    if (found == reported.end()) return std::nullopt;
     for (const auto& [at, effect] : found->second)
       if (const auto* it = std::get_if<T>(&effect); it != nullptr && (!which || which(*it))) return at;
     return std::nullopt;
   }
   std::string notes(std::uint32_t id) const {
     std::string text;
-    if (const auto found = told.find(id); found != told.end())
+    if (const auto found = reported.find(id); found != reported.end())
       for (const auto& [at, effect] : found->second)
         if (const auto* note = std::get_if<Note>(&effect)) text += note->text + "\n";
     return text;
   }
   std::vector<std::string> delivered(std::uint32_t id) const {
     std::vector<std::string> messages;
-    if (const auto found = told.find(id); found != told.end())
+    if (const auto found = reported.find(id); found != reported.end())
       for (const auto& [at, effect] : found->second)
         if (const auto* message = std::get_if<Deliver>(&effect)) messages.push_back(message->message);
     return messages;
@@ -143,7 +143,7 @@ class Cluster {
   std::set<std::uint32_t> damaged;       // nodes whose documents replace damaged ones
   std::set<std::uint32_t> without_vote;  // nodes that have lost the file with their vote
   std::vector<Transmit> on_wire;
-  std::map<std::uint32_t, std::vector<std::pair<Time, Effect>>> told;
+  std::map<std::uint32_t, std::vector<std::pair<Time, Effect>>> reported;
   std::function<bool(const Transmit&)> lose;
   std::set<std::size_t> cut_links;
   std::set<std::uint32_t> stopped;  // their timers do not run (SIGSTOP); packets still arrive unless `lose` drops them

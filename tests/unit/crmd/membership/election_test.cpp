@@ -146,7 +146,7 @@ TEST(Election, a_late_vote_request_from_the_leader_changes_nothing) {
   ASSERT_EQ(cluster.leader(), late->packet.from.value);
   ASSERT_EQ(cluster.node(1).term(), (Term{late->packet.ballot->number, late->packet.from}));
   const auto changes = [&] {
-    return std::ranges::count_if(cluster.told[1],
+    return std::ranges::count_if(cluster.reported[1],
                                  [](const auto& one) { return std::holds_alternative<LeaderChanged>(one.second); });
   };
   const auto before = changes();
@@ -188,7 +188,7 @@ TEST(Election, in_mode_none_the_survivor_leads_after_storing_its_vote) {
   cluster.start_all();
   cluster.run(3s);
   const std::uint32_t old = cluster.leader(), survivor = 3 - old;
-  cluster.told.clear();
+  cluster.reported.clear();
   cluster.power_off(old);
   cluster.run(2s);
   const auto lost = cluster.when<PeerLost>(survivor);

@@ -138,7 +138,7 @@ TEST(Lease, is_over_for_lost_nodes_but_awaited_for_restarted_ones) {
   cluster.start_all();
   cluster.run(3s);
   const std::uint32_t leader = cluster.leader(), follower = other_than(leader, 3);
-  cluster.told.clear();
+  cluster.reported.clear();
   cluster.power_off(follower);
   cluster.run(20ms);
   cluster.start(follower);
@@ -147,7 +147,7 @@ TEST(Lease, is_over_for_lost_nodes_but_awaited_for_restarted_ones) {
     return lost.peer == NodeId{follower} && lost.released > cluster.now + 900ms;
   });
   EXPECT_TRUE(restarted.has_value());
-  cluster.told.clear();
+  cluster.reported.clear();
   cluster.power_off(follower);
   cluster.run(1200ms);
   const auto silent = cluster.when<PeerLost>(
@@ -198,7 +198,7 @@ TEST(Lease, from_the_previous_leader_is_awaited_for_newly_lost_nodes) {
   ASSERT_TRUE(cluster.node(next).up().contains(NodeId{silent}));
   const Time until = cluster.node(silent).lease_until();
   cluster.isolate(silent);
-  cluster.told.clear();
+  cluster.reported.clear();
   while (cluster.now < until && cluster.node(next).up().contains(NodeId{silent})) cluster.run(1ms);
   ASSERT_LT(cluster.now, until);
   EXPECT_TRUE(cluster

@@ -18,7 +18,7 @@ TEST(Membership, a_peer_is_lost_exactly_deadtime_after_its_last_packet) {
   Cluster cluster(2, Mode::none);
   cluster.start_all();
   cluster.run(3050ms);
-  cluster.told.clear();
+  cluster.reported.clear();
   Time last{};
   cluster.lose = [&](const Transmit& transmit) {
     if (transmit.to == NodeId{2}) last = cluster.now + Cluster::flight;
@@ -47,7 +47,7 @@ TEST(Membership, a_restarted_daemon_is_noticed_at_once_and_named) {
   cluster.run(3s);
   cluster.power_off(1);
   cluster.run(50ms);
-  cluster.told.clear();
+  cluster.reported.clear();
   cluster.start(1);
   cluster.run(10ms);
   const auto lost =
@@ -62,7 +62,7 @@ TEST(Membership, replayed_packets_are_counted_and_keep_no_peer_alive) {
   cluster.run(3s);
   const std::vector<Transmit> overheard = cluster.on_wire;
   cluster.power_off(1);
-  cluster.told.clear();
+  cluster.reported.clear();
   for (int i = 0; i < 30; ++i) {
     cluster.run(50ms);
     for (const Transmit& transmit : overheard)
@@ -82,7 +82,7 @@ TEST(Membership, a_replayed_hello_does_not_end_a_live_session) {
   cluster.power_off(1);
   cluster.start(1);
   cluster.run(3s);
-  cluster.told.clear();
+  cluster.reported.clear();
   cluster.step(2, PacketIn{0, hello});
   cluster.run(2s);
   EXPECT_FALSE(cluster.when<PeerLost>(2).has_value());
@@ -227,7 +227,7 @@ struct StoppedDaemon : testing::Test {
 TEST_F(StoppedDaemon, waits_to_hear_its_peer_before_taking_over) {
   ASSERT_NO_FATAL_FAILURE(stop(false));
   cluster.lose = {};
-  cluster.told.clear();
+  cluster.reported.clear();
   cluster.run(1s);
   EXPECT_EQ(cluster.leader(), leader);
   EXPECT_NE(cluster.notes(follower).find("suspended"), std::string::npos);

@@ -94,7 +94,7 @@ TEST(Reconfigure, a_third_node_joins_a_running_pair_and_votes) {
   cluster.run(4s);
   const std::uint32_t leader = cluster.leader();
   ASSERT_NE(leader, 0U);
-  cluster.told.clear();
+  cluster.reported.clear();
   cluster.config().nodes = list(3);
   cluster.votes.resize(4);
   cluster.documents.resize(4, cluster.documents[1]);

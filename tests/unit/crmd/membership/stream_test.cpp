@@ -66,7 +66,7 @@ TEST(Stream, a_peer_is_lost_when_its_backlog_exceeds_the_limit) {
   Cluster cluster(2);
   cluster.start_all();
   cluster.run(3s);
-  cluster.told.clear();
+  cluster.reported.clear();
   for (std::size_t queued = 0; queued <= limits::stream_backlog_bytes_max; queued += 8 << 20)
     cluster.node(1).send(NodeId{2}, std::string(8 << 20, 'x'));
   cluster.step(1, Tick{});

@@ -35,7 +35,7 @@ Replica ready_leader() {
   Replica replica(a, 3, Mode::majority, document({2, b}, 7, "old"));
   replica.lead({3, a}, {a, b, c});
   replica.stored(replica.head().stamp);
-  replica.message(b, Kept{{3, a}, replica.head().stamp});
+  replica.message(b, Replicated{{3, a}, replica.head().stamp});
   return replica;
 }
 
@@ -47,7 +47,7 @@ TEST(Replica, a_new_leader_serves_once_a_majority_stores_its_stamp) {
   EXPECT_EQ(count<Send>(effects), 2U);
   EXPECT_FALSE(replica.ready());
   EXPECT_EQ(first<Ready>(replica.stored({{3, a}, 8})), nullptr);  // one disk of three
-  const auto safe = replica.message(c, Kept{{3, a}, {{3, a}, 8}});
+  const auto safe = replica.message(c, Replicated{{3, a}, {{3, a}, 8}});
   EXPECT_NE(first<Ready>(safe), nullptr);
   EXPECT_TRUE(replica.ready());
 }
@@ -55,8 +55,8 @@ TEST(Replica, a_new_leader_serves_once_a_majority_stores_its_stamp) {
 TEST(Replica, a_majority_commits_a_write_even_without_the_leaders_disk) {
   Replica replica = ready_leader();
   const auto proposed = replica.propose("new");
-  EXPECT_EQ(count<Committed>(replica.message(b, Kept{{3, a}, {{3, a}, proposed.index}})), 0U);
-  const auto safe = replica.message(c, Kept{{3, a}, {{3, a}, proposed.index}});
+  EXPECT_EQ(count<Committed>(replica.message(b, Replicated{{3, a}, {{3, a}, proposed.index}})), 0U);
+  const auto safe = replica.message(c, Replicated{{3, a}, {{3, a}, proposed.index}});
   ASSERT_NE(first<Committed>(safe), nullptr);
   EXPECT_EQ(first<Committed>(safe)->index, proposed.index);
 }
@@ -65,19 +65,19 @@ TEST(Replica, an_acknowledgement_of_another_term_counts_for_nothing) {
   Replica replica = ready_leader();
   const auto proposed = replica.propose("new");
   replica.stored({{3, a}, proposed.index});
-  EXPECT_EQ(count<Committed>(replica.message(b, Kept{{2, b}, {{2, b}, proposed.index}})), 0U);
-  EXPECT_EQ(count<Committed>(replica.message(b, Kept{{3, a}, {{2, b}, proposed.index}})), 0U);
-  EXPECT_EQ(count<Committed>(replica.message(b, Kept{{3, a}, {{3, a}, proposed.index + 5}})), 0U);  // never sent
+  EXPECT_EQ(count<Committed>(replica.message(b, Replicated{{2, b}, {{2, b}, proposed.index}})), 0U);
+  EXPECT_EQ(count<Committed>(replica.message(b, Replicated{{3, a}, {{2, b}, proposed.index}})), 0U);
+  EXPECT_EQ(count<Committed>(replica.message(b, Replicated{{3, a}, {{3, a}, proposed.index + 5}})), 0U);  // never sent
 }
 
 TEST(Replica, a_follower_acknowledges_after_storing_and_only_within_the_term) {
   Replica replica(b, 3, Mode::majority, {});
   replica.follow({3, a}, a);
-  const auto taken = replica.message(a, Keep{{3, a}, document({3, a}, 4, "x")});
+  const auto taken = replica.message(a, Replicate{{3, a}, document({3, a}, 4, "x")});
   EXPECT_NE(first<Store>(taken), nullptr);
   EXPECT_EQ(count<Send>(taken), 0U);
   ASSERT_NE(first<Send>(replica.stored({{3, a}, 4})), nullptr);
-  replica.message(a, Keep{{3, a}, document({3, a}, 5, "y")});
+  replica.message(a, Replicate{{3, a}, document({3, a}, 5, "y")});
   replica.follow({4, {}}, {});  // it voted in term 4 before the document was on its disk
   EXPECT_EQ(count<Send>(replica.stored({{3, a}, 5})), 0U);
 }
@@ -85,9 +85,9 @@ TEST(Replica, a_follower_acknowledges_after_storing_and_only_within_the_term) {
 TEST(Replica, a_follower_refuses_what_is_not_of_its_leaders_term) {
   Replica replica(b, 3, Mode::majority, {});
   replica.follow({3, a}, a);
-  EXPECT_TRUE(replica.message(c, Keep{{3, a}, document({3, a}, 4, "x")}).empty());  // not the leader
-  EXPECT_TRUE(replica.message(a, Keep{{2, a}, document({2, a}, 4, "x")}).empty());  // an older term
-  EXPECT_TRUE(replica.message(a, Keep{{3, a}, document({2, a}, 4, "x")}).empty());  // an older stamp
+  EXPECT_TRUE(replica.message(c, Replicate{{3, a}, document({3, a}, 4, "x")}).empty());  // not the leader
+  EXPECT_TRUE(replica.message(a, Replicate{{2, a}, document({2, a}, 4, "x")}).empty());  // an older term
+  EXPECT_TRUE(replica.message(a, Replicate{{3, a}, document({2, a}, 4, "x")}).empty());  // an older stamp
   EXPECT_TRUE(replica.head().document.empty());
 }
 
@@ -146,10 +146,10 @@ TEST(Replica, a_forsaken_member_is_awaited_again_after_catching_up) {
   EXPECT_FALSE(replica.ready()) << "b has not stored it";
   EXPECT_EQ(count<Ready>(replica.stored(replica.head().stamp)), 0U);
   EXPECT_EQ(count<Ready>(replica.forsake(b)), 1U);
-  replica.message(b, Kept{{3, a}, replica.head().stamp});
+  replica.message(b, Replicated{{3, a}, replica.head().stamp});
   const auto next = replica.propose("new");
   EXPECT_EQ(count<Committed>(replica.stored({{3, a}, next.index})), 0U);
-  EXPECT_EQ(count<Committed>(replica.message(b, Kept{{3, a}, {{3, a}, next.index}})), 1U);
+  EXPECT_EQ(count<Committed>(replica.message(b, Replicated{{3, a}, {{3, a}, next.index}})), 1U);
 }
 
 TEST(Replica, proposals_that_are_not_committed_are_dropped_with_the_leadership) {
@@ -172,7 +172,7 @@ TEST(Replica, a_leader_whose_disk_fails_no_longer_serves) {
 TEST(Replica, a_follower_retries_a_failed_store_and_then_acknowledges) {
   Replica replica(b, 3, Mode::majority, {});
   replica.follow({3, a}, a);
-  replica.message(a, Keep{{3, a}, document({3, a}, 4, "x")});
+  replica.message(a, Replicate{{3, a}, document({3, a}, 4, "x")});
   EXPECT_TRUE(replica.store_failed({{3, a}, 4}).empty());
   const auto again = replica.retry();
   ASSERT_NE(first<Store>(again), nullptr);
@@ -184,7 +184,7 @@ TEST(Replica, in_mode_none_the_older_diverged_document_is_set_aside) {
   // Both nodes had the document (1, a, 5). Then each of them led alone.
   Replica loser(a, 2, Mode::none, document({2, a}, 9, "mine", {{{1, a}, 5}}));
   loser.follow({3, b}, b);
-  const auto effects = loser.message(b, Keep{{3, b}, document({3, b}, 8, "theirs", {{{1, a}, 5}, {{2, b}, 7}})});
+  const auto effects = loser.message(b, Replicate{{3, b}, document({3, b}, 8, "theirs", {{{1, a}, 5}, {{2, b}, 7}})});
   ASSERT_NE(first<Aside>(effects), nullptr);
   EXPECT_EQ(first<Aside>(effects)->document.document, "mine");
   EXPECT_EQ(loser.head().document, "theirs");
@@ -194,7 +194,7 @@ TEST(Replica, an_ancestor_of_the_leaders_document_is_simply_replaced) {
   Replica follower(a, 2, Mode::none, document({2, a}, 9, "older", {{{1, a}, 5}}));
   follower.follow({4, b}, b);
   const auto effects =
-      follower.message(b, Keep{{4, b}, document({4, b}, 12, "newer", {{{1, a}, 5}, {{2, a}, 9}, {{3, b}, 10}})});
+      follower.message(b, Replicate{{4, b}, document({4, b}, 12, "newer", {{{1, a}, 5}, {{2, a}, 9}, {{3, b}, 10}})});
   EXPECT_EQ(first<Aside>(effects), nullptr);
   EXPECT_NE(first<Adopted>(effects), nullptr);
 }
@@ -202,7 +202,7 @@ TEST(Replica, an_ancestor_of_the_leaders_document_is_simply_replaced) {
 TEST(Replica, a_manually_installed_document_is_set_aside_for_the_leaders) {
   Replica follower(c, 3, Mode::majority, document({}, 0, "by hand"));
   follower.follow({3, a}, a);
-  EXPECT_NE(first<Aside>(follower.message(a, Keep{{3, a}, document({3, a}, 1, "the cluster's")})), nullptr);
+  EXPECT_NE(first<Aside>(follower.message(a, Replicate{{3, a}, document({3, a}, 1, "the cluster's")})), nullptr);
 }
 
 TEST(Replica, history_stays_bounded_and_still_identifies_ancestors) {

@@ -311,49 +311,49 @@ TEST(Guardian, reports_a_teardown_to_crmd_only_until_acknowledged) {
   Machine machine = with_lease_and({vip});
   machine.tick(1s);
   const auto effects = machine.at(1003ms, TeardownRan{true, ""});
-  ASSERT_NE(find<Tell>(effects), nullptr);
-  EXPECT_TRUE(find<Tell>(effects)->news.all_gone);
-  EXPECT_EQ(find<Tell>(effects)->news.at, start + 1s);
-  EXPECT_NE(find<Tell>(effects)->news.text.find("vip"), std::string::npos);
+  ASSERT_NE(find<Notify>(effects), nullptr);
+  EXPECT_TRUE(find<Notify>(effects)->news.all_gone);
+  EXPECT_EQ(find<Notify>(effects)->news.at, start + 1s);
+  EXPECT_NE(find<Notify>(effects)->news.text.find("vip"), std::string::npos);
   machine.at(1004ms, Heard{});
   machine.at(2s, CrmdGone{});
-  EXPECT_EQ(find<Tell>(machine.at(3s, CrmdHere{})), nullptr);
+  EXPECT_EQ(find<Notify>(machine.at(3s, CrmdHere{})), nullptr);
 }
 
 TEST(Guardian, reports_a_missed_teardown_when_crmd_connects) {
   Machine machine = with_lease_and({vip});
   machine.at(500ms, CrmdGone{});
   machine.tick(1s);
-  EXPECT_EQ(find<Tell>(machine.at(1003ms, TeardownRan{true, ""})), nullptr);
-  EXPECT_NE(find<Tell>(machine.at(5s, CrmdHere{})), nullptr);
+  EXPECT_EQ(find<Notify>(machine.at(1003ms, TeardownRan{true, ""})), nullptr);
+  EXPECT_NE(find<Notify>(machine.at(5s, CrmdHere{})), nullptr);
 }
 
 TEST(Guardian, reports_an_unacknowledged_teardown_to_the_next_crmd) {
   Machine machine = with_lease_and({vip});
   machine.tick(1s);
-  EXPECT_NE(find<Tell>(machine.at(1003ms, TeardownRan{true, ""})), nullptr);
+  EXPECT_NE(find<Notify>(machine.at(1003ms, TeardownRan{true, ""})), nullptr);
   machine.at(2s, CrmdGone{});
-  EXPECT_NE(find<Tell>(machine.at(3s, CrmdHere{})), nullptr);
+  EXPECT_NE(find<Notify>(machine.at(3s, CrmdHere{})), nullptr);
 }
 
 TEST(Guardian, reports_an_incomplete_teardown_once_and_its_completion_once) {
   Machine machine = with_lease_and({vip});
   machine.tick(1s);
   const auto first = machine.at(1020ms, TeardownRan{false, "process 7"});
-  ASSERT_NE(find<Tell>(first), nullptr);
-  EXPECT_FALSE(find<Tell>(first)->news.all_gone);
-  EXPECT_NE(find<Tell>(first)->news.text.find("process 7"), std::string::npos);
+  ASSERT_NE(find<Notify>(first), nullptr);
+  EXPECT_FALSE(find<Notify>(first)->news.all_gone);
+  EXPECT_NE(find<Notify>(first)->news.text.find("process 7"), std::string::npos);
   machine.tick(1120ms);
-  EXPECT_EQ(find<Tell>(machine.at(1140ms, TeardownRan{false, "process 7"})), nullptr);
+  EXPECT_EQ(find<Notify>(machine.at(1140ms, TeardownRan{false, "process 7"})), nullptr);
   machine.tick(1240ms);
   const auto last = machine.at(1250ms, TeardownRan{true, ""});
-  ASSERT_NE(find<Tell>(last), nullptr);
-  EXPECT_TRUE(find<Tell>(last)->news.all_gone);
+  ASSERT_NE(find<Notify>(last), nullptr);
+  EXPECT_TRUE(find<Notify>(last)->news.all_gone);
 }
 
 // ---- the watchdog
 
-constexpr Settings with_watchdog{.watchdog_timeout = 3s, .watchdog_patience = 1s};
+constexpr Settings with_watchdog{.watchdog_timeout = 3s, .starve_after = 1s};
 
 TEST(Guardian, the_watchdog_is_fed_three_times_within_its_timeout) {
   Machine machine(with_watchdog);

@@ -22,7 +22,7 @@
 namespace systole::guardian {
 namespace {
 
-constexpr Duration patience = 20s;
+constexpr Duration timeout = 20s;
 
 /// Returns true if a datagram from the loopback interface arrives at this address.
 bool answers(const Ip& ip) {
@@ -44,7 +44,7 @@ bool answers(const Ip& ip) {
 
 template <class Condition>
 bool becomes_true(const Condition& condition) {
-  for (const Time end = boot_time() + patience; boot_time() < end; ::usleep(5'000))
+  for (const Time end = boot_time() + timeout; boot_time() < end; ::usleep(5'000))
     if (condition()) return true;
   return false;
 }
@@ -62,8 +62,8 @@ struct LeaseFilterTest : testing::Test {
     if (::geteuid() != 0) GTEST_SKIP() << "only root may make a network";
   }
   /// Runs the story in a thread that has its own network namespace.
-  template <class Story>
-  static void in_own_network(const Story& story) {
+  template <class Incident>
+  static void in_own_network(const Incident& story) {
     std::thread([&story] {
       ASSERT_EQ(::unshare(CLONE_NEWNET), 0);
       ASSERT_EQ(std::system("ip link set lo up && ip address add 10.99.0.5/32 dev lo && "

@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <fstream>
 
+#include "common/base/systemd_unit.hpp"
 #include "common/base/time.hpp"
 
 namespace systole::guardian {

@@ -17,13 +17,13 @@ constexpr Condition well{Health::well, false}, lacking{Health::no_redundancy, fa
 
 class AlertScheduleTest : public testing::Test {
  protected:
-  AlertScheduleTest() { happens(1, Happened::told); }
+  AlertScheduleTest() { happens(1, Happened::reported); }
 
   void happens(std::int64_t at_s, Happened what, Health health = Health::well, const std::string& why = {}) {
     entries_.push_back({.at_ms = at_s * 1000,
                         .what = what,
                         .node = "n1",
-                        .resource = what == Happened::told ? "ann" : "",
+                        .resource = what == Happened::reported ? "ann" : "",
                         .why = why,
                         .rc = static_cast<std::int32_t>(health)});
   }
@@ -46,13 +46,13 @@ TEST_F(AlertScheduleTest, one_message_when_the_incident_is_over) {
   happens(102, Happened::done);
   happens(107, Happened::done);
   EXPECT_EQ(due(100, 200, well), 117);
-  happens(117, Happened::told);
+  happens(117, Happened::reported);
   EXPECT_EQ(due(117, 1000, well), 0);
 }
 
 TEST_F(AlertScheduleTest, a_retry_with_another_error_is_not_a_new_incident) {
   happens(100, Happened::failed, Health::well, "the server ended");
-  happens(110, Happened::told, Health::no_redundancy);
+  happens(110, Happened::reported, Health::no_redundancy);
   happens(190, Happened::failed, Health::well, "the disk is full");
   EXPECT_EQ(due(190, 400, lacking), 0);
   happens(400, Happened::lost);
@@ -80,7 +80,7 @@ TEST_F(AlertScheduleTest, what_people_did_themselves_is_not_told) {
 /// A replica may stop without any event, for example if a disk fills up.
 TEST_F(AlertScheduleTest, health_changes_are_reported_even_without_an_event) {
   EXPECT_EQ(due(100, 200, lacking), 110);
-  happens(110, Happened::told, Health::no_redundancy);
+  happens(110, Happened::reported, Health::no_redundancy);
   EXPECT_EQ(due(111, 500, lacking), 0);
   EXPECT_EQ(due(500, 600, well), 510);
 }
@@ -109,7 +109,7 @@ TEST_F(AlertScheduleTest, brief_returns_to_service_do_not_hide_an_outage) {
 TEST_F(AlertScheduleTest, a_repetition_does_not_delay_another_alarm) {
   for (std::int64_t second = 100; second < 500; second += 100) {
     happens(second, Happened::failed);
-    happens(second + 10, Happened::told);
+    happens(second + 10, Happened::reported);
   }
   happens(500, Happened::failed);
   EXPECT_EQ(due(500, 1000, well), 0);
@@ -119,7 +119,7 @@ TEST_F(AlertScheduleTest, a_repetition_does_not_delay_another_alarm) {
 
 TEST_F(AlertScheduleTest, each_recipient_has_its_own_news) {
   happens(100, Happened::lost);
-  happens(120, Happened::told);
+  happens(120, Happened::reported);
   EXPECT_EQ(AlertSchedule::informed(entries_, "ann").until_ms, 120'000);
   EXPECT_EQ(AlertSchedule::informed(entries_, "ben").until_ms, 0);
   schedule_.observe(well, 200'000);

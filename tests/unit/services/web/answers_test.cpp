@@ -49,7 +49,7 @@ TEST_F(AnswersTest, tell_when_a_service_was_missing) {
   ASSERT_EQ(state["outages"].size(), 2U);
   EXPECT_EQ(state["outages"][0]["to_ms"], now_ms - 4000);
   EXPECT_TRUE(state["outages"][1]["to_ms"].is_null()) << "it lasts";
-  EXPECT_FALSE(state["stories"].empty());
+  EXPECT_FALSE(state["incidents"].empty());
 }
 
 TEST_F(AnswersTest, say_so_if_crmd_does_not_answer) {

@@ -53,8 +53,8 @@ struct Said {
 };
 
 Said ask_over_tls(const Client& client, int newest = TLS1_3_VERSION) {
-  const timeval patience{.tv_sec = 30, .tv_usec = 0};
-  ::setsockopt(client.fd(), SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
+  const timeval timeout{.tv_sec = 30, .tv_usec = 0};
+  ::setsockopt(client.fd(), SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
   const std::unique_ptr<SSL_CTX, Release<SSL_CTX_free>> context(SSL_CTX_new(TLS_client_method()));
   SSL_CTX_set_security_level(context.get(), 0);  // allows old versions
   SSL_CTX_set_min_proto_version(context.get(), TLS1_VERSION);
@@ -80,10 +80,10 @@ class WithCertificate {
   WithCertificate() { ::signal(SIGPIPE, SIG_IGN); }  // the client writes to closed connections
 
   Files files_;
-  std::vector<std::string> told_;
+  std::vector<std::string> reported_;
   http::ServerCertificate certificate_ = *http::ServerCertificate::read(
       files_.path("c.pem"), files_.path("k.pem"),
-      [this](const Result<void>& read) { told_.push_back(read ? "new" : read.error().what); });
+      [this](const Result<void>& read) { reported_.push_back(read ? "new" : read.error().what); });
 };
 
 class EndpointHttps : protected WithCertificate, public EndpointService {
@@ -149,9 +149,9 @@ TEST_F(EndpointHttps, uses_a_renewed_certificate_once_both_files_are_replaced) {
   EXPECT_TRUE(is(renewed.answer, 200));
   EXPECT_NE(renewed.certificate, first);
   ask_over_tls(client());
-  ASSERT_EQ(told_.size(), 2U);
-  EXPECT_TRUE(has_facts(told_[0], {"k.pem", "c.pem"}));
-  EXPECT_EQ(told_[1], "new");
+  ASSERT_EQ(reported_.size(), 2U);
+  EXPECT_TRUE(has_facts(reported_[0], {"k.pem", "c.pem"}));
+  EXPECT_EQ(reported_[1], "new");
 }
 
 TEST(ServerCertificate, can_be_in_one_file_with_its_key) {

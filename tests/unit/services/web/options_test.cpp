@@ -22,7 +22,7 @@ TEST(EndpointOptions, without_any_it_listens_everywhere) {
   const Options options = parsed({});
   EXPECT_EQ(options.listen, std::vector<std::string>{"*:9200"});
   EXPECT_EQ(options.resource, "");
-  EXPECT_EQ(options.patience_ms, 1000U);
+  EXPECT_EQ(options.timeout_ms, 1000U);
 }
 
 TEST(EndpointOptions, listen_addresses_replace_the_default_and_may_be_repeated) {
@@ -33,18 +33,18 @@ TEST(EndpointOptions, listen_addresses_replace_the_default_and_may_be_repeated) 
 TEST(EndpointOptions, survive_a_round_trip_through_the_command_line) {
   for (const std::vector<std::string>& words : {std::vector<std::string>{},
                                                 {"--listen=127.0.0.1:1", "--listen=[::1]:2", "--resource=-x",
-                                                 "--patience=77", "--certificate=a b", "--key=c"}}) {
+                                                 "--timeout=77", "--certificate=a b", "--key=c"}}) {
     const Options once = parsed(words), again = parsed(words_of(once));
     EXPECT_EQ(again.listen, once.listen);
     EXPECT_EQ(again.resource, once.resource);
-    EXPECT_EQ(again.patience_ms, once.patience_ms);
+    EXPECT_EQ(again.timeout_ms, once.timeout_ms);
     EXPECT_EQ(again.certificate, once.certificate);
     EXPECT_EQ(again.key, once.key);
   }
 }
 
-TEST(EndpointOptions, a_patience_out_of_bounds_is_refused) {
-  for (const char* const word : {"--patience=0", "--patience=-1", "--patience=60001", "--patience=soon"})
+TEST(EndpointOptions, a_timeout_out_of_bounds_is_refused) {
+  for (const char* const word : {"--timeout=0", "--timeout=-1", "--timeout=60001", "--timeout=soon"})
     EXPECT_THROW(parsed({word}), CLI::ParseError) << word;
 }
 

@@ -79,7 +79,7 @@ class EndpointService : public testing::Test {
   ~EndpointService() override {
     context_.stop();
     thread_.join();
-    ::shutdown(gate_[0].get(), SHUT_RDWR);  // the desks have inherited it
+    ::shutdown(supervisor_[0].get(), SHUT_RDWR);  // the workers have inherited it
     gate_thread_.join();
     *hangs_ = false;
   }
@@ -88,8 +88,8 @@ class EndpointService : public testing::Test {
     EXPECT_EQ(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()), 0);
     return {Fd(ends[0]), Fd(ends[1])};
   }
-  /// Runs in a desk's process, which must not keep the test's connections open.
-  void sample(web::DeskKind /*kind*/, const Fd& socket) const {
+  /// Runs in a worker's process, which must not keep the test's connections open.
+  void sample(web::WorkerKind /*kind*/, const Fd& socket) const {
     ::dup2(socket.get(), STDIN_FILENO);
     ::close_range(3, ~0U, 0);
     while (web::read_request(STDIN_FILENO, 1)) {
@@ -114,14 +114,15 @@ class EndpointService : public testing::Test {
 
   std::atomic<bool>* const hangs_ =
       static_cast<std::atomic<bool>*>(::mmap(nullptr, 1, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0));
-  std::array<Fd, 2> gate_ = socket_pair();
-  std::thread gate_thread_{
-      [this] { web::run_gate(gate_[1], std::bind_front(&EndpointService::sample, this), [] { return true; }); }};
+  std::array<Fd, 2> supervisor_ = socket_pair();
+  std::thread gate_thread_{[this] {
+    web::run_supervisor(supervisor_[1], std::bind_front(&EndpointService::sample, this), [] { return true; });
+  }};
   Log log_;
   unsigned short port_ = 0;
   boost::asio::io_context context_{1};
   boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_{context_.get_executor()};
-  web::Site site_{context_, gate_[0].get(), {}, log_, 3s};
+  web::Site site_{context_, supervisor_[0].get(), {}, log_, 3s};
   web::HttpServer server_;
   std::thread thread_;
 };

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Tests what the server answers, with a gate that is a thread of the test.
+// Tests what the server answers, with a supervisor that is a thread of the test.
 #include "services/web/site.hpp"
 
 #include <fmt/format.h>
@@ -17,11 +17,11 @@ namespace systole::web {
 namespace {
 
 /// Accepts every password but "wrong", and repeats each request.
-void serve(DeskKind kind, const Fd& socket) {
-  const auto login = kind == DeskKind::user ? read_frame(socket.get(), request_bytes_max) : std::string();
+void serve(WorkerKind kind, const Fd& socket) {
+  const auto login = kind == WorkerKind::user ? read_frame(socket.get(), request_bytes_max) : std::string();
   if (!login) return;
   const bool wrong = login->find("wrong") != std::string::npos;
-  if (kind == DeskKind::user) write_frame(socket.get(), reply_text(wrong ? refusal(403, "no") : Reply{200, "{}"}));
+  if (kind == WorkerKind::user) write_frame(socket.get(), reply_text(wrong ? refusal(403, "no") : Reply{200, "{}"}));
   while (const auto request = read_frame(socket.get(), request_bytes_max)) {
     if (request->find("die") != std::string::npos) return;
     write_frame(socket.get(), reply_text({200, *request}));
@@ -34,14 +34,14 @@ class SiteTest : public testing::Test {
     std::array<int, 2> ends{};
     EXPECT_EQ(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()), 0);
     theirs_.reset(ends[0]);
-    gate_ = std::thread([ours = Fd(ends[1])]() mutable { run_gate(ours, serve, [] { return true; }); });
+    supervisor_ = std::thread([ours = Fd(ends[1])]() mutable { run_supervisor(ours, serve, [] { return true; }); });
     site_.emplace(context_, theirs_.get(), std::map<std::string, Response>{{"/", {.body = "the page"}}}, log_);
     log_.add(make_capture_sink(lines_));
   }
   ~SiteTest() override {
     site_.reset();
-    ::shutdown(theirs_.get(), SHUT_RDWR);  // the desks have inherited it
-    gate_.join();
+    ::shutdown(theirs_.get(), SHUT_RDWR);  // the workers have inherited it
+    supervisor_.join();
   }
   Response ask(Request request) {
     std::optional<Response> got;
@@ -73,7 +73,7 @@ class SiteTest : public testing::Test {
   Log log_;
   boost::asio::io_context context_;
   Fd theirs_;
-  std::thread gate_;
+  std::thread supervisor_;
   std::optional<Site> site_;
 };
 

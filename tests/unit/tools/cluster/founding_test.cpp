@@ -68,7 +68,7 @@ class Ear {
   /// Waits until the output has the command that a person copies, and returns the token in it.
   std::string token() const {
     for (int i = 0; i < 1'000; ++i, ::usleep(10'000))
-      if (const std::string text = all(); heard("systole join ") && text.ends_with("\n\n"))
+      if (const std::string text = all(); text.find("\n\n", text.find("| systole join ")) != std::string::npos)
         return text.substr(text.find("echo ") + 5, 34);
     return "";
   }
@@ -103,7 +103,7 @@ struct Waiting {
   std::future<int> code;
   std::string before;
 
-  explicit Waiting(Duration patience = 60s) {
+  explicit Waiting(Duration timeout = 60s) {
     Ear quiet;
     EXPECT_EQ(init(quiet.console(), one_node(folder)), 0) << quiet.all();
     before = content(folder / "cluster.conf");
@@ -112,8 +112,8 @@ struct Waiting {
     options.paths.run_directory = folder.path();
     options.node = "n1";
     options.port = at.port;
-    options.patience = patience;
-    options.proof_patience = 60s;
+    options.timeout = timeout;
+    options.proof_timeout = 60s;
     code = std::async(std::launch::async, [this, options] { return invite(ear.console(), options); });
   }
   invite::Conversation connect() const {

@@ -83,7 +83,7 @@ TEST(Agreement, of_all_commands_on_a_replica_that_cannot_take_over) {
 
     EXPECT_EQ(status.exit_code(), scenario.exit_code);
     EXPECT_EQ(mysql_status_code(view), scenario.exit_code) << mysql_status;
-    EXPECT_EQ(waits.code, status.healing.empty() ? scenario.exit_code : 124) << waits.text;
+    EXPECT_EQ(waits.code, status.findings.healing() == nullptr ? scenario.exit_code : 124) << waits.text;
     for (const Said& each : {switched, stands_by, moves}) EXPECT_EQ(each.code, endings.empty() ? 0 : 107) << each.text;
     // `systole mysql` does not know the names of nodes without a copy.
     const std::string no_copy = "no other node with a copy of db is in the cluster now";

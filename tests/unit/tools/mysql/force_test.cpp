@@ -8,7 +8,7 @@ namespace systole::tools {
 namespace {
 
 /// Returns the message on n1. shared: the cluster's record. own: the one on this node's disk.
-std::string told(const char* shared, const char* own) {
+std::string reported(const char* shared, const char* own) {
   MysqlView view{
       .resource = "db", .self = "n1", .shared = mysql::parse_record(shared), .own = *mysql::parse_record(own)};
   view.record = mysql::newer(*view.shared, view.own);
@@ -22,22 +22,22 @@ bool has(const std::string& text, std::string_view part) {
 
 TEST(MysqlForce, names_the_node_that_is_given_up) {
   for (const char* const record : {"e=3 q=1 p=n1 s=n2", "e=3 q=1 p=n2 s=n1"})
-    EXPECT_TRUE(has(told(record, record), "n2 is switched off")) << told(record, record);
+    EXPECT_TRUE(has(reported(record, record), "n2 is switched off")) << reported(record, record);
   // The promotion was not stored on this node's disk, so n2 may still be the primary.
-  EXPECT_TRUE(has(told("e=4 q=0 p=n1 s=-", "e=3 q=1 p=n2 s=n1"), "n2 is switched off"));
+  EXPECT_TRUE(has(reported("e=4 q=0 p=n1 s=-", "e=3 q=1 p=n2 s=n1"), "n2 is switched off"));
 }
 
 TEST(MysqlForce, says_that_this_node_may_lack_writes) {
-  EXPECT_TRUE(has(told("e=3 q=1 p=n2 s=-", "e=2 q=0 p=n1 s=n2"), "n1 MAY LACK"));
+  EXPECT_TRUE(has(reported("e=3 q=1 p=n2 s=-", "e=2 q=0 p=n1 s=n2"), "n1 MAY LACK"));
 }
 
 TEST(MysqlForce, founds_a_cluster_whose_other_instances_never_came) {
-  EXPECT_TRUE(has(told("", ""), "n1 has the authoritative data"));
-  EXPECT_TRUE(has(told("e=1 q=0 p=n1 s=-", ""), "n1 has the authoritative data"));
+  EXPECT_TRUE(has(reported("", ""), "n1 has the authoritative data"));
+  EXPECT_TRUE(has(reported("e=1 q=0 p=n1 s=-", ""), "n1 has the authoritative data"));
 }
 
 TEST(MysqlForce, is_refused_when_no_other_node_is_awaited) {
-  EXPECT_TRUE(has(told("e=3 q=1 p=n1 s=-", "e=3 q=1 p=n1 s=-"), "refused: n1"));
+  EXPECT_TRUE(has(reported("e=3 q=1 p=n1 s=-", "e=3 q=1 p=n1 s=-"), "refused: n1"));
 }
 
 TEST(MysqlForce, cannot_replace_a_vote) {

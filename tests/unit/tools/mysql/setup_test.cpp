@@ -60,8 +60,9 @@ TEST(MysqlSetupCib, the_primary_follows_the_ping_resource_that_the_address_follo
   EXPECT_EQ(connectivity_xml(names, R"(<rsc_location id="x" rsc="vip" node="n1" score="50"/>)"), "");
   const std::string xml = connectivity_xml(
       names,
-      R"(<rsc_location><rule id="move" score="INFINITY"/></rsc_location><rsc_location><rule id="a" )"
-      R"(score-attribute="pingd"/><rule id="b" score="10000"/></rsc_location><rsc_location><rule id="c" score="1"/>)");
+      R"(<constraints><rsc_location><rule id="move" score="INFINITY"/></rsc_location><rsc_location><rule id="a" )"
+      R"(score-attribute="pingd"/><rule id="b" score="10000"/></rsc_location><rsc_location><rule id="c" score="1"/>)"
+      "</rsc_location></constraints>");
   std::string configuration = setup_xml(names, "n1", {}, 0);
   constexpr std::string_view end = "</constraints>";
   configuration.insert(configuration.find(end), xml);
@@ -118,7 +119,7 @@ TEST(MysqlSetupCib, removal_includes_foreign_constraints_that_refer_to_the_datab
   const std::string document = cib_with(mine);
   EXPECT_EQ(read_cib(document, names).foreign_constraints, std::vector<std::string>{"away"});
   EXPECT_EQ(read_cib(document, names).companions, std::vector<std::string>{"reader"});
-  const cib::Request erase{.change = cib::Change::erase, .xpath = setup_xpath(names, true), .all_matches = true};
+  const cib::Change erase{.kind = cib::ChangeKind::erase, .xpath = setup_xpath(names, true), .all_matches = true};
   const auto changed = cib::apply(document, {}, {}, erase, 0);
   ASSERT_TRUE(changed) << changed.error().what;
   const auto left = cib::parse_configuration(changed->document);
@@ -228,10 +229,10 @@ TEST(MysqlDataDir, what_is_moved_aside_comes_back_as_it_was) {
   const auto aside = move_aside(folder + "/data", "T");
   ASSERT_TRUE(aside) << aside.error().what;
   EXPECT_EQ(*aside, folder + "/data.before-systole-T");
-  EXPECT_EQ(look_at_datadir(folder + "/data").state, State::missing);
+  EXPECT_EQ(check_datadir(folder + "/data").state, State::missing);
   std::ofstream(folder + "/data/half") << "x";
   ASSERT_TRUE(move_back(folder + "/data", *aside));
-  EXPECT_EQ(look_at_datadir(folder + "/data").databases, std::vector<std::string>{"shop"});
+  EXPECT_EQ(check_datadir(folder + "/data").databases, std::vector<std::string>{"shop"});
   EXPECT_FALSE(std::filesystem::exists(*aside));
   std::filesystem::remove_all(folder);
 }
@@ -250,9 +251,9 @@ TEST(MysqlDataDir, the_agents_mark_beside_databases_does_not_make_them_ours) {
   const std::string folder = testing::TempDir() + "/marked";
   std::filesystem::create_directories(folder + "/shop");
   std::ofstream(unfinished_mark(folder)).flush();
-  EXPECT_EQ(look_at_datadir(folder).state, State::in_use);
+  EXPECT_EQ(check_datadir(folder).state, State::in_use);
   std::ofstream(unfinished_mark(folder)) << "a copy that 'systole mysql join' began\n";
-  EXPECT_EQ(look_at_datadir(folder).state, State::unfinished);
+  EXPECT_EQ(check_datadir(folder).state, State::unfinished);
   std::filesystem::remove_all(folder);
 }
 
@@ -282,7 +283,7 @@ TEST(OwnService, a_unit_that_is_starting_counts_as_active) {
 TEST(OwnService, survives_a_round_trip_through_text) {
   for (const OwnService& each :
        {OwnService{Kind::unit, "mysql.service", true, false}, OwnService{Kind::script, "mariadb", false, true}})
-    EXPECT_EQ(parse_service(to_text(each)), each);
+    EXPECT_EQ(parse_service(describe(each)), each);
   EXPECT_FALSE(parse_service("unit a"));
   EXPECT_FALSE(parse_service(""));
 }

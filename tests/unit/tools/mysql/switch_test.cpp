@@ -65,8 +65,8 @@ TEST(MysqlSwitch, waits_briefly_for_obstacles_to_clear) {
   MysqlOptions options;
   options.to = "n1";
   ToolContext here;
-  int looks = 0;
-  EXPECT_EQ(switch_over(here, options, starting, [&] { return ++looks < 3 ? starting : healthy(); }), 0) << here.err;
+  int checks = 0;
+  EXPECT_EQ(switch_over(here, options, starting, [&] { return ++checks < 3 ? starting : healthy(); }), 0) << here.err;
   EXPECT_TRUE(has_facts(here.out, {"n1", "already"}));
 }
 

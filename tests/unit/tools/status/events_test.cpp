@@ -47,17 +47,17 @@ std::vector<ChronicleEntry> a_night() {
 
 std::vector<std::string> headlines(const std::vector<ChronicleEntry>& entries) {
   std::vector<std::string> found;
-  for (const Story& story : stories_of(entries)) found.push_back(story.headline);
+  for (const Incident& incident : incidents_of(entries)) found.push_back(incident.headline);
   return found;
 }
 
 TEST(Events, tell_a_failover_and_the_return_as_two_stories) {
   EXPECT_EQ(headlines(a_night()), (std::vector<std::string>{"n1 was lost; db and vip were out of service for 1.3 s",
                                                             "n1 booted after a power failure or reset"}));
-  const std::vector<Story> stories = stories_of(a_night());
-  ASSERT_EQ(stories.front().lines.size(), 4U);
-  EXPECT_EQ(stories.front().lines[2].text, "db was promoted on n2 in 0.2 s");
-  EXPECT_EQ(stories.back().lines.front().text, "n1 booted");
+  const std::vector<Incident> incidents = incidents_of(a_night());
+  ASSERT_EQ(incidents.front().lines.size(), 4U);
+  EXPECT_EQ(incidents.front().lines[2].text, "db was promoted on n2 in 0.2 s");
+  EXPECT_EQ(incidents.back().lines.front().text, "n1 booted");
 }
 
 TEST(Events, name_what_is_still_out_of_service) {
@@ -129,11 +129,11 @@ TEST(Events, distinguish_a_reset_machine_from_a_killed_crmd) {
 }
 
 TEST(Events, leave_out_what_the_agents_write_for_themselves) {
-  EXPECT_TRUE(stories_of({{.at_ms = night_ms,
-                           .what = Happened::configured,
-                           .node = "n1",
-                           .operation = "cibadmin",
-                           .why = "root changed systole-lineage-db"}})
+  EXPECT_TRUE(incidents_of({{.at_ms = night_ms,
+                             .what = Happened::configured,
+                             .node = "n1",
+                             .operation = "cibadmin",
+                             .why = "root changed systole-lineage-db"}})
                   .empty());
 }
 
@@ -202,11 +202,11 @@ TEST(Retries, of_a_failed_start_are_one_story) {
     add(wire::Happened::failed, "start");
     add(wire::Happened::done, "stop");
   }
-  ASSERT_EQ(stories_of(night).size(), 1U);
-  EXPECT_TRUE(tests::has_facts(story_text(stories_of(night)[0]), {"400 attempts"}));
+  ASSERT_EQ(incidents_of(night).size(), 1U);
+  EXPECT_TRUE(tests::has_facts(incident_text(incidents_of(night)[0]), {"400 attempts"}));
   add(wire::Happened::done, "start");
   add(wire::Happened::failed, "start");
-  EXPECT_EQ(stories_of(night).size(), 3U);
+  EXPECT_EQ(incidents_of(night).size(), 3U);
 }
 
 }  // namespace

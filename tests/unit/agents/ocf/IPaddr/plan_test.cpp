@@ -174,7 +174,7 @@ TEST(IPaddrPlace, says_what_is_missing) {
   EXPECT_TRUE(has_facts(place(options, machine()).error().what, {"'eth7'"}));
 }
 
-TEST(IPaddrPlace, computes_broadcast_as_told) {
+TEST(IPaddrPlace, computes_broadcast_as_reported) {
   Options options = asks("10.0.0.9");
   options.broadcast = "-";
   EXPECT_EQ(place(options, machine())->address.broadcast, ip("10.0.0.0"));

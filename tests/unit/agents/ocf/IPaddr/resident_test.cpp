@@ -25,11 +25,11 @@ class Life {
     options.ip = *parse_ip("10.0.0.9");
     options.conflict_check = check;
     resident_.emplace(options, std::move(schedule), begin());
-    tell({.looked = well});
+    notify({.looked = well});
   }
   static Time begin() { return Time(100s); }
 
-  ResidentEffects tell(const ResidentEvent& event) {
+  ResidentEffects notify(const ResidentEvent& event) {
     const ResidentEffects effects = resident_->step(now_, event);
     if (effects.announce) announced.push_back(now_ - begin());
     if (effects.probe) probed.push_back(now_ - begin());
@@ -43,7 +43,7 @@ class Life {
     const Time until = now_ + time;
     while (resident_->wake_at() <= until) {
       now_ = std::max(now_, resident_->wake_at());
-      if (tell({}).end) return false;
+      if (notify({}).end) return false;
     }
     now_ = until;
     return true;
@@ -72,7 +72,7 @@ TEST(Resident, makes_the_later_announcements_and_asks_three_times) {
 TEST(Resident, sends_no_probes_when_conflict_check_is_off) {
   Life life(ConflictCheck::off);
   life.pass(10s);
-  life.tell({.heard = Claim{stranger, false}});
+  life.notify({.heard = Claim{stranger, false}});
   life.pass(10s);
   EXPECT_TRUE(life.probed.empty());
   EXPECT_EQ(life.state().conflict, std::nullopt);
@@ -83,7 +83,7 @@ TEST(Resident, keeps_and_defends_an_address_whose_rival_does_not_answer) {
   life.pass(10s);
   life.announced.clear();
   for (int forged = 0; forged < 6; ++forged) {
-    life.tell({.heard = Claim{stranger, false}});
+    life.notify({.heard = Claim{stranger, false}});
     life.pass(3s);
     EXPECT_EQ(life.state().conflict, std::nullopt);
   }
@@ -95,9 +95,9 @@ TEST(Resident, keeps_and_defends_an_address_whose_rival_does_not_answer) {
 TEST(Resident, is_not_convinced_by_a_burst_of_claims) {
   Life life;
   life.pass(10s);
-  for (int forged = 0; forged < 100; ++forged) life.tell({.heard = Claim{stranger, false, true}});
+  for (int forged = 0; forged < 100; ++forged) life.notify({.heard = Claim{stranger, false, true}});
   life.pass(20ms);
-  for (int forged = 0; forged < 100; ++forged) life.tell({.heard = Claim{stranger, false, true}});
+  for (int forged = 0; forged < 100; ++forged) life.notify({.heard = Claim{stranger, false, true}});
   life.pass(1s);
   EXPECT_EQ(life.state().conflict, std::nullopt);
 }
@@ -107,7 +107,7 @@ TEST(Resident, does_not_fight_against_a_rival_that_answers) {
   life.pass(10s);
   life.announced.clear();
   life.rival_answers = true;
-  life.tell({.heard = Claim{stranger, false}});
+  life.notify({.heard = Claim{stranger, false}});
   life.pass(60s);
   EXPECT_EQ(life.state().conflict, stranger);
   EXPECT_TRUE(life.announced.empty());
@@ -120,7 +120,7 @@ TEST(Resident, does_not_fight_against_a_rival_that_answers) {
 
 TEST(Resident, does_not_treat_a_probe_as_a_claim) {
   Life life;
-  life.tell({.heard = Claim{stranger, true}});
+  life.notify({.heard = Claim{stranger, true}});
   EXPECT_EQ(life.state().conflict, std::nullopt);
 }
 
@@ -128,27 +128,27 @@ TEST(Resident, reports_a_fault_once_and_announces_again_after_recovery) {
   Life life;
   life.pass(10s);
   life.announced.clear();
-  for (int i = 0; i < 3; ++i) life.tell({.looked = link_down});
+  for (int i = 0; i < 3; ++i) life.notify({.looked = link_down});
   EXPECT_EQ(life.reported, (std::vector<Duration>{10s}));
   EXPECT_EQ(life.state().health, link_down);
   life.pass(5s);
   EXPECT_TRUE(life.announced.empty());
-  life.tell({.looked = well});
+  life.notify({.looked = well});
   life.pass(10s);
   EXPECT_EQ(life.announced, (std::vector<Duration>{15s, 15s + 50ms, 15s + 150ms}));
-  life.tell({.looked = link_down});
+  life.notify({.looked = link_down});
   EXPECT_EQ(life.reported.size(), 2U);
 }
 
 TEST(Resident, ends_when_the_address_stays_away) {
   Life life;
-  life.tell({.looked = link_down, .there = false});
+  life.notify({.looked = link_down, .there = false});
   EXPECT_TRUE(life.pass(59s));
   EXPECT_FALSE(life.pass(2s));
   Life back;
-  back.tell({.looked = link_down, .there = false});
+  back.notify({.looked = link_down, .there = false});
   back.pass(50s);
-  back.tell({.looked = well});
+  back.notify({.looked = well});
   EXPECT_TRUE(back.pass(1h));
 }
 

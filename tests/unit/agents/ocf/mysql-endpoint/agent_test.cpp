@@ -28,8 +28,8 @@ TEST(EndpointAgent, the_table_gives_the_meta_data_that_is_written_down) {
 TEST(EndpointAgent, invalid_parameters_are_a_configuration_error) {
   for (const char* const listen : {"9200", "n1:http", "*:0", "*:70000", "*:9200 x", ":"})
     EXPECT_EQ(validate("start", {{"OCF_RESKEY_listen", listen}}), OcfCode::not_configured) << listen;
-  for (const char* const patience : {"10ms", "2m"})
-    EXPECT_EQ(validate("start", {{"OCF_RESKEY_patience", patience}}), OcfCode::not_configured) << patience;
+  for (const char* const timeout : {"10ms", "2m"})
+    EXPECT_EQ(validate("start", {{"OCF_RESKEY_answer_timeout", timeout}}), OcfCode::not_configured) << timeout;
   EXPECT_EQ(validate("start", {{"OCF_RESKEY_key", "/k.pem"}}), OcfCode::not_configured);
 }
 

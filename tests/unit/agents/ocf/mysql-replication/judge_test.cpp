@@ -127,9 +127,9 @@ TEST(Judge, of_two_writable_servers_accepts_only_the_former_primary) {
   memory.other_writes = true;
   EXPECT_EQ(judge(facts, memory, settings(), false, judged_at).verdict.condition, Condition::writable_replica);
   EXPECT_EQ(judge(facts, memory, settings(), false, judged_at).verdict.writable, std::optional(false));
-  memory.told_writable = "1";
+  memory.reported_writable = "1";
   EXPECT_EQ(judge(facts, memory, settings(), false, judged_at).verdict.condition, Condition::primary);
-  memory.told_writable = "0";
+  memory.reported_writable = "0";
   memory.other_writes = false;  // the other server is read-only or gone
   EXPECT_EQ(judge(facts, memory, settings(), false, judged_at).verdict.condition, Condition::primary);
 }

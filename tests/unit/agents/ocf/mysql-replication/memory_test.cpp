@@ -19,7 +19,7 @@ TEST(Memory, is_the_same_after_its_way_through_a_file) {
   memory.errant = "9-2-1";
   memory.next_try_ms = remembered_at + 5000;
   memory.tries = 3;
-  memory.told_score = "-INFINITY";
+  memory.reported_score = "-INFINITY";
   memory.reason = "it = so";
   EXPECT_EQ(to_text(parse_memory(to_text(memory), remembered_at)), to_text(memory));
   EXPECT_EQ(parse_memory(to_text(memory), remembered_at).reason, "it = so");
@@ -36,7 +36,7 @@ TEST(Memory, discards_timestamps_from_another_boot) {
       parse_memory("changed=2000000\nfresh=99999999999999999\ntold=1000001\nmarked=-5\n", remembered_at);
   EXPECT_EQ(memory.readers.changed_ms, -1);
   EXPECT_EQ(memory.fresh_ms, -1);
-  EXPECT_EQ(memory.told_ms, -1);
+  EXPECT_EQ(memory.reported_ms, -1);
   EXPECT_EQ(memory.readers.marked_ms, -1);
 }
 

@@ -93,7 +93,7 @@ TEST(ReplicationSettings, never_try_an_account_without_a_name) {
   EXPECT_EQ(all.server.replication.user, "repl");
 }
 
-TEST(ReplicationSettings, are_told_as_meta_data) {
+TEST(ReplicationSettings, are_reported_as_meta_data) {
   tests::expect_golden("tests/golden/meta-data/mysql-replication.xml", agents::meta_data(about_replication()));
 }
 

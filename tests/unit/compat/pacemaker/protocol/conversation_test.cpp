@@ -44,7 +44,7 @@ TEST(PacemakerCib, change_is_passed_on_and_its_refusal_has_pacemakers_number) {
   const auto change = asked<ipc::ChangeCib>(cib->received(message(
       R"(<cib_command cib_op="cib_modify" cib_callid="3" cib_callopt="4104" cib_section="resources"><cib_calldata>)"
       R"(<primitive id="a"/></cib_calldata></cib_command>)")));
-  EXPECT_EQ(change.request.change, cib::Change::modify);
+  EXPECT_EQ(change.request.kind, cib::ChangeKind::modify);
   EXPECT_EQ(change.request.scope, "resources");
   EXPECT_TRUE(change.request.allow_create);
   EXPECT_FALSE(change.request.dry_run);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // If a tool fails, that is logged, and the next monitor tries again. Without an answer about the other nodes, readers
 // are not sent away.
-#include "agents/ocf/mysql-replication/tell.hpp"
+#include "agents/ocf/mysql-replication/publisher.hpp"
 
 #include <fmt/format.h>
 
@@ -101,10 +101,10 @@ void Cluster::step_readers(const Verdict& verdict) {
     if (!take(next_step(memory_.readers, verdict.readers, limits_, now_ms_))) return;
 }
 
-void Cluster::publish(const std::string& name, const std::string& value, std::string& told, bool insist) {
-  if (value == told && !insist) return;
+void Cluster::publish(const std::string& name, const std::string& value, std::string& reported, bool insist) {
+  if (value == reported && !insist) return;
   if (const auto sent = attributes_.set_transient(name, value, {}, deadline()); sent) {
-    told = value;
+    reported = value;
   } else {
     call_.log().warning("{} could not be set: {}", name, sent.error().what);
   }
@@ -114,26 +114,27 @@ void Cluster::publish_score(const Score& score, bool insist) {
   if (settings_.score_of.empty() || score.kind == Score::Kind::as_it_was) return;
   const std::string name = "master-" + settings_.score_of;
   if (score.kind == Score::Kind::value)
-    return publish(name, systole::to_string(systole::Score{score.points}), memory_.told_score, insist);
-  if (memory_.told_score == no_score && !insist) return;
+    return publish(name, systole::to_string(systole::Score{score.points}), memory_.reported_score, insist);
+  if (memory_.reported_score == no_score && !insist) return;
   const auto gone = attributes_.delete_transient(name, {}, deadline());
-  if (gone) memory_.told_score = no_score;
+  if (gone) memory_.reported_score = no_score;
   if (!gone) call_.log().warning("{} could not be deleted: {}", name, gone.error().what);
 }
 
-void Cluster::tell(const Verdict& verdict, bool insist) {
-  const bool again = insist || memory_.told_ms < 0 || now_ms_ - memory_.told_ms > old_ms;
-  if (again) memory_.told_ms = now_ms_;
+void Cluster::notify(const Verdict& verdict, bool insist) {
+  const bool again = insist || memory_.reported_ms < 0 || now_ms_ - memory_.reported_ms > old_ms;
+  if (again) memory_.reported_ms = now_ms_;
   step_readers(verdict);
-  publish(settings_.reader_attribute, std::to_string(std::max(0, memory_.readers.value)), memory_.told_readable, again);
+  publish(settings_.reader_attribute, std::to_string(std::max(0, memory_.readers.value)), memory_.reported_readable,
+          again);
   if (verdict.writable)
-    publish(settings_.writer_attribute, *verdict.writable ? "1" : "0", memory_.told_writable, again);
+    publish(settings_.writer_attribute, *verdict.writable ? "1" : "0", memory_.reported_writable, again);
   publish_score(verdict.score, again);
 }
 
 void Cluster::withdraw() {
-  publish(settings_.reader_attribute, "0", memory_.told_readable, true);
-  publish(settings_.writer_attribute, "0", memory_.told_writable, true);
+  publish(settings_.reader_attribute, "0", memory_.reported_readable, true);
+  publish(settings_.writer_attribute, "0", memory_.reported_writable, true);
   publish_score({.kind = Score::Kind::none}, true);
   if (memory_.readers.marked_ms >= 0) take(ReaderStep::unmark);
 }

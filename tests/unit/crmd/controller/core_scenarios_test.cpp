@@ -2,7 +2,7 @@
 // Tests clusters of complete cores in special situations: restarts, failed disks, expired leases, witnesses.
 #include <gtest/gtest.h>
 
-#include "crmd/controller/mode.hpp"
+#include "crmd/controller/cluster_info.hpp"
 #include "tests/unit/crmd/controller/cores.hpp"
 
 namespace systole::controller {
@@ -90,12 +90,12 @@ TEST(Core, in_mode_none_the_survivor_takes_over_immediately) {
   cluster.change(leader, 1, "a");
   cluster.run(1s);
   cluster.kill(leader);
-  const auto told = [&](const char* what) { return cluster.told[other].find(what) != std::string::npos; };
+  const auto reported = [&](const char* what) { return cluster.reported[other].find(what) != std::string::npos; };
   for (int ms = 0; ms < 3000 && !cluster.core(other).membership().leads(); ++ms) cluster.run(1ms);
   ASSERT_TRUE(cluster.core(other).membership().leads());
-  ASSERT_FALSE(told("start vip"));
+  ASSERT_FALSE(reported("start vip"));
   cluster.run(10ms);  // much less than a keepalive of 200 ms
-  EXPECT_TRUE(told("start vip")) << cluster.told[other];
+  EXPECT_TRUE(reported("start vip")) << cluster.reported[other];
 }
 
 /// Otherwise, a disk that hangs on one of two nodes would block all changes forever.
@@ -116,8 +116,8 @@ TEST(Core, expels_a_member_with_a_hung_disk_until_it_recovers) {
   cluster.run(400ms);
   EXPECT_EQ(cluster.replies[1].exit_code, 0);
   EXPECT_FALSE(joined(other));
-  EXPECT_NE(cluster.told[leader].find("has not stored the configuration for 5"), std::string::npos);
-  EXPECT_NE(cluster.told[other].find("expelled"), std::string::npos);
+  EXPECT_NE(cluster.reported[leader].find("has not stored the configuration for 5"), std::string::npos);
+  EXPECT_NE(cluster.reported[other].find("expelled"), std::string::npos);
   EXPECT_FALSE(cluster.seen_by(leader, other).stores);
   cluster.run(10s);
   EXPECT_FALSE(joined(other)) << "its disk still hangs";
@@ -191,11 +191,11 @@ TEST(Core, a_witness_that_stores_late_still_receives_the_status) {
   cluster.release_disk(leader);
   cluster.run(6s);
   ASSERT_EQ(cluster.leader(), leader);
-  ASSERT_NE(cluster.told[leader].find("witness n3 has not stored the configuration for 5"), std::string::npos);
+  ASSERT_NE(cluster.reported[leader].find("witness n3 has not stored the configuration for 5"), std::string::npos);
   cluster.release_disk(witness);
   cluster.run(1s);
   EXPECT_TRUE(cluster.core(leader).replica().ready());
-  EXPECT_NE(cluster.told[leader].find("witness n3 joined"), std::string::npos);
+  EXPECT_NE(cluster.reported[leader].find("witness n3 joined"), std::string::npos);
   EXPECT_EQ(cluster.core(witness).status(), cluster.core(leader).status());
 }
 
@@ -254,7 +254,8 @@ TEST(Core, does_not_obey_a_compromised_witness) {
   cluster.release_disk(2);
   cluster.change(3, 3, "evil");
   cluster.run(5s);
-  EXPECT_NE(cluster.told[2].find("ignoring the configuration that witness node"), std::string::npos) << cluster.told[2];
+  EXPECT_NE(cluster.reported[2].find("ignoring the configuration that witness node"), std::string::npos)
+      << cluster.reported[2];
   EXPECT_EQ(cluster.core(2).replica().head().document.find("evil"), std::string::npos);
   EXPECT_FALSE(cluster.core(2).status().nodes.at(NodeName{"n1"}).transient.contains("evil"));
   EXPECT_FALSE(ran.contains(2)) << "it ordered something";
@@ -305,8 +306,9 @@ TEST(Core, rejoins_without_active_resources_after_the_guardians_teardown) {
   ASSERT_FALSE(cluster.core(other).executor().active().empty());
   cluster.step(other, Dropped{"dropped 192.0.2.9"});
   EXPECT_TRUE(cluster.core(other).executor().active().empty());
-  EXPECT_NE(cluster.told[other].find("this node's lease has expired (reported by the guardian)"), std::string::npos);
-  EXPECT_NE(cluster.told[other].find("rejoining"), std::string::npos);
+  EXPECT_NE(cluster.reported[other].find("this node's lease has expired (reported by the guardian)"),
+            std::string::npos);
+  EXPECT_NE(cluster.reported[other].find("rejoining"), std::string::npos);
 }
 
 /// After kill -9, crmd must keep its resources if it restarts in time, because the lease of its previous process is
@@ -320,7 +322,7 @@ TEST(Core, keeps_inherited_resources_after_a_restart_within_the_lease) {
   cluster.step(other, Inherited{{{ResourceId{"vip"}, {"192.0.2.9"}}}, cluster.now + 300ms});
   cluster.run(2s);
   EXPECT_FALSE(cluster.core(other).executor().active().empty());
-  EXPECT_EQ(cluster.told[other].find("lease has expired"), std::string::npos) << cluster.told[other];
+  EXPECT_EQ(cluster.reported[other].find("lease has expired"), std::string::npos) << cluster.reported[other];
 }
 
 /// Without its promotion score, the primary would be demoted although nothing is wrong with it.
@@ -393,7 +395,7 @@ TEST(Core, an_expelled_member_gets_a_lease_from_the_reelected_leader) {
   cluster.hold_disk(other);
   cluster.change(leader, 1, "a");
   cluster.run(5500ms);
-  ASSERT_NE(cluster.told[other].find("expelled"), std::string::npos);
+  ASSERT_NE(cluster.reported[other].find("expelled"), std::string::npos);
   const auto resigns = [&] {
     const std::uint32_t now = cluster.leader();
     cluster.hold_disk(now);
@@ -503,9 +505,9 @@ TEST(Core, the_leader_wakes_when_a_rules_date_has_passed) {
   cluster.agent = Cores::nothing_runs;
   cluster.run(3599s);
   ASSERT_NE(cluster.leader(), 0U);
-  EXPECT_EQ(cluster.told[1].find("start vip"), std::string::npos) << cluster.told[1];
+  EXPECT_EQ(cluster.reported[1].find("start vip"), std::string::npos) << cluster.reported[1];
   cluster.run(2s);
-  EXPECT_NE(cluster.told[1].find("start vip"), std::string::npos) << cluster.told[1];
+  EXPECT_NE(cluster.reported[1].find("start vip"), std::string::npos) << cluster.reported[1];
 }
 
 /// The demotion after a crash reports that nothing is running. This is the crash that the monitor has already reported.
@@ -532,13 +534,13 @@ TEST(Core, counts_one_crash_of_a_promoted_instance_once) {
   cluster.run(5s);
   cluster.step(1, ClientRequest{1, wire::ipc::SetAttribute{"master-db", "n1", "10", {}}, "root"});
   cluster.run(15s);
-  ASSERT_EQ(role, "promoted") << cluster.told[1];
+  ASSERT_EQ(role, "promoted") << cluster.reported[1];
   for (int crash = 1; crash <= 2; ++crash) {
     role = "stopped";
     cluster.run(15s);
-    ASSERT_EQ(role, "promoted") << cluster.told[1];
+    ASSERT_EQ(role, "promoted") << cluster.reported[1];
     const cib::Status& status = cluster.core(1).status();
-    EXPECT_EQ(cib::fail_count(status.nodes.at(NodeName{"n1"}), db.id), Score{crash}) << cluster.told[1];
+    EXPECT_EQ(cib::fail_count(status.nodes.at(NodeName{"n1"}), db.id), Score{crash}) << cluster.reported[1];
   }
 }
 

@@ -12,7 +12,7 @@ class Cluster {
  public:
   Cluster(agents::Call& call, const Settings& settings, Memory& memory);
 
-  void tell(const Verdict& verdict, bool insist);
+  void notify(const Verdict& verdict, bool insist);
   /// Call this when nothing watches the server any longer.
   void withdraw();
 
@@ -22,7 +22,7 @@ class Cluster {
   bool take(ReaderStep step);
   /// Returns what all other nodes have published; nullopt if that could not be read.
   std::optional<std::vector<ReaderView>> views();
-  void publish(const std::string& name, const std::string& value, std::string& told, bool insist);
+  void publish(const std::string& name, const std::string& value, std::string& reported, bool insist);
   void publish_score(const Score& score, bool insist);
   Time deadline() const;
   std::string mark_name() const { return "late-" + settings_.reader_attribute; }

@@ -14,9 +14,9 @@
 
 namespace systole::controller {
 
-class Run {
+class ActionGraph {
  public:
-  explicit Run(scheduler::Transition transition);
+  explicit ActionGraph(scheduler::Transition transition);
 
   /// Returns the actions that may begin now, and counts them as running. Pseudo actions succeed by themselves. The
   /// others wait while their node runs too many (see limits.hpp).

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Tests how a transition runs: the order of its actions, failures, lost nodes, and the news about completed actions.
-#include "crmd/controller/run.hpp"
+#include "crmd/controller/action_graph.hpp"
 
 #include <gtest/gtest.h>
 
@@ -33,8 +33,8 @@ std::vector<int> ids(const std::vector<const scheduler::Action*>& actions) {
   return found;
 }
 
-TEST(Run, an_action_begins_when_all_before_it_have_succeeded) {
-  controller::Run run(transition({action(0, "stop"), action(1, "stop"), action(2, "start", {0, 1})}));
+TEST(ActionGraph, an_action_begins_when_all_before_it_have_succeeded) {
+  controller::ActionGraph run(transition({action(0, "stop"), action(1, "stop"), action(2, "start", {0, 1})}));
   EXPECT_EQ(ids(run.next(Time{})), (std::vector{0, 1}));
   run.ended(0, true);
   EXPECT_TRUE(run.next(Time{}).empty());
@@ -45,8 +45,8 @@ TEST(Run, an_action_begins_when_all_before_it_have_succeeded) {
   EXPECT_FALSE(run.failed());
 }
 
-TEST(Run, a_failure_skips_dependent_actions_but_not_merely_ordered_ones) {
-  controller::Run run(transition({action(0, "stop"), action(1, "start", {0}), action(2, "start", {}, {1})}));
+TEST(ActionGraph, a_failure_skips_dependent_actions_but_not_merely_ordered_ones) {
+  controller::ActionGraph run(transition({action(0, "stop"), action(1, "start", {0}), action(2, "start", {}, {1})}));
   static_cast<void>(run.next(Time{}));
   run.ended(0, false);
   EXPECT_EQ(ids(run.next(Time{})), std::vector{2});
@@ -55,19 +55,19 @@ TEST(Run, a_failure_skips_dependent_actions_but_not_merely_ordered_ones) {
   EXPECT_TRUE(run.failed());
 }
 
-TEST(Run, pseudo_actions_complete_automatically) {
+TEST(ActionGraph, pseudo_actions_complete_automatically) {
   scheduler::Action pseudo = action(1, "group_started", {0});
   pseudo.kind = scheduler::ActionKind::pseudo;
-  controller::Run run(transition({action(0, "start"), pseudo, action(2, "start", {1})}));
+  controller::ActionGraph run(transition({action(0, "start"), pseudo, action(2, "start", {1})}));
   static_cast<void>(run.next(Time{}));
   run.ended(0, true);
   EXPECT_EQ(ids(run.next(Time{})), std::vector{2});
 }
 
-TEST(Run, after_an_abort_only_post_notifications_begin) {
+TEST(ActionGraph, after_an_abort_only_post_notifications_begin) {
   scheduler::Action announce = action(1, "notify", {0});
   announce.meta["notify_type"] = "post";
-  controller::Run run(transition({action(0, "promote"), announce, action(2, "start", {0})}));
+  controller::ActionGraph run(transition({action(0, "promote"), announce, action(2, "start", {0})}));
   static_cast<void>(run.next(Time{}));
   run.abort("the world changed");
   EXPECT_FALSE(run.done()) << "the promotion still runs";
@@ -77,8 +77,8 @@ TEST(Run, after_an_abort_only_post_notifications_begin) {
   EXPECT_TRUE(run.done());
 }
 
-TEST(Run, actions_on_a_lost_node_count_as_failed) {
-  controller::Run run(transition({action(0, "start"), action(1, "start", {0})}));
+TEST(ActionGraph, actions_on_a_lost_node_count_as_failed) {
+  controller::ActionGraph run(transition({action(0, "start"), action(1, "start", {0})}));
   static_cast<void>(run.next(Time{}));
   run.node_lost(NodeName{"n1"});
   EXPECT_TRUE(run.failed());
@@ -86,14 +86,14 @@ TEST(Run, actions_on_a_lost_node_count_as_failed) {
   EXPECT_TRUE(run.done());
 }
 
-TEST(Run, a_node_runs_a_limited_number_of_actions_at_once) {
+TEST(ActionGraph, a_node_runs_a_limited_number_of_actions_at_once) {
   constexpr int many = 300;
   std::vector<scheduler::Action> actions;
   for (int id = 0; id < many; ++id) actions.push_back(action(id, "monitor"));
   actions.push_back(action(many, "promote"));
   actions.push_back(action(many + 1, "monitor"));
   actions.back().node = NodeName{"n2"};
-  controller::Run run(transition(std::move(actions)));
+  controller::ActionGraph run(transition(std::move(actions)));
   const auto first = ids(run.next(Time{}));
   ASSERT_EQ(first.size(), limits::monitors_at_once_max + 2);
   EXPECT_EQ(first[first.size() - 2], many) << "a promotion does not wait for monitors";
@@ -109,8 +109,8 @@ TEST(Run, a_node_runs_a_limited_number_of_actions_at_once) {
   EXPECT_TRUE(run.done());
 }
 
-TEST(Run, an_action_is_overdue_after_its_timeout_plus_cluster_delay) {
-  controller::Run run(transition({action(0, "start")}));
+TEST(ActionGraph, an_action_is_overdue_after_its_timeout_plus_cluster_delay) {
+  controller::ActionGraph run(transition({action(0, "start")}));
   static_cast<void>(run.next(Time{}));
   EXPECT_TRUE(run.overdue(Time{} + 79s).empty());
   EXPECT_EQ(run.overdue(Time{} + 80s), std::vector{0});

@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "crmd/controller/disk_watch.hpp"
+
+#include <fmt/format.h>
+#include "common/base/message_ids.hpp"
+#include "common/base/probe.hpp"
+
+namespace systole::controller {
+
+std::vector<DiskWatch::Effect> DiskWatch::step(Now now, Event event) {
+  std::visit([&](auto& which) { on(now, std::move(which)); }, event);
+  return out_.take();
+}
+
+void DiskWatch::on(Now now, membership::Tick /*tick*/) {
+  if (!replica_.is_restamped()) return;  // nothing was to be stored in this term
+  for (const auto& [id, peer] : state_.peers) {
+    Disk& disk = disks_[id];
+    if (replica_.kept_by(id) >= disk.behind) disk.behind_since = never;
+    if (replica_.holds_head(id)) {
+      if (std::exchange(disk.timed_out, false)) {
+        probe("member stores again");
+        out_.note(Level::notice, fmt::format("node {} stores the configuration again", state_.name_of(id).value));
+      }
+      check_disk(now, id, disk);
+      continue;
+    }
+    if (disk.behind_since == never) {
+      disk.behind = replica_.head().stamp.index;
+      disk.behind_since = now.at;
+    } else if (!disk.timed_out && now.at >= disk.behind_since + store_timeout) {
+      disk.timed_out = true;
+      does_not_store(id);
+    }
+  }
+}
+
+void DiskWatch::does_not_store(NodeId id) {
+  probe("member does not store");
+  const std::string reason =
+      fmt::format("has not stored the configuration for {} (is its disk full or hanging?)", to_text(store_timeout));
+  if (id == state_.self()) {
+    out_.note(Level::warning, fmt::format("this node {}: it gives up the lead", reason), message_id::not_stored);
+    out_.add(Resign{});
+    return;
+  }
+  if (state_.is_witness(id)) {
+    out_.note(Level::warning, fmt::format("witness {} {}", state_.name_of(id).value, reason));
+  } else if (state_.is_witness(state_.self())) {
+    // A node that has stored a newer change, even an unacknowledged one, does not accept an older document from a
+    // witness.
+    out_.note(Level::notice,
+              fmt::format("node {} does not accept the configuration of this witness; the witness resigns as leader",
+                          state_.name_of(id).value));
+    out_.add(Resign{});
+    return;
+  } else {
+    if (state_.peers.at(id).released == never) out_.add(Expel{id, reason});
+    out_.add_all(replica_.forsake(id));
+  }
+  out_.add(DiskChecked{state_.name_of(id), false});
+}
+
+void DiskWatch::check_disk(Now now, NodeId id, Disk& disk) {
+  if (disk.checked == never) disk.checked = now.at;  // it has just stored something
+  if (replica_.in_doubt(id)) {
+    if (now.at >= disk.checked + store_timeout) out_.add(DiskChecked{state_.name_of(id), false});
+    return;
+  }
+  out_.add(DiskChecked{state_.name_of(id), true});
+  if (now.at < disk.checked + state_.config.disk_check_interval) return;
+  disk.checked = now.at;
+  out_.add_all(replica_.ask_again(id));
+}
+
+Time DiskWatch::next_deadline() const {
+  Time soonest = never;
+  for (const auto& [id, disk] : disks_) {
+    if (disk.behind_since != never && !disk.timed_out) soonest = std::min(soonest, disk.behind_since + store_timeout);
+    if (disk.checked == never || !replica_.holds_head(id)) continue;
+    if (!replica_.in_doubt(id))
+      soonest = std::min(soonest, disk.checked + state_.config.disk_check_interval);
+    else if (state_.known.attributes.find(state_.name_of(id), disk_attribute) == nullptr)
+      soonest = std::min(soonest, disk.checked + store_timeout);
+  }
+  return soonest;
+}
+
+}  // namespace systole::controller

@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The leader watches whether each member can store the configuration. One that must store it and does not would block
+// all changes, and one with a full disk cannot vote, which would otherwise be noticed only when its vote is needed.
+#pragma once
+
+#include <map>
+#include <string>
+#include <variant>
+#include <vector>
+#include "crmd/controller/leader_state.hpp"
+
+namespace systole::controller {
+
+class DiskWatch {
+ public:
+  /// How long a member may take to store the configuration.
+  static constexpr Duration store_timeout = 5s;
+
+  /// The node has come up or was lost, so nothing is known about its disk.
+  struct Reset {
+    NodeId node;
+  };
+  using Event = std::variant<Reset, membership::Tick>;
+
+  struct Expel {
+    NodeId node;
+    std::string reason;
+  };
+  /// The result of a check; it is repeated while it holds.
+  struct DiskChecked {
+    NodeName node;
+    bool works;
+  };
+  using Effect = std::variant<membership::Note, replica::Effect, Resign, Expel, DiskChecked>;
+
+  DiskWatch(const LeaderState& state, replica::Replica& replica) : state_(state), replica_(replica) {}
+
+  std::vector<Effect> step(Now now, Event event);
+  Time next_deadline() const;
+  /// Returns true for a member that did not store within store_timeout, until it has.
+  bool has_timed_out(NodeId node) const { return disks_.contains(node) && disks_.at(node).timed_out; }
+
+ private:
+  struct Disk {
+    std::uint64_t behind = 0;  // a document that it has not stored yet
+    Time behind_since = never;
+    bool timed_out = false;
+    Time checked = never;  // when it was last asked to write
+  };
+
+  void on(Now /*now*/, Reset reset) { disks_.erase(reset.node); }
+  void on(Now now, membership::Tick tick);
+  void does_not_store(NodeId id);
+  void check_disk(Now now, NodeId id, Disk& disk);
+
+  const LeaderState& state_;
+  replica::Replica& replica_;
+  std::map<NodeId, Disk> disks_;
+  Outbox<Effect> out_;
+};
+
+}  // namespace systole::controller
