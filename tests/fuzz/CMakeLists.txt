@@ -1,5 +1,5 @@
 # Each program tests one parser of foreign bytes, starting from its samples and from corpus/NAME. With Clang and the sanitizers, libFuzzer
-# then searches for a few seconds, always with the same seed. CONTRIBUTING.md says how to search for longer, and to keep what was found.
+# then tries a fixed number of inputs, with a fixed seed. CONTRIBUTING.md says how to search for longer, and to keep what was found.
 if(SYSTOLE_SANITIZE AND CMAKE_CXX_COMPILER_ID STREQUAL Clang)
   set(libfuzzer ON)
 endif()
@@ -16,7 +16,7 @@ function(systole_fuzz name)
   set(arguments ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name})
   if(libfuzzer)  # it writes new inputs to the first folder
     file(MAKE_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}/found/${name})
-    list(PREPEND arguments -seed=1 -max_total_time=5 -verbosity=0 found/${name})
+    list(PREPEND arguments -seed=1 -runs=3000 -max_total_time=20 -verbosity=0 found/${name})
   endif()
   add_test(NAME ${name} COMMAND ${name} ${arguments})
   set_tests_properties(${name} PROPERTIES LABELS fuzz TIMEOUT 900)
