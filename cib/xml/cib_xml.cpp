@@ -13,6 +13,7 @@
 #include "cib/xml/patch.hpp"
 #include "cib/xml/reader.hpp"
 #include "common/base/limits.hpp"
+#include "common/base/text.hpp"
 
 namespace systole::cib {
 

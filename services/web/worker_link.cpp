@@ -7,8 +7,6 @@
 
 namespace systole::web {
 
-using Code = boost::system::error_code;
-
 namespace {
 
 constexpr auto timeout = std::chrono::seconds(120);
@@ -29,11 +27,11 @@ void WorkerLink::ask(const std::string& request, Receiver receiver) {
 
 void WorkerLink::next() {
   bound_.expires_after(timeout);
-  bound_.async_wait([self = shared_from_this()](const Code& stopped) {
+  bound_.async_wait([self = shared_from_this()](const boost::system::error_code& stopped) {
     if (!stopped) self->end();
   });
   boost::asio::async_write(socket_, boost::asio::buffer(waiting_.front().frame),
-                           [self = shared_from_this()](const Code& error, std::size_t) {
+                           [self = shared_from_this()](const boost::system::error_code& error, std::size_t) {
                              if (error) return self->end();
                              self->read_reply();
                            });
@@ -41,11 +39,11 @@ void WorkerLink::next() {
 
 void WorkerLink::read_reply() {
   boost::asio::async_read(socket_, boost::asio::buffer(&size_, sizeof size_),
-                          [self = shared_from_this()](const Code& error, std::size_t) {
+                          [self = shared_from_this()](const boost::system::error_code& error, std::size_t) {
                             if (error || self->size_ > reply_bytes_max) return self->end();
                             self->reply_.resize(self->size_);
                             boost::asio::async_read(self->socket_, boost::asio::buffer(self->reply_),
-                                                    [self](const Code& failed, std::size_t) {
+                                                    [self](const boost::system::error_code& failed, std::size_t) {
                                                       if (failed) return self->end();
                                                       self->answer(parse_reply(std::move(self->reply_)));
                                                     });
@@ -63,7 +61,7 @@ void WorkerLink::answer(Reply reply) {
 
 void WorkerLink::end() {
   if (has_ended()) return;
-  Code ignored;
+  boost::system::error_code ignored;
   socket_.close(ignored);
   bound_.cancel();
   for (const Question& each : std::exchange(waiting_, {})) each.receiver(refusal(502, "your session has ended"));

@@ -8,8 +8,10 @@ NO_DRAIN_WRAPPER = """#!/bin/sh
 if [ "$1" = promote ]; then
   read -r helper _ </run/resource-agents/systole-mysql-db.helper.pid; kill -STOP "$helper"
   sql() { timeout 30 mariadb --no-defaults -S /run/mysqld/mysqld.sock -Ne "$1"; }
-  sql 'STOP SLAVE; RESET SLAVE ALL'
+  sql 'STOP SLAVE; RESET SLAVE ALL' &  # it waits for the applier, which ends one transaction when its lock is gone
+  until sql "SELECT info FROM information_schema.processlist" | grep -qx 'STOP SLAVE' || ! kill -0 $!; do :; done
   sql "KILL $(sql "SELECT id FROM information_schema.processlist WHERE info LIKE 'DO SLEEP%'")"
+  wait
 fi
 exec "$0-real" "${0##*/}" "$@"  # the program works as the agent whose name is its first argument
 """

@@ -158,7 +158,7 @@ class Pages(unittest.TestCase):
 
     def test_the_guides_use_only_commands_and_options_that_exist(self):
         helps = dict(commands_of(program_named("systole")))
-        wrong = "    n1# systole agent test x\n\n`systole status --everything`, `systole mysql`, `systole status --json`"
+        wrong = "    n1# systole agent test x\n\n`systole status --every`, `systole mysql`, `systole status --json`"
         self.assertEqual(len(list(faults_of_commands(wrong, helps))), 2)
         for guide in [ROOT / "README.md", ROOT / "CHANGELOG.md", *sorted((ROOT / "docs").glob("*.md"))]:
             with self.subTest(guide.name):
