@@ -166,17 +166,17 @@ class Readers(unittest.TestCase):
         threads = [threading.Thread(target=watch, args=(node,)) for node in seen]
         for thread in threads:
             thread.start()
-        time.sleep(0.5)
+        self.addCleanup(over.set)
+        wait_until(lambda: any(answer["status"] == 200 for answer in seen[primary]), 30, "the primary's answer")
         done = self.cluster.at(primary, "systole", "mysql", "switch", check=False)
         # On a busy machine the command may end before the new replica is in sync, so the exit code does not matter.
         self.assertIn(f"{replica} is the primary", done.stdout + done.stderr)
-        wait_until(lambda: self.status(replica, "/primary") == 200, 30, "the new primary")
+        wait_until(lambda: any(answer["status"] == 200 for answer in seen[replica]), 30, "the new primary")
         time.sleep(0.5)
         over.set()
         for thread in threads:
             thread.join()
         first = next(answer for answer in seen[replica] if answer["status"] == 200)
-        self.assertTrue(any(answer["status"] == 200 for answer in seen[primary]), "it was never the primary")
         late = [a for a in seen[primary] if a["begin"] > first["end"] and a["status"] == 200]
         self.assertEqual(late, [])
         self.assertEqual(self.heals(), replica)
