@@ -20,27 +20,6 @@ std::string plain(const ResourceId& id) {
   return id.value.substr(0, id.value.find(':'));
 }
 
-/// The input of the scheduler for one case, such as the loss of a node.
-struct Case {
-  cib::Configuration configuration;
-  cib::Status status;
-  bool quorate = true;
-  NodeName dc = {};
-  std::int64_t now_s = 0;
-
-  scheduler::View view() const {
-    return {.configuration = &configuration, .status = &status, .quorate = quorate, .dc = dc, .epoch_s = now_s};
-  }
-};
-
-Case case_of(const Situation& now) {
-  return {.configuration = now.configuration,
-          .status = now.status,
-          .quorate = now.cluster.quorate,
-          .dc = NodeName{now.cluster.leader},
-          .now_s = now.now_s};
-}
-
 const cib::Clone* promotable(const cib::Configuration& configuration, const std::string& id) {
   const auto* const clone = std::get_if<cib::Clone>(cib::find_top(configuration, ResourceId{id}));
   return clone != nullptr && cib::is_promotable(*clone) ? clone : nullptr;
@@ -49,9 +28,9 @@ const cib::Clone* promotable(const cib::Configuration& configuration, const std:
 /// The nodes on which each resource works; a promotable one, where it is promoted.
 using Places = std::map<std::string, std::set<std::string>>;
 
-Places planned(const Case& each) {
+Places planned(const Situation& each) {
   Places places;
-  for (const scheduler::Decision& decision : scheduler::schedule(each.view()).decisions) {
+  for (const scheduler::Decision& decision : scheduler::schedule(view_of(each)).decisions) {
     const std::string id = plain(decision.resource);
     const bool serves = promotable(each.configuration, id) != nullptr ? decision.role == to_words(Role::promoted)
                                                                       : decision.role != to_words(Role::stopped);
@@ -60,9 +39,9 @@ Places planned(const Case& each) {
   return places;
 }
 
-Places present(const Case& each) {
+Places present(const Situation& each) {
   Places places;
-  for (const scheduler::Active& active : scheduler::observe_active(each.view())) {
+  for (const scheduler::Active& active : scheduler::observe_active(view_of(each))) {
     const std::string id = plain(active.resource);
     const Role least = promotable(each.configuration, id) != nullptr ? Role::promoted : Role::started;
     const cib::Primitive* const primitive = cib::find_primitive(each.configuration, ResourceId{id});
@@ -103,7 +82,7 @@ std::optional<mysql::Obstacle> why_unfit(const Situation& now, const std::string
     if (!info.up) return mysql::Obstacle{fmt::format("{} is offline", node), ""};
     if (!info.joined) return mysql::Obstacle{fmt::format("{} has not joined yet", node), ""};
   }
-  for (const scheduler::NodeFitness& fitness : scheduler::observe_nodes(case_of(now).view())) {
+  for (const scheduler::NodeFitness& fitness : scheduler::observe_nodes(view_of(now))) {
     if (fitness.node.value != node) continue;
     if (fitness.standby) return mysql::Obstacle{fmt::format("{} is in standby", node), how_to_end_standby(now, node)};
     if (fitness.maintenance) return mysql::Obstacle{fmt::format("{} is in maintenance", node), ""};
@@ -117,7 +96,7 @@ std::string why_not_promoted(const Situation& now, const std::string& id, const 
   const cib::Pairs attributes = state == now.status.nodes.end() ? cib::Pairs{} : state->second.transient;
   const std::string name = cib::promotion_score_name(ResourceId{id});
   const auto score = attributes.find(name);
-  for (const scheduler::Active& active : scheduler::observe_active(case_of(now).view())) {
+  for (const scheduler::Active& active : scheduler::observe_active(view_of(now))) {
     if (plain(active.resource) != id || active.node.value != node || active.role == Role::stopped) continue;
     if (active.failed) return fmt::format("{} on {}: {}", id, node, active.failure);
     if (score == attributes.end()) return fmt::format("{} on {} has not reported that it can be promoted", id, node);
@@ -138,9 +117,9 @@ struct Retry {
 /// failure lasts until it is cleaned up.
 std::optional<Retry> next_attempt(const Situation& now, const Failure& failure) {
   constexpr int checks_max = 5;
-  Case each = case_of(now);
-  for (int look = 0; look < checks_max; ++look) {
-    const scheduler::Transition plan = scheduler::schedule(each.view());
+  Situation each = now;
+  for (int check = 0; check < checks_max; ++check) {
+    const scheduler::Transition plan = scheduler::schedule(view_of(each));
     const auto does = [&](const auto& is_meant) {
       return std::ranges::any_of(plan.actions, [&](const scheduler::Action& action) {
         return plain(action.resource) == failure.resource && action.node.value == failure.node && is_meant(action);
@@ -176,14 +155,13 @@ std::vector<std::string> cures_of(const Situation& now, const Failure& failure) 
 class Judge {
  public:
   /// `left` is the node that fails or goes to standby; "" if none.
-  Judge(const Situation& now, Case after, std::string left)
+  Judge(const Situation& now, Situation after, std::string left)
       : now_(now), after_(std::move(after)), left_(std::move(left)), places_(planned(after_)) {}
 
   std::vector<Ending> endings() {
-    const Case before = case_of(now_);
-    const Places wanted = planned(before);
+    const Places wanted = planned(now_);
     std::vector<std::string> ended;
-    for (const auto& [id, nodes] : present(before))
+    for (const auto& [id, nodes] : present(now_))
       if (wanted.contains(id) && !continues(id)) ended.push_back(id);
     std::vector<Ending> all;
     for (const std::string& id : ended) {
@@ -197,7 +175,7 @@ class Judge {
   }
 
   std::string why_not_there(const ResourceId& top, const std::string& node) {
-    for (const auto& [id, nodes] : present(case_of(now_))) {
+    for (const auto& [id, nodes] : present(now_)) {
       const cib::Resource* const configured = cib::find_top(now_.configuration, ResourceId{id});
       if (configured == nullptr || cib::id_of(*configured) != top || nodes.contains(node)) continue;
       const auto found = places_.find(id);
@@ -271,7 +249,7 @@ class Judge {
       std::string why = unfit ? unfit->why : why_not(id, node.name, ending);
       if (!why.empty()) reasons.push_back(std::move(why));
     }
-    if (!after_.quorate && now_.cluster.quorate && !ending.nodes_missing) {
+    if (!after_.cluster.quorate && now_.cluster.quorate && !ending.nodes_missing) {
       reasons.insert(reasons.begin(), why_no_quorum());
       ending.heals = false;
     }
@@ -323,7 +301,7 @@ class Judge {
         ending.heals = true;
         return fmt::format("{} on {} is not ready to take over yet", id, node);
       }
-    if (!in_full_) in_full_ = scheduler::schedule_in_full(after_.view());
+    if (!in_full_) in_full_ = scheduler::schedule_in_full(view_of(after_));
     for (const scheduler::Decision& decision : in_full_->decisions)
       for (const auto& [other, why] : decision.elsewhere)
         if (plain(decision.resource) == id && other.value == node) return fmt::format("not on {}: {}", node, why);
@@ -341,7 +319,7 @@ class Judge {
   }
 
   bool is_active(const std::string& id, const std::string& node) const {
-    return std::ranges::any_of(scheduler::observe_active(case_of(now_).view()), [&](const scheduler::Active& each) {
+    return std::ranges::any_of(scheduler::observe_active(view_of(now_)), [&](const scheduler::Active& each) {
       return plain(each.resource) == id && each.node.value == node && each.role != Role::stopped;
     });
   }
@@ -356,7 +334,7 @@ class Judge {
   }
 
   const Situation& now_;
-  Case after_;
+  Situation after_;
   std::string left_;
   Places places_;
   std::optional<scheduler::Transition> in_full_;
@@ -373,6 +351,14 @@ bool keeps_quorum_without(const wire::ipc::ClusterInfo& cluster, const std::stri
 
 }  // namespace
 
+scheduler::View view_of(const Situation& now) {
+  return {.configuration = &now.configuration,
+          .status = &now.status,
+          .quorate = now.cluster.quorate,
+          .dc = NodeName{now.cluster.leader},
+          .epoch_s = now.now_s};
+}
+
 bool is_unrecorded_database(const cib::Configuration& configuration, const std::string& id) {
   const cib::Primitive* const primitive = cib::find_primitive(configuration, ResourceId{id});
   if (primitive == nullptr || primitive->provider != "systole" || primitive->type != "mysql") return false;
@@ -383,7 +369,7 @@ bool is_unrecorded_database(const cib::Configuration& configuration, const std::
 std::map<std::string, mysql::DatabaseFacts> recorded_databases(const cib::Configuration& configuration) {
   std::map<std::string, mysql::DatabaseFacts> found;
   for (const cib::AttributeSet& set : configuration.cluster_properties) {
-    if (set.id != "systole-lineage") continue;
+    if (set.id != mysql::record_properties) continue;
     for (const auto& [resource, text] : set.pairs)
       if (const auto record = mysql::parse_record(text);
           record && record->exists() && !is_unrecorded_database(configuration, resource))
@@ -393,14 +379,13 @@ std::map<std::string, mysql::DatabaseFacts> recorded_databases(const cib::Config
 }
 
 Recovery recovery_of(const Situation& now, const Failure& failure) {
-  const Case present_case = case_of(now);
   bool works = false, pending = false;
-  for (const scheduler::Active& active : scheduler::observe_active(present_case.view())) {
+  for (const scheduler::Active& active : scheduler::observe_active(view_of(now))) {
     if (plain(active.resource) != failure.resource || active.node.value != failure.node) continue;
     works = works || (active.role != Role::stopped && !active.failed);
     pending = pending || active.pending;
   }
-  if (works && failure.operation == "promote" && !present(present_case).contains(failure.resource))
+  if (works && failure.operation == "promote" && !present(now).contains(failure.resource))
     return {.text = failure.text};  // it only runs as a replica again
   if (works) {
     // "Not running" would read as if it still did not.
@@ -436,7 +421,7 @@ bool cannot_be_fenced(const Situation& now, const std::string& node) {
   const bool resets_itself = has_leases && info != now.cluster.nodes.end() && info->resets_itself;
   if (resets_itself && fencer::watchdog_wait(now.configuration) > Duration{}) return false;
   std::set<std::string> working;
-  for (const scheduler::Active& active : scheduler::observe_active(case_of(now).view()))
+  for (const scheduler::Active& active : scheduler::observe_active(view_of(now)))
     if (active.role != Role::stopped && !active.failed) working.insert(plain(active.resource));
   return std::ranges::none_of(fencer::levels_for(now.configuration, node), [&](const fencer::Level& level) {
     return std::ranges::all_of(level, [&](const fencer::Device& device) { return working.contains(device.id); });
@@ -448,23 +433,19 @@ bool waits_for_confirmation(const Situation& now) {
          std::ranges::count(now.cluster.nodes, false, &wire::ipc::NodeInfo::witness) > 1;
 }
 
-std::string how_to_end_standby(const std::string& node) {
-  return fmt::format("to let {0} run resources again: systole standby {0} --off", node);
-}
-
 std::string how_to_end_standby(const Situation& now, const std::string& node) {
-  for (const scheduler::NodeFitness& each : scheduler::observe_nodes(case_of(now).view()))
+  for (const scheduler::NodeFitness& each : scheduler::observe_nodes(view_of(now)))
     if (each.node.value == node && each.standby_on_fail)
       return fmt::format("to let {} run resources again, fix the failure (on-fail=standby), then run 'systole cleanup'",
                          node);
-  return how_to_end_standby(node);
+  return fmt::format("to let {0} run resources again: systole standby {0} --off", node);
 }
 
 Situation without_node(Situation now, const std::string& node) {
   cib::Pairs unstopped;
   if (waits_for_confirmation(now)) {
     const std::vector<cib::Lasting> lasting = cib::lasting_resources(now.configuration);
-    for (const scheduler::Active& active : scheduler::observe_active(case_of(now).view())) {
+    for (const scheduler::Active& active : scheduler::observe_active(view_of(now))) {
       const ResourceId id{plain(active.resource)};
       if (active.node.value == node && std::ranges::count(lasting, id, &cib::Lasting::id) > 0)
         unstopped[cib::unstopped_attribute(id)] = to_words(active.role);
@@ -479,23 +460,23 @@ Situation without_node(Situation now, const std::string& node) {
 }
 
 std::vector<Ending> endings_without(const Situation& now, const std::string& node) {
-  return Judge(now, case_of(without_node(now, node)), node).endings();
+  return Judge(now, without_node(now, node), node).endings();
 }
 
 std::vector<Ending> endings_in_standby(const Situation& now, const std::string& node) {
-  Case after = case_of(now);
+  Situation after = now;
   after.status.nodes[NodeName{node}].transient["standby"] = "on";
   return Judge(now, std::move(after), node).endings();
 }
 
 std::vector<Ending> endings_with(const Situation& now, const cib::Location& location) {
-  Case after = case_of(now);
+  Situation after = now;
   after.configuration.locations.push_back(location);
   return Judge(now, std::move(after), location.score.points < 0 ? location.node.value : "").endings();
 }
 
 std::string why_not_there(const Situation& now, const cib::Location& location) {
-  Case after = case_of(now);
+  Situation after = now;
   after.configuration.locations.push_back(location);
   return Judge(now, std::move(after), "").why_not_there(location.resource, location.node.value);
 }
@@ -504,7 +485,7 @@ std::vector<Ending> without_takeover(const Situation& now) {
   std::vector<Ending> all;
   if (std::ranges::count(now.cluster.nodes, false, &wire::ipc::NodeInfo::witness) < 2) return all;
   std::set<std::string> checked_at;
-  const Places places = present(case_of(now));
+  const Places places = present(now);
   if (waits_for_confirmation(now))
     for (const cib::Lasting& each : cib::lasting_resources(now.configuration))
       if (each.moves && places.contains(each.id.value))

@@ -12,6 +12,7 @@
 #include "cib/model/configuration.hpp"
 #include "cib/model/status.hpp"
 #include "common/wire/ipc.hpp"
+#include "crmd/scheduler/scheduler.hpp"
 #include "health/failures.hpp"
 
 namespace systole::health {
@@ -24,6 +25,9 @@ struct Situation {
   std::int64_t now_s = 0;                                 // wall clock, in seconds since 1970, for failure-timeout
   std::map<std::string, std::string> web = {};  // by node: the value of web_attribute, while the web page is enabled
 };
+
+/// Returns the input of the scheduler, which refers to `now`.
+scheduler::View view_of(const Situation& now);
 
 /// Returns the primary records, as the CIB has them. What the servers report is not in the CIB.
 std::map<std::string, mysql::DatabaseFacts> recorded_databases(const cib::Configuration& configuration);
@@ -61,7 +65,6 @@ inline constexpr std::string_view how_to_end_lasting =
     "consists only of its processes (fencing.md has the commands)";
 
 /// Returns advice for the administrator.
-std::string how_to_end_standby(const std::string& node);
 std::string how_to_end_standby(const Situation& now, const std::string& node);
 inline constexpr std::string_view how_to_end_maintenance = "to end the maintenance: systole maintenance --off";
 

@@ -3,10 +3,11 @@
 
 #include <fmt/format.h>
 
+#include <cerrno>
 #include <cstdlib>
+#include <cstring>
 
-#include <algorithm>
-#include "agents/mysql/failover/takeover.hpp"
+#include "agents/mysql/failover/exit_reasons.hpp"
 #include "common/os/local_time.hpp"
 
 namespace systole::health {
@@ -35,15 +36,15 @@ std::string why(const cib::OperationResult& result) {
 }  // namespace
 
 Cause cause_of(std::string_view reason) {
-  const auto mentions = [reason](std::initializer_list<std::string_view> phrases) {
-    return std::ranges::any_of(phrases,
-                               [&](std::string_view each) { return reason.find(each) != std::string_view::npos; });
-  };
-  if (reason == mysql::planned_restart) return Cause::planned_restart;
+  if (reason.starts_with(mysql::planned_restart)) return Cause::planned_restart;
   if (reason.starts_with(mysql::not_joined)) return Cause::not_joined;
-  if (mentions({"error 28 ", "errno: 28", "No space left", "is full"})) return Cause::disk_full;
-  if (!reason.starts_with(mysql::ended_while_starting)) return Cause::other;
-  return mentions({"InnoDB", "Aria", "corrupt", "Corrupt", "damaged"}) ? Cause::damaged : Cause::refused_to_start;
+  if (reason.starts_with(mysql::server_disk_full) || reason.starts_with(mysql::no_space_condition))
+    return Cause::disk_full;
+  // An exit reason has no field for errno, so the text of ENOSPC stands for it. This also holds for foreign agents.
+  if (reason.find(std::strerror(ENOSPC)) != std::string_view::npos) return Cause::disk_full;
+  if (reason.starts_with(mysql::ended_by_damage)) return Cause::damaged;
+  if (reason.starts_with(mysql::ended_while_starting)) return Cause::refused_to_start;
+  return Cause::other;
 }
 
 std::string clock_words(std::int64_t time_s, std::int64_t now_s) {

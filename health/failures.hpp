@@ -10,8 +10,7 @@
 
 namespace systole::health {
 
-/// What an exit reason stands for. It is the only channel that OCF gives an agent for this, so cause_of() is the one
-/// place that reads it.
+/// The class of an exit reason, as the agent has stated it with a prefix from agents/mysql/failover/exit_reasons.hpp.
 enum class Cause {
   other,
   planned_restart,  // a database restarts with its new copy

@@ -9,6 +9,7 @@
 #include <set>
 #include <string_view>
 
+#include "agents/mysql/failover/record.hpp"
 #include "common/base/text.hpp"
 #include "common/os/local_time.hpp"
 #include "health/failures.hpp"
@@ -23,8 +24,9 @@ constexpr std::int64_t pause_ms = 60'000, short_pause_ms = 2'000, boot_ms = 10 *
 
 /// Returns whether a database agent made the change for itself.
 bool is_own_record(const ChronicleEntry& change) {
-  return change.why.find("systole-lineage") != std::string::npos ||
-         change.why.find("mysql_replication") != std::string::npos;
+  return std::ranges::any_of(wire::changed_ids(change), [](const std::string& id) {
+    return id.starts_with(mysql::record_properties) || id.starts_with(mysql::replication_properties);
+  });
 }
 
 /// Returns whether the change was made by a command of `systole` that names itself.
@@ -99,9 +101,9 @@ std::string sentence(const ChronicleEntry& entry) {
       return fmt::format("{}{}{}: {}", entry.resource, entry.resource.empty() ? "" : " on ", entry.node, entry.why);
     case Happened::fenced:
       return fencing_text(entry);
-    case Happened::trouble:
+    case Happened::problem:
       return entry.why;
-    case Happened::trouble_over:
+    case Happened::problem_over:
       return fmt::format("this is over: {}", entry.why);
     case Happened::out_of_service:
     case Happened::in_service:
@@ -127,7 +129,7 @@ bool is_cause(const ChronicleEntry& entry) {
     case Happened::out_of_service:
     case Happened::degraded:
     case Happened::configured:
-    case Happened::trouble:
+    case Happened::problem:
     case Happened::warned:
       return true;
     case Happened::failed:
@@ -137,7 +139,7 @@ bool is_cause(const ChronicleEntry& entry) {
     case Happened::done:
     case Happened::in_service:
     case Happened::recovered:
-    case Happened::trouble_over:
+    case Happened::problem_over:
     case Happened::reported:
     case Happened::noted:
     case Happened::fenced:
@@ -208,8 +210,8 @@ std::optional<std::pair<Fact, std::string>> fact_in(const ChronicleEntry& entry)
     case Happened::out_of_service:
     case Happened::in_service:
     case Happened::recovered:
-    case Happened::trouble:
-    case Happened::trouble_over:
+    case Happened::problem:
+    case Happened::problem_over:
     case Happened::reported:
     case Happened::noted:
     case Happened::warned:
@@ -408,9 +410,9 @@ std::vector<ChronicleEntry> noteworthy(const std::vector<ChronicleEntry>& entrie
 }
 
 std::vector<Incident> incidents_of(const std::vector<ChronicleEntry>& entries) {
-  Narrator teller;
-  for (const ChronicleEntry& entry : noteworthy(entries)) teller.take(entry);
-  return teller.finish();
+  Narrator narrator;
+  for (const ChronicleEntry& entry : noteworthy(entries)) narrator.take(entry);
+  return narrator.finish();
 }
 
 std::string incident_text(const Incident& incident) {

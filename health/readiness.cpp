@@ -37,7 +37,7 @@ Verdict judge_primary(const Seen& seen) {
 }
 
 /// Returns why replication does not work; "" if it does.
-std::string trouble_of(const Stream& stream) {
+std::string fault_of(const Stream& stream) {
   const mysql::Replication& status = stream.status;
   if (status.sql_errno != 0)
     return fmt::format("replication stopped with error {}; the server's log says more", status.sql_errno);
@@ -60,7 +60,7 @@ Verdict judge_replica(const Seen& seen) {
   if (!seen.silence.empty()) return no(seen.silence);
   if (seen.writable) return no("writable, so not a replica");
   if (!seen.stream) return no("read-only, but not a replica");
-  if (std::string trouble = trouble_of(*seen.stream); !trouble.empty()) return no(std::move(trouble));
+  if (std::string fault = fault_of(*seen.stream); !fault.empty()) return no(std::move(fault));
   return {.yes = true, .reason = fmt::format("a replica of {}", seen.stream->status.host)};
 }
 

@@ -4,7 +4,6 @@
 #include <fmt/format.h>
 #include <algorithm>
 #include <ctime>
-#include "cib/xml/cib_xml.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/base/limits.hpp"
 #include "common/base/names.hpp"
@@ -208,8 +207,8 @@ void count_copies(const Situation& situation, const std::vector<Ending>& endings
     const bool has_second = !next.empty() && !mysql::obstacle_to_takeover(facts, id, next);
     if (has_second) database.copies.push_back(next);
     // The helper's time is that of the record, which may still name a replica that has just failed.
-    if (const auto figures = facts.figures.find(primary); figures != facts.figures.end() && has_second == !next.empty())
-      database.since_s = figures->second.since_s;
+    if (const auto metrics = facts.metrics.find(primary); metrics != facts.metrics.end() && has_second == !next.empty())
+      database.since_s = metrics->second.since_s;
     database.summary = fmt::format("{} ({}){}", has_second ? "2 usable copies" : "only 1 usable copy",
                                    join(database.copies, ", "), since_words(database.since_s, situation.now_s));
     const bool stops = !resource->managed || cannot_be_fenced(situation, primary) ||
@@ -449,6 +448,22 @@ void add_complaints(const Situation& situation, Findings& findings) {
   }
 }
 
+/// Adds the certificates that expire soon.
+void judge_certificates(const Situation& now, Findings& findings) {
+  for (const CertificateView& each : certificates_in(now)) {
+    if (each.expires_s > now.now_s + limits::certificate_warning_s) continue;
+    const bool of_page = each.resource.empty();
+    findings.add(
+        {Kind::certificate_expires, each.node, each.resource,
+         fmt::format("the TLS certificate of {} on {} {} on {}: {}", of_page ? "the web page" : each.resource,
+                     each.node, each.expires_s < now.now_s ? "expired" : "expires",
+                     local_time(each.expires_s, "%Y-%m-%d"),
+                     of_page ? fmt::format("replace {} there", web_certificate_file)
+                             : "replace the file that ssl_cert names, then run 'FLUSH LOCAL SSL' there (MySQL: "
+                               "'ALTER INSTANCE RELOAD TLS')")});
+  }
+}
+
 /// For a node that knows what the others do.
 void judge_cluster(const Situation& situation, StatusView& view) {
   Findings& findings = view.findings;
@@ -476,7 +491,7 @@ void judge_cluster(const Situation& situation, StatusView& view) {
 }
 
 /// Includes those of crm_resource, which have the same ids. Constraints with an end are omitted.
-std::vector<std::string> standing_moves(const cib::Configuration& configuration) {
+std::vector<std::string> lasting_moves(const cib::Configuration& configuration) {
   std::vector<std::string> moves;
   for (const cib::Location& each : configuration.locations) {
     const bool prefers = each.id.starts_with("cli-prefer-");
@@ -492,12 +507,7 @@ std::vector<std::string> standing_moves(const cib::Configuration& configuration)
 StatusView make_status(const Situation& situation) {
   StatusView view;
   const ipc::ClusterInfo& cluster = situation.cluster;
-  scheduler::View seen;
-  seen.configuration = &situation.configuration;
-  seen.status = &situation.status;
-  seen.quorate = cluster.quorate;
-  seen.dc = NodeName{cluster.leader};
-  seen.epoch_s = situation.now_s;
+  const scheduler::View seen = view_of(situation);
   Lister lister(static_cast<int>(std::ranges::count(cluster.nodes, false, &ipc::NodeInfo::witness)));
   for (const cib::Resource& resource : situation.configuration.resources) std::visit(lister, resource);
   view.resources = std::move(lister.found);
@@ -517,7 +527,7 @@ StatusView make_status(const Situation& situation) {
   const auto maintenance = cib::value_of(situation.configuration.cluster_properties, "maintenance-mode");
   view.maintenance = maintenance && parse_bool(*maintenance).value_or(false);
   view.unsupported = situation.configuration.unsupported;
-  view.moves = standing_moves(situation.configuration);
+  view.moves = lasting_moves(situation.configuration);
   const bool runs_nothing = cluster.leader.empty() && cluster.lease_ms == 0;
   // In the modes none and fencing, a node has a lease without a leader.
   const bool is_outside = runs_nothing || (cluster.leader.empty() && cluster.configuration == Stamp{});
@@ -548,7 +558,7 @@ void judge_database(const std::string& resource, const mysql::DatabaseFacts& fac
                   fmt::format("{}: writes wait for {}", resource, next),
                   {"this usually ends within seconds; if not, 'systole mysql status' says what to do"},
                   true});
-  if (const auto obstacle = mysql::trouble_of_primary(facts)) {
+  if (const auto obstacle = mysql::fault_of_primary(facts)) {
     const bool fails_over = obstacle->heals && !next.empty() && !mysql::obstacle_to_takeover(facts, resource, next);
     findings.add(
         {Kind::primary_unusable,
@@ -563,9 +573,9 @@ std::vector<Finding> degraded_links(const ipc::ClusterInfo& cluster) {
   std::vector<Finding> all;
   for (const ipc::NodeInfo& node : cluster.nodes)
     for (std::size_t i = 0; i < node.links.size(); ++i)
-      if (const ipc::LinkInfo& link = node.links[i]; !link.trouble.empty())
+      if (const ipc::LinkInfo& link = node.links[i]; !link.problem.empty())
         all.push_back({Kind::link_degraded, node.name, "",
-                       fmt::format("link {} to {} ({}): {}", i, node.name, link.address, link.trouble)});
+                       fmt::format("link {} to {} ({}): {}", i, node.name, link.address, link.problem)});
   return all;
 }
 
@@ -591,25 +601,10 @@ std::string unread_nodes(const config::ClusterConf& file, const ipc::ClusterInfo
 std::vector<CertificateView> certificates_in(const Situation& now) {
   std::vector<CertificateView> all;
   for (const auto& [resource, facts] : now.databases)
-    for (const auto& [node, figures] : facts.figures) all.push_back({node, resource, figures.expires_s});
+    for (const auto& [node, metrics] : facts.metrics) all.push_back({node, resource, metrics.expires_s});
   for (const auto& [node, value] : now.web) all.push_back({node, "", parse_int<std::int64_t>(value).value_or(0)});
   std::erase_if(all, [](const CertificateView& each) { return each.expires_s <= 0; });
   return all;
-}
-
-void judge_certificates(const Situation& now, Findings& findings) {
-  for (const CertificateView& each : certificates_in(now)) {
-    if (each.expires_s > now.now_s + limits::certificate_warning_s) continue;
-    const bool of_page = each.resource.empty();
-    findings.add(
-        {Kind::certificate_expires, each.node, each.resource,
-         fmt::format("the TLS certificate of {} on {} {} on {}: {}", of_page ? "the web page" : each.resource,
-                     each.node, each.expires_s < now.now_s ? "expired" : "expires",
-                     local_time(each.expires_s, "%Y-%m-%d"),
-                     of_page ? fmt::format("replace {} there", web_certificate_file)
-                             : "replace the file that ssl_cert names, then run 'FLUSH LOCAL SSL' there (MySQL: "
-                               "'ALTER INSTANCE RELOAD TLS')")});
-  }
 }
 
 }  // namespace systole::health

@@ -78,9 +78,9 @@ std::string silent_nodes(const wire::ipc::ClusterInfo& cluster);
 std::string unread_nodes(const config::ClusterConf& file, const wire::ipc::ClusterInfo& cluster);
 
 std::string status_text(const StatusView& view, bool colours);
-/// Return single lines of that text, without colours.
-std::string node_text(const StatusView& view, const NodeView& node);
-std::string resource_text(const StatusView& view, const ResourceView& resource);
+/// Return single lines of that text.
+std::string node_text(const StatusView& view, const NodeView& node, bool colours = false);
+std::string resource_text(const StatusView& view, const ResourceView& resource, bool colours = false);
 /// One part of the verdict in words.
 struct Statement {
   Health severity = Health::well;
@@ -94,7 +94,7 @@ bool lacks_only_links(const Findings& findings);
 /// Returns the verdict, followed by the problems that it only mentions. For places that do not show the whole status.
 std::string verdict_with_problems(const StatusView& view);
 /// Returns the last lines of the status: what is wrong and what to do.
-std::string verdict_text(const StatusView& view);
+std::string verdict_text(const StatusView& view, bool colours = false);
 std::string status_json(const StatusView& view);
 
 /// All commands print links in this format.
@@ -111,8 +111,5 @@ struct CertificateView {
 };
 /// Returns the certificates that the administrator has installed. Those that Systole makes never expire.
 std::vector<CertificateView> certificates_in(const Situation& now);
-
-/// Adds those that expire soon.
-void judge_certificates(const Situation& now, Findings& findings);
 
 }  // namespace systole::health

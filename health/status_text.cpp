@@ -27,30 +27,6 @@ struct Paint {
   }
 };
 
-std::string node_line(const NodeView& node, const ipc::ClusterInfo& cluster, const Paint& paint) {
-  std::vector<std::string> words;
-  if (node.awaited)
-    words.push_back(paint.yellow("not heard yet"));
-  else if (!node.info.up)
-    words.push_back(paint.red("OFFLINE"));
-  else if (!node.info.joined && !node.info.witness)
-    words.push_back(paint.yellow("joining"));
-  else
-    words.push_back(paint.green("online"));
-  if (node.standby) words.push_back(paint.yellow("standby"));
-  if (node.maintenance) words.push_back(paint.yellow("maintenance"));
-  if (node.unclean) words.push_back(paint.red("UNCLEAN"));
-  if (node.info.witness) words.emplace_back("witness");
-  if (node.info.name == cluster.leader) words.emplace_back("leader");
-  for (std::size_t i = 0; i < node.info.links.size(); ++i) {
-    const ipc::LinkInfo& link = node.info.links[i];
-    if (link.state != "up")
-      words.push_back(paint.yellow(
-          fmt::format("link {} {} ({:.1f} s silent)", i, link.state, static_cast<double>(link.silent_ms) / 1000)));
-  }
-  return fmt::format("  {:<12} {}\n", node.info.name, join(words, ", "));
-}
-
 std::string instance_words(const InstanceView& instance, const Paint& paint) {
   std::string text = fmt::format("{} {}", instance.role, instance.node);
   if (instance.failed) text = paint.red(fmt::format("FAILED {}", instance.node));
@@ -58,20 +34,6 @@ std::string instance_words(const InstanceView& instance, const Paint& paint) {
   if (!instance.failure.empty()) text += paint.yellow(fmt::format(" ({})", instance.failure));
   if (parse_int<int>(instance.fail_count).value_or(0) > 0)  // the failure's own line explains INFINITY
     text += paint.yellow(fmt::format(" (fail count {})", instance.fail_count));
-  return text;
-}
-
-std::string resource_lines(const ResourceView& resource, bool known, const Paint& paint) {
-  std::vector<std::string> where;
-  for (const InstanceView& instance : resource.instances) where.push_back(instance_words(instance, paint));
-  if (!known)
-    where = {"unknown"};
-  else if (resource.instances_running == 0)
-    where.insert(where.begin(), resource.wanted ? paint.red("STOPPED") : "stopped, as configured");
-  std::string name = resource.id;
-  if (!resource.parent.empty()) name += fmt::format(" ({})", resource.parent);
-  std::string text =
-      fmt::format("  {:<20} {}{}\n", name, join(where, ", "), resource.managed ? "" : paint.yellow(" unmanaged"));
   return text;
 }
 
@@ -107,19 +69,6 @@ std::string dropped(const ipc::ClusterInfo& cluster) {
   for (const auto& [kind, count] : cluster.dropped_packets)
     if (count > 0 && !dropped_words(kind).empty()) kinds.push_back(fmt::format("{} {}", count, dropped_words(kind)));
   return list("Packets dropped since the daemon started (loss: systole link status)", kinds);
-}
-
-std::string verdict(const StatusView& view, const Paint& paint) {
-  std::string text;
-  for (const Statement& each : statements_of(view)) {
-    const std::string line = each.title + (each.reasons.empty() ? "" : ": " + join(each.reasons, "; "));
-    text += (each.severity >= Health::no_redundancy                                             ? paint.red(line)
-             : each.severity == Health::problems                                                ? paint.yellow(line)
-             : view.health() == Health::well && view.cluster.settled && !view.resources.empty() ? paint.green(line)
-                                                                                                : line) +
-            "\n";
-  }
-  return view.exit_code() == 0 ? text : text + list("What to do", view.findings.advice());
 }
 
 /// Links have a section of their own.
@@ -166,16 +115,56 @@ Json resource_json(const ResourceView& resource) {
 
 }  // namespace
 
-std::string node_text(const StatusView& view, const NodeView& node) {
-  return node_line(node, view.cluster, Paint{});
+std::string node_text(const StatusView& view, const NodeView& node, bool colours) {
+  const Paint paint{colours};
+  std::vector<std::string> words;
+  if (node.awaited)
+    words.push_back(paint.yellow("not heard yet"));
+  else if (!node.info.up)
+    words.push_back(paint.red("OFFLINE"));
+  else if (!node.info.joined && !node.info.witness)
+    words.push_back(paint.yellow("joining"));
+  else
+    words.push_back(paint.green("online"));
+  if (node.standby) words.push_back(paint.yellow("standby"));
+  if (node.maintenance) words.push_back(paint.yellow("maintenance"));
+  if (node.unclean) words.push_back(paint.red("UNCLEAN"));
+  if (node.info.witness) words.emplace_back("witness");
+  if (node.info.name == view.cluster.leader) words.emplace_back("leader");
+  for (std::size_t i = 0; i < node.info.links.size(); ++i) {
+    const ipc::LinkInfo& link = node.info.links[i];
+    if (link.state != "up")
+      words.push_back(paint.yellow(
+          fmt::format("link {} {} ({:.1f} s silent)", i, link.state, static_cast<double>(link.silent_ms) / 1000)));
+  }
+  return fmt::format("  {:<12} {}\n", node.info.name, join(words, ", "));
 }
 
-std::string resource_text(const StatusView& view, const ResourceView& resource) {
-  return resource_lines(resource, !view.knows_only_itself(), Paint{});
+std::string resource_text(const StatusView& view, const ResourceView& resource, bool colours) {
+  const Paint paint{colours};
+  std::vector<std::string> where;
+  for (const InstanceView& instance : resource.instances) where.push_back(instance_words(instance, paint));
+  if (view.knows_only_itself())
+    where = {"unknown"};
+  else if (resource.instances_running == 0)
+    where.insert(where.begin(), resource.wanted ? paint.red("STOPPED") : "stopped, as configured");
+  std::string name = resource.id;
+  if (!resource.parent.empty()) name += fmt::format(" ({})", resource.parent);
+  return fmt::format("  {:<20} {}{}\n", name, join(where, ", "), resource.managed ? "" : paint.yellow(" unmanaged"));
 }
 
-std::string verdict_text(const StatusView& view) {
-  return verdict(view, Paint{});
+std::string verdict_text(const StatusView& view, bool colours) {
+  const Paint paint{colours};
+  std::string text;
+  for (const Statement& each : statements_of(view)) {
+    const std::string line = each.title + (each.reasons.empty() ? "" : ": " + join(each.reasons, "; "));
+    text += (each.severity >= Health::no_redundancy                                             ? paint.red(line)
+             : each.severity == Health::problems                                                ? paint.yellow(line)
+             : view.health() == Health::well && view.cluster.settled && !view.resources.empty() ? paint.green(line)
+                                                                                                : line) +
+            "\n";
+  }
+  return view.exit_code() == 0 ? text : text + list("What to do", view.findings.advice());
 }
 
 bool lacks_only_links(const Findings& findings) {
@@ -223,16 +212,14 @@ std::string status_text(const StatusView& view, bool colours) {
   const std::string leader =
       cluster.leader.empty() ? paint.red("none") : fmt::format("{} (term {})", cluster.leader, cluster.term.number);
   std::string text =
-      fmt::format("Cluster {}, seen from {}; leader {}; quorum {}, mode {}\n\n", paint.bold(cluster.cluster),
+      fmt::format("Cluster {}, seen from {}; leader {}; quorum {}, mode {}\n", paint.bold(cluster.cluster),
                   cluster.self, leader, cluster.quorate ? "yes" : paint.red("NO"), cluster.mode);
-  text.pop_back();
   text += fmt::format("Mode {}: {}.\n\n", cluster.mode, cluster.guarantee);
   text += "Nodes\n";
-  for (const NodeView& node : view.nodes) text += node_line(node, cluster, paint);
+  for (const NodeView& node : view.nodes) text += node_text(view, node, colours);
   text += "\nResources\n";
   if (view.resources.empty()) text += "  none are configured\n";
-  for (const ResourceView& resource : view.resources)
-    text += resource_lines(resource, !view.knows_only_itself(), paint);
+  for (const ResourceView& resource : view.resources) text += resource_text(view, resource, colours);
   if (!view.databases.empty()) text += "\nData\n";
   for (const DatabaseView& database : view.databases) {
     text += fmt::format("  {}: {}{}\n    {}\n", database.resource, database.summary,
@@ -247,7 +234,7 @@ std::string status_text(const StatusView& view, bool colours) {
   text += list("Moves that apply until they are cleared", view.moves);
   text += list(paint.yellow("Links (see: systole link status)"), problems(view, true));
   text += dropped(cluster);
-  return text + verdict(view, paint);
+  return text + verdict_text(view, colours);
 }
 
 std::string status_json(const StatusView& view) {
@@ -299,7 +286,7 @@ Json link_json(const ipc::LinkInfo& link) {
           {"round_trip", trip},
           {"flaps", link.flaps},
           {"carries_messages", link.carries},
-          {"trouble", link.trouble}};
+          {"trouble", link.problem}};
 }
 
 double loss_percent(const ipc::LinkInfo& link) {

@@ -20,17 +20,14 @@
 #include "common/multicall/multicall.hpp"
 #include "common/os/local_time.hpp"
 #include "compat/heartbeat/commands.hpp"
-#include "compat/heartbeat/ha_log.hpp"
 #include "compat/pacemaker/grow/grow.hpp"
 #include "compat/pacemaker/tools/arguments.hpp"
-#include "compat/pacemaker/tools/cibadmin.hpp"
 #include "health/status.hpp"
 #include "services/control/commands.hpp"
 #include "services/control/what_if.hpp"
 #include "tools/agent/verbs.hpp"
 #include "tools/cluster/fence.hpp"
 #include "tools/cluster/founding.hpp"
-#include "tools/cluster/import.hpp"
 #include "tools/cluster/services.hpp"
 #include "tools/mysql/commands.hpp"
 #include "tools/report/report.hpp"
@@ -317,8 +314,8 @@ CLI::App* describe_add(CLI::App& app, Command& command) {
   return remove;
 }
 
-/// The commands that only look.
-void describe_looks(CLI::App& app, Command& command) {
+/// The commands that change nothing.
+void describe_queries(CLI::App& app, Command& command) {
   auto* const status = app.add_subcommand(
       "status", "show what runs where and what is missing (exit 1: no redundancy, 2: out of service)");
   status->add_flag("--json", command.json, "print JSON");
@@ -348,7 +345,7 @@ void describe(CLI::App& app, Command& command) {
   describe_grow(app, command.grow);
   describe_agent(app, command.agent);
   describe_mysql(app, command.mysql);
-  describe_looks(app, command);
+  describe_queries(app, command);
   describe_alert(app, command.alert);
   describe_fence(app, command.fence);
   describe_web(app, command.web_listens);

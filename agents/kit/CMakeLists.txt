@@ -1,3 +1,3 @@
 systole_library(kit KIND outer
-  SOURCES agent.cpp attributes.cpp help.cpp logging.cpp manager.cpp overtime.cpp rehearsal.cpp resident.cpp rights.cpp table.cpp values.cpp
+  SOURCES agent.cpp attributes.cpp logging.cpp manager.cpp rehearsal.cpp resident.cpp rights.cpp table.cpp values.cpp
   USES os log base)

@@ -1,28 +1,25 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // This selects the action, checks whether the parameters allow it, and reports why not.
 #include "agents/kit/agent.hpp"
-
 #include <fmt/format.h>
-#include <poll.h>
+#include <signal.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
+#include <sys/time.h>
 #include <time.h>
 #include <unistd.h>
-
 #include <algorithm>
-#include <array>
 #include <cstdint>
 #include <cstdio>
 #include <exception>
-
-#include "agents/kit/help.hpp"
+#include <utility>
 #include "agents/kit/logging.hpp"
-#include "agents/kit/overtime.hpp"
+#include "agents/kit/table.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/process.hpp"
 
 namespace systole::agents {
-
 namespace {
 
 constexpr Duration timeout_by_hand = 20s;
@@ -85,25 +82,22 @@ OcfCode check(Agent& agent, Call& call) {
 /// Stops even with invalid values, using their fallbacks: what was started with valid ones must be stoppable. Without a
 /// required value nothing was started; if stop failed then, the manager would block the resource or fence the node.
 OcfCode stop(Agent& agent, Call& call) {
-  for (const std::string& fault : Values::faults(agent.about(), call.environment())) {
-    if (fault.find("is required and missing") != std::string::npos) {
-      call.log().warning("{}; nothing can have been started without it, so there is nothing to stop", fault);
-      return OcfCode::ok;
-    }
-    call.log().warning("{}; proceeding with the default to stop", fault);
+  const auto faults = Values::faults(agent.about(), call.environment());
+  if (Values::lacks_required(agent.about(), call.environment())) {
+    call.log().warning("{}; nothing can have been started without it, so there is nothing to stop", join(faults, "; "));
+    return OcfCode::ok;
   }
+  for (const std::string& fault : faults) call.log().warning("{}; proceeding with the default to stop", fault);
   call.fall_back(agent.about(), agent.fallbacks(call));
   return agent.stop(call);
 }
 
-/// Returns the result of a probe: if the software is not installed, the resource cannot be running.
-OcfCode seen_by_probe(OcfCode checked) {
-  return checked == OcfCode::not_installed ? OcfCode::not_running : checked;
-}
-
 OcfCode checked_verb(Agent& agent, Call& call) {
   const std::string& action = call.action();
-  if (const OcfCode code = check(agent, call); code != OcfCode::ok) return call.is_probe() ? seen_by_probe(code) : code;
+  const OcfCode checked = check(agent, call);
+  // If the software is not installed, the resource cannot be running.
+  if (checked == OcfCode::not_installed && call.is_probe()) return OcfCode::not_running;
+  if (checked != OcfCode::ok) return checked;
   if (action == "validate-all") return OcfCode::ok;
   if (action == "start") return agent.start(call);
   if (action == "monitor") return agent.monitor(call);
@@ -148,6 +142,26 @@ std::string presentable(std::string_view text) {
 void print(std::FILE* to, std::string_view text) {
   static_cast<void>(std::fwrite(text.data(), 1, text.size(), to));
   static_cast<void>(std::fflush(to));
+}
+
+/// Makes the process exit before the manager's timeout, but leaves time for actions that have passed their deadline.
+void end_in_time(const Call& call) {
+  const auto limit = std::chrono::floor<std::chrono::milliseconds>(call.left() + call.reserve() * 3 / 4);
+  end_process_after(
+      limit,
+      fmt::format("{}{} had not finished after {} and stopped itself before the cluster manager's timeout\n",
+                  reason_prefix(call.environment()), call.action(), to_text(limit)),
+      static_cast<int>(OcfCode::error));
+}
+
+// The signal handler's data. It is never destroyed, because the timer may fire while the process's destructors run.
+const std::string* last_words = nullptr;
+int last_code = 1;
+
+void leave(int) {
+  static_cast<void>(::write(STDERR_FILENO, last_words->data(), last_words->size()) > 0);
+  // Not _exit(): there a sanitizer looks for leaks, and waits forever if this signal has interrupted malloc().
+  ::syscall(SYS_exit_group, last_code);
 }
 
 }  // namespace
@@ -206,20 +220,6 @@ OcfCode run_call(Agent& agent, Call& call) {
   return action == "stop" ? stop(agent, call) : checked_verb(agent, call);
 }
 
-namespace {
-
-/// Makes the process exit before the manager's timeout, but leaves time for actions that have passed their deadline.
-void end_in_time(const Call& call) {
-  const auto limit = std::chrono::floor<std::chrono::milliseconds>(call.left() + call.reserve() * 3 / 4);
-  end_process_after(
-      limit,
-      fmt::format("{}{} had not finished after {} and stopped itself before the cluster manager's timeout\n",
-                  reason_prefix(call.environment()), call.action(), to_text(limit)),
-      static_cast<int>(OcfCode::error));
-}
-
-}  // namespace
-
 int run_agent(int argc, const char* const* argv, Agent& agent) {
   const About& about = agent.about();
   if (argc < 2) {
@@ -240,6 +240,27 @@ int run_agent(int argc, const char* const* argv, Agent& agent) {
   }
   keep_process();
   return static_cast<int>(code);
+}
+
+// SIGALRM interrupts most system calls, and a thread would slow down the start of each agent.
+
+void end_process_after(Duration rest, std::string reason, int code) {
+  keep_process();  // an earlier call may have set the timer
+  delete last_words;
+  last_words = new std::string(std::move(reason));
+  last_code = code;
+  struct sigaction action {};
+  action.sa_handler = leave;
+  ::sigaction(SIGALRM, &action, nullptr);
+  const auto microseconds = std::max<std::int64_t>(std::chrono::ceil<std::chrono::microseconds>(rest).count(), 1);
+  const itimerval once{.it_interval = {},
+                       .it_value = {.tv_sec = microseconds / 1'000'000, .tv_usec = microseconds % 1'000'000}};
+  ::setitimer(ITIMER_REAL, &once, nullptr);
+}
+
+void keep_process() {
+  const itimerval off{};
+  ::setitimer(ITIMER_REAL, &off, nullptr);
 }
 
 }  // namespace systole::agents

@@ -10,16 +10,13 @@
 #pragma once
 
 #include <fmt/format.h>
-
 #include <string>
 #include <string_view>
 #include <utility>
-
 #include "agents/kit/table.hpp"
 #include "agents/kit/values.hpp"
 #include "common/base/time.hpp"
 #include "common/log/log.hpp"
-#include "common/os/files.hpp"
 
 namespace systole::agents {
 
@@ -109,5 +106,14 @@ int run_as(int argc, char** argv) {
 
 /// The same for tests: it uses no process state except stdout and stderr.
 OcfCode run_call(Agent& agent, Call& call);
+
+// Makes an agent exit shortly before the manager would kill it, so that it can report a reason. Actions observe
+// Call::deadline(); this is for those that hang nevertheless, in a system call or because of a bug.
+
+/// After `rest`, the process writes `reason` to stderr and exits with `code`. Forked children are not affected.
+void end_process_after(Duration rest, std::string reason, int code);
+
+/// Cancels that: the work is done and has its own exit code, however long the exit of the process takes.
+void keep_process();
 
 }  // namespace systole::agents

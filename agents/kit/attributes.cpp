@@ -3,10 +3,8 @@
 #include "agents/kit/attributes.hpp"
 
 #include <fmt/format.h>
-#include <unistd.h>
 
-#include <array>
-
+#include "agents/kit/values.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/base/text.hpp"
 #include "common/os/child.hpp"
@@ -40,6 +38,11 @@ Result<std::string> output_of(const Result<Ran>& ran, const Argv& argv) {
   return ran->out;
 }
 
+/// Deleting a missing value succeeds.
+Result<void> unless_missing(const Result<void>& deleted) {
+  return !deleted && deleted.error().code == Errc::not_found ? Result<void>{} : deleted;
+}
+
 /// Returns the value in a reply of attrd_updater: name="x" host="n1" value="v"
 Result<std::string> value_in(std::string_view line, const std::string& name) {
   constexpr std::string_view mark = " value=\"";
@@ -61,6 +64,19 @@ std::map<std::string, std::string> values_by_host(std::string_view answer) {
   return found;
 }
 
+bool has_promotion_option(const Environment& env) {
+  return version_at_least(Meta(env).feature_set(), "3.10.0");
+}
+
+Argv promotion_command(const Environment& env) {
+  return has_promotion_option(env) ? Argv{"crm_attribute", "-p"} : Argv{"crm_master", "-l", "reboot"};
+}
+
+Error query_error(const std::string& name, int code, std::string_view message) {
+  const bool is_unset = code == exit_code::no_such || code == never_set;
+  return {is_unset ? Errc::not_found : Errc::io, fmt::format("attribute '{}': {}", name, trim(message))};
+}
+
 }  // namespace
 
 bool version_at_least(std::string_view version, std::string_view wanted) {
@@ -73,8 +89,9 @@ bool version_at_least(std::string_view version, std::string_view wanted) {
   return true;
 }
 
-Result<std::string> Attributes::run(Argv argv, Time deadline) const {
-  return output_of(run_program(argv, env_, deadline), argv);
+Result<void> Attributes::run(const Argv& argv, Time deadline) const {
+  const auto out = output_of(run_program(argv, env_, deadline), argv);
+  return out ? Result<void>{} : out.error();
 }
 
 Result<std::string> Attributes::query(Argv argv, Time deadline) const {
@@ -84,18 +101,6 @@ Result<std::string> Attributes::query(Argv argv, Time deadline) const {
   return std::string(trim(*out));
 }
 
-namespace {
-
-bool has_promotion_option(const Environment& env) {
-  return version_at_least(Meta(env).feature_set(), "3.10.0");
-}
-
-Argv promotion_command(const Environment& env) {
-  return has_promotion_option(env) ? Argv{"crm_attribute", "-p"} : Argv{"crm_master", "-l", "reboot"};
-}
-
-}  // namespace
-
 Result<void> Attributes::set_promotion(Score score, Time deadline) const {
   auto argv = promotion_command(env_);
   // One argument: Pacemaker's crm_attribute takes a separate -INFINITY for options. The script crm_master needs two.
@@ -104,48 +109,33 @@ Result<void> Attributes::set_promotion(Score score, Time deadline) const {
   } else {
     argv.insert(argv.end(), {"-v", to_string(score)});
   }
-  const auto out = run(std::move(argv), deadline);
-  return out ? Result<void>{} : out.error();
+  return run(argv, deadline);
 }
 
 Result<void> Attributes::delete_promotion(Time deadline) const {
   auto argv = promotion_command(env_);
   argv.emplace_back("-D");
-  const auto out = run(std::move(argv), deadline);
-  return out || out.error().code == Errc::not_found ? Result<void>{} : out.error();
-}
-
-Result<Score> Attributes::promotion(const std::string& node, Time deadline) const {
-  auto argv = promotion_command(env_);
-  add_node(argv, node);
-  const auto text = query(std::move(argv), deadline);
-  if (!text) return text.error();
-  const auto score = parse_score(*text);
-  if (!score) return Error{Errc::invalid, fmt::format("the promotion score '{}' is not a valid score", *text)};
-  return *score;
+  return unless_missing(run(argv, deadline));
 }
 
 Result<void> Attributes::set_transient(const std::string& name, const std::string& value, const std::string& node,
                                        Time deadline) const {
   Argv argv{"attrd_updater", "-n", name, "-U", value};
   add_node(argv, node);
-  const auto out = run(std::move(argv), deadline);
-  return out ? Result<void>{} : out.error();
+  return run(argv, deadline);
 }
 
 Result<void> Attributes::set_private(const std::string& name, const std::string& value, const std::string& node,
                                      Time deadline) const {
   Argv argv{"attrd_updater", "-n", name, "-U", value, "-p"};
   add_node(argv, node);
-  const auto out = run(std::move(argv), deadline);
-  return out ? Result<void>{} : out.error();
+  return run(argv, deadline);
 }
 
 Result<void> Attributes::delete_transient(const std::string& name, const std::string& node, Time deadline) const {
   Argv argv{"attrd_updater", "-n", name, "-D"};
   add_node(argv, node);
-  const auto out = run(std::move(argv), deadline);
-  return out ? Result<void>{} : out.error();
+  return run(argv, deadline);
 }
 
 Result<std::string> Attributes::transient(const std::string& name, const std::string& node, Time deadline) const {
@@ -153,8 +143,7 @@ Result<std::string> Attributes::transient(const std::string& name, const std::st
   add_node(argv, node);
   const auto ran = read_with(argv, env_, deadline);
   if (!ran) return ran.error();
-  // Pacemaker's daemon reports a different error if the attribute was never set.
-  if (ran->code != 0) return Error{Errc::not_found, fmt::format("attribute '{}': {}", name, trim(ran->err))};
+  if (ran->code != 0) return query_error(name, ran->code, ran->err);
   return value_in(trim(ran->out), name);
 }
 
@@ -164,36 +153,30 @@ Result<std::map<std::string, std::string>> Attributes::everywhere(const std::str
   env.erase("OCF_RESKEY_CRM_meta_on_node");
   const auto ran = read_with({"attrd_updater", "-Q", "-A", "-n", name}, env, deadline);
   if (!ran) return ran.error();
-  const bool is_unset = ran->code == exit_code::no_such || ran->code == never_set;
-  if (ran->code != 0)
-    return Error{is_unset ? Errc::not_found : Errc::io, fmt::format("attribute '{}': {}", name, trim(ran->err))};
+  if (ran->code != 0) return query_error(name, ran->code, ran->err);
   return values_by_host(ran->out);
 }
 
 Result<void> Attributes::set_dampened(const std::string& name, const std::string& value, const Dampening& dampening,
                                       Time deadline) const {
   const char* const how = dampening.kind == Dampening::Kind::replaced ? "-B" : "-v";
-  const auto out = run({"attrd_updater", "-n", name, how, value, "-d", dampening.delay}, deadline);
-  return out ? Result<void>{} : out.error();
+  return run({"attrd_updater", "-n", name, how, value, "-d", dampening.delay}, deadline);
 }
 
 Result<void> Attributes::delete_dampened(const std::string& name, const std::string& delay, Time deadline) const {
-  const auto out = run({"attrd_updater", "-n", name, "-D", "-d", delay}, deadline);
-  return out ? Result<void>{} : out.error();
+  return run({"attrd_updater", "-n", name, "-D", "-d", delay}, deadline);
 }
 
 Result<void> Attributes::set_permanent(const std::string& name, const std::string& value, const std::string& node,
                                        Time deadline) const {
   Argv argv{
       "crm_attribute", "-n", name, "-v", value, "-l", "forever", "-N", node.empty() ? local_node(deadline) : node};
-  const auto out = run(std::move(argv), deadline);
-  return out ? Result<void>{} : out.error();
+  return run(argv, deadline);
 }
 
 Result<void> Attributes::delete_permanent(const std::string& name, const std::string& node, Time deadline) const {
   Argv argv{"crm_attribute", "-n", name, "-D", "-l", "forever", "-N", node.empty() ? local_node(deadline) : node};
-  const auto out = run(std::move(argv), deadline);
-  return out || out.error().code == Errc::not_found ? Result<void>{} : out.error();
+  return unless_missing(run(argv, deadline));
 }
 
 Result<std::string> Attributes::permanent(const std::string& name, const std::string& node, Time deadline) const {
@@ -205,15 +188,13 @@ Result<void> Attributes::set_property(const std::string& name, const std::string
                                       Time deadline) const {
   Argv argv{"crm_attribute", "-t", "crm_config", "-n", name, "-v", value};
   if (!set.empty()) argv.insert(argv.end(), {"-s", set});
-  const auto out = run(std::move(argv), deadline);
-  return out ? Result<void>{} : out.error();
+  return run(argv, deadline);
 }
 
 Result<void> Attributes::delete_property(const std::string& name, const std::string& set, Time deadline) const {
   Argv argv{"crm_attribute", "-t", "crm_config", "-n", name, "-D"};
   if (!set.empty()) argv.insert(argv.end(), {"-s", set});
-  const auto out = run(std::move(argv), deadline);
-  return out || out.error().code == Errc::not_found ? Result<void>{} : out.error();
+  return unless_missing(run(argv, deadline));
 }
 
 Result<std::string> Attributes::property(const std::string& name, const std::string& set, Time deadline) const {
@@ -228,9 +209,7 @@ std::string Attributes::local_node(Time deadline) const {
       ran && ran->code == 0 && !trim(ran->out).empty()) {
     return std::string(trim(ran->out));
   }
-  std::array<char, 256> host{};
-  ::gethostname(host.data(), host.size() - 1);
-  return host.data();
+  return host_name();
 }
 
 }  // namespace systole::agents

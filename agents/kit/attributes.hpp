@@ -8,10 +8,10 @@
 #include <string>
 #include <string_view>
 
-#include "agents/kit/values.hpp"
 #include "common/base/result.hpp"
 #include "common/base/score.hpp"
 #include "common/base/time.hpp"
+#include "common/os/process.hpp"
 
 namespace systole::agents {
 
@@ -33,8 +33,6 @@ class Attributes {
   // The promotion score of this instance, through crm_attribute --promotion, or crm_master before feature set 3.10.
   Result<void> set_promotion(Score score, Time deadline) const;
   Result<void> delete_promotion(Time deadline) const;
-  /// An empty `node` means this one. Errc::not_found: no score is set.
-  Result<Score> promotion(const std::string& node, Time deadline) const;
 
   // Transient attributes, which are removed when the node leaves. An empty `node` means this one.
   Result<void> set_transient(const std::string& name, const std::string& value, const std::string& node,
@@ -68,7 +66,7 @@ class Attributes {
   std::string local_node(Time deadline) const;
 
  private:
-  Result<std::string> run(std::vector<std::string> argv, Time deadline) const;
+  Result<void> run(const std::vector<std::string>& argv, Time deadline) const;
   Result<std::string> query(std::vector<std::string> argv, Time deadline) const;
   const Environment& env_;
 };

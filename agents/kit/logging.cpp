@@ -23,24 +23,24 @@ std::string on_one_line(std::string text) {
 
 }  // namespace
 
-void open_log(Log& log, const Environment& env, std::string_view agent, const LogContext& cluster_facts) {
+void open_log(Log& log, const Environment& env, std::string_view agent, const LogContext& context) {
   if (value_or(env, "HA_debug", "0") != "0") log.limit(Level::debug);
   const std::string instance = on_one_line(Meta(env).instance());
   const std::string name = fmt::format("{}({})", agent, instance);
   const std::string tag = fmt::format("{}[{}]", name, ::getpid());
-  if (cluster_facts.stderr_is_terminal) {
+  if (context.stderr_is_terminal) {
     log.add(make_stderr_sink(tag));
     return;
   }
   const auto facility = value_or(env, "HA_LOGFACILITY", value_or(env, "HA_logfacility", "none"));
   const auto file = value_or(env, "HA_LOGFILE", value_or(env, "HA_logfile", "none"));
-  if (facility != "none") log.add(make_syslog_sink(tag, std::string(facility), cluster_facts.syslog));
+  if (facility != "none") log.add(make_syslog_sink(tag, std::string(facility), context.syslog));
   if (file != "none" && file != "/dev/null") log.add(make_file_sink(tag, std::string(file)));
   if (log.has_sinks() || file == "/dev/null") return;
-  if (is_there(cluster_facts.journal))
-    log.add(make_journal_sink(name, cluster_facts.journal, {"OCF_RESOURCE_INSTANCE=" + instance}));
-  else if (is_there(cluster_facts.syslog))
-    log.add(make_syslog_sink(tag, "daemon", cluster_facts.syslog));
+  if (is_there(context.journal))
+    log.add(make_journal_sink(name, context.journal, {"OCF_RESOURCE_INSTANCE=" + instance}));
+  else if (is_there(context.syslog))
+    log.add(make_syslog_sink(tag, "daemon", context.syslog));
   else
     log.add(make_stderr_sink(tag));
 }

@@ -15,6 +15,7 @@
 
 #include "agents/kit/values.hpp"
 #include "common/log/log.hpp"
+#include "common/os/process.hpp"
 
 namespace systole::agents {
 
@@ -27,6 +28,6 @@ struct LogContext {
 
 /// Adds the sinks. Each line has the names of the agent and of the resource and, unless the log adds it itself, the
 /// pid: "ping(net)[123]". In the journal there is also the field OCF_RESOURCE_INSTANCE.
-void open_log(Log& log, const Environment& env, std::string_view agent, const LogContext& cluster_facts);
+void open_log(Log& log, const Environment& env, std::string_view agent, const LogContext& context);
 
 }  // namespace systole::agents

@@ -41,42 +41,17 @@ std::optional<std::string_view> next_resource(std::string_view& xml, std::string
 }
 
 Question question_of(const Call& call) {
-  const std::string instance = call.meta().instance();
   const Environment& env = call.environment();
-  return {.resource = instance.substr(0, instance.find(':')),
+  return {.resource = call.meta().resource(),
           .agent = fmt::format("ocf:{}:{}", value_or(env, "OCF_RESOURCE_PROVIDER", "systole"),
                                value_or(env, "OCF_RESOURCE_TYPE", std::string(call.agent_name()))),
           .node = call.meta().on_node()};
 }
 
-/// Pacemaker 2.1 counts a reported failure twice. The next monitor often finds the same failure, so that one crash
-/// would reach migration-threshold=3, and the resource could not restart on its node. This makes it one.
-class CountedOnce {
- public:
-  CountedOnce(const Environment& env, const Question& question, Time deadline)
-      : attributes_(env),
-        node_(question.node),
-        name_(fmt::format("fail-count-{}#asyncmon_0", question.resource)),
-        deadline_(deadline),
-        before_(count()) {}
-
-  void converge() const {
-    while (count() < before_ + 2)
-      if (!pause_for(100ms, deadline_)) return;
-    static_cast<void>(attributes_.set_transient(name_, std::to_string(before_ + 1), node_, deadline_));
-  }
-
- private:
-  int count() const {
-    const auto value = attributes_.transient(name_, node_, deadline_);
-    return value ? parse_int<int>(*value).value_or(0) : 0;
-  }
-
-  Attributes attributes_;
-  std::string node_, name_;
-  Time deadline_;
-  int before_;
-};
+int fail_count(const Attributes& attributes, const std::string& name, const std::string& node, Time deadline) {
+  const auto value = attributes.transient(name, node, deadline);
+  return value ? parse_int<int>(*value).value_or(0) : 0;
+}
 
 }  // namespace
 
@@ -121,19 +96,25 @@ Result<Managed> report_failure(Call& call) {
   const auto seen = run_program({"crm_mon", "-1", "--output-as=xml"}, call.environment(), deadline);
   if (!seen) return seen.error();
   if (seen->code != 0) return Error{Errc::io, fmt::format("crm_mon exited with code {}: {}", seen->code, seen->err)};
-  const Managed standing = standing_of(seen->out, question);
-  if (standing != Managed::managed) return standing;
+  const Managed state = standing_of(seen->out, question);
+  if (state != Managed::managed) return state;
   std::vector<std::string> command{"crm_resource", "--fail", "-r", question.resource};
   if (!question.node.empty()) command.insert(command.end(), {"-N", question.node});
-  const CountedOnce count(call.environment(), question, std::min(deadline, boot_time() + count_timeout));
+  const Attributes attributes(call.environment());
+  const std::string name = fmt::format("fail-count-{}#asyncmon_0", question.resource);
+  const Time count_deadline = std::min(deadline, boot_time() + count_timeout);
+  const int before = fail_count(attributes, name, question.node, count_deadline);
   const auto reported = run_program(command, call.environment(), deadline);
   if (!reported) return reported.error();
-  if (reported->code == 0) {
-    count.converge();
-    return standing;
-  }
-  return Error{Errc::io, fmt::format("crm_resource --fail -r {} exited with code {}: {}", question.resource,
-                                     reported->code, reported->err)};
+  if (reported->code != 0)
+    return Error{Errc::io, fmt::format("crm_resource --fail -r {} exited with code {}: {}", question.resource,
+                                       reported->code, reported->err)};
+  // Pacemaker 2.1 counts a reported failure twice. The next monitor often finds the same failure, so that one crash
+  // would reach migration-threshold=3, and the resource could not restart on its node. This makes it one.
+  while (fail_count(attributes, name, question.node, count_deadline) < before + 2)
+    if (!pause_for(100ms, count_deadline)) return state;
+  static_cast<void>(attributes.set_transient(name, std::to_string(before + 1), question.node, count_deadline));
+  return state;
 }
 
 }  // namespace systole::agents

@@ -6,12 +6,13 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <cerrno>
 #include <ctime>
 
 #include "common/base/handles.hpp"
 #include "common/base/text.hpp"
+#include "common/os/files.hpp"
+#include "common/os/local_time.hpp"
 
 namespace systole::agents {
 
@@ -25,11 +26,7 @@ std::string without_clone_number(const std::string& instance) {
 }
 
 std::string now_in_words() {
-  const std::time_t now = std::time(nullptr);
-  std::tm parts{};
-  ::localtime_r(&now, &parts);
-  std::array<char, 32> text{};
-  return std::string(text.data(), std::strftime(text.data(), text.size(), "%Y-%m-%d %H:%M:%S", &parts));
+  return local_time(epoch_ms() / 1000, "%Y-%m-%d %H:%M:%S");
 }
 
 void append(Call& call, const std::string& path, const std::string& text) {
@@ -106,7 +103,9 @@ OcfCode traced(Call& call, OcfCode code) {
   return code;
 }
 
-OcfCode check_rehearsal_folders(Call& call) {
+OcfCode Rehearsal::validate(Call& call) {
+  dump_environment(call);
+  if (call.action() != "validate-all" || call.meta().check_level() < 10) return OcfCode::ok;
   std::vector<std::string> files{state_file_of(call)};
   for (const std::string_view name : {"envfile", "trace_file"})
     if (call.params().given(name)) files.push_back(call.params().text(name));

@@ -11,6 +11,13 @@
 
 namespace systole::agents {
 
+class Rehearsal : public Agent {
+ public:
+  bool keeps_time(std::string_view) const override { return false; }
+  /// With OCF_CHECK_LEVEL 10, validate-all returns bad_arguments if a directory for the files is not writable.
+  OcfCode validate(Call& call) override;
+};
+
 /// Returns the rows for "state", "envfile", "trace_file" and "degraded", for an agent's table.
 std::vector<Param> rehearsal_params();
 
@@ -28,9 +35,6 @@ Result<void> remove_state(const Call& call);
 void dump_environment(Call& call);
 /// Appends "TIME INSTANCE ACTION CODE" to the file in the parameter "trace_file", if it is set. Returns `code`.
 OcfCode traced(Call& call, OcfCode code);
-
-/// Returns `args` if a directory for these files is not writable; for validate-all with OCF_CHECK_LEVEL 10.
-OcfCode check_rehearsal_folders(Call& call);
 
 /// Turns ok and running_promoted into their degraded variants if the parameter "degraded" is set.
 OcfCode degraded_if_wanted(const Call& call, OcfCode code);

@@ -15,6 +15,7 @@
 #include "agents/kit/manager.hpp"
 #include "common/base/handles.hpp"
 #include "common/base/text.hpp"
+#include "common/os/files.hpp"
 
 namespace systole::agents {
 
@@ -43,7 +44,8 @@ void detach() {
 }
 
 int work_in(const Call& starter, const std::string& task, const std::function<int(Call&)>& work) {
-  const Environment env = lasting_part(starter.environment());
+  Environment env = starter.environment();
+  std::erase_if(env, [](const auto& entry) { return belongs_to_action(entry.first); });
   Call own = Call::without_end(starter.about(), env, task);
   open_log(own.log(), env, starter.agent_name(), {.stderr_is_terminal = false});
   return work(own);
@@ -66,24 +68,18 @@ bool may_be_running(const std::string& pid_file) {
   return process && is_alive(*process);
 }
 
-Environment lasting_part(const Environment& env) {
-  Environment lasting = env;
-  std::erase_if(lasting, [](const auto& entry) { return belongs_to_action(entry.first); });
-  return lasting;
-}
-
 Result<ProcessId> launch_resident(const Call& starter, const std::string& task, const std::string& pid_file,
                                   const std::function<int(Call&)>& work) {
   std::array<int, 2> ends{};  // the child waits until its pid file exists, so that stop always finds it
   if (::pipe2(ends.data(), O_CLOEXEC) != 0) return errno_error("create a pipe");
-  const Fd gate(ends[0]);
-  Fd opener(ends[1]);
+  const Fd reader(ends[0]);
+  Fd writer(ends[1]);
   const pid_t pid = ::fork();
   if (pid < 0) return errno_error("fork a background process");
   if (pid == 0) {
-    opener.reset();
+    writer.reset();
     char go = 0;
-    const bool may = ::read(gate.get(), &go, 1) == 1;
+    const bool may = ::read(reader.get(), &go, 1) == 1;
     detach();
     ::_exit(may ? work_in(starter, task, work) : 0);
   }
@@ -93,7 +89,7 @@ Result<ProcessId> launch_resident(const Call& starter, const std::string& task, 
       child ? write_file(pid_file, fmt::format("{}{}{}\n", trim(to_text(*child)), manager.empty() ? "" : " ", manager))
             : errno_error(fmt::format("read /proc/{}/stat", pid));
   if (!written) return written.error();  // closing the pipe makes the child exit
-  if (::write(opener.get(), "g", 1) != 1) return errno_error("let the background process begin");
+  if (::write(writer.get(), "g", 1) != 1) return errno_error("let the background process begin");
   return *child;
 }
 

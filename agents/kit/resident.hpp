@@ -19,9 +19,6 @@ bool has_other_manager(const Call& call, const std::string& pid_file);
 /// Returns false only if it is certain that pid_file names no running process.
 bool may_be_running(const std::string& pid_file);
 
-/// Returns the part of an action's environment that is still valid after the action has ended.
-Environment lasting_part(const Environment& env);
-
 /// Runs `work` in a detached child with its own session, /dev/null as stdin, stdout and stderr (the manager would wait
 /// for an open pipe), no other descriptors, and default umask and priority. The child exits with the result of `work`;
 /// `task` is the action of its Call. pid_file names the process and the cluster manager, and exists before this returns

@@ -8,12 +8,12 @@
 #include <string>
 #include <string_view>
 #include <vector>
-
 #include "common/base/exit_codes.hpp"
 
 namespace systole::agents {
 
 enum class ParamType { string, integer, boolean, time };
+std::string_view type_name(ParamType type);
 
 struct Param {
   std::string_view name;
@@ -59,5 +59,13 @@ struct About {
 /// Returns the meta-data document, which is valid XML for any text in the table. It names a DTD of OCF 1.1,
 /// because ocf-tester validates with a DTD and has only that of OCF 1.0.
 std::string meta_data(const About& about);
+
+// Turns an agent's table into the text for `AGENT --help` and, when the agent is built, into the manual page.
+
+/// Returns a description with the parameters, the actions and a manual call as an example, in lines of 80 columns.
+std::string help_text(const About& about);
+
+/// Returns the page ocf_systole_NAME(7), in the macros of man(7).
+std::string manual_page(const About& about);
 
 }  // namespace systole::agents

@@ -3,7 +3,6 @@
 #include "agents/kit/values.hpp"
 #include <fmt/format.h>
 #include <fmt/ranges.h>
-#include <unistd.h>
 #include <algorithm>
 #include "common/base/result.hpp"
 #include "common/base/text.hpp"
@@ -15,8 +14,7 @@ constexpr std::string_view reskey = "OCF_RESKEY_";
 constexpr std::string_view meta_prefix = "OCF_RESKEY_CRM_meta_";
 
 std::string_view raw(const Environment& env, std::string_view prefix, std::string_view name) {
-  const auto found = env.find(std::string(prefix) + std::string(name));
-  return found == env.end() ? std::string_view{} : std::string_view(found->second);
+  return value_or(env, std::string(prefix) + std::string(name), {});
 }
 
 struct Named {
@@ -66,9 +64,10 @@ std::optional<std::string> fault_of(const Param& p, std::string_view text) {
   return std::nullopt;
 }
 
-std::string or_default(const Environment& env, std::string_view name, std::string_view otherwise) {
-  const auto value = lookup(env, name);
-  return std::string(value && !value->empty() ? *value : otherwise);
+Duration milliseconds_or(std::string_view text, Duration otherwise) {
+  constexpr std::int64_t year_ms = 365LL * 24 * 3600 * 1000;
+  const auto ms = parse_int<std::int64_t>(text);
+  return ms && *ms > 0 ? std::chrono::milliseconds(std::min(*ms, year_ms)) : otherwise;
 }
 
 }  // namespace
@@ -85,6 +84,10 @@ std::vector<std::string> Values::faults(const About& about, const Environment& e
       all.push_back(fmt::format("parameter '{}' is '{}' but {}", name, text, *fault));
   }
   return all;
+}
+
+bool Values::lacks_required(const About& about, const Environment& env) {
+  return std::ranges::any_of(about.params, [&](const Param& p) { return p.required && find(env, p).text.empty(); });
 }
 
 std::vector<std::string> Values::notices(const About& about, const Environment& env) {
@@ -156,20 +159,13 @@ std::vector<std::string> Meta::list(std::string_view name) const {
 }
 
 Duration Meta::timeout(Duration otherwise) const {
-  const auto ms = parse_int<std::int64_t>(text("timeout"));
-  constexpr std::int64_t day_ms = 24LL * 3600 * 1000;
-  return ms && *ms > 0 ? std::chrono::milliseconds(std::min(*ms, 365 * day_ms)) : otherwise;
+  return milliseconds_or(text("timeout"), otherwise);
 }
 
 Duration Meta::interval() const {
-  const auto ms = parse_int<std::int64_t>(text("interval"));
-  constexpr std::int64_t day_ms = 24LL * 3600 * 1000;
-  return ms && *ms > 0 ? std::chrono::milliseconds(std::min(*ms, 365 * day_ms)) : Duration::zero();
+  return milliseconds_or(text("interval"), Duration::zero());
 }
 
-bool Meta::is_clone() const {
-  return clone_number().has_value();
-}
 std::optional<int> Meta::clone_number() const {
   return parse_int<int>(text("clone"));
 }
@@ -191,8 +187,7 @@ std::string Meta::on_node() const {
 }
 
 std::string Meta::instance() const {
-  const auto name = lookup(env_, "OCF_RESOURCE_INSTANCE");
-  return name && !name->empty() ? std::string(*name) : "default";
+  return std::string(value_or(env_, "OCF_RESOURCE_INSTANCE", "default"));
 }
 
 std::string Meta::resource() const {
@@ -214,17 +209,10 @@ std::vector<std::string> Meta::notify_nodes(std::string_view what) const {
   return names;
 }
 
-std::vector<std::string> Meta::notify_resources(std::string_view what) const {
-  auto names = list(fmt::format("notify_{}_resource", what));
-  if (names.empty() && what == "promoted") names = list("notify_master_resource");
-  if (names.empty() && what == "unpromoted") names = list("notify_slave_resource");
-  return names;
-}
-
 Paths paths_from(const Environment& env) {
-  return {.state = or_default(env, "HA_RSCTMP", "/run/resource-agents"),
-          .rundir = or_default(env, "SYSTOLE_RUNDIR", "/run/systole"),
-          .kept = or_default(env, "SYSTOLE_STATEDIR", "/var/lib/systole")};
+  return {.state = std::string(value_or(env, "HA_RSCTMP", "/run/resource-agents")),
+          .rundir = std::string(value_or(env, "SYSTOLE_RUNDIR", "/run/systole")),
+          .kept = std::string(value_or(env, "SYSTOLE_STATEDIR", "/var/lib/systole"))};
 }
 
 }  // namespace systole::agents

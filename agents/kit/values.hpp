@@ -23,6 +23,8 @@ class Values {
  public:
   /// Returns a sentence for each wrong or missing value, such as "parameter 'ip' is required and missing: …".
   static std::vector<std::string> faults(const About& about, const Environment& env);
+  /// Returns whether a required parameter has no value.
+  static bool lacks_required(const About& about, const Environment& env);
   /// Returns a sentence for each older name in use, and for each unknown one, which has no effect. Not errors.
   static std::vector<std::string> notices(const About& about, const Environment& env);
   /// An invalid value counts as not given, and so does one under an older name if the newer one has a value.
@@ -59,7 +61,6 @@ class Meta {
 
   Duration timeout(Duration otherwise) const;  // of this action
   Duration interval() const;                   // 0: not recurring
-  bool is_clone() const;                       // this is an instance of a clone
   std::optional<int> clone_number() const;
   int clone_max() const;       // 0 if this is not a clone
   bool is_promotable() const;  // according to promoted_max or master_max
@@ -77,8 +78,6 @@ class Meta {
   /// Returns the names of nodes. `what` is start, stop, promote, demote, active, promoted, unpromoted, available or
   /// all. If the variables are missing, those of OCF 1.0 are used (master and slave).
   std::vector<std::string> notify_nodes(std::string_view what) const;
-  /// Returns resource ids, in the order of notify_nodes. `what` has the same values, and "inactive".
-  std::vector<std::string> notify_resources(std::string_view what) const;
 
  private:
   const Environment& env_;

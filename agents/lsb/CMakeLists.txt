@@ -1,5 +1,5 @@
 systole_library(lsb KIND outer
-  SOURCES agent_name.cpp assignments.cpp call.cpp install.cpp positional.cpp service.cpp
+  SOURCES agent_name.cpp assignments.cpp call.cpp install.cpp positional.cpp
   USES kit base)
 
 function(systole_front_end target name main folder)

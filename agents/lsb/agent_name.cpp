@@ -5,9 +5,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include <algorithm>
-#include <cctype>
 #include <climits>
 #include <cstdlib>
+#include <filesystem>
+#include <map>
 #include <memory>
 #include <optional>
 #include "common/base/handles.hpp"
@@ -24,12 +25,9 @@ bool is_file_name(std::string_view name) {
 }
 
 std::optional<std::string> real_path(const std::string& path) {
-  struct Free {
-    void operator()(char* text) const { std::free(text); }
-  };
-  const std::unique_ptr<char, Free> real(::realpath(path.c_str(), nullptr));
-  if (!real) return {};
-  return std::string(real.get());
+  std::error_code problem;
+  const std::string real = std::filesystem::canonical(path, problem);
+  return problem ? std::nullopt : std::optional(real);
 }
 
 bool is_program(const std::string& path) {
@@ -37,21 +35,19 @@ bool is_program(const std::string& path) {
   return ::stat(path.c_str(), &about) == 0 && S_ISREG(about.st_mode) && (about.st_mode & 0111) != 0;
 }
 
-/// Returns the names in a directory without the hidden ones, sorted; none if there is no such directory.
+/// Returns the names in a directory without the hidden ones; none if there is no such directory.
 std::vector<std::string> names_in(const std::string& folder) {
   std::vector<std::string> names;
   const std::unique_ptr<DIR, Release<::closedir>> listing(::opendir(folder.c_str()));
   if (!listing) return names;
   while (const dirent* const entry = ::readdir(listing.get()))
     if (is_file_name(entry->d_name)) names.emplace_back(entry->d_name);
-  std::ranges::sort(names);
   return names;
 }
 
 Result<FoundAgent> at_path(const AgentName& name, const std::vector<std::string>& roots) {
   const auto program = real_path(name.path);
-  if (!program || ::access(program->c_str(), F_OK) != 0)
-    return Error{Errc::not_found, fmt::format("agent '{}' does not exist", name.path)};
+  if (!program) return Error{Errc::not_found, fmt::format("agent '{}' does not exist", name.path)};
   if (!is_program(*program))
     return Error{Errc::permission, fmt::format("'{}' is not an executable file (see: chmod 755)", name.path)};
   FoundAgent found{
@@ -131,17 +127,14 @@ std::vector<FoundAgent> agents_of(const std::vector<std::string>& roots) {
   }
   std::vector<FoundAgent> all;
   for (const std::string& provider : in_provider_order(std::move(providers))) {
-    const std::size_t first = all.size();
+    std::map<std::string, FoundAgent> by_type;
     for (const std::string& root : roots) {
       const std::string folder = fmt::format("{}/resource.d/{}", root, provider);
-      for (const std::string& type : names_in(folder)) {
-        const bool known = std::any_of(all.begin() + static_cast<std::ptrdiff_t>(first), all.end(),
-                                       [&](const FoundAgent& other) { return other.type == type; });
-        if (!known && is_program(folder + "/" + type)) all.push_back({root, provider, type, folder + "/" + type});
-      }
+      for (const std::string& type : names_in(folder))
+        if (is_program(folder + "/" + type))
+          by_type.emplace(type, FoundAgent{root, provider, type, folder + "/" + type});
     }
-    std::sort(all.begin() + static_cast<std::ptrdiff_t>(first), all.end(),
-              [](const FoundAgent& a, const FoundAgent& b) { return a.type < b.type; });
+    for (const auto& entry : by_type) all.push_back(entry.second);
   }
   return all;
 }

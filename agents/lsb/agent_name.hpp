@@ -8,6 +8,7 @@
 #include <vector>
 #include "agents/kit/values.hpp"
 #include "common/base/result.hpp"
+#include "common/os/process.hpp"
 
 namespace systole::lsb {
 

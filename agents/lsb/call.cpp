@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <array>
 #include <cstdio>
-#include "agents/kit/agent.hpp"
+#include "common/base/text.hpp"
 #include "common/os/child.hpp"
 #include "common/os/clock.hpp"
 
@@ -49,6 +49,30 @@ const Row* row_of(int code) {
   return found == rows.end() ? nullptr : &*found;
 }
 
+constexpr int number(Lsb code) {
+  return static_cast<int>(code);
+}
+
+int act(const CallAction& call, const std::string& action) {
+  return number(lsb_code(call(action)));
+}
+
+/// If the service cannot be stopped, it is not started either.
+int restart(const CallAction& call) {
+  const int stopped = act(call, "stop");
+  return stopped == 0 ? act(call, "start") : stopped;
+}
+
+bool is_stopped(const CallAction& call) {
+  return lsb_status(call("monitor")) == LsbStatus::stopped;
+}
+
+int reload(const CallAction& call, bool or_restart) {
+  if (is_stopped(call)) return number(Lsb::not_running);
+  const int reloaded = act(call, "reload");
+  return reloaded == number(Lsb::unimplemented) && or_restart ? restart(call) : reloaded;
+}
+
 }  // namespace
 
 void say(std::string_view text) {
@@ -90,10 +114,6 @@ int call_agent(const Resource& resource, const std::string& action, const Enviro
   return ran->code;
 }
 
-bool is_ocf_code(int code) {
-  return row_of(code) != nullptr;
-}
-
 std::string in_words(int ocf_code) {
   const Row* const row = row_of(ocf_code);
   return std::string(row == nullptr ? "no OCF code" : row->words);
@@ -123,6 +143,24 @@ std::string_view heartbeat_word(int ocf_code) {
                                       OcfCode::not_configured};
   const bool asked = std::ranges::find(unasked, static_cast<OcfCode>(ocf_code)) == unasked.end();
   return asked ? "running, with a fault" : "unknown";
+}
+
+// OCF's reload is LSB's: the service reads its configuration again. reload-agent is different.
+
+bool is_service_action(std::string_view action) {
+  const auto known = split(service_actions, '|');
+  return std::ranges::find(known, action) != known.end();
+}
+
+ServiceAnswer perform(std::string_view action, const CallAction& call) {
+  if (action == "start" || action == "stop") return {act(call, std::string(action)), ""};
+  if (action == "restart") return {restart(call), ""};
+  if (action == "try-restart") return {is_stopped(call) ? number(Lsb::ok) : restart(call), ""};
+  if (action == "reload") return {reload(call, false), ""};
+  if (action == "force-reload") return {reload(call, true), ""};
+  if (action != "status") return {number(Lsb::unimplemented), ""};
+  const int seen = call("monitor");
+  return {static_cast<int>(lsb_status(seen)), std::string(heartbeat_word(seen))};
 }
 
 }  // namespace systole::lsb

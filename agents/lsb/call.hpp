@@ -3,10 +3,10 @@
 // environment that a manager would give it, and its output is passed on.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
-#include "agents/kit/table.hpp"
-#include "agents/kit/values.hpp"
+#include <string_view>
 #include "agents/lsb/agent_name.hpp"
 #include "agents/lsb/positional.hpp"
 #include "common/base/time.hpp"
@@ -48,9 +48,6 @@ enum class Lsb {
 /// LSB's codes for status. 1 and 2 (dead, but with a pid or lock file) are not used: OCF has no such state.
 enum class LsbStatus { running = 0, stopped = 3, unknown = 4 };
 
-/// Reports whether OCF defines this exit code.
-bool is_ocf_code(int code);
-
 /// Describes an exit code, for example as "not running".
 std::string in_words(int ocf_code);
 
@@ -65,5 +62,22 @@ LsbStatus lsb_status(int ocf_code);
 /// counts as running, because it must be stopped before another node may start it. If the agent could not even check
 /// the resource, the word is "unknown", which Heartbeat takes for stopped.
 std::string_view heartbeat_word(int ocf_code);
+
+// Performs the actions of an init script with calls of an OCF agent. Pure, apart from the calls passed in.
+
+/// Runs one OCF action ("start", "monitor" …) and returns its exit code.
+using CallAction = std::function<int(const std::string& action)>;
+
+struct ServiceAnswer {
+  int code = 0;      // of LSB
+  std::string word;  // for status: "running" or "stopped"; otherwise empty
+};
+
+inline constexpr std::string_view service_actions = "start|stop|restart|try-restart|reload|force-reload|status";
+
+bool is_service_action(std::string_view action);
+
+/// Performs one of service_actions. The exit code for any other action is 3.
+ServiceAnswer perform(std::string_view action, const CallAction& call);
 
 }  // namespace systole::lsb

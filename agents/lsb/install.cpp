@@ -63,18 +63,26 @@ std::string settings_path(const std::string& folder, const std::string& name) {
 }
 
 std::string make_script(const Installation& wanted) {
-  const std::string program = shell_quoted(wanted.program);
+  // insserv and systemd order the scripts by the comment block (LSB Core 5, "Comment Conventions for Init Scripts").
   return fmt::format(
-      "#!/bin/sh\n{}{}"
-      "if ! [ -x {} ]; then\n"
-      "  echo \"{}: the program systole-lsb is no longer installed\" >&2\n"
+      "#!/bin/sh\n"
+      "### BEGIN INIT INFO\n"
+      "# Provides:          {0}\n"
+      "# Required-Start:    $remote_fs $network $syslog\n"
+      "# Required-Stop:     $remote_fs $network $syslog\n"
+      "# Default-Start:     2 3 4 5\n"
+      "# Default-Stop:      0 1 6\n"
+      "# Short-Description: {1} as a service\n"
+      "# Description:       Runs the OCF agent with the parameters in /etc/default/{0}.\n"
+      "### END INIT INFO\n"
+      "{2}"
+      "if ! [ -x {3} ]; then\n"
+      "  echo \"{0}: the program systole-lsb is no longer installed\" >&2\n"
       "  [ \"$1\" = status ] && exit 4\n"
       "  exit 5\n"
       "fi\n"
-      "exec {} {} \"$@\"\n",
-      make_header(wanted.name, wanted.agent + " as a service",
-                  "Runs the OCF agent with the parameters in /etc/default/" + wanted.name + "."),
-      mark, program, wanted.name, program, wanted.name);
+      "exec {3} {0} \"$@\"\n",
+      wanted.name, wanted.agent, mark, shell_quoted(wanted.program));
 }
 
 Result<void> install(const Installation& wanted) {
@@ -105,20 +113,6 @@ bool is_script_name(std::string_view name) {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' || c == '_';
   };
   return !name.empty() && name.size() <= 64 && name[0] != '-' && std::ranges::all_of(name, fits);
-}
-
-std::string make_header(std::string_view name, std::string_view brief, std::string_view description) {
-  return fmt::format(
-      "### BEGIN INIT INFO\n"
-      "# Provides:          {}\n"
-      "# Required-Start:    $remote_fs $network $syslog\n"
-      "# Required-Stop:     $remote_fs $network $syslog\n"
-      "# Default-Start:     2 3 4 5\n"
-      "# Default-Stop:      0 1 6\n"
-      "# Short-Description: {}\n"
-      "# Description:       {}\n"
-      "### END INIT INFO\n",
-      name, brief, description);
 }
 
 }  // namespace systole::lsb

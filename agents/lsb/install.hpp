@@ -31,13 +31,7 @@ Result<void> install(const Installation& wanted);
 /// Removes both files. Errc::not_found: there is no such script. Errc::refused: it is not one of ours.
 Result<void> uninstall(const std::string& folder, const std::string& name);
 
-// Writes the comment block at the beginning of an init script, which insserv and systemd use to order the
-// scripts (LSB Core 5, "Comment Conventions for Init Scripts"). Pure.
-
 /// Reports whether insserv, systemd and Pacemaker all accept the name for a script: letters, digits, '-' and '_'.
 bool is_script_name(std::string_view name);
-
-/// Returns the block for a service that needs the network, with a newline at the end.
-std::string make_header(std::string_view name, std::string_view brief, std::string_view description);
 
 }  // namespace systole::lsb

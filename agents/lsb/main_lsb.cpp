@@ -13,7 +13,6 @@
 #include "agents/lsb/assignments.hpp"
 #include "agents/lsb/call.hpp"
 #include "agents/lsb/install.hpp"
-#include "agents/lsb/service.hpp"
 #include "common/os/files.hpp"
 
 namespace {

@@ -173,7 +173,7 @@ Result<void> Bus::listen_to(const std::string& path) {
   return {};
 }
 
-Result<Facts> Bus::look(const std::string& unit) {
+Result<Facts> Bus::inspect(const std::string& unit) {
   if (const auto connected = connect(); !connected) return connected.error();
   const auto loaded = call(manager_path, manager, "LoadUnit", "s", unit.c_str());
   if (!loaded) return loaded.error();
@@ -189,15 +189,10 @@ Result<Facts> Bus::look(const std::string& unit) {
 
 std::string Bus::result_of(const std::string& unit) {
   if (!bus_ || heard_path_.empty()) return "";
-  char* text = nullptr;
-  if (sd_bus_get_property_string(bus_.get(), service, heard_path_.c_str(), interface_of(unit).c_str(), "Result",
-                                 nullptr, &text) < 0)
-    return "";
-  const std::unique_ptr<char, Release<std::free>> owned(text);
-  return text;
+  return property(heard_path_, interface_of(unit).c_str(), "Result");
 }
 
-Result<std::string> Bus::order(const char* method, const std::string& unit, const char* mode) {
+Result<std::string> Bus::queue_job(const char* method, const std::string& unit, const char* mode) {
   if (const auto connected = connect(); !connected) return connected.error();
   const auto answer = call(manager_path, manager, method, "ss", unit.c_str(), mode);
   if (!answer) return answer.error();
@@ -239,7 +234,7 @@ bool Bus::cluster_is_stopping() {
   // The name systole.service, as encoded by sd_bus_path_encode().
   const std::string own_unit = fmt::format("{}/unit/systole_2eservice", manager_path);
   return property(manager_path, manager, "SystemState") == "stopping" ||
-         property(own_unit, "org.freedesktop.systemd1.Unit", "ActiveState") == "deactivating";
+         property(own_unit, any_unit, "ActiveState") == "deactivating";
 }
 
 bool Bus::take_news() {

@@ -8,6 +8,7 @@
 #include <map>
 #include <string>
 
+#include <memory>
 #include "agents/systemd/facts.hpp"
 #include "common/base/handles.hpp"
 #include "common/base/result.hpp"
@@ -22,12 +23,12 @@ class Bus {
   Bus& operator=(const Bus&) = delete;
 
   /// Returns what systemd says about a unit. Errc::not_connected, also below: no answer now, but perhaps later.
-  Result<Facts> look(const std::string& unit);
+  Result<Facts> inspect(const std::string& unit);
   /// Returns the unit's property Result; "" if there is none.
   std::string result_of(const std::string& unit);
 
   /// `method` is StartUnit or StopUnit. Returns the path of the job.
-  Result<std::string> order(const char* method, const std::string& unit, const char* mode);
+  Result<std::string> queue_job(const char* method, const std::string& unit, const char* mode);
   /// Returns how that job ended; "" if no result was received.
   std::string end_of(const std::string& job);
   /// Makes systemd forget that the unit has failed, and how often it was started.

@@ -7,8 +7,7 @@
 #include <string>
 #include <string_view>
 #include <vector>
-
-#include "agents/kit/table.hpp"
+#include "common/base/exit_codes.hpp"
 
 namespace systole::agents::systemd {
 

@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <cerrno>
 #include "agents/systemd/bus.hpp"
-#include "common/base/systemd_unit.hpp"
+#include "common/base/names.hpp"
 #include "common/base/text.hpp"
 #include "common/base/time.hpp"
 #include "common/os/clock.hpp"
@@ -18,29 +18,6 @@ namespace {
 
 constexpr Duration check_again_after = 1s;  // if no signal has arrived
 constexpr Duration bus_pause_min = 50ms, bus_pause_max = 5s;
-
-About make_about() {
-  return {.name = "systole-unit",
-          .version = "0.1",
-          .brief = "A systemd unit as a cluster resource",
-          .about =
-              "Starts, stops and monitors a systemd unit for the cluster. Resources of class systemd use this program. "
-              "From the command line: systole-unit ACTION UNIT.",
-          .params = {{.name = "unit",
-                      .required = true,
-                      .unique = true,
-                      .brief = "The unit",
-                      .about = "Its name, as for systemctl.",
-                      .example = "nginx.service"}},
-          .actions = {
-              {.name = "start", .timeout = "100s"},
-              {.name = "stop", .timeout = "100s"},
-              {.name = "monitor", .timeout = "100s", .interval = "60s"},
-              {.name = "watch", .timeout = "100s"},
-              {.name = "validate-all", .timeout = "20s"},
-              {.name = "meta-data", .timeout = "5s"},
-          }};
-}
 
 /// One unit during one call.
 class Context {
@@ -53,9 +30,9 @@ class Context {
   Bus& bus() { return bus_; }
 
   /// Reads the unit's state. Retries until the deadline while the bus does not answer.
-  Result<Facts> look() {
+  Result<Facts> inspect() {
     for (Duration pause = bus_pause_min;; pause = std::min(pause * 2, bus_pause_max)) {
-      auto facts = bus_.look(unit_);
+      auto facts = bus_.inspect(unit_);
       if (facts || facts.error().code != Errc::not_connected || !pause_for(pause, call_.deadline())) return facts;
     }
   }
@@ -63,7 +40,7 @@ class Context {
   /// Waits until the unit's state no longer changes by itself, or until the deadline.
   Result<Facts> settled() {
     for (;;) {
-      auto facts = look();
+      auto facts = inspect();
       if (!facts || is_settled(*facts) || call_.left() == Duration::zero()) return facts;
       bus_.wait(std::min(check_again_after, call_.left()));
     }
@@ -72,14 +49,14 @@ class Context {
   /// Puts the unit under the cluster's control. The file comes first, so that systemd reads it when it loads the unit.
   Result<Facts> take_over() {
     if (const auto written = drop_in_.write(unit_); !written) return written.error();
-    auto facts = look();
+    auto facts = inspect();
     if (!facts) return facts;
     if (facts->id != unit_)  // the name was an alias; the guardian needs the name of the cgroup
       if (const auto written = drop_in_.write(facts->id); !written) return written.error();
     // If the drop-in directory is new, systemd does not consider the unit stale.
     if (!facts->stale && has(facts->drop_ins, drop_in_.file())) return facts;
     if (const auto read = bus_.reload(); !read) return read.error();
-    return look();
+    return inspect();
   }
 
   /// Ends the control of the cluster, so that the unit can be started by hand.
@@ -90,7 +67,7 @@ class Context {
     // systemd unloads a unit that has not failed and that nothing needs, and then loads it without the file. A reload
     // of all units takes up to a second, for which the next start would have to wait.
     bus_.forget_failure(unit_);
-    const auto facts = bus_.look(unit_);
+    const auto facts = bus_.inspect(unit_);
     if (!facts || (!facts->stale && !has(facts->drop_ins, drop_in_.file()))) return;
     if (const auto read = bus_.reload(); !read) call_.log().warning("{}", read.error().what);
   }
@@ -115,33 +92,47 @@ class Context {
 };
 
 /// Returns the result of a start after its job has ended.
-OcfCode judge_start(Call& call, Context& scene, const Facts& facts, const std::string& job) {
-  switch (is_settled(facts) ? phase_of(facts.active) : Phase::changing) {
-    case Phase::on:
-      return OcfCode::ok;
-    case Phase::off:
-      return call.explain(OcfCode::error, why_not_started(scene.unit(), facts, scene.bus().end_of(job),
-                                                          scene.bus().result_of(scene.unit())));
-    case Phase::changing:
-    case Phase::unknown:
-      return scene.too_slow(facts, "active");
-  }
-  return OcfCode::error;
+OcfCode judge_start(Call& call, Context& context, const Facts& facts, const std::string& job) {
+  const Phase phase = is_settled(facts) ? phase_of(facts.active) : Phase::changing;
+  if (phase == Phase::on) return OcfCode::ok;
+  if (phase != Phase::off) return context.too_slow(facts, "active");
+  return call.explain(OcfCode::error, why_not_started(context.unit(), facts, context.bus().end_of(job),
+                                                      context.bus().result_of(context.unit())));
 }
 
 /// Returns the mode for stopping the unit. The drop-in file makes systemd stop the unit after systole.service. If the
 /// cluster stops the unit while it is being stopped itself, the job must not wait for that.
-const char* mode_of_stop(Context& scene) {
-  return scene.bus().cluster_is_stopping() ? "ignore-dependencies" : "replace";
+const char* mode_of_stop(Context& context) {
+  return context.bus().cluster_is_stopping() ? "ignore-dependencies" : "replace";
 }
 
 constexpr std::string_view file_name = "50-systole.conf";
 
 }  // namespace
 
-const About& about_unit() {
-  static const About about = make_about();
-  return about;
+const About& Unit::about() const {
+  static const About table{
+      .name = "systole-unit",
+      .version = "0.1",
+      .brief = "A systemd unit as a cluster resource",
+      .about =
+          "Starts, stops and monitors a systemd unit for the cluster. Resources of class systemd use this program. "
+          "From the command line: systole-unit ACTION UNIT.",
+      .params = {{.name = "unit",
+                  .required = true,
+                  .unique = true,
+                  .brief = "The unit",
+                  .about = "Its name, as for systemctl.",
+                  .example = "nginx.service"}},
+      .actions = {
+          {.name = "start", .timeout = "100s"},
+          {.name = "stop", .timeout = "100s"},
+          {.name = "monitor", .timeout = "100s", .interval = "60s"},
+          {.name = "watch", .timeout = "100s"},
+          {.name = "validate-all", .timeout = "20s"},
+          {.name = "meta-data", .timeout = "5s"},
+      }};
+  return table;
 }
 
 OcfCode Unit::validate(Call& call) {
@@ -149,81 +140,81 @@ OcfCode Unit::validate(Call& call) {
   if (unit.find('/') != std::string::npos || unit.size() > 255)
     return call.fail(OcfCode::not_configured, "'{}' is not a valid unit name", unit);
   if (call.action() != "validate-all") return OcfCode::ok;
-  Context scene(call);
-  const auto facts = scene.look();
-  if (!facts) return scene.cannot_ask(facts.error());
-  const auto obstacle = obstacle_to(scene.unit(), *facts);
+  Context context(call);
+  const auto facts = context.inspect();
+  if (!facts) return context.cannot_ask(facts.error());
+  const auto obstacle = obstacle_to(context.unit(), *facts);
   return obstacle ? call.explain(obstacle->code, obstacle->reason) : OcfCode::ok;
 }
 
 OcfCode Unit::start(Call& call) {
-  Context scene(call);
-  const auto before = scene.take_over();
-  if (!before) return scene.cannot_ask(before.error());
-  if (const auto obstacle = obstacle_to(scene.unit(), *before)) {
-    scene.release();
+  Context context(call);
+  const auto before = context.take_over();
+  if (!before) return context.cannot_ask(before.error());
+  if (const auto obstacle = obstacle_to(context.unit(), *before)) {
+    context.release();
     return call.explain(obstacle->code, obstacle->reason);
   }
-  if (const std::string words = warning_about_boot(scene.unit(), *before); !words.empty())
+  if (const std::string words = warning_about_boot(context.unit(), *before); !words.empty())
     call.log().warning("{}", words);
   if (is_settled(*before) && phase_of(before->active) == Phase::on) return OcfCode::ok;
-  scene.bus().forget_failure(scene.unit());
-  scene.bus().keep_loaded(scene.unit());
-  const auto job = scene.bus().order("StartUnit", scene.unit(), "replace");
+  context.bus().forget_failure(context.unit());
+  context.bus().keep_loaded(context.unit());
+  const auto job = context.bus().queue_job("StartUnit", context.unit(), "replace");
   if (!job && job.error().code != Errc::not_connected)
-    return call.fail(OcfCode::error, "{} cannot be started: {}", scene.unit(), job.error().what);
-  const auto after = scene.settled();
-  return after ? judge_start(call, scene, *after, job ? *job : "") : scene.cannot_ask(after.error());
+    return call.fail(OcfCode::error, "{} cannot be started: {}", context.unit(), job.error().what);
+  const auto after = context.settled();
+  return after ? judge_start(call, context, *after, job ? *job : "") : context.cannot_ask(after.error());
 }
 
 OcfCode Unit::stop(Call& call) {
-  Context scene(call);
-  auto facts = scene.look();
+  Context context(call);
+  auto facts = context.inspect();
   while (facts && phase_of(*facts) != Phase::off) {
-    const auto job = scene.bus().order("StopUnit", scene.unit(), mode_of_stop(scene));
+    const auto job = context.bus().queue_job("StopUnit", context.unit(), mode_of_stop(context));
     if (!job && job.error().code != Errc::not_connected)
-      return call.fail(OcfCode::error, "{} cannot be stopped: {}", scene.unit(), job.error().what);
-    facts = scene.settled();
-    if (facts && call.left() == Duration::zero()) return scene.too_slow(*facts, "stopped");
+      return call.fail(OcfCode::error, "{} cannot be stopped: {}", context.unit(), job.error().what);
+    facts = context.settled();
+    if (facts && call.left() == Duration::zero()) return context.too_slow(*facts, "stopped");
   }
-  if (!facts) return scene.cannot_ask(facts.error());
-  scene.release();
+  if (!facts) return context.cannot_ask(facts.error());
+  context.release();
   return OcfCode::ok;
 }
 
 OcfCode Unit::monitor(Call& call) {
-  Context scene(call);
-  const auto facts = scene.settled();
-  if (!facts) return scene.cannot_ask(facts.error());
+  Context context(call);
+  const auto facts = context.settled();
+  if (!facts) return context.cannot_ask(facts.error());
   switch (phase_of(*facts)) {
     case Phase::on:
       // Others have started the unit. systemd must not restart it when the cluster or its guardian stops it.
-      if (!scene.drop_in().is_there())
-        if (const auto taken = scene.take_over(); !taken) call.log().warning("{}", taken.error().what);
+      if (!context.drop_in().is_there())
+        if (const auto taken = context.take_over(); !taken) call.log().warning("{}", taken.error().what);
       return OcfCode::ok;
     case Phase::off:
       // The lease had expired, and the unit is off: the withdrawn permit has served its purpose.
-      if (scene.drop_in().is_taken_back()) scene.release();
+      if (context.drop_in().is_taken_back()) context.release();
       if (call.is_probe()) return OcfCode::not_running;
-      return call.fail(OcfCode::not_running, "{0} is {1}{2}; see: systemctl status {0}", scene.unit(), facts->active,
-                       facts->active == "failed" ? " (" + scene.bus().result_of(scene.unit()) + ")" : "");
+      return call.fail(OcfCode::not_running, "{0} is {1}{2}; see: systemctl status {0}", context.unit(), facts->active,
+                       facts->active == "failed" ? " (" + context.bus().result_of(context.unit()) + ")" : "");
     case Phase::changing:
     case Phase::unknown:
-      return scene.too_slow(*facts, "settled");
+      return context.too_slow(*facts, "settled");
   }
   return OcfCode::error;
 }
 
 OcfCode Unit::extra(Call& call) {
-  Context scene(call);
+  Context context(call);
   for (Duration pause = bus_pause_min;;) {
-    const auto facts = scene.bus().look(scene.unit());
+    const auto facts = context.bus().inspect(context.unit());
     if (facts && phase_of(facts->active) != Phase::on)
-      return call.fail(OcfCode::not_running, "{} is {}", scene.unit(), facts->active);
-    if (!facts && facts.error().code != Errc::not_connected) return scene.cannot_ask(facts.error());
+      return call.fail(OcfCode::not_running, "{} is {}", context.unit(), facts->active);
+    if (!facts && facts.error().code != Errc::not_connected) return context.cannot_ask(facts.error());
     if (facts) {
       pause = bus_pause_min;
-      scene.bus().wait(60s);
+      context.bus().wait(60s);
     } else {  // a missing bus says nothing about the unit
       pause_for(pause, never);
       pause = std::min(pause * 2, bus_pause_max);

@@ -10,11 +10,9 @@
 
 namespace systole::agents::systemd {
 
-const About& about_unit();
-
 class Unit final : public Agent {
  public:
-  const About& about() const override { return about_unit(); }
+  const About& about() const override;
   OcfCode validate(Call& call) override;
   OcfCode start(Call& call) override;
   OcfCode stop(Call& call) override;
@@ -24,7 +22,7 @@ class Unit final : public Agent {
 };
 
 // DropIn is the file that tells systemd how to treat a unit that the cluster runs: only the cluster may start it, and
-// stops it first at shutdown. It does not survive a reboot. The permit beside it: see common/base/systemd_unit.hpp.
+// stops it first at shutdown. It does not survive a reboot. The permit beside it: see common/base/names.hpp.
 
 class DropIn {
  public:

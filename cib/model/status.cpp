@@ -9,8 +9,7 @@
 namespace systole::cib {
 
 bool OperationResult::soft_ok() const {
-  if (operation != "monitor")
-    return rc == static_cast<int>(OcfCode::ok) && expected_rc == static_cast<int>(OcfCode::ok);
+  if (operation != "monitor") return false;
   if (interval != Duration{}) {  // recurring: a degraded state counts like the expected one
     return (expected_rc == static_cast<int>(OcfCode::ok) && rc == static_cast<int>(OcfCode::degraded)) ||
            (expected_rc == static_cast<int>(OcfCode::promoted) && rc == static_cast<int>(OcfCode::degraded_promoted));

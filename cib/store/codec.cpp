@@ -3,6 +3,7 @@
 #include "cib/store/codec.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <sodium.h>
 
 #include <array>
@@ -28,9 +29,7 @@ std::string digest_of(std::string_view text, std::string_view facts) {
   feed(text);
   feed(facts);
   crypto_generichash_final(&state, hash.data(), hash.size());
-  std::string hex;
-  for (const unsigned char byte : hash) hex += fmt::format("{:02x}", byte);
-  return hex;
+  return fmt::format("{:02x}", fmt::join(hash, ""));
 }
 
 /// Returns the number after "name=", or nullopt if the word is anything else.

@@ -78,7 +78,7 @@ Result<std::string> PosixDisk::read(const std::string& name) {
 
 Result<void> PosixDisk::write_atomically(const std::string& name, std::string_view bytes) {
   if (const auto replaced = replace(name, bytes, Wait::until_synced); !replaced) return replaced.error();
-  return sync_directory();
+  return sync(directory_.get(), path_);
 }
 
 Result<void> PosixDisk::write_soon(const std::string& name, std::string_view bytes) {
@@ -130,7 +130,7 @@ Result<void> PosixDisk::rename(const std::string& from, const std::string& to) {
   if (::renameat(directory_.get(), from.c_str(), directory_.get(), to.c_str()) != 0) {
     return errno_error(fmt::format("renaming {} to {}", full(from), to));
   }
-  return sync_directory();
+  return sync(directory_.get(), path_);
 }
 
 Result<void> PosixDisk::remove(const std::string& name) {
@@ -159,10 +159,6 @@ Result<std::vector<std::string>> PosixDisk::list() {
     }
     if (S_ISREG(facts.st_mode)) names.emplace_back(entry->d_name);
   }
-}
-
-Result<void> PosixDisk::sync_directory() {
-  return sync(directory_.get(), path_);
 }
 
 }  // namespace systole::cib

@@ -26,7 +26,6 @@ class PosixDisk final : public ports::Disk {
   PosixDisk(std::string path, Fd directory) : path_(std::move(path)), directory_(std::move(directory)) {}
   enum class Wait { until_synced, for_nothing };
   Result<void> replace(const std::string& name, std::string_view bytes, Wait wait);
-  Result<void> sync_directory();
   std::string full(const std::string& name) const { return path_ + "/" + name; }
 
   std::string path_;

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 
+#include "cib/store/codec.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::cib {

@@ -18,8 +18,8 @@
 #include <string>
 #include <vector>
 
-#include "cib/store/codec.hpp"
 #include "cib/store/disk.hpp"
+#include "common/base/ids.hpp"
 
 namespace systole::cib {
 

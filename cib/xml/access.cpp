@@ -8,6 +8,7 @@
 #include <algorithm>
 
 #include "cib/xml/acl.hpp"
+#include "cib/xml/cib_xml.hpp"
 #include "cib/xml/reader.hpp"
 #include "common/base/limits.hpp"
 

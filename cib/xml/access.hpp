@@ -5,8 +5,7 @@
 #include <string>
 #include <string_view>
 #include <vector>
-
-#include "cib/xml/cib_xml.hpp"
+#include "cib/model/change.hpp"
 
 namespace systole::cib {
 

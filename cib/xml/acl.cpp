@@ -42,16 +42,11 @@ bool is_inside(const xmlNode* element, std::string_view tag) {
   return false;
 }
 
-/// Attributes of <cib> that every change sets.
-constexpr std::array own_business = {"admin_epoch",   "epoch",         "num_updates", "cib-last-written",
-                                     "update-origin", "update-client", "update-user", "have-quorum",
-                                     "dc-uuid",       "execution-date"};
-
 /// Returns an element's attributes, in any order, its text and its comments.
 std::multiset<std::string> words_of(const xmlNode* element) {
   std::multiset<std::string> words;
   for (const auto& [name, value] : attributes(element))
-    if (!is_element(element, "cib") || std::ranges::find(own_business, name) == own_business.end())
+    if (!is_element(element, "cib") || std::ranges::count(volatile_attributes, name) == 0)
       words.insert(name + "=" + value);
   for (const xmlNode* node = element->children; node != nullptr; node = node->next)
     if ((node->type == XML_COMMENT_NODE || node->type == XML_TEXT_NODE || node->type == XML_CDATA_SECTION_NODE) &&
@@ -124,6 +119,9 @@ class Comparison {
   Rights before_, after_;
 };
 
+// Reserved attributes and cluster properties give orders to crmd or to an agent, which carry them out as root. They are
+// stored among the ordinary ones, so a permission for their section is not enough to change them: see ADR 49.
+
 using ResourceIds = std::set<std::string, std::less<>>;
 
 /// Agents name what they publish after their resource: "db", "db-certificate", "db_REPL_INFO".
@@ -152,6 +150,22 @@ ReservedValues reserved_in(const Tree& cib, const Configuration& configuration, 
   const Status status = read_status(child(root_of(cib), "status")).status;
   for (const auto& [node, state] : status.nodes) add(node.value, {{}, {}, {}, state.transient});
   return found;
+}
+
+/// Compares two whole CIBs as crmd reads them, with references resolved. Returns the name of a reserved attribute or
+/// property that differs in its value or in the conditions of its set; nullopt if none does.
+Result<std::optional<std::string>> reserved_difference(const Tree& before, const Tree& after) {
+  const auto old_configuration = read_configuration(before), new_configuration = read_configuration(after);
+  if (!old_configuration) return old_configuration.error();
+  if (!new_configuration) return new_configuration.error();
+  ResourceIds resources;
+  for (const Configuration* const each : {&*old_configuration, &*new_configuration})
+    for (const Primitive* const primitive : primitives_of(*each)) resources.insert(primitive->id.value);
+  const ReservedValues old = reserved_in(before, *old_configuration, resources),
+                       now = reserved_in(after, *new_configuration, resources);
+  const auto [was, is] = std::ranges::mismatch(old, now);
+  if (was == old.end() && is == now.end()) return std::optional<std::string>();
+  return std::optional(is == now.end() || (was != old.end() && was->first < is->first) ? was->first : is->first);
 }
 
 }  // namespace
@@ -249,20 +263,6 @@ Result<void> check_changes(const Tree& before, const Tree& after, const std::vec
   if (!*reserved) return {};
   return Error{Errc::permission,
                fmt::format("Permission denied: '{}' is reserved for users whom the ACLs let change /cib", **reserved)};
-}
-
-Result<std::optional<std::string>> reserved_difference(const Tree& before, const Tree& after) {
-  const auto old_configuration = read_configuration(before), new_configuration = read_configuration(after);
-  if (!old_configuration) return old_configuration.error();
-  if (!new_configuration) return new_configuration.error();
-  ResourceIds resources;
-  for (const Configuration* const each : {&*old_configuration, &*new_configuration})
-    for (const Primitive* const primitive : primitives_of(*each)) resources.insert(primitive->id.value);
-  const ReservedValues old = reserved_in(before, *old_configuration, resources),
-                       now = reserved_in(after, *new_configuration, resources);
-  const auto [was, is] = std::ranges::mismatch(old, now);
-  if (was == old.end() && is == now.end()) return std::optional<std::string>();
-  return std::optional(is == now.end() || (was != old.end() && was->first < is->first) ? was->first : is->first);
 }
 
 }  // namespace systole::cib::xml

@@ -12,6 +12,7 @@
 #include "cib/xml/edit.hpp"
 #include "cib/xml/patch.hpp"
 #include "cib/xml/reader.hpp"
+#include "cib/xml/schema.hpp"
 #include "common/base/limits.hpp"
 #include "common/base/text.hpp"
 
@@ -23,11 +24,6 @@ namespace {
 
 /// This comment precedes the document: it is the only thing that Pacemaker's tools ignore there without a warning.
 constexpr std::string_view mark_of_crmd = "<!-- systole decided-by=\"crmd\" -->";
-
-/// Attributes of <cib> that say when and by whom, not what.
-constexpr std::array volatile_attributes = {"admin_epoch",   "epoch",         "num_updates", "cib-last-written",
-                                            "update-origin", "update-client", "update-user", "have-quorum",
-                                            "dc-uuid",       "execution-date"};
 
 /// The exporter parses the format of asctime(). The time is UTC, because nodes may have different time zones.
 std::string as_written(std::int64_t epoch_s) {
@@ -164,9 +160,8 @@ Result<Configuration> parse_configuration(std::string_view document) {
 }
 
 std::string empty_document(std::string_view cluster_name) {
-  const Tree tree(xmlNewDoc(reinterpret_cast<const xmlChar*>("1.0")));
-  xmlNode* cib = xmlNewDocNode(tree.get(), nullptr, reinterpret_cast<const xmlChar*>("cib"), nullptr);
-  xmlDocSetRootElement(tree.get(), cib);
+  const Tree tree = new_tree("cib");
+  xmlNode* cib = root_of(tree);
   set_attribute(cib, "crm_feature_set", "3.16.1");
   set_attribute(cib, "validate-with", own_schema);
   set_attribute(cib, "epoch", "0");
@@ -280,9 +275,8 @@ Result<std::string> query(std::string_view cib, std::string_view scope, std::str
   if (!found) return found.error();
   if (found->empty()) return Error{Errc::not_found, fmt::format("nothing in the CIB matches '{}'", xpath)};
   if (found->size() == 1) return print(found->front(), no_children);
-  const Tree wrapper(xmlNewDoc(reinterpret_cast<const xmlChar*>("1.0")));
-  xmlNode* all = xmlNewDocNode(wrapper.get(), nullptr, reinterpret_cast<const xmlChar*>("xpath-query"), nullptr);
-  xmlDocSetRootElement(wrapper.get(), all);
+  const Tree wrapper = new_tree("xpath-query");
+  xmlNode* all = root_of(wrapper);
   for (xmlNode* one : *found) {
     xmlNode* copy = append_copy(all, one);
     while (no_children && copy->children != nullptr) remove_node(copy->children);

@@ -8,6 +8,7 @@
 
 #include <algorithm>
 
+#include "cib/xml/cib_xml.hpp"
 #include "cib/xml/patch.hpp"
 #include "cib/xml/reader.hpp"
 #include "cib/xml/schema.hpp"

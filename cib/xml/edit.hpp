@@ -3,7 +3,7 @@
 // caller must discard it.
 #pragma once
 
-#include "cib/xml/cib_xml.hpp"
+#include "cib/model/change.hpp"
 #include "cib/xml/tree.hpp"
 
 namespace systole::cib::xml {

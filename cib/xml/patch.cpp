@@ -319,9 +319,8 @@ class Applier {
 }  // namespace
 
 Tree make_patch(xmlNode* from, xmlNode* to, bool with_versions) {
-  Tree tree(xmlNewDoc(reinterpret_cast<const xmlChar*>("1.0")));
-  xmlNode* diff = xmlNewDocNode(tree.get(), nullptr, reinterpret_cast<const xmlChar*>("diff"), nullptr);
-  xmlDocSetRootElement(tree.get(), diff);
+  Tree tree = new_tree("diff");
+  xmlNode* diff = root_of(tree);
   set_attribute(diff, "format", "2");
   if (with_versions) write_versions(diff, from, to);
   Maker(diff).compare(from, to);

@@ -9,7 +9,7 @@
 #include <algorithm>
 #include <set>
 
-#include "cib/xml/cib_xml.hpp"
+#include "cib/xml/schema.hpp"
 #include "common/base/limits.hpp"
 #include "common/base/text.hpp"
 

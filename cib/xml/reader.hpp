@@ -2,12 +2,13 @@
 // Reads a checked cib element into the model.
 #pragma once
 
+#include <array>
 #include <map>
 #include <vector>
 
 #include "cib/model/configuration.hpp"
 #include "cib/model/status.hpp"
-#include "cib/xml/schema.hpp"
+#include "cib/xml/tree.hpp"
 
 namespace systole::cib::xml {
 
@@ -16,6 +17,11 @@ namespace systole::cib::xml {
 Result<Configuration> read_configuration(const Tree& tree);
 
 Version version_of(const xmlNode* cib);
+
+/// Attributes of <cib> that say when and by whom, not what.
+inline constexpr std::array volatile_attributes = {"admin_epoch",   "epoch",         "num_updates", "cib-last-written",
+                                                   "update-origin", "update-client", "update-user", "have-quorum",
+                                                   "dc-uuid",       "execution-date"};
 
 /// The content of a node's <lrm_resources>, added element by element.
 struct History {

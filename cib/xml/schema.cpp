@@ -323,7 +323,7 @@ Checked check(xmlNode* cib, Strictness strictness) {
 
 std::vector<std::string> name_problems(const xmlNode* cib, bool with_ids) {
   std::vector<std::string> problems;
-  const auto look = [&](const xmlNode* element, std::initializer_list<const char*> names) {
+  const auto check_names = [&](const xmlNode* element, std::initializer_list<const char*> names) {
     for (const char* const name : names) {
       const auto value = attribute(element, name);
       if (!value || value->empty() || is_plain_word(*value) || problems.size() >= problems_max) continue;
@@ -336,11 +336,12 @@ std::vector<std::string> name_problems(const xmlNode* cib, bool with_ids) {
   const std::function<void(const xmlNode*)> walk = [&](const xmlNode* parent) {
     for (const xmlNode* element : elements(parent)) {
       const std::string_view tag = tag_of(element);
-      if (tag == "op") look(element, {"name"});
-      if (tag == "primitive" || tag == "template") look(element, {"class", "provider"});
+      if (tag == "op") check_names(element, {"name"});
+      if (tag == "primitive" || tag == "template") check_names(element, {"class", "provider"});
       // Fencing devices may be called external/ipmi.
-      if ((tag == "primitive" || tag == "template") && text_of(element, "class") != "stonith") look(element, {"type"});
-      if (with_ids && has_word(resource_tags, tag)) look(element, {"id"});
+      if ((tag == "primitive" || tag == "template") && text_of(element, "class") != "stonith")
+        check_names(element, {"type"});
+      if (with_ids && has_word(resource_tags, tag)) check_names(element, {"id"});
       if (tag != "instance_attributes" && tag != "meta_attributes") walk(element);
     }
   };

@@ -5,7 +5,6 @@
 
 #include <algorithm>
 
-#include "cib/xml/cib_xml.hpp"
 #include "cib/xml/reader.hpp"
 #include "common/base/text.hpp"
 

@@ -261,6 +261,12 @@ xmlNode* root_of(const Tree& tree) {
   return xmlDocGetRootElement(tree.get());
 }
 
+Tree new_tree(const char* root_tag) {
+  Tree tree(xmlNewDoc(to_xml("1.0")));
+  xmlDocSetRootElement(tree.get(), xmlNewDocNode(tree.get(), nullptr, to_xml(root_tag), nullptr));
+  return tree;
+}
+
 Tree copy_of(xmlNode* element) {
   Tree tree(xmlNewDoc(to_xml("1.0")));
   ensure(tree != nullptr);

@@ -41,6 +41,8 @@ Result<Tree> parse(std::string_view text, std::size_t bytes_max, std::string_vie
                    Doctype doctype = Doctype::refused, const Taker& taker = {});
 
 xmlNode* root_of(const Tree& tree);
+/// Returns a tree with one empty element.
+Tree new_tree(const char* root_tag);
 Tree copy_of(xmlNode* element);
 /// Returns the element as indented text with a newline at the end. shallow: without its children.
 std::string print(xmlNode* element, bool shallow = false);

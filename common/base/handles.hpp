@@ -3,9 +3,10 @@
 #pragma once
 
 #include <unistd.h>
-
-#include <memory>
+#include <string>
+#include <string_view>
 #include <utility>
+#include "common/base/result.hpp"
 
 namespace systole {
 
@@ -43,5 +44,10 @@ class Fd {
  private:
   int fd_ = -1;
 };
+
+// Writes data so that it survives a power failure.
+
+/// Writes all bytes and syncs the file. `path` is for error messages.
+Result<void> write_durably(int fd, std::string_view bytes, const std::string& path);
 
 }  // namespace systole

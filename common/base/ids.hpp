@@ -5,7 +5,6 @@
 
 #include <compare>
 #include <cstdint>
-#include <functional>
 #include <string>
 #include <vector>
 
@@ -87,8 +86,3 @@ struct Vote {
 };
 
 }  // namespace systole
-
-template <class Tag>
-struct std::hash<systole::Id<Tag>> {
-  std::size_t operator()(const systole::Id<Tag>& id) const noexcept { return std::hash<std::string>{}(id.value); }
-};

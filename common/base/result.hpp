@@ -37,7 +37,7 @@ struct Error {
 template <class T>
 using Result = boost::system::result<T, Error>;
 
-/// Returns Errc::io with "<tried>: <strerror(errno)>".
+/// Returns "<tried>: <strerror(errno)>", as Errc::permission (EACCES, EPERM), not_found (ENOENT), or else io.
 Error errno_error(std::string tried);
 Error errno_error(std::string tried, int errno_value);
 

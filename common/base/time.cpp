@@ -3,7 +3,6 @@
 #include "common/base/time.hpp"
 #include <time.h>
 #include <algorithm>
-#include <iterator>
 #include <string>
 #include "common/base/text.hpp"
 

@@ -26,7 +26,6 @@ class Window {
     seen_.set(seq % size);
     return Verdict::overtaken;
   }
-  std::uint64_t highest() const { return highest_; }
 
  private:
   static constexpr std::size_t size = 1024;

@@ -5,7 +5,6 @@
 #include <bzlib.h>
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <limits>
 #include <memory>
 

@@ -18,15 +18,8 @@ namespace {
 
 namespace ipc = wire::ipc;
 
-ipc::Reply answer(int code, std::string text) {
-  ipc::Reply reply;
-  reply.exit_code = code;
-  reply.text = std::move(text);
-  return reply;
-}
-
 ipc::Reply answer(const Error& error) {
-  return answer(exit_code_of(error), error.what);
+  return {exit_code_of(error), error.what};
 }
 
 cib::Header header_of(const std::string& cib) {
@@ -66,7 +59,7 @@ Result<void> write_in_place(const std::string& path, std::string_view before, st
 
 ipc::Reply query(const std::string& cib, const ipc::QueryCib& wanted) {
   const auto part = cib::query(cib, wanted.scope, wanted.xpath, wanted.no_children);
-  return part ? answer(0, *part) : answer(part.error());
+  return part ? ipc::Reply{0, *part} : answer(part.error());
 }
 
 ipc::Reply change(const std::string& path, const std::string& cib, const cib::Change& request) {
@@ -84,15 +77,12 @@ ipc::Reply change(const std::string& path, const std::string& cib, const cib::Ch
   const auto rendered = cib::render(changed->document, header, changed->status.value_or(*status));
   if (!rendered) return answer(rendered.error());
   if (const auto written = write_in_place(path, cib, *rendered); !written) return answer(written.error());
-  return answer(0, changed->output);
+  return {0, changed->output};
 }
 
 Result<std::string> read_bytes(const std::string& path) {
   const Fd opened(path == "-" ? ::dup(STDIN_FILENO) : ::open(path.c_str(), O_RDONLY | O_CLOEXEC));
-  if (!opened) {
-    Error error = errno_error(fmt::format("cannot read '{}'", path));
-    return error;
-  }
+  if (!opened) return errno_error(fmt::format("cannot read '{}'", path));
   std::string text;
   struct stat about {};  // reserve all of it at once: growing costs more than reading
   if (::fstat(opened.get(), &about) == 0 && about.st_size > 0 && about.st_size <= off_t{limits::cib_bytes_max})
@@ -127,9 +117,9 @@ Result<ipc::Reply> CibFile::ask(const ipc::Request& request) {
   auto bytes = read_bytes(path_);
   const bool compressed = bytes && bzip2::is_compressed(*bytes);
   const auto cib = bytes ? text_of(std::move(*bytes), path_) : bytes;
-  if (!cib) return answer(exit_code::no_input, fmt::format("CIB_file: {}", cib.error().what));
+  if (!cib) return ipc::Reply{exit_code::no_input, fmt::format("CIB_file: {}", cib.error().what)};
   if (compressed && std::holds_alternative<ipc::ChangeCib>(request))
-    return answer(exit_code::usage, fmt::format("'{}' is compressed: a change cannot be written back", path_));
+    return ipc::Reply{exit_code::usage, fmt::format("'{}' is compressed: a change cannot be written back", path_)};
   if (const auto* const wanted = std::get_if<ipc::QueryCib>(&request)) return query(*cib, *wanted);
   if (const auto* const wanted = std::get_if<ipc::ChangeCib>(&request)) return change(path_, *cib, wanted->request);
   return Error{

@@ -16,7 +16,6 @@
 #include <memory>
 #include "common/base/exit_codes.hpp"
 #include "common/base/handles.hpp"
-#include "common/config/cluster_conf.hpp"
 #include "common/os/clock.hpp"
 #include "common/wire/ipc.hpp"
 
@@ -150,7 +149,8 @@ Result<std::string> SocketLink::receive(std::size_t size, Time until) {
 }
 
 Result<ipc::Reply> SocketLink::ask(const ipc::Request& request) {
-  if (const auto allowed = check_no_sandbox(request); !allowed) return allowed.error();
+  if (!std::holds_alternative<ipc::QueryCluster>(request))  // a sandbox has no node list
+    if (const auto allowed = check_no_sandbox(); !allowed) return allowed.error();
   auto reply = converse(request);
   if (!reply) socket_.reset();  // the rest of it must not be read as the next reply
   return reply;
@@ -199,10 +199,6 @@ Result<void> check_no_sandbox() {
                                                   "cluster: nothing was changed. Unset CIB_file first",
                                                   file)};
   return {};
-}
-
-Result<void> check_no_sandbox(const wire::ipc::Request& request) {
-  return std::holds_alternative<wire::ipc::QueryCluster>(request) ? Result<void>{} : check_no_sandbox();
 }
 
 }  // namespace systole

@@ -54,7 +54,4 @@ std::string sandbox_file();
 /// Fails if the environment selects a sandbox. The text says how to reach the running cluster.
 Result<void> check_no_sandbox();
 
-/// Checks one request to the daemon. QueryCluster is always allowed: a sandbox has no node list.
-Result<void> check_no_sandbox(const wire::ipc::Request& request);
-
 }  // namespace systole

@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "common/client/manager.hpp"
 #include <fmt/format.h>
+#include <sys/socket.h>
+#include <sys/un.h>
 #include <unistd.h>
+#include <cerrno>
 #include <cstdlib>
 #include <filesystem>
 #include "common/base/exit_codes.hpp"
+#include "common/base/handles.hpp"
 #include "common/base/text.hpp"
 #include "common/client/daemon_link.hpp"
 #include "common/os/child.hpp"
@@ -16,19 +20,47 @@ namespace {
 
 constexpr Duration timeout = 20s;
 
+/// Returns false only if it is certain that no crmd listens: there is no socket, or only one that a killed crmd has
+/// left. After any other error, the request goes to crmd and fails with the real reason.
 bool has_crmd() {
-  return ::access((SocketLink::default_run_directory() + "/crmd.sock").c_str(), F_OK) == 0;
+  const std::string path = SocketLink::default_run_directory() + "/crmd.sock";
+  if (::access(path.c_str(), F_OK) != 0) return errno != ENOENT && errno != ENOTDIR;
+  sockaddr_un address{};
+  address.sun_family = AF_UNIX;
+  path.copy(address.sun_path, sizeof address.sun_path - 1);
+  const Fd probe(::socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+  return ::connect(probe.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0 ||
+         errno != ECONNREFUSED;
+}
+
+/// Converts the exit code of a tool, a command or a reply.
+Errc errc_of(int code) {
+  for (const Errc each : {Errc::not_found, Errc::timeout, Errc::not_connected})
+    if (exit_code_of({each, {}}) == code) return each;
+  return Errc::io;
+}
+
+Result<std::string> tool_output(const std::vector<std::string>& argv, const Result<Ran>& ran) {
+  if (!ran) return ran.error();
+  if (ran->code == 0) return ran->out;
+  return Error{errc_of(ran->code), fmt::format("'{}' exited with code {}: {}", shown(argv), ran->code,
+                                               trim(ran->err.empty() ? ran->out : ran->err))};
 }
 
 /// `for_pacemaker` is the command line with the same meaning.
 Result<std::string> ask(const wire::ipc::Request& request, const std::vector<std::string>& for_pacemaker) {
-  if (!has_crmd()) return run_tool(for_pacemaker);
+  if (!has_crmd()) {
+    const auto ran = run_child(for_pacemaker, process_environment(), boot_time() + timeout);
+    // A missing tool does not mean that the object is missing.
+    if (!ran && ran.error().code == Errc::not_found) return Error{Errc::not_connected, ran.error().what};
+    return tool_output(for_pacemaker, ran);
+  }
   SocketLink daemon;
   daemon.set_timeout(timeout);
   const auto reply = daemon.ask(request);
   if (!reply) return reply.error();
   if (reply->exit_code == exit_code::ok) return reply->cluster ? reply->cluster->self : reply->text;
-  return Error{reply->exit_code == exit_code::no_such ? Errc::not_found : Errc::io, reply->text};
+  return Error{errc_of(reply->exit_code), reply->text};
 }
 
 Result<void> change(cib::Change request, const std::vector<std::string>& for_pacemaker) {
@@ -50,12 +82,7 @@ void put_own_tools_into_path() {
 }
 
 Result<std::string> run_tool(const std::vector<std::string>& argv, Duration limit) {
-  const auto ran = run_child(argv, process_environment(), boot_time() + limit);
-  if (!ran) return ran.error();
-  if (ran->code == 0) return ran->out;
-  return Error{ran->code == exit_code::no_such ? Errc::not_found : Errc::io,
-               fmt::format("'{}' exited with code {}: {}", shown(argv), ran->code,
-                           trim(ran->err.empty() ? ran->out : ran->err))};
+  return tool_output(argv, run_child(argv, process_environment(), boot_time() + limit));
 }
 
 Result<std::string> query_cib(const std::string& xpath) {
@@ -90,8 +117,7 @@ Result<void> run_command(const std::function<int(ToolContext& here)>& command, i
   here.daemon = &daemon;
   const int code = command(here);
   if (code <= code_max) return {};
-  return Error{code == exit_code::no_such ? Errc::not_found : Errc::io,
-               std::string(trim(here.err.empty() ? here.out : here.err))};
+  return Error{errc_of(code), std::string(trim(here.err.empty() ? here.out : here.err))};
 }
 
 bool crmd_answers() {

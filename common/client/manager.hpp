@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Commands for whichever cluster manager runs here. They go to crmd's socket if it exists, and otherwise to Pacemaker's
-// tools.
+// Commands for whichever cluster manager runs here. They go to crmd if it listens, and otherwise to Pacemaker's tools.
+// Errc::not_found means "no such object". After Errc::timeout, a change may still take effect.
 #pragma once
 
 #include <functional>
@@ -15,8 +15,8 @@ namespace systole {
 /// Adds our own tools to PATH: first if crmd is running, and otherwise last.
 void put_own_tools_into_path();
 
-/// Returns the tool's output. An exit code other than 0 is an error with its messages, and not_found for "no such
-/// object".
+/// Returns the tool's output. An exit code other than 0 is an error with its messages. Here Errc::not_found
+/// may also mean that the tool is not installed.
 Result<std::string> run_tool(const std::vector<std::string>& argv, Duration limit = 20s);
 
 /// Returns the matching elements as `cibadmin --query` prints them. Errc::not_found: there are none.

@@ -54,27 +54,9 @@ Result<std::string> path_of(const StoredAttribute& attribute) {
   return fmt::format("{}{}/nvpair{}{}", path, *set, *name, *id);
 }
 
-ipc::Request query(std::string xpath, bool no_children = false) {
-  ipc::QueryCib query;
-  query.xpath = std::move(xpath);
-  query.no_children = no_children;
-  return query;
-}
-
 ipc::Request change(cib::ChangeKind kind, std::string_view scope, std::string xml, const std::string& client) {
-  ipc::ChangeCib change;
-  change.request.kind = kind;
-  change.request.scope = scope;
-  change.request.xml = std::move(xml);
-  change.request.allow_create = true;
-  change.request.client = client;
-  return change;
-}
-
-Result<Done> ask(DaemonLink& daemon, const ipc::Request& request) {
-  const auto reply = daemon.ask(request);
-  if (!reply) return reply.error();
-  return Done{reply->exit_code, reply->text};
+  return ipc::ChangeCib{
+      {.kind = kind, .scope = std::string(scope), .xml = std::move(xml), .allow_create = true, .client = client}};
 }
 
 /// Returns the whole path down to the nvpair. The CIB finds existing elements by their ids and creates the others.
@@ -94,7 +76,8 @@ Result<std::string> new_element(DaemonLink& daemon, const StoredAttribute& attri
         set_of(attribute.where == Where::crm_config ? "cib-bootstrap-options" : fmt::format("{}-options", scope)));
   const auto literal = xpath_literal(attribute.node);
   if (!literal) return Error{Errc::invalid, fmt::format("'{}' is not a valid node name", attribute.node)};
-  const auto node = daemon.ask(query(fmt::format("/cib/configuration/nodes/node[@uname={}]", *literal), true));
+  const auto node = daemon.ask(ipc::QueryCib{
+      .scope = {}, .xpath = fmt::format("/cib/configuration/nodes/node[@uname={}]", *literal), .no_children = true});
   if (!node) return node.error();
   const auto id = find_attribute(node->text, "node", "id");
   if (node->exit_code != 0 || !id)
@@ -236,41 +219,41 @@ bool is_of_node(Where where) {
 Result<std::vector<Nvpair>> find_stored(DaemonLink& daemon, const StoredAttribute& attribute) {
   const auto path = path_of(attribute);
   if (!path) return path.error();
-  const auto reply = daemon.ask(query(*path));
+  const auto reply = daemon.ask(ipc::QueryCib{.scope = {}, .xpath = *path});
   if (!reply) return reply.error();
   if (reply->exit_code == exit_code::no_such) return std::vector<Nvpair>{};
   if (reply->exit_code != 0) return refusal(*reply);
   return find_nvpairs(reply->text);
 }
 
-Result<Done> store(DaemonLink& daemon, const StoredAttribute& attribute, const std::string& value,
-                   const std::string& client) {
+Result<ipc::Reply> store(DaemonLink& daemon, const StoredAttribute& attribute, const std::string& value,
+                         const std::string& client) {
   const auto found = find_stored(daemon, attribute);
   if (!found) return found.error();
   if (found->size() > 1)
-    return Done{exit_code::multiple,
-                fmt::format("'{}' is set {} times; name the set with -s", attribute.name, found->size())};
+    return ipc::Reply{exit_code::multiple,
+                      fmt::format("'{}' is set {} times; name the set with -s", attribute.name, found->size())};
   if (found->size() == 1)
-    return ask(daemon, change(cib::ChangeKind::modify, scope_of(attribute.where),
-                              fmt::format(R"(<nvpair id="{}" name="{}" value="{}"/>)", escape_xml(found->front().id),
-                                          escape_xml(attribute.name), escape_xml(value)),
-                              client));
+    return daemon.ask(change(cib::ChangeKind::modify, scope_of(attribute.where),
+                             fmt::format(R"(<nvpair id="{}" name="{}" value="{}"/>)", escape_xml(found->front().id),
+                                         escape_xml(attribute.name), escape_xml(value)),
+                             client));
   auto element = new_element(daemon, attribute, value);
   if (!element) return element.error();
-  return ask(daemon, change(cib::ChangeKind::modify, scope_of(attribute.where), std::move(*element), client));
+  return daemon.ask(change(cib::ChangeKind::modify, scope_of(attribute.where), std::move(*element), client));
 }
 
-Result<Done> erase(DaemonLink& daemon, const StoredAttribute& attribute, const std::string& client) {
+Result<ipc::Reply> erase(DaemonLink& daemon, const StoredAttribute& attribute, const std::string& client) {
   const auto found = find_stored(daemon, attribute);
   if (!found) return found.error();
-  if (found->empty()) return Done{};
+  if (found->empty()) return ipc::Reply{};
   if (found->size() > 1)
-    return Done{exit_code::multiple,
-                fmt::format("'{}' is set {} times; name the set with -s", attribute.name, found->size())};
-  auto done = ask(daemon, change(cib::ChangeKind::erase, scope_of(attribute.where),
-                                 fmt::format(R"(<nvpair id="{}" name="{}"/>)", escape_xml(found->front().id),
-                                             escape_xml(attribute.name)),
-                                 client));
+    return ipc::Reply{exit_code::multiple,
+                      fmt::format("'{}' is set {} times; name the set with -s", attribute.name, found->size())};
+  auto done = daemon.ask(
+      change(cib::ChangeKind::erase, scope_of(attribute.where),
+             fmt::format(R"(<nvpair id="{}" name="{}"/>)", escape_xml(found->front().id), escape_xml(attribute.name)),
+             client));
   if (done && done->exit_code == 0) done->text = found->front().id;
   return done;
 }

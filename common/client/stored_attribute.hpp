@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 #include <vector>
-#include "common/client/tool.hpp"
+#include "common/client/daemon_link.hpp"
 
 namespace systole {
 
@@ -40,14 +40,10 @@ bool is_of_node(StoredAttribute::Where where);
 /// Returns all attributes with this name, perhaps from several sets.
 Result<std::vector<Nvpair>> find_stored(DaemonLink& daemon, const StoredAttribute& attribute);
 
-/// If the daemon refuses a change, `exit_code` is not 0 and `text` is the reason.
-struct Done {
-  int exit_code = 0;
-  std::string text;
-};
-Result<Done> store(DaemonLink& daemon, const StoredAttribute& attribute, const std::string& value,
-                   const std::string& client);
-/// Deletes the attribute. `text` is the id of the deleted nvpair; "" if there was none.
-Result<Done> erase(DaemonLink& daemon, const StoredAttribute& attribute, const std::string& client);
+/// If the daemon refuses the change, the reply has an exit code other than 0, and its text is the reason.
+Result<wire::ipc::Reply> store(DaemonLink& daemon, const StoredAttribute& attribute, const std::string& value,
+                               const std::string& client);
+/// Deletes the attribute. The text of the reply is the id of the deleted nvpair; "" if there was none.
+Result<wire::ipc::Reply> erase(DaemonLink& daemon, const StoredAttribute& attribute, const std::string& client);
 
 }  // namespace systole

@@ -6,7 +6,6 @@
 #include <fmt/format.h>
 
 #include <concepts>
-#include <cstdint>
 #include <functional>
 #include <map>
 #include <optional>

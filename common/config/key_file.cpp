@@ -4,6 +4,7 @@
 #include "common/config/key_file.hpp"
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <sodium.h>
 #include <sys/random.h>
 #include <sys/stat.h>
@@ -14,7 +15,6 @@
 #include <optional>
 #include <string>
 #include <vector>
-#include "common/base/durable.hpp"
 #include "common/base/handles.hpp"
 #include "common/base/text.hpp"
 
@@ -27,13 +27,7 @@ constexpr std::size_t file_bytes_max = 4096;
 std::optional<Key> from_hex(std::string_view text) {
   if (text.size() != 2 * key_bytes) return {};
   Key key{};
-  for (std::size_t i = 0; i < key_bytes; ++i) {
-    unsigned value = 0;
-    const char* const at = text.data() + 2 * i;
-    const auto [end, code] = std::from_chars(at, at + 2, value, 16);
-    if (code != std::errc{} || end != at + 2) return {};
-    key[i] = static_cast<unsigned char>(value);
-  }
+  if (sodium_hex2bin(key.data(), key.size(), text.data(), text.size(), nullptr, nullptr, nullptr) != 0) return {};
   return key;
 }
 
@@ -76,9 +70,7 @@ Result<std::string> read_small(int fd, const std::string& path) {
 }
 
 std::string to_hex(const Key& key) {
-  std::string text;
-  for (const unsigned char byte : key) text += fmt::format("{:02x}", byte);
-  return text;
+  return fmt::format("{:02x}", fmt::join(key, ""));
 }
 
 /// A file of raw bytes becomes a text with the same key.
@@ -145,8 +137,8 @@ Result<std::vector<Key>> parse_keys(std::string_view content, std::string_view f
   int number = 0;
   for (const std::string& raw : split(content, '\n')) {
     ++number;
+    if (!is_key(raw)) continue;
     const std::string_view line = trim(raw);
-    if (line.empty() || line.front() == '#') continue;
     auto key = from_hex(line);
     if (!key) key = from_base64(line);
     if (!key)
@@ -200,10 +192,7 @@ Result<std::string> with_added_key(std::string_view content, const Key& key, std
         fmt::format(
             "{} already contains {} keys, which is the limit: remove one that no node uses for sealing any longer",
             file, keys->size())};
-  std::string text(content);
-  if (content.size() == key_bytes) text = first_key_text(keys->front());  // raw bytes have no room for a second key
-  if (text.back() != '\n') text += '\n';
-  return text + to_hex(key) + "\n";
+  return as_text(content, keys->front()) + to_hex(key) + "\n";
 }
 
 Result<std::string> read_key_text(const std::string& path) {
@@ -212,10 +201,8 @@ Result<std::string> read_key_text(const std::string& path) {
   if (!fd) {
     const int why = errno;
     Error error = errno_error(fmt::format("cannot open the key file {}", path), why);
-    if (why == ENOENT) {
-      error.code = Errc::not_found;
+    if (why == ENOENT)
       error.what += fmt::format("; create it with 'systole keygen {}' and copy it to every node", path);
-    }
     return error;
   }
   struct stat about {};

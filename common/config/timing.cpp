@@ -88,15 +88,9 @@ std::string inequality(const ClusterConf& conf, const Timing& timing) {
 }
 
 std::string mode_of(const ClusterConf& conf) {
-  switch (conf.mode) {
-    case QuorumMode::majority:
-      return conf.has_witness() ? "witness" : "majority";
-    case QuorumMode::ping:
-      return "ping";
-    case QuorumMode::none:
-      return conf.fences ? "fencing" : "none";
-  }
-  return "?";
+  if (conf.mode == QuorumMode::majority && conf.has_witness()) return "witness";
+  if (conf.mode == QuorumMode::none && conf.fences) return "fencing";
+  return std::string(name_of(conf.mode));
 }
 
 std::string guarantee_of(const ClusterConf& conf) {

@@ -5,7 +5,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <optional>
 
 #include "common/base/limits.hpp"
 #include "common/base/text.hpp"
@@ -80,7 +79,7 @@ class Lines {
     lines_[index(number)] = fmt::format("{}# {}: {}", indent(number), why, trim(at(number)));
   }
   /// `lines` must end with a line feed.
-  void insert_after(int number, std::string lines) { after_[index(number)] += std::move(lines); }
+  void insert_after(int number, const std::string& lines) { after_[index(number)] += lines; }
 
   std::string done() const {
     std::string text;

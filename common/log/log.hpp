@@ -4,7 +4,7 @@
 #pragma once
 
 #include <fmt/format.h>
-#include <memory>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -16,23 +16,14 @@ namespace systole {
 /// From most to least severe, for Log::limit().
 enum class Level { error, warning, notice, info, debug };
 
-std::string_view to_text(Level level);
-/// For syslog(3): error 3, warning 4, notice 5, info 6, debug 7.
-int syslog_priority(Level level);
-
-/// A sink never throws and never blocks for long: a log that cannot be written must not stop a failover.
-class LogSink {
- public:
-  virtual ~LogSink() = default;
-  /// Writes a line, which contains no line feed. `message_id` is the journal's id for an explanation; "" if there is
-  /// none.
-  virtual void write(Level level, std::string_view line, std::string_view message_id) noexcept = 0;
-};
+/// Writes a line, which contains no line feed. `message_id` is the journal's id for an explanation; "" if there is
+/// none. A sink never throws and never blocks for long: a log that cannot be written must not stop a failover.
+using LogSink = std::function<void(Level level, std::string_view line, std::string_view message_id)>;
 
 class Log {
  public:
   Log() = default;
-  void add(std::unique_ptr<LogSink> sink);
+  void add(LogSink sink) { sinks_.push_back(std::move(sink)); }
   bool has_sinks() const { return !sinks_.empty(); }
   /// Discards lines that are less severe than this level. The default is `info`.
   void limit(Level least) { least_ = least; }
@@ -67,7 +58,7 @@ class Log {
     if (wants(level)) line(level, fmt::format(text, std::forward<A>(values)...));
   }
 
-  std::vector<std::unique_ptr<LogSink>> sinks_;
+  std::vector<LogSink> sinks_;
   Level least_ = Level::info;
 };
 
@@ -80,22 +71,19 @@ inline constexpr std::string_view journal_socket = "/run/systemd/journal/socket"
 inline constexpr std::string_view syslog_socket = "/dev/log";
 
 /// `tag` becomes SYSLOG_IDENTIFIER. `fields` are added to each line: "NAME=value", without line feeds.
-std::unique_ptr<LogSink> make_journal_sink(std::string tag, std::string path = std::string(journal_socket),
-                                           const std::vector<std::string>& fields = {});
+LogSink make_journal_sink(const std::string& tag, std::string path = std::string(journal_socket),
+                          const std::vector<std::string>& fields = {});
 
 /// `facility` is a name from syslog(3) ("daemon", "local0"); an unknown one counts as "daemon".
-std::unique_ptr<LogSink> make_syslog_sink(std::string tag, std::string facility,
-                                          std::string path = std::string(syslog_socket));
+LogSink make_syslog_sink(const std::string& tag, const std::string& facility,
+                         std::string path = std::string(syslog_socket));
 
 /// Appends "Nov 23 02:45:01 TAG: line", as shell agents do. Opens the file for each line, so that logrotate needs no
 /// signal.
-std::unique_ptr<LogSink> make_file_sink(std::string tag, std::string path);
+LogSink make_file_sink(const std::string& tag, const std::string& path);
 
 /// Writes "TAG: line" to standard error.
-std::unique_ptr<LogSink> make_stderr_sink(std::string tag);
-
-/// For tests: appends "level: line". `lines` must outlive the sink.
-std::unique_ptr<LogSink> make_capture_sink(std::vector<std::string>& lines);
+LogSink make_stderr_sink(const std::string& tag);
 
 /// Returns the facility's number times 8; nullopt if the name is unknown.
 std::optional<int> syslog_facility(std::string_view name);

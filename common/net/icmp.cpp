@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// A message begins with type, code, checksum, id and sequence: eight bytes in network order.
+// Echo messages of ICMPv6 have the same header as those of ICMP, so icmphdr describes both.
 #include "common/net/icmp.hpp"
 
 #include <span>
@@ -7,6 +7,7 @@
 #include <linux/icmp.h>
 #include <netinet/icmp6.h>
 #include <netinet/in.h>
+#include <algorithm>
 #include <array>
 #include <cstring>
 #include "common/base/bytes.hpp"
@@ -15,22 +16,11 @@ namespace systole::net {
 
 namespace {
 
-constexpr std::size_t head_bytes = 8;
-
 struct Types {
   unsigned char request, reply;
 };
 Types types_of(IpFamily family) {
   return family == IpFamily::v4 ? Types{.request = 8, .reply = 0} : Types{.request = 128, .reply = 129};
-}
-
-char byte(unsigned value) {
-  return static_cast<char>(value & 0xff);
-}
-
-std::uint16_t number_at(std::string_view bytes, std::size_t at) {
-  return static_cast<std::uint16_t>(static_cast<unsigned char>(bytes[at]) << 8 |
-                                    static_cast<unsigned char>(bytes[at + 1]));
 }
 
 /// The lower half of the first byte is the length of the IPv4 header in words of four bytes.
@@ -55,27 +45,24 @@ void let_replies_only(int fd, IpFamily family) {
 }  // namespace
 
 std::string echo_request(IpFamily family, std::uint16_t id, std::uint16_t sequence, std::string_view payload) {
-  std::string message(head_bytes, '\0');
-  message[0] = byte(types_of(family).request);
-  message[4] = byte(id >> 8U);
-  message[5] = byte(id);
-  message[6] = byte(sequence >> 8U);
-  message[7] = byte(sequence);
-  message.append(payload);
+  icmphdr head{};
+  head.type = types_of(family).request;
+  head.un.echo.id = htons(id);
+  head.un.echo.sequence = htons(sequence);
+  const auto message = [&] { return std::string(reinterpret_cast<const char*>(&head), sizeof head).append(payload); };
   if (family == IpFamily::v4) {
-    const std::uint16_t sum = internet_checksum(std::as_bytes(std::span(message)));
-    message[2] = byte(sum >> 8U);
-    message[3] = byte(sum);
+    const std::string summed = message();
+    head.checksum = htons(internet_checksum(std::as_bytes(std::span(summed))));
   }
-  return message;
+  return message();
 }
 
 std::optional<EchoReply> parse_echo_reply(IpFamily family, bool with_ip_header, std::string_view bytes) {
   const std::size_t before = with_ip_header ? ip_header_bytes(bytes) : 0;
-  if (bytes.size() < before + head_bytes) return std::nullopt;
-  bytes.remove_prefix(before);
-  if (static_cast<unsigned char>(bytes[0]) != types_of(family).reply || bytes[1] != 0) return std::nullopt;
-  return EchoReply{.id = number_at(bytes, 4), .sequence = number_at(bytes, 6), .payload = bytes.substr(head_bytes)};
+  bytes.remove_prefix(std::min(before, bytes.size()));
+  const auto head = peek<icmphdr>(std::as_bytes(std::span(bytes)));
+  if (!head || head->type != types_of(family).reply || head->code != 0) return std::nullopt;
+  return EchoReply{ntohs(head->un.echo.id), ntohs(head->un.echo.sequence), bytes.substr(sizeof *head)};
 }
 
 Result<EchoSocket> EchoSocket::open(IpFamily family) {

@@ -10,11 +10,7 @@
 #include <sys/socket.h>
 
 #include <algorithm>
-#include <array>
-#include <cstdint>
 #include <cstring>
-#include <memory>
-#include <span>
 
 #include "common/base/handles.hpp"
 #include "common/base/text.hpp"
@@ -49,41 +45,39 @@ void forget_arp(int fd, const sockaddr_in& address, const std::string& interface
 
 }  // namespace
 
-std::vector<LocalAddress> addresses_with_networks() {
-  std::vector<LocalAddress> all;
-  if (const auto listed = net::interface_addresses())
-    for (const net::LocalAddress& each : *listed)
-      if (each.is_up && !each.is_loopback)
-        all.push_back({each.interface, to_text(each.address.ip), static_cast<unsigned>(each.prefix)});
-  return all;
+std::vector<net::LocalAddress> addresses_with_networks() {
+  auto all = net::interface_addresses();
+  if (!all) return {};
+  std::erase_if(*all, [](const net::LocalAddress& each) { return !each.is_up || each.is_loopback; });
+  return *all;
 }
 
-std::optional<LocalAddress> network_of(const std::vector<LocalAddress>& all, std::string_view address) {
-  std::optional<LocalAddress> best;
+bool has_address(const std::vector<net::LocalAddress>& all, std::string_view address) {
+  return std::ranges::any_of(all, [&](const net::LocalAddress& each) { return to_text(each.address.ip) == address; });
+}
+
+std::optional<net::LocalAddress> network_of(const std::vector<net::LocalAddress>& all, std::string_view address) {
+  std::optional<net::LocalAddress> best;
   const auto wanted = ip_of(address);
-  for (const LocalAddress& each : all)
-    if (const auto own = ip_of(each.address); wanted && own &&
-                                              same_network(*wanted, *own, static_cast<int>(each.prefix)) &&
-                                              (!best || each.prefix > best->prefix))
+  for (const net::LocalAddress& each : all)
+    if (wanted && same_network(*wanted, each.address.ip, each.prefix) && (!best || each.prefix > best->prefix))
       best = each;
   return best;
 }
 
-std::string account_pattern(const LocalAddress& local) {
-  const auto ip = ip_of(local.address);
-  if (!ip || ip->is_v6()) return {};
-  const int prefix = static_cast<int>(local.prefix);
-  return fmt::format("{}/{}", to_text(first_of(*ip, prefix)), to_text(first_of(last_of(*ip, 0), prefix)));
+std::string account_pattern(const net::LocalAddress& local) {
+  const Ip& ip = local.address.ip;
+  if (ip.is_v6()) return {};
+  return fmt::format("{}/{}", to_text(first_of(ip, local.prefix)), to_text(first_of(last_of(ip, 0), local.prefix)));
 }
 
-std::string own_ring_address(std::string_view configuration, const std::vector<LocalAddress>& ours) {
+std::string own_ring_address(std::string_view configuration, const std::vector<net::LocalAddress>& ours) {
   for (const std::string& raw_line : split(configuration, '\n')) {
     const std::string_view line = trim(raw_line);
     constexpr std::string_view word = "ring0_addr:";
     if (!line.starts_with(word)) continue;
     const auto address = ip_of(trim(line.substr(word.size())));
-    for (const LocalAddress& each : ours)
-      if (address && ip_of(each.address) == address) return each.address;
+    if (address && has_address(ours, to_text(*address))) return to_text(*address);
   }
   return {};
 }
@@ -98,7 +92,7 @@ bool answers_arp(const std::string& address, const std::string& interface) {
   forget_arp(fd.get(), to, interface);
   [[maybe_unused]] const auto sent =
       ::sendto(fd.get(), "", 0, MSG_DONTWAIT, reinterpret_cast<const sockaddr*>(&to), sizeof to);
-  for (int look = 0; look < 10; ++look) {
+  for (int attempt = 0; attempt < 10; ++attempt) {
     if (known_to_arp(address)) return true;
     ::poll(nullptr, 0, 50);
   }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "common/net/tcp.hpp"
 
-#include <fmt/format.h>
 #include <netinet/in.h>
 #include <poll.h>
 

@@ -11,6 +11,7 @@
 #include <iterator>
 #include <optional>
 
+#include <charconv>
 #include "common/base/handles.hpp"
 #include "common/base/text.hpp"
 
@@ -21,14 +22,11 @@ namespace {
 std::string plain(std::string_view field) {
   std::string out;
   for (std::size_t i = 0; i < field.size(); ++i) {
-    int value = 0;
+    unsigned value = 0;
     const auto digits = field.substr(i + 1, 3);
-    const bool coded =
-        field[i] == '\\' && digits.size() == 3 && digits.find_first_not_of("01234567") == std::string_view::npos;
-    if (coded) {
-      for (const char digit : digits) value = value * 8 + (digit - '0');
-      i += 3;
-    }
+    const bool coded = field[i] == '\\' && digits.size() == 3 &&
+                       std::from_chars(digits.data(), digits.data() + 3, value, 8).ptr == digits.data() + 3;
+    if (coded) i += 3;
     out += coded ? static_cast<char>(value) : field[i];
   }
   return out;

@@ -10,7 +10,6 @@
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <climits>
@@ -43,6 +42,38 @@ bool collect(int pidfd, Pipe& out, Pipe& err, Ran& ran, Time deadline) {
   }
 }
 
+int wait_for_exit(pid_t child) {
+  int status = 0;
+  while (::waitpid(child, &status, 0) < 0 && errno == EINTR) continue;
+  return exit_code_of_status(status);
+}
+
+/// Returns a file in memory instead of a pipe: a program that does not read its input must not block this one.
+Result<Fd> open_input(std::string_view input) {
+  Fd file(input.empty() ? ::open("/dev/null", O_RDONLY | O_CLOEXEC) : ::memfd_create("systole", MFD_CLOEXEC));
+  if (!file) return errno_error("open a program's input");
+  if (input.empty()) return file;
+  if (::fchmod(file.get(), 0600) != 0 || ::pwrite(file.get(), input.data(), input.size(), 0) != std::ssize(input))
+    return errno_error("write a file in memory");
+  return file;
+}
+
+/// `name` stands for the program in messages.
+Result<Ran> launch_and_collect(const Launch& program, Pipe& out, Pipe& err, Time deadline, std::string_view name) {
+  const Launched child = launch_and_wait(program);
+  if (child.error != 0) return errno_error(fmt::format("run '{}'", program.program), child.error);
+  out.write.reset();
+  err.write.reset();
+  Ran ran;
+  const bool ended = collect(child.handle.get(), out, err, ran, deadline);
+  // It is not reaped yet, so the pid is still its own.
+  if (!ended && program.group == Launch::Group::own) ::kill(-child.pid, SIGKILL);
+  if (!ended) ::kill(child.pid, SIGKILL);
+  ran.code = wait_for_exit(child.pid);
+  if (!ended) return Error{Errc::timeout, fmt::format("'{}' did not finish in time and was killed", name)};
+  return ran;
+}
+
 constexpr Duration poll_pause = 20ms;
 constexpr int first_spare_fd = 10;  // above the standard ones and those that a child rearranges
 
@@ -66,35 +97,41 @@ std::string shown(const std::vector<std::string>& argv) {
   return all.size() <= bytes_max ? all : all.substr(0, bytes_max) + "…";
 }
 
-Result<Ran> run_program(const std::vector<std::string>& argv, const Environment& env, Time deadline, Secrets secrets) {
-  if (argv.empty()) return Error{Errc::invalid, "run_program was given no program"};
-  const auto program = find_in_path(argv.front(), env);
-  if (!program) return Error{Errc::not_found, fmt::format("program '{}' is not in PATH", argv.front())};
-  const Fd null(::open("/dev/null", O_RDONLY | O_CLOEXEC));
+Result<Ran> find_and_run(Command command, const Environment& env, std::string_view input, const ProgramRunner& run) {
+  if (command.argv.empty()) return Error{Errc::invalid, "no program was named"};
+  const auto program = find_in_path(command.argv.front(), env);
+  if (!program) return Error{Errc::not_found, fmt::format("program '{}' is not in PATH", command.argv.front())};
+  if (command.environment.empty()) command.environment = assignments(without_secrets(env));
+  const auto in = open_input(input);
   auto out = make_pipe();
   auto err = make_pipe();
+  if (!in) return in.error();
   if (!out) return out.error();
   if (!err) return err.error();
-  std::vector<std::string> words = argv;
-  std::vector<std::string> settings = assignments(secrets == Secrets::handed_on ? env : without_secrets(env));
-  // In the caller's group: a signal that kills the agent kills its programs, too.
-  const Launched child = launch_and_wait({.program = program->c_str(),
-                                          .arguments = c_strings(words).data(),
-                                          .environment = c_strings(settings).data(),
-                                          .standard = {null.get(), out->write.get(), err->write.get()},
-                                          .group = Launch::Group::parents});
-  if (child.error != 0) return errno_error(fmt::format("run '{}'", *program), child.error);
-  out->write.reset();
-  err->write.reset();
-  Ran ran;
-  const bool ended = collect(child.handle.get(), *out, *err, ran, deadline);
-  if (!ended) ::kill(child.pid, SIGKILL);  // not reaped yet, so the pid is still its own
-  int status = 0;
-  while (::waitpid(child.pid, &status, 0) < 0 && errno == EINTR) {
-  }
-  if (!ended) return Error{Errc::timeout, fmt::format("'{}' did not finish in time and was killed", shown(argv))};
-  ran.code = exit_code_of_status(status);
-  return ran;
+  return run({.program = program->c_str(),
+              .arguments = c_strings(command.argv).data(),
+              .environment = c_strings(command.environment).data(),
+              .standard = {in->get(), out->write.get(), err->write.get()},
+              .inherits = command.inherits,
+              .dies_with_caller = true,
+              .user = command.as ? &*command.as : nullptr},
+             *out, *err);
+}
+
+Result<Ran> run_program(const Command& command, Time deadline, std::string_view input) {
+  return find_and_run(command, process_environment(), input, [&](const Launch& program, Pipe& out, Pipe& err) {
+    return launch_and_collect(program, out, err, deadline, command.argv.front());
+  });
+}
+
+Result<Ran> run_program(const std::vector<std::string>& argv, const Environment& env, Time deadline, Secrets secrets) {
+  Command command{.argv = argv};
+  if (secrets == Secrets::handed_on) command.environment = assignments(env);
+  return find_and_run(std::move(command), env, {}, [&](Launch program, Pipe& out, Pipe& err) {
+    program.group = Launch::Group::parents;
+    program.dies_with_caller = false;
+    return launch_and_collect(program, out, err, deadline, shown(argv));
+  });
 }
 
 std::optional<ProcessId> identify(pid_t pid) {
@@ -225,34 +262,8 @@ bool Child::ended_by(Time deadline) {
 }
 
 int Child::reap() {
-  int status = 0;
-  if (pid_ <= 0) return code_;
-  while (::waitpid(pid_, &status, 0) < 0 && errno == EINTR) {
-  }
-  pid_ = 0;
-  code_ = exit_code_of_status(status);
+  if (pid_ > 0) code_ = wait_for_exit(std::exchange(pid_, 0));
   return code_;
-}
-
-Result<Ran> run_with_input(const Command& command, std::string_view input, Time deadline) {
-  // Use a file in memory instead of a pipe: a program that does not read its input must not block this one.
-  const auto text = SecretText::of(input);
-  if (!text) return text.error();
-  ::lseek(text->fd(), 0, SEEK_SET);
-  auto output = make_pipe();
-  auto errors = make_pipe();
-  if (!output) return output.error();
-  if (!errors) return errors.error();
-  Child child;
-  if (const auto begun = child.begin(command, {text->fd(), output->write.get(), errors->write.get()}); !begun)
-    return begun.error();
-  output->write.reset();
-  errors->write.reset();
-  Ran ran;
-  if (!collect(open_pidfd(child.pid()).get(), *output, *errors, ran, deadline))
-    return Error{Errc::timeout, fmt::format("'{}' did not finish in time and was killed", command.argv.front())};
-  ran.code = child.reap();
-  return ran;
 }
 
 }  // namespace systole

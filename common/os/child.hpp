@@ -34,13 +34,32 @@ inline int exit_code_of_status(int status) {
 /// Returns the beginning of a command line, for messages: arguments may be whole programs or long values.
 std::string shown(const std::vector<std::string>& argv);
 
+struct Command {
+  std::vector<std::string> argv = {};
+  std::vector<int> inherits = {};             // descriptors that stay open in the program
+  std::vector<std::string> environment = {};  // NAME=value; if empty, our own without secrets
+  /// The user that runs the program, without capabilities; only root can choose one. A server that changes its user
+  /// itself would outlive this process, because that cancels the kernel's signal.
+  std::optional<ProcessUser> as = {};
+};
+
+/// Runs the command with `input` on its stdin. Like a Child, it has a process group of its own and never outlives this
+/// process. Errors: not_found (no such program), timeout (killed at the deadline), but not an exit code other than 0.
+Result<Ran> run_program(const Command& command, Time deadline, std::string_view input = {});
+
 /// Whether a program gets the passwords among an agent's parameters (see without_secrets). Only agents need them.
 enum class Secrets { kept_back, handed_on };
 
-/// Runs a program with /dev/null as stdin. argv[0] is looked up in PATH of `env`, then in /sbin, /bin, /usr/sbin and
-/// /usr/bin. Errors: not_found (no such program), timeout (killed at the deadline), but not an exit code other than 0.
+/// The same with this environment and its PATH, but in the caller's process group: a signal that kills the agent kills
+/// its programs, too.
 Result<Ran> run_program(const std::vector<std::string>& argv, const Environment& env, Time deadline,
                         Secrets secrets = Secrets::kept_back);
+
+/// Launches the program and collects its output from the two pipes.
+using ProgramRunner = std::function<Result<Ran>(const Launch& program, Pipe& out, Pipe& err)>;
+/// Finds the program, prepares its environment and descriptors, and calls `run`. It is the common part of run_program()
+/// and run_child() (subprocess.hpp), which differ in how they wait.
+Result<Ran> find_and_run(Command command, const Environment& env, std::string_view input, const ProgramRunner& run);
 
 /// Identifies a process reliably, by its pid and the start time from the kernel (field 22 of /proc/PID/stat).
 struct ProcessId {
@@ -49,7 +68,7 @@ struct ProcessId {
   bool operator==(const ProcessId&) const = default;
 };
 
-/// Returns the path of the program in the environment's PATH; nullopt if it is not there.
+/// Searches the environment's PATH, then /sbin, /bin, /usr/sbin and /usr/bin. Returns nullopt if it is not there.
 std::optional<std::string> find_in_path(const std::string& name, const Environment& env);
 
 /// Returns nullopt if there is no such process. A zombie counts as none.
@@ -69,18 +88,6 @@ std::optional<ProcessId> find_background(const std::string& pid_file);
 /// Kills the process that pid_file names (it needs no cleanup) and removes the file. Succeeds if nothing is running.
 Result<void> end_background(const std::string& pid_file);
 
-// Child is a program that never outlives this process: the destructor kills it, and if this process is killed, the
-// kernel does. Otherwise half-finished work could continue without control.
-
-struct Command {
-  std::vector<std::string> argv = {};
-  std::vector<int> inherits = {};             // descriptors that stay open in the program
-  std::vector<std::string> environment = {};  // NAME=value; if empty, our own without secrets
-  /// The user that runs the program, without capabilities; only root can choose one. A server that changes its user
-  /// itself would outlive this process, because that cancels the kernel's signal.
-  std::optional<ProcessUser> as = {};
-};
-
 /// A text in memory that only programs started by this process can read. Others can read arguments and environments.
 class SecretText {
  public:
@@ -95,6 +102,8 @@ class SecretText {
   Fd fd_;
 };
 
+/// Child is a program that never outlives this process: the destructor kills it, and if this process is killed, the
+/// kernel does. Otherwise half-finished work could continue without control.
 class Child {
  public:
   Child() = default;
@@ -115,8 +124,5 @@ class Child {
   pid_t pid_ = 0;
   int code_ = 0;
 };
-
-/// Runs the command with `input` on its stdin. An exit code other than 0 is not an Error, as in run_program().
-Result<Ran> run_with_input(const Command& command, std::string_view input, Time deadline);
 
 }  // namespace systole

@@ -30,8 +30,8 @@ std::string_view missing_feature() {
   if (self && is_unsupported(::syscall(SYS_pidfd_send_signal, self.get(), 0, nullptr, 0))) return "pidfd_send_signal";
   // Linux 5.8. Without it, a copy of a database cannot replace a datadir that is a mount point.
   struct statx root {};
-  const int looked = ::statx(AT_FDCWD, "/", 0, STATX_TYPE, &root);
-  if (is_unsupported(looked) || (looked == 0 && (root.stx_attributes_mask & STATX_ATTR_MOUNT_ROOT) == 0))
+  const int status = ::statx(AT_FDCWD, "/", 0, STATX_TYPE, &root);
+  if (is_unsupported(status) || (status == 0 && (root.stx_attributes_mask & STATX_ATTR_MOUNT_ROOT) == 0))
     return "statx with STATX_ATTR_MOUNT_ROOT";
   // Linux 5.11. Without it, servers inherit the sockets and locks of the process that starts them.
   if (is_unsupported(::syscall(SYS_close_range, ~0U, ~0U, CLOSE_RANGE_CLOEXEC)))

@@ -8,10 +8,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <cstdlib>
 #include <filesystem>
 
-#include "common/base/durable.hpp"
 #include "common/base/handles.hpp"
 
 namespace systole {

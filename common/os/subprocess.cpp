@@ -60,14 +60,8 @@ class Collector {
 /// Gets the output so far, several times a second. An error ends the program.
 using OutputCheck = std::function<Result<void>(std::string_view out)>;
 
-/// Collects the program's output, which replaces descriptors 1 and 2 of `program.standard`. At the deadline it is
-/// killed with its process group.
-Result<Ran> run_to_end(Launch program, Time deadline, const OutputCheck& check) {
-  auto out = make_pipe();
-  auto err = make_pipe();
-  if (!out) return out.error();
-  if (!err) return err.error();
-  program.standard = {program.standard[0], out->write.get(), err->write.get()};
+/// Launches the program and collects its output. At the deadline it is killed with its process group.
+Result<Ran> run_to_end(const Launch& program, Pipe& out, Pipe& err, Time deadline, const OutputCheck& check) {
   asio::io_context context;
   std::optional<Subprocess::Exit> exit;
   Subprocess child(context);
@@ -77,10 +71,10 @@ Result<Ran> run_to_end(Launch program, Time deadline, const OutputCheck& check) 
     context.stop();
   });
   if (error != 0) return errno_error(tried, error);
-  out->write.reset();
-  err->write.reset();
+  out.write.reset();
+  err.write.reset();
   Ran finished;
-  Collector output(context, std::move(out->read), finished.out), errors(context, std::move(err->read), finished.err);
+  Collector output(context, std::move(out.read), finished.out), errors(context, std::move(err.read), finished.err);
   for (;;) {
     context.run_for(Deadline(deadline).within(check_interval).left());
     if (exit) break;
@@ -97,6 +91,10 @@ Result<Ran> run_to_end(Launch program, Time deadline, const OutputCheck& check) 
   errors.take_the_rest();
   finished.code = exit_code_of_status(exit->status);
   return finished;
+}
+
+ProgramRunner subprocess_runner(Time deadline, const OutputCheck& check = {}) {
+  return [=](const Launch& program, Pipe& out, Pipe& err) { return run_to_end(program, out, err, deadline, check); };
 }
 
 constexpr Duration check_for_orphans_every = 10ms, orphans_timeout = 30s;
@@ -120,26 +118,6 @@ class AdoptsOrphans {
   AdoptsOrphans(const AdoptsOrphans&) = delete;
   AdoptsOrphans& operator=(const AdoptsOrphans&) = delete;
 };
-
-Result<Ran> find_and_run(Command command, const Environment& env, Time deadline, std::string_view input,
-                         const OutputCheck& check) {
-  if (command.argv.empty()) return Error{Errc::invalid, "no program was named"};
-  const auto program = find_in_path(command.argv.front(), env);
-  if (!program) return Error{Errc::not_found, fmt::format("program '{}' is not in PATH", command.argv.front())};
-  if (command.environment.empty()) command.environment = assignments(without_secrets(env));
-  // A file in memory instead of a pipe: a program that does not read its input must not block this one.
-  const auto text = SecretText::of(input);
-  if (!text) return text.error();
-  ::lseek(text->fd(), 0, SEEK_SET);
-  return run_to_end({.program = program->c_str(),
-                     .arguments = c_strings(command.argv).data(),
-                     .environment = c_strings(command.environment).data(),
-                     .standard = {text->fd(), -1, -1},
-                     .inherits = command.inherits,
-                     .dies_with_caller = true,
-                     .user = command.as ? &*command.as : nullptr},
-                    deadline, check);
-}
 
 }  // namespace
 
@@ -219,17 +197,17 @@ void Subprocess::forget() {
 }
 
 Result<Ran> run_child(const Command& command, Time deadline, std::string_view input) {
-  return find_and_run(command, process_environment(), deadline, input, {});
+  return find_and_run(command, process_environment(), input, subprocess_runner(deadline));
 }
 
 Result<Ran> run_child(const std::vector<std::string>& argv, const Environment& env, Time deadline) {
-  return find_and_run({.argv = argv}, env, deadline, {}, {});
+  return find_and_run({.argv = argv}, env, {}, subprocess_runner(deadline));
 }
 
-Result<Ran> run_watched(const Command& command, const std::function<Result<void>(const std::string&)>& look) {
+Result<Ran> run_watched(const Command& command, const std::function<Result<void>(const std::string&)>& on_line) {
   const AdoptsOrphans scope;
-  return find_and_run(command, process_environment(), boot_time() + watched_time_max, {},
-                      [&](std::string_view out) { return look(last_complete_line(out)); });
+  const auto check = [&](std::string_view out) { return on_line(last_complete_line(out)); };
+  return find_and_run(command, process_environment(), {}, subprocess_runner(boot_time() + watched_time_max, check));
 }
 
 }  // namespace systole

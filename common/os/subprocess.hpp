@@ -67,8 +67,8 @@ Result<Ran> run_child(const Command& command, Time deadline, std::string_view in
 /// The same with this environment, from which passwords are removed, and with its PATH.
 Result<Ran> run_child(const std::vector<std::string>& argv, const Environment& env, Time deadline);
 
-/// Calls `look` with the last line of output several times a second. Its error ends the program with all descendants,
-/// and is returned.
-Result<Ran> run_watched(const Command& command, const std::function<Result<void>(const std::string&)>& look);
+/// Calls `on_line` with the last line of output several times a second. Its error ends the program with all
+/// descendants, and is returned.
+Result<Ran> run_watched(const Command& command, const std::function<Result<void>(const std::string&)>& on_line);
 
 }  // namespace systole

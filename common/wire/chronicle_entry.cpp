@@ -2,8 +2,28 @@
 #include "common/wire/chronicle_entry.hpp"
 
 #include <algorithm>
+#include <string_view>
+
+#include "common/base/text.hpp"
 
 namespace systole::wire {
+namespace {
+
+constexpr std::string_view before_changed_ids = " changed ";
+
+}  // namespace
+
+std::string change_summary(const std::string& user, const std::string& ids) {
+  return user + std::string(before_changed_ids) + ids;
+}
+
+std::vector<std::string> changed_ids(const ChronicleEntry& entry) {
+  const std::size_t at = entry.why.find(before_changed_ids);
+  if (at == std::string::npos) return {};
+  std::vector<std::string> ids = split(entry.why.substr(at + before_changed_ids.size()), ',');
+  for (std::string& id : ids) id = std::string(trim(id));
+  return ids;
+}
 
 EntryNumbers numbers_of(const std::vector<ChronicleEntry>& entries) {
   EntryNumbers newest;

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // One entry of the cluster's chronicle: what happened, when, and why. crmd/chronicle keeps the entries, and `systole
-// events` tells them.
+// events` shows them.
 #pragma once
 
-#include <compare>
 #include <cstdint>
 #include <map>
 #include <string>
@@ -27,9 +26,9 @@ enum class Happened : std::uint8_t {
   in_service,      // `resource` works again, on `node`; `why` is empty
   degraded,        // `resource` works on `node`, but its agent reports a problem
   recovered,       // that problem is gone; `why` is empty
-  configured,      // `why` names who changed the configuration, and how
-  trouble,         // the cluster cannot do what it should
-  trouble_over,    // `why` repeats the trouble that is over
+  configured,      // `why` is a change_summary()
+  problem,         // the cluster cannot do what it should
+  problem_over,    // `why` repeats the problem that is over
   reported,  // the recipient `resource` of an alert knows what happened until then, and how healthy the cluster was
              // (rc: tools::Health::level)
   noted,     // `why` is a sentence from `node`: from the agent of `resource`, or from crmd if that is empty
@@ -55,6 +54,11 @@ struct ChronicleEntry {
     a(life)(number)(at_ms)(by)(what)(node)(resource)(operation)(why)(lasted_ms)(rc)(status)(interval_ms);
   }
 };
+
+/// Returns the `why` of Happened::configured: "USER changed ID, ID". It is stored and read back, so do not reword it.
+std::string change_summary(const std::string& user, const std::string& ids);
+/// Returns the ids in such an entry.
+std::vector<std::string> changed_ids(const ChronicleEntry& entry);
 
 /// The number of the newest entry of each daemon, by ChronicleEntry::life. Not every earlier entry is still kept.
 using EntryNumbers = std::map<std::uint64_t, std::uint32_t>;

@@ -55,17 +55,12 @@ class Writer {
     put(value.first);
     put(value.second);
   }
-  template <class T>
-  void put(const std::vector<T>& list) {
-    put_list(list);
-  }
-  template <class K, class V>
-  void put(const std::map<K, V>& list) {
-    put_list(list);
-  }
-  template <class T>
-  void put(const std::set<T>& list) {
-    put_list(list);
+  /// A vector, a set or a map.
+  template <class List>
+  requires requires(const List& list) { list.begin(); }
+  void put(const List& list) {
+    put(static_cast<std::uint32_t>(list.size()));
+    for (const auto& item : list) put(item);
   }
   template <class... T>
   void put(const std::variant<T...>& value) {
@@ -80,10 +75,6 @@ class Writer {
   template <class T>
   requires std::is_empty_v<T>
   void put(const T& /*empty*/) {}
-  void put_list(const auto& list) {
-    put(static_cast<std::uint32_t>(list.size()));
-    for (const auto& item : list) put(item);
-  }
 
   std::string bytes_;
 };
@@ -98,7 +89,6 @@ class Reader {
   }
   /// Everything was read successfully, and no bytes are left.
   bool finished() const { return sound_ && rest_.empty(); }
-  bool sound() const { return sound_; }
 
  private:
   template <class T>

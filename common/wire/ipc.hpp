@@ -9,6 +9,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <variant>
 #include <vector>
 #include "cib/model/change.hpp"
@@ -138,7 +139,7 @@ struct ChronicleReply {
   }
 };
 
-/// A recipient of an alert knows what happened until now. `entry` is of the kind `told`.
+/// A recipient of an alert knows what happened until now. `entry` is of the kind `reported`.
 struct WriteChronicle {
   ChronicleEntry entry;
   template <class Archive>
@@ -183,10 +184,10 @@ struct LinkInfo {
   std::optional<RoundTripInfo> round_trip{};
   std::uint32_t flaps = 0;  // recoveries since the daemon started
   bool carries = true;      // messages use this link; heartbeats use all
-  std::string trouble{};    // a text; "" if the link is fine
+  std::string problem{};    // a text; "" if the link is fine
   template <class Archive>
   void fields(Archive& a) {
-    a(state)(silent_ms)(address)(lasts_ms)(ever_heard)(lost)(expected)(round_trip)(flaps)(carries)(trouble);
+    a(state)(silent_ms)(address)(lasts_ms)(ever_heard)(lost)(expected)(round_trip)(flaps)(carries)(problem);
   }
 };
 

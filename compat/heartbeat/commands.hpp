@@ -17,6 +17,8 @@ int cl_status(ToolContext& here);
 int hb_standby(ToolContext& here);
 /// Moves resources to this node.
 int hb_takeover(ToolContext& here);
+/// Prints the lines of Heartbeat's log until it is killed. Checks the cluster once a second.
+int ha_log(ToolContext& here);
 
 /// Heartbeat names links by their network interface.
 std::vector<std::string> names_of_links(const wire::ipc::ClusterInfo& cluster);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "compat/heartbeat/ha_log.hpp"
+// Writes what happens in the cluster as Heartbeat would, for programs that watch /var/log/ha-log.
 
 #include <fmt/chrono.h>
 #include <fmt/format.h>
@@ -8,7 +8,13 @@
 #include <cstdio>
 #include <thread>
 
+#include <ctime>
+#include <map>
+#include <string>
+#include <vector>
+#include "common/client/tool.hpp"
 #include "compat/heartbeat/commands.hpp"
+#include "health/status.hpp"
 #include "services/control/commands.hpp"
 
 namespace systole::tools {
@@ -20,8 +26,14 @@ typename Map::mapped_type value_in(const Map& map, const std::string& key) {
   return found == map.end() ? typename Map::mapped_type{} : found->second;
 }
 
-}  // namespace
+/// What the log is about, as this node sees it.
+struct HaClusterState {
+  std::string self;
+  std::map<std::string, bool> nodes, links;      // whether they are up; links: "db2:eth0"
+  std::map<std::string, std::string> resources;  // {top resource: the node on which it runs; "": none}
+};
 
+/// `links` are the names of the links, by number.
 HaClusterState cluster_state_of(const health::StatusView& view, const std::vector<std::string>& links) {
   HaClusterState cluster_state{.self = view.cluster.self, .nodes = {}, .links = {}, .resources = {}};
   for (const health::NodeView& node : view.nodes) {
@@ -38,6 +50,7 @@ HaClusterState cluster_state_of(const health::StatusView& view, const std::vecto
   return cluster_state;
 }
 
+/// Returns the lines for the difference, without a line feed. `now` is the local time.
 std::vector<std::string> ha_log_lines(const HaClusterState& before, const HaClusterState& after, const std::tm& now,
                                       int process) {
   std::vector<std::string> lines;
@@ -64,6 +77,8 @@ std::vector<std::string> ha_log_lines(const HaClusterState& before, const HaClus
   }
   return lines;
 }
+
+}  // namespace
 
 int ha_log(ToolContext& here) {
   HaClusterState before;

@@ -8,6 +8,7 @@
 #include "common/base/text.hpp"
 #include "common/config/cluster_conf.hpp"
 #include "common/config/timing.hpp"
+#include "common/net/local_network.hpp"
 #include "compat/heartbeat/translation.hpp"
 
 namespace systole::tools {
@@ -51,11 +52,12 @@ class Addresses {
   /// Returns the address of each node on this link; "" with a fault if it is unknown.
   Strings on(const Link& link, std::size_t number) {
     Strings found;
-    const LocalAddress* const own = own_address(link);
+    const net::LocalAddress* const own = own_address(link);
     for (const std::string& node : conf_.nodes) {
       const bool self = lower(node) == lower(machine_.host);
-      std::string address = wished(node, number);
-      if (address.empty() && own != nullptr) address = self ? own->address : other_address(node, link, *own);
+      std::string address = given_address(node, number);
+      if (address.empty() && own != nullptr)
+        address = self ? to_text(own->address.ip) : other_address(node, link, *own);
       if (address.empty() && own != nullptr)
         faults_.push_back(
             fmt::format("the address of {0} on {1} is in none of the files. Add a line for {0} to /etc/hosts, "
@@ -67,24 +69,24 @@ class Addresses {
   }
 
  private:
-  std::string wished(const std::string& node, std::size_t number) const {
+  std::string given_address(const std::string& node, std::size_t number) const {
     const auto found = ha_options_.addresses.find(lower(node));
     return found != ha_options_.addresses.end() && number < found->second.size() ? found->second[number] : "";
   }
 
   /// Prefers an address that ha.cf names, and then one in the network of another node.
-  const LocalAddress* own_address(const Link& link) {
+  const net::LocalAddress* own_address(const Link& link) {
     Strings interfaces, others = link.unicast;
-    std::vector<const LocalAddress*> own;
-    for (const LocalAddress& each : machine_.addresses) {
-      if (each.interface == link.interface && !is_moved(groups_, each.address)) own.push_back(&each);
+    std::vector<const net::LocalAddress*> own;
+    for (const net::LocalAddress& each : machine_.addresses) {
+      if (each.interface == link.interface && !is_moved(groups_, to_text(each.address.ip))) own.push_back(&each);
       if (!has(interfaces, each.interface)) interfaces.push_back(each.interface);
     }
-    for (const LocalAddress* const each : own)
-      if (has(link.unicast, each->address)) return each;
+    for (const net::LocalAddress* const each : own)
+      if (has(link.unicast, to_text(each->address.ip))) return each;
     for (const auto& [node, addresses] : machine_.resolved)
       others.insert(others.end(), addresses.begin(), addresses.end());
-    for (const LocalAddress* const each : own)
+    for (const net::LocalAddress* const each : own)
       if (std::ranges::any_of(others, [&](const std::string& ip) { return network_of({*each}, ip).has_value(); }))
         return each;
     if (!own.empty()) return own.front();
@@ -95,11 +97,10 @@ class Addresses {
     return nullptr;
   }
 
-  std::string other_address(const std::string& node, const Link& link, const LocalAddress& own) const {
+  std::string other_address(const std::string& node, const Link& link, const net::LocalAddress& own) const {
     Strings others;
     for (const std::string& each : link.unicast)
-      if (std::ranges::find(machine_.addresses, each, &LocalAddress::address) == machine_.addresses.end())
-        others.push_back(each);
+      if (!has_address(machine_.addresses, each)) others.push_back(each);
     if (conf_.nodes.size() == 2 && others.size() == 1) return others.front();
     const auto known = machine_.resolved.find(node);
     if (known == machine_.resolved.end()) return "";

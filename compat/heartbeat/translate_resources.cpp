@@ -317,19 +317,14 @@ std::string_view loss_without(const HaDirective& directive) {
 
 }  // namespace
 
-void translate_resources(const HaCf& conf, const std::vector<HaGroup>& groups, const HaMachine& machine,
-                         const HaOptions& ha_options, HaTranslation& result) {
-  Resources resources(conf, machine, result);
-  if (!result.ping_targets.empty())
-    resources.add_ping(result.ping_targets, ha_options.deadtime.value_or(conf.deadping.value_or(conf.deadtime)));
-  for (const HaGroup& group : groups) resources.add(group);
-}
-
 HaTranslation translate(const HaCf& conf, const std::vector<HaGroup>& groups, const HaMachine& machine,
                         const HaOptions& ha_options) {
   HaTranslation result;
   translate_nodes(conf, groups, machine, ha_options, result);
-  translate_resources(conf, groups, machine, ha_options, result);
+  Resources resources(conf, machine, result);
+  if (!result.ping_targets.empty())
+    resources.add_ping(result.ping_targets, ha_options.deadtime.value_or(conf.deadping.value_or(conf.deadtime)));
+  for (const HaGroup& group : groups) resources.add(group);
   return result;
 }
 

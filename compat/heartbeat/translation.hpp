@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "common/net/local_network.hpp"
+#include "common/net/address.hpp"
 #include "compat/heartbeat/ha_cf.hpp"
 #include "compat/heartbeat/haresources.hpp"
 
@@ -23,7 +23,7 @@ struct HaScript {
 
 struct HaMachine {
   std::string host;
-  std::vector<LocalAddress> addresses;
+  std::vector<net::LocalAddress> addresses;
   std::map<std::string, std::vector<std::string>> resolved;  // the addresses of the nodes' names
   std::map<std::string, HaScript> scripts;
   std::set<std::string> ocf_agents;  // those of provider heartbeat
@@ -71,13 +71,8 @@ bool is_storage(const HaResource& resource);
 /// Returns a sentence for each line that has a safeguard which Systole cannot import, or storage that needs one.
 std::vector<std::string> reasons_to_fence(const HaCf& conf, const std::vector<HaGroup>& groups);
 
-// ---- its two halves
-
-/// Sets cluster_conf, mode and ping_targets.
+/// The first step of translate(). Sets cluster_conf, mode and ping_targets.
 void translate_nodes(const HaCf& conf, const std::vector<HaGroup>& groups, const HaMachine& machine,
                      const HaOptions& ha_options, HaTranslation& result);
-/// Sets elements, resources and next.
-void translate_resources(const HaCf& conf, const std::vector<HaGroup>& groups, const HaMachine& machine,
-                         const HaOptions& ha_options, HaTranslation& result);
 
 }  // namespace systole::tools

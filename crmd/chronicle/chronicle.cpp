@@ -24,23 +24,19 @@ struct State {
 };
 constexpr std::array<State, 3> states{{{Happened::out_of_service, Happened::in_service},
                                        {Happened::degraded, Happened::recovered},
-                                       {Happened::trouble, Happened::trouble_over}}};
+                                       {Happened::problem, Happened::problem_over}}};
 
-/// Returns whether both entries are about the same resource or trouble.
+/// Returns whether both entries are about the same resource or problem.
 bool same_subject(const ChronicleEntry& a, const ChronicleEntry& b) {
   if (a.resource != b.resource) return false;
   if (a.what == Happened::degraded || a.what == Happened::recovered) return a.node == b.node;
   return !a.resource.empty() || a.why == b.why;
 }
 
-/// The text may come from an agent or a user. It is shown in terminals and on one line.
-void make_printable(std::string& text) {
-  text = without_controls(utf8_prefix(text, text_bytes_max));
-}
-
+/// The texts may come from an agent or a user. They are shown in terminals and on one line.
 void tidy(ChronicleEntry& entry) {
   for (std::string* const text : {&entry.by, &entry.node, &entry.resource, &entry.operation, &entry.why})
-    make_printable(*text);
+    *text = without_controls(utf8_prefix(*text, text_bytes_max));
 }
 
 }  // namespace
@@ -93,7 +89,7 @@ void Chronicle::insert(std::vector<ChronicleEntry> news) {
 }
 
 /// Drops the oldest entries, unless one kind of event makes up a tenth of all: a resource that fails every few seconds
-/// must not push out what happened before. Of those, the first is kept, because it shows when the trouble began.
+/// must not push out what happened before. Of those, the first is kept, because it shows when the problem began.
 void Chronicle::drop_surplus() {
   constexpr std::size_t many = entries_max / 10;
   const auto kind_of = [](const ChronicleEntry& entry) {

@@ -25,7 +25,7 @@ class Chronicle {
   Chronicle(std::uint64_t life, std::string by, const std::vector<ChronicleEntry>& kept);
 
   /// Adds an entry of this daemon; it sets life, number and by. Does nothing if the entry begins what has already begun
-  /// (out_of_service, degraded, trouble), or ends what has not.
+  /// (out_of_service, degraded, problem), or ends what has not.
   void write(ChronicleEntry entry);
   /// Adds entries of another node, except for those that are here already.
   void add(const std::vector<ChronicleEntry>& others);

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "crmd/chronicle/services.hpp"
 
-#include <algorithm>
 #include <optional>
 
 namespace systole::chronicle {

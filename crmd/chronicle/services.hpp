@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include <functional>
 #include "cib/model/configuration.hpp"
 #include "cib/model/status.hpp"
 

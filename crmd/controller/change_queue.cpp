@@ -47,11 +47,6 @@ std::string ids_in(const cib::Change& request) {
 
 }  // namespace
 
-std::vector<ChangeQueue::Effect> ChangeQueue::step(Now now, Event event) {
-  std::visit([&](auto& which) { on(now, std::move(which)); }, event);
-  return out_.take();
-}
-
 void ChangeQueue::on(Now /*now*/, Submit submitted) {
   const Origin& origin = submitted.origin;
   if (state_.is_witness(state_.self()))
@@ -95,7 +90,7 @@ void ChangeQueue::on(Now /*now*/, ChangeChecked answer) {
       out_.record({.what = wire::Happened::configured,
                    .node = asked != nullptr ? asked->name : "",
                    .operation = change.client,
-                   .why = fmt::format("{} changed {}", change.user, ids_in(change))});
+                   .why = wire::change_summary(change.user, ids_in(change))});
     apply(origin, std::move(*answer.changed));
   } else {
     const Error error{answer.code, answer.failure};

@@ -7,14 +7,13 @@
 
 #include <deque>
 #include <map>
-#include <string>
 #include <variant>
-#include <vector>
 #include "crmd/controller/leader_state.hpp"
+#include "crmd/controller/outbox.hpp"
 
 namespace systole::controller {
 
-class ChangeQueue {
+class ChangeQueue : public StateMachine<ChangeQueue> {
  public:
   struct Submit {
     Origin origin;
@@ -36,11 +35,12 @@ class ChangeQueue {
   ChangeQueue(const LeaderState& state, replica::Replica& replica)
       : state_(state), replica_(replica), last_check_(state.first_number()) {}
 
-  std::vector<Effect> step(Now now, Event event);
   /// Returns true if a tool waits for a commit.
   bool awaits_commit() const { return !uncommitted_.empty(); }
 
  private:
+  friend StateMachine;
+
   void on(Now now, Submit submitted);
   void on(Now now, CheckNext next);
   void on(Now now, ChangeChecked answer);

@@ -5,11 +5,6 @@
 
 namespace systole::controller {
 
-std::vector<ChronicleExchange::Effect> ChronicleExchange::step(Now now, Event event) {
-  std::visit([&](auto& which) { on(now, std::move(which)); }, event);
-  return out_.take();
-}
-
 void ChronicleExchange::on(Now now, wire::ChronicleEntry entry) {
   if (entry.at_ms == 0) entry.at_ms = now.epoch_ms;
   chronicle_.write(std::move(entry));

@@ -11,7 +11,7 @@
 
 namespace systole::controller {
 
-class ChronicleExchange {
+class ChronicleExchange : public StateMachine<ChronicleExchange> {
  public:
   struct ExtentFrom {
     NodeId node;
@@ -31,10 +31,11 @@ class ChronicleExchange {
   ChronicleExchange(const Config& config, chronicle::Chronicle chronicle)
       : config_(config), chronicle_(std::move(chronicle)) {}
 
-  std::vector<Effect> step(Now now, Event event);
   const chronicle::Chronicle& chronicle() const { return chronicle_; }
 
  private:
+  friend StateMachine;
+
   void on(Now now, wire::ChronicleEntry entry);
   void on(Now now, const membership::PeerUp& up);
   void on(Now /*now*/, const membership::PeerLost& lost) { theirs_.erase(lost.peer); }

@@ -88,9 +88,9 @@ void ChronicleWriter::record_takeover(Now now, const cib::Status& before, const 
 
 void ChronicleWriter::record_problems(const std::vector<std::string>& before, const std::vector<std::string>& present) {
   for (const std::string& problem : present)
-    if (!systole::has(before, problem)) out_.record({.what = Happened::trouble, .why = problem});
+    if (!systole::has(before, problem)) out_.record({.what = Happened::problem, .why = problem});
   for (const std::string& problem : before)
-    if (!systole::has(present, problem)) out_.record({.what = Happened::trouble_over, .why = problem});
+    if (!systole::has(present, problem)) out_.record({.what = Happened::problem_over, .why = problem});
 }
 
 void ChronicleWriter::record_join(const NodeName& node) {

@@ -23,7 +23,7 @@ wire::ipc::LinkInfo link_info(const membership::LinkView& link) {
     info.round_trip = wire::ipc::RoundTripInfo{us(trip->least), us(trip->average), us(trip->most)};
   info.flaps = link.flaps;
   info.carries = link.carries;
-  info.trouble = link.trouble;
+  info.problem = link.problem;
   return info;
 }
 
@@ -57,21 +57,11 @@ void add_voter_problems(Now now, const Config& config, const membership::Members
 
 }  // namespace
 
-std::string mode_name(membership::Mode mode) {
-  switch (mode) {
-    case membership::Mode::majority:
-      return "majority";
-    case membership::Mode::ping:
-      return "ping";
-    case membership::Mode::none:
-      return "none";
-  }
-  return "?";
-}
-
 std::string mode_name(const membership::Config& config) {
   if (config.fences) return "fencing";
-  return std::ranges::any_of(config.nodes, &membership::Member::witness) ? "witness" : mode_name(config.mode);
+  if (std::ranges::any_of(config.nodes, &membership::Member::witness)) return "witness";
+  if (config.mode == membership::Mode::majority) return "majority";
+  return config.mode == membership::Mode::ping ? "ping" : "none";
 }
 
 wire::ipc::ClusterInfo describe_cluster(Now now, const NodeFacts& facts) {

@@ -13,8 +13,7 @@ namespace systole::controller {
 inline constexpr const char* mode_attribute = "systole-mode";
 
 /// Returns the mode as in cluster.conf.
-std::string mode_name(membership::Mode mode);
-std::string mode_name(const membership::Config& config);  // with a witness: "witness"
+std::string mode_name(const membership::Config& config);
 
 struct NodeFacts {
   const Config& config;

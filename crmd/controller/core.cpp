@@ -221,7 +221,6 @@ void Core::Impl::take(Now now, std::vector<membership::Effect> effects) {
                      out.push_back(std::move(line));
                    },
                    [&](const membership::LeaderChanged& changed) { leader_changed(now, changed); },
-                   [&](const membership::QuorumChanged&) {},
                    [&](const membership::PeerUp& up) {
                      run(now, reexec, Reexec::MembersChanged{});
                      if (!is_witness(up.peer))

@@ -8,7 +8,6 @@
 #include <functional>
 #include <optional>
 #include <string>
-#include <variant>
 
 #include "cib/model/change.hpp"
 #include "cib/model/configuration.hpp"
@@ -87,8 +86,6 @@ struct ChangeChecked {
     a(number)(changed)(code)(failure);
   }
 };
-
-using Question = std::variant<Decide, CheckChange>;
 
 class Decider {
  public:

@@ -7,11 +7,6 @@
 
 namespace systole::controller {
 
-std::vector<DiskWatch::Effect> DiskWatch::step(Now now, Event event) {
-  std::visit([&](auto& which) { on(now, std::move(which)); }, event);
-  return out_.take();
-}
-
 void DiskWatch::on(Now now, membership::Tick /*tick*/) {
   if (!replica_.is_restamped()) return;  // nothing was to be stored in this term
   for (const auto& [id, peer] : state_.peers) {

@@ -6,12 +6,12 @@
 #include <map>
 #include <string>
 #include <variant>
-#include <vector>
 #include "crmd/controller/leader_state.hpp"
+#include "crmd/controller/outbox.hpp"
 
 namespace systole::controller {
 
-class DiskWatch {
+class DiskWatch : public StateMachine<DiskWatch> {
  public:
   /// How long a member may take to store the configuration.
   static constexpr Duration store_timeout = 5s;
@@ -35,12 +35,13 @@ class DiskWatch {
 
   DiskWatch(const LeaderState& state, replica::Replica& replica) : state_(state), replica_(replica) {}
 
-  std::vector<Effect> step(Now now, Event event);
   Time next_deadline() const;
   /// Returns true for a member that did not store within store_timeout, until it has.
   bool has_timed_out(NodeId node) const { return disks_.contains(node) && disks_.at(node).timed_out; }
 
  private:
+  friend StateMachine;
+
   struct Disk {
     std::uint64_t behind = 0;  // a document that it has not stored yet
     Time behind_since = never;

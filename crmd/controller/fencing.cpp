@@ -44,11 +44,6 @@ void leave_out(scheduler::Transition& transition, const std::function<bool(const
 Fencing::Fencing(const LeaderState& state, Dice dice)
     : state_(state), fencer_(state.config.membership.deadtime + state.config.membership.takeover_delay, dice) {}
 
-std::vector<Fencing::Effect> Fencing::step(Now now, Event event) {
-  std::visit([&](auto& which) { on(now, std::move(which)); }, event);
-  return out_.take();
-}
-
 Time Fencing::next_deadline() const {
   Time soonest = fencer_.next_deadline();
   for (const auto* const nodes : {&to_fence_, &to_unfence_})

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The leader's part in fencing. The scheduler says which nodes to fence. That happens outside of any transition,
-// because it may fail for hours: the actions that depend on it are left out, and a new decision follows when the node
-// is down. crmd/fencer drives the devices.
+// Fencing decides when a node is fenced, which of two nodes waits in a race, when to retry, and what must wait for the
+// result. It runs no fence agent: it passes each request to crmd/fencer, which does.
+//
+// The scheduler says which nodes to fence. They are fenced outside of any transition, because that may fail for hours:
+// the actions that depend on it are left out, and a new decision follows when the node is down.
 #pragma once
 
 #include <map>
@@ -11,10 +13,11 @@
 #include <vector>
 #include "common/base/dice.hpp"
 #include "crmd/controller/leader_state.hpp"
+#include "crmd/controller/outbox.hpp"
 
 namespace systole::controller {
 
-class Fencing {
+class Fencing : public StateMachine<Fencing> {
  public:
   /// The term has begun (no node), or this node has come up or was lost.
   struct MembersChanged {
@@ -42,7 +45,6 @@ class Fencing {
 
   Fencing(const LeaderState& state, Dice dice);
 
-  std::vector<Effect> step(Now now, Event event);
   Time next_deadline() const;
 
   /// Decisions wait for the first attempt, so that no transition delays the takeover, and for a node that has returned
@@ -57,6 +59,8 @@ class Fencing {
   void add_to(Progress& progress) const;
 
  private:
+  friend StateMachine;
+
   /// The attempts to fence or unfence a node.
   struct Attempts {
     unsigned failures = 0;

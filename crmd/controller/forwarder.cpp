@@ -14,11 +14,6 @@ constexpr Duration leader_timeout = 5s;
 
 }  // namespace
 
-std::vector<Forwarder::Effect> Forwarder::step(Now now, Event event) {
-  std::visit([&](auto& which) { on(now, std::move(which)); }, event);
-  return out_.take();
-}
-
 Time Forwarder::next_deadline() const {
   Time soonest = never;
   for (const auto& [id, one] : pending_) soonest = std::min(soonest, one.until);

@@ -5,13 +5,12 @@
 
 #include <map>
 #include <variant>
-#include <vector>
 #include "crmd/controller/core.hpp"
 #include "crmd/controller/outbox.hpp"
 
 namespace systole::controller {
 
-class Forwarder {
+class Forwarder : public StateMachine<Forwarder> {
  public:
   /// leader: the node that accepts requests; none: the request waits for one.
   struct Ask {
@@ -32,10 +31,11 @@ class Forwarder {
   /// first_id: random, so that answers to the previous process match no request.
   explicit Forwarder(std::uint64_t first_id) : next_id_(first_id) {}
 
-  std::vector<Effect> step(Now now, Event event);
   Time next_deadline() const;
 
  private:
+  friend StateMachine;
+
   struct Pending {
     ClientRequest asked;
     Time until;

@@ -222,8 +222,6 @@ void Leader::offer(Now now, NodeId peer) {
   out_.send(peer, JoinOffer{state_.term, offers_});
 }
 
-/// Stops renewing the member's lease and informs it. Its own guardian stops its resources, and other nodes may run them
-/// when the lease has expired. Its answers to earlier offers are void.
 void Leader::expel(Now now, NodeId id, const std::string& reason) {
   Peer& peer = state_.peers.at(id);
   const membership::Config& timing = state_.config.membership;
@@ -381,7 +379,7 @@ void Leader::on(Now now, const FromMember& said) {
     return proceed(now);
   }
   if (!state_.peers.at(from).joined) return;
-  if (const auto* result_of = std::get_if<ResultOf>(&message)) result(now, from, result_of->report);
+  if (const auto* result_of = std::get_if<ResultOf>(&message)) handle_result(now, from, result_of->report);
   // Attributes from members are news; the fail counts of this leader are not.
   if (const auto* wanted = std::get_if<AttributesWanted>(&message);
       wanted && status_.set_attributes(now, wanted->changes))
@@ -394,7 +392,7 @@ void Leader::on(Now now, const FromMember& said) {
   proceed(now);
 }
 
-void Leader::result(Now now, NodeId from, const executor::Report& report) {
+void Leader::handle_result(Now now, NodeId from, const executor::Report& report) {
   const NodeName node = state_.name_of(from);
   const cib::OperationResult& result = report.result;
   const scheduler::Action* const action = transition_.action_of(report.request);
@@ -429,7 +427,6 @@ void Leader::result(Now now, NodeId from, const executor::Report& report) {
                          result.operation, code));
 }
 
-/// A node that is shutting down may leave when nothing is active on it any longer.
 void Leader::let_empty_nodes_go(Now now) {
   const auto waits = [](const auto& entry) { return entry.second.leaving && entry.second.joined; };
   if (std::ranges::none_of(state_.peers, waits)) return;
@@ -454,7 +451,6 @@ void Leader::let_empty_nodes_go(Now now) {
   }
 }
 
-/// A witness causes no decision, or it could abort every transition. One that leaves waits for a decision that is due.
 void Leader::let_witness_go(Now now, NodeId id) {
   if (state_.peers.at(id).leaving && settled_) let_empty_nodes_go(now);
 }
@@ -466,8 +462,6 @@ void Leader::let_go(NodeId id, bool keeps_resources) {
   out_.send(id, MayLeave{state_.term, keeps_resources});
 }
 
-/// Gives up the lead of a witness as soon as a node that can run resources has the newest configuration on its disk.
-/// Changes that are being stored are answered first.
 void Leader::step_back_as_witness() {
   if (!ready_ || !state_.is_witness(state_.self()) || changes_.awaits_commit()) return;
   const auto successor = std::ranges::find_if(state_.peers, [&](const auto& entry) {
@@ -524,7 +518,6 @@ void Leader::ensure_nodes_are_configured(Now now) {
   }
 }
 
-/// Called only when nothing else is left to do, because a changed configuration interrupts the current transition.
 void Leader::publish_version(Now now) {
   if (state_.config.version.empty() || !replica_.is_restamped() ||
       cib::property(*state_.configuration, "dc-version") == state_.config.version)
@@ -566,7 +559,6 @@ void Leader::proceed(Now now) {
   show_progress(now);
 }
 
-/// For every node it must be known what runs there: the node has said so, or its lease is over and nothing does.
 bool Leader::knows_what_runs(Now now) const {
   if (std::ranges::any_of(state_.unreleased,
                           [&](const auto& entry) { return entry.second > std::min(confirmed_, now.at); }))
@@ -582,7 +574,6 @@ bool Leader::may_schedule(Now now) const {
          now.at >= not_before_ && knows_what_runs(now) && !fencing_.delays_decisions();
 }
 
-/// A node that is shutting down must be cleared like one in standby. A witness runs no resources.
 cib::Status Leader::status_for_decisions() const {
   cib::Status status = known_.status;
   for (const membership::Member& node : state_.config.membership.nodes)
@@ -606,7 +597,7 @@ void Leader::on(Now now, Decided answer) {
   deciding_.reset();
   if (!answer.transition) {
     if (why_due_.empty()) why_due_ = asked.why;
-    undecided(now, answer.failure);
+    decision_failed(now, answer.failure);
     return proceed(now);
   }
   decision_error_.clear();
@@ -627,6 +618,7 @@ void Leader::on(Now now, Decided answer) {
     return proceed(now);
   }
   if (last_.empty()) {
+    // A periodic check that changes nothing is not worth a file.
     if (asked.why != time_has_passed) keep_decision(now, std::move(asked.status));
     settled_ = true;
     fruitless_ = 0;
@@ -640,8 +632,7 @@ void Leader::on(Now now, Decided answer) {
   proceed(now);
 }
 
-/// All resources stay as they are until a decision succeeds.
-void Leader::undecided(Now now, const std::string& why) {
+void Leader::decision_failed(Now now, const std::string& why) {
   probe("no decision");
   not_before_ = now.at + undecided_pause;
   const std::string problem = fmt::format(
@@ -657,7 +648,6 @@ void Leader::undecided(Now now, const std::string& why) {
   }
 }
 
-/// Saves what a decision was based on. A periodic check that changes nothing is not worth a file.
 void Leader::keep_decision(Now now, cib::Status status) {
   cib::Header header = state_.header();
   header.decided_at_s = now.epoch_s();

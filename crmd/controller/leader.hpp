@@ -52,6 +52,8 @@ using LeaderEvent =
     std::variant<TermBegins, replica::Ready, replica::Committed, replica::Dropped, NodesChanged, membership::PeerUp,
                  membership::PeerLost, Confirmed, FromMember, FromTool, Decided, ChangeChecked, membership::Tick>;
 
+/// Core creates a Leader when this node wins a term, and destroys it when the term ends. It steps the leader with
+/// TermBegins first, then with each event as it happens, and with a Tick at next_deadline().
 class Leader {
  public:
   /// known: this node's status and attributes, which only the leader changes. rules: how to parse a document. The
@@ -60,7 +62,7 @@ class Leader {
          Dice& dice);
   Leader(const Leader&) = delete;
 
-  /// The caller carries out the effects in their order.
+  /// Handles the event and returns its effects. The caller carries them out in their order.
   std::vector<LeaderEffect> step(Now now, LeaderEvent event);
   /// Returns when the next Tick is due.
   Time next_deadline() const;
@@ -68,6 +70,7 @@ class Leader {
   bool settled() const { return settled_; }
 
  private:
+  // ---- one handler for each event
   void on(Now now, const TermBegins& term);
   void on(Now now, const replica::Ready& document);  // it is committed under this term
   void on(Now now, const replica::Committed& document);
@@ -85,33 +88,57 @@ class Leader {
   /// Steps one of the state machines and carries out its effects. Returns false if it had none.
   template <class Machine>
   bool run(Now now, Machine& machine, typename Machine::Event event);
+  /// Steps the ChangeQueue, and then lets it check the next change.
   void run_changes(Now now, ChangeQueue::Event event);
 
-  // Members. One that does not cooperate is expelled and loses its lease; one that shuts down is let go.
+  // ---- members: offer ─▶ join ─▶ results … ─▶ let_go, or expel
+  /// Asks a member to join.
   void offer(Now now, NodeId peer);
+  /// Accepts the answer to the newest offer, and sends the member what the leader knows.
   void join(Now now, NodeId from, const JoinRequest& request);
+  /// Expels members that have not joined in time, and makes them a new offer when their lease has expired.
   void check_joins(Now now);
+  /// Stops renewing the member's lease and informs it. Its own guardian stops its resources, and other nodes may run
+  /// them when the lease has expired. Its answers to earlier offers are void.
   void expel(Now now, NodeId id, const std::string& reason);
-  void result(Now now, NodeId from, const executor::Report& report);
+  /// Records the result of an operation. One that the transition does not expect causes a new decision.
+  void handle_result(Now now, NodeId from, const executor::Report& report);
+  /// Lets each node that is shutting down leave if nothing is active on it any longer.
   void let_empty_nodes_go(Now now);
+  /// A witness causes no decision, or it could abort every transition. One that leaves waits for one that is due.
   void let_witness_go(Now now, NodeId id);
+  /// Permits a member to leave.
   void let_go(NodeId id, bool keeps_resources = false);
+  /// Gives up the lead of a witness as soon as a node that can run resources has the newest configuration on its disk.
+  /// Changes that are being stored are answered first.
   void step_back_as_witness();
 
-  // The configuration
+  // ---- the configuration
+  /// Bases all further decisions on the replica's newest document, unless it cannot be parsed.
   void configuration_committed(Now now);
+  /// Adds the nodes of cluster.conf that the CIB lacks.
   void ensure_nodes_are_configured(Now now);
+  /// Sets dc-version. Called only when nothing else is left to do, because a change interrupts the transition.
   void publish_version(Now now);
+  /// Queues a change that the leader makes itself.
   void submit_own(Now now, cib::Change change);
 
-  // Decisions
+  // ---- decisions: reschedule ─▶ proceed ─▶ Decided ─▶ proceed
+  /// Makes a new decision due, and aborts the running transition.
   void reschedule(std::string why);
+  /// Begins the actions that are ready, and asks for a decision if one is due and possible. Most handlers end with it.
   void proceed(Now now);
+  /// Returns true if every node has reported what runs there, or its lease is over and nothing does.
   bool knows_what_runs(Now now) const;
+  /// Returns true if a decision is due and nothing delays it.
   bool may_schedule(Now now) const;
+  /// Returns the scheduler's input: witnesses are left out, and a node that is shutting down is in standby.
   cib::Status status_for_decisions() const;
-  void undecided(Now now, const std::string& why);
+  /// Reports the failure and pauses. All resources stay as they are until a decision succeeds.
+  void decision_failed(Now now, const std::string& why);
+  /// Saves what a decision was based on.
   void keep_decision(Now now, cib::Status status);
+  /// Publishes to all members what the leader is doing, and its problems.
   void show_progress(Now now);
 
   Known& known_;
@@ -131,8 +158,9 @@ class Leader {
   cib::Status before_term_;       // the status when this term began
   std::map<NodeId, Time> heard_;  // TermBegins::heard
   Time confirmed_{};              // the newest Confirmed::sent
-  std::uint64_t offers_ = 0;
+  std::uint64_t offers_ = 0;      // the number of the newest JoinOffer
 
+  /// A Decide that has no answer yet.
   struct Deciding {
     std::string why;
     cib::Status status;

@@ -2,7 +2,6 @@
 // Requests of tools that the leader answers at once.
 #pragma once
 
-#include <optional>
 #include "crmd/controller/leader_state.hpp"
 #include "crmd/controller/status_writer.hpp"
 

@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Effects that several of the controller's state machines have, and the list in which a step collects them.
+// What the controller's state machines have in common: some effects, the list in which a step collects them, and the
+// step itself.
 #pragma once
 
 #include <string>
 #include <utility>
+#include <variant>
 #include <vector>
+#include "common/base/time.hpp"
 #include "crmd/controller/messages.hpp"
 #include "crmd/membership/membership.hpp"
 
@@ -55,6 +58,20 @@ class Outbox {
 
  private:
   std::vector<Effect> effects_;
+};
+
+/// Gives a machine its step(). The machine declares the variants Event and Effect, an on(now, event) for each kind of
+/// event, and the Outbox `out_` to which these add their effects.
+template <class Derived>
+class StateMachine {
+ public:
+  /// Handles the event and returns its effects. The caller carries them out in their order.
+  template <class Machine = Derived>  // a template, because Derived is still incomplete here
+  std::vector<typename Machine::Effect> step(Now now, typename Machine::Event event) {
+    Machine& machine = static_cast<Machine&>(*this);
+    std::visit([&](auto& which) { machine.on(now, std::move(which)); }, event);
+    return machine.out_.take();
+  }
 };
 
 }  // namespace systole::controller

@@ -15,11 +15,6 @@ constexpr Duration reexec_lease_min = 100ms, unagreed_lease_min = 300ms;
 
 }  // namespace
 
-std::vector<Reexec::Effect> Reexec::step(Now now, Event event) {
-  std::visit([&](auto& which) { on(now, std::move(which)); }, event);
-  return out_.take();
-}
-
 void Reexec::on(Now now, Request request) {
   const auto refuse = [&](int code, std::string why) { out_.add(Reply{request.client, {code, std::move(why)}}); };
   if (client_ || request.is_leaving)

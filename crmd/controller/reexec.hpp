@@ -7,13 +7,12 @@
 #include <optional>
 #include <set>
 #include <variant>
-#include <vector>
 #include "crmd/controller/core.hpp"
 #include "crmd/controller/outbox.hpp"
 
 namespace systole::controller {
 
-class Reexec {
+class Reexec : public StateMachine<Reexec> {
  public:
   struct Request {
     std::uint64_t client;
@@ -42,10 +41,11 @@ class Reexec {
 
   explicit Reexec(const membership::Config& config) : config_(config) {}
 
-  std::vector<Effect> step(Now now, Event event);
   bool is_pending() const { return client_.has_value(); }
 
  private:
+  friend StateMachine;
+
   void on(Now now, Request request);
   void on(Now now, const Check& node);
   void on(Now now, Agreed promise);

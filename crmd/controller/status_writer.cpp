@@ -18,9 +18,7 @@ void StatusWriter::publish(Update update) {
 void StatusWriter::forget_removed() {
   const auto before = known_.status.nodes;
   for (const auto& [name, state] : before) {
-    if (std::ranges::find(state_.config.membership.nodes, name.value, &membership::Member::name) !=
-        state_.config.membership.nodes.end())
-      continue;
+    if (state_.id_of(name)) continue;
     learn(known_, NodeChanged{name, state.id, false, false, "down", "down"});
     learn(known_, NodeGone{name});
   }
@@ -37,7 +35,7 @@ void StatusWriter::mark_down(const NodeName& node) {
 void StatusWriter::set_disk_state(const NodeName& node, bool works) {
   const bool has_failed = known_.attributes.find(node, disk_attribute) != nullptr;
   if (has_failed != works) return;
-  out_.record({.what = works ? wire::Happened::trouble_over : wire::Happened::trouble,
+  out_.record({.what = works ? wire::Happened::problem_over : wire::Happened::problem,
                .why = fmt::format("{} cannot write to its disk", node.value)});
   probe(works ? "disk works again" : "disk does not work");
   out_.note(works ? Level::notice : Level::warning,

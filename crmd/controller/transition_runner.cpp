@@ -21,11 +21,6 @@ std::string random_uuid(Dice& dice) {
 TransitionRunner::TransitionRunner(const LeaderState& state, Dice& dice)
     : state_(state), uuid_(random_uuid(dice)), last_order_(state.first_number()) {}
 
-std::vector<TransitionRunner::Effect> TransitionRunner::step(Now now, Event event) {
-  std::visit([&](auto& which) { on(now, std::move(which)); }, event);
-  return out_.take();
-}
-
 const scheduler::Action* TransitionRunner::action_of(std::uint64_t order) const {
   const auto found = orders_.find(order);
   return found == orders_.end() ? nullptr : &graph_->action(found->second);

@@ -11,10 +11,11 @@
 #include "common/base/dice.hpp"
 #include "crmd/controller/action_graph.hpp"
 #include "crmd/controller/leader_state.hpp"
+#include "crmd/controller/outbox.hpp"
 
 namespace systole::controller {
 
-class TransitionRunner {
+class TransitionRunner : public StateMachine<TransitionRunner> {
  public:
   /// No transition may be running.
   struct Begin {
@@ -42,7 +43,6 @@ class TransitionRunner {
 
   TransitionRunner(const LeaderState& state, Dice& dice);
 
-  std::vector<Effect> step(Now now, Event event);
   Time next_deadline() const { return graph_ ? graph_->next_deadline() : never; }
 
   bool is_running() const { return graph_.has_value(); }
@@ -57,6 +57,8 @@ class TransitionRunner {
   }
 
  private:
+  friend StateMachine;
+
   void on(Now now, Begin begin);
   void on(Now now, Dispatch dispatch);
   void on(Now now, Abort abort);

@@ -25,10 +25,6 @@ bool changes_state(const Request& request) {
   return request.operation != "monitor" && request.operation != "notify";
 }
 
-std::int64_t ms(Duration duration) {
-  return to_ms(duration);
-}
-
 /// Returns true if exit code 0 of this operation means "not promoted".
 bool reports_role(const std::string& operation) {
   return operation != "promote" && operation != "notify";
@@ -83,7 +79,7 @@ std::vector<Effect> Executor::request(Now now, const Request& request) {
     std::erase_if(lane.waiting, [&](const Call& other) {
       return other.request.operation == "monitor" && other.request.interval == request.interval;
     });
-    lane.recurring[ms(request.interval)] =
+    lane.recurring[to_ms(request.interval)] =
         Recurring{.request = request, .next = never, .last = std::nullopt, .call_id = 0};
   }
   lane.waiting.push_back(std::move(call));
@@ -96,13 +92,10 @@ std::vector<Effect> Executor::cancel(Now now, const Request& request, Lane& lane
   const auto matches = [&](const Call& call) {
     return is_recurring(call.request) && call.request.interval == request.interval;
   };
-  lane.recurring.erase(ms(request.interval));
+  lane.recurring.erase(to_ms(request.interval));
   if (lane.recurring.empty()) end_watch(lane, effects);
   std::erase_if(lane.waiting, matches);
-  if (lane.running && matches(*lane.running) && !lane.running->cancelled) {
-    lane.running->cancelled = true;
-    effects.push_back(KillAgent{lane.running->number});
-  }
+  if (lane.running && matches(*lane.running)) kill_call(*lane.running, effects);
   cib::OperationResult result;
   result.resource = request.resource;
   result.operation = "cancel";
@@ -130,10 +123,11 @@ void Executor::cancel_all_recurring(std::vector<Effect>& effects, Lane& lane) {
   lane.recurring.clear();
   end_watch(lane, effects);
   std::erase_if(lane.waiting, [](const Call& call) { return is_recurring(call.request); });
-  if (lane.running && is_recurring(lane.running->request) && !lane.running->cancelled) {
-    lane.running->cancelled = true;
-    effects.push_back(KillAgent{lane.running->number});
-  }
+  if (lane.running && is_recurring(lane.running->request)) kill_call(*lane.running, effects);
+}
+
+void Executor::kill_call(Call& call, std::vector<Effect>& effects) {
+  if (!std::exchange(call.cancelled, true)) effects.push_back(KillAgent{call.number});
 }
 
 std::vector<Effect> Executor::begin_next(Now now, const ResourceId& resource, Lane& lane) {
@@ -164,8 +158,8 @@ Report Executor::finished(Now now, Call& call, const Outcome& outcome, Lane& lan
   result.status = outcome.status;
   result.transition_key = request.transition_key;
   result.last_rc_change = now.epoch_s();
-  result.exec_ms = ms(outcome.ran);
-  result.queue_ms = ms(call.started - call.queued);
+  result.exec_ms = to_ms(outcome.ran);
+  result.queue_ms = to_ms(call.started - call.queued);
   // Notifications cannot fail. A stop succeeds, too, if the agent is missing and the resource was never started here.
   const bool nothing_to_stop =
       request.operation == "stop" && says_not_installed(outcome) && !active_.contains(request.resource);
@@ -174,7 +168,7 @@ Report Executor::finished(Now now, Call& call, const Outcome& outcome, Lane& lan
     result.status = cib::OpStatus::done;
   }
   if (result.failed() || result.degraded()) result.exit_reason = outcome.exit_reason;
-  const auto recurring = is_recurring(request) ? lane.recurring.find(ms(request.interval)) : lane.recurring.end();
+  const auto recurring = is_recurring(request) ? lane.recurring.find(to_ms(request.interval)) : lane.recurring.end();
   result.call_id =
       recurring != lane.recurring.end() && recurring->second.call_id != 0 ? recurring->second.call_id : next_call_id_++;
   if (recurring != lane.recurring.end()) {
@@ -243,7 +237,7 @@ std::vector<Effect> Executor::done(Now now, std::uint64_t number, Outcome outcom
     Report report = finished(now, call, outcome, lane);
     bool notify = true;
     if (is_recurring(call.request)) {
-      Recurring& recurring = lane.recurring.at(ms(call.request.interval));
+      Recurring& recurring = lane.recurring.at(to_ms(call.request.interval));
       // Report only the first result of each order, and changes.
       notify = call.first_result || !recurring.last || recurring.last->rc != report.result.rc ||
                recurring.last->status != report.result.status;
@@ -365,10 +359,6 @@ std::vector<std::uint64_t> Executor::in_flight() const {
   return requests;
 }
 
-bool Executor::idle() const {
-  return calls_.empty();
-}
-
 std::vector<Effect> Executor::forget_everything() {
   std::vector<Effect> effects;
   for (auto& [resource, lane] : lanes_) {
@@ -376,9 +366,7 @@ std::vector<Effect> Executor::forget_everything() {
     lane.recurring.clear();
     end_watch(lane, effects);
     lane.promoted = false;
-    if (!lane.running || lane.running->cancelled) continue;
-    lane.running->cancelled = true;
-    effects.push_back(KillAgent{lane.running->number});
+    if (lane.running) kill_call(*lane.running, effects);
   }
   history_.clear();
   unasked_.clear();
@@ -435,7 +423,7 @@ std::vector<Effect> Executor::stop_in_turn(Now now, const std::vector<ActiveReso
     set_definition(stop, each->as);
     const auto timeout = timeouts.find(ResourceId{stop.resource.value.substr(0, stop.resource.value.find(':'))});
     stop.timeout = timeout == timeouts.end() ? 20s : timeout->second;
-    stop.meta = {{"name", "stop"}, {"timeout", std::to_string(ms(stop.timeout))}};
+    stop.meta = {{"name", "stop"}, {"timeout", std::to_string(to_ms(stop.timeout))}};
   }
   return stop_next(now);
 }

@@ -118,7 +118,7 @@ class Executor {
   /// resource without a history; check_unasked() probes one that is no longer configured.
   std::vector<Effect> forget(const ResourceId& resource);
   void forget_failures(const ResourceId& resource);
-  bool idle() const;  // no call is running
+  bool idle() const { return calls_.empty(); }  // no call is running
   /// Kills every call and forgets all orders and results, because the lease has expired. Active resources must be
   /// probed again.
   std::vector<Effect> forget_everything();
@@ -184,6 +184,7 @@ class Executor {
   std::vector<Effect> cancel(Now now, const Request& request, Lane& lane);
   std::vector<Effect> note_failure(Now now, const Request& request, Lane& lane);
   void cancel_all_recurring(std::vector<Effect>& effects, Lane& lane);
+  static void kill_call(Call& call, std::vector<Effect>& effects);
   void begin_watch(Now now, const Request& request, Lane& lane, std::vector<Effect>& effects);
   void end_watch(Lane& lane, std::vector<Effect>& effects);
   Report finished(Now now, Call& call, const Outcome& outcome, Lane& lane);

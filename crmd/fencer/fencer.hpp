@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Carries out requests to fence a node: level by level, device by device, and from one node after the other, until one
-// level has succeeded. It is a pure state machine that belongs to the leader. Whom to fence is the scheduler's
-// decision.
-// When to fence, and when to try again, is decided in crmd/controller/fencing.hpp.
+// The Fencer runs fence agents. It carries out a request level by level, device by device, and from one node after the
+// other, until one level has succeeded. It never decides that a node is fenced: crmd/controller/fencing.hpp does, and
+// makes the requests. Like the rest of the core it is a pure state machine, so each run of an agent is an effect.
 #pragma once
 
 #include <cstdint>

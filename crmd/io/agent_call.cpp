@@ -2,7 +2,6 @@
 #include "crmd/io/agent_call.hpp"
 
 #include <fcntl.h>
-#include <fmt/format.h>
 #include <signal.h>
 #include <sys/mman.h>
 #include <unistd.h>
@@ -10,6 +9,7 @@
 #include <boost/asio/post.hpp>
 
 #include "common/base/handles.hpp"
+#include "common/base/limits.hpp"
 #include "common/base/result.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/process.hpp"
@@ -45,14 +45,12 @@ AgentCall::AgentCall(asio::io_context& context, executor::RunAgent run, OnEnd on
       process_(context),
       timer_(context) {}
 
-AgentCall::~AgentCall() = default;
-
 void AgentCall::begin(AgentCommand command) {
   started_ = boot_time();
   auto output = make_pipe();
   auto errors = make_pipe();
   const Fd input = input_with(command.input);
-  const Fd cgroup = command.cgroup.empty() ? Fd() : Cgroups::door_of(command.cgroup);
+  const Fd cgroup = command.cgroup.empty() ? Fd() : Cgroups::open_folder(command.cgroup);
   // ENOENT would mean that the agent is not installed, and so that its resource is off.
   if (!command.cgroup.empty() && !cgroup)
     return post_ending(cannot_run(command.program, errno == ENOENT ? EIO : errno));
@@ -130,12 +128,8 @@ void AgentCall::child_ended(const Subprocess::Exit& exit) {
           judge_ending(run_.standard, run_.action, {exit.status, output_.output.text(), errors_.output.text()}));
     case Forced::timed_out:
       return finish(judge_timeout(timeout_));
-    case Forced::cancelled: {
-      executor::Outcome outcome;
-      outcome.rc = static_cast<std::int32_t>(OcfCode::error);
-      outcome.status = cib::OpStatus::cancelled;
-      return finish(std::move(outcome));
-    }
+    case Forced::cancelled:
+      return finish({static_cast<std::int32_t>(OcfCode::error), cib::OpStatus::cancelled, ""});
   }
 }
 

@@ -30,7 +30,6 @@ class AgentCall : public std::enable_shared_from_this<AgentCall> {
   using OnEnd = std::function<void(const Ended&)>;
 
   AgentCall(boost::asio::io_context& context, executor::RunAgent run, OnEnd on_end);
-  ~AgentCall();
   /// Starts the process. `on_end` is called exactly once, always from the io_context and never from within begin().
   void begin(AgentCommand command);
   /// Sends SIGKILL to the process group. The call ends as cancelled.

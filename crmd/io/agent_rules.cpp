@@ -11,7 +11,9 @@
 #include <cstring>
 #include <map>
 
-#include "common/base/systemd_unit.hpp"
+#include <functional>
+#include "common/base/limits.hpp"
+#include "common/base/names.hpp"
 #include "common/base/text.hpp"
 #include "common/base/time.hpp"
 #include "common/os/process.hpp"
@@ -23,11 +25,7 @@ using cib::OpStatus;
 using executor::Outcome;
 
 Outcome ended(OcfCode rc, OpStatus status, std::string reason) {
-  Outcome outcome;
-  outcome.rc = static_cast<std::int32_t>(rc);
-  outcome.status = status;
-  outcome.exit_reason = std::move(reason);
-  return outcome;
+  return {static_cast<std::int32_t>(rc), status, std::move(reason)};
 }
 
 /// An agent whose name is a path counts as not installed, because it can never have run. After any other result of a

@@ -3,13 +3,12 @@
 // follow Pacemaker's executor (libcrmservice 2.1.5), so that agents written for it see no difference.
 #pragma once
 
-#include <optional>
 #include <string>
 #include <string_view>
 #include <variant>
 #include <vector>
 
-#include "common/base/limits.hpp"
+#include <cstddef>
 #include "crmd/executor/executor.hpp"
 
 namespace systole::io {

@@ -70,7 +70,7 @@ void Beats::heard(Time now, const wire::Packet& packet) {
 }
 
 bool Beats::is_news(Time now, const wire::Packet& packet) {
-  if (!times_.patient || !of_session(packet) || packet.ballot || packet.urgent || !packet.fragments.empty())
+  if (!times_.may_defer || !of_session(packet) || packet.ballot || packet.urgent || !packet.fragments.empty())
     return true;
   Peer& peer = peers_.at(packet.from);
   const bool confirms_lead = packet.role == wire::Role::leader && packet.sent > peer.led_known;

@@ -24,7 +24,7 @@ struct BeatTimes {
   Duration silent_after = 500ms;  // after this time without a call of fed(), heartbeats are no longer repeated
   /// Whether a heartbeat without news can wait until the core wakes up for its own next one. This needs a lease that
   /// tolerates the late echo. A leader's heartbeat never waits, because followers answer it.
-  bool patient = false;
+  bool may_defer = false;
 };
 
 class Beats {

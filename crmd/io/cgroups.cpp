@@ -59,10 +59,6 @@ bool Cgroups::kill(const std::string& resource) const {
   return all && ::write(all.get(), "1", 1) == 1;
 }
 
-bool Cgroups::remove(const std::string& resource) const {
-  return ::rmdir(path_of(resource).c_str()) == 0;
-}
-
 void Cgroups::remove_empty() const {
   std::error_code code;
   std::filesystem::directory_iterator entries(folder_, code);
@@ -73,7 +69,7 @@ void Cgroups::remove_empty() const {
   ::rmdir(folder_.c_str());
 }
 
-Fd Cgroups::door_of(const std::string& path) {
+Fd Cgroups::open_folder(const std::string& path) {
   return Fd(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
 }
 

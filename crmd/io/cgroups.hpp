@@ -25,14 +25,12 @@ class Cgroups {
   std::optional<std::string> make(const std::string& resource) const;
   /// Kills all processes of the resource. Returns false if there were none, or if the kernel is older than Linux 5.14.
   bool kill(const std::string& resource) const;
-  /// Removes an empty cgroup. Returns false if it is in use or does not exist.
-  bool remove(const std::string& resource) const;
   /// Removes all empty cgroups, and then their parent directory if it is empty.
   void remove_empty() const;
   std::string path_of(const std::string& resource) const { return folder_ + "/" + as_folder_name(resource); }
 
   /// Opens the cgroup at this path for processes that will enter it. Returns an empty Fd with errno on failure.
-  static Fd door_of(const std::string& path);
+  static Fd open_folder(const std::string& path);
 
  private:
   explicit Cgroups(std::string folder) : folder_(std::move(folder)) {}

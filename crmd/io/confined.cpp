@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The daemon's side of a confined process. A question or an answer is sent as a 64-bit length and that many bytes.
 #include "crmd/io/confined.hpp"
-#include <fcntl.h>
 #include <fmt/format.h>
 #include <linux/audit.h>
 #include <linux/capability.h>
@@ -23,6 +22,7 @@
 #include <cstddef>
 #include <cstdio>
 #include <cstring>
+#include <fstream>
 #include <vector>
 #include "common/base/handles.hpp"
 #include "common/base/limits.hpp"
@@ -64,11 +64,8 @@ bool limit(int resource, rlim_t most) {
 
 /// Limits the memory to memory_max in addition to what the program has mapped already.
 void limit_memory() {
-  unsigned long pages = 0;
-  if (std::FILE* const file = std::fopen("/proc/self/statm", "re")) {
-    if (std::fscanf(file, "%lu", &pages) != 1) pages = 0;
-    std::fclose(file);
-  }
+  rlim_t pages = 0;
+  std::ifstream("/proc/self/statm") >> pages;
   if (pages != 0) limit(RLIMIT_AS, pages * static_cast<rlim_t>(::sysconf(_SC_PAGESIZE)) + memory_max);
 }
 

@@ -17,13 +17,11 @@
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
-#include <filesystem>
 
 #include "common/base/exit_codes.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/process.hpp"
 #include "common/os/timer.hpp"
-#include "crmd/io/clock.hpp"
 
 namespace systole::io {
 namespace {
@@ -45,14 +43,7 @@ constexpr int stale_max = 2;                                 // a single one may
 
 std::string find_guardian() {
   if (const char* const said = std::getenv("SYSTOLE_GUARDIAN")) return said;
-  std::error_code code;
-  const auto program = std::filesystem::read_symlink("/proc/self/exe", code);
-  if (code) return "";
-  for (const char* const relative : {".", "../../guardian/process"}) {
-    const auto path = (program.parent_path() / relative / "systole-guardian").lexically_normal();
-    if (std::filesystem::exists(path, code)) return path.string();
-  }
-  return "";
+  return find_beside("systole-guardian", {".", "../../guardian/process"});
 }
 
 void GuardianClient::Unmap::operator()(guardian::LeasePage* page) const {

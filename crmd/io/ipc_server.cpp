@@ -43,13 +43,6 @@ constexpr std::size_t bytes_of_user_max = 2 << 20;
 constexpr std::size_t names_max = 1'000;
 constexpr std::size_t body_piece_bytes = 256 << 10;  // memory is allocated as bytes arrive, not as they are announced
 
-ipc::Reply answer(std::int32_t code, std::string text) {
-  ipc::Reply reply;
-  reply.exit_code = code;
-  reply.text = std::move(text);
-  return reply;
-}
-
 }  // namespace
 
 class IpcServer::Session : public std::enable_shared_from_this<Session> {
@@ -74,7 +67,7 @@ class IpcServer::Session : public std::enable_shared_from_this<Session> {
 
   void send(const ipc::Reply& reply, bool then_leave = false) {
     auto frame = ipc::make_frame(wire::encode(reply));
-    if (!frame) frame = ipc::make_frame(wire::encode(answer(exit_code_of(frame.error()), frame.error().what)));
+    if (!frame) frame = ipc::make_frame(wire::encode(ipc::Reply{exit_code_of(frame.error()), frame.error().what}));
     out_ = std::move(*frame);
     leave_after(reader_timeout);
     asio::async_write(socket_, asio::buffer(out_),
@@ -117,9 +110,9 @@ class IpcServer::Session : public std::enable_shared_from_this<Session> {
     auto request = wire::decode<ipc::Request>(body_);
     forget_body();
     if (!request)
-      return send(
-          answer(exit_code::protocol, "crmd cannot decode the request: the tool and crmd belong to different releases"),
-          true);
+      return send(ipc::Reply{exit_code::protocol,
+                             "crmd cannot decode the request: the tool and crmd belong to different releases"},
+                  true);
     if (const auto* const as = std::get_if<ipc::ActAs>(&*request)) return act_as(as->user);
     const std::uint64_t number = server_->next_request_++;
     server_->pending_[number] = {.session = weak_from_this(),
@@ -135,11 +128,11 @@ class IpcServer::Session : public std::enable_shared_from_this<Session> {
 
   void act_as(std::uint32_t user) {
     if (!cib::is_privileged(server_->name_of(user_)))
-      return send(answer(exit_code::permission, "only root and hacluster may act as another user"), true);
+      return send(ipc::Reply{exit_code::permission, "only root and hacluster may act as another user"}, true);
     --use().connections;
     server_->forget_idle(std::exchange(user_, user));
     ++use().connections;
-    send(answer(exit_code::ok, ""));
+    send(ipc::Reply{exit_code::ok, ""});
   }
 
   void forget_body() {
@@ -156,13 +149,13 @@ class IpcServer::Session : public std::enable_shared_from_this<Session> {
 
   void judge_head() {
     const auto head = ipc::read_frame_head({head_.data(), head_.size()});
-    if (!head) return send(answer(exit_code::protocol, head.error().what), true);
+    if (!head) return send(ipc::Reply{exit_code::protocol, head.error().what}, true);
     if (head->version != ipc::protocol_version)
-      return send(
-          answer(exit_code::protocol, fmt::format("this tool uses protocol version {}, but crmd uses {}: they belong "
-                                                  "to different releases. Restart crmd after an upgrade",
-                                                  head->version, ipc::protocol_version)),
-          true);
+      return send(ipc::Reply{exit_code::protocol,
+                             fmt::format("this tool uses protocol version {}, but crmd uses {}: they belong "
+                                         "to different releases. Restart crmd after an upgrade",
+                                         head->version, ipc::protocol_version)},
+                  true);
     read_body(head->body_bytes);
   }
 
@@ -173,8 +166,8 @@ class IpcServer::Session : public std::enable_shared_from_this<Session> {
     const std::size_t most = user_ == 0 ? limits::ipc_frame_bytes_max : bytes_of_user_max;
     if (use().bytes + piece > most) {
       forget_body();
-      return send(answer(exit_code::error,
-                         fmt::format("unfinished requests of this user already take {} bytes; try again", most)),
+      return send(ipc::Reply{exit_code::error,
+                             fmt::format("unfinished requests of this user already take {} bytes; try again", most)},
                   true);
     }
     use().bytes += piece;

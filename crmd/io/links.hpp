@@ -18,8 +18,8 @@
 #include "common/log/log.hpp"
 #include "common/wire/packet.hpp"
 #include "crmd/io/beats.hpp"
-#include "crmd/io/kept_sockets.hpp"
 #include "crmd/io/seal.hpp"
+#include "crmd/io/service_manager.hpp"
 
 namespace systole::io {
 

@@ -6,12 +6,10 @@
 #include <netinet/in.h>
 #include <sys/socket.h>
 
-#include <array>
 #include <boost/asio/ip/address.hpp>
 #include <cstring>
 
 #include "common/os/clock.hpp"
-#include "crmd/io/clock.hpp"
 
 namespace systole::io {
 namespace {

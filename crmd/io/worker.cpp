@@ -13,39 +13,17 @@ Worker::Worker(boost::asio::io_context& home) : home_(home) {
   sigset_t all, before;
   sigfillset(&all);
   pthread_sigmask(SIG_SETMASK, &all, &before);
-  thread_ = std::thread([this] { work(); });
+  thread_ = std::thread([this] { jobs_.run(); });
   pthread_sigmask(SIG_SETMASK, &before, nullptr);
 }
 
 Worker::~Worker() {
-  {
-    const std::lock_guard lock(mutex_);
-    ending_ = true;
-  }
-  more_.notify_one();
+  running_.reset();
   thread_.join();
 }
 
 void Worker::run(Job job) {
-  {
-    const std::lock_guard lock(mutex_);
-    jobs_.push_back(std::move(job));
-  }
-  more_.notify_one();
-}
-
-void Worker::work() {
-  for (;;) {
-    Job job;
-    {
-      std::unique_lock lock(mutex_);
-      more_.wait(lock, [this] { return ending_ || !jobs_.empty(); });
-      if (jobs_.empty()) return;
-      job = std::move(jobs_.front());
-      jobs_.pop_front();
-    }
-    boost::asio::post(home_, job());
-  }
+  boost::asio::post(jobs_, [this, job = std::move(job)] { boost::asio::post(home_, job()); });
 }
 
 }  // namespace systole::io

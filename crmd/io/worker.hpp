@@ -5,10 +5,7 @@
 
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
-#include <condition_variable>
-#include <deque>
 #include <functional>
-#include <mutex>
 #include <thread>
 
 namespace systole::io {
@@ -27,13 +24,10 @@ class Worker {
   void run(Job job);
 
  private:
-  void work();
-
   boost::asio::io_context& home_;
-  std::mutex mutex_;
-  std::condition_variable more_;
-  std::deque<Job> jobs_;
-  bool ending_ = false;
+  boost::asio::io_context jobs_;
+  // Keeps the thread running while there are no jobs.
+  boost::asio::executor_work_guard<boost::asio::io_context::executor_type> running_{jobs_.get_executor()};
   std::thread thread_;
 };
 

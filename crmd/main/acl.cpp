@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "cib/xml/cib_xml.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/base/overloaded.hpp"
 #include "common/base/text.hpp"

@@ -12,7 +12,7 @@
 
 #include "common/log/log.hpp"
 #include "common/os/subprocess.hpp"
-#include "crmd/io/kept_sockets.hpp"
+#include "crmd/io/service_manager.hpp"
 
 namespace systole {
 

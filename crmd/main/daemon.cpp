@@ -16,6 +16,7 @@
 #include "crmd/controller/cluster_info.hpp"
 #include "crmd/io/groups.hpp"
 #include "crmd/io/service_manager.hpp"
+#include "crmd/main/acl.hpp"
 #include "crmd/main/startup.hpp"
 
 namespace systole {
@@ -134,8 +135,8 @@ Started<void> Daemon::open_links(io::KeptSockets kept) {
     setups.push_back(
         {conf.nodes[setting_.self].addresses[i], conf.links[i].port, conf.links[i].interface, conf.links[i].group});
   // Followers answer their leader immediately, so that an echo is known at most two keepalives after the packet.
-  const bool patient = setting_.timing.lease >= conf.keepalive * 5 / 2;
-  const io::BeatTimes times{conf.keepalive, setting_.timing.lost_after, conf.deadtime / 2, patient};
+  const bool may_defer = setting_.timing.lease >= conf.keepalive * 5 / 2;
+  const io::BeatTimes times{conf.keepalive, setting_.timing.lost_after, conf.deadtime / 2, may_defer};
   auto links = io::Links::open(
       conf.nodes[setting_.self].id, setups, peer_addresses(setting_), sealer_of(setting_), times, log_,
       [this] { asio::post(context_, [this] { pump(); }); }, std::move(kept));
@@ -384,14 +385,8 @@ void Daemon::perform(const executor::KillAgent& effect) {
   const auto waits = std::ranges::find(not_yet_guarded_, effect.call, &executor::RunAgent::call);
   if (waits == not_yet_guarded_.end()) return agents_->kill(effect.call);
   not_yet_guarded_.erase(waits);
-  executor::Outcome never_begun;
-  never_begun.rc = static_cast<std::int32_t>(OcfCode::error);
-  never_begun.status = cib::OpStatus::cancelled;
+  const executor::Outcome never_begun{static_cast<std::int32_t>(OcfCode::error), cib::OpStatus::cancelled, ""};
   put(controller::AgentDone{effect.call, never_begun});
-}
-
-void Daemon::perform(const executor::BeginWatch& effect) {
-  agents_->watch(effect.run);
 }
 
 void Daemon::perform(const controller::StoreDocument& effect) {
@@ -426,14 +421,6 @@ void Daemon::perform(const controller::KeepAside& effect) {
                  reason, what);
     };
   });
-}
-
-void Daemon::perform(const controller::KeepAttributes& effect) {
-  own_attributes_.keep(effect.values);
-}
-
-void Daemon::perform(const controller::KeepDecision& effect) {
-  decision_keeper_.keep(effect);
 }
 
 /// Runs in the worker, because the disk may hang. Until then, replies have the previous result.
@@ -628,10 +615,6 @@ void Daemon::perform(const controller::Guard& effect) {
     guarded.push_back(std::move(one));
   }
   guardian_->guard(std::move(guarded));
-}
-
-void Daemon::perform(const controller::RenewLease& effect) {
-  guardian_->feed(effect.until);
 }
 
 }  // namespace systole

@@ -22,7 +22,6 @@
 #include "crmd/io/links.hpp"
 #include "crmd/io/pinger.hpp"
 #include "crmd/io/worker.hpp"
-#include "crmd/main/acl.hpp"
 #include "crmd/main/chronicle_keeper.hpp"
 #include "crmd/main/companion.hpp"
 #include "crmd/main/deciders.hpp"
@@ -52,15 +51,15 @@ class Daemon {
   void perform(const membership::Note& effect);
   void perform(const executor::RunAgent& effect);
   void perform(const executor::KillAgent& effect);
-  void perform(const executor::BeginWatch& effect);
+  void perform(const executor::BeginWatch& effect) { agents_->watch(effect.run); }
   void perform(const executor::EndWatch& effect) { agents_->end_watch(effect.call); }
   void perform(const controller::StoreDocument& effect);
   void perform(const controller::KeepAside& effect);
-  void perform(const controller::KeepDecision& effect);
-  void perform(const controller::KeepAttributes& effect);
+  void perform(const controller::KeepDecision& effect) { decision_keeper_.keep(effect); }
+  void perform(const controller::KeepAttributes& effect) { own_attributes_.keep(effect.values); }
   void perform(const controller::KeepChronicle&) { chronicle_keeper_.keep(); }
   void perform(const controller::Guard& effect);
-  void perform(const controller::RenewLease& effect);
+  void perform(const controller::RenewLease& effect) { guardian_->feed(effect.until); }
   void perform(const controller::Reply& effect);
   void perform(const controller::ReplyCib& effect);
   void perform(const controller::ReplaceProcess& effect);

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "cib/xml/access.hpp"
+#include "cib/xml/cib_xml.hpp"
 #include "common/wire/ipc.hpp"
 #include "crmd/controller/core.hpp"
 #include "crmd/io/confined.hpp"

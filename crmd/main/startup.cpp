@@ -12,13 +12,13 @@
 #include <unistd.h>
 #include <CLI/CLI.hpp>
 #include <algorithm>
-#include <cstdio>
 #include <cstring>
 #include <filesystem>
 #include <fstream>
 #include <sstream>
 #include <stdexcept>
 #include <thread>
+#include "cib/store/codec.hpp"
 #include "cib/xml/cib_xml.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/base/handles.hpp"
@@ -30,7 +30,8 @@
 #include "common/os/process.hpp"
 #include "common/os/subprocess.hpp"
 #include "common/wire/codec.hpp"
-#include "crmd/io/kept_sockets.hpp"
+#include "crmd/io/privileges.hpp"
+#include "crmd/io/service_manager.hpp"
 #include "guardian/core/protocol.hpp"
 #include "guardian/process/lease_file.hpp"
 

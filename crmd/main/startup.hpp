@@ -7,7 +7,6 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <string_view>
 #include <vector>
 #include "cib/store/posix_disk.hpp"
 #include "cib/store/store.hpp"
@@ -20,7 +19,6 @@
 #include "common/log/log.hpp"
 #include "crmd/attributes/attributes.hpp"
 #include "crmd/controller/core.hpp"
-#include "crmd/io/privileges.hpp"
 #include "crmd/io/seal.hpp"
 
 namespace systole {
@@ -112,7 +110,7 @@ std::string file_stamp();
 /// most. An error has the output of the program, or the reason why it cannot be run.
 Result<void> try_successor(std::vector<std::string> command_line);
 
-/// Replaces this process; returns only on failure. The successor gets these sockets (see kept_sockets.hpp).
+/// Replaces this process; returns only on failure. The successor gets these sockets (see service_manager.hpp).
 Error become_successor(const std::vector<std::string>& command_line, const std::vector<int>& sockets);
 
 // OwnAttributes stores this node's attributes in the run directory, so that the next daemon knows as much about the

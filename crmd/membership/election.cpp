@@ -9,18 +9,13 @@
 namespace systole::membership {
 namespace {
 
+using wire::Ballot;
+using wire::Role;
+
 /// How long nodes without a leader try it alone, and then with the witness, in units of deadtime + takeover_delay. The
 /// first is longer, so that it overlaps on nodes that began at different times.
 constexpr int turn_alone = 4, turn_with_witness = 2;
 constexpr Duration catch_up_pause_max = 1h;
-
-}  // namespace
-
-using wire::Ballot;
-using wire::Role;
-
-namespace {
-
 /// A witness campaigns later than other nodes, because the leader should be a node that runs resources.
 constexpr int witness_modesty = 3;  // in keepalives
 
@@ -41,8 +36,6 @@ Election::Election(const Config& config, Vote stored, Stamp document, Dice dice,
       fences_(config.fences),
       witness_(std::ranges::any_of(config.nodes,
                                    [&](const Member& node) { return node.id == config.self && node.witness; })),
-      nodes_(config.nodes.size()),
-      majority_(config.nodes.size() / 2 + 1),
       vote_(stored),
       durable_(stored),
       document_(document),

@@ -140,7 +140,7 @@ class Election {
   Duration lost_after_;  // deadtime + takeover_delay
   Duration lease_;
   bool wait_for_all_, fences_, witness_;
-  std::size_t nodes_, majority_;
+  std::size_t nodes_ = 0, majority_ = 0;
   Vote vote_, durable_;  // the current vote, and the newest one on disk
   Stamp document_;
   Dice dice_;

@@ -124,11 +124,11 @@ LinkView LinkHealth::view(Time now, Time started, Arrivals::Loss loss) const {
     for (auto trip = trips_.begin(); trip != end; ++trip) sum += *trip;
     view.round_trip = RoundTrip{*least, sum / static_cast<std::int64_t>(count), *most};
   }
-  view.trouble = trouble(now, view);
+  view.problem = problem(now, view);
   return view;
 }
 
-std::string LinkHealth::trouble(Time now, const LinkView& view) const {
+std::string LinkHealth::problem(Time now, const LinkView& view) const {
   if (view.state != LinkState::up)
     return view.ever_heard ? fmt::format("nothing heard for {:.1f} s", in_ms(view.silent) / 1000) : "never heard";
   if (!steady(now))

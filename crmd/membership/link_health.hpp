@@ -57,7 +57,6 @@ class LinkHealth {
   bool carries(Time now) const { return state(now) != LinkState::dead && steady(now); }
   /// Returns how long the link must stay up before it carries messages again; zero if it does.
   Duration probation(Time now) const;
-  std::optional<Time> heard_at() const { return heard_; }
   unsigned flaps() const { return flaps_; }
   /// started: when this daemon started, for a link that was never heard.
   LinkView view(Time now, Time started, Arrivals::Loss loss) const;
@@ -66,7 +65,7 @@ class LinkHealth {
   bool steady(Time now) const { return now >= up_since_ + wait_; }
   Duration late_after() const { return keepalive_ * 5 / 2; }
   void came_back(Time now, Duration had_been_up);
-  std::string trouble(Time now, const LinkView& view) const;
+  std::string problem(Time now, const LinkView& view) const;
 
   static constexpr std::size_t samples = 100;
   Duration keepalive_, deadtime_;

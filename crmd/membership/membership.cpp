@@ -100,7 +100,6 @@ struct Membership::Impl {
   std::uint64_t deserted_term = 0;  // the term in which this node deserted the leader; 0: none
   Time confirms_again_at{};         // until then, leases that this deserter granted may last
   Term reported_term;
-  bool reported_quorate = false;
   std::map<std::string, Time> complained;
   std::vector<Effect> effects;
 };
@@ -264,7 +263,7 @@ void Membership::Impl::begin(Time now, Peer& peer, const PacketIn& in) {
   const Duration resend_after = std::clamp<Duration>(config.keepalive / 2, 10ms, 50ms);
   Session next{Outgoing(piece_bytes(config), resend_after)};
   peer.begin(now, in.packet, in.link, std::move(next), fresh_number());
-  effects.push_back(PeerUp{peer.id, in.packet.boot});
+  effects.push_back(PeerUp{peer.id});
   election.peer_up(peer.id);
 }
 
@@ -420,10 +419,6 @@ void Membership::Impl::announce(Time now) {
       count_silent_nodes();
     }
     effects.push_back(LeaderChanged{term, term.node});
-  }
-  if (const bool quorate = election.quorate(); quorate != reported_quorate) {
-    reported_quorate = quorate;
-    effects.push_back(QuorumChanged{quorate});
   }
 }
 

@@ -25,7 +25,6 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -87,7 +86,7 @@ struct PingAnswered {
   Time sent{};
   bool of_peer = false;  // answered by an address of the peer, not by the ping target
 };
-/// The list of nodes that is valid from now on, including this node; hinders() has allowed it.
+/// The list of nodes that is valid from now on, including this node; why_not_usable() has allowed it.
 struct Reconfigure {
   std::vector<Member> nodes;
 };
@@ -106,7 +105,6 @@ struct StoreVote {
 };
 struct PeerUp {
   NodeId peer;
-  std::uint64_t boot = 0;  // its boot id; a new one means that its daemon has restarted
 };
 struct PeerLost {
   NodeId peer;
@@ -117,9 +115,6 @@ struct PeerLost {
 struct LeaderChanged {
   Term term;
   NodeId leader;  // none: no leader is known
-};
-struct QuorumChanged {
-  bool quorate = false;
 };
 /// The next message of the peer's stream.
 struct Deliver {
@@ -133,7 +128,7 @@ struct Note {
   std::string_view message_id = {};  // from common/base/message_ids.hpp; "": has no catalog entry
   bool is_event = false;             // `systole events` shows it, too
 };
-using Effect = std::variant<Transmit, StoreVote, PeerUp, PeerLost, LeaderChanged, QuorumChanged, Deliver, Note>;
+using Effect = std::variant<Transmit, StoreVote, PeerUp, PeerLost, LeaderChanged, Deliver, Note>;
 
 // ---- for status displays
 enum class LinkState { up, late, dead };
@@ -149,7 +144,7 @@ struct LinkView {
   std::optional<RoundTrip> round_trip;  // of the last hundred packets with an echo
   unsigned flaps = 0;                   // how often it was dead and came back
   bool carries = false;                 // messages are sent over it; heartbeats always are
-  std::string trouble;                  // describes the problem; "": none
+  std::string problem;                  // a sentence; "": none
 };
 struct PeerView {
   NodeId id;

@@ -212,7 +212,7 @@ std::vector<Effect> Replica::keep(NodeId from, const Replicate& keep) {
   head_ = theirs;
   failed_ = false;
   effects.push_back(Store{head_});
-  effects.push_back(Adopted{head_});
+  effects.push_back(Adopted{});
   return effects;
 }
 
@@ -251,22 +251,6 @@ bool Replica::holds_head(NodeId node) const {
 std::uint64_t Replica::kept_by(NodeId node) const {
   const auto found = kept_.find(node);
   return found == kept_.end() ? 0 : found->second;
-}
-
-bool Replica::ready() const {
-  return leading_ && ready_;
-}
-
-const Stamped& Replica::head() const {
-  return head_;
-}
-
-Stamp Replica::stored_stamp() const {
-  return stored_;
-}
-
-std::uint64_t Replica::committed() const {
-  return committed_;
 }
 
 }  // namespace systole::replica

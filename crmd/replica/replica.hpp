@@ -16,7 +16,6 @@
 
 #include <cstdint>
 #include <map>
-#include <optional>
 #include <set>
 #include <string>
 #include <variant>
@@ -71,9 +70,7 @@ struct Committed {
   std::uint64_t index = 0;
 };
 /// This follower has replaced its document by the leader's.
-struct Adopted {
-  Stamped document;
-};
+struct Adopted {};
 /// Modes ping and none: this node's document is not an ancestor of the one that replaces it. Keep it for the
 /// administrator.
 struct Aside {
@@ -140,10 +137,11 @@ class Replica {
   bool holds_head(NodeId node) const;
   /// Leader: returns the newest index of this term that this node has on its disk, or 0.
   std::uint64_t kept_by(NodeId node) const;
-  bool ready() const;           // leads and may serve requests
-  const Stamped& head() const;  // newest document; on a leader perhaps not yet committed
-  Stamp stored_stamp() const;   // newest on disk
-  std::uint64_t committed() const;
+  /// Returns true if this node leads and may serve requests.
+  bool ready() const { return leading_ && ready_; }
+  const Stamped& head() const { return head_; }   // newest document; on a leader perhaps not yet committed
+  Stamp stored_stamp() const { return stored_; }  // newest on disk
+  std::uint64_t committed() const { return committed_; }
 
  private:
   std::vector<Effect> keep(NodeId from, const Replicate& keep);

@@ -2,7 +2,6 @@
 // Creates the actions for whole nodes: an unclean node is fenced, and a leaving one shuts down after everything on it
 // has stopped. Fencing also stops the resources on the node: their stops remain as pseudo actions after it, and
 // resources that require fencing start after it, too.
-#include <fmt/format.h>
 
 #include <algorithm>
 

@@ -146,7 +146,6 @@ void read_options(Plan& plan) {
   options.stop_all = property_bool(plan, "stop-all-resources", false);
   options.maintenance = property_bool(plan, "maintenance-mode", false);
   options.startup_probes = property_bool(plan, "enable-startup-probes", true);
-  options.start_failure_is_fatal = property_bool(plan, "start-failure-is-fatal", true);
   options.stonith = property_bool(plan, "stonith-enabled", true);
   options.startup_fencing = property_bool(plan, "startup-fencing", true);
   options.stop_orphans = property_bool(plan, "stop-orphan-resources", true);

@@ -15,8 +15,8 @@
 #pragma once
 
 #include <deque>
+#include <functional>
 #include <map>
-#include <memory>
 #include <set>
 #include <string>
 #include <vector>
@@ -230,7 +230,7 @@ struct PlanAction {
 };
 
 struct Options {
-  bool symmetric = true, stop_all = false, maintenance = false, startup_probes = true, start_failure_is_fatal = true;
+  bool symmetric = true, stop_all = false, maintenance = false, startup_probes = true;
   bool stonith = true, have_stonith_device = false, stop_orphans = true, stop_orphan_actions = true;
   bool startup_fencing = true;
   bool concurrent_fencing = false;

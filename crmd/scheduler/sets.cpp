@@ -2,8 +2,6 @@
 // Splits constraints for many resources into ones for one or two: sets in colocations and locations, and patterns.
 #include <fmt/format.h>
 
-#include <algorithm>
-
 #include "common/pattern/pattern.hpp"
 #include "crmd/scheduler/plan.hpp"
 

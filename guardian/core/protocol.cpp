@@ -3,6 +3,7 @@
 #include "guardian/core/protocol.hpp"
 #include <fmt/format.h>
 #include <algorithm>
+#include <utility>
 #include "common/base/overloaded.hpp"
 #include "common/base/text.hpp"
 

@@ -1,5 +1,5 @@
 systole_library(guardian_acts KIND outer
-  SOURCES addresses.cpp processes.cpp teardown.cpp watchdog.cpp lease_file.cpp lease_filter.cpp filter_rules.cpp
+  SOURCES processes.cpp teardown.cpp watchdog.cpp lease_file.cpp lease_filter.cpp filter_rules.cpp
  server.cpp
   USES guardian netlink os log base)
 

@@ -11,7 +11,6 @@
 #include <linux/netlink.h>
 
 #include <algorithm>
-#include <cstring>
 #include <string_view>
 #include "common/net/netlink.hpp"
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "guardian/process/lease_filter.hpp"
 
-#include <fmt/format.h>
 #include <linux/netlink.h>
 #include <sched.h>
 #include <sys/socket.h>
@@ -12,7 +11,7 @@
 
 #include "common/base/bytes.hpp"
 #include "common/os/clock.hpp"
-#include "guardian/process/lease_file.hpp"
+#include "guardian/core/protocol.hpp"
 
 namespace systole::guardian {
 namespace {
@@ -29,11 +28,6 @@ std::vector<Ip> of_family(FilterFamily family, const std::vector<Ip>& all) {
   std::ranges::copy_if(all, std::back_inserter(own),
                        [family](const Ip& ip) { return ip.is_v6() == (family == FilterFamily::ip6); });
   return own;
-}
-
-/// Gives the thread the guardian's real-time priority, which it did not inherit (SCHED_RESET_ON_FORK).
-void take_priority_of(int policy, const sched_param& parameters) {
-  ::sched_setscheduler(0, policy, &parameters);
 }
 
 }  // namespace
@@ -59,7 +53,8 @@ void LeaseFilter::guard(std::vector<Ip> addresses, bool left_behind) {
     ::sched_getparam(0, &parameters);
     const int policy = ::sched_getscheduler(0);
     thread_ = std::thread([this, policy, parameters] {
-      take_priority_of(policy, parameters);
+      // The thread does not inherit the guardian's real-time priority (SCHED_RESET_ON_FORK).
+      ::sched_setscheduler(0, policy, &parameters);
       run();
     });
     return;
@@ -136,15 +131,9 @@ Result<void> LeaseFilter::update(FilterFamily which, const std::vector<Ip>& acti
   return {};
 }
 
-Result<void> LeaseFilter::open() {
-  if (socket_) return {};
-  socket_ = Fd(::socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_NETFILTER));
-  if (!socket_) return errno_error("the kernel has no packet filter (nftables)");
-  return {};
-}
-
 Result<void> LeaseFilter::send(const FilterBatch& batch) {
-  if (const auto opened = open(); !opened) return opened;
+  if (!socket_) socket_ = Fd(::socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_NETFILTER));
+  if (!socket_) return errno_error("the kernel has no packet filter (nftables)");
   // When send() returns, the kernel has processed all commands and has answered.
   if (::send(socket_.get(), batch.bytes.data(), batch.bytes.size(), 0) < 0)
     return errno_error("the kernel's packet filter does not accept commands");

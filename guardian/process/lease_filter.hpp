@@ -43,7 +43,6 @@ class LeaseFilter {
   Duration bring_up_to_date(const std::vector<Ip>& active);
   Result<void> update(FilterFamily which, const std::vector<Ip>& active);
   Result<void> send(const FilterBatch& batch);
-  Result<void> open();
 
   const std::function<std::optional<Time>()> until_;
   std::mutex mutex_;  // protects the five members below

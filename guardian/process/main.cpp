@@ -68,7 +68,11 @@ std::optional<Options> read_options(int argc, char** argv, int* code) {
       *code = exit_code::ok;
       return std::nullopt;
     }
-    if (which == '?' || (which == 't' && (!seconds || *seconds < 1 || *seconds > 3600))) {
+    if (which == '?') {  // getopt_long() has named the option and what is wrong with it
+      fmt::print(stderr, "{}", usage);
+      return std::nullopt;
+    }
+    if (which == 't' && (!seconds || *seconds < 1 || *seconds > 3600)) {
       fmt::print(stderr, "{}: the timeout must be 1 to 3600 seconds\n{}", program, usage);
       return std::nullopt;
     }
@@ -79,15 +83,12 @@ std::optional<Options> read_options(int argc, char** argv, int* code) {
 }
 
 /// Writes to standard error only if that does not block: a full pipe must not stop the guardian.
-class BlockingStderr final : public LogSink {
- public:
-  void write(Level, std::string_view line, std::string_view) noexcept override {
-    pollfd ready{STDERR_FILENO, POLLOUT, 0};
-    if (::poll(&ready, 1, 0) != 1 || (ready.revents & POLLOUT) == 0) return;
-    const std::string text = fmt::format("{}: {}\n", program, line.substr(0, 2'000));
-    if (::write(STDERR_FILENO, text.data(), text.size()) < 0) return;
-  }
-};
+void write_to_stderr(Level, std::string_view line, std::string_view) {
+  pollfd ready{STDERR_FILENO, POLLOUT, 0};
+  if (::poll(&ready, 1, 0) != 1 || (ready.revents & POLLOUT) == 0) return;
+  const std::string text = fmt::format("{}: {}\n", program, line.substr(0, 2'000));
+  if (::write(STDERR_FILENO, text.data(), text.size()) < 0) return;
+}
 
 void open_log(Log& log) {
   struct stat about {};
@@ -96,7 +97,7 @@ void open_log(Log& log) {
     log.add(make_journal_sink(program));
   else if (is_there(syslog_socket))
     log.add(make_syslog_sink(program, "daemon"));
-  if (!log.has_sinks() || ::isatty(STDERR_FILENO) == 1) log.add(std::make_unique<BlockingStderr>());
+  if (!log.has_sinks() || ::isatty(STDERR_FILENO) == 1) log.add(write_to_stderr);
 }
 
 std::string granted(bool yes) {
@@ -126,9 +127,9 @@ int run(const Options& options) {
   const auto lock = LockFile::take(fmt::format("{}/{}", options.run_directory, guardian::lock_name));
   if (!lock) return say(lock.error(), exit_code::io);
   ask_for_privileges(log);
-  auto station = guardian::Server::open(options.run_directory, options.watchdog, log);
-  if (!station) return say(station.error(), exit_code::system);
-  (*station)->run();
+  auto server = guardian::Server::open(options.run_directory, options.watchdog, log);
+  if (!server) return say(server.error(), exit_code::system);
+  (*server)->run();
   return exit_code::ok;
 }
 

@@ -17,12 +17,12 @@
 #include <memory>
 #include <optional>
 #include "common/base/handles.hpp"
+#include "common/base/names.hpp"
 #include "common/base/result.hpp"
-#include "common/base/systemd_unit.hpp"
 #include "common/base/text.hpp"
 #include "common/base/time.hpp"
 #include "common/os/process.hpp"
-#include "guardian/process/addresses.hpp"
+#include "guardian/process/teardown.hpp"
 
 namespace systole::guardian {
 namespace {
@@ -56,7 +56,7 @@ bool group_lives(pid_t group) {
   for (;;) {
     errno = 0;
     const dirent* const entry = ::readdir(proc.get());
-    if (entry == nullptr) return errno != 0 || !has_zombie;  // a group without any member is gone at the next look
+    if (entry == nullptr) return errno != 0 || !has_zombie;  // a group without any member is gone at the next check
     const auto pid = parse_int<pid_t>(entry->d_name);
     if (!pid || ::getpgid(*pid) != group) continue;
     if (process_lives(*pid)) return true;
@@ -90,19 +90,15 @@ constexpr int slices_deep = 16;  // maximum depth of nested slices
 
 /// Returns "" if there is no such file.
 Result<std::string> first_line_of(const std::string& path) {
-  const Fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY));
-  if (!file && errno == ENOENT) return std::string();
-  std::array<char, 512> text;
-  const ssize_t got = file ? ::read(file.get(), text.data(), text.size()) : -1;
-  if (got < 0) return errno_error("cannot read " + path);
-  const std::string_view all(text.data(), static_cast<std::size_t>(got));
-  return std::string(all.substr(0, all.find('\n')));
+  const auto text = read_small<512>(path);
+  if (!text && errno != ENOENT) return errno_error("cannot read " + path);
+  return text ? text->substr(0, text->find('\n')) : std::string();
 }
 
 /// Returns the cgroup of a unit; "" if nothing runs in it, because systemd removes empty cgroups.
 Result<std::string> cgroup_of(const std::string& unit, const std::string& slice, int depth = 0) {
   if (depth >= slices_deep) return std::string();
-  const std::unique_ptr<DIR, Release<::closedir>> folder(::opendir(slice.c_str()));
+  const Folder folder(::opendir(slice.c_str()));
   if (!folder && errno == ENOENT) return std::string();
   if (!folder) return errno_error("cannot read " + slice);
   std::vector<std::string> slices;
@@ -121,6 +117,15 @@ Result<std::string> cgroup_of(const std::string& unit, const std::string& slice,
   for (const std::string& below : slices)
     if (auto found = cgroup_of(unit, below, depth + 1); !found || !found->empty()) return found;
   return std::string();
+}
+
+/// Returns the cgroup2 file system that systemd uses; "" if there is none.
+std::string systemd_root() {
+  for (const char* const path : {"/sys/fs/cgroup", "/sys/fs/cgroup/unified"}) {
+    struct statfs about {};
+    if (::statfs(path, &about) == 0 && about.f_type == CGROUP2_SUPER_MAGIC) return path;
+  }
+  return "";
 }
 
 }  // namespace
@@ -223,14 +228,6 @@ Forbidden forbid(const std::string& unit, const std::string& folder, const std::
   }
   found.may_start_yet = found.may_start_yet && found.cgroups.empty();
   return found;
-}
-
-std::string systemd_root() {
-  for (const char* const path : {"/sys/fs/cgroup", "/sys/fs/cgroup/unified"}) {
-    struct statfs about {};
-    if (::statfs(path, &about) == 0 && about.f_type == CGROUP2_SUPER_MAGIC) return path;
-  }
-  return "";
 }
 
 }  // namespace systole::guardian

@@ -5,7 +5,6 @@
 
 #include <sys/types.h>
 #include <string>
-#include <string_view>
 #include <vector>
 #include "common/base/result.hpp"
 #include "guardian/core/guardian.hpp"
@@ -39,7 +38,7 @@ Result<pid_t> read_pid_file(const std::string& path);
 std::string complaint_about(const ActiveResource& resource);
 
 // Stops a systemd unit through two directories, without systemd or D-Bus, which may hang: it withdraws the permit to
-// start the unit, and then looks for the unit's cgroup. See common/base/systemd_unit.hpp.
+// start the unit, and then looks for the unit's cgroup. See common/base/names.hpp.
 
 /// What was found of a unit when its permit was withdrawn.
 struct Forbidden {
@@ -49,10 +48,7 @@ struct Forbidden {
   std::string failure;  // why the permit may still be there, or a cgroup may be missing from the list; "": none
 };
 
-/// Withdraws the permit. `folder` is unit_folder(unit); `root` is systemd_root(), or a directory of a test.
+/// Withdraws the permit. `folder` is unit_folder(unit); `root` is systemd's cgroup2 mount, or a test's directory.
 Forbidden forbid(const std::string& unit, const std::string& folder, const std::string& root);
-
-/// Returns the cgroup2 file system that systemd uses; "" if there is none.
-std::string systemd_root();
 
 }  // namespace systole::guardian

@@ -64,11 +64,11 @@ bool send_datagram(int socket, std::string_view bytes, int with) {
 
 }  // namespace
 
-Server::Server(LeaseFile page, StateFile active, Teardown teardown, WatchdogSetup watchdog, Log& log)
+Server::Server(LeaseFile page, StateFile active, Addresses addresses, WatchdogSetup watchdog, Log& log)
     : log_(log),
       page_(std::move(page)),
       active_(std::move(active)),
-      teardown_(std::move(teardown)),
+      addresses_(std::move(addresses)),
       wanted_(std::move(watchdog)),
       guardian_({.watchdog_fences = wanted_.fences}),
       buffer_(message_bytes_max + 1, '\0') {}
@@ -78,13 +78,13 @@ Result<std::unique_ptr<Server>> Server::open(const std::string& run_directory, W
   if (!page) return page.error();
   auto addresses = Addresses::open();
   if (!addresses) return addresses.error();
-  std::unique_ptr<Server> station(new Server(std::move(*page),
-                                             StateFile(fmt::format("{}/{}", run_directory, active_name)),
-                                             Teardown(std::move(*addresses)), std::move(watchdog), log));
-  if (const auto made = station->make_timer_and_signals(); !made) return made.error();
-  if (const auto listening = station->listen(fmt::format("{}/{}", run_directory, socket_name)); !listening)
+  std::unique_ptr<Server> server(new Server(std::move(*page),
+                                            StateFile(fmt::format("{}/{}", run_directory, active_name)),
+                                            std::move(*addresses), std::move(watchdog), log));
+  if (const auto made = server->make_timer_and_signals(); !made) return made.error();
+  if (const auto listening = server->listen(fmt::format("{}/{}", run_directory, socket_name)); !listening)
     return listening.error();
-  return station;
+  return server;
 }
 
 Result<void> Server::make_timer_and_signals() {
@@ -317,7 +317,7 @@ void Server::put(Event event) {
 void Server::perform(const RunTeardown& effect) {
   std::vector<pid_t> spared{::getpid()};
   if (const Connection* const here = crmd()) spared.push_back(here->pid);
-  inbox_.push_back(teardown_.run(effect.active, spared));
+  inbox_.push_back(run_teardown(addresses_, effect.active, spared));
 }
 
 void Server::perform(const Accept& effect) {

@@ -3,14 +3,11 @@
 // the state machine (guardian.hpp) and carries out the effects; it decides nothing. Only poll() may wait.
 #pragma once
 
-#include <poll.h>
 #include <sys/types.h>
 
 #include <deque>
 #include <memory>
-#include <optional>
 #include <string>
-#include <vector>
 
 #include "common/base/handles.hpp"
 #include "common/log/log.hpp"
@@ -42,7 +39,7 @@ class Server {
     bool greeted = false;  // it has sent hello: this is crmd
   };
 
-  Server(LeaseFile page, StateFile active, Teardown teardown, WatchdogSetup watchdog, Log& log);
+  Server(LeaseFile page, StateFile active, Addresses addresses, WatchdogSetup watchdog, Log& log);
   Result<void> listen(const std::string& path);
   Result<void> make_timer_and_signals();
   void recall();
@@ -75,7 +72,7 @@ class Server {
   Log& log_;
   LeaseFile page_;
   StateFile active_;
-  Teardown teardown_;
+  Addresses addresses_;
   WatchdogSetup wanted_;
   Watchdog watchdog_;
   Guardian guardian_;

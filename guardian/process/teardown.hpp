@@ -1,27 +1,41 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Teardown carries out the teardown: it drops the addresses, so that no client reaches a server that may no longer
-// serve; kills the processes; drops the addresses again, because an agent may have added one before it died; and checks
-// that nothing is left. It checks for a while, because killed processes may die slowly.
+// A teardown drops the addresses, so that no client reaches a server that may no longer serve; kills the processes;
+// drops the addresses again, because an agent may have added one before it died; and checks that nothing is left. It
+// checks for a while, because killed processes may die slowly.
 #pragma once
 
+#include <optional>
+#include <string_view>
 #include <vector>
-
+#include "common/base/ip.hpp"
+#include "common/base/result.hpp"
+#include "common/net/netlink.hpp"
 #include "guardian/core/guardian.hpp"
-#include "guardian/process/addresses.hpp"
 
 namespace systole::guardian {
+
+// Addresses removes IP addresses through rtnetlink, from every interface that has them. The `ip` command is not used,
+// because it might have to be loaded from a failing disk.
+
+/// Parses an IP address, with or without "/PREFIX"; nullopt if it is invalid, loopback or unspecified.
+std::optional<Ip> parse_active_ip(std::string_view text);
+
+class Addresses {
+ public:
+  static Result<Addresses> open();
+  /// Deletes these addresses from all interfaces, and returns how many there were.
+  Result<unsigned> drop(const std::vector<Ip>& unwanted);
+
+ private:
+  explicit Addresses(net::Netlink route) : route_(std::move(route)) {}
+  net::Netlink route_;
+};
 
 /// Returns the addresses that can be dropped.
 std::vector<Ip> addresses_of(const std::vector<ActiveResource>& active);
 
-class Teardown {
- public:
-  explicit Teardown(Addresses addresses) : addresses_(std::move(addresses)) {}
-  /// Runs the teardown once. `spared` is explained in processes.hpp. Takes at most 100 ms if the kernel responds.
-  TeardownRan run(const std::vector<ActiveResource>& active, const std::vector<pid_t>& spared);
-
- private:
-  Addresses addresses_;
-};
+/// Runs the teardown once. `spared` is explained in processes.hpp. Takes at most 100 ms if the kernel responds.
+TeardownRan run_teardown(Addresses& addresses, const std::vector<ActiveResource>& active,
+                         const std::vector<pid_t>& spared);
 
 }  // namespace systole::guardian

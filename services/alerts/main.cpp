@@ -102,13 +102,13 @@ int report() {
                        log_line(queued.error().what);
                    },
                .log = log_line});
-  std::string trouble;
+  std::string last_error;
   while (::getppid() == parent && runner.pid() != 0) {
-    const auto looked = reporter.look(epoch_ms());
-    const std::string now = looked ? "" : looked.error().what;
-    if (!now.empty() && now != trouble) log_line(now);
-    trouble = now;
-    if (!looked) daemon.disconnect();
+    const auto polled = reporter.poll(epoch_ms());
+    const std::string error = polled ? "" : polled.error().what;
+    if (!error.empty() && error != last_error) log_line(error);
+    last_error = error;
+    if (!polled) daemon.disconnect();
     context.run_for(check_interval);
   }
   return exit_code::ok;

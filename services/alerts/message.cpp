@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "services/alerts/message.hpp"
 
+#include <fmt/chrono.h>
 #include <fmt/format.h>
 #include <sodium.h>
 
@@ -96,15 +97,8 @@ std::string header_value(const std::string& text) {
 }
 
 std::string date_header(std::int64_t now_s) {
-  // Not in the user's language, so without strftime.
-  constexpr std::array days{"Sun", "Mon", "Tue", "Wed", "Thu", "Fri", "Sat"};
-  constexpr std::array months{"Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"};
-  const std::time_t time = now_s;
-  std::tm parts{};
-  ::gmtime_r(&time, &parts);
-  return fmt::format("{}, {} {} {} {:02}:{:02}:{:02} +0000", days.at(std::size_t(parts.tm_wday)), parts.tm_mday,
-                     months.at(std::size_t(parts.tm_mon)), parts.tm_year + 1900, parts.tm_hour, parts.tm_min,
-                     parts.tm_sec);
+  const std::tm parts = fmt::gmtime(static_cast<std::time_t>(now_s));
+  return fmt::format("{0:%a}, {1} {0:%b %Y %H:%M:%S} +0000", parts, parts.tm_mday);  // in English, whatever the locale
 }
 
 /// Slack reads <…> as a link or a mention.

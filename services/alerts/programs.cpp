@@ -9,7 +9,6 @@
 
 #include "cib/model/status.hpp"
 #include "common/base/text.hpp"
-#include "common/os/child.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/local_time.hpp"
 #include "common/os/process.hpp"
@@ -137,7 +136,8 @@ Result<void> queue_programs(int runner, const std::vector<Occasion>& occasions, 
         environment->merge(process_environment());
         const Duration timeout = parse_duration(meta(recipient, "timeout", "")).value_or(default_timeout);
         std::string call = std::to_string(to_ms(timeout)) + '\0' + alert.path;
-        for (const std::string& variable : assignments(*environment)) (call += '\0') += variable.c_str();
+        for (const std::string& variable : assignments(*environment))
+          (call += '\0') += variable.substr(0, variable.find('\0'));
         if (::send(runner, call.data(), call.size(), MSG_DONTWAIT | MSG_NOSIGNAL) < 0)
           queued = errno_error(fmt::format("a call of the alert program {} was dropped", alert.path));
       }

@@ -10,8 +10,9 @@
 #include <string>
 #include <vector>
 
-#include "agents/kit/values.hpp"
 #include "cib/xml/alerts.hpp"
+#include "common/base/exit_codes.hpp"
+#include "common/os/process.hpp"
 #include "common/wire/chronicle_entry.hpp"
 
 namespace systole::alerts {

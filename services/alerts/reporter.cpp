@@ -4,7 +4,6 @@
 #include <fmt/format.h>
 
 #include "cib/xml/alerts.hpp"
-#include "health/incidents.hpp"
 #include "services/control/commands.hpp"
 
 namespace systole::alerts {
@@ -34,7 +33,7 @@ bool is_own(const cib::Alert& alert) {
   return alert.path.substr(alert.path.rfind('/') + 1) == own_program;
 }
 
-Result<void> Reporter::look(std::int64_t now_ms) {
+Result<void> Reporter::poll(std::int64_t now_ms) {
   const auto reply = daemon_.ask(ipc::QueryCluster{});
   if (!reply) return reply.error();
   if (!reply->cluster) return refusal(*reply);
@@ -90,7 +89,7 @@ bool Reporter::reports(const ipc::ClusterInfo& cluster, std::int64_t now_ms) {
   return !is_within(now_ms, leaderless_ms_, without_leader_ms);
 }
 
-/// Attributes change too often for the chronicle, so they are compared with those of the previous look.
+/// Attributes change too often for the chronicle, so they are compared with those of the previous poll.
 std::vector<Occasion> Reporter::changed_attributes(std::int64_t now_ms) {
   std::vector<Occasion> changes;
   if (std::ranges::none_of(programs_, &cib::Alert::attributes)) {
@@ -129,7 +128,7 @@ Result<void> Reporter::inform(std::int64_t now_ms) {
   schedule_.observe(condition_of(*view), now_ms);
   // Without a leader, this node does not know whether the others serve the clients.
   const Informed recorded = AlertSchedule::informed(chronicle_.entries, outage_record);
-  if (const auto since_ms = schedule_.untold_change(recorded); since_ms && !view->cluster.leader.empty()) {
+  if (const auto since_ms = schedule_.unreported_change(recorded); since_ms && !view->cluster.leader.empty()) {
     wire::ChronicleEntry change = reported_entry(outage_record, *view, now_ms);
     change.why = main_reason(*view);
     change.lasted_ms = now_ms - *since_ms;

@@ -29,7 +29,7 @@ class Reporter {
   Reporter(DaemonLink& daemon, Outlets outlets) : daemon_(daemon), outlets_(std::move(outlets)) {}
 
   /// Call this once a second. An error means that crmd did not answer, or not as expected.
-  Result<void> look(std::int64_t now_ms);
+  Result<void> poll(std::int64_t now_ms);
 
  private:
   Result<void> read_alerts(const wire::ipc::ClusterInfo& cluster);

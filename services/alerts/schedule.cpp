@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "services/alerts/schedule.hpp"
 
-#include "common/base/text.hpp"
 #include "health/failures.hpp"
 #include "health/incidents.hpp"
 
 #include <algorithm>
 #include <array>
+#include <cstddef>
 #include <functional>
 #include <set>
 #include <tuple>
@@ -81,7 +81,7 @@ class Repetitions {
  private:
   using Kind = std::tuple<Happened, std::string, std::string>;
   static Kind kind_of(const ChronicleEntry& alarm) {
-    return {alarm.what, alarm.node, alarm.what == Happened::trouble ? alarm.why : alarm.resource};
+    return {alarm.what, alarm.node, alarm.what == Happened::problem ? alarm.why : alarm.resource};
   }
   static Kind kind_of(health::Health health, std::int32_t topic) {
     return {Happened::reported, std::string(to_words(health)), std::to_string(topic)};
@@ -114,9 +114,9 @@ bool had_failed(const ChronicleEntry& entry, const AlertSchedule::Entries& entri
 }
 
 /// While the cluster is configured, some things are missing for a moment.
-bool is_over(const ChronicleEntry& trouble, const AlertSchedule::Entries& entries) {
-  return trouble.what == Happened::trouble && std::ranges::any_of(entries, [&](const ChronicleEntry& later) {
-           return later.what == Happened::trouble_over && later.at_ms >= trouble.at_ms && later.why == trouble.why;
+bool is_over(const ChronicleEntry& finding, const AlertSchedule::Entries& entries) {
+  return finding.what == Happened::problem && std::ranges::any_of(entries, [&](const ChronicleEntry& later) {
+           return later.what == Happened::problem_over && later.at_ms >= finding.at_ms && later.why == finding.why;
          });
 }
 
@@ -128,7 +128,7 @@ bool is_alarm(const ChronicleEntry& entry) {
     case Happened::lease_over:
     case Happened::expelled:
     case Happened::degraded:
-    case Happened::trouble:
+    case Happened::problem:
       return true;
     case Happened::fenced:
       return entry.operation != "on" || entry.rc != 0;
@@ -144,7 +144,7 @@ bool is_alarm(const ChronicleEntry& entry) {
     case Happened::in_service:
     case Happened::recovered:
     case Happened::configured:
-    case Happened::trouble_over:
+    case Happened::problem_over:
     case Happened::reported:
     case Happened::noted:
     case Happened::warned:  // if the problem lasts, the cluster's health changes
@@ -194,7 +194,7 @@ void AlertSchedule::observe(const Condition& now, std::int64_t now_ms) {
   now_ms_ = now_ms;
 }
 
-std::optional<std::int64_t> AlertSchedule::untold_change(const Informed& known) const {
+std::optional<std::int64_t> AlertSchedule::unreported_change(const Informed& known) const {
   const bool is_out = now_.health == health::Health::out_of_service,
              knows_out = known.health == health::Health::out_of_service;
   if (is_out == knows_out && (!is_out || now_.topic == known.topic)) return std::nullopt;
@@ -205,7 +205,7 @@ std::optional<std::int64_t> AlertSchedule::untold_change(const Informed& known) 
 bool AlertSchedule::is_due(const Entries& entries, const std::string& recipient) {
   const Informed known = informed(entries, recipient);
   if (now_.health == known.health) changed_ms_.erase(recipient);
-  if (untold_change(known)) return true;
+  if (unreported_change(known)) return true;
   const bool knows_out = known.health == health::Health::out_of_service;
   if (knows_out && now_.health == known.health)
     return now_ms_ >= known.until_ms + reminder_pause_ms(entries, recipient) ||

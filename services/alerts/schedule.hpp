@@ -25,7 +25,7 @@ Condition condition_of(const health::StatusView& view);
 /// Returns the first reason for the verdict; "" if all is well.
 std::string main_reason(const health::StatusView& view);
 
-/// What a recipient knows. An entry of the kind `told` has the health in `rc`, and the topic in `status`.
+/// What a recipient knows. An entry of the kind `reported` has the health in `rc`, and the topic in `status`.
 struct Informed {
   std::int64_t until_ms = 0;  // everything that happened before
   health::Health health = health::Health::well;
@@ -43,7 +43,7 @@ class AlertSchedule {
  public:
   using Entries = std::vector<wire::ChronicleEntry>;
 
-  /// Returns the newest entry of kind `told` for the recipient; all zero if there is none.
+  /// Returns the newest entry of kind `reported` for the recipient; all zero if there is none.
   static Informed informed(const Entries& entries, const std::string& recipient);
 
   /// Call this with each status, before the other functions.
@@ -51,7 +51,7 @@ class AlertSchedule {
   /// Returns whether an outage has begun, and is not yet known to be over.
   bool follows_outage() const { return outage_since_ms_.has_value(); }
   /// Returns when the outage began or ended, if the recipient does not know that yet.
-  std::optional<std::int64_t> untold_change(const Informed& known) const;
+  std::optional<std::int64_t> unreported_change(const Informed& known) const;
   /// Returns whether the recipient gets a message now.
   bool is_due(const Entries& entries, const std::string& recipient);
 

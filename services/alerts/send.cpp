@@ -11,7 +11,6 @@
 
 #include "cib/xml/alerts.hpp"
 #include "common/base/handles.hpp"
-#include "common/client/tool.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/process.hpp"
 #include "common/os/subprocess.hpp"

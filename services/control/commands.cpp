@@ -25,7 +25,9 @@ constexpr std::string_view systole_tool = "systole";
 constexpr Duration check_again = 200ms, report_after = 5s, report_again = 10s;
 constexpr int quiet_checks = 3;
 
-int answer(ToolContext& here, const Result<ipc::Reply>& reply) {
+/// Returns the reply's exit code, after printing the reason for a failure.
+template <class Reply>
+int answer(ToolContext& here, const Result<Reply>& reply) {
   if (!reply) return fail(here, systole_tool, reply.error());
   if (reply->exit_code != 0) here.err += fmt::format("{}: {}\n", systole_tool, reply->text);
   return reply->exit_code;
@@ -147,8 +149,6 @@ int wait_for_service(ToolContext& here, Duration timeout, const Pause& pause, co
   });
 }
 
-namespace ipc = wire::ipc;
-
 /// Returns, by node, the values of a private attribute.
 Result<std::map<std::string, std::string>> reported(DaemonLink& daemon, const std::string& attribute) {
   ipc::QueryAttribute query;
@@ -163,13 +163,31 @@ Result<std::map<std::string, std::string>> reported(DaemonLink& daemon, const st
   return values;
 }
 
-}  // namespace
-
-namespace {
-
 std::string why_no_leader(const ipc::ClusterInfo& cluster) {
   const std::string silent = health::silent_nodes(cluster);
   return silent.empty() ? "no leader has been elected yet" : fmt::format("there is no leader, because {}", silent);
+}
+
+health::Situation with_standby(health::Situation situation, const NodeName& name, bool on) {
+  for (cib::Node& node : situation.configuration.nodes) {
+    if (node.uname != name) continue;
+    for (cib::AttributeSet& set : node.attributes)
+      std::erase_if(set.pairs, [](const auto& pair) { return pair.first == "standby"; });
+    if (on) situation.status.nodes[name].transient["standby"] = "on";
+  }
+  return situation;
+}
+
+/// Stores the value, or deletes the attribute if it is empty. Returns the exit code.
+int keep(ToolContext& here, const StoredAttribute& attribute, const std::string& value, std::string client) {
+  if (value.empty()) client += " --off";
+  return answer(here,
+                value.empty() ? erase(*here.daemon, attribute, client) : store(*here.daemon, attribute, value, client));
+}
+
+void say(ToolContext& here, std::string_view kind, const std::string& text, const std::vector<std::string>& advice) {
+  here.out += fmt::format("{}: {}\n", kind, text);
+  for (const std::string& each : advice) here.out += fmt::format("  what to do: {}\n", each);
 }
 
 }  // namespace
@@ -262,30 +280,6 @@ int move_resource(ToolContext& here, const MoveOptions& options, const Pause& pa
   return exit_code::error;
 }
 
-namespace {
-
-health::Situation with_standby(health::Situation situation, const NodeName& name, bool on) {
-  for (cib::Node& node : situation.configuration.nodes) {
-    if (node.uname != name) continue;
-    for (cib::AttributeSet& set : node.attributes)
-      std::erase_if(set.pairs, [](const auto& pair) { return pair.first == "standby"; });
-    if (on) situation.status.nodes[name].transient["standby"] = "on";
-  }
-  return situation;
-}
-
-/// Stores the value, or deletes the attribute if it is empty. Returns the exit code after telling why it failed.
-int keep(ToolContext& here, const StoredAttribute& attribute, const std::string& value, std::string client) {
-  if (value.empty()) client += " --off";
-  const auto done =
-      value.empty() ? erase(*here.daemon, attribute, client) : store(*here.daemon, attribute, value, client);
-  if (!done) return fail(here, systole_tool, done.error());
-  if (done->exit_code != 0) here.err += fmt::format("{}: {}\n", systole_tool, done->text);
-  return done->exit_code;
-}
-
-}  // namespace
-
 int standby(ToolContext& here, const StandbyOptions& options, const Pause& pause) {
   const auto situation = gather_situation(*here.daemon);
   if (!situation) return fail(here, systole_tool, situation.error());
@@ -361,15 +355,6 @@ int reload(ToolContext& here) {
   return code;
 }
 
-namespace {
-
-void say(ToolContext& here, std::string_view kind, const std::string& text, const std::vector<std::string>& advice) {
-  here.out += fmt::format("{}: {}\n", kind, text);
-  for (const std::string& each : advice) here.out += fmt::format("  what to do: {}\n", each);
-}
-
-}  // namespace
-
 int why(ToolContext& here, const std::string& resource) {
   ipc::Why why;
   why.resource = resource;
@@ -415,8 +400,6 @@ Result<void> wait_until_idle(bool crmd, Duration limit) {
   return waited ? Result<void>() : waited.error();
 }
 
-// Asks the daemon for everything that make_status() judges; see status.hpp.
-
 Result<health::Situation> gather_situation(DaemonLink& daemon) {
   auto cluster = daemon.ask(ipc::QueryCluster{});
   if (!cluster) return cluster.error();
@@ -440,16 +423,16 @@ Result<health::Situation> gather_situation(DaemonLink& daemon) {
   situation.databases = health::recorded_databases(situation.configuration);
   for (auto& [resource, facts] : situation.databases) {
     const auto notices = reported(daemon, mysql::notice_attribute(resource));
-    const auto troubles = reported(daemon, mysql::trouble_attribute(resource));
-    const auto figures = reported(daemon, mysql::metrics_attribute(resource));
-    if (!figures) return figures.error();
-    for (const auto& [node, text] : *figures) facts.figures[node] = mysql::parse_metrics(text);
+    const auto findings = reported(daemon, mysql::fault_attribute(resource));
+    const auto metrics = reported(daemon, mysql::metrics_attribute(resource));
+    if (!metrics) return metrics.error();
+    for (const auto& [node, text] : *metrics) facts.metrics[node] = mysql::parse_metrics(text);
     if (!notices) return notices.error();
-    if (!troubles) return troubles.error();
+    if (!findings) return findings.error();
     for (const auto& [node, text] : *notices)
       if (const auto notice = mysql::parse_notice(text)) facts.notices[node] = *notice;
-    for (const auto& [node, text] : *troubles)
-      if (const auto trouble = mysql::parse_trouble(text)) facts.troubles[node] = *trouble;
+    for (const auto& [node, text] : *findings)
+      if (const auto finding = mysql::parse_fault(text)) facts.faults[node] = *finding;
   }
   if (std::ranges::count(situation.configuration.cluster_properties, web_properties, &cib::AttributeSet::id) > 0)
     if (auto web = reported(daemon, web_attribute)) situation.web = std::move(*web);

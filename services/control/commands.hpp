@@ -50,7 +50,7 @@ int why(ToolContext& here, const std::string& resource);
 /// Prints a line at once, while a command is still running.
 using Notify = std::function<void(const std::string&)>;
 /// Waits until the cluster is idle and `what_is_missing` returns "". Returns exit code 124 on a timeout. If this takes
-/// longer than a few seconds, `tell` gets what it waits for.
+/// longer than a few seconds, `notify` gets what it waits for.
 int wait_until(ToolContext& here, Duration timeout, const Pause& pause,
                const std::function<std::string(const health::StatusView&)>& what_is_missing, const Notify& notify = {});
 /// Waits until the cluster is idle and no replica is still catching up. Returns the exit code of `systole status`.

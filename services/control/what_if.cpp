@@ -9,7 +9,6 @@
 #include "common/base/text.hpp"
 #include "common/client/cib_file.hpp"
 #include "health/simulated_cluster.hpp"
-#include "health/status.hpp"
 #include "services/control/commands.hpp"
 
 namespace systole::control {
@@ -152,6 +151,16 @@ Result<void> happen(health::SimulatedCluster& cluster, const Step& step, std::st
   return {};
 }
 
+/// Prints what the cluster would do in this situation, and where its resources would run in the end.
+int show_reaction(ToolContext& here, const health::Situation& situation) {
+  health::SimulatedCluster cluster = health::SimulatedCluster::of(situation);
+  here.out += "The cluster would:\n";
+  const bool rests = react(cluster, here.out, false);
+  here.out += "\nActive afterwards:\n";
+  for (const auto& [place, role] : places(cluster)) here.out += fmt::format("  {} ({})\n", place, role);
+  return rests ? exit_code::ok : exit_code::error;
+}
+
 /// How long a switchover prefers the node. After that, the primary stays where it is.
 constexpr Duration switch_over_lasts = 120s;
 
@@ -234,15 +243,6 @@ int what_if(ToolContext& here, const WhatIfOptions& options) {
         "Assumed: quorum is {}, whichever nodes fail (--quorum=yes or no changes this); promotion scores do not "
         "change; every action succeeds.\n",
         cluster->view().quorate ? "kept" : "still missing");
-  return rests ? exit_code::ok : exit_code::error;
-}
-
-int show_reaction(ToolContext& here, const health::Situation& situation) {
-  health::SimulatedCluster cluster = health::SimulatedCluster::of(situation);
-  here.out += "The cluster would:\n";
-  const bool rests = react(cluster, here.out, false);
-  here.out += "\nActive afterwards:\n";
-  for (const auto& [place, role] : places(cluster)) here.out += fmt::format("  {} ({})\n", place, role);
   return rests ? exit_code::ok : exit_code::error;
 }
 

@@ -26,9 +26,6 @@ struct WhatIfOptions {
 };
 int what_if(ToolContext& here, const WhatIfOptions& options);
 
-/// Prints what the cluster would do in this situation, and where its resources would run in the end.
-int show_reaction(ToolContext& here, const health::Situation& situation);
-
 /// An empty `cib_file` is the running cluster.
 int why_not_on(ToolContext& here, const std::string& cib_file, const std::string& resource, const std::string& node);
 

@@ -8,7 +8,6 @@
 
 #include "common/client/daemon_link.hpp"
 #include "common/client/json.hpp"
-#include "common/wire/chronicle_entry.hpp"
 #include "services/web/frame.hpp"
 
 namespace systole::web {

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "services/web/database_sampler.hpp"
+#include <fmt/chrono.h>
 #include <fmt/format.h>
 #include <unistd.h>
-#include <array>
+#include <cerrno>
 #include <ctime>
 #include <tuple>
 #include "agents/mysql/record/own_copy.hpp"
@@ -11,7 +12,6 @@
 #include "common/base/limits.hpp"
 #include "common/base/text.hpp"
 #include "common/client/manager.hpp"
-#include "common/os/child.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"
 #include "common/wire/codec.hpp"
@@ -24,11 +24,7 @@ constexpr int silent_heartbeats_max = 3;
 constexpr Duration silence_least = 3s, no_beat_pause = 10s;
 
 std::string time_in_words() {
-  const std::time_t now = std::time(nullptr);
-  std::tm parts{};
-  std::array<char, 32> text{};
-  ::gmtime_r(&now, &parts);
-  return {text.data(), std::strftime(text.data(), text.size(), "%Y-%m-%dT%H:%M:%SZ", &parts)};
+  return fmt::format("{:%Y-%m-%dT%H:%M:%SZ}", fmt::gmtime(std::time(nullptr)));
 }
 
 /// For every client: without accounts, and without texts from the server or files.
@@ -93,9 +89,29 @@ Environment call_environment(const Chosen& chosen) {
   return call;
 }
 
+/// Reads the settings that the CIB does not have from the server's configuration.
+Result<Parameters> parameters_in(const std::string& printed, const std::string& node, const std::string& wanted,
+                                 const Environment& env) {
+  const auto configuration = read_printed(printed);
+  if (!configuration) return configuration.error();
+  Parameters parameters{.node = std::string(trim(node)), .resource = {}, .settings = {}};
+  const auto chosen = choose_database(*configuration, wanted, parameters.node);
+  if (!chosen) return chosen.error();
+  agents::Values values(mysql::about_mysql(), call_environment(*chosen));
+  if (!values.given("socket")) {
+    const auto asked = mysql::configured_options(mysql::settings_from(values), env, Deadline::in(tool_timeout));
+    if (!asked) return asked.error();
+    values.fall_back(mysql::about_mysql(), mysql::fallbacks_from(*asked, values));
+  }
+  parameters.resource = chosen->resource;
+  parameters.settings = mysql::settings_from(values);
+  parameters.settings.promotable = chosen->promotable;
+  return parameters;
+}
+
 }  // namespace
 
-Seen NodeSampler::look() {
+Seen NodeSampler::sample() {
   const Deadline deadline = Deadline::in(timeout_);
   Seen seen;
   const auto known = keeper_.known();
@@ -116,8 +132,8 @@ Seen NodeSampler::look() {
   seen.max_slave_lag_s = now.settings.max_slave_lag_s;
   const bool kept = server_.has_value();
   auto reported = ask(now.settings, seen, deadline);
-  if (!reported && kept &&
-      reported.error().code == Errc::io) {  // the server has restarted or closed the idle connection
+  // The server may have restarted or closed the idle connection.
+  if (!reported && kept && reported.error().code == Errc::io) {
     server_.reset();
     reported = ask(now.settings, seen, deadline);
   }
@@ -254,28 +270,10 @@ Result<cib::Configuration> read_printed(std::string_view configuration) {
   return cib::xml::read_configuration(*tree);
 }
 
-Result<Parameters> parameters_in(const std::string& printed, const std::string& node, const std::string& wanted,
-                                 const Environment& env) {
-  const auto configuration = read_printed(printed);
-  if (!configuration) return configuration.error();
-  Parameters parameters{.node = std::string(trim(node)), .resource = {}, .settings = {}};
-  const auto chosen = choose_database(*configuration, wanted, parameters.node);
-  if (!chosen) return chosen.error();
-  agents::Values values(mysql::about_mysql(), call_environment(*chosen));
-  if (!values.given("socket")) {
-    const auto asked = mysql::configured_options(mysql::settings_from(values), env, Deadline::in(tool_timeout));
-    if (!asked) return asked.error();
-    values.fall_back(mysql::about_mysql(), mysql::fallbacks_from(*asked, values));
-  }
-  parameters.resource = chosen->resource;
-  parameters.settings = mysql::settings_from(values);
-  parameters.settings.promotable = chosen->promotable;
-  return parameters;
-}
-
-ParameterKeeper::ParameterKeeper(std::string wanted, int memory)
+ParameterKeeper::ParameterKeeper(std::string wanted, int memory, std::function<void(const std::string&)> warn)
     : wanted_(std::move(wanted)),
       memory_(memory),
+      warn_(std::move(warn)),
       env_(process_environment()),
       known_(Error{Errc::not_connected, "waiting for the cluster to send the resource's parameters"}) {
   const auto saved = read_file(fmt::format("/proc/self/fd/{}", memory), 2 * limits::document_bytes_max);
@@ -285,16 +283,24 @@ ParameterKeeper::ParameterKeeper(std::string wanted, int memory)
   thread_ = std::thread([this] { run(); });
 }
 
-Result<Parameters> ParameterKeeper::ask_cluster() const {
+Result<Parameters> ParameterKeeper::ask_cluster() {
   const auto node = own_node_name();
   if (!node) return node.error();
   const auto printed = query_cib("/cib/configuration");
   if (!printed) return printed.error();
   auto parameters = parameters_in(*printed, *node, wanted_, env_);
-  // A successor cannot decode a part of this, and then waits for the cluster.
-  if (const std::string bytes = wire::encode(std::vector{*printed, *node}); parameters && ::ftruncate(memory_, 0) == 0)
-    std::ignore = ::pwrite(memory_, bytes.data(), bytes.size(), 0);
+  if (parameters && memory_ >= 0) save(wire::encode(std::vector{*printed, *node}));
   return parameters;
+}
+
+/// A successor cannot decode a part of the bytes, and then waits for the cluster.
+void ParameterKeeper::save(const std::string& bytes) {
+  const ssize_t written = ::ftruncate(memory_, 0) == 0 ? ::pwrite(memory_, bytes.data(), bytes.size(), 0) : -1;
+  const int cause = written < 0 ? errno : ENOSPC;
+  const bool failed = written != std::ssize(bytes);
+  if (failed && !save_failed_)
+    warn_(fmt::format("{}; {}", errno_error("cannot cache the resource's parameters", cause).what, without_cache));
+  save_failed_ = failed;
 }
 
 ParameterKeeper::~ParameterKeeper() {

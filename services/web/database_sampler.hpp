@@ -4,6 +4,7 @@
 #pragma once
 
 #include <condition_variable>
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -15,7 +16,6 @@
 #include "cib/model/configuration.hpp"
 #include "common/base/result.hpp"
 #include "common/os/clock.hpp"
-#include "common/os/files.hpp"
 #include "health/readiness.hpp"
 
 namespace systole::endpoint {
@@ -39,17 +39,17 @@ Result<Chosen> choose_database(const cib::Configuration& configuration, std::str
 /// Parses the output of `cibadmin --query --scope configuration`.
 Result<cib::Configuration> read_printed(std::string_view configuration);
 
-/// Reads the settings that the CIB does not have from the server's configuration.
-Result<Parameters> parameters_in(const std::string& printed, const std::string& node, const std::string& wanted,
-                                 const Environment& env);
+/// Ends the warning that the parameters cannot be cached.
+inline constexpr std::string_view without_cache =
+    "if the worker restarts, health checks fail until the cluster manager answers";
 
 class ParameterKeeper {
  public:
   using Known = Result<std::shared_ptr<const Parameters>>;
 
   /// memory: a file in which the cluster's last answer outlasts this process, because the cluster manager may be down
-  /// when the next one starts. It contains passwords.
-  ParameterKeeper(std::string wanted, int memory);
+  /// when the next one starts. It contains passwords. -1: there is none. `warn` is called from the keeper's thread.
+  ParameterKeeper(std::string wanted, int memory, std::function<void(const std::string&)> warn);
   ~ParameterKeeper();
   ParameterKeeper(const ParameterKeeper&) = delete;
   ParameterKeeper& operator=(const ParameterKeeper&) = delete;
@@ -62,11 +62,14 @@ class ParameterKeeper {
  private:
   void run();
   void read_again();
-  Result<Parameters> ask_cluster() const;
+  Result<Parameters> ask_cluster();
+  void save(const std::string& bytes);
 
   const std::string wanted_;
   const int memory_;
+  const std::function<void(const std::string&)> warn_;
   const Environment env_;
+  bool save_failed_ = false;  // only the first failure in a row is reported
   mutable std::mutex guard_;
   std::condition_variable wake_;
   Known known_;
@@ -80,7 +83,7 @@ class NodeSampler {
   NodeSampler(ParameterKeeper& keeper, Duration timeout) : keeper_(keeper), timeout_(timeout) {}
 
   /// Must always be called from the same thread.
-  Seen look();
+  Seen sample();
 
  private:
   Result<void> ask(const mysql::Settings& settings, Seen& seen, Deadline deadline);

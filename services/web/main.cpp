@@ -31,10 +31,11 @@
 #include "common/base/text.hpp"
 #include "common/log/log.hpp"
 #include "common/net/tcp.hpp"
-#include "common/os/child.hpp"
 #include "common/os/files.hpp"
+#include "common/os/launch.hpp"
+#include "common/os/process.hpp"
 #include "common/tls/certificate.hpp"
-#include "services/web/no_rights.hpp"
+#include "services/web/database_sampler.hpp"
 #include "services/web/site.hpp"
 #include "services/web/supervisor.hpp"
 #include "services/web/workers.hpp"
@@ -59,9 +60,7 @@ Result<std::string> certificate_file() {
   if (::access(given_certificate, F_OK) == 0) return std::string(given_certificate);
   const std::string own = agents::paths_from(process_environment()).kept + "/web.pem";
   if (::access(own.c_str(), F_OK) == 0) return own;
-  std::array<char, 256> host{};
-  ::gethostname(host.data(), host.size() - 1);
-  const auto made = make_certificate({host.data()});
+  const auto made = make_certificate({host_name()});
   if (!made) return made.error();
   if (const auto kept = write_file(own, made->certificate + made->key, true, 0600); !kept) return kept.error();
   return own;
@@ -90,6 +89,24 @@ Result<std::map<std::string, Response>> read_page() {
   return files;
 }
 
+/// A process that parses what strangers send has no rights and sees no files.
+///
+/// Makes this process, which has one thread, that of the user systole-web, or else of the user nobody. `folder` becomes
+/// its root directory, and must contain nothing of value. From then on, the process ends with `parent`.
+Result<void> give_up_rights(const char* folder, pid_t parent) {
+  if (::geteuid() == 0) {
+    auto user = user_by_name("systole-web");
+    if (!user) user = user_by_name("nobody");
+    if (!user) return user.error();
+    if (::chroot(folder) != 0 || ::chdir("/") != 0) return errno_error("cannot leave the file system");
+    if (!become_user(*user)) return errno_error("cannot give up root's rights");
+  }
+  if (::prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0) return errno_error("cannot give up the right to gain privileges");
+  ::prctl(PR_SET_PDEATHSIG, SIGKILL);  // only now, because a change of the user cancels it
+  if (::getppid() != parent) ::raise(SIGKILL);
+  return {};
+}
+
 struct Service {
   std::vector<Fd> listeners;
   std::optional<http::ServerCertificate> certificate;
@@ -102,8 +119,8 @@ struct Service {
 int serve(Service& service, const Fd& supervisor, pid_t parent) {
   ::setsid();  // without the terminal of an administrator
   service.checks_memory.reset();
-  if (!service.page
-           .empty()) {  // the supervisor must not read this key: workers inherit its memory, and become other users
+  // The supervisor must not read this key: workers inherit its memory, and become other users.
+  if (!service.page.empty()) {
     const auto file = certificate_file();
     auto certificate = file ? http::ServerCertificate::read(*file, *file, [](const Result<void>&) {}) : file.error();
     if (!certificate) return fail(certificate.error());
@@ -116,7 +133,7 @@ int serve(Service& service, const Fd& supervisor, pid_t parent) {
                     service.certificate ? &*service.certificate : nullptr);
   for (Fd& each : service.listeners) server.accept_on(std::move(each));
   // This folder exists on every system, and shows nothing but this process's own descriptors.
-  if (!http::give_up_rights("/proc/self/fdinfo", parent)) return exit_code::permission;
+  if (!give_up_rights("/proc/self/fdinfo", parent)) return exit_code::permission;
   site.begin();
   context.run();
   return exit_code::ok;
@@ -190,11 +207,14 @@ Result<void> listen(Service& service) {
 int serve_only_checks(const endpoint::Options& options) {
   Service service;
   service.checks = options;
-  service.checks_memory = Fd(::memfd_create("parameters", MFD_CLOEXEC));
   Environment env = process_environment();
   env["OCF_RESOURCE_INSTANCE"] = options.resource.empty() ? "database" : options.resource;
   const bool terminal = ::isatty(STDERR_FILENO) == 1;
   agents::open_log(service.log, env, "mysql-endpoint", {.stderr_is_terminal = terminal});
+  service.checks_memory = Fd(::memfd_create("parameters", MFD_CLOEXEC));
+  if (!service.checks_memory)
+    service.log.warning("{}; {}", errno_error("cannot create the cache of the resource's parameters").what,
+                        endpoint::without_cache);
   const auto give_up = [&](const Error& error, int code) {
     if (!terminal) fmt::print(stderr, "systole mysql endpoint: {}\n", error.what);
     service.log.error("{}", error.what);

@@ -41,12 +41,10 @@ std::string quoted_name(const std::string& name) {
 /// Returns the session's token from a Cookie header.
 std::string token_in(std::string_view cookies) {
   const std::string name = fmt::format("{}=", cookie_name);
-  for (std::size_t at = 0; at < cookies.size();) {
-    const std::size_t end = std::min(cookies.find(';', at), cookies.size());
-    std::string_view one = cookies.substr(at, end - at);
+  for (const std::string& part : split(cookies, ';')) {
+    std::string_view one = part;
     one.remove_prefix(std::min(one.find_first_not_of(' '), one.size()));
     if (one.starts_with(name)) return std::string(one.substr(name.size()));
-    at = end + 1;
   }
   return "";
 }

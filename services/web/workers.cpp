@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <cstdlib>
 #include <cstring>
+#include <mutex>
 #include <string>
 #include "agents/kit/values.hpp"
 #include "common/base/names.hpp"
@@ -16,9 +17,7 @@
 #include "common/os/files.hpp"
 #include "common/os/launch.hpp"
 #include "common/os/local_time.hpp"
-#include "health/incidents.hpp"
 #include "health/readiness.hpp"
-#include "health/status.hpp"
 #include "services/control/commands.hpp"
 #include "services/web/answers.hpp"
 #include "services/web/database_sampler.hpp"
@@ -181,18 +180,24 @@ void serve_metrics(const Fd& server, std::int64_t certificate_end_s) {
 
 void serve_checks(const Fd& server, const endpoint::Options& options, const Fd& memory, Log& log) {
   constexpr Duration sample_valid = 100ms;
-  endpoint::ParameterKeeper keeper(options.resource, memory.get());
+  std::mutex log_guard;  // the keeper logs from its own thread
+  const auto log_line = [&](Level level, const std::string& text) {
+    const std::scoped_lock lock(log_guard);
+    log.line(level, text);
+  };
+  endpoint::ParameterKeeper keeper(options.resource, memory.get(),
+                                   [&](const std::string& text) { log_line(Level::warning, text); });
   endpoint::NodeSampler sampler(keeper, std::chrono::milliseconds(options.timeout_ms));
   std::string state, logged;
   for (Time valid_until{}; read_request(server.get(), 1);) {
     if (boot_time() >= valid_until) {
       valid_until = boot_time() + sample_valid;
-      const endpoint::Seen seen = sampler.look();
+      const endpoint::Seen seen = sampler.sample();
       state = public_state(seen);
       const std::string line = seen.silence.empty()
                                    ? fmt::format("{} on {}: {}", seen.resource, seen.node, role_of(seen))
                                    : fmt::format("{}: {}", seen.silence, seen.detail);
-      if (std::exchange(logged, line) != line) log.line(seen.silence.empty() ? Level::notice : Level::warning, line);
+      if (std::exchange(logged, line) != line) log_line(seen.silence.empty() ? Level::notice : Level::warning, line);
     }
     if (!write_frame(server.get(), reply_text({200, state}))) return;
   }

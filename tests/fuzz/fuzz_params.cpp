@@ -4,7 +4,7 @@
 // must be within the limits of the table.
 #include <algorithm>
 
-#include "agents/kit/help.hpp"
+#include "agents/kit/table.hpp"
 #include "agents/kit/values.hpp"
 #include "agents/ocf/Dummy/dummy.hpp"
 #include "agents/ocf/IPaddr/clients.hpp"
@@ -52,7 +52,7 @@ Environment environment_of(const std::string& text) {
 /// Returns the table of Dummy, with older names for one parameter.
 const About& renamed() {
   static const About about = [] {
-    About made = dummy::about_dummy();
+    About made = dummy::Dummy().about();
     for (Param& p : made.params)
       if (p.name == "op_sleep") p.aliases = {"OLD_sleep", "old"};
     return made;

@@ -19,6 +19,8 @@ namespace systole::sim {
 
 namespace {
 
+using Question = std::variant<controller::Decide, controller::CheckChange>;
+
 constexpr const char* first_document = R"(<cib crm_feature_set="3.16.1" validate-with="pacemaker-3.9" admin_epoch="0"
  epoch="1" num_updates="0"><configuration>
 <crm_config><cluster_property_set id="opts"><nvpair id="opts-stonith" name="stonith-enabled" value="false"/>
@@ -189,7 +191,7 @@ class WholeCore final : public Machine {
     return {std::move(whole), boot, disk.vote, disk.document, std::move(first), rules, dice, now};
   }
 
-  void ask(controller::Question question) {
+  void ask(Question question) {
     questions_.emplace(++last_question_, std::move(question));
     out_.push_back(Asked{last_question_});
   }
@@ -287,7 +289,7 @@ class WholeCore final : public Machine {
   std::vector<membership::Member> reloading_;
   controller::Core core_;
   controller::Decider decider_{rules_for(false)};
-  std::map<std::uint64_t, controller::Question> questions_;
+  std::map<std::uint64_t, Question> questions_;
   std::uint64_t last_question_ = 0;
   std::vector<Output> out_;
 };

@@ -137,7 +137,6 @@ class Small final : public Machine {
                      [&](membership::StoreVote& store) { out_.push_back(store); },
                      [&](membership::Note& note) { out_.push_back(std::move(note)); },
                      [&](const membership::LeaderChanged& changed) { leader_changed(changed); },
-                     [&](const membership::QuorumChanged&) {},
                      [&](const membership::PeerUp& up) {
                        said_[up.peer] = heard_[up.peer] = 0;
                        present_.insert(up.peer);

@@ -135,7 +135,8 @@ class Month(ShopCase):
         primary, other = self.until_well()
         self.at(primary, FILL)
         # The server may have ended, and then cannot be started again.
-        self.until_status(other, 1, f"{primary} cannot write to its disk|the disk of '.*' is full", f"Promoted {other}")
+        self.until_status(other, 1, f"{primary} cannot write to its disk|the disk of the server is full",
+                          f"Promoted {other}")
         self.until_ordered()
         self.at(primary, "rm /var/full")
         # The last writes may have stayed on the full server. They were never acknowledged, so they are removed there.

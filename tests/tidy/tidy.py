@@ -53,9 +53,8 @@ STARTS_PROCESS = {  # the name that the ADR uses → the calls
     "posix_spawn": r"\bposix_spawnp?\s*\(",
     "system": r"(?<![\w.>])(?:system|popen)\s*\(",
     "launch": r"(?<![\w.>])launch(?:_and_wait|_by_fork)?\s*\(",
-    "run_program": r"\bagents::run_program\b",
-    "run_with_input": r"\brun_with_input\b",
-    "Child": r"\bagents::Child\b",
+    "run_program": r"\brun_program\b",
+    "Child": r"(?<![\w.>])Child\b",
 }
 IMPURE = [
     (re.compile(r"\b(?:sleep|usleep|nanosleep|sleep_for|sleep_until)\s*\("), "sleeps"),

@@ -181,7 +181,7 @@ class Specification(unittest.TestCase):
 
         for code in ("::fork();", "vfork();", "posix_spawnp(&p);", "::syscall(SYS_clone3, &a);", "::clone(f, s);",
                      'popen("x");', 'std::system("x");', "launch_and_wait({});", "agents::run_program({});",
-                     "run_with_input(c);", "agents::Child c;", "::daemon(0, 0);"):
+                     "run_program(c);", "agents::Child c;", "::daemon(0, 0);"):
             for name in ("crmd/io/a.cpp", "tools/a.cpp", "guardian/process/a.cpp", "services/website/a.cpp"):
                 self.assertEqual(found(name, code), 1, (name, code))
             self.assertEqual(found("tests/a.cpp", code), 0)

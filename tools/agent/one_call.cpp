@@ -6,8 +6,6 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include <functional>
-
 #include "agents/lsb/call.hpp"
 #include "crmd/io/agent_call.hpp"
 

@@ -17,7 +17,7 @@ namespace {
 
 constexpr std::string_view agent_tool = "systole agent";
 constexpr std::size_t columns = 100;
-constexpr Duration tool_timeout = 10s;
+constexpr Duration tool_timeout = 10s, meta_data_timeout = 10s;
 
 /// Wraps the text at `columns` columns and indents each line.
 std::string folded(std::string_view text, std::size_t indent) {
@@ -65,6 +65,45 @@ Result<Duration> duration_of(const std::string& text, std::string_view option) {
   return *duration;
 }
 
+/// Finds an installed agent. The error is a sentence for the user.
+Result<lsb::FoundAgent> find_named(const std::string& name) {
+  const auto parsed = lsb::parse_agent_name(name);
+  if (!parsed) return parsed.error();
+  return lsb::find_agent(*parsed, lsb::ocf_roots(process_environment()));
+}
+
+/// Returns the directory of the tools in the caller's PATH, or else of those next to this program. "": agents find them
+/// by themselves.
+std::string default_tools_folder() {
+  // The caller's tools belong to the running manager. Those in /usr/sbin may belong to another one.
+  const Environment env = process_environment();
+  const auto path = lookup(env, "PATH");
+  std::error_code ignored;
+  for (const std::string& folder : split(path.value_or(""), ':'))
+    if (folder.starts_with('/') && std::filesystem::exists(folder + "/crm_attribute", ignored))
+      return folder == "/usr/sbin" ? "" : folder;
+  return std::filesystem::exists("/usr/sbin/crm_attribute", ignored) ? "" : own_tools_folder();
+}
+
+AgentRequest meta_data_request(const lsb::FoundAgent& agent) {
+  AgentRequest request;
+  request.agent = agent;
+  request.action = "meta-data";
+  request.timeout = meta_data_timeout;
+  return request;
+}
+
+/// Parses the answer. The error names the agent and says what it did instead.
+Result<cib::AgentMetaData> read_meta_data(const lsb::FoundAgent& agent, const AgentAnswer& answer) {
+  if (answer.code != 0)
+    return Error{Errc::invalid, fmt::format("{}: meta-data failed: {}", agent.id(), answer.in_words())};
+  return cib::parse_agent_meta_data(answer.output, fmt::format("the meta-data of {}", agent.id()));
+}
+
+Result<cib::AgentMetaData> ask_meta_data(const lsb::FoundAgent& agent) {
+  return read_meta_data(agent, call_agent(meta_data_request(agent)));
+}
+
 /// If the agent has meta-data, it provides the timeout and the valid parameter names.
 Result<AgentRequest> request_of(ToolContext& here, const AgentOptions& options) {
   auto found = find_named(options.name);
@@ -104,44 +143,6 @@ Result<AgentRequest> request_of(ToolContext& here, const AgentOptions& options) 
     *into = *duration;
   }
   return request;
-}
-
-}  // namespace
-
-Result<lsb::FoundAgent> find_named(const std::string& name) {
-  const auto parsed = lsb::parse_agent_name(name);
-  if (!parsed) return parsed.error();
-  return lsb::find_agent(*parsed, lsb::ocf_roots(process_environment()));
-}
-
-Result<AgentRequest> request_for_resource(const std::string& agent, const std::string& resource,
-                                          const std::string& action) {
-  const auto literal = xpath_literal(resource);
-  if (!literal) return Error{Errc::invalid, fmt::format("'{}' is not a valid name of a resource", resource)};
-  auto found = find_named(agent);
-  if (!found) return found.error();
-  AgentRequest request;
-  request.agent = std::move(*found);
-  request.action = action;
-  request.instance = resource;
-  const auto listed = query_cib(fmt::format("//primitive[@id={}]/instance_attributes", *literal));
-  if (listed)
-    for (cib::Pairs& each : cib::select(*listed, "//nvpair")) request.parameters[each["name"]] = each["value"];
-  const Environment env = process_environment();
-  request.meta["on_node"] = agents::Attributes(env).local_node(boot_time() + tool_timeout);
-  request.tools_folder = default_tools_folder();
-  return request;
-}
-
-std::string default_tools_folder() {
-  // The caller's tools belong to the running manager. Those in /usr/sbin may belong to another one.
-  const Environment env = process_environment();
-  const auto path = lookup(env, "PATH");
-  std::error_code ignored;
-  for (const std::string& folder : split(path.value_or(""), ':'))
-    if (folder.starts_with('/') && std::filesystem::exists(folder + "/crm_attribute", ignored))
-      return folder == "/usr/sbin" ? "" : folder;
-  return std::filesystem::exists("/usr/sbin/crm_attribute", ignored) ? "" : own_tools_folder();
 }
 
 int agent_list(ToolContext& here, const AgentOptions& options) {
@@ -199,22 +200,27 @@ int agent_run(ToolContext& here, const AgentOptions& options) {
   return answer.code.value_or(answer.outcome.rc);
 }
 
-AgentRequest meta_data_request(const lsb::FoundAgent& agent) {
+}  // namespace
+
+Result<AgentRequest> request_for_resource(const std::string& agent, const std::string& resource,
+                                          const std::string& action) {
+  const auto literal = xpath_literal(resource);
+  if (!literal) return Error{Errc::invalid, fmt::format("'{}' is not a valid name of a resource", resource)};
+  auto found = find_named(agent);
+  if (!found) return found.error();
   AgentRequest request;
-  request.agent = agent;
-  request.action = "meta-data";
-  request.timeout = meta_data_timeout;
+  request.agent = std::move(*found);
+  request.action = action;
+  request.instance = resource;
+  const auto listed = query_cib(fmt::format("//primitive[@id={}]/instance_attributes", *literal));
+  // With its default parameters, the agent could work on another server's data.
+  if (!listed && listed.error().code != Errc::not_found) return listed.error();
+  if (listed)
+    for (cib::Pairs& each : cib::select(*listed, "//nvpair")) request.parameters[each["name"]] = each["value"];
+  const Environment env = process_environment();
+  request.meta["on_node"] = agents::Attributes(env).local_node(boot_time() + tool_timeout);
+  request.tools_folder = default_tools_folder();
   return request;
-}
-
-Result<cib::AgentMetaData> read_meta_data(const lsb::FoundAgent& agent, const AgentAnswer& answer) {
-  if (answer.code != 0)
-    return Error{Errc::invalid, fmt::format("{}: meta-data failed: {}", agent.id(), answer.in_words())};
-  return cib::parse_agent_meta_data(answer.output, fmt::format("the meta-data of {}", agent.id()));
-}
-
-Result<cib::AgentMetaData> ask_meta_data(const lsb::FoundAgent& agent) {
-  return read_meta_data(agent, call_agent(meta_data_request(agent)));
 }
 
 Duration timeout_of(const cib::AgentMetaData& data, std::string_view action) {

@@ -4,7 +4,6 @@
 
 #include <string>
 #include <vector>
-#include "agents/lsb/agent_name.hpp"
 #include "cib/xml/agent_meta_data.hpp"
 #include "common/client/tool.hpp"
 #include "tools/agent/one_call.hpp"
@@ -32,31 +31,11 @@ void describe_agent(CLI::App& app, AgentOptions& options);
 /// `run` returns the agent's exit code, or 124 on a timeout.
 int agent(ToolContext& here, const CLI::App& chosen, const AgentOptions& options);
 
-int agent_list(ToolContext& here, const AgentOptions& options);
-int agent_info(ToolContext& here, const AgentOptions& options);
-int agent_run(ToolContext& here, const AgentOptions& options);
-
-/// Returns the directory of the tools in the caller's PATH, or else of those next to this program. "": agents find them
-/// by themselves.
-std::string default_tools_folder();
-
-/// Finds an installed agent. The error is a sentence for the user.
-Result<lsb::FoundAgent> find_named(const std::string& name);
-
-/// The resource's parameters come from the cluster's configuration.
+/// The resource's parameters come from the cluster's configuration. Fails if that cannot be read.
 Result<AgentRequest> request_for_resource(const std::string& agent, const std::string& resource,
                                           const std::string& action);
 
 // The meta-data of an agent, and checks of the user's parameters against it.
-
-inline constexpr Duration meta_data_timeout = 10s;
-
-AgentRequest meta_data_request(const lsb::FoundAgent& agent);
-
-/// Parses the answer. The error names the agent and says what it did instead.
-Result<cib::AgentMetaData> read_meta_data(const lsb::FoundAgent& agent, const AgentAnswer& answer);
-
-Result<cib::AgentMetaData> ask_meta_data(const lsb::FoundAgent& agent);
 
 /// Returns the first timeout that the meta-data gives for this action, or 20 s.
 Duration timeout_of(const cib::AgentMetaData& data, std::string_view action);

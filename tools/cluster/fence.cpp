@@ -8,7 +8,6 @@
 #include "cib/xml/resource_xml.hpp"
 #include "common/base/text.hpp"
 #include "common/client/stored_attribute.hpp"
-#include "health/status.hpp"
 #include "services/control/commands.hpp"
 
 namespace systole::tools {

@@ -5,7 +5,6 @@
 
 #include <sys/types.h>
 #include <cstdint>
-#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -54,11 +53,24 @@ struct JoinOptions {
 };
 int join_cluster(const Console& console, JoinOptions options);
 
-// ---- shared by the three commands
+/// `systole import` turns Heartbeat's ha.cf and haresources into a cluster. If the cluster exists already, it applies
+/// what has changed in haresources.
+struct ImportOptions {
+  std::string folder = "/etc/ha.d";
+  std::vector<std::string> addresses;  // "NODE=ADDRESS[,ADDRESS…]"
+  unsigned deadtime_ms = 0;            // 0: that of ha.cf
+  bool without_fencing = false, yes = false;
+  FoundingPaths paths;
+};
+int import_heartbeat(ToolContext& here, const ImportOptions& options);
+
+// ---- shared by these commands
 
 /// Returns Errc::exists if this machine has files or the running daemon of a cluster. The error names all of them and
 /// the commands that remove them.
 Result<void> belongs_to_no_cluster(const FoundingPaths& paths);
+/// Creates a new key, the first CIB and cluster.conf: all of them, or none.
+Result<void> write_first_files(const FoundingPaths& paths, std::string_view conf, std::string_view cib);
 /// Returns the process id of the daemon that holds the lock of this directory.
 std::optional<pid_t> running_daemon(const std::string& run_directory);
 /// Returns Errc::invalid if an address is not on this machine.

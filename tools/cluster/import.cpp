@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "tools/cluster/import.hpp"
 #include <fmt/format.h>
 #include <unistd.h>
 #include <algorithm>
@@ -10,10 +9,8 @@
 #include "common/base/exit_codes.hpp"
 #include "common/base/text.hpp"
 #include "common/client/manager.hpp"
-#include "common/config/key_file.hpp"
 #include "common/os/files.hpp"
 #include "common/os/process.hpp"
-#include "common/os/staged_files.hpp"
 #include "compat/heartbeat/merge.hpp"
 #include "compat/heartbeat/translation.hpp"
 #include "crmd/fencer/devices.hpp"
@@ -165,27 +162,12 @@ int dry_run(ToolContext& here) {
 
 // ---- a new cluster
 
-Result<void> write_cluster(const ImportOptions& options, const Files& files, const HaTranslation& translation) {
-  const FoundingPaths& paths = options.paths;
-  const auto merged = merge(first_cib(files.conf.cluster_name), translation.elements, host_name());
-  if (!merged) return merged.error();
-  const auto key = config::random_key();
-  if (!key) return key.error();
-  StagedFiles staged;
-  if (const auto done = staged.add_new(config::key_file_beside(paths.config), config::first_key_text(*key), 0400);
-      !done)
-    return done;
-  if (const auto done = staged.add_new(paths.first_cib(), merged->cib, 0644); !done) return done;
-  if (const auto done = staged.add_new(paths.config, translation.cluster_conf, 0644); !done) return done;
-  return staged.put();
-}
-
 /// Where an address of haresources is now.
 enum class Place { here, elsewhere, nowhere };
 
 Place place_of(const std::string& ip) {
   const auto local = addresses_with_networks();
-  if (std::ranges::find(local, ip, &LocalAddress::address) != local.end()) return Place::here;
+  if (has_address(local, ip)) return Place::here;
   const auto network = network_of(local, ip);
   return network && answers_arp(ip, network->interface) ? Place::elsewhere : Place::nowhere;
 }
@@ -244,7 +226,10 @@ int found_cluster(ToolContext& here, const ImportOptions& options, const Files& 
                   const HaTranslation& translation) {
   if (const std::string why = why_not_create(files); !why.empty()) return refuse(here, {why});
   if (!options.yes) return dry_run(here);
-  if (const auto done = write_cluster(options, files, translation); !done) return fail(here, tool, done.error());
+  const auto merged = merge(first_cib(files.conf.cluster_name), translation.elements, host_name());
+  if (!merged) return fail(here, tool, merged.error());
+  if (const auto done = write_first_files(options.paths, translation.cluster_conf, merged->cib); !done)
+    return fail(here, tool, done.error());
   here.out += fmt::format("\nCreated the cluster '{}': {} and the files beside it\n{}", files.conf.cluster_name,
                           options.paths.config, next_steps(options, files, translation));
   return exit_code::ok;

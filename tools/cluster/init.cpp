@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// `systole init`, and the functions that the three commands of founding.hpp share.
+// `systole init`, and the functions that the commands of founding.hpp share.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <sys/utsname.h>
@@ -56,14 +56,7 @@ Result<void> write_all_files(const InitOptions& options) {
   if (const auto sound = cib::parse_configuration(first); !sound) return sound.error();
   const auto conf = config::first_cluster_conf(options.founding, paths.config);
   if (!conf) return conf.error();
-  const auto key = config::random_key();
-  if (!key) return key.error();
-  StagedFiles files;
-  if (const auto done = files.add_new(config::key_file_beside(paths.config), config::first_key_text(*key), 0400); !done)
-    return done;
-  if (const auto done = files.add_new(paths.first_cib(), first, 0644); !done) return done;
-  if (const auto done = files.add_new(paths.config, *conf, 0644); !done) return done;
-  return files.put();
+  return write_first_files(paths, *conf, first);
 }
 
 Result<std::string> next_text(KeyStep step, const std::string& content, const std::string& path) {
@@ -139,7 +132,7 @@ int init(const Console& console, InitOptions options) {
   return exit_code::ok;
 }
 
-// ---- shared by the three commands
+// ---- shared by the commands
 
 std::string FoundingPaths::folder() const {
   return std::filesystem::absolute(config).parent_path();
@@ -175,6 +168,17 @@ Result<void> belongs_to_no_cluster(const FoundingPaths& paths) {
                fmt::format("this machine belongs to a cluster already. It has {}. To leave that cluster, run the "
                            "following commands, then this one again:\n{}",
                            fmt::join(left, ", "), todo)};
+}
+
+Result<void> write_first_files(const FoundingPaths& paths, std::string_view conf, std::string_view cib) {
+  const auto key = config::random_key();
+  if (!key) return key.error();
+  StagedFiles files;
+  if (const auto done = files.add_new(config::key_file_beside(paths.config), config::first_key_text(*key), 0400); !done)
+    return done;
+  if (const auto done = files.add_new(paths.first_cib(), cib, 0644); !done) return done;
+  if (const auto done = files.add_new(paths.config, conf, 0644); !done) return done;
+  return files.put();
 }
 
 Result<void> all_local(const std::vector<std::string>& addresses) {
@@ -216,11 +220,8 @@ int keygen(ToolContext& here, const std::string& path, KeyStep step) {
     return 0;
   }
   if (step != KeyStep::first) {
-    if (const auto done = change_keys(step, path); !done) return fail(here, "systole", done.error());
-    here.out += fmt::format(fmt::runtime(words_of(step)), path);
-    return 0;
-  }
-  if (const auto done = config::generate_key_file(path); !done) {
+    if (const auto changed = change_keys(step, path); !changed) return fail(here, "systole", changed.error());
+  } else if (const auto done = config::generate_key_file(path); !done) {
     here.err += fmt::format("{}: {}\n", "systole", done.error().what);
     return done.error().code == Errc::exists ? exit_code::exists : exit_code::cannot_create;
   }

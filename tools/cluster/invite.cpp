@@ -88,8 +88,7 @@ Result<void> check_room(const Cluster& cluster, const InviteOptions& options) {
   for (std::size_t i = 0; i < cluster.conf.links.size(); ++i)
     anybody.addresses.push_back(fmt::format("240.0.0.{}", i + 1));  // reserved addresses, which no machine has
   const auto grown = config::with_node(cluster.conf_text, anybody, options.paths.config);
-  if (!grown) return grown.error();
-  return {};
+  return grown ? Result<void>() : grown.error();
 }
 
 Result<void> notify_daemon(const std::string& run_directory) {

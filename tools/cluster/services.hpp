@@ -3,10 +3,7 @@
 #pragma once
 
 #include <string>
-#include <vector>
-#include "cib/xml/alerts.hpp"
 #include "common/base/result.hpp"
-#include "common/client/daemon_link.hpp"
 #include "common/client/tool.hpp"
 
 namespace systole::tools {

@@ -7,6 +7,7 @@
 #include "agents/mysql/sql/connection.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
+#include "common/os/subprocess.hpp"
 
 namespace systole::tools {
 namespace {

@@ -10,7 +10,6 @@
 
 #include "agents/mysql/sql/connection.hpp"
 #include "common/os/launch.hpp"
-#include "common/os/subprocess.hpp"
 
 namespace systole::tools {
 
@@ -40,8 +39,6 @@ class MysqlClient {
   /// Returns the first column of the first row, or "".
   Result<std::string> value(std::string_view statement, Duration timeout) const;
   Result<void> run(std::string_view statements, Duration timeout) const;
-
-  const Login& login() const { return login_; }
 
  private:
   Login login_;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "tools/mysql/commands.hpp"
 #include <fmt/format.h>
-#include <unistd.h>
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <ctime>
@@ -23,10 +22,9 @@
 #include "common/os/child.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"
-#include "common/os/subprocess.hpp"
 #include "health/status.hpp"
 #include "services/web/check_options.hpp"
-#include "tools/mysql/reseed.hpp"
+#include "tools/mysql/own_server.hpp"
 #include "tools/mysql/setup.hpp"
 #include "tools/mysql/switch.hpp"
 #include "tools/mysql/upgrade.hpp"
@@ -62,12 +60,12 @@ std::optional<int> show_unrecorded(ToolContext& here, const std::string& resourc
   const auto scores = attributes.everywhere("master-" + resource, boot_time() + tool_timeout);
   const auto readable = attributes.everywhere(parameter("reader_attribute", "readable"), boot_time() + tool_timeout);
   here.out += fmt::format("Database {}\n\n  {:<12} available: there is no primary record\n", resource, "durability");
-  const auto maintenance = attributes.property("maintenance-mode", "", boot_time() + tool_timeout);
-  if (maintenance && parse_bool(*maintenance).value_or(false)) {
+  const auto maintenance = is_in_maintenance(env, boot_time() + tool_timeout);
+  if (maintenance && *maintenance) {
     here.out += "\nUNKNOWN: no monitor runs while the cluster is in maintenance.\n";
     return 2;
   }
-  if (const auto cut_off = read_cut_off(here); !scores || !readable || !cut_off || *cut_off) {
+  if (const auto cut_off = read_cut_off(here); !maintenance || !scores || !readable || !cut_off || *cut_off) {
     here.out += "\nUNKNOWN: no monitor has reported a server, or the cluster does not answer. See 'systole status'.\n";
     return 2;
   }
@@ -106,14 +104,6 @@ std::string receipts_text(const std::string& folder, const std::string& resource
   }
   if (text.empty()) return "No transactions were ever rolled back on this node.\n";
   return text + fmt::format("\nComplete receipts, with the rows and the commands that apply them again: {}/\n", folder);
-}
-
-// `systole mysql endpoint` executes systole-web, which needs the database's client
-// library.
-
-/// Returns the exit code, and only if it fails.
-int become_endpoint(ToolContext& here, const endpoint::Options& options) {
-  return become_program(here, "systole mysql endpoint", "systole-web", endpoint::words_of(options));
 }
 
 constexpr std::string_view mysql_tool = "systole mysql";
@@ -161,12 +151,11 @@ std::string notice_words(const mysql::Notice& notice) {
 /// Returns the agent's judgement of a promotion on that node. Only proof counts here: silence and the operator's
 /// confirmation allow a promotion, but do not show that the node has every acknowledged write.
 mysql::Permission judge_promotion(const MysqlView& view, const std::string& node) {
-  const auto reported = view.notices.find(node);
   mysql::PromotionFacts facts{.self = node,
                               .identity = identity_of(facts_of(view), node),
                               .shared = view.unknown ? std::nullopt : view.shared,
                               .own = node == view.self ? view.own : view.record,
-                              .why_incomplete = reported == view.notices.end() ? "" : reported->second.why_incomplete,
+                              .why_incomplete = view.notice_of(node).why_incomplete,
                               .majority = view.cluster.majority && !view.cut_off};
   if (!view.cut_off) facts.other = mysql::what_is_known_of(mysql::other_node(facts), view.cluster, view.record);
   return mysql::may_promote(facts);
@@ -174,11 +163,11 @@ mysql::Permission judge_promotion(const MysqlView& view, const std::string& node
 
 /// Warns that a node may lack writes although the record names it, because the other one may have continued alone.
 std::string doubt_about(const MysqlView& view, const std::string& node) {
-  const auto reported = view.notices.find(node);
+  const std::string incomplete = view.notice_of(node).why_incomplete;
   const std::string other = mysql::other_node(view.record, node), ahead = mysql::who_knows_more(facts_of(view));
   const std::string why =
-      reported != view.notices.end() && !reported->second.why_incomplete.empty() ? reported->second.why_incomplete
-      : !ahead.empty() ? fmt::format("{} has a newer primary record", ahead)
+      !incomplete.empty() ? incomplete
+      : !ahead.empty()    ? fmt::format("{} has a newer primary record", ahead)
                        : fmt::format("{} has not confirmed the primary record, and may have acknowledged writes alone",
                                      other.empty() ? "the other node" : other);
   return fmt::format("{} MAY LACK acknowledged writes: {}.", node, why);
@@ -261,16 +250,15 @@ std::string sentence(const MysqlView& view) {
         "it is gone for good, run 'systole mysql force' on {1}.",
         record.in_sync, record.primary);
   if (!is_primary(view)) return who_has_all(view);
-  if (const auto trouble = mysql::trouble_of_primary(facts_of(view)))
-    return fmt::format("CLIENTS ARE AFFECTED: {}.\n  What to do: {}", trouble->why, trouble->advice);
+  if (const auto fault = mysql::fault_of_primary(facts_of(view)))
+    return fmt::format("CLIENTS ARE AFFECTED: {}.\n  What to do: {}", fault->why, fault->advice);
   if (record.in_sync.empty() || !mysql::who_knows_more(facts_of(view)).empty())
     return fmt::format("ONLY ONE COPY: new writes are stored only on {} until a replica is in sync again.{}",
                        record.primary, obstacles(view));
   const auto has_lost = [](const auto& reported) { return reported.second.receipts == mysql::Receipts::lost; };
   if (std::ranges::any_of(view.notices, has_lost))
     return fmt::format("New writes are stored on {} and on {}.{}", record.primary, record.in_sync, obstacles(view));
-  const auto replica = view.notices.find(record.in_sync);
-  const unsigned behind = replica == view.notices.end() ? 0 : replica->second.behind_s;
+  const unsigned behind = view.notice_of(record.in_sync).behind_s;
   if (const auto obstacle = mysql::obstacle_to_takeover(facts_of(view), view.resource, record.in_sync))
     return fmt::format("Every acknowledged write is on {} and on {}, but {} cannot take over:{}", record.primary,
                        record.in_sync, record.in_sync, obstacles(view));
@@ -321,56 +309,6 @@ int force(ToolContext& here, const MysqlView& view, const MysqlOptions& options,
   return 0;
 }
 
-}  // namespace
-
-MysqlView check_database(const std::string& resource, const Environment& env, Log& log) {
-  const agents::Paths paths = agents::paths_from(env);
-  const mysql::SharedRecord shared(env, log, resource);
-  const mysql::OwnCopy own(paths, resource);
-  const Time deadline = boot_time() + tool_timeout;
-  MysqlView view{.resource = resource, .self = agents::Attributes(env).local_node(deadline)};
-  const auto record = shared.read(deadline);
-  const auto copy = own.read();
-  if (record) view.shared = *record;
-  if (copy) view.own = *copy;
-  if (!copy) view.unknown = copy.error();
-  view.record = view.shared ? mysql::newer(*view.shared, view.own) : view.own;
-  if (const auto facts = shared.facts(view.record, deadline)) {
-    view.notices = facts->notices;
-    view.troubles = facts->troubles;
-  } else {
-    view.unknown = facts.error();
-  }
-  if (!record) view.unknown = record.error();
-  if (!is_primary(view)) {
-    const auto maintenance = agents::Attributes(env).property("maintenance-mode", "", deadline);
-    view.maintenance = maintenance && parse_bool(*maintenance).value_or(false);
-  }
-  view.helper = mysql::read_helper_state(paths, resource);
-  view.rejoin = mysql::rejoin_state(paths, resource);
-  if (view.helper && view.record.primary != view.self)
-    if (const auto kept = read_file(mysql::helper_file(paths, resource, "compared")))
-      view.comparison = mysql::parse_comparison(*kept);
-  view.receipts = mysql::receipts_in(mysql::receipts_folder(paths), resource);
-  return view;
-}
-
-mysql::DatabaseFacts facts_of(const MysqlView& view) {
-  return {.record = view.record, .notices = view.notices, .troubles = view.troubles};
-}
-
-bool is_primary(const MysqlView& view) {
-  const auto found = view.notices.find(view.record.primary);
-  return found != view.notices.end() && found->second.kind == mysql::Notice::Kind::primary;
-}
-
-bool is_stalled(const MysqlView& view) {
-  const auto found = view.notices.find(view.record.primary);
-  return found != view.notices.end() && found->second.stalled && !view.record.in_sync.empty();
-}
-
-namespace {
-
 std::string_view words_for(mysql::SyncState state) {
   switch (state) {
     case mysql::SyncState::solo:
@@ -388,7 +326,99 @@ std::string_view words_for(mysql::SyncState state) {
   return "";
 }
 
+void describe_setup(CLI::App& verb, SetupOptions& options) {
+  auto* const create = verb.add_subcommand(
+      "create", "make the MariaDB server on this node, with its data, the primary of a new database in the cluster");
+  create->add_option("--ip", options.ip,
+                     "ADDRESS[/PREFIX] for the clients, which is always active on the primary's node");
+  create->add_option("--nic", options.nic,
+                     "the network interface for this address (default: the one with an address in the same network)");
+  create->add_option(
+      "--home", options.home,
+      "the node to which the primary returns as soon as its server is in sync again; 'none' removes this");
+  create->add_option("--replication-network", options.replication_network,
+                     "the hosts from which replicas connect, in the notation of database accounts, such as 192.0.2.% "
+                     "(default: the network of this node's address)");
+  auto* const join =
+      verb.add_subcommand("join", "copy the primary's data to the MariaDB server on this node, and make it a replica");
+  join->add_flag("--discard-data", options.discard_data, "move the existing databases aside (they are never deleted)");
+  for (auto* const each : {create, join}) {
+    each->add_option(
+        "--address", options.address,
+        "the address at which other nodes reach this node's database (default: the one on the cluster's first link)");
+    each->add_option("--password-file", options.password_file,
+                     "a file whose only line is the replication password, the same on each node (default: derived from "
+                     "the cluster's key)");
+  }
+  auto* const leave = verb.add_subcommand(
+      "leave", "take this node's server out of the cluster and hand it back to its system service; the data stays");
+  auto* const password = verb.add_subcommand(
+      "password",
+      "change the replication password without an interruption: on the primary's node, then on each replica's");
+  password->add_option(
+      "--password-file", options.password_file,
+      "a file whose only line is the new password, the same on each node (default: derived from the cluster's key)");
+  for (auto* const each : {create, join, leave, password}) {
+    each->add_option("resource", options.resource, "the database's name in the cluster")->capture_default_str();
+    each->add_flag("--yes", options.yes, "apply the changes (default: only show them)");
+  }
+}
+
 }  // namespace
+
+Result<bool> is_switched_on(const Result<std::string>& value) {
+  if (!value && value.error().code != Errc::not_found) return value.error();
+  return value && parse_bool(*value).value_or(false);
+}
+
+Result<bool> is_in_maintenance(const Environment& env, Time deadline) {
+  return is_switched_on(agents::Attributes(env).property("maintenance-mode", "", deadline));
+}
+
+MysqlView check_database(const std::string& resource, const Environment& env, Log& log) {
+  const agents::Paths paths = agents::paths_from(env);
+  const mysql::SharedRecord shared(env, log, resource);
+  const mysql::OwnCopy own(paths, resource);
+  const Time deadline = boot_time() + tool_timeout;
+  MysqlView view{.resource = resource, .self = agents::Attributes(env).local_node(deadline)};
+  const auto record = shared.read(deadline);
+  const auto copy = own.read();
+  if (record) view.shared = *record;
+  if (copy) view.own = *copy;
+  if (!copy) view.unknown = copy.error();
+  view.record = view.shared ? mysql::newer(*view.shared, view.own) : view.own;
+  if (const auto facts = shared.facts(view.record, deadline)) {
+    view.notices = facts->notices;
+    view.faults = facts->faults;
+  } else {
+    view.unknown = facts.error();
+  }
+  if (!record) view.unknown = record.error();
+  if (!is_primary(view)) {
+    const auto maintenance = is_in_maintenance(env, deadline);
+    if (maintenance) view.maintenance = *maintenance;
+    if (!maintenance && !view.unknown) view.unknown = maintenance.error();
+  }
+  view.helper = mysql::read_helper_state(paths, resource);
+  view.rejoin = mysql::rejoin_state(paths, resource);
+  if (view.helper && view.record.primary != view.self)
+    if (const auto kept = read_file(mysql::helper_file(paths, resource, "compared")))
+      view.comparison = mysql::parse_comparison(*kept);
+  view.receipts = mysql::receipts_in(mysql::receipts_folder(paths), resource);
+  return view;
+}
+
+mysql::DatabaseFacts facts_of(const MysqlView& view) {
+  return {.record = view.record, .notices = view.notices, .faults = view.faults};
+}
+
+bool is_primary(const MysqlView& view) {
+  return view.notice_of(view.record.primary).kind == mysql::Notice::Kind::primary;
+}
+
+bool is_stalled(const MysqlView& view) {
+  return view.notice_of(view.record.primary).stalled && !view.record.in_sync.empty();
+}
 
 std::string mysql_status_text(const MysqlView& view) {
   std::string text = fmt::format("Database {}, seen from {}\n\n", view.resource, view.self);
@@ -448,8 +478,7 @@ Result<std::string> meaning_of_force(const MysqlView& view, bool restored) {
         "acknowledged after that backup are lost{}.",
         view.self, complete.empty() ? "" : fmt::format(", including those on {}", join(complete, " and ")));
   const std::string other = mysql::other_node({.self = view.self, .shared = view.shared, .own = view.own});
-  const auto there = view.notices.find(other);
-  const bool alive = !view.cut_off && there != view.notices.end() && there->second.kind != mysql::Notice::Kind::down;
+  const bool alive = !view.cut_off && view.notice_of(other).kind != mysql::Notice::Kind::down;
   if (alive && !is_stalled(view))
     return Error{Errc::refused, fmt::format("{} is in the cluster, and its database is running, so there is no need "
                                             "for this command. See 'systole mysql status'",
@@ -496,48 +525,6 @@ int mysql_status_code(const MysqlView& view) {
   const std::string& in_sync = view.record.in_sync;
   return in_sync.empty() || mysql::obstacle_to_takeover(facts, view.resource, in_sync) ? 1 : 0;
 }
-
-namespace {
-
-void describe_setup(CLI::App& verb, SetupOptions& options) {
-  auto* const create = verb.add_subcommand(
-      "create", "make the MariaDB server on this node, with its data, the primary of a new database in the cluster");
-  create->add_option("--ip", options.ip,
-                     "ADDRESS[/PREFIX] for the clients, which is always active on the primary's node");
-  create->add_option("--nic", options.nic,
-                     "the network interface for this address (default: the one with an address in the same network)");
-  create->add_option(
-      "--home", options.home,
-      "the node to which the primary returns as soon as its server is in sync again; 'none' removes this");
-  create->add_option("--replication-network", options.replication_network,
-                     "the hosts from which replicas connect, in the notation of database accounts, such as 192.0.2.% "
-                     "(default: the network of this node's address)");
-  auto* const join =
-      verb.add_subcommand("join", "copy the primary's data to the MariaDB server on this node, and make it a replica");
-  join->add_flag("--discard-data", options.discard_data, "move the existing databases aside (they are never deleted)");
-  for (auto* const each : {create, join}) {
-    each->add_option(
-        "--address", options.address,
-        "the address at which other nodes reach this node's database (default: the one on the cluster's first link)");
-    each->add_option("--password-file", options.password_file,
-                     "a file whose only line is the replication password, the same on each node (default: derived from "
-                     "the cluster's key)");
-  }
-  auto* const leave = verb.add_subcommand(
-      "leave", "take this node's server out of the cluster and hand it back to its system service; the data stays");
-  auto* const password = verb.add_subcommand(
-      "password",
-      "change the replication password without an interruption: on the primary's node, then on each replica's");
-  password->add_option(
-      "--password-file", options.password_file,
-      "a file whose only line is the new password, the same on each node (default: derived from the cluster's key)");
-  for (auto* const each : {create, join, leave, password}) {
-    each->add_option("resource", options.resource, "the database's name in the cluster")->capture_default_str();
-    each->add_flag("--yes", options.yes, "apply the changes (default: only show them)");
-  }
-}
-
-}  // namespace
 
 void describe_mysql(CLI::App& app, MysqlOptions& options) {
   auto* const verb = app.add_subcommand("mysql", "manage databases that run under ocf:systole:mysql");
@@ -587,7 +574,8 @@ int mysql_command(ToolContext& here, const CLI::App& verb, const MysqlOptions& o
   if (name == "join") return mysql_join(options.setup);
   if (name == "leave") return mysql_leave(options.setup);
   if (name == "password") return mysql_password(options.setup);
-  if (name == "endpoint") return become_endpoint(here, options.endpoint);
+  if (name == "endpoint")  // systole-web has the database's client library
+    return become_program(here, "systole mysql endpoint", "systole-web", endpoint::words_of(options.endpoint));
   const Environment env = process_environment();
   if (name == "receipts") {
     const std::string folder = mysql::receipts_folder(agents::paths_from(env));
@@ -603,21 +591,21 @@ int mysql_command(ToolContext& here, const CLI::App& verb, const MysqlOptions& o
     if (const auto code = show_unrecorded(here, *resource, env)) return *code;
   Log log;
   agents::open_log(log, env, "mysql", {.stderr_is_terminal = false});
-  const auto look = [&] {
+  const auto read_view = [&] {
     MysqlView view = check_database(*resource, env, log);
     const auto cut_off = read_cut_off(here);
     view.cut_off = cut_off && *cut_off;
     if (!cut_off && !view.unknown && name == "status") view.unknown = cut_off.error();
     return view;
   };
-  if (name == "force") return force(here, with_evidence(look(), env, log), options, env, log);
-  if (name == "switch") return mysql_switch(here, options, look(), look);
-  if (name == "restart") return mysql_restart(here, options, look(), look);
-  if (name == "upgrade") return mysql_upgrade(here, options, look);
-  MysqlView view = look();
+  if (name == "force") return force(here, with_evidence(read_view(), env, log), options, env, log);
+  if (name == "switch") return mysql_switch(here, options, read_view(), read_view);
+  if (name == "restart") return mysql_restart(here, options, read_view(), read_view);
+  if (name == "upgrade") return mysql_upgrade(here, options, read_view);
+  MysqlView view = read_view();
   // Writers also wait for a moment when the replica reconnects. That needs no action.
   if (is_stalled(view))
-    await(look, boot_time() + stall_timeout, [&](const MysqlView& now) {
+    await(read_view, boot_time() + stall_timeout, [&](const MysqlView& now) {
       view = now;
       return !is_stalled(view);
     });

@@ -8,13 +8,14 @@
 #include <optional>
 #include <set>
 #include <string>
-#include <vector>
 
+#include <functional>
 #include "agents/mysql/data_comparison/comparison.hpp"
 #include "agents/mysql/failover/takeover.hpp"
 #include "agents/mysql/record/helper_state.hpp"
 #include "common/client/tool.hpp"
 #include "common/log/log.hpp"
+#include "common/os/process.hpp"
 #include "services/web/check_options.hpp"
 
 namespace CLI {
@@ -61,16 +62,33 @@ struct MysqlView {
   std::optional<mysql::Record> shared = {};  // the cluster's copy; nullopt if the cluster did not answer
   mysql::Record own = {};
   std::map<std::string, mysql::Notice> notices = {};
-  std::map<std::string, mysql::Trouble> troubles = {};
+  std::map<std::string, mysql::Fault> faults = {};
   mysql::SeenCluster cluster = {};    // as the agent sees it; set by `status` and `force` if no primary serves
-  std::optional<Error> unknown = {};  // why `shared`, `own` or the notices are missing
+  std::optional<Error> unknown = {};  // why `shared`, `own`, the notices or `maintenance` are missing
   std::optional<mysql::HelperState> helper = {};          // of this node
   std::optional<mysql::RejoinState> rejoin = {};          // of this node
   std::optional<mysql::ComparisonState> comparison = {};  // of this node's replica
   std::set<std::string> receipts = {};                    // names of the receipts on this node
   bool maintenance = false;                               // of the cluster; only known without a primary
   bool cut_off = false;                                   // set by `status`: knowledge of other nodes may be outdated
+
+  /// A node that has published nothing gets the notice of a server that is down.
+  mysql::Notice notice_of(const std::string& node) const {
+    const auto found = notices.find(node);
+    return found == notices.end() ? mysql::Notice{} : found->second;
+  }
+  bool is_replicating(const std::string& node) const {
+    const mysql::Notice notice = notice_of(node);
+    return notice.kind == mysql::Notice::Kind::replica && notice.streams;
+  }
 };
+/// Returns the present view each time it is called.
+using ViewReader = std::function<MysqlView()>;
+
+/// Converts a boolean attribute or property. One that is not set is false; a failed read stays an error.
+Result<bool> is_switched_on(const Result<std::string>& value);
+Result<bool> is_in_maintenance(const Environment& env, Time deadline);
+
 MysqlView check_database(const std::string& resource, const Environment& env, Log& log);
 mysql::DatabaseFacts facts_of(const MysqlView& view);
 /// Returns whether the recorded primary says that it is the primary.
@@ -81,5 +99,12 @@ std::string mysql_status_text(const MysqlView& view);
 /// Explains what `force` may cost. Errc::refused: it is not needed.
 Result<std::string> meaning_of_force(const MysqlView& view, bool restored = false);
 int mysql_status_code(const MysqlView& view);
+
+// `systole mysql reseed` replaces a replica's database by a new copy of the primary's.
+
+/// Explains what happens if a replica without a known fault gets a new copy. Error: it must not be replaced now.
+Result<std::string> meaning_of_reseed(const MysqlView& view);
+
+int reseed(ToolContext& here, const MysqlView& view, const MysqlOptions& options, const Environment& env);
 
 }  // namespace systole::tools

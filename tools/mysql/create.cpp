@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // `systole mysql create` makes the existing server, with its data, the first instance of a promotable clone.
 #include <fmt/format.h>
-#include <unistd.h>
-#include <algorithm>
 #include <optional>
 #include <string>
 #include "agents/kit/logging.hpp"
@@ -63,47 +61,21 @@ Result<std::optional<ClusterAddress>> find_cluster_address(const std::string& ip
                        *constraints)});
 }
 
-/// Removes the resource with its constraints, so that the cluster removes the address.
-Result<void> remove_from_cluster(const ClusterAddress& address) {
-  const auto done = delete_from_cib(
-      fmt::format("//resources/primitive[@id='{}']|{}", address.resource, constraints_of(address.resource)));
-  if (!done) return done.error();
-  return {};
-}
-
-Result<void> restore_in_cluster(const ClusterAddress& address) {
-  return add_to_cib("configuration", address.saved);
-}
-
 constexpr Duration primary_timeout = 180s;
 constexpr std::string_view no_home = "none";  // --home
 
-/// The account of the replicas.
-std::string account_statements(const std::string& pattern, const std::string& password, bool tls) {
-  const std::string account = fmt::format("{}@{}", sql_literal(replication_user), sql_literal(pattern));
-  return fmt::format(
-      "SET SESSION sql_mode='';\nCREATE USER IF NOT EXISTS {0};\nALTER USER {0} IDENTIFIED BY {1}{2};\n{3}", account,
-      sql_literal(password), tls ? " REQUIRE SSL" : "", replication_rights(account));
-}
-
-struct Creation {
-  SetupOptions options;
-  SetupNames names;
+struct Creation : SetupState {
   std::optional<WantedAddress> address = {};
   std::optional<ClusterAddress> replaced = {};  // what the cluster has for this address now
-  OwnServer server = {};
-  ClusterSeen cluster = {};
-  DropInSeen drop_in = {};
-  std::vector<OwnService> services = {}, before = {};
   std::vector<std::string> passwords = {};
   std::string pattern = {};  // host pattern of the replicas
-  std::vector<std::string> faults = {}, warnings = {};
+  std::vector<std::string> warnings = {};
 };
 
 void check_home(Creation& it) {
   const std::string& home = it.options.home;
   const auto& nodes = it.cluster.cib.nodes;
-  if (!home.empty() && home != no_home && std::ranges::find(nodes, home) == nodes.end())
+  if (!home.empty() && home != no_home && !has(nodes, home))
     it.faults.push_back(fmt::format("--home {}: there is no such node, but {}", home, join(nodes, " and ")));
 }
 
@@ -149,16 +121,16 @@ void check_address(Creation& it) {
   else
     it.replaced = *managed;
   if (it.replaced) return;  // it may be active here or on another node
-  for (const LocalAddress& each : ours)
-    if (each.address == it.address->ip && each.address == it.cluster.address)
-      it.faults.push_back(fmt::format("{} is the address of this machine itself, on {}: choose another one",
-                                      each.address, each.interface));
-    else if (each.address == it.address->ip)
+  for (const net::LocalAddress& each : ours)
+    if (const std::string own = to_text(each.address.ip); own == it.address->ip && own == it.cluster.address)
+      it.faults.push_back(
+          fmt::format("{} is the address of this machine itself, on {}: choose another one", own, each.interface));
+    else if (own == it.address->ip)
       it.warnings.push_back(fmt::format(
           "{} is active on {} already, and the cluster takes it over. Remove it from this machine's network "
           "configuration, or two machines will have it after the next boot",
-          each.address, each.interface));
-  if (network && network->address != it.address->ip && answers_arp(it.address->ip, network->interface))
+          own, each.interface));
+  if (network && to_text(network->address.ip) != it.address->ip && answers_arp(it.address->ip, network->interface))
     it.faults.push_back(fmt::format("another machine already uses {}: choose an unused address", it.address->ip));
 }
 
@@ -180,7 +152,7 @@ void check_cib(Creation& it) {
         fmt::format("the cluster already has an '{}' that this command did not create: choose another name with "
                     "'systole mysql create NAME'",
                     id));
-  if (cib.resource && std::ranges::find(cib.databases, it.cluster.self) == cib.databases.end())
+  if (cib.resource && !has(cib.databases, it.cluster.self))
     it.faults.push_back(
         fmt::format("the database '{}' was created on {}: to add this node, run 'systole mysql join {}'",
                     it.names.resource, join(cib.databases, ", "), it.names.resource));
@@ -276,10 +248,7 @@ void check_data(Creation& it) {
         fmt::format("'{}' contains no user data. This is fine for a new database; if the other server has the data, "
                     "run this command there",
                     datadir));
-  const bool ours = std::ranges::any_of(it.services, [](const OwnService& each) { return each.active; });
-  if (it.server.pid && !ours && !it.cluster.cib.resource)
-    it.faults.push_back(fmt::format(
-        "the server is running (pid {}), but was not started by a service of this machine: stop it", *it.server.pid));
+  if (!it.cluster.cib.resource) check_started_by_service(it);
   if (it.server.pid)
     inspect_server(it);
   else
@@ -287,21 +256,9 @@ void check_data(Creation& it) {
 }
 
 Creation prepare_creation(const SetupOptions& options, Log& log) {
-  Creation it{.options = options, .names = {options.resource}};
-  if (::geteuid() != 0) it.faults.emplace_back("this command needs root");
-  it.cluster = check_cluster(options, it.names, log);
-  it.server = check_server(it.names.credentials_file());
-  for (const auto* from : {&it.cluster.faults, &it.server.faults})
-    it.faults.insert(it.faults.end(), from->begin(), from->end());
-  if (const auto services = find_services())
-    it.services = *services;
-  else
-    it.faults.push_back(services.error().what);
-  if (!it.server.include_folder.empty()) {
-    it.drop_in = check_drop_in(it.server, options.resource);
-    if (!it.drop_in.fault.empty()) it.faults.push_back(it.drop_in.fault);
-  }
-  it.before = services_before(it.drop_in, it.services);
+  Creation it{check_setup(options, log)};
+  check_services(it);
+  if (!it.drop_in.fault.empty()) it.faults.push_back(it.drop_in.fault);
   if (!it.server.mariadb) return it;
   check_data(it);
   if (!it.cluster.answers) return it;
@@ -333,14 +290,10 @@ std::vector<std::string> plan_of(const Creation& it) {
   plan.push_back(
       fmt::format("the account '{}'@'{}' is created in the database, for the replica", replication_user, it.pattern));
   plan.push_back(fmt::format("{}, which only root can read, gets its password", it.names.credentials_file()));
-  plan.push_back(fmt::format("{} makes the server listen on the network, with server-id {} and a binary log",
-                             it.drop_in.path, server_id_of(it.cluster.cib, it.cluster.self)));
-  std::vector<std::string> names;
-  for (const OwnService& each : it.services)
-    if (each.active || each.enabled) names.push_back(each.name);
-  if (!names.empty())
-    plan.push_back(fmt::format("{}: stopped and disabled; from here on the database is out of service for some seconds",
-                               join(names, ", ")));
+  plan.push_back(drop_in_plan(it));
+  if (const std::string names = names_of(it.services); !names.empty())
+    plan.push_back(
+        fmt::format("{}: stopped and disabled; from here on the database is out of service for some seconds", names));
   plan.push_back(fmt::format(
       "the cluster gets the database '{}' (only on {}, until other nodes join){}", it.names.clone(), it.cluster.self,
       it.address ? fmt::format(" and the address {} ('{}'), which follows the primary", it.address->ip, it.names.vip())
@@ -355,8 +308,10 @@ std::vector<std::string> plan_of(const Creation& it) {
 Result<void> make_account(const Creation& it, Undo& undo) {
   // The agent creates a certificate, unless the administrator has configured TLS.
   const bool tls = !mysql::configures_tls(it.server.options);
-  const std::string statements = account_statements(it.pattern, it.passwords.front(), tls);
   const std::string account = fmt::format("{}@{}", sql_literal(replication_user), sql_literal(it.pattern));
+  const std::string statements =
+      fmt::format("SET SESSION sql_mode='';\nCREATE USER IF NOT EXISTS {0};\nALTER USER {0} IDENTIFIED BY {1}{2};\n{3}",
+                  account, sql_literal(it.passwords.front()), tls ? " REQUIRE SSL" : "", replication_rights(account));
   const auto known = fmt::format("SELECT COUNT(*) FROM mysql.global_priv WHERE User = {} AND Host = {}",
                                  sql_literal(replication_user), sql_literal(it.pattern));
   if (it.server.pid) {
@@ -382,11 +337,13 @@ unsigned extra_port_of(const mysql::Settings& settings) {
   return settings.replication_port < 65535 ? settings.replication_port + 1 : 0;
 }
 
-/// From here on, the address is inactive until the cluster has promoted the database.
+/// Removes the address's resource with its constraints. The address is inactive until the database is promoted.
 Result<void> take_address_over(const Creation& it, Undo& undo) {
   if (!it.replaced) return {};
-  undo.add(fmt::format("restore '{}'", it.replaced->resource), [&it] { return restore_in_cluster(*it.replaced); });
-  return remove_from_cluster(*it.replaced);
+  undo.add(fmt::format("restore '{}'", it.replaced->resource),
+           [&it] { return add_to_cib("configuration", it.replaced->saved); });
+  const std::string& id = it.replaced->resource;
+  return delete_from_cib(fmt::format("//resources/primitive[@id='{}']|{}", id, constraints_of(id)));
 }
 
 Result<void> write_configuration(const Creation& it, Undo& undo) {
@@ -421,10 +378,7 @@ Result<void> act(const Creation& it, Undo& undo, Log& log) {
         [&] { return take_address_over(it, undo); },
         [&] { return write_configuration(it, undo); },
     };
-    for (const auto& step : all) {
-      if (const auto go_on = not_interrupted(); !go_on) return go_on;
-      if (const auto done = step(); !done) return done;
-    }
+    if (const auto done = run_steps(all); !done) return done;
   } else {
     say(fmt::format("  - '{}' is in the cluster already\n", it.names.clone()));
   }
@@ -444,8 +398,7 @@ void say_next(const Creation& it) {
   if (!it.cluster.view.record.in_sync.empty()) return;  // it was created earlier and has a replica
   std::vector<std::string> others;
   for (const std::string& node : it.cluster.cib.nodes)
-    if (std::ranges::find(it.cluster.cib.databases, node) == it.cluster.cib.databases.end() && node != it.cluster.self)
-      others.push_back(node);
+    if (!has(it.cluster.cib.databases, node) && node != it.cluster.self) others.push_back(node);
   say(fmt::format(
       "There is ONLY ONE COPY of the data until another node has joined. Next, on {}:\n  systole mysql join{}{}\n",
       others.empty() ? "a further node" : join(others, " or "), it.names.resource == "db" ? "" : " ",
@@ -471,10 +424,7 @@ int mysql_create(const SetupOptions& options) {
   if (!it.faults.empty()) return refuse("create", it.faults);
   say(fmt::format("Database '{}' on {}, {} in {}:\n{}", it.names.resource, it.cluster.self, it.server.version,
                   it.server.settings.datadir, numbered(plan_of(it))));
-  if (!options.yes) {
-    complain("systole mysql create: dry run: nothing was changed; add --yes to apply\n");
-    return exit_code::needs_force;
-  }
+  if (!options.yes) return end_dry_run("create");
   const InterruptMark mark;
   const TerminalMayGo terminal;
   Undo undo(complain);

@@ -11,7 +11,7 @@
 #include <cerrno>
 #include <filesystem>
 
-#include "agents/mysql/server/labels.hpp"
+#include "agents/mysql/server/owner.hpp"
 #include "common/base/handles.hpp"
 #include "common/base/text.hpp"
 #include "common/os/files.hpp"
@@ -24,10 +24,6 @@ namespace fs = std::filesystem;
 constexpr std::string_view unfinished = "systole_unfinished", seeded = "systole_seeded";
 // Created by mariadb-install-db, mkfs and the server itself.
 constexpr std::array<std::string_view, 4> system_folders{"mysql", "performance_schema", "sys", "lost+found"};
-
-bool has(const std::vector<std::string>& names, std::string_view name) {
-  return std::ranges::find(names, name) != names.end();
-}
 
 Error failed(std::string_view what, const std::string& path, const std::error_code& why) {
   return {Errc::io, fmt::format("cannot {} '{}': {}", what, path, why.message())};

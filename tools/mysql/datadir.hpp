@@ -3,7 +3,6 @@
 // that the agent does not start a server on it.
 #pragma once
 
-#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>

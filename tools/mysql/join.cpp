@@ -4,7 +4,6 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
-#include <algorithm>
 #include <cerrno>
 #include <filesystem>
 #include <string>
@@ -18,6 +17,7 @@
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "common/base/exit_codes.hpp"
+#include "common/base/limits.hpp"
 #include "common/base/result.hpp"
 #include "common/base/text.hpp"
 #include "common/client/manager.hpp"
@@ -30,8 +30,9 @@
 #include "services/control/commands.hpp"
 #include "tools/agent/one_call.hpp"
 #include "tools/agent/verbs.hpp"
-#include "tools/mysql/compare.hpp"
 #include "tools/mysql/datadir.hpp"
+#include "tools/mysql/dropin.hpp"
+#include "tools/mysql/own_server.hpp"
 #include "tools/mysql/setup.hpp"
 #include "tools/mysql/steps.hpp"
 
@@ -43,23 +44,6 @@ namespace {
 
 constexpr Duration copy_timeout = 24h, report_every = 10s;
 
-/// Prints the agent's latest line from time to time.
-class Progress {
- public:
-  Result<void> look(const std::string& line) {
-    if (InterruptMark::is_set()) return Error{Errc::refused, "interrupted"};
-    if (line == shown_ || boot_time() - reported_ < report_every) return {};
-    reported_ = boot_time();
-    shown_ = line;
-    say(fmt::format("     {}\n", line));
-    return {};
-  }
-
- private:
-  Time reported_ = boot_time();
-  std::string shown_;
-};
-
 /// The empty datadir must have the mark of an incomplete copy, and has that of a complete one afterwards
 /// (datadir.hpp). Prints the progress. After an error or Ctrl-C, no process is left, and no node is asked for a
 /// copy.
@@ -68,8 +52,16 @@ Result<void> fetch_copy(const std::string& resource) {
   if (!request) return request.error();
   request->timeout = copy_timeout;
   const Command command{.argv = {request->agent.program, request->action}, .environment = environment_of(*request)};
-  Progress progress;
-  const auto ran = run_watched(command, [&](const std::string& line) { return progress.look(line); });
+  Time reported_at = boot_time();
+  std::string last_line;
+  const auto ran = run_watched(command, [&](const std::string& line) {
+    if (line != last_line && boot_time() - reported_at >= report_every) {
+      reported_at = boot_time();
+      last_line = line;
+      say(fmt::format("     {}\n", line));
+    }
+    return not_interrupted();
+  });
   if (ran && ran->code == 0) return {};
   // The agent withdraws its request itself, unless it was killed.
   const Environment env = process_environment();
@@ -86,13 +78,7 @@ using State = DataDir::State;
 constexpr Duration sync_timeout = 180s;
 constexpr std::uint64_t room_beside = 512ULL << 20;  // for the redo log, system tables and the relay log
 
-struct Joining {
-  SetupOptions options;
-  SetupNames names;
-  OwnServer server = {};
-  ClusterSeen cluster = {};
-  DropInSeen drop_in = {};
-  std::vector<OwnService> services = {}, before = {};
+struct Joining : SetupState {
   DataDir data = {};
   Login primary = {};
   std::string primary_version = {};
@@ -101,7 +87,7 @@ struct Joining {
   bool joined = false;                     // the cluster may already run an instance here
   bool replaced = false;                   // the listed copy was on another machine or a lost disk
   std::vector<std::string> old_logs = {};  // outside of the datadir, to be renamed
-  std::vector<std::string> faults = {}, differences = {};
+  std::vector<std::string> differences = {};
 };
 
 std::uint64_t free_bytes_for(std::string path) {
@@ -124,7 +110,7 @@ void check_cib(Joining& it) {
                     name, name == "db" ? "" : " " + name));
     return;
   }
-  const bool listed = std::ranges::find(cib.databases, it.cluster.self) != cib.databases.end();
+  const bool listed = has(cib.databases, it.cluster.self);
   const bool prepared = it.drop_in.ours && ::access(it.names.credentials_file().c_str(), F_OK) == 0 &&
                         check_datadir(it.server.settings.datadir).state != State::missing;
   it.joined = listed && prepared;
@@ -248,8 +234,7 @@ void check_data(Joining& it) {
   const std::string& datadir = it.server.settings.datadir;
   it.data = check_datadir(datadir);
   if (it.data.state != State::seeded) check_other_files(it);
-  const bool somebodys = it.data.state == State::in_use || it.data.state == State::strange;
-  if (!somebodys) return;
+  if (it.data.state != State::in_use && it.data.state != State::strange) return;
   const std::string what = it.data.state == State::in_use
                                ? fmt::format("'{}' contains databases: {}", datadir, join(it.data.databases, ", "))
                                : fmt::format("'{}' contains files, but no database", datadir);
@@ -262,29 +247,14 @@ void check_data(Joining& it) {
 }
 
 Joining prepare_joining(const SetupOptions& options, Log& log) {
-  Joining it{.options = options, .names = {options.resource}};
-  if (::geteuid() != 0) it.faults.emplace_back("this command needs root");
-  it.cluster = check_cluster(options, it.names, log);
-  it.server = check_server(it.names.credentials_file());
-  for (const auto* from : {&it.cluster.faults, &it.server.faults})
-    it.faults.insert(it.faults.end(), from->begin(), from->end());
-  if (!it.server.include_folder.empty()) {
-    it.drop_in = check_drop_in(it.server, options.resource);
-    if (!it.drop_in.fault.empty()) it.faults.push_back(it.drop_in.fault);
-  }
+  Joining it{check_setup(options, log)};
+  if (!it.drop_in.fault.empty()) it.faults.push_back(it.drop_in.fault);
   if (it.cluster.answers) check_cib(it);
   if (it.joined) return it;
-  if (const auto services = find_services())
-    it.services = *services;
-  else
-    it.faults.push_back(services.error().what);
-  it.before = services_before(it.drop_in, it.services);
+  check_services(it);
   if (!it.server.mariadb) return it;
   check_data(it);
-  const bool ours = std::ranges::any_of(it.services, [](const OwnService& each) { return each.active; });
-  if (it.server.pid && !ours && it.data.state != State::unfinished)
-    it.faults.push_back(fmt::format(
-        "the server is running (pid {}), but was not started by a service of this machine: stop it", *it.server.pid));
+  if (it.data.state != State::unfinished) check_started_by_service(it);
   if (it.cluster.cib.resource && is_primary(it.cluster.view)) check_primary(it);
   return it;
 }
@@ -319,12 +289,9 @@ std::vector<std::string> plan_of(const Joining& it) {
         "the cluster lists a copy on {} that does not exist on this machine: that entry is removed", it.cluster.self));
   plan.push_back(
       fmt::format("{}, which only root can read, gets the replication password", it.names.credentials_file()));
-  plan.push_back(fmt::format("{} makes the server listen on the network, with server-id {} and a binary log",
-                             it.drop_in.path, server_id_of(it.cluster.cib, it.cluster.self)));
-  std::vector<std::string> names;
-  for (const OwnService& each : it.services)
-    if (each.active || each.enabled) names.push_back(each.name);
-  if (!names.empty()) plan.push_back(fmt::format("{}: stopped and disabled", join(names, ", ")));
+  plan.push_back(drop_in_plan(it));
+  if (const std::string names = names_of(it.services); !names.empty())
+    plan.push_back(fmt::format("{}: stopped and disabled", names));
   plan.push_back(what_becomes_of_data(it));
   if (it.data.state != State::seeded)
     plan.push_back(fmt::format("all databases and accounts of {}, about {}, are copied to it while clients write",
@@ -398,7 +365,7 @@ Result<void> enter_cluster(const SetupNames& names, const std::string& self) {
     const auto cib = query_cib("/cib/configuration");
     if (!cib) return cib.error();
     const CibFacts now = read_cib(*cib, names);
-    const bool listed = std::ranges::find(now.databases, self) != now.databases.end();
+    const bool listed = has(now.databases, self);
     const std::size_t instances = now.databases.size() + (listed ? 0 : 1);
     if (listed && instances == reported) return {};
     reported = instances;
@@ -421,13 +388,6 @@ Result<void> seed_here(const Joining& it, Undo& undo, std::string& aside) {
   say(fmt::format("  - copied in {:.1f} s: {}\n", static_cast<double>(to_ms(boot_time() - begin)) / 1000,
                   check_datadir(it.server.settings.datadir).note));
   return {};
-}
-
-/// Otherwise the cluster would not start the database here before its failures expire.
-Result<void> forget_failures(const SetupNames& names, bool crmd) {
-  if (crmd) return run_command([&](ToolContext& here) { return control::cleanup(here, names.resource, ""); });
-  const auto forgotten = run_tool({"crm_resource", "--cleanup", "--resource", names.resource});
-  return forgotten ? Result<void>() : forgotten.error();
 }
 
 /// The cluster must start nothing here before there is a copy, and must forget its earlier attempts.
@@ -463,24 +423,16 @@ Result<void> prepare(const Joining& it, Undo& undo, std::string& aside) {
         return enter_cluster(it.names, it.cluster.self);
       },
   };
-  for (const auto& step : all) {
-    if (const auto go_on = not_interrupted(); !go_on) return go_on;
-    if (const auto done = step(); !done) return done;
-  }
+  if (const auto done = run_steps(all); !done) return done;
   say(fmt::format("  - the cluster runs '{}' on {}, too\n", it.names.clone(), it.cluster.self));
   return {};
-}
-
-bool follows(const MysqlView& view) {
-  const auto own = view.notices.find(view.self);
-  return own != view.notices.end() && own->second.kind == mysql::Notice::Kind::replica && own->second.streams;
 }
 
 /// A third database is a replica that the record does not name.
 bool is_whole(const MysqlView& view) {
   if (view.record.primary == view.self) return is_primary(view);
   return is_primary(view) && !is_stalled(view) && !view.record.in_sync.empty() &&
-         (view.record.in_sync == view.self || follows(view));
+         (view.record.in_sync == view.self || view.is_replicating(view.self));
 }
 
 /// A failure is not rolled back: the node has a complete copy, and the cluster knows it.
@@ -520,7 +472,6 @@ int act(const Joining& it, Log& log) {
   std::string aside;
   const auto done = prepare(it, undo, aside);
   if (!done) return take_back("join", done.error(), undo);
-  undo.forget();
   const int code = wait_for_sync(it, log);
   std::error_code problem;
   if (code == exit_code::ok && !aside.empty() && it.data.state == State::fresh)
@@ -552,10 +503,7 @@ int mysql_join(const SetupOptions& options) {
   if (!it.joined) {
     say(fmt::format("A replica of '{}' on {}, {} in {}:\n{}", it.names.resource, it.cluster.self, it.server.version,
                     it.server.settings.datadir, numbered(plan_of(it))));
-    if (!options.yes) {
-      complain("systole mysql join: dry run: nothing was changed; add --yes to apply\n");
-      return exit_code::needs_force;
-    }
+    if (!options.yes) return end_dry_run("join");
   }
   return act(it, log);
 }

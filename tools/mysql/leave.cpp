@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // `systole mysql leave` reverts `create` and `join`: the server keeps its data and belongs to its own service again.
 #include <fmt/format.h>
-#include <unistd.h>
 
 #include <algorithm>
 
@@ -13,9 +12,7 @@
 #include "agents/mysql/server/options.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/base/text.hpp"
-#include "common/os/child.hpp"
 #include "common/os/clock.hpp"
-#include "common/os/files.hpp"
 #include "common/os/interrupt.hpp"
 #include "tools/mysql/datadir.hpp"
 #include "tools/mysql/steps.hpp"
@@ -23,16 +20,10 @@
 namespace systole::tools {
 namespace {
 
-struct Leaving {
-  SetupOptions options;
-  SetupNames names;
-  OwnServer server = {};
-  ClusterSeen cluster = {};
-  DropInSeen drop_in = {};
+struct Leaving : SetupState {
   bool listed = false;  // the cluster may run an instance here
   bool events = false;  // scheduled events run on the cluster's primary
   bool last = false;    // no other node with a copy is online
-  std::vector<std::string> faults = {};
 };
 
 /// Another node must have the data before this copy leaves.
@@ -48,15 +39,9 @@ void check_others(Leaving& it) {
 }
 
 Leaving prepare_leaving(const SetupOptions& options, Log& log) {
-  Leaving it{.options = options, .names = {options.resource}};
-  if (::geteuid() != 0) it.faults.emplace_back("this command needs root");
-  it.cluster = check_cluster(options, it.names, log);
-  it.server = check_server(it.names.credentials_file());
-  for (const auto* from : {&it.cluster.faults, &it.server.faults})
-    it.faults.insert(it.faults.end(), from->begin(), from->end());
-  if (!it.server.include_folder.empty()) it.drop_in = check_drop_in(it.server, options.resource);
+  Leaving it{check_setup(options, log)};
   const std::vector<std::string>& databases = it.cluster.cib.databases;
-  it.listed = std::ranges::find(databases, it.cluster.self) != databases.end();
+  it.listed = has(databases, it.cluster.self);
   it.last = it.listed && std::ranges::none_of(databases, [&](const std::string& node) {
               return node != it.cluster.self && it.cluster.view.notices.contains(node);  // the node is online
             });
@@ -71,13 +56,6 @@ Leaving prepare_leaving(const SetupOptions& options, Log& log) {
         fmt::format("the server on {} does not belong to the cluster's '{}'", it.cluster.self, options.resource));
   if (it.listed && !it.last) check_others(it);
   return it;
-}
-
-std::string names_of(const std::vector<OwnService>& services) {
-  std::vector<std::string> names;
-  for (const OwnService& each : services)
-    if (each.active || each.enabled) names.push_back(each.name);
-  return join(names, ", ");
 }
 
 std::vector<std::string> plan_of(const Leaving& it) {
@@ -191,10 +169,7 @@ int mysql_leave(const SetupOptions& options) {
   if (!it.faults.empty()) return refuse("leave", it.faults);
   say(fmt::format("Database '{}' on {}, {} in {}:\n{}", it.names.resource, it.cluster.self, it.server.version,
                   it.server.settings.datadir, numbered(plan_of(it))));
-  if (!options.yes) {
-    complain("systole mysql leave: dry run: nothing was changed; add --yes to apply\n");
-    return exit_code::needs_force;
-  }
+  if (!options.yes) return end_dry_run("leave");
   const InterruptMark mark;
   const TerminalMayGo terminal;
   if (const auto done = act(it); !done) {

@@ -1,19 +1,21 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "tools/mysql/own_server.hpp"
-
 #include <fmt/format.h>
 #include <pwd.h>
 #include <signal.h>
 #include <unistd.h>
-
-#include "agents/kit/agent.hpp"
+#include <algorithm>
+#include <array>
+#include <filesystem>
 #include "agents/mysql/server/credentials.hpp"
 #include "agents/mysql/server/dialect.hpp"
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/server_config.hpp"
 #include "common/base/text.hpp"
+#include "common/client/manager.hpp"
 #include "common/os/child.hpp"
 #include "common/os/clock.hpp"
+#include "common/os/files.hpp"
 #include "common/os/subprocess.hpp"
 #include "tools/mysql/commands.hpp"
 #include "tools/mysql/dropin.hpp"
@@ -75,6 +77,65 @@ void take_control_account(OwnServer& server, const std::string& credentials) {
   if (found->replication.password) server.settings.replication.password = *found->replication.password;
 }
 
+/// Only texts and numbers, which both sides print alike.
+constexpr std::array<std::string_view, 13> compared{"max_connections",
+                                                    "innodb_buffer_pool_size",
+                                                    "innodb_log_file_size",
+                                                    "max_allowed_packet",
+                                                    "sql_mode",
+                                                    "character_set_server",
+                                                    "collation_server",
+                                                    "lower_case_table_names",
+                                                    "default_storage_engine",
+                                                    "wait_timeout",
+                                                    "interactive_timeout",
+                                                    "tmp_table_size",
+                                                    "innodb_lock_wait_timeout"};
+
+namespace fs = std::filesystem;
+
+// A large server takes minutes to write its pages to the disk.
+constexpr Duration service_timeout = 15min;
+constexpr std::array<std::string_view, 3> script_names{"mariadb", "mysql", "mysqld"};
+
+std::string script_of(std::string_view name) {
+  return fmt::format("/etc/init.d/{}", name);
+}
+
+bool systemd_runs() {
+  return ::access("/run/systemd/system", F_OK) == 0;
+}
+
+Result<void> must_run(const std::vector<std::string>& argv) {
+  const auto out = run_tool(argv, service_timeout);
+  return out ? Result<void>() : out.error();
+}
+
+bool starts_at_boot(std::string_view name) {
+  for (const char level : {'2', '3', '4', '5'}) {
+    std::error_code none;
+    for (const fs::directory_entry& entry : fs::directory_iterator(fmt::format("/etc/rc{}.d", level), none)) {
+      const std::string link = entry.path().filename();
+      if (link.size() > 3 && link.front() == 'S' && link.substr(3) == name) return true;
+    }
+  }
+  return false;
+}
+
+Result<std::vector<OwnService>> find_scripts() {
+  std::vector<OwnService> found;
+  for (const std::string_view name : script_names) {
+    if (::access(script_of(name).c_str(), X_OK) != 0) continue;
+    const auto status = run_child({script_of(name), "status"}, process_environment(), boot_time() + service_timeout);
+    if (!status) return status.error();
+    found.push_back({.kind = OwnService::Kind::script,
+                     .name = std::string(name),
+                     .active = status->code == 0,
+                     .enabled = starts_at_boot(name)});
+  }
+  return found;
+}
+
 }  // namespace
 
 OwnServer check_server(const std::string& credentials, const Environment& parameters) {
@@ -107,13 +168,6 @@ OwnServer check_server(const std::string& credentials, const Environment& parame
   return server;
 }
 
-std::function<Result<void>(const std::string&)> answers_to(Login login) {
-  return [login = std::move(login)](const std::string& socket) mutable {
-    login.socket = socket;
-    return MysqlClient(login).run("SELECT 1", tool_timeout);
-  };
-}
-
 Login control_login(const OwnServer& server) {
   return {.socket = server.settings.socket,
           .user = server.settings.control.user,
@@ -128,6 +182,119 @@ Result<void> end_left_server(const OwnServer& server) {
     if (!left->ended_by(Deadline::in(kill_timeout)))
       return Error{Errc::timeout, fmt::format("the server, pid {}, cannot be killed", left->pid())};
   }
+}
+
+ServerSettings printed_settings(std::string_view output) {
+  ServerSettings settings;
+  for (const std::string& line : split(output, '\n')) {
+    const std::size_t blank = line.find(' ');
+    std::string name = line.substr(0, blank);
+    std::ranges::replace(name, '-', '_');
+    if (blank != std::string::npos && std::ranges::find(compared, name) != compared.end())
+      settings[name] = trim(std::string_view(line).substr(blank));
+  }
+  return settings;
+}
+
+std::vector<std::string> differences(const ServerSettings& here, const ServerSettings& there, std::string_view node) {
+  std::vector<std::string> all;
+  for (const auto& [name, value] : there)
+    if (const auto own = here.find(name); own != here.end() && lower(own->second) != lower(value))
+      all.push_back(fmt::format("{} is {} on {} and {} here", name, value, node, own->second));
+  return all;
+}
+
+std::vector<std::string> compare_settings(const OwnServer& server, const MysqlClient& primary, std::string_view node) {
+  std::vector<std::string> names;
+  for (const std::string_view name : compared) names.push_back(sql_literal(name));
+  const auto rows = primary.ask(
+      fmt::format("SELECT LOWER(VARIABLE_NAME), VARIABLE_VALUE FROM information_schema.GLOBAL_VARIABLES WHERE "
+                  "VARIABLE_NAME IN ({})",
+                  join(names, ", ")),
+      tool_timeout);
+  const auto printed =
+      run_child({server.settings.binary, "--defaults-file=" + server.settings.config, "--verbose", "--help"},
+                process_environment(), boot_time() + tool_timeout);
+  if (!rows || !printed) return {};
+  ServerSettings there;
+  for (const auto& row : *rows)
+    if (row.size() == 2) there[row[0]] = row[1];
+  return differences(printed_settings(printed->out), there, node);
+}
+
+std::string describe(const OwnService& service) {
+  return fmt::format("{} {} {} {}", service.kind == OwnService::Kind::unit ? "unit" : "script", service.name,
+                     service.active ? "active" : "inactive", service.enabled ? "enabled" : "disabled");
+}
+
+std::optional<OwnService> parse_service(std::string_view text) {
+  const auto parts = words(text);
+  if (parts.size() != 4 || (parts[0] != "unit" && parts[0] != "script")) return {};
+  return OwnService{.kind = parts[0] == "unit" ? OwnService::Kind::unit : OwnService::Kind::script,
+                    .name = parts[1],
+                    .active = parts[2] == "active",
+                    .enabled = parts[3] == "enabled"};
+}
+
+std::vector<OwnService> parse_units(std::string_view shown) {
+  std::vector<OwnService> found;
+  OwnService unit;
+  bool loaded = false;
+  const auto take = [&] {
+    if (loaded && !unit.name.empty() && std::ranges::find(found, unit.name, &OwnService::name) == found.end())
+      found.push_back(unit);
+    unit = OwnService{};
+    loaded = false;
+  };
+  for (const std::string& line : split(shown, '\n')) {
+    if (trim(line).empty()) take();
+    const std::size_t equals = line.find('=');
+    if (equals == std::string::npos) continue;
+    const std::string name = line.substr(0, equals), value = line.substr(equals + 1);
+    if (name == "Id") unit.name = value;
+    if (name == "LoadState") loaded = value == "loaded";
+    if (name == "ActiveState") unit.active = value != "inactive" && value != "failed";
+    if (name == "UnitFileState") unit.enabled = value.starts_with("enabled");
+  }
+  take();
+  return found;
+}
+
+Result<std::vector<OwnService>> find_services() {
+  if (!systemd_runs()) return find_scripts();
+  std::vector<std::string> units{"mariadb.service", "mysql.service", "mysqld.service"};
+  // Sockets, two of which are in MariaDB's package, and units of the administrator may start the server again.
+  std::vector<std::string> triggers{"systemctl", "show", "--value", "--property=TriggeredBy"};
+  triggers.insert(triggers.end(), units.begin(), units.end());
+  const auto triggering = run_tool(triggers, service_timeout);
+  if (!triggering) return triggering.error();
+  for (const std::string& unit : words(*triggering)) units.push_back(unit);
+  std::vector<std::string> command{"systemctl", "show", "--property=Id,LoadState,ActiveState,UnitFileState"};
+  command.insert(command.end(), units.begin(), units.end());
+  const auto shown = run_tool(command, service_timeout);
+  if (!shown) return shown.error();
+  return parse_units(*shown);
+}
+
+Result<void> set_running(const OwnService& service, bool on) {
+  const char* const action = on ? "start" : "stop";
+  if (service.kind == OwnService::Kind::unit) return must_run({"systemctl", action, service.name});
+  return must_run({script_of(service.name), action});
+}
+
+Result<void> set_at_boot(const OwnService& service, bool on) {
+  if (service.kind == OwnService::Kind::unit) return must_run({"systemctl", on ? "enable" : "disable", service.name});
+  // Debian's program for the links of init scripts comes first, then Red Hat's.
+  const auto done = must_run({"update-rc.d", service.name, on ? "enable" : "disable"});
+  if (done || done.error().code != Errc::not_found) return done;
+  return must_run({"chkconfig", service.name, on ? "on" : "off"});
+}
+
+std::string names_of(const std::vector<OwnService>& services) {
+  std::vector<std::string> names;
+  for (const OwnService& each : services)
+    if (each.active || each.enabled) names.push_back(each.name);
+  return join(names, ", ");
 }
 
 }  // namespace systole::tools

@@ -2,15 +2,14 @@
 // The installed database server, as ocf:systole:mysql would find it: program, configuration and paths.
 #pragma once
 
-#include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
-
 #include "agents/mysql/failover/release.hpp"
-#include "agents/mysql/server/process.hpp"
 #include "agents/mysql/server/settings.hpp"
+#include "common/base/result.hpp"
 #include "tools/mysql/client.hpp"
 
 namespace systole::tools {
@@ -33,10 +32,48 @@ OwnServer check_server(const std::string& credentials, const Environment& parame
 /// The agent's own account.
 Login control_login(const OwnServer& server);
 
-/// For mysql::PrivateServer: checks whether the server on a socket accepts this login.
-std::function<Result<void>(const std::string&)> answers_to(Login login);
-
 /// Kills a server on this datadir that a killed run has left.
 Result<void> end_left_server(const OwnServer& server);
+
+// Compares settings that clients notice, before the first failover.
+
+using ServerSettings = std::map<std::string, std::string>;  // by the name of the variable, such as max_connections
+
+/// Parses `mariadbd --verbose --help`, which shows the values after a start.
+ServerSettings printed_settings(std::string_view output);
+
+/// Returns "max_connections is 200 on n1 and 151 here" for each difference. Settings that one side does not know are
+/// ignored.
+std::vector<std::string> differences(const ServerSettings& here, const ServerSettings& there, std::string_view node);
+
+/// Compares the primary with this node's configuration. Settings that cannot be queried are ignored.
+std::vector<std::string> compare_settings(const OwnServer& server, const MysqlClient& primary, std::string_view node);
+
+// The services that start a database server at boot and must be disabled in a cluster: systemd units, or init scripts
+// if systemd is not running.
+
+struct OwnService {
+  enum class Kind { unit, script } kind = Kind::unit;
+  std::string name;  // "mariadb.service", or "mariadb" for /etc/init.d/mariadb
+  bool active = false, enabled = false;
+  bool operator==(const OwnService&) const = default;
+};
+
+/// "unit mariadb.service active enabled".
+std::string describe(const OwnService& service);
+std::optional<OwnService> parse_service(std::string_view text);
+
+/// Parses the output of `systemctl show --property=Id,LoadState,ActiveState,UnitFileState UNIT…`. A unit with several
+/// names counts once; masked ones and those that are not installed are omitted.
+std::vector<OwnService> parse_units(std::string_view shown);
+
+Result<std::vector<OwnService>> find_services();
+
+/// These functions wait until the operation is complete, and succeed if nothing is to be done.
+Result<void> set_running(const OwnService& service, bool on);
+Result<void> set_at_boot(const OwnService& service, bool on);
+
+/// Returns the names of the services that are active or enabled, separated by commas.
+std::string names_of(const std::vector<OwnService>& services);
 
 }  // namespace systole::tools

@@ -4,7 +4,6 @@
 // the last it removes the old one. Each node derives the password from the cluster's key and the number of the round, a
 // node attribute.
 #include <fmt/format.h>
-#include <unistd.h>
 
 #include <algorithm>
 
@@ -15,9 +14,7 @@
 #include "common/base/exit_codes.hpp"
 #include "common/base/text.hpp"
 #include "common/net/local_network.hpp"
-#include "common/os/child.hpp"
 #include "common/os/clock.hpp"
-#include "common/os/files.hpp"
 #include "tools/mysql/steps.hpp"
 
 namespace systole::tools {
@@ -25,16 +22,11 @@ namespace {
 
 constexpr Duration apply_timeout = 5s, resync_timeout = 60s;
 
-struct Renewal {
-  SetupOptions options;
-  SetupNames names;
-  OwnServer server = {};
-  ClusterSeen cluster = {};
+struct Renewal : SetupState {
   std::string round = {};     // of the new password
   std::string password = {};  // the new one
   Login at_primary = {};      // with the new password
   bool tls = false;           // all servers support it
-  std::vector<std::string> faults = {};
 
   const std::string& primary() const { return cluster.view.record.primary; }
   bool leads() const { return primary() == cluster.self; }
@@ -87,12 +79,7 @@ void check_tls(Renewal& it) {
 }
 
 Renewal prepare_renewal(const SetupOptions& options, Log& log) {
-  Renewal it{.options = options, .names = {options.resource}};
-  if (::geteuid() != 0) it.faults.emplace_back("this command needs root");
-  it.cluster = check_cluster(options, it.names, log);
-  it.server = check_server(it.names.credentials_file());
-  for (const auto* from : {&it.cluster.faults, &it.server.faults})
-    it.faults.insert(it.faults.end(), from->begin(), from->end());
+  Renewal it{check_setup(options, log)};
   if (!it.faults.empty()) return it;
   if (!has(it.cluster.cib.databases, it.cluster.self))
     it.faults.push_back(fmt::format("the cluster runs no '{}' on {}", options.resource, it.cluster.self));
@@ -227,8 +214,7 @@ int go_over_to_it(const Renewal& it, Log& log) {
     if (const auto done = step(it); !done) return fail_with(done.error());
   const auto check_again = [&] { return check_database(it.names.resource, process_environment(), log); };
   const auto follows = await_cluster(it.names, resync_timeout, check_again, [&](const MysqlView& view) {
-    const auto own = view.notices.find(view.self);
-    return own != view.notices.end() && own->second.streams && !view.record.in_sync.empty() && !is_stalled(view);
+    return view.notice_of(view.self).streams && !view.record.in_sync.empty() && !is_stalled(view);
   });
   if (!follows) return fail_with(follows.error());
   if (const auto noted = note_round(it); !noted) return fail_with(noted.error());
@@ -261,8 +247,7 @@ int mysql_password(const SetupOptions& options) {
   if (!it.faults.empty()) return refuse("password", it.faults);
   if (!options.yes) {
     say(plan_of(it));
-    complain("systole mysql password: dry run: nothing was changed; add --yes to apply\n");
-    return exit_code::needs_force;
+    return end_dry_run("password");
   }
   return it.leads() ? begin_on_primary(it) : go_over_to_it(it, log);
 }

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "tools/mysql/reseed.hpp"
-
+// `systole mysql reseed`: its checks, and the request to the agent's helper.
 #include <fmt/format.h>
 
 #include "agents/mysql/record/helper_state.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/base/text.hpp"
-#include "common/os/child.hpp"
 #include "common/os/clock.hpp"
+#include "common/os/files.hpp"
+#include "tools/mysql/commands.hpp"
 #include "tools/mysql/setup.hpp"
 #include "tools/mysql/versions.hpp"
 
@@ -19,8 +19,8 @@ constexpr Duration answer_timeout = 3s;
 
 /// Whether the agent has found that this database cannot follow the primary.
 bool needs_copy(const MysqlView& view) {
-  const auto trouble = view.troubles.find(view.self);
-  const bool cannot_apply = trouble != view.troubles.end() && trouble->second.kind == mysql::Trouble::Kind::applier;
+  const auto fault = view.faults.find(view.self);
+  const bool cannot_apply = fault != view.faults.end() && fault->second.kind == mysql::Fault::Kind::applier;
   return cannot_apply || (view.rejoin && view.rejoin->needs_copy);
 }
 
@@ -53,8 +53,8 @@ Result<std::string> meaning_of_reseed(const MysqlView& view) {
                  fmt::format("there is no primary now, so the database of {} may be needed: see 'systole "
                              "mysql status'",
                              view.self)};
-  if (const auto trouble = mysql::trouble_of_primary(facts_of(view)))
-    return Error{Errc::refused, fmt::format("the database of {} may be needed: {}", view.self, trouble->why)};
+  if (const auto fault = mysql::fault_of_primary(facts_of(view)))
+    return Error{Errc::refused, fmt::format("the database of {} may be needed: {}", view.self, fault->why)};
   return fmt::format(
       "The database on {0} has no known fault. This command replaces it by a new copy of the one on {1}. Until the "
       "copy is complete, new writes are on {1} alone. The old database is kept beside the new one, in a directory that "
@@ -68,8 +68,7 @@ int reseed(ToolContext& here, const MysqlView& view, const MysqlOptions& options
     const std::string why = why_versions_forbid_reseed(with_versions(view), server_of(view.resource).mariadb);
     if (!why.empty()) return fail(here, reseed_tool, {Errc::refused, "nothing was changed: " + why});
   }
-  const auto reported = view.notices.find(view.self);
-  const bool runs = reported != view.notices.end() && reported->second.kind != mysql::Notice::Kind::down;
+  const bool runs = view.notice_of(view.self).kind != mysql::Notice::Kind::down;
   if (!runs && is_primary(view) && view.record.primary != view.self) {  // a server that does not start has no monitor
     SetupOptions setup = options.setup;
     setup.resource = view.resource;

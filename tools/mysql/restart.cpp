@@ -6,7 +6,6 @@
 
 #include <ctime>
 
-#include "agents/kit/agent.hpp"
 #include "cib/xml/resource_xml.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/client/manager.hpp"
@@ -21,8 +20,6 @@ namespace systole::tools {
 namespace {
 
 constexpr Duration stop_timeout = 180s, catch_up_timeout = 600s;
-
-using Look = std::function<MysqlView()>;
 
 /// Keeps the clone off one node while this object exists, but for at most ten minutes, in case this program is killed.
 class Ban {
@@ -58,32 +55,26 @@ class Ban {
   bool lifted_ = false;
 };
 
-bool has_stopped(const MysqlView& view, const std::string& node) {
-  const auto reported = view.notices.find(node);
-  return reported == view.notices.end() || reported->second.kind == mysql::Notice::Kind::down;
-}
-
 /// Returns whether the node is a replica again, and the primary has one in sync.
 bool is_back(const MysqlView& view, const std::string& node) {
-  const auto reported = view.notices.find(node);
-  return reported != view.notices.end() && reported->second.kind == mysql::Notice::Kind::replica &&
-         reported->second.streams && is_primary(view) && !is_stalled(view) && !view.record.in_sync.empty();
+  return view.is_replicating(node) && is_primary(view) && !is_stalled(view) && !view.record.in_sync.empty();
 }
 
-Result<void> restart_replica(const std::string& clone, const std::string& node, const Look& look) {
-  const SetupNames names{look().resource};
+Result<void> restart_replica(const std::string& clone, const std::string& node, const ViewReader& read_view) {
+  const SetupNames names{read_view().resource};
   const Time begin = boot_time();
   say(fmt::format("  - restarting the replica on {}\n", node));
   {
     Ban ban(clone, node);
     if (!ban.set()) return ban.set().error();
-    const auto stopped =
-        await_cluster(names, stop_timeout, look, [&](const MysqlView& view) { return has_stopped(view, node); });
+    const auto stopped = await_cluster(names, stop_timeout, read_view, [&](const MysqlView& view) {
+      return view.notice_of(node).kind == mysql::Notice::Kind::down;
+    });
     if (const auto lifted = ban.lift(); !lifted) return lifted;
     if (!stopped) return stopped;
   }
   const auto back = await_cluster(
-      names, catch_up_timeout, look, [&](const MysqlView& view) { return is_back(view, node); }, "start");
+      names, catch_up_timeout, read_view, [&](const MysqlView& view) { return is_back(view, node); }, "start");
   if (!back && back.error().code == Errc::refused)
     return Error{Errc::refused, fmt::format("the server on {0} does not start ({1}). Correct the cause there, for "
                                             "example in my.cnf, and run 'systole cleanup {2}'",
@@ -100,21 +91,22 @@ std::vector<std::string> replicas_of(const MysqlView& view) {
   return nodes;
 }
 
-Result<void> restart_all(ToolContext& here, const MysqlOptions& options, const std::string& clone, const Look& look) {
-  const MysqlView before = look();
+Result<void> restart_all(ToolContext& here, const MysqlOptions& options, const std::string& clone,
+                         const ViewReader& read_view) {
+  const MysqlView before = read_view();
   for (const std::string& node : replicas_of(before))
-    if (const auto done = restart_replica(clone, node, look); !done) return done;
-  const int switched = switch_over(here, options, look(), look);
+    if (const auto done = restart_replica(clone, node, read_view); !done) return done;
+  const int switched = switch_over(here, options, read_view(), read_view);
   say(here.out);
   here.out.clear();
   if (switched != exit_code::ok)
     return Error{Errc::refused, fmt::format("{} is still the primary and was not restarted", before.self)};
-  return restart_replica(clone, before.self, look);
+  return restart_replica(clone, before.self, read_view);
 }
 
 }  // namespace
 
-int mysql_restart(ToolContext& here, const MysqlOptions& options, const MysqlView& view, const Look& look) {
+int mysql_restart(ToolContext& here, const MysqlOptions& options, const MysqlView& view, const ViewReader& read_view) {
   const auto refuse_all = [&](const std::string& why) { return refuse("restart", {why}); };
   if (const auto target = switch_target(view, ""); !target) return refuse_all(target.error().what);
   if (view.self != view.record.primary)
@@ -123,13 +115,13 @@ int mysql_restart(ToolContext& here, const MysqlOptions& options, const MysqlVie
   const auto clone = clone_of(view.resource);
   if (!clone) return refuse_all(clone.error().what);
   const InterruptMark mark;
-  if (const auto done = restart_all(here, options, *clone, look); !done) {
+  if (const auto done = restart_all(here, options, *clone, read_view); !done) {
     here.err += fmt::format("systole mysql restart: {}\nThen run this command again: it restarts all servers.\n",
                             done.error().what);
     return InterruptMark::is_set() ? interrupted_exit_code : exit_code::error;
   }
-  here.out +=
-      fmt::format("\nAll servers of {} were restarted. {} is the primary now.\n", view.resource, look().record.primary);
+  here.out += fmt::format("\nAll servers of {} were restarted. {} is the primary now.\n", view.resource,
+                          read_view().record.primary);
   return exit_code::ok;
 }
 

@@ -15,7 +15,6 @@
 #include "common/client/tool.hpp"
 #include "common/config/cluster_conf.hpp"
 #include "common/config/key_file.hpp"
-#include "common/os/child.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"
 #include "common/os/interrupt.hpp"
@@ -105,7 +104,7 @@ ClusterSeen check_cluster(const SetupOptions& options, const SetupNames& names, 
     seen.faults.push_back(fmt::format("the state of the database is unknown: {}", seen.view.unknown->what));
   seen.self = seen.view.self;
   seen.address = address_of_self(options, names, seen, env);
-  if (std::ranges::find(seen.cib.nodes, seen.self) == seen.cib.nodes.end())
+  if (!has(seen.cib.nodes, seen.self))
     seen.faults.push_back(
         fmt::format("the cluster's configuration lists no node '{}' (it lists: {}); wait until this "
                     "node has joined",
@@ -191,6 +190,11 @@ int refuse(std::string_view verb, const std::vector<std::string>& faults) {
   complain(fmt::format("systole mysql {}: nothing was changed, because:\n", verb));
   for (const std::string& fault : faults) complain(fmt::format("  - {}\n", fault));
   return exit_code::error;
+}
+
+int end_dry_run(std::string_view verb) {
+  complain(fmt::format("systole mysql {}: dry run: nothing was changed; add --yes to apply\n", verb));
+  return exit_code::needs_force;
 }
 
 int take_back(std::string_view verb, const Error& why, Undo& undo) {

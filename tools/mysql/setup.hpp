@@ -9,7 +9,6 @@
 #pragma once
 
 #include <functional>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -19,7 +18,6 @@
 #include "common/net/local_network.hpp"
 #include "tools/mysql/commands.hpp"
 #include "tools/mysql/own_server.hpp"
-#include "tools/mysql/own_service.hpp"
 #include "tools/mysql/setup_cib.hpp"
 
 namespace systole::tools {
@@ -41,7 +39,6 @@ class Undo {
   }
   /// Returns false if a step could not be undone; that was reported.
   bool all();
-  void forget() { steps_.clear(); }
 
  private:
   struct Step {
@@ -61,8 +58,6 @@ inline constexpr std::string_view replication_user = "systole_replication";
 /// Returns statements that give an account of the replicas the privileges that it needs, and revoke those that earlier
 /// versions granted.
 std::string replication_rights(std::string_view account);
-/// For the socket of a server that is being prepared.
-inline constexpr const char* private_folder = "/run/systole-mysql";
 
 /// The local node, its cluster and the database in it.
 struct ClusterSeen {
@@ -95,6 +90,9 @@ std::string numbered(const std::vector<std::string>& lines);
 /// Prints the problems and returns the exit code.
 int refuse(std::string_view verb, const std::vector<std::string>& faults);
 
+/// Says that nothing was changed without --yes, and returns the exit code.
+int end_dry_run(std::string_view verb);
+
 /// Reports the error, undoes the earlier steps, and says whether all are undone. Returns the exit code.
 int take_back(std::string_view verb, const Error& why, Undo& undo);
 
@@ -110,7 +108,6 @@ int mysql_leave(const SetupOptions& options);
 /// Changes the replication password. Called on the primary first, then on each replica.
 int mysql_password(const SetupOptions& options);
 /// Called on the primary, after a change of the servers' configuration or programs.
-int mysql_restart(ToolContext& here, const MysqlOptions& options, const MysqlView& view,
-                  const std::function<MysqlView()>& look);
+int mysql_restart(ToolContext& here, const MysqlOptions& options, const MysqlView& view, const ViewReader& read_view);
 
 }  // namespace systole::tools

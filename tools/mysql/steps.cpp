@@ -9,7 +9,6 @@
 #include <filesystem>
 #include <set>
 
-#include "agents/kit/agent.hpp"
 #include "agents/kit/attributes.hpp"
 #include "agents/kit/values.hpp"
 #include "agents/mysql/record/helper_state.hpp"
@@ -21,12 +20,12 @@
 #include "agents/mysql/server/server_config.hpp"
 #include "common/base/text.hpp"
 #include "common/client/manager.hpp"
-#include "common/os/child.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"
 #include "common/os/interrupt.hpp"
 #include "common/os/staged_files.hpp"
 #include "services/control/commands.hpp"
+#include "tools/mysql/dropin.hpp"
 
 namespace systole::tools {
 namespace {
@@ -34,6 +33,8 @@ namespace {
 constexpr Duration start_timeout = 10min, end_timeout = 10min, idle_timeout = 180s, check_again = 250ms;
 constexpr int secret_mode = 0600, public_mode = 0644;
 constexpr std::string_view log_folder = "/var/log/mysql", log_rotation = "/etc/logrotate.d/mariadb";
+/// For the socket of a server that is being prepared.
+constexpr const char* private_folder = "/run/systole-mysql";
 
 /// Returns whether a read has failed without showing that there is nothing to read.
 bool is_unknown(const Result<std::string>& read) {
@@ -95,9 +96,9 @@ std::vector<OwnService> sockets_first(std::vector<OwnService> services) {
 Result<void> restore_services(const std::vector<OwnService>& wanted) {
   for (const OwnService& each : sockets_first(wanted)) {
     if (each.enabled)
-      if (const auto done = enable_service(each); !done) return done;
+      if (const auto done = set_at_boot(each, true); !done) return done;
     if (each.active)
-      if (const auto done = start_service(each); !done) return done;
+      if (const auto done = set_running(each, true); !done) return done;
   }
   return {};
 }
@@ -119,7 +120,7 @@ class Failures {
   void forget_old() {
     for (const SetupFailure& each : now()) said_.insert(each.operation + each.reason);
   }
-  std::optional<Error> look() {
+  std::optional<Error> check() {
     for (const SetupFailure& each : now()) {
       if (!said_.insert(each.operation + each.reason).second) continue;
       if (each.fatal || each.operation == must_succeed_)
@@ -146,18 +147,13 @@ class Failures {
 /// cluster then stop, a server that is started afterwards.
 Result<void> wait_for_end(bool crmd, const mysql::ServerPlace& place, const std::string& ip) {
   if (const auto idle = control::wait_until_idle(crmd, idle_timeout); !idle) return idle;
-  const auto ours = [&] {
-    const auto all = addresses_with_networks();
-    return std::ranges::find(all, ip, &LocalAddress::address) != all.end();
-  };
+  const auto ours = [&] { return has_address(addresses_with_networks(), ip); };
   const Time deadline = boot_time() + idle_timeout;
   while (!is_absent(mysql::ServerProcess::find(place)) || ours())
     if (!pause_for(100ms, deadline))
       return Error{Errc::timeout, "the server or its address is still active on this node"};
   return {};
 }
-
-}  // namespace
 
 DropInSeen check_drop_in(const OwnServer& server, const std::string& resource) {
   std::vector<std::string> files;
@@ -179,12 +175,64 @@ DropInSeen check_drop_in(const OwnServer& server, const std::string& resource) {
   return seen;
 }
 
-std::vector<OwnService> services_before(const DropInSeen& drop_in, const std::vector<OwnService>& now) {
-  if (drop_in.ours) return drop_in.services;
-  std::vector<OwnService> before = now;
+Result<void> forget_in_cluster(const std::string& resource, const std::string& node) {
+  const Environment env = process_environment();  // the others refer to it
+  const agents::Attributes attributes(env);
+  Log log;
+  const mysql::SharedRecord shared(env, log, resource);
+  const Time deadline = boot_time() + tool_timeout;
+  const auto notices = shared.notices(deadline);
+  if (!notices) return notices.error();
+  for (const auto& [each, notice] : *notices)
+    for (const std::string& name :
+         {mysql::notice_attribute(resource), mysql::fault_attribute(resource), "master-" + resource})
+      if (const auto gone = attributes.delete_transient(name, each, deadline); !gone) return gone;
+  const auto record = shared.read(deadline);
+  if (!record) return record.error();
+  return record->primary == node ? shared.remove(deadline) : Result<void>();
+}
+
+}  // namespace
+
+SetupState check_setup(const SetupOptions& options, Log& log) {
+  SetupState it{.options = options, .names = {options.resource}};
+  if (::geteuid() != 0) it.faults.emplace_back("this command needs root");
+  it.cluster = check_cluster(options, it.names, log);
+  it.server = check_server(it.names.credentials_file());
+  for (const auto* from : {&it.cluster.faults, &it.server.faults})
+    it.faults.insert(it.faults.end(), from->begin(), from->end());
+  if (!it.server.include_folder.empty()) it.drop_in = check_drop_in(it.server, options.resource);
+  return it;
+}
+
+void check_services(SetupState& it) {
+  if (const auto services = find_services())
+    it.services = *services;
+  else
+    it.faults.push_back(services.error().what);
+  it.before = it.drop_in.ours ? it.drop_in.services : it.services;
+  if (it.drop_in.ours) return;
   // If this machine replaces another one, the cluster may already have stopped the service's server.
-  for (OwnService& each : before) each.active = each.active || each.enabled;
-  return before;
+  for (OwnService& each : it.before) each.active = each.active || each.enabled;
+}
+
+void check_started_by_service(SetupState& it) {
+  if (it.server.pid && std::ranges::none_of(it.services, &OwnService::active))
+    it.faults.push_back(fmt::format(
+        "the server is running (pid {}), but was not started by a service of this machine: stop it", *it.server.pid));
+}
+
+std::string drop_in_plan(const SetupState& it) {
+  return fmt::format("{} makes the server listen on the network, with server-id {} and a binary log", it.drop_in.path,
+                     server_id_of(it.cluster.cib, it.cluster.self));
+}
+
+Result<void> run_steps(const std::vector<std::function<Result<void>()>>& steps) {
+  for (const auto& step : steps) {
+    if (const auto allowed = not_interrupted(); !allowed) return allowed;
+    if (const auto done = step(); !done) return done;
+  }
+  return {};
 }
 
 Result<void> SetupSteps::publish(const std::string& name, const std::string& node, const std::string& value) {
@@ -252,9 +300,9 @@ Result<void> SetupSteps::retire_services(const std::vector<OwnService>& now, con
     undo_.add(words_for_restoring(undo_to), [undo_to] { return restore_services(undo_to); });
   for (const OwnService& each : sockets_first(now)) {
     if (each.enabled)
-      if (const auto done = disable_service(each); !done) return done;
+      if (const auto done = set_at_boot(each, false); !done) return done;
     if (each.active)
-      if (const auto done = stop_service(each); !done) return done;
+      if (const auto done = set_running(each, false); !done) return done;
   }
   const Deadline deadline = Deadline::in(end_timeout);
   const mysql::ServerPlace place = server_.settings.place();
@@ -271,29 +319,32 @@ Result<void> SetupSteps::retire_services(const std::vector<OwnService>& now, con
   return {};
 }
 
-Result<void> await_cluster(const SetupNames& names, Duration limit, const std::function<MysqlView()>& look,
+Result<void> await_cluster(const SetupNames& names, Duration limit, const ViewReader& read_view,
                            const std::function<bool(const MysqlView&)>& reached, std::string_view must_succeed) {
   const Deadline deadline = Deadline::in(limit);
   Failures failures(names, must_succeed);
   failures.forget_old();
-  MysqlView view = look();
+  MysqlView view = read_view();
   while (!reached(view)) {
     if (const auto interrupted = not_interrupted(); !interrupted) return interrupted;
-    if (const auto fatal = failures.look()) return *fatal;
+    if (const auto fatal = failures.check()) return *fatal;
     if (!pause_for(check_again, deadline.at()))
       return Error{Errc::timeout, fmt::format("timed out after {} s{}\n{}", to_ms(limit) / 1000, failures.last(),
                                               mysql_status_text(view))};
-    view = look();
+    view = read_view();
   }
   return {};
 }
 
 Result<void> ask_privately(const OwnServer& server, const std::function<Result<void>(const MysqlClient&)>& ask) {
   Login login = control_login(server);
-  auto started = mysql::PrivateServer::start(server.settings, {.folder = private_folder,
-                                                               .answers = answers_to(login),
-                                                               .interrupted = InterruptMark::is_set,
-                                                               .timeout = start_timeout});
+  const auto answers = [&](const std::string& socket) {
+    login.socket = socket;
+    return MysqlClient(login).run("SELECT 1", tool_timeout);
+  };
+  auto started = mysql::PrivateServer::start(
+      server.settings,
+      {.folder = private_folder, .answers = answers, .interrupted = InterruptMark::is_set, .timeout = start_timeout});
   if (!started)
     return Error{started.error().code, fmt::format("cannot start the server to prepare it: {}", started.error().what)};
   login.socket = started->socket();
@@ -308,15 +359,14 @@ Result<void> unlist(const SetupNames& names, const std::string& self,
   const auto cib = query_cib("/cib/configuration");
   if (!cib) return cib.error();
   const CibFacts now = read_cib(*cib, names);
-  if (std::ranges::find(now.databases, self) != now.databases.end()) {
+  if (has(now.databases, self)) {
     const auto out = delete_from_cib(fmt::format("//expression[@id='{}']", names.expression(self)));
     if (!out) return out.error();
   }
   // Only now reduce the number of instances: while two run, the manager could stop the other one, the primary.
   if (const auto stopped = wait_until_stopped(); !stopped) return stopped;
   const auto left = std::ranges::count_if(now.databases, [&](const std::string& node) { return node != self; });
-  const auto set = modify_cib(instances_xml(names, static_cast<std::size_t>(left)));
-  return set ? Result<void>() : set.error();
+  return modify_cib(instances_xml(names, static_cast<std::size_t>(left)));
 }
 
 Result<void> leave_cluster(const SetupNames& names, const std::string& self, bool crmd,
@@ -333,27 +383,6 @@ Result<void> dissolve(const SetupNames& names, bool crmd, const mysql::ServerPla
     if (const auto gone = delete_from_cib(path); !gone) return gone.error();
   return wait_for_end(crmd, place, ip.value_or(""));
 }
-
-namespace {
-
-Result<void> forget_in_cluster(const std::string& resource, const std::string& node) {
-  const Environment env = process_environment();  // the others refer to it
-  const agents::Attributes attributes(env);
-  Log log;
-  const mysql::SharedRecord shared(env, log, resource);
-  const Time deadline = boot_time() + tool_timeout;
-  const auto notices = shared.notices(deadline);
-  if (!notices) return notices.error();
-  for (const auto& [each, notice] : *notices)
-    for (const std::string& name :
-         {mysql::notice_attribute(resource), mysql::trouble_attribute(resource), "master-" + resource})
-      if (const auto gone = attributes.delete_transient(name, each, deadline); !gone) return gone;
-  const auto record = shared.read(deadline);
-  if (!record) return record.error();
-  return record->primary == node ? shared.remove(deadline) : Result<void>();
-}
-
-}  // namespace
 
 Result<void> forget_records(const SetupNames& names, const mysql::Settings& settings, const std::string& node,
                             bool ended) {
@@ -387,6 +416,14 @@ Result<void> give_back(const SetupNames& names, const DropInSeen& drop_in, const
   if (const auto gone = remove_file(drop_in.path); !gone) return gone;
   say(fmt::format("  - {} removed\n", drop_in.path));
   return {};
+}
+
+Result<void> forget_failures(const SetupNames& names, bool crmd, const std::string& node) {
+  if (crmd) return run_command([&](ToolContext& here) { return control::cleanup(here, names.resource, node); });
+  std::vector<std::string> argv{"crm_resource", "--cleanup", "--resource", names.resource};
+  if (!node.empty()) argv.insert(argv.end(), {"--node", node});
+  const auto forgotten = run_tool(argv);
+  return forgotten ? Result<void>() : forgotten.error();
 }
 
 Result<void> not_interrupted() {

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "tools/mysql/dropin.hpp"
+#include "tools/mysql/own_server.hpp"
 #include "tools/mysql/setup.hpp"
 
 namespace systole::tools {
@@ -20,10 +20,29 @@ struct DropInSeen {
   std::vector<OwnService> services = {};  // what started the server before that run
   std::string fault = {};
 };
-DropInSeen check_drop_in(const OwnServer& server, const std::string& resource);
 
-/// Returns the services as they were before the first run.
-std::vector<OwnService> services_before(const DropInSeen& drop_in, const std::vector<OwnService>& now);
+/// What `create`, `join`, `leave` and `password` find before they change anything.
+struct SetupState {
+  SetupOptions options;
+  SetupNames names;
+  ClusterSeen cluster = {};
+  OwnServer server = {};
+  DropInSeen drop_in = {};
+  std::vector<OwnService> services = {}, before = {};  // now, and before the first run; see check_services()
+  std::vector<std::string> faults = {};
+};
+/// Checks the caller's rights, the cluster and the server, and reads the drop-in file.
+SetupState check_setup(const SetupOptions& options, Log& log);
+/// Sets `services` and `before`.
+void check_services(SetupState& it);
+/// Adds a fault if the server runs although no service of this machine has started it.
+void check_started_by_service(SetupState& it);
+
+/// Returns the line of the plan for SetupSteps::write_drop_in().
+std::string drop_in_plan(const SetupState& it);
+
+/// Runs the steps in order, until one fails or Ctrl-C is pressed.
+Result<void> run_steps(const std::vector<std::function<Result<void>()>>& steps);
 
 class SetupSteps {
  public:
@@ -48,7 +67,7 @@ class SetupSteps {
 
 /// Waits until `reached`, and prints each failure of an agent. Fails on a fatal one, on a timeout, and on Ctrl-C.
 /// The first failure of the operation `must_succeed` ends the wait.
-Result<void> await_cluster(const SetupNames& names, Duration timeout, const std::function<MysqlView()>& look,
+Result<void> await_cluster(const SetupNames& names, Duration timeout, const ViewReader& read_view,
                            const std::function<bool(const MysqlView&)>& reached, std::string_view must_succeed = {});
 
 /// Starts a stopped server that only this program can reach, runs `ask`, and stops it again.
@@ -71,6 +90,9 @@ Result<void> forget_records(const SetupNames& names, const mysql::Settings& sett
                             bool ended);
 /// Removes what SetupSteps wrote, and starts the original services.
 Result<void> give_back(const SetupNames& names, const DropInSeen& drop_in, const std::string& node);
+
+/// Lets the cluster start the database on the node before its failures expire. "" is all nodes.
+Result<void> forget_failures(const SetupNames& names, bool crmd, const std::string& node = {});
 
 /// Returns Errc::refused after Ctrl-C.
 Result<void> not_interrupted();

@@ -3,11 +3,9 @@
 
 #include <fmt/format.h>
 
-#include "agents/kit/agent.hpp"
 #include "cib/xml/cib_xml.hpp"
 #include "common/base/text.hpp"
 #include "common/client/manager.hpp"
-#include "common/os/child.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/interrupt.hpp"
 #include "common/os/subprocess.hpp"
@@ -29,10 +27,6 @@ constexpr Duration switch_timeout = 60s, switch_poll = 100ms;
 constexpr Duration order_lasts = 300s;
 /// Right after another switchover, or while a replica reconnects, obstacles soon disappear.
 constexpr Duration refusal_timeout = 5s;
-
-Error no_name(const std::string& resource) {
-  return {Errc::invalid, fmt::format("'{}' is not a valid resource name", resource)};
-}
 
 /// The cluster manager's constraint that moves the promoted instance.
 class Move {
@@ -90,10 +84,9 @@ bool leads(const MysqlView& view, const std::string& node) {
 
 }  // namespace
 
-bool await(const std::function<MysqlView()>& look, Time deadline,
-           const std::function<bool(const MysqlView&)>& reached) {
+bool await(const ViewReader& read_view, Time deadline, const std::function<bool(const MysqlView&)>& reached) {
   while (!InterruptMark::is_set()) {
-    if (reached(look())) return true;
+    if (reached(read_view())) return true;
     if (!pause_for(switch_poll, deadline)) return false;
   }
   return false;
@@ -136,7 +129,7 @@ std::string refusal_of_witness(const ToolContext& here) {
 
 Result<std::string> clone_of(const std::string& resource) {
   const auto literal = xpath_literal(resource);
-  if (!literal) return no_name(resource);
+  if (!literal) return Error{Errc::invalid, fmt::format("'{}' is not a valid resource name", resource)};
   const auto clone = query_cib(fmt::format("//clone[descendant::primitive[@id={}]]", *literal));
   if (!clone) return clone.error();
   const auto id = cib::select_first(*clone, "//clone", "id");
@@ -186,8 +179,7 @@ Result<std::string> switch_target(const MysqlView& view, const std::string& want
     return Error{Errc::refused, fmt::format("writers are waiting for {}: repair it first", record.in_sync)};
   if (const auto obstacle = mysql::obstacle_to_takeover(facts_of(view), view.resource, record.in_sync))
     return Error{Errc::refused, obstacle->why};
-  const auto replica = view.notices.find(record.in_sync);
-  if (replica == view.notices.end() || replica->second.kind != mysql::Notice::Kind::replica || !replica->second.streams)
+  if (!view.is_replicating(record.in_sync))
     return Error{Errc::refused,
                  fmt::format("{} does not receive the primary's changes, or cannot apply them", record.in_sync)};
   return record.in_sync;
@@ -217,15 +209,14 @@ Result<void> check_moment(const MysqlView& view, const std::string& target, bool
   return Error{Errc::refused, fit.error().what + " (--yes skips this check)"};
 }
 
-int switch_over(ToolContext& here, const MysqlOptions& options, MysqlView view,
-                const std::function<MysqlView()>& look) {
+int switch_over(ToolContext& here, const MysqlOptions& options, MysqlView view, const ViewReader& read_view) {
   const auto refuse = [&](const Error& error) {
     here.err += fmt::format("{}: not switched, nothing was changed: {}\n", switch_tool, error.what);
     return exit_code::error;
   };
   auto target = switch_target(view, options.to);
   if (!target && target.error().code == Errc::refused)
-    await(look, boot_time() + refusal_timeout, [&](const MysqlView& now) {
+    await(read_view, boot_time() + refusal_timeout, [&](const MysqlView& now) {
       view = now;
       target = switch_target(view, options.to);
       return bool(target);
@@ -250,10 +241,10 @@ int switch_over(ToolContext& here, const MysqlOptions& options, MysqlView view,
   auto reported = move->to(*target);
   while (!reported && !InterruptMark::is_set() && pause_for(switch_poll, begin + refusal_timeout))
     reported = move->to(*target);
-  const bool moved = reported && await(look, deadline, [&](const MysqlView& now) { return leads(now, *target); });
+  const bool moved = reported && await(read_view, deadline, [&](const MysqlView& now) { return leads(now, *target); });
   const Time arrived = boot_time();
   std::string in_sync;
-  const bool whole = moved && will_follow && await(look, deadline, [&](const MysqlView& now) {
+  const bool whole = moved && will_follow && await(read_view, deadline, [&](const MysqlView& now) {
                        in_sync = now.record.in_sync;
                        return is_switched(now, *target);
                      });
@@ -263,7 +254,7 @@ int switch_over(ToolContext& here, const MysqlOptions& options, MysqlView view,
     here.err += fmt::format("{}: cannot remove the constraint that moves the primary. Remove it with '{}': {}\n",
                             switch_tool, move->command_to_take_back(), back.error().what);
   if (!moved) {
-    const MysqlView now = look();
+    const MysqlView now = read_view();
     if (is_cut_off(here)) {
       here.err += fmt::format(
           "{}: {} is not part of the cluster at the moment ('systole status' says why), so the outcome is not known "
@@ -286,10 +277,9 @@ int switch_over(ToolContext& here, const MysqlOptions& options, MysqlView view,
   return exit_code::error;
 }
 
-int mysql_switch(ToolContext& here, const MysqlOptions& options, const MysqlView& view,
-                 const std::function<MysqlView()>& look) {
+int mysql_switch(ToolContext& here, const MysqlOptions& options, const MysqlView& view, const ViewReader& read_view) {
   const std::string why = options.yes ? "" : why_versions_forbid_switch(with_versions(view), options.to);
-  if (why.empty()) return switch_over(here, options, view, look);
+  if (why.empty()) return switch_over(here, options, view, read_view);
   here.err += fmt::format("{}: not switched, nothing was changed: {} (--yes skips this check)\n", switch_tool, why);
   return exit_code::error;
 }

@@ -31,14 +31,13 @@ std::string refusal_of_witness(const ToolContext& here);
 /// Returns the id of the clone that contains the resource.
 Result<std::string> clone_of(const std::string& resource);
 
-/// Looks again and again until `reached` returns true. Returns false after Ctrl-C or at the deadline.
-bool await(const std::function<MysqlView()>& look, Time deadline, const std::function<bool(const MysqlView&)>& reached);
+/// Polls until `reached` returns true. Returns false after Ctrl-C or at the deadline.
+bool await(const ViewReader& read_view, Time deadline, const std::function<bool(const MysqlView&)>& reached);
 
 /// Returns exit code 1 if the switchover failed or is not complete; the last line then says where the primary is.
-int switch_over(ToolContext& here, const MysqlOptions& options, MysqlView view, const std::function<MysqlView()>& look);
+int switch_over(ToolContext& here, const MysqlOptions& options, MysqlView view, const ViewReader& read_view);
 
 /// The command: it also refuses to make the present primary a replica of a newer series.
-int mysql_switch(ToolContext& here, const MysqlOptions& options, const MysqlView& view,
-                 const std::function<MysqlView()>& look);
+int mysql_switch(ToolContext& here, const MysqlOptions& options, const MysqlView& view, const ViewReader& read_view);
 
 }  // namespace systole::tools

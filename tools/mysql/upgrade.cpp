@@ -6,8 +6,6 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include <algorithm>
-
 #include "agents/kit/attributes.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/base/text.hpp"
@@ -50,19 +48,13 @@ std::string why_packages_are_busy() {
   return {};
 }
 
-/// Takes an attribute or property that does not exist for false.
-Result<bool> is_switched_on(const Result<std::string>& value) {
-  if (!value && value.error().code != Errc::not_found) return value.error();
-  return value && parse_bool(*value).value_or(false);
-}
-
 class Upgrade {
  public:
-  Upgrade(ToolContext& here, const MysqlOptions& options, const std::function<MysqlView()>& look)
-      : here_(here), options_(options), look_(look) {}
+  Upgrade(ToolContext& here, const MysqlOptions& options, const ViewReader& read_view)
+      : here_(here), options_(options), read_view_(read_view) {}
 
   Result<UpgradeFacts> gather() {
-    UpgradeFacts facts{.view = look_(), .begin = options_.begin};
+    UpgradeFacts facts{.view = read_view_(), .begin = options_.begin};
     names_ = {facts.view.resource};
     self_ = facts.view.self;
     if (facts.view.unknown) return *facts.view.unknown;
@@ -76,7 +68,7 @@ class Upgrade {
       if (!on) return on.error();
       if (*on) facts.standby.insert(node);
     }
-    const auto maintenance = is_switched_on(attributes_.property("maintenance-mode", "", boot_time() + tool_timeout));
+    const auto maintenance = is_in_maintenance(env_, boot_time() + tool_timeout);
     if (!maintenance) return maintenance.error();
     facts.view.maintenance = *maintenance;
     facts.view = with_versions(std::move(facts.view));
@@ -108,23 +100,18 @@ class Upgrade {
   }
 
  private:
-  static mysql::Notice own_notice(const MysqlView& view) {
-    const auto reported = view.notices.find(view.self);
-    return reported == view.notices.end() ? mysql::Notice{} : reported->second;
-  }
-
   /// A third database follows without being in sync.
   static bool has_caught_up(const MysqlView& view) {
     if (!is_primary(view) || view.record.primary == view.self) return is_primary(view);
-    const mysql::Notice own = own_notice(view);
+    const mysql::Notice own = view.notice_of(view.self);
     return own.streams && own.behind_s == 0 && !is_stalled(view) && !view.record.in_sync.empty();
   }
 
   /// A replica that needs a copy gets it by itself, but only from a primary of its own series.
   Result<void> catch_up() const {
     std::string hopeless;
-    const auto ended = await_cluster(names_, follow_timeout, look_, [&](const MysqlView& view) {
-      if (const std::string lacks = own_notice(view).why_incomplete; !lacks.empty() && is_primary(view))
+    const auto ended = await_cluster(names_, follow_timeout, read_view_, [&](const MysqlView& view) {
+      if (const std::string lacks = view.notice_of(view.self).why_incomplete; !lacks.empty() && is_primary(view))
         if (const auto why =
                 mysql::why_no_copy(mysql::releases_of(facts_of(with_versions(view))), self_, view.record.primary);
             !why.empty())
@@ -137,7 +124,7 @@ class Upgrade {
   Result<void> hand_over() {
     MysqlOptions checked = options_;
     checked.yes = false;  // it would skip the checks of the switchover
-    const int code = switch_over(here_, checked, look_(), look_);
+    const int code = switch_over(here_, checked, read_view_(), read_view_);
     say(std::exchange(here_.out, ""));
     complain(std::exchange(here_.err, ""));
     return code == exit_code::ok ? Result<void>() : Error{Errc::refused, "the switchover is not complete"};
@@ -161,8 +148,8 @@ class Upgrade {
     if (!services) return services.error();
     for (const OwnService& each : *services) {
       if (!each.enabled && !each.active) continue;
-      if (auto done = disable_service(each); !done) return done;
-      if (auto done = stop_service(each); !done) return done;
+      if (auto done = set_at_boot(each, false); !done) return done;
+      if (auto done = set_running(each, false); !done) return done;
       say(fmt::format("    {}: stopped and disabled, because the cluster starts the server\n", each.name));
     }
     return {};
@@ -171,26 +158,20 @@ class Upgrade {
   Result<void> enter_standby() const {
     if (auto set = set_standby(true); !set) return set;
     const auto has_stopped = [&](const MysqlView& view) {
-      return own_notice(view).kind == mysql::Notice::Kind::down &&
+      return view.notice_of(view.self).kind == mysql::Notice::Kind::down &&
              is_absent(mysql::ServerProcess::find(server_.settings.place()));
     };
-    if (auto stopped = await_cluster(names_, standby_timeout, look_, has_stopped); !stopped) return stopped;
+    if (auto stopped = await_cluster(names_, standby_timeout, read_view_, has_stopped); !stopped) return stopped;
     if (auto idle = control::wait_until_idle(crmd_, standby_timeout); !idle) return idle;  // the node's other resources
     return retire_services();
   }
 
-  Result<void> forget_failures() const {
-    if (crmd_) return run_command([&](ToolContext& here) { return control::cleanup(here, names_.resource, self_); });
-    const auto done = run_tool({"crm_resource", "--cleanup", "--resource", names_.resource, "--node", self_});
-    return done ? Result<void>() : done.error();
-  }
-
   Result<void> leave_standby() const {
     if (auto retired = retire_services(); !retired) return retired;
-    if (auto forgotten = forget_failures(); !forgotten) return forgotten;
+    if (auto forgotten = forget_failures(names_, crmd_, self_); !forgotten) return forgotten;
     if (auto set = set_standby(false); !set) return set;
-    const auto runs = [](const MysqlView& view) { return own_notice(view).release.running.has_value(); };
-    const auto started = await_cluster(names_, standby_timeout, look_, runs, "start");
+    const auto runs = [](const MysqlView& view) { return view.notice_of(view.self).release.running.has_value(); };
+    const auto started = await_cluster(names_, standby_timeout, read_view_, runs, "start");
     if (started || InterruptMark::is_set()) return started;
     return Error{started.error().code,
                  fmt::format("the server does not start ({}). Correct the cause, such as an option in my.cnf that "
@@ -207,13 +188,13 @@ class Upgrade {
     if (!ran) return ran.error();
     if (ran->code != 0) return Error{Errc::io, "the tables were not upgraded: " + io::exit_reason_of(ran->err)};
     // The next node decides by what this one publishes.
-    const auto is_reported = [](const MysqlView& view) { return !own_notice(view).release.old_tables; };
-    return await_cluster(names_, report_timeout, look_, is_reported);
+    const auto is_reported = [](const MysqlView& view) { return !view.notice_of(view.self).release.old_tables; };
+    return await_cluster(names_, report_timeout, read_view_, is_reported);
   }
 
   ToolContext& here_;
   const MysqlOptions& options_;
-  const std::function<MysqlView()>& look_;
+  const ViewReader& read_view_;
   const Environment env_ = process_environment();
   const agents::Attributes attributes_{env_};
   const bool crmd_ = crmd_answers();
@@ -244,11 +225,11 @@ std::string step_in_words(UpgradeStep step, const UpgradeFacts& facts) {
 
 }  // namespace
 
-int mysql_upgrade(ToolContext& here, const MysqlOptions& options, const std::function<MysqlView()>& look) {
+int mysql_upgrade(ToolContext& here, const MysqlOptions& options, const ViewReader& read_view) {
   if (::geteuid() != 0) return refuse("upgrade", {"this command needs root"});
   const auto lock = lock_setup();
   if (!lock) return refuse("upgrade", {lock.error().what});
-  Upgrade upgrade(here, options, look);
+  Upgrade upgrade(here, options, read_view);
   auto facts = upgrade.gather();
   const auto plan = facts ? plan_upgrade(*facts) : facts.error();
   if (!plan) return refuse("upgrade", {plan.error().what});
@@ -256,8 +237,7 @@ int mysql_upgrade(ToolContext& here, const MysqlOptions& options, const std::fun
   for (const UpgradeStep step : plan->steps) steps.push_back(step_in_words(step, *facts));
   if (!steps.empty() && !options.yes) {
     say(fmt::format("The next steps of the upgrade of {}:\n{}", facts->view.resource, numbered(steps)));
-    complain("systole mysql upgrade: dry run: nothing was changed; add --yes to apply\n");
-    return exit_code::needs_force;
+    return end_dry_run("upgrade");
   }
   const InterruptMark mark;
   const TerminalMayGo terminal;

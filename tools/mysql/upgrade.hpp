@@ -8,7 +8,6 @@
 // upgrade looks like one after it.
 #pragma once
 
-#include <functional>
 #include <optional>
 #include <set>
 #include <string>
@@ -47,6 +46,6 @@ Result<UpgradePlan> plan_upgrade(const UpgradeFacts& facts);
 /// Says what the administrator does next, once the steps of the plan are complete. A pure function.
 std::string after_upgrade_steps(const UpgradeFacts& facts, const UpgradePlan& plan);
 
-int mysql_upgrade(ToolContext& here, const MysqlOptions& options, const std::function<MysqlView()>& look);
+int mysql_upgrade(ToolContext& here, const MysqlOptions& options, const ViewReader& read_view);
 
 }  // namespace systole::tools

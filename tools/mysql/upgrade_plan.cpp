@@ -130,10 +130,9 @@ class UpgradePlanner {
   /// Returns the plan if the clients can do without this node's server, with a switchover first if it is the primary.
   Result<UpgradePlan> take_out(UpgradePlan plan) const {
     if (!leads()) {
-      if (!is_primary(view_) || is_stalled(view_) || mysql::trouble_of_primary(facts_of(view_)))
+      if (!is_primary(view_) || is_stalled(view_) || mysql::fault_of_primary(facts_of(view_)))
         return refusal("the primary does not work now, so {} may be needed: see 'systole mysql status'", view_.self);
-      const auto own = view_.notices.find(view_.self);
-      if (facts_.begin && own != view_.notices.end() && !own->second.why_incomplete.empty() &&
+      if (facts_.begin && !view_.notice_of(view_.self).why_incomplete.empty() &&
           mysql::why_no_copy(releases_, view_.self, view_.record.primary).empty())
         return refusal("{} needs a new copy, which it cannot get after an upgrade: see 'systole mysql status'",
                        view_.self);

@@ -36,6 +36,7 @@ MysqlView with_versions(MysqlView view) {
   for (auto& [node, notice] : view.notices) {
     if (notice.kind == mysql::Notice::Kind::down || notice.release.running || view.cut_off) continue;
     if (!server) server = server_of(view.resource);
+    if (server->settings.binary.empty()) break;  // the resource's parameters are unknown
     if (const auto text = ask_version(view, node, *server)) notice.release.running = mysql::parse_version(*text);
   }
   return view;

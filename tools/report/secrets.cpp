@@ -39,18 +39,8 @@ std::string without_patterns(std::string text) {
   return text;
 }
 
-/// The set that contains a value may say what it is.
-bool is_harmless_value(const xmlNode* element, const std::string& value) {
-  namespace xml = cib::xml;
-  if (xml::is_element(element, "expression"))
-    return xml::text_of(element, "value-source") == "param" || is_harmless(xml::text_of(element, "attribute"), value);
-  if (!xml::is_element(element, "nvpair")) return false;
-  static const RE2 record(R"((?:[a-z]+=[\w.,:-]* ?)+)", any_bytes);
-  const bool is_record = xml::is_element(element->parent, "cluster_property_set") &&
-                         xml::text_of(element->parent, "id") == "systole-lineage";
-  return is_harmless(xml::text_of(element, "name"), value) || (is_record && RE2::FullMatch(value, record)) ||
-         (xml::is_element(element->parent, "utilization") && is_quantity(value));
-}
+// The lists of what a report may show. Everything else counts as a secret.
+// In the lists, a blank separates two names, and "-" also stands for "_".
 
 constexpr const char* quantity = R"([+-]?(?:\d+(?:\.\d+)?(?:ms|msec|s|sec|m|min|h|hr|[KMG]i?B?|%)?|INFINITY))";
 
@@ -120,6 +110,45 @@ struct Rule {
   Names names;
   RE2 values;
 };
+
+/// Returns whether the name is known, and the value has the form that belongs to it. The name is that of a parameter,
+/// a property, a node attribute, a server's option or a word of cluster.conf.
+bool is_harmless(std::string_view name, std::string_view value) {
+  static const std::array<Rule, 5> rules{{
+      {".*", "(?i)|[01]|true|false|yes|no|on|off"},
+      {quantities, quantity},
+      {single_words, R"([\w.+-]+)"},
+      {hosts, R"((?:(?:[\w.*-]+|[0-9a-fA-F:.\[\]]+)(?::\d+|/\d+)?(?:[ ,;]+|$))+)"},
+      {paths, R"(/[\w./+-]*)"},
+  }};
+  return std::ranges::any_of(
+      rules, [&](const Rule& rule) { return RE2::FullMatch(std::string(value), rule.values) && rule.names.has(name); });
+}
+
+/// Returns whether every value of this XML attribute of the CIB may be shown. They are names, numbers and fixed words.
+bool is_harmless_attribute(std::string_view name) {
+  static const Names known(attributes);
+  return known.has(name);
+}
+
+/// Returns whether it is a number, perhaps with a unit.
+bool is_quantity(std::string_view value) {
+  static const RE2 form(quantity, RE2::Latin1);
+  return RE2::FullMatch(std::string(value), form);
+}
+
+/// The set that contains a value may say what it is.
+bool is_harmless_value(const xmlNode* element, const std::string& value) {
+  namespace xml = cib::xml;
+  if (xml::is_element(element, "expression"))
+    return xml::text_of(element, "value-source") == "param" || is_harmless(xml::text_of(element, "attribute"), value);
+  if (!xml::is_element(element, "nvpair")) return false;
+  static const RE2 record(R"((?:[a-z]+=[\w.,:-]* ?)+)", any_bytes);
+  const bool is_record = xml::is_element(element->parent, "cluster_property_set") &&
+                         xml::text_of(element->parent, "id") == "systole-lineage";
+  return is_harmless(xml::text_of(element, "name"), value) || (is_record && RE2::FullMatch(value, record)) ||
+         (xml::is_element(element->parent, "utilization") && is_quantity(value));
+}
 
 }  // namespace
 
@@ -233,30 +262,6 @@ std::string Secrets::clean_text(std::string text) const {
     RE2::GlobalReplace(&text, RE2(RE2::QuoteMeta(secret) + (is_word ? "\\b" : ""), any_bytes), hidden);
   }
   return without_values(without_patterns(std::move(text)));
-}
-
-// In the lists, a blank separates two names, and "-" also stands for "_".
-
-bool is_harmless(std::string_view name, std::string_view value) {
-  static const std::array<Rule, 5> rules{{
-      {".*", "(?i)|[01]|true|false|yes|no|on|off"},
-      {quantities, quantity},
-      {single_words, R"([\w.+-]+)"},
-      {hosts, R"((?:(?:[\w.*-]+|[0-9a-fA-F:.\[\]]+)(?::\d+|/\d+)?(?:[ ,;]+|$))+)"},
-      {paths, R"(/[\w./+-]*)"},
-  }};
-  return std::ranges::any_of(
-      rules, [&](const Rule& rule) { return RE2::FullMatch(std::string(value), rule.values) && rule.names.has(name); });
-}
-
-bool is_harmless_attribute(std::string_view name) {
-  static const Names known(attributes);
-  return known.has(name);
-}
-
-bool is_quantity(std::string_view value) {
-  static const RE2 form(quantity, RE2::Latin1);
-  return RE2::FullMatch(std::string(value), form);
 }
 
 }  // namespace systole::tools

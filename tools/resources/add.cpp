@@ -7,7 +7,6 @@
 #include <algorithm>
 
 #include "cib/model/lasting.hpp"
-#include "cib/xml/cib_xml.hpp"
 #include "cib/xml/resource_xml.hpp"
 #include "common/base/text.hpp"
 #include "health/failures.hpp"
@@ -115,15 +114,15 @@ const cib::Primitive* owner_of(const cib::Configuration& configuration, const st
 Result<std::vector<std::string>> constraints_of(const cib::Configuration& configuration, const ResourceId& id) {
   std::vector<std::string> ids;
   std::string in_set;
-  const auto look = [&](const std::string& constraint, const std::vector<cib::ResourceSet>& sets, bool named) {
+  const auto check = [&](const std::string& constraint, const std::vector<cib::ResourceSet>& sets, bool named) {
     if (named) ids.push_back(constraint);
     for (const cib::ResourceSet& set : sets)
       if (std::ranges::find(set.members, id) != set.members.end()) in_set = constraint;
   };
-  for (const cib::Location& each : configuration.locations) look(each.id, each.sets, each.resource == id);
+  for (const cib::Location& each : configuration.locations) check(each.id, each.sets, each.resource == id);
   for (const cib::Colocation& each : configuration.colocations)
-    look(each.id, each.sets, each.resource == id || each.with == id);
-  for (const cib::Order& each : configuration.orders) look(each.id, each.sets, each.first == id || each.then == id);
+    check(each.id, each.sets, each.resource == id || each.with == id);
+  for (const cib::Order& each : configuration.orders) check(each.id, each.sets, each.first == id || each.then == id);
   if (in_set.empty()) return ids;
   return Error{Errc::invalid,
                fmt::format("the constraint '{}' names {} together with other resources; change it with cibadmin first",

@@ -2,12 +2,11 @@
 // Names in the JSON output must not change; new ones may be added.
 #include "tools/status/commands.hpp"
 #include <fmt/format.h>
-#include <cmath>
 #include <ctime>
 #include "common/base/text.hpp"
 #include "common/client/json.hpp"
 #include "common/os/local_time.hpp"
-#include "common/wire/codec.hpp"
+#include "health/incidents.hpp"
 #include "health/status.hpp"
 #include "services/control/commands.hpp"
 
@@ -15,6 +14,8 @@ namespace systole::tools {
 namespace {
 
 namespace ipc = wire::ipc;
+using wire::ChronicleEntry;
+using wire::Happened;
 
 std::string round_trip_text(const ipc::LinkInfo& link) {
   if (!link.round_trip) return "-";
@@ -34,37 +35,13 @@ std::string line(std::string_view peer, std::size_t index, const ipc::LinkInfo& 
                      age(link.lasts_ms), loss, round_trip_text(link), link.flaps);
 }
 
-}  // namespace
-
-using wire::ChronicleEntry;
-using wire::Happened;
-
-std::optional<std::int64_t> parse_since(const std::string& text, std::int64_t now_ms) {
-  const std::time_t now = now_ms / 1000;
-  std::tm day{};
-  ::localtime_r(&now, &day);
-  day.tm_hour = day.tm_min = day.tm_sec = 0;
-  day.tm_isdst = -1;
-  const auto at = [](std::tm parts) { return std::int64_t{::mktime(&parts)} * 1000; };
-  if (text == "today") return at(day);
-  if (text == "yesterday") {
-    --day.tm_mday;
-    return at(day);
-  }
-  for (const char* const form : {"%Y-%m-%d %H:%M:%S", "%Y-%m-%d %H:%M", "%Y-%m-%d", "%H:%M:%S", "%H:%M"}) {
-    std::tm parts = day;
-    const char* const end = ::strptime(text.c_str(), form, &parts);
-    if (end != nullptr && *end == '\0') return at(parts);
-  }
-  if (const auto ago = parse_duration(text)) return now_ms - to_ms(*ago);
-  return std::nullopt;
+std::string links_json(const ipc::ClusterInfo& cluster) {
+  Json peers = Json::array();
+  for (const ipc::NodeInfo& node : cluster.nodes)
+    if (node.name != cluster.self)
+      peers.push_back({{"name", node.name}, {"up", node.up}, {"links", array(node.links, health::link_json)}});
+  return printed({{"cluster", cluster.cluster}, {"self", cluster.self}, {"peers", peers}});
 }
-
-std::string invalid_since(const std::string& text) {
-  return fmt::format("--since: '{}' is not a time. Examples: yesterday, 2h, 03:00, '2026-12-19 03:00'", text);
-}
-
-namespace {
 
 std::string_view name_of(Happened what) {
   switch (what) {
@@ -96,9 +73,9 @@ std::string_view name_of(Happened what) {
       return "recovered";
     case Happened::configured:
       return "configured";
-    case Happened::trouble:
+    case Happened::problem:
       return "trouble";
-    case Happened::trouble_over:
+    case Happened::problem_over:
       return "trouble-over";
     case Happened::reported:
       return "told";
@@ -120,6 +97,31 @@ Json entry_json(const ChronicleEntry& entry) {
 }
 
 }  // namespace
+
+std::optional<std::int64_t> parse_since(const std::string& text, std::int64_t now_ms) {
+  const std::time_t now = now_ms / 1000;
+  std::tm day{};
+  ::localtime_r(&now, &day);
+  day.tm_hour = day.tm_min = day.tm_sec = 0;
+  day.tm_isdst = -1;
+  const auto at = [](std::tm parts) { return std::int64_t{::mktime(&parts)} * 1000; };
+  if (text == "today") return at(day);
+  if (text == "yesterday") {
+    --day.tm_mday;
+    return at(day);
+  }
+  for (const char* const form : {"%Y-%m-%d %H:%M:%S", "%Y-%m-%d %H:%M", "%Y-%m-%d", "%H:%M:%S", "%H:%M"}) {
+    std::tm parts = day;
+    const char* const end = ::strptime(text.c_str(), form, &parts);
+    if (end != nullptr && *end == '\0') return at(parts);
+  }
+  if (const auto ago = parse_duration(text)) return now_ms - to_ms(*ago);
+  return std::nullopt;
+}
+
+std::string invalid_since(const std::string& text) {
+  return fmt::format("--since: '{}' is not a time. Examples: yesterday, 2h, 03:00, '2026-12-19 03:00'", text);
+}
 
 int events(ToolContext& here, const EventsOptions& options, std::int64_t now_ms) {
   const auto since = parse_since(options.since, now_ms);
@@ -145,8 +147,6 @@ int events(ToolContext& here, const EventsOptions& options, std::int64_t now_ms)
   return exit_code::ok;
 }
 
-// Names in the JSON output must not change; new ones may be added.
-
 std::string links_text(const ipc::ClusterInfo& cluster) {
   std::string text = fmt::format("{:<12} {:>4}  {:<22} {:<5} {:>10} {:>8}  {:>22} {:>5}\n", "Peer", "Link", "Address",
                                  "State", "for", "Loss", "Round trip (ms) *", "Flaps");
@@ -155,17 +155,9 @@ std::string links_text(const ipc::ClusterInfo& cluster) {
   text +=
       "* minimum / average / maximum of the last packets, which go out over the fastest link and return over this "
       "one\n";
-  const std::vector<health::Finding> troubles = health::degraded_links(cluster);
-  for (const health::Finding& each : troubles) text += each.text + "\n";
-  return text + (troubles.empty() ? fmt::format("All links of {} work.\n", cluster.self) : "");
-}
-
-std::string links_json(const ipc::ClusterInfo& cluster) {
-  Json peers = Json::array();
-  for (const ipc::NodeInfo& node : cluster.nodes)
-    if (node.name != cluster.self)
-      peers.push_back({{"name", node.name}, {"up", node.up}, {"links", array(node.links, health::link_json)}});
-  return printed({{"cluster", cluster.cluster}, {"self", cluster.self}, {"peers", peers}});
+  const std::vector<health::Finding> findings = health::degraded_links(cluster);
+  for (const health::Finding& each : findings) text += each.text + "\n";
+  return text + (findings.empty() ? fmt::format("All links of {} work.\n", cluster.self) : "");
 }
 
 int link_status(ToolContext& here, bool json) {

@@ -3,15 +3,11 @@
 #pragma once
 
 #include <cstdint>
+#include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
-#include <string_view>
-#include <vector>
-#include "common/client/json.hpp"
 #include "common/client/tool.hpp"
-#include "common/wire/chronicle_entry.hpp"
 #include "common/wire/ipc.hpp"
-#include "health/incidents.hpp"
 
 namespace systole::tools {
 
@@ -30,7 +26,6 @@ int events(ToolContext& here, const EventsOptions& options, std::int64_t now_ms)
 // `systole link status` shows each link to each peer, as crmd on the local node measures it.
 
 std::string links_text(const wire::ipc::ClusterInfo& cluster);
-std::string links_json(const wire::ipc::ClusterInfo& cluster);
 
 /// Returns exit code 1 if a link has a problem.
 int link_status(ToolContext& here, bool json);
@@ -40,8 +35,5 @@ struct VerifyOptions {
   std::string units = "/etc/systemd/system";  // where systemd keeps the links to units that start at boot
 };
 int verify(ToolContext& here, const VerifyOptions& options);
-
-/// Waits until whichever cluster manager runs here has completed all actions.
-Result<void> wait_until_idle(bool crmd, Duration limit);
 
 }  // namespace systole::tools

@@ -7,11 +7,10 @@
 #include <algorithm>
 #include <ctime>
 #include <filesystem>
-#include <map>
 
 #include "cib/model/lasting.hpp"
 #include "cib/xml/cib_xml.hpp"
-#include "common/base/systemd_unit.hpp"
+#include "common/base/names.hpp"
 #include "common/base/text.hpp"
 #include "common/base/time.hpp"
 #include "common/client/cib_file.hpp"

@@ -19,6 +19,13 @@ std::optional<std::uint64_t> number_of(std::string_view file) {
   return dot == std::string_view::npos ? std::nullopt : parse_int<std::uint64_t>(file.substr(dot + 1));
 }
 
+/// Whether the name ends with a dot and a number, and contains no path and no character that would break a list or an
+/// SQL statement.
+bool is_log_file(std::string_view name) {
+  const auto fits = [](char c) { return static_cast<unsigned char>(c) > ' ' && c != '/' && c != '|' && c != '\''; };
+  return name.size() <= 255 && number_of(name).has_value() && std::ranges::all_of(name, fits);
+}
+
 bool is_host(std::string_view text) {
   const auto fits = [](char c) {
     return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '.' || c == '-' ||
@@ -66,11 +73,6 @@ Entry after_change(const std::string& primary, const Takeover& published, const 
 
 std::string to_string(const Coordinates& place) {
   return fmt::format("{} {}:{}", place.host, place.file, place.position);
-}
-
-bool is_log_file(std::string_view name) {
-  const auto fits = [](char c) { return static_cast<unsigned char>(c) > ' ' && c != '/' && c != '|' && c != '\''; };
-  return name.size() <= 255 && number_of(name).has_value() && std::ranges::all_of(name, fits);
 }
 
 bool is_after(const Coordinates& one, const Coordinates& other) {

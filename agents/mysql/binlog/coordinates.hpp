@@ -24,9 +24,6 @@ struct Coordinates {
 };
 /// Returns "host file:position", for display.
 std::string to_string(const Coordinates& place);
-/// Whether the name ends with a dot and a number, and contains no path and no character that would break a list or an
-/// SQL statement.
-bool is_log_file(std::string_view name);
 /// Whether `one` is after `other` in the log of the same server: by file number, then by position.
 bool is_after(const Coordinates& one, const Coordinates& other);
 

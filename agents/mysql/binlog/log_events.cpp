@@ -18,6 +18,14 @@ constexpr std::size_t query_fixed_bytes = 13;  // thread 4, time 4, database len
 constexpr std::size_t listed_gtid_bytes = 16;  // domain 4, server 4, sequence 8
 constexpr std::uint32_t listed_count_mask = 0x0fffffff;
 
+/// Reads an N at bytes[at]. The caller must check that there are enough bytes.
+template <class N>
+N little_endian(std::span<const std::byte> bytes, std::size_t at) {
+  N value{};
+  for (std::size_t i = 0; i < sizeof(N); ++i) value |= static_cast<N>(static_cast<N>(bytes[at + i]) << (8 * i));
+  return value;
+}
+
 }  // namespace
 
 std::optional<GtidEvent> gtid_of(const LogEvent& event) {

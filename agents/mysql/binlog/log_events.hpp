@@ -47,7 +47,6 @@ enum LogEventType : std::uint8_t {
   event_write_rows = 23,
   event_update_rows = 24,
   event_delete_rows = 25,
-  event_incident = 26,
   event_heartbeat = 27,
   event_xa_prepare = 38,
   event_annotate_rows = 160,
@@ -110,13 +109,5 @@ Result<std::uint64_t> read_events(const LogFile& file, const std::function<bool(
 
 /// Returns the files that an index file names, in order. Relative names are below `datadir`.
 std::vector<std::string> log_files(std::string_view index, std::string_view datadir);
-
-/// Reads an N at bytes[at]. The caller must check that there are enough bytes.
-template <class N>
-N little_endian(std::span<const std::byte> bytes, std::size_t at) {
-  N value{};
-  for (std::size_t i = 0; i < sizeof(N); ++i) value |= static_cast<N>(static_cast<N>(bytes[at + i]) << (8 * i));
-  return value;
-}
 
 }  // namespace systole::mysql

@@ -22,6 +22,12 @@ Result<net::Address> resolve(const std::string& host, unsigned port) {
   return net::address_in(found->ai_addr).value_or(net::Address{});
 }
 
+/// Returns whether the text has the format of KeyHalf::shown().
+bool is_key_half(std::string_view text) {
+  return text.size() == 2 * half_bytes &&
+         std::ranges::all_of(text, [](char c) { return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f'); });
+}
+
 }  // namespace
 
 net::PresharedKey copy_key(std::string_view secret, std::string_view context) {
@@ -65,11 +71,6 @@ Result<net::PresharedKey> KeyHalf::with(std::string_view other, std::string_view
     return Error{Errc::io, "OpenSSL cannot agree on a key"};
   const std::string theirs(other);
   return copy_key(shared + std::string(secret), shown_ < theirs ? shown_ + theirs : theirs + shown_);
-}
-
-bool is_key_half(std::string_view text) {
-  return text.size() == 2 * half_bytes &&
-         std::ranges::all_of(text, [](char c) { return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f'); });
 }
 
 Result<CopyListener> listen_for_copy(const std::string& address, unsigned port) {

@@ -33,8 +33,6 @@ class KeyHalf {
   std::unique_ptr<evp_pkey_st, Free> key_;
   std::string shown_;
 };
-/// Whether the text has the format of KeyHalf::shown().
-bool is_key_half(std::string_view text);
 
 /// A socket that waits for one connection.
 struct CopyListener {

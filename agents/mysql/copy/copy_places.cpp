@@ -34,10 +34,6 @@ std::string without_links(const std::string& datadir) {
   return real.empty() ? datadir : real.string();
 }
 
-std::string parent_of(const std::string& path) {
-  return fs::path(path).parent_path().string();
-}
-
 /// Also true for a bind mount of a folder on the same disk, which cannot be renamed either.
 bool is_mounted(const std::string& folder) {
   struct statx seen {};
@@ -107,9 +103,8 @@ std::vector<std::string> CopyPlaces::hidden_folders() const {
   std::vector<std::string> names;
   if (!mounted_) return names;
   for (const std::string& path : {incoming(), ready(), named("leaving"), named("entering")})
-    names.push_back(fs::path(path).filename());
-  for (unsigned number = 1; number <= replaced_max; ++number)
-    names.push_back(fs::path(replaced_name(number)).filename());
+    names.push_back(last_part(path));
+  for (unsigned number = 1; number <= replaced_max; ++number) names.push_back(last_part(replaced_name(number)));
   return names;
 }
 
@@ -124,7 +119,7 @@ Result<void> CopyPlaces::begin_incoming() const {
 Result<void> CopyPlaces::make_ready() const {
   if (auto gone = remove_folder(ready()); !gone) return gone;
   if (auto named = rename_to(incoming(), ready()); !named) return named;
-  return flush_folder(parent_of(ready()));
+  return flush_folder(folder_of(ready()));
 }
 
 Result<std::string> CopyPlaces::free_name() const {
@@ -155,7 +150,7 @@ Result<void> CopyPlaces::exchange_folders(const std::string& old) const {
   if (::renameat2(AT_FDCWD, ready().c_str(), AT_FDCWD, datadir_.c_str(), RENAME_EXCHANGE) != 0)
     return errno_error(fmt::format("putting the copy '{}' in the place of '{}'", ready(), datadir_));
   if (auto named = rename_to(ready(), old); !named) return named;
-  return flush_folder(parent_of(datadir_));
+  return flush_folder(folder_of(datadir_));
 }
 
 /// While the folder ready() exists, the old database is moved out. Then the copy is moved in.
@@ -164,12 +159,12 @@ Result<void> CopyPlaces::exchange_contents() const {
   const std::string entering = named("entering");
   const auto old = mark.text();
   if (!old) return old.error();
-  if (parent_of(*old) != datadir_ || !fs::path(*old).filename().string().starts_with(hidden))
+  if (folder_of(*old) != datadir_ || !last_part(*old).starts_with(hidden))
     return Error{Errc::corrupt, fmt::format("'{}' contains '{}', which is not a valid place for a replaced database",
                                             mark.path(), *old)};
   if (exists(ready())) {
     if (auto made = Owner(settings_).provide_folder(*old, 0700); !made) return made;
-    if (auto left = move_contents(datadir_, *old, fs::path(mark.path()).filename().string()); !left) return left;
+    if (auto left = move_contents(datadir_, *old, last_part(mark.path())); !left) return left;
     if (auto named = rename_to(ready(), entering); !named) return named;
     if (auto flushed = flush_folder(datadir_); !flushed) return flushed;
   }

@@ -14,10 +14,10 @@
 #include <filesystem>
 #include <vector>
 
-#include "agents/kit/agent.hpp"
 #include "agents/mysql/copy/login_relay.hpp"
 #include "agents/mysql/server/credentials.hpp"
 #include "agents/mysql/server/owner.hpp"
+#include "agents/mysql/server/private_server.hpp"
 #include "agents/mysql/server/server_config.hpp"
 #include "common/base/text.hpp"
 #include "common/os/child.hpp"
@@ -30,7 +30,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr std::size_t length_bytes = 4, chunk_bytes = 256 << 10, line_bytes_max = 512, words_bytes_max = 300;
+constexpr std::size_t length_bytes = 4, chunk_bytes = 256 << 10, line_bytes_max = 512, message_bytes_max = 300;
 constexpr Duration silence_max = 60s;  // a disk may stall for a while
 constexpr int silent_check_ms = 250;
 constexpr std::string_view greeting = "systole-copy 1 ";
@@ -41,35 +41,12 @@ Result<Pipe> make_large_pipe() {
   return pipe;
 }
 
-/// The messages of a program. They go to a file in memory, so that they need not be read while the program runs.
-class Words {
- public:
-  static Result<Words> make() {
-    Words words;
-    words.fd_ = Fd(::memfd_create("words", MFD_CLOEXEC));
-    if (!words.fd_) return errno_error("making a file in memory");
-    return words;
-  }
-  int fd() const { return fd_.get(); }
-  /// Returns the last line that mentions an error, or else the last line.
-  std::string last() const {
-    std::array<char, 16 << 10> text{};
-    const off_t size = ::lseek(fd_.get(), 0, SEEK_END);
-    const off_t from = std::max<off_t>(0, size - static_cast<off_t>(text.size()));
-    const ssize_t got = ::pread(fd_.get(), text.data(), text.size(), from);
-    std::string last, error;
-    for (const std::string& line : split({text.data(), static_cast<std::size_t>(std::max<ssize_t>(got, 0))}, '\n')) {
-      if (trim(line).empty()) continue;
-      last = trim(line);
-      if (lower(line).find("error") != std::string::npos) error = trim(line);
-    }
-    return (error.empty() ? last : error).substr(0, words_bytes_max);
-  }
-
- private:
-  Words() = default;
-  Fd fd_;
-};
+/// The messages of a program go to a file in memory, so that they need not be read while the program runs.
+Result<Fd> make_message_file() {
+  Fd file(::memfd_create("words", MFD_CLOEXEC));
+  if (!file) return errno_error("making a file in memory");
+  return file;
+}
 
 /// Names the package of a program that is missing.
 Error not_started(std::string_view program, const Error& error) {
@@ -77,8 +54,15 @@ Error not_started(std::string_view program, const Error& error) {
   return {Errc::not_found, fmt::format("'{}' cannot be started: install the package mariadb-backup", program)};
 }
 
-Error failure(std::string_view program, int code, const Words& words) {
-  return {Errc::io, fmt::format("'{}' exited with {}: {}", program, code, words.last())};
+/// Quotes the last of the program's messages that mentions an error, or else the last one.
+Error failure(std::string_view program, int code, const Fd& messages) {
+  std::array<char, 16 << 10> text{};
+  const off_t size = ::lseek(messages.get(), 0, SEEK_END);
+  const off_t from = std::max<off_t>(0, size - static_cast<off_t>(text.size()));
+  const ssize_t got = ::pread(messages.get(), text.data(), text.size(), from);
+  const std::string_view output(text.data(), static_cast<std::size_t>(std::max<ssize_t>(got, 0)));
+  return {Errc::io,
+          fmt::format("'{}' exited with {}: {}", program, code, last_error_line(output).substr(0, message_bytes_max))};
 }
 
 std::array<std::byte, length_bytes> big_endian(std::uint32_t value) {
@@ -154,7 +138,7 @@ Result<void> write_all(const Fd& into, std::span<const std::byte> bytes) {
 Result<std::uint64_t> pass_on(net::TlsChannel& channel, const Fd& into, const CopyWatch& watch) {
   std::uint64_t bytes = 0;
   std::vector<std::byte> buffer(chunk_bytes);
-  Time looked{};
+  Time reported_at{};
   for (;;) {
     std::array<std::byte, length_bytes> head{};
     if (const auto got = channel.receive_all(head, Deadline::in(silence_max)); !got) return got.error();
@@ -167,9 +151,9 @@ Result<std::uint64_t> pass_on(net::TlsChannel& channel, const Fd& into, const Co
     if (const auto got = channel.receive_all(piece, Deadline::in(silence_max)); !got) return got.error();
     if (const auto written = write_all(into, piece); !written) return written.error();
     bytes += length;
-    if (boot_time() - looked < 1s) continue;
-    looked = boot_time();
-    watch.look(bytes);
+    if (boot_time() - reported_at < 1s) continue;
+    reported_at = boot_time();
+    watch.progress(bytes);
   }
 }
 
@@ -202,15 +186,15 @@ Result<void> give_copy(net::TlsChannel& channel, const Settings& settings, const
   if (!options) return options.error();
   auto out = make_large_pipe();
   if (!out) return out.error();
-  const auto words = Words::make();
-  if (!words) return words.error();
+  const auto messages = make_message_file();
+  if (!messages) return messages.error();
   const Fd null(::open("/dev/null", O_RDONLY | O_CLOEXEC));
   Child backup;
   const Command command{.argv = {"mariadb-backup", "--defaults-file=" + options->path(), "--backup",
                                  "--stream=mbstream", "--target-dir=" + scratch},
                         .inherits = {options->fd()},
                         .as = *user};
-  const auto begun = backup.begin(command, {null.get(), out->write.get(), words->fd()});
+  const auto begun = backup.begin(command, {null.get(), out->write.get(), messages->get()});
   out->write.reset();
   if (auto sent = send_all(channel, out->read, while_silent); !sent) return sent;
   const int code = backup.reap();
@@ -218,7 +202,7 @@ Result<void> give_copy(net::TlsChannel& channel, const Settings& settings, const
   if (!begun)  // the other node must learn this, too
     ended = not_started(command.argv.front(), begun.error());
   else if (code != 0)
-    ended = failure(command.argv.front(), code, *words);
+    ended = failure(command.argv.front(), code, *messages);
   const std::string last = ended ? "ok\n" : fmt::format("failed: {}\n", ended.error().what);
   if (auto sent = channel.send(big_endian(0), Deadline::in(silence_max)); !sent) return sent;
   if (auto sent = channel.send(bytes_of(last), Deadline::in(silence_max)); !sent) return sent;
@@ -238,24 +222,24 @@ Result<std::uint64_t> take_copy(net::TlsChannel& channel, const Settings& settin
   const Command command{.argv = {"mbstream", "-x", "-C", folder}, .as = std::move(*user)};
   auto in = make_large_pipe();
   if (!in) return in.error();
-  const auto words = Words::make();
-  if (!words) return words.error();
+  const auto messages = make_message_file();
+  if (!messages) return messages.error();
   const Fd null(::open("/dev/null", O_WRONLY | O_CLOEXEC));
   ::signal(SIGPIPE, SIG_IGN);
   Child unpack;
-  if (const auto begun = unpack.begin(command, {in->read.get(), null.get(), words->fd()}); !begun)
+  if (const auto begun = unpack.begin(command, {in->read.get(), null.get(), messages->get()}); !begun)
     return not_started(command.argv.front(), begun.error());
   in->read.reset();
   const auto passed = pass_on(channel, in->write, watch);
   in->write.reset();
   if (!passed) {
     const bool ended = unpack.ended_by(boot_time() + 1s);
-    return ended && unpack.reap() != 0 ? failure(command.argv.front(), unpack.reap(), *words) : passed.error();
+    return ended && unpack.reap() != 0 ? failure(command.argv.front(), unpack.reap(), *messages) : passed.error();
   }
   const auto verdict = receive_line(channel);
   if (!verdict) return verdict.error();
   if (*verdict != "ok") return Error{Errc::io, fmt::format("the donor reports: {}", *verdict)};
-  if (const int code = unpack.reap(); code != 0) return failure(command.argv.front(), code, *words);
+  if (const int code = unpack.reap(); code != 0) return failure(command.argv.front(), code, *messages);
   return passed;
 }
 
@@ -354,12 +338,12 @@ Result<void> prepare_copy(const Settings& settings, const std::string& folder, T
       .argv = {"mariadb-backup", "--prepare", fmt::format("--target-dir=/proc/self/fd/{}", descriptor)},
       .inherits = {descriptor},
       .as = *user};
-  const auto ran = run_with_input(prepare, {}, deadline);
+  const auto ran = run_program(prepare, deadline);
   if (!ran) return ran.error();
   if (ran->code == 0) return {};
   const std::string_view said = trim(ran->err);
   return Error{Errc::io, fmt::format("mariadb-backup --prepare exited with {}: {}", ran->code,
-                                     said.substr(said.size() - std::min(said.size(), words_bytes_max)))};
+                                     said.substr(said.size() - std::min(said.size(), message_bytes_max)))};
 }
 
 Result<Coordinates> place_of_backup(const Settings& settings, const std::string& folder) {
@@ -393,7 +377,8 @@ std::uint64_t size_of_database(const Settings& settings) {
     }
     const std::string end = it->path().extension().string();
     const bool numbered = end.size() == 7 && parse_int<std::uint32_t>(std::string_view(end).substr(1));
-    if (!numbered && it->is_regular_file(failed)) all += it->file_size(failed);
+    if (numbered || !it->is_regular_file(failed)) continue;
+    if (const auto size = it->file_size(failed); !failed) all += size;  // a file may be dropped meanwhile
   }
   return all;
 }

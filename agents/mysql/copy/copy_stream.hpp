@@ -15,9 +15,8 @@
 #include <string_view>
 
 #include "agents/mysql/binlog/coordinates.hpp"
-#include "agents/mysql/binlog/gtid.hpp"
-#include "agents/mysql/copy/copy_channel.hpp"
 #include "agents/mysql/server/settings.hpp"
+#include "common/net/tls_channel.hpp"
 #include "common/os/child.hpp"
 
 namespace systole::mysql {
@@ -41,7 +40,7 @@ struct CopyWatch {
   /// Called once, before anything is written. An error refuses the copy.
   std::function<Result<void>(const CopyHead&)> begin;
   /// Called about once per second.
-  std::function<void(std::uint64_t bytes)> look;
+  std::function<void(std::uint64_t bytes)> progress;
 };
 /// Unpacks a copy into `folder`, and returns its size. The folder must be empty and belong to the server's user, as
 /// whom the tool runs: the files could come from anyone who knows the key. No server can use them before

@@ -7,9 +7,8 @@
 #include <algorithm>
 
 #include "agents/mysql/record/copy_request.hpp"
-#include "agents/mysql/replication/rejoin_mark.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
-#include "agents/mysql/server/labels.hpp"
+#include "agents/mysql/server/owner.hpp"
 #include "common/base/text.hpp"
 #include "common/os/child.hpp"
 #include "common/os/clock.hpp"
@@ -118,7 +117,7 @@ Result<std::uint64_t> CopyTaker::take(const std::string& folder, Deadline deadli
     return admitted;
   };
   const auto progress = [&](std::uint64_t bytes) { report_progress(bytes, all, begin); };
-  return take_copy(*channel, settings_, folder, {.begin = admit, .look = progress});
+  return take_copy(*channel, settings_, folder, {.begin = admit, .progress = progress});
 }
 
 /// Completes the received database, so that a server can use it. Returns the position at which the copy was made.

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "agents/mysql/copy/copy_channel.hpp"
 #include "agents/mysql/copy/copy_stream.hpp"
 #include "agents/mysql/replication/replication.hpp"
 #include "common/log/log.hpp"

@@ -15,6 +15,7 @@
 #include <span>
 #include <string_view>
 
+#include "agents/mysql/server/owner.hpp"
 #include "agents/mysql/server/process.hpp"
 
 namespace systole::mysql {

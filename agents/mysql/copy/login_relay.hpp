@@ -7,7 +7,7 @@
 #include <string>
 #include <thread>
 
-#include "agents/mysql/server/owner.hpp"
+#include "agents/mysql/server/settings.hpp"
 #include "common/base/handles.hpp"
 #include "common/base/result.hpp"
 

@@ -7,8 +7,7 @@
 
 #include <filesystem>
 
-#include "agents/mysql/replication/mapped_file.hpp"
-#include "agents/mysql/replication/rejoin_mark.hpp"
+#include "agents/mysql/replication/replication.hpp"
 #include "agents/mysql/replication/server.hpp"
 #include "agents/mysql/replication/sessions.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
@@ -40,9 +39,7 @@ bool is_within(const std::string& folder, const std::string& datadir) {
 Result<void> Reseed::keep_surplus(const PeerHistory& peer, Deadline deadline) const {
   auto server = Server::connect(settings_, deadline.within(settings_.sql_timeout));
   if (!server) return server.error();
-  const auto index = server->ask("SELECT @@global.log_bin_index", deadline);
-  if (!index) return index.error();
-  const auto logs = map_logs(index->value(), settings_);
+  const auto logs = map_binary_logs(*server, settings_, deadline);
   if (!logs) return logs.error();
   const auto errant = find_errant(logs->files, peer.state);
   if (!errant) return errant.error();

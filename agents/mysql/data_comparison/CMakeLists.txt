@@ -1,1 +1,1 @@
-systole_library(mysql_comparison KIND outer SOURCES comparison.cpp comparison_sql.cpp USES base)
+systole_library(mysql_comparison KIND outer SOURCES comparison.cpp USES base)

@@ -20,28 +20,29 @@ std::string in_seconds(Duration time) {
 /// The sentences for the beginning and for the end of a problem.
 using Sentences = std::pair<std::string, std::string>;
 
-Sentences sentences_for(const Trouble& trouble) {
-  switch (trouble.kind) {
-    case Trouble::Kind::applier:
-      return {"replication stopped: " + trouble.text, "the replication error is gone"};
-    case Trouble::Kind::login:
-      return {"cannot log in to the other database: " + trouble.text, "the login no longer fails"};
-    case Trouble::Kind::network:
-      return {"cannot connect to the other database: " + trouble.text, "the connection no longer fails"};
-    case Trouble::Kind::disk:
-    case Trouble::Kind::folder:
-      return {"cannot write to its disk: " + trouble.text, "it can write to its disk again"};
-    case Trouble::Kind::rejoin:
-    case Trouble::Kind::other:
+Sentences sentences_for(const Fault& fault) {
+  switch (fault.kind) {
+    case Fault::Kind::applier:
+      return {"replication stopped: " + fault.text, "the replication error is gone"};
+    case Fault::Kind::login:
+    case Fault::Kind::awaits_join:
+      return {"cannot log in to the other database: " + fault.text, "the login no longer fails"};
+    case Fault::Kind::network:
+      return {"cannot connect to the other database: " + fault.text, "the connection no longer fails"};
+    case Fault::Kind::disk:
+    case Fault::Kind::folder:
+      return {"cannot write to its disk: " + fault.text, "it can write to its disk again"};
+    case Fault::Kind::rejoin:
+    case Fault::Kind::other:
       break;
   }
-  return {"cannot replicate: " + trouble.text, "the obstacle to replication is gone"};
+  return {"cannot replicate: " + fault.text, "the obstacle to replication is gone"};
 }
 
 std::vector<Sentences> problems_in(const News::Seen& seen) {
   const SeenServer& server = seen.server;
   std::vector<Sentences> all;
-  if (seen.trouble) all.push_back(sentences_for(*seen.trouble));
+  if (seen.fault) all.push_back(sentences_for(*seen.fault));
   if (server.disk_nearly_full) all.emplace_back("its disk is nearly full", "the warning about disk space has ended");
   if (server.at_max_connections)
     all.emplace_back("it refuses clients, because max_connections are open", "it accepts clients again");

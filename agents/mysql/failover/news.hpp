@@ -18,7 +18,7 @@ class News {
   struct Seen {
     SeenServer server = {};
     std::string in_sync = {};  // primary: the replica that has every acknowledged write; "": none
-    std::optional<Trouble> trouble = {};
+    std::optional<Fault> fault = {};
   };
   struct Event {
     std::string text;

@@ -10,13 +10,17 @@
 // version that supports this. Pure.
 #pragma once
 
-#include <compare>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
 
 namespace systole::mysql {
+
+/// The set of cluster properties with the record of each resource.
+inline constexpr std::string_view record_properties = "systole-lineage";
+/// The set in which database agents, also the shell agents, publish the primary's address and the state of its events.
+inline constexpr std::string_view replication_properties = "mysql_replication";
 
 /// The identity of a database that does not exist.
 inline constexpr std::string_view no_database = "-";

@@ -325,7 +325,7 @@ class SyncCoordinator {
   // State of a primary.
   enum class Joining { no, barrier, confirm } joining_ = Joining::no;
   bool confirming_ = false;   // waiting for the answer
-  bool confirm_due_ = false;  // at most once per look
+  bool confirm_due_ = false;  // at most once per check
   Time barrier_at_;
   std::string invited_;
   std::optional<Record> stored_;           // the last record that the cluster is known to have stored

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <algorithm>
 #include <array>
+#include "agents/mysql/failover/exit_reasons.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::mysql {
@@ -10,13 +11,15 @@ namespace {
 
 constexpr std::size_t text_bytes_max = 200;
 
-constexpr std::array<std::pair<Trouble::Kind, std::string_view>, 7> kinds{{{Trouble::Kind::other, "other"},
-                                                                           {Trouble::Kind::applier, "applier"},
-                                                                           {Trouble::Kind::login, "login"},
-                                                                           {Trouble::Kind::network, "network"},
-                                                                           {Trouble::Kind::disk, "disk"},
-                                                                           {Trouble::Kind::folder, "folder"},
-                                                                           {Trouble::Kind::rejoin, "rejoin"}}};
+// Nodes of different versions exchange these words. awaits_join has none of its own: its text begins with not_joined.
+constexpr std::array<std::pair<Fault::Kind, std::string_view>, 8> kinds{{{Fault::Kind::other, "other"},
+                                                                         {Fault::Kind::applier, "applier"},
+                                                                         {Fault::Kind::login, "login"},
+                                                                         {Fault::Kind::awaits_join, "login"},
+                                                                         {Fault::Kind::network, "network"},
+                                                                         {Fault::Kind::disk, "disk"},
+                                                                         {Fault::Kind::folder, "folder"},
+                                                                         {Fault::Kind::rejoin, "rejoin"}}};
 
 /// Makes the text fit into one line and an attribute's value. Never cuts a character in two.
 std::string clean(std::string_view text) {
@@ -26,55 +29,53 @@ std::string clean(std::string_view text) {
     line.push_back(control ? ' ' : c == '"' ? '\'' : c);
   }
   if (line.size() <= text_bytes_max) return line;
-  std::size_t end = text_bytes_max;
-  while (end > 0 && (static_cast<unsigned char>(line[end]) & 0xC0) == 0x80) --end;
-  return line.substr(0, end) + "…";
+  return std::string(utf8_prefix(line, text_bytes_max)) + "…";
 }
 
-Obstacle explain(const Trouble& trouble, std::string_view resource, const std::string& node,
-                 const std::string& primary) {
-  switch (trouble.kind) {
-    case Trouble::Kind::applier:
-      return {fmt::format("replication on {} stopped: {}", node, trouble.text),
+Obstacle explain(const Fault& fault, std::string_view resource, const std::string& node, const std::string& primary) {
+  switch (fault.kind) {
+    case Fault::Kind::applier:
+      return {fmt::format("replication on {} stopped: {}", node, fault.text),
               fmt::format("copy the database again: on {}, run 'systole mysql reseed {}'", node, resource)};
-    case Trouble::Kind::login:
-      if (trouble.text.starts_with(not_joined))
-        return {fmt::format("{} has no copy of {}", node, resource),
-                fmt::format("on {}, run 'systole mysql join {} --yes'", node, resource)};
-      return {fmt::format("{} cannot log in to {}: {}", node, primary, trouble.text),
+    case Fault::Kind::awaits_join:
+      return {fmt::format("{} has no copy of {}", node, resource),
+              fmt::format("on {}, run 'systole mysql join {} --yes'", node, resource)};
+    case Fault::Kind::login:
+      return {fmt::format("{} cannot log in to {}: {}", node, primary, fault.text),
               fmt::format("give both nodes a new replication password: run 'systole mysql password {} --yes' on {}, "
                           "then on {}",
                           resource, primary, node)};
-    case Trouble::Kind::network:
-      return {fmt::format("{} cannot connect to {}: {}", node, primary, trouble.text),
+    case Fault::Kind::network:
+      return {fmt::format("{} cannot connect to {}: {}", node, primary, fault.text),
               fmt::format("check that this address is right, that names are resolved, and that the firewall on {} lets "
                           "the port through",
                           primary),
               true};  // the connection is tried again every few seconds
-    case Trouble::Kind::disk:
-      return {fmt::format("{} cannot write to its disk: {}", node, trouble.text),
+    case Fault::Kind::disk:
+      return {fmt::format("{} cannot write to its disk: {}", node, fault.text),
               fmt::format("on {}, make room (df -h). The cluster notices it within a minute, or at once after 'systole "
                           "cleanup'",
                           node)};
-    case Trouble::Kind::folder:
-      return {fmt::format("the database on {} cannot create files: {}", node, trouble.text),
+    case Fault::Kind::folder:
+      return {fmt::format("the database on {} cannot create files: {}", node, fault.text),
               fmt::format("on {}, correct the owner and the permissions of this folder", node)};
-    case Trouble::Kind::rejoin:
-      return {fmt::format("{} cannot rejoin {}: {}", node, primary, trouble.text),
+    case Fault::Kind::rejoin:
+      return {fmt::format("{} cannot rejoin {}: {}", node, primary, fault.text),
               fmt::format("remove this cause on {}. The cluster then tries again by itself", node)};
-    case Trouble::Kind::other:
+    case Fault::Kind::other:
       break;
   }
-  return {fmt::format("{}: {}", node, trouble.text), fmt::format("see the log of the database on {}", node)};
+  return {fmt::format("{}: {}", node, fault.text), fmt::format("see the log of the database on {}", node)};
 }
 
-bool concerns_connection(const Trouble& trouble) {
-  return trouble.kind == Trouble::Kind::login || trouble.kind == Trouble::Kind::network;
+bool concerns_connection(const Fault& fault) {
+  return fault.kind == Fault::Kind::login || fault.kind == Fault::Kind::awaits_join ||
+         fault.kind == Fault::Kind::network;
 }
 
-const Trouble* find(const DatabaseFacts& facts, const std::string& node) {
-  const auto found = facts.troubles.find(node);
-  return found == facts.troubles.end() ? nullptr : &found->second;
+const Fault* find(const DatabaseFacts& facts, const std::string& node) {
+  const auto found = facts.faults.find(node);
+  return found == facts.faults.end() ? nullptr : &found->second;
 }
 
 /// Returns why the primary relies on no replica now, whatever the replicas say.
@@ -102,28 +103,30 @@ bool awaits_upgrade(const DatabaseFacts& facts, const Notice& replica) {
 
 }  // namespace
 
-std::string to_string(const std::optional<Trouble>& trouble) {
-  if (!trouble) return {};
-  const auto* const kind = std::ranges::find(kinds, trouble->kind, &decltype(kinds)::value_type::first);
-  return fmt::format("{} {}", kind->second, clean(trouble->text));
+std::string to_string(const std::optional<Fault>& fault) {
+  if (!fault) return {};
+  const auto* const kind = std::ranges::find(kinds, fault->kind, &decltype(kinds)::value_type::first);
+  return fmt::format("{} {}", kind->second, clean(fault->text));
 }
 
-std::optional<Trouble> parse_trouble(std::string_view text) {
+std::optional<Fault> parse_fault(std::string_view text) {
   const std::size_t end = text.find(' ');
   const auto* const kind = std::ranges::find(kinds, text.substr(0, end), &decltype(kinds)::value_type::second);
-  if (kind == kinds.end() || end == std::string_view::npos) return std::nullopt;
-  return Trouble{.kind = kind->first, .text = clean(text.substr(end))};
+  if (end == std::string_view::npos) return std::nullopt;
+  Fault fault{.kind = kind == kinds.end() ? Fault::Kind::other : kind->first, .text = clean(text.substr(end))};
+  if (fault.kind == Fault::Kind::login && fault.text.starts_with(not_joined)) fault.kind = Fault::Kind::awaits_join;
+  return fault;
 }
 
 std::string notice_attribute(std::string_view resource) {
   return fmt::format("{}-lineage", resource);
 }
 
-std::string trouble_attribute(std::string_view resource) {
+std::string fault_attribute(std::string_view resource) {
   return fmt::format("{}-trouble", resource);
 }
 
-Trouble trouble_of_connection(unsigned error, std::string_view message) {
+Fault fault_of_connection(unsigned error, std::string_view message) {
   // ER_HOST_NOT_PRIVILEGED, ER_ACCESS_DENIED_ERROR, ER_ACCESS_DENIED_NO_PASSWORD_ERROR, ER_ACCOUNT_HAS_BEEN_LOCKED
   static constexpr std::array<unsigned, 4> refusals{1130, 1045, 1698, 4151};
   const bool refused = std::ranges::find(refusals, error) != refusals.end();
@@ -134,32 +137,32 @@ Trouble trouble_of_connection(unsigned error, std::string_view message) {
   const std::string text = address && words != std::string_view::npos
                                ? fmt::format("{}: {}", *address, message.substr(words + 9))
                                : std::string(message);
-  return {.kind = refused       ? Trouble::Kind::login
-                  : unreachable ? Trouble::Kind::network
-                                : Trouble::Kind::other,
+  return {.kind = refused       ? Fault::Kind::login
+                  : unreachable ? Fault::Kind::network
+                                : Fault::Kind::other,
           .text = clean(text)};
 }
 
-Trouble trouble_of_connection(const Error& error) {
+Fault fault_of_connection(const Error& error) {
   const bool unreachable = error.code == Errc::not_connected || error.code == Errc::timeout || error.code == Errc::io;
-  return {.kind = error.code == Errc::permission ? Trouble::Kind::login
-                  : unreachable                  ? Trouble::Kind::network
-                                                 : Trouble::Kind::other,
+  return {.kind = error.code == Errc::permission ? Fault::Kind::login
+                  : unreachable                  ? Fault::Kind::network
+                                                 : Fault::Kind::other,
           .text = clean(error.what)};
 }
 
-std::optional<Trouble> trouble_of_replication(bool receives, const ReplicationError& receiver,
-                                              const ReplicationError& applier) {
+std::optional<Fault> fault_of_replication(bool receives, const ReplicationError& receiver,
+                                          const ReplicationError& applier) {
   const auto number = [](const ReplicationError& error) { return parse_int<unsigned>(error.number).value_or(0); };
   if (number(applier) != 0)
-    return Trouble{.kind = Trouble::Kind::applier,
-                   .text = clean(fmt::format("error {}: {}", applier.number, applier.message))};
+    return Fault{.kind = Fault::Kind::applier,
+                 .text = clean(fmt::format("error {}: {}", applier.number, applier.message))};
   if (receives || number(receiver) == 0) return std::nullopt;
   constexpr unsigned fatal_reading_log = 1236;  // the primary no longer has what this replica needs
   if (number(receiver) == fatal_reading_log)
-    return Trouble{.kind = Trouble::Kind::applier,
-                   .text = clean(fmt::format("error {}: {}", receiver.number, receiver.message))};
-  return trouble_of_connection(number(receiver), receiver.message);
+    return Fault{.kind = Fault::Kind::applier,
+                 .text = clean(fmt::format("error {}: {}", receiver.number, receiver.message))};
+  return fault_of_connection(number(receiver), receiver.message);
 }
 
 std::string identity_of(const DatabaseFacts& facts, const std::string& node) {
@@ -168,8 +171,8 @@ std::string identity_of(const DatabaseFacts& facts, const std::string& node) {
 }
 
 std::int64_t lag_of(const DatabaseFacts& facts, const std::string& node) {
-  const auto figures = facts.figures.find(node);
-  return figures == facts.figures.end() ? 0 : figures->second.lag_s;
+  const auto metrics = facts.metrics.find(node);
+  return metrics == facts.metrics.end() ? 0 : metrics->second.lag_s;
 }
 
 Releases releases_of(const DatabaseFacts& facts) {
@@ -214,9 +217,8 @@ std::optional<Obstacle> obstacle_to_takeover(const DatabaseFacts& facts, std::st
   if (!runs && !notice.wants_copy)
     return Obstacle{fmt::format("no database runs on {}", node), fmt::format("'systole why {}' says why", resource)};
   if (auto objection = objection_of_primary(facts); objection && node != record.primary) return objection;
-  const Trouble* const own = find(facts, node);
-  if (runs && own != nullptr && own->kind == Trouble::Kind::rejoin)
-    return explain(*own, resource, node, record.primary);
+  const Fault* const own = find(facts, node);
+  if (runs && own != nullptr && own->kind == Fault::Kind::rejoin) return explain(*own, resource, node, record.primary);
   if (notice.wants_copy) return Obstacle{fmt::format("{} is receiving a new copy of the database", node), "", true};
   if (notice.why_incomplete.find(either_may_be_right) != std::string::npos)
     return Obstacle{
@@ -244,8 +246,8 @@ std::optional<Obstacle> obstacle_to_takeover(const DatabaseFacts& facts, std::st
     return Obstacle{fmt::format("the cluster is ending {}, which holds up {}", notice.held_up_by, node), "", true};
   if (notice.behind_s > 0)
     return Obstacle{fmt::format("{} is catching up: {} s or more behind", node, notice.behind_s), "", true};
-  if (const Trouble* const primary = find(facts, record.primary);
-      primary != nullptr && primary->kind != Trouble::Kind::folder)
+  if (const Fault* const primary = find(facts, record.primary);
+      primary != nullptr && primary->kind != Fault::Kind::folder)
     return explain(*primary, resource, record.primary, node);
   if (!notice.streams) return Obstacle{fmt::format("{} is reconnecting to {}", node, record.primary), "", true};
   return Obstacle{fmt::format("{} is not in sync yet", node), "", true};
@@ -267,7 +269,7 @@ std::vector<std::string> warnings_of(const DatabaseFacts& facts, std::string_vie
   const auto primary = facts.notices.find(facts.record.primary);
   const bool leads = primary != facts.notices.end() && primary->second.kind == Notice::Kind::primary;
   // It has every acknowledged write, but the next one will be stored only on the primary.
-  if (const Trouble* const own = find(facts, facts.record.in_sync);
+  if (const Fault* const own = find(facts, facts.record.in_sync);
       leads && own != nullptr && concerns_connection(*own)) {
     const Obstacle obstacle = explain(*own, resource, facts.record.in_sync, facts.record.primary);
     all.push_back(fmt::format("{}. The next write ends the redundancy: {}", obstacle.why, obstacle.advice));
@@ -279,8 +281,7 @@ std::vector<std::string> warnings_of(const DatabaseFacts& facts, std::string_vie
         fmt::format("{} has every write, but still has to apply {} s or more of them, such as a long ALTER TABLE: a "
                     "failover takes that much longer now",
                     replica->first, replica->second.behind_s));
-  if (const Trouble* const own = find(facts, facts.record.primary);
-      own != nullptr && own->kind == Trouble::Kind::folder) {
+  if (const Fault* const own = find(facts, facts.record.primary); own != nullptr && own->kind == Fault::Kind::folder) {
     const Obstacle obstacle = explain(*own, resource, facts.record.primary, "");
     all.push_back(fmt::format("{}: {}", obstacle.why, obstacle.advice));
   }
@@ -300,13 +301,13 @@ std::vector<std::string> warnings_of(const DatabaseFacts& facts, std::string_vie
         "for a long transaction: 'SHOW PROCESSLIST' shows them",
         facts.record.primary));
   for (const auto& [node, notice] : facts.notices) {
-    const Trouble* const trouble = find(facts, node);
+    const Fault* const fault = find(facts, node);
     if (notice.kind == Notice::Kind::replica && is_closed_to_clients(facts, node))
       all.push_back(
           fmt::format("after a failover, clients could probably not connect to {0}: check that the firewall on "
                       "{0} lets them through, usually to TCP port 3306",
                       node));
-    if (notice.disk_nearly_full && (trouble == nullptr || trouble->kind != Trouble::Kind::disk))
+    if (notice.disk_nearly_full && (fault == nullptr || fault->kind != Fault::Kind::disk))
       all.push_back(fmt::format(
           "the disk with the database on {} is nearly full: make room or enlarge it before writes fail", node));
     if (!notice.held_up_by.empty())
@@ -348,12 +349,12 @@ std::vector<std::string> uncompared_tables(const DatabaseFacts& facts) {
   return all;
 }
 
-std::optional<Obstacle> trouble_of_primary(const DatabaseFacts& facts) {
+std::optional<Obstacle> fault_of_primary(const DatabaseFacts& facts) {
   const auto reported = facts.notices.find(facts.record.primary);
   if (reported != facts.notices.end() && reported->second.kind == Notice::Kind::down) return std::nullopt;
   const std::string& primary = facts.record.primary;
-  const Trouble* const own = find(facts, primary);
-  if (own != nullptr && own->kind == Trouble::Kind::disk) {
+  const Fault* const own = find(facts, primary);
+  if (own != nullptr && own->kind == Fault::Kind::disk) {
     Obstacle obstacle = explain(*own, "", primary, "");
     obstacle.heals = true;
     return obstacle;
@@ -379,8 +380,8 @@ std::string metrics_attribute(std::string_view resource) {
   return fmt::format("{}-figures", resource);
 }
 
-std::string to_string(const Metrics& figures) {
-  return fmt::format("since={} lag={} expires={}", figures.since_s, figures.lag_s, figures.expires_s);
+std::string to_string(const Metrics& metrics) {
+  return fmt::format("since={} lag={} expires={}", metrics.since_s, metrics.lag_s, metrics.expires_s);
 }
 
 Metrics parse_metrics(std::string_view text) {

@@ -26,48 +26,50 @@ struct Metrics {
 
 /// Returns the name of the private node attribute.
 std::string metrics_attribute(std::string_view resource);
-std::string to_string(const Metrics& figures);
+std::string to_string(const Metrics& metrics);
 /// Ignores unknown and invalid words.
 Metrics parse_metrics(std::string_view text);
 
 /// A server's problem, in its own words. It is published in a private node attribute, so it must be short.
-struct Trouble {
+struct Fault {
   enum class Kind {
     other,
-    applier,  // received transactions cannot be applied
-    login,    // the other server refuses the account
-    network,  // the other server cannot be reached
-    disk,     // the disk cannot be written
-    folder,   // the server has no right to create files in its folder; it can still write to those that exist
-    rejoin,   // the database cannot follow the primary, and its repair or replacement fails
+    applier,      // received transactions cannot be applied
+    login,        // the other server refuses the account
+    awaits_join,  // there is no account yet, because `systole mysql join` has not been run on this node
+    network,      // the other server cannot be reached
+    disk,         // the disk cannot be written
+    folder,       // the server has no right to create files in its folder; it can still write to those that exist
+    rejoin,       // the database cannot follow the primary, and its repair or replacement fails
   };
   Kind kind = Kind::other;
   std::string text = {};
-  bool operator==(const Trouble&) const = default;
+  bool operator==(const Fault&) const = default;
 };
 /// Returns one line of limited length; "" for none.
-std::string to_string(const std::optional<Trouble>& trouble);
-std::optional<Trouble> parse_trouble(std::string_view text);
+std::string to_string(const std::optional<Fault>& fault);
+/// A kind that only another version knows becomes Kind::other.
+std::optional<Fault> parse_fault(std::string_view text);
 /// Return the names of the private node attributes in which each helper publishes the state of its server.
 std::string notice_attribute(std::string_view resource);
-std::string trouble_attribute(std::string_view resource);
+std::string fault_attribute(std::string_view resource);
 /// Classifies a failed connection to another server by the error number and message of the client or the server.
-Trouble trouble_of_connection(unsigned error, std::string_view message);
+Fault fault_of_connection(unsigned error, std::string_view message);
 /// The same for an error of our own client.
-Trouble trouble_of_connection(const Error& error);
+Fault fault_of_connection(const Error& error);
 /// An error as in SHOW SLAVE STATUS. The number is 0 if there is none.
 struct ReplicationError {
   std::string number, message;
 };
-std::optional<Trouble> trouble_of_replication(bool receives, const ReplicationError& receiver,
-                                              const ReplicationError& applier);
+std::optional<Fault> fault_of_replication(bool receives, const ReplicationError& receiver,
+                                          const ReplicationError& applier);
 
 /// What is known about the servers of a resource. The maps are by node.
 struct DatabaseFacts {
   Record record = {};
   std::map<std::string, Notice> notices = {};
-  std::map<std::string, Trouble> troubles = {};
-  std::map<std::string, Metrics> figures = {};
+  std::map<std::string, Fault> faults = {};
+  std::map<std::string, Metrics> metrics = {};
 };
 
 /// Returns what the node reports about its database; "" if unknown.
@@ -88,13 +90,8 @@ struct Obstacle {
   std::string advice;  // what a person can do; "": nothing
   bool heals = false;  // it ends soon by itself
 };
-/// The reason for which a monitor finds no server while a new copy takes the place of the database.
-inline constexpr std::string_view planned_restart = "it restarts with its new copy";
-/// The beginning of a start's reason if the server gave up, for example because its database is damaged.
-inline constexpr std::string_view ended_while_starting = "the server ended while starting";
-/// The beginning of a monitor's reason on a machine that `systole mysql join` has not prepared, such as a replaced one.
-inline constexpr std::string_view not_joined = "this node has not joined the database yet";
-/// Part of Notice::lacks if the replica may have rows that the primary has lost: only a person can decide.
+/// Marks a Notice::why_incomplete if the replica may have rows that the primary has lost: only a person can decide. It
+/// is stored and sent, so do not reword it. It comes first, because long texts are cut; older agents put it last.
 inline constexpr std::string_view either_may_be_right = "either one may be right";
 /// Returns why the server on this node cannot take over; nullopt if it can.
 std::optional<Obstacle> obstacle_to_takeover(const DatabaseFacts& facts, std::string_view resource,
@@ -112,7 +109,7 @@ std::string uncovered_tables(const DatabaseFacts& facts);
 /// Returns a sentence for each replica with tables that are not compared with the primary's.
 std::vector<std::string> uncompared_tables(const DatabaseFacts& facts);
 /// Returns why the primary cannot do its work now, although it runs; nullopt if it can.
-std::optional<Obstacle> trouble_of_primary(const DatabaseFacts& facts);
+std::optional<Obstacle> fault_of_primary(const DatabaseFacts& facts);
 
 /// Returns whether a promotable resource with these parameters keeps a primary record. "" is a parameter's default.
 bool keeps_record(std::string_view durability, std::string_view semi_sync);

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "agents/kit/attributes.hpp"
+#include "common/base/exit_codes.hpp"
 
 namespace systole::mysql {
 

@@ -9,6 +9,8 @@
 #include "agents/kit/resident.hpp"
 #include "common/base/text.hpp"
 #include "common/os/child.hpp"
+#include "common/os/files.hpp"
+#include "common/os/local_time.hpp"
 
 namespace systole::mysql {
 namespace {
@@ -16,14 +18,7 @@ namespace {
 constexpr std::array all_states{SyncState::replica, SyncState::in_sync, SyncState::solo,    SyncState::joining,
                                 SyncState::sync,    SyncState::stalled, SyncState::outdated};
 
-}  // namespace
-
-std::string to_text(const HelperState& state) {
-  return fmt::format("version={}\nstate={}\nrecord={}\ndurability={}\nsince={}\ncomplaint={}\nundone={}\nreplaced={}\n",
-                     helper_version, to_string(state.state), to_string(state.record), to_string(state.durability),
-                     state.since, state.complaint, state.undone, state.replaced);
-}
-
+/// Ignores lines that it does not understand.
 HelperState parse_helper_state(std::string_view text) {
   HelperState state{.outdated = true};
   for (const std::string& line : split(text, '\n')) {
@@ -44,12 +39,35 @@ HelperState parse_helper_state(std::string_view text) {
   return state;
 }
 
+RejoinState parse_rejoin_state(std::string_view text) {
+  RejoinState state;
+  for (const std::string& line : split(text, '\n')) {
+    const std::size_t equals = line.find('=');
+    if (equals == std::string::npos) continue;
+    const std::string key = line.substr(0, equals), value = line.substr(equals + 1);
+    if (key == "needs_copy") state.needs_copy = value == "1";
+    if (key == "wants_copy") state.wants_copy = value == "1";
+    if (key == "since") state.since = value;
+    if (key == "text") state.text = value;
+    if (key == "obstacle") state.obstacle = value;
+  }
+  return state;
+}
+
+std::string read_mark(const std::string& folder) {
+  return folder + "/.read";
+}
+
+}  // namespace
+
+std::string to_text(const HelperState& state) {
+  return fmt::format("version={}\nstate={}\nrecord={}\ndurability={}\nsince={}\ncomplaint={}\nundone={}\nreplaced={}\n",
+                     helper_version, to_string(state.state), to_string(state.record), to_string(state.durability),
+                     state.since, state.complaint, state.undone, state.replaced);
+}
+
 std::string local_timestamp() {
-  const std::time_t now = std::time(nullptr);
-  std::tm parts{};
-  std::array<char, 32> text{};
-  ::localtime_r(&now, &parts);
-  return {text.data(), std::strftime(text.data(), text.size(), "%Y-%m-%d %H:%M:%S", &parts)};
+  return local_time(std::time(nullptr), "%Y-%m-%d %H:%M:%S");
 }
 
 std::string helper_file(const agents::Paths& paths, std::string_view resource, std::string_view kind) {
@@ -70,21 +88,6 @@ std::string rejoin_file(const agents::Paths& paths, std::string_view resource, s
 std::string to_text(const RejoinState& state) {
   return fmt::format("needs_copy={}\nwants_copy={}\nsince={}\ntext={}\nobstacle={}\n", state.needs_copy ? 1 : 0,
                      state.wants_copy ? 1 : 0, state.since, state.text, state.obstacle);
-}
-
-RejoinState parse_rejoin_state(std::string_view text) {
-  RejoinState state;
-  for (const std::string& line : split(text, '\n')) {
-    const std::size_t equals = line.find('=');
-    if (equals == std::string::npos) continue;
-    const std::string key = line.substr(0, equals), value = line.substr(equals + 1);
-    if (key == "needs_copy") state.needs_copy = value == "1";
-    if (key == "wants_copy") state.wants_copy = value == "1";
-    if (key == "since") state.since = value;
-    if (key == "text") state.text = value;
-    if (key == "obstacle") state.obstacle = value;
-  }
-  return state;
 }
 
 std::optional<RejoinState> rejoin_state(const agents::Paths& paths, std::string_view resource) {
@@ -127,14 +130,6 @@ std::set<std::string> receipts_in(const std::string& folder, const std::string& 
   }
   return names;
 }
-
-namespace {
-
-std::string read_mark(const std::string& folder) {
-  return folder + "/.read";
-}
-
-}  // namespace
 
 std::string receipt_name(std::string_view start, std::string_view resource, bool lost) {
   return std::string(start) + (lost ? "-lost-" : "-") + std::string(resource);

@@ -9,7 +9,6 @@
 #include "agents/kit/values.hpp"
 #include "agents/mysql/failover/sync_coordinator.hpp"
 #include "common/base/result.hpp"
-#include "common/os/files.hpp"
 
 namespace systole::mysql {
 
@@ -28,8 +27,6 @@ struct HelperState {
   bool outdated = false;       // the helper has another version than this program
 };
 std::string to_text(const HelperState& state);
-/// Ignores lines that it does not understand.
-HelperState parse_helper_state(std::string_view text);
 
 /// Returns the local date and time for display, such as 2026-11-29 14:05:59.
 std::string local_timestamp();
@@ -50,7 +47,6 @@ struct RejoinState {
   std::string obstacle = {};  // why the last attempts failed; "" as soon as a copy arrives
 };
 std::string to_text(const RejoinState& state);
-RejoinState parse_rejoin_state(std::string_view text);
 /// Returns nullopt if nothing had to be done since the server was started.
 std::optional<RejoinState> rejoin_state(const agents::Paths& paths, std::string_view resource);
 

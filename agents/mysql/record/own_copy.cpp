@@ -9,12 +9,13 @@
 #include <ctime>
 
 #include "common/base/text.hpp"
+#include "common/os/files.hpp"
 
 namespace systole::mysql {
 
 OwnCopy::OwnCopy(const agents::Paths& paths, const std::string& resource)
     : path_(fmt::format("{}/lineage/{}", paths.kept, resource)),
-      word_path_(path_ + ".forced"),
+      override_path_(path_ + ".forced"),
       seen_path_(fmt::format("{}/systole-mysql-{}.seen", paths.state, resource)) {}
 
 Result<OwnCopy::Contents> OwnCopy::contents() const {
@@ -50,13 +51,13 @@ Result<void> OwnCopy::keep(const Record& record) const {
 }
 
 Result<void> OwnCopy::remove() const {
-  for (const std::string& path : {path_, word_path_, seen_path_})
+  for (const std::string& path : {path_, override_path_, seen_path_})
     if (::unlink(path.c_str()) != 0 && errno != ENOENT) return errno_error(fmt::format("cannot remove '{}'", path));
   return {};
 }
 
 std::optional<Record> OwnCopy::operator_confirmed(const std::string& identity) const {
-  const auto text = read_file(word_path_);
+  const auto text = read_file(override_path_);
   if (!text) return std::nullopt;
   const auto lines = split(*text, '\n');
   if (lines.size() > 1 && !lines[1].empty() && lines[1] != identity) return std::nullopt;
@@ -64,12 +65,12 @@ std::optional<Record> OwnCopy::operator_confirmed(const std::string& identity) c
 }
 
 Result<void> OwnCopy::set_override(const Record& record, const std::string& identity) const {
-  if (const auto made = make_folder(folder_of(word_path_)); !made) return made;
-  return write_file(word_path_, fmt::format("{}\n{}\n", to_string(record), identity), true);
+  if (const auto made = make_folder(folder_of(override_path_)); !made) return made;
+  return write_file(override_path_, fmt::format("{}\n{}\n", to_string(record), identity), true);
 }
 
 void OwnCopy::clear_override() const {
-  ::unlink(word_path_.c_str());
+  ::unlink(override_path_.c_str());
 }
 
 Result<OwnCopy::Sightings> OwnCopy::seen_members() const {

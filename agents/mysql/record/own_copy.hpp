@@ -8,11 +8,9 @@
 #include <map>
 #include <optional>
 #include <string>
-#include <vector>
 
 #include "agents/kit/values.hpp"
 #include "agents/mysql/failover/record.hpp"
-#include "common/os/files.hpp"
 
 namespace systole::mysql {
 
@@ -57,7 +55,7 @@ class OwnCopy {
   };
   Result<Contents> contents() const;
 
-  std::string path_, word_path_, seen_path_;
+  std::string path_, override_path_, seen_path_;
 };
 
 }  // namespace systole::mysql

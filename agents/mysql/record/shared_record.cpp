@@ -20,17 +20,16 @@ namespace systole::mysql {
 
 namespace {
 
-constexpr std::string_view property_set = "systole-lineage";
 constexpr int no_such = 105, exists = 108;
 constexpr Duration guarded_for = 60s, unguarded_for = 10s;
 
 std::string element(const std::string& resource, const Record& record) {
-  return fmt::format("<nvpair id=\"{}-{}\" name=\"{}\" value=\"{}\"/>", property_set, resource, resource,
+  return fmt::format("<nvpair id=\"{}-{}\" name=\"{}\" value=\"{}\"/>", record_properties, resource, resource,
                      to_string(record));
 }
 
 std::string path_of_set() {
-  return fmt::format("//crm_config/cluster_property_set[@id='{}']", property_set);
+  return fmt::format("//crm_config/cluster_property_set[@id='{}']", record_properties);
 }
 
 Result<Safeguards> safeguards_of_mode(std::string_view mode) {
@@ -65,12 +64,12 @@ SharedRecord::SharedRecord(const Environment& env, Log& log, std::string resourc
     : env_(env), log_(log), attributes_(env), resource_(std::move(resource)) {}
 
 Result<Record> SharedRecord::read(Time deadline) const {
-  const auto text = attributes_.property(resource_, std::string(property_set), deadline);
+  const auto text = attributes_.property(resource_, std::string(record_properties), deadline);
   if (!text) return text.error().code == Errc::not_found ? Result<Record>(Record{}) : text.error();
   const auto record = parse_record(*text);
   if (record) return *record;
   return Error{Errc::invalid, fmt::format("the property {} of {} is not a valid primary record: '{}'", resource_,
-                                          property_set, *text)};
+                                          record_properties, *text)};
 }
 
 Outcome SharedRecord::swap(const Record& from, const Record& wanted, Time deadline) const {
@@ -88,12 +87,12 @@ Result<void> SharedRecord::remove(Time deadline) const {
   for (const std::string& name : {primary_property(resource_), events_property(resource_)})
     if (const auto gone = attributes_.delete_property(name, std::string(replication_properties), deadline); !gone)
       return gone;
-  return attributes_.delete_property(resource_, std::string(property_set), deadline);
+  return attributes_.delete_property(resource_, std::string(record_properties), deadline);
 }
 
 /// Writes the first record. Creating the whole set fails if the set exists, perhaps with records of other databases.
 Outcome SharedRecord::create(const Record& wanted, Time deadline) const {
-  const std::string whole = fmt::format("<cluster_property_set id=\"{}\">{}</cluster_property_set>", property_set,
+  const std::string whole = fmt::format("<cluster_property_set id=\"{}\">{}</cluster_property_set>", record_properties,
                                         element(resource_, wanted));
   auto ran = run_program({"cibadmin", "--create", "--scope", "crm_config", "--xml-text", whole}, env_, deadline);
   if (ran && ran->code == 0) return Outcome::done;
@@ -136,13 +135,13 @@ Result<void> SharedRecord::have_probed(const std::string& node, Time deadline) c
 Result<DatabaseFacts> SharedRecord::facts(const Record& record, Time deadline) const {
   const auto reported = notices(deadline);
   if (!reported) return reported.error();
-  const auto troubles = parsed(attributes_.everywhere(trouble_attribute(resource_), deadline), parse_trouble);
-  if (!troubles) return troubles.error();
-  return DatabaseFacts{.record = record, .notices = *reported, .troubles = *troubles};
+  const auto faults = parsed(attributes_.everywhere(fault_attribute(resource_), deadline), parse_fault);
+  if (!faults) return faults.error();
+  return DatabaseFacts{.record = record, .notices = *reported, .faults = *faults};
 }
 
-Result<void> SharedRecord::publish(const std::optional<Trouble>& trouble, Time deadline) const {
-  return attributes_.set_private(trouble_attribute(resource_), to_string(trouble), {}, deadline);
+Result<void> SharedRecord::publish(const std::optional<Fault>& fault, Time deadline) const {
+  return attributes_.set_private(fault_attribute(resource_), to_string(fault), {}, deadline);
 }
 
 Result<void> SharedRecord::publish(const Notice& notice, Time deadline) const {

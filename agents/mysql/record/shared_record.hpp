@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "agents/kit/attributes.hpp"
-#include "agents/mysql/failover/promotion.hpp"
 #include "agents/mysql/failover/sync_coordinator.hpp"
 #include "agents/mysql/failover/takeover.hpp"
 #include "agents/mysql/record/own_copy.hpp"
@@ -16,8 +15,6 @@
 
 namespace systole::mysql {
 
-/// The set of cluster properties in which database agents, also the shell agents, publish the following ones.
-inline constexpr std::string_view replication_properties = "mysql_replication";
 /// Returns the name of the property with the primary's address and log position (Takeover in binlog/coordinates.hpp).
 std::string primary_property(std::string_view resource);
 /// Whether scheduled events run on the primary: "on" or "off".
@@ -47,11 +44,11 @@ class SharedRecord {
   Result<std::map<std::string, Notice>> notices(Time deadline) const;
   /// Has the cluster manager probe the database on that node, by deleting the results of its earlier operations there.
   Result<void> have_probed(const std::string& node, Time deadline) const;
-  /// Returns the record with the notices and troubles of all nodes.
+  /// Returns the record with the notices and faults of all nodes.
   Result<DatabaseFacts> facts(const Record& record, Time deadline) const;
   Result<void> publish(const Notice& notice, Time deadline) const;
   Result<void> withdraw_notice(Time deadline) const;
-  Result<void> publish(const std::optional<Trouble>& trouble, Time deadline) const;
+  Result<void> publish(const std::optional<Fault>& fault, Time deadline) const;
   /// Asking runs a program, so an answer is used for a while. That there are none makes silence count as evidence, so
   /// this answer expires sooner, and as soon as members() sees a change.
   Result<Safeguards> safeguards(Time deadline) const;

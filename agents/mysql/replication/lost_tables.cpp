@@ -9,8 +9,7 @@
 #include <span>
 
 #include "agents/mysql/binlog/errant.hpp"
-#include "agents/mysql/replication/mapped_file.hpp"
-#include "agents/mysql/replication/rejoin_mark.hpp"
+#include "agents/mysql/replication/replication.hpp"
 #include "agents/mysql/server/danger_words.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
 #include "common/base/text.hpp"
@@ -62,16 +61,14 @@ Result<void> check_for_lost_xa(Server& server, const Settings& settings, std::sp
 }  // namespace
 
 Result<void> check_recovery(Server& server, const Settings& settings, bool replica, Deadline deadline) {
-  const auto index = server.ask("SELECT @@global.log_bin_index", deadline);
-  if (!index) return index.error();
-  const auto logs = map_logs(index->value(), settings);
+  const auto logs = map_binary_logs(server, settings, deadline);
   if (!logs) return logs.error();
   // The newest log belongs to this start, and the one before it may belong to a failed start.
   const std::span<const LogFile> all(logs->files);
   const std::size_t before = all.empty() ? 0 : all.size() - 1, checked_at = std::min<std::size_t>(before, 2);
   const auto last = all.subspan(before - checked_at, checked_at);
   if (settings.keeps_record())
-    if (const auto looked = check_for_lost_xa(server, settings, last, deadline); !looked) return looked;
+    if (const auto checked = check_for_lost_xa(server, settings, last, deadline); !checked) return checked;
   return check_for_lost_tables(server, settings, last, replica, deadline);
 }
 

@@ -3,8 +3,7 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-
+#include "agents/mysql/failover/judge.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
 

@@ -27,57 +27,40 @@ namespace fs = std::filesystem;
 
 constexpr Duration node_timeout = 5s;
 
-class Writer {
- public:
-  static Result<Writer> make(const std::string& path) {
-    Writer writer(path);
-    if (!writer.fd_) return errno_error(fmt::format("making '{}'", path));
-    return writer;
+Result<void> append_to_log(const Fd& file, const std::string& path, std::span<const std::byte> bytes) {
+  while (!bytes.empty()) {
+    const ssize_t written = ::write(file.get(), bytes.data(), bytes.size());
+    if (written < 0 && errno == EINTR) continue;
+    if (written <= 0) return errno_error(fmt::format("writing '{}'", path));
+    bytes = bytes.subspan(static_cast<std::size_t>(written));
   }
-  Result<void> add(std::span<const std::byte> bytes) {
-    while (!bytes.empty()) {
-      const ssize_t written = ::write(fd_.get(), bytes.data(), bytes.size());
-      if (written < 0 && errno == EINTR) continue;
-      if (written <= 0) return errno_error(fmt::format("writing '{}'", path_));
-      bytes = bytes.subspan(static_cast<std::size_t>(written));
-    }
-    return {};
-  }
-  Result<void> flush() {
-    if (::fsync(fd_.get()) != 0) return errno_error(fmt::format("flushing '{}'", path_));
-    return {};
-  }
-
- private:
-  explicit Writer(const std::string& path)
-      : path_(path), fd_(::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600)) {}
-  std::string path_;
-  Fd fd_;
-};
+  return {};
+}
 
 /// Joins the tail of several logs into one: the magic number and the format description of the first log, then all
 /// events from `begin` on, except those that only link files.
 Result<void> write_tail(const std::string& path, const ErrantTransactions& errant, std::span<const LogFile> files) {
-  auto out = Writer::make(path);
-  if (!out) return out.error();
+  const Fd out(::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
+  if (!out) return errno_error(fmt::format("making '{}'", path));
   Result<void> written;
   bool begun = false;
   for (const LogFile& file : files) {
     const bool first = file.path == errant.begin->path;
     begun = begun || first;
     if (!begun) continue;
-    if (first) written = out->add(file.bytes.subspan(0, log_magic_bytes));
+    if (first) written = append_to_log(out, path, file.bytes.subspan(0, log_magic_bytes));
     const auto read = read_events(file, [&](const LogEvent& event) {
       const bool format = event.type == event_format;
       const bool wanted =
           first ? format || (event.offset >= errant.begin->offset && !ties_files(event)) : !ties_files(event);
-      if (wanted && written) written = out->add(whole_event(file, event));
+      if (wanted && written) written = append_to_log(out, path, whole_event(file, event));
       return written.has_value();
     });
     if (!read) return read.error();
     if (!written) return written;
   }
-  return out->flush();
+  if (::fsync(out.get()) != 0) return errno_error(fmt::format("flushing '{}'", path));
+  return {};
 }
 
 /// Runs as the server's user, because it reads what the server wrote. That user cannot enter the folder, hence the
@@ -122,6 +105,14 @@ Result<void> write_readable(const ReceiptPlace& at, const std::string& folder, c
 
 bool was_acknowledged(const ReceiptPlace& at, const ErrantToArchive& what) {
   return what.fate != Fate::dropped && at.was_primary_alone();
+}
+
+/// Always the same for the same tail, so that it is saved only once: 2026-11-29T14:05:59Z-0-1041-7[-received|-lost]-db.
+std::string name_of_kept(const ReceiptPlace& at, const ErrantToArchive& what) {
+  const ErrantTransaction& last = what.errant.transactions.back();
+  return receipt_name(
+      fmt::format("{}-{}{}", utc(last.time_s), to_string(last.gtid), what.fate == Fate::dropped ? "-received" : ""),
+      at.resource, was_acknowledged(at, what));
 }
 
 Result<void> write_receipt(const ReceiptPlace& at, const std::string& folder, const ErrantToArchive& what) {
@@ -180,13 +171,6 @@ Result<std::string> archive_errant(const ReceiptPlace& at, const std::string& na
   if (failed) return Error{Errc::io, fmt::format("naming '{}': {}", folder, failed.message())};
   if (const auto flushed = flush_folder(at.folder); !flushed) return flushed.error();
   return folder;
-}
-
-std::string name_of_kept(const ReceiptPlace& at, const ErrantToArchive& what) {
-  const ErrantTransaction& last = what.errant.transactions.back();
-  return receipt_name(
-      fmt::format("{}-{}{}", utc(last.time_s), to_string(last.gtid), what.fate == Fate::dropped ? "-received" : ""),
-      at.resource, was_acknowledged(at, what));
 }
 
 Result<std::string> archive_errant_once(const ReceiptPlace& at, const ErrantToArchive& what, Deadline deadline) {

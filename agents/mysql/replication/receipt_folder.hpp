@@ -40,9 +40,7 @@ struct ErrantToArchive {
 Result<std::string> archive_errant(const ReceiptPlace& at, const std::string& name, const ErrantToArchive& what,
                                    Deadline deadline);
 
-/// Always the same for the same tail, so that it is saved only once: 2026-11-29T14:05:59Z-0-1041-7[-received|-lost]-db.
-std::string name_of_kept(const ReceiptPlace& at, const ErrantToArchive& what);
-/// Calls archive_errant() with that name, unless the receipt exists already.
+/// Calls archive_errant() with a name that is always the same for the same tail, unless the receipt exists already.
 Result<std::string> archive_errant_once(const ReceiptPlace& at, const ErrantToArchive& what, Deadline deadline);
 
 }  // namespace systole::mysql

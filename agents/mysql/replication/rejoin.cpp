@@ -10,8 +10,9 @@
 
 #include "agents/mysql/binlog/receipt.hpp"
 #include "agents/mysql/record/helper_state.hpp"
-#include "agents/mysql/replication/mapped_file.hpp"
+#include "agents/mysql/replication/replication.hpp"
 #include "agents/mysql/replication/sessions.hpp"
+#include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/mysql/server/same_data.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
@@ -179,11 +180,9 @@ Result<RejoinOutcome> Rejoin::run(const PrimaryAddress& primary, Deadline deadli
 
 Result<RejoinOutcome> Rejoin::roll_back_errant(Server& server, const PrimaryAddress& primary, const PeerHistory& peer,
                                                Deadline deadline) {
-  const auto index = server.ask("SELECT @@global.log_bin_index", deadline);
-  if (!index) return index.error();
   const auto before = written_when_quiet(server, deadline);
   if (!before) return before.error();
-  const auto logs = map_logs(index->value(), settings_);
+  const auto logs = map_binary_logs(server, settings_, deadline);
   if (!logs) return logs.error();
   const auto errant = find_errant(logs->files, peer.state);
   if (!errant && errant.error().code != Errc::io) return RejoinOutcome{errant.error().what};

@@ -14,12 +14,10 @@
 
 #include <functional>
 #include <initializer_list>
-#include <optional>
 #include <string>
 
 #include "agents/mysql/binlog/errant.hpp"
 #include "agents/mysql/replication/receipt_folder.hpp"
-#include "agents/mysql/replication/rejoin_mark.hpp"
 #include "agents/mysql/replication/replication.hpp"
 #include "common/os/clock.hpp"
 

@@ -2,18 +2,18 @@
 // The functions poll the server every few milliseconds, because MASTER_GTID_WAIT would continue to wait after the
 // applier has failed.
 #include "agents/mysql/replication/replication.hpp"
-
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
 #include <unistd.h>
-
 #include <algorithm>
 #include <filesystem>
-
 #include "agents/mysql/binlog/errant.hpp"
-#include "agents/mysql/replication/mapped_file.hpp"
-#include "agents/mysql/replication/rejoin_mark.hpp"
+#include "agents/mysql/binlog/relay_log.hpp"
+#include "agents/mysql/failover/judge.hpp"
 #include "agents/mysql/server/data_version.hpp"
+#include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "common/base/handles.hpp"
 #include "common/base/text.hpp"
@@ -21,10 +21,52 @@
 #include "common/os/files.hpp"
 
 namespace systole::mysql {
-
 namespace {
 
 constexpr unsigned er_master_info = 1201;  // the files with the replication settings are damaged
+
+/// Maps a whole file, and adds it to `logs`. An empty file has no bytes.
+Result<void> map_log(const std::string& path, MappedLogs& logs) {
+  const Fd fd(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  struct stat info {};
+  if (!fd || ::fstat(fd.get(), &info) != 0) return errno_error(fmt::format("opening '{}'", path));
+  const auto size = static_cast<std::size_t>(info.st_size);
+  void* const data = size == 0 ? nullptr : ::mmap(nullptr, size, PROT_READ, MAP_PRIVATE, fd.get(), 0);
+  if (data == MAP_FAILED) return errno_error(fmt::format("mapping '{}'", path));
+  if (data != nullptr) logs.maps.emplace_back(data, [size](void* mapped) { ::munmap(mapped, size); });
+  logs.files.push_back({.path = path, .bytes = {static_cast<const std::byte*>(data), size}});
+  return {};
+}
+
+/// Maps all logs that the index file lists. `index_path` may be relative to the datadir.
+Result<MappedLogs> map_logs(const std::string& index_path, const Settings& settings) {
+  const std::string& datadir = settings.datadir;
+  const auto rights = Owner(settings).rights();
+  if (!rights) return rights.error();
+  const auto index = read_file(index_path.starts_with('/') ? index_path : fmt::format("{}/{}", datadir, index_path));
+  if (!index) return index.error();
+  MappedLogs logs;
+  for (const std::string& path : log_files(*index, datadir))
+    if (const auto mapped = map_log(path, logs); !mapped) return Error{Errc::io, mapped.error().what};
+  return logs;
+}
+
+Result<MappedLogs> map_relay_logs(const Variables& variables, const Settings& settings) {
+  std::string index_path = variables.relay_log_index;
+  if (index_path.empty()) {  // the server does not report a name that it chose itself
+    const auto info = Owner(settings).read_file(settings.datadir + "/relay-log.info");
+    if (!info) return Error{Errc::not_found, "this server has no relay log"};
+    index_path = relay_log_name(*info) + ".index";
+  }
+  return map_logs(index_path, settings);
+}
+
+/// Scans the relay log on disk for what `applied` does not contain. Error not_found: there is none.
+Result<RelayScan> read_relay_log(const Variables& variables, const GtidList& applied, const Settings& settings) {
+  const auto logs = map_relay_logs(variables, settings);
+  if (!logs) return logs.error();
+  return scan_relay_log(logs->files, applied);
+}
 
 /// Returns the position up to which `wanted` is applied. What clients have written here does not count, although it has
 /// the same sequence numbers.
@@ -140,16 +182,6 @@ Result<GtidList> apply_from_files(Server& server, const Settings& settings, cons
   return apply_scanned(server, *scan, known, deadline);
 }
 
-Result<MappedLogs> map_relay_logs(const Variables& variables, const Settings& settings) {
-  std::string index_path = variables.relay_log_index;
-  if (index_path.empty()) {  // the server does not report a name that it chose itself
-    const auto info = Owner(settings).read_file(settings.datadir + "/relay-log.info");
-    if (!info) return Error{Errc::not_found, "this server has no relay log"};
-    index_path = relay_log_name(*info) + ".index";
-  }
-  return map_logs(index_path, settings);
-}
-
 /// Without its replication settings the server ignores the relay log. RESET SLAVE deletes both, so a relay log that is
 /// left means that the settings were damaged.
 Result<GtidList> drain_without_settings(Server& server, const Settings& settings, Deadline deadline) {
@@ -260,10 +292,10 @@ Result<GtidList> ask_position_at(const Settings& settings, const PrimaryAddress&
                                           peer.host, place.position, place.file)};
 }
 
-Result<RelayScan> read_relay_log(const Variables& variables, const GtidList& applied, const Settings& settings) {
-  const auto logs = map_relay_logs(variables, settings);
-  if (!logs) return logs.error();
-  return scan_relay_log(logs->files, applied);
+Result<MappedLogs> map_binary_logs(Server& server, const Settings& settings, Deadline deadline) {
+  const auto index = server.ask("SELECT @@global.log_bin_index", deadline);
+  if (!index) return index.error();
+  return map_logs(index->value(), settings);
 }
 
 Result<std::string> forgot_in_crash(const Variables& variables, const Settings& settings) {
@@ -303,9 +335,7 @@ Result<GtidList> history_here(Server& server, const Settings& settings, Deadline
 
 Result<bool> logged_only_maintenance(Server& server, const Settings& settings, const GtidList& known,
                                      Deadline deadline) {
-  const auto index = server.ask("SELECT @@global.log_bin_index", deadline);
-  if (!index) return index.error();
-  const auto logs = map_logs(index->value(), settings);
+  const auto logs = map_binary_logs(server, settings, deadline);
   if (!logs) return logs.error();
   const auto errant = find_errant(logs->files, known);
   if (!errant && errant.error().code == Errc::io) return errant.error();
@@ -464,6 +494,14 @@ bool caught_up(Server& server, const GtidList& position, Deadline deadline) {
     if (status && *status && says_diverged(**status)) return false;
   } while (pause_for(poll_pause, deadline.at()));
   return false;
+}
+
+Result<bool> close_opened_replica(Server& server, const Settings& settings, Deadline deadline) {
+  const auto replication = server.replication(deadline);
+  if (!replication) return replication.error();
+  if (!*replication) return false;
+  if (const auto closed = server.make_read_only(settings, deadline, Duration::zero()); !closed) return closed.error();
+  return true;
 }
 
 }  // namespace systole::mysql

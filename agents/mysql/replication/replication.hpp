@@ -4,12 +4,10 @@
 // not applied. That start deletes the relay log, which may be their only copy.
 #pragma once
 
+#include <memory>
 #include <optional>
 #include <string>
-
-#include "agents/kit/agent.hpp"
-#include "agents/mysql/binlog/relay_log.hpp"
-#include "agents/mysql/failover/judge.hpp"
+#include <vector>
 #include "agents/mysql/replication/receipt_folder.hpp"
 #include "agents/mysql/replication/server.hpp"
 #include "common/os/clock.hpp"
@@ -39,8 +37,12 @@ Result<PeerHistory> ask_peer(const Settings& settings, const PrimaryAddress& pee
 Result<GtidList> ask_position_at(const Settings& settings, const PrimaryAddress& peer, const Coordinates& place,
                                  Deadline deadline);
 
-/// Scans the relay log on disk for what `applied` does not contain. Error not_found: there is none.
-Result<RelayScan> read_relay_log(const Variables& variables, const GtidList& applied, const Settings& settings);
+/// Log files that are mapped into memory for reading.
+struct MappedLogs {
+  std::vector<std::shared_ptr<void>> maps;
+  std::vector<LogFile> files;  // oldest first; their bytes are in `maps`
+};
+Result<MappedLogs> map_binary_logs(Server& server, const Settings& settings, Deadline deadline);
 
 /// Returns a description if a crash has removed transactions from the tables that the binary log still has, which
 /// happens if the server does not flush its commits (innodb_flush_log_at_trx_commit is not 1). Returns "" unless the
@@ -94,5 +96,19 @@ std::string change_primary(Server& server, const Settings& settings, const Prima
 /// Waits until the receiver runs and `position` is applied here. Returns false if the deadline passes or the histories
 /// differ.
 bool caught_up(Server& server, const GtidList& position, Deadline deadline);
+
+// An opened replica accepts writes although it was not promoted, usually because of SET GLOBAL read_only=0.
+// What clients write there never reaches the primary. Unlike a replaced primary, such a server need not be killed: no
+// commit waits for an acknowledgement there, so it can be closed without releasing one.
+
+/// Makes a writable server read-only again if it has a primary. A promoted server has none, because its promotion
+/// removes the replication settings before it allows writes. Returns whether the server was an opened replica. Clients
+/// whose statements would delay this are disconnected.
+Result<bool> close_opened_replica(Server& server, const Settings& settings, Deadline deadline);
+
+/// What the log and the status say about it.
+inline constexpr std::string_view opened_replica_closed =
+    "this replica was writable (read_only=0), and is read-only again: the primary would never get what clients write "
+    "here";
 
 }  // namespace systole::mysql

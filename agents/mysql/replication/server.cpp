@@ -1,17 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // A monitor uses only statements that never wait for a blocked commit or a full disk.
 #include "agents/mysql/replication/server.hpp"
-
 #include <fmt/format.h>
 #include <netinet/in.h>
 #include <sys/random.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
 #include <unistd.h>
-
 #include <filesystem>
-
 #include "agents/kit/agent.hpp"
+#include "agents/mysql/server/danger_words.hpp"
 #include "agents/mysql/server/same_data.hpp"
 #include "common/base/handles.hpp"
 #include "common/base/text.hpp"
@@ -21,7 +19,6 @@
 #include "common/os/process.hpp"
 
 namespace systole::mysql {
-
 namespace {
 
 IoThread io_state(const std::string& word) {
@@ -83,6 +80,50 @@ bool follows_by_gtid(const Dialect& dialect, const std::string& word) {
   return dialect.is_mysql() ? word == "1" : word != "No";
 }
 
+/// Returns the first column of the first few rows; "": there is no row, or no answer. The server itself ends a query
+/// that takes too long (max_statement_time). If the agent only closed the connection, the server would continue.
+std::string listed(Server& server, const std::string& question, Deadline deadline) {
+  // In MySQL, a hint after the first word limits the time of a SELECT.
+  const std::string bounded = server.dialect().is_mysql()
+                                  ? "SELECT /*+ MAX_EXECUTION_TIME(1000) */" + question.substr(question.find(' '))
+                                  : "SET STATEMENT max_statement_time=1 FOR " + question;
+  const auto answer = server.ask(bounded, deadline.within(1500ms));
+  if (!answer) return {};
+  std::vector<std::string> names;
+  for (const auto& row : answer->rows) names.push_back(row.empty() ? "" : row.front().value_or(""));
+  return named(std::move(names));
+}
+
+/// Accounts that may write in spite of read_only.
+std::vector<std::string> our_users(Server& server, const Settings& settings) {
+  std::vector<std::string> ours;
+  for (const std::string& user : {std::string("root"), std::string("mysql.sys"), std::string("mariadb.sys"),
+                                  settings.user, settings.control.user, settings.replication.user})
+    ours.push_back(server.quoted(user));
+  return ours;
+}
+
+/// Returns one sentence for each. Queries that the server does not answer within a second are skipped, because they can
+/// take long with very many tables.
+std::vector<std::string> dangers_of(Server& server, const Settings& settings, Deadline deadline) {
+  std::vector<std::string> all;
+  const auto format =
+      server.ask("SELECT @@global.binlog_format AS f, @@global.binlog_row_image AS i, VERSION() AS v", deadline);
+  if (!format) return {"the server could not be checked for unsafe settings: " + format.error().what};
+  if (std::string danger = danger_of_format(format->text(0, "f"), format->text(0, "i")); !danger.empty())
+    all.push_back(std::move(danger));
+  if (const std::string tables = listed(server, tables_question(), deadline); !tables.empty())
+    all.push_back(tables_danger(tables));
+  if (server.dialect().is_mysql()) return all;  // super_read_only applies to every account
+  const std::string names = fmt::format("SELECT @@global.skip_name_resolve + ({})", host_names_question());
+  if (listed(server, names, deadline) == "0") all.push_back(host_names_danger());
+  const bool with_super = super_is_free(format->text(0, "v"));
+  const std::string question = accounts_question(our_users(server, settings), with_super);
+  if (const std::string accounts = listed(server, question, deadline); !accounts.empty())
+    all.push_back(accounts_danger(accounts, with_super));
+  return all;
+}
+
 }  // namespace
 
 Result<GtidList> gtids_in(const sql::Table& answer, std::string_view column) {
@@ -93,7 +134,7 @@ Result<GtidList> gtids_in(const sql::Table& answer, std::string_view column) {
 
 Result<Dialect> dialect_of(sql::Connection& connection, Deadline deadline) {
   const std::string greeting = connection.server_version();
-  if (names_product(greeting)) return Dialect::of(greeting);
+  if (says_mariadb(greeting)) return Dialect::of(greeting);
   const auto asked = connection.query("SELECT VERSION() AS version, @@version_comment AS comment", deadline);
   if (!asked) return asked.error();
   return Dialect::of(asked->text(0, "version"), asked->text(0, "comment"));
@@ -136,11 +177,11 @@ Result<sql::Connection> open_with_retries(const Settings& settings, const sql::A
 
 }  // namespace
 
-Result<Server> Server::connect(const Settings& settings, Deadline deadline, bool patient) {
+Result<Server> Server::connect(const Settings& settings, Deadline deadline, bool retries) {
   std::string refusal = settings.credentials_fault ? settings.credentials_fault->what : std::string{};
   std::vector<std::string> others;  // that were also refused
   for (const sql::Account& account : accounts_of(settings)) {
-    auto opened = patient ? open_with_retries(settings, account, deadline)
+    auto opened = retries ? open_with_retries(settings, account, deadline)
                           : sql::Connection::open(settings.local(), account, deadline);
     if (opened) {
       const auto dialect = dialect_of(*opened, deadline);
@@ -356,8 +397,7 @@ Result<void> Server::set_may_acknowledge(bool may, Deadline deadline) {
 Result<std::uint32_t> Server::take_fresh_server_id(Deadline deadline) {
   const auto known = variables(deadline);
   if (!known) return known.error();
-  GtidList used = known->binlog_state;
-  used.insert(used.end(), known->replicated.begin(), known->replicated.end());
+  GtidList used = known->history();
   used.push_back({.domain = 0, .server = known->server_id, .sequence = 0});
   const std::uint32_t id = fresh_server_id(used, random_bits);
   if (const auto set = run(fmt::format("SET GLOBAL server_id={}", id), deadline); !set) return set.error();
@@ -404,6 +444,10 @@ Facts gather(const Settings& settings, Deadline deadline, bool process_alive, st
     const bool settled = facts.silence.empty() || facts.refused || facts.full;
     if (settled || attempts_left == 0 || !pause_for(20ms, bound.at())) return facts;
   }
+}
+
+void warn_of_dangers(Server& server, const Settings& settings, agents::Call& call, Deadline deadline) {
+  for (const std::string& danger : dangers_of(server, settings, deadline)) call.log().warning("{}", danger);
 }
 
 }  // namespace systole::mysql

@@ -5,8 +5,6 @@
 #include <array>
 #include <functional>
 #include <string>
-#include <vector>
-
 #include "agents/mysql/failover/facts.hpp"
 #include "agents/mysql/server/dialect.hpp"
 #include "agents/mysql/server/settings.hpp"
@@ -25,9 +23,9 @@ class Server {
  public:
   /// Logs in as test_user. If the server refuses that account, tries the system user that the server runs as, for which
   /// MariaDB's installation makes an account with all rights, and then replication_user. Tries again after "Too many
-  /// connections" until the deadline, if `patient`. Errc::permission: the server runs, but refuses all of them; the
+  /// connections" until the deadline, if `retries`. Errc::permission: the server runs, but refuses all of them; the
   /// text names test_user first.
-  static Result<Server> connect(const Settings& settings, Deadline deadline, bool patient = true);
+  static Result<Server> connect(const Settings& settings, Deadline deadline, bool retries = true);
   /// Returns why test_user was refused, if another account was accepted; else "".
   const std::string& refusal() const { return refusal_; }
 
@@ -97,5 +95,9 @@ Result<std::optional<Replication>> replication_in(const sql::Table& answer, cons
 /// Reads all facts for the decisions. The caller says whether the server's process exists. A statement that fails is
 /// tried again on a new connection, because an administrator or a tool may have killed just the connection.
 Facts gather(const Settings& settings, Deadline deadline, bool process_alive, std::optional<Server>* keep = nullptr);
+
+/// Finds properties of a server that make replication less safe than it seems. `start` and `validate-all` log them as
+/// warnings: the agent cannot fix them, and the server can run with them.
+void warn_of_dangers(Server& server, const Settings& settings, agents::Call& call, Deadline deadline);
 
 }  // namespace systole::mysql

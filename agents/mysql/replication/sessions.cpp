@@ -186,7 +186,7 @@ Precedence::Precedence(Server& server, const Settings& settings, SessionGuard& g
       next_check_(boot_time() + calm_check_interval) {
   if (server_.dialect().is_mysql()) return;
   connect();
-  server_.meanwhile([this] { look(); });
+  server_.meanwhile([this] { check_sessions(); });
 }
 
 Precedence::~Precedence() {
@@ -209,7 +209,7 @@ void Precedence::connect() {
   if (opened) second_.emplace(std::move(*opened));
 }
 
-void Precedence::look() {
+void Precedence::check_sessions() {
   if (boot_time() < next_check_) return;
   const Deadline deadline = Deadline::in(check_timeout);
   if (!second_)

@@ -3,7 +3,6 @@
 // blockers.hpp selects. MariaDB only.
 #pragma once
 
-#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -58,7 +57,7 @@ class Precedence {
 
  private:
   void connect();
-  void look();
+  void check_sessions();
 
   Server& server_;
   const Settings& settings_;

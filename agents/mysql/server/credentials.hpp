@@ -16,6 +16,7 @@
 #include <string>
 #include <string_view>
 #include "agents/mysql/server/settings.hpp"
+#include "agents/mysql/sql/connection.hpp"
 #include "common/base/result.hpp"
 
 namespace systole::mysql {

@@ -8,9 +8,9 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <array>
 
+#include <optional>
 #include "common/base/text.hpp"
 
 namespace systole::mysql {
@@ -21,60 +21,46 @@ constexpr Version oldest_mariadb{10, 5, 0}, oldest_mysql{5, 7, 0};
 
 struct Line {
   Phrase phrase;
-  Product product;
+  std::optional<Product> product;
   Version since;
   std::string_view text;
 };
 
 constexpr Product a = Product::mariadb, y = Product::mysql;
+constexpr std::optional<Product> either = std::nullopt;
 constexpr Version any{};
 
 // If several lines match a phrase and a product, the one with the newest `since` that the server has reached is used.
 constexpr std::array dialects{
-    Line{Phrase::show_replication, a, any, "SHOW SLAVE STATUS"},
-    Line{Phrase::show_replication, y, any, "SHOW SLAVE STATUS"},
+    Line{Phrase::show_replication, either, any, "SHOW SLAVE STATUS"},
     Line{Phrase::show_replication, y, {8, 0, 22}, "SHOW REPLICA STATUS"},
     Line{Phrase::show_connections, a, any, "SHOW ALL SLAVES STATUS"},
     Line{Phrase::show_connections, y, any, "SHOW SLAVE STATUS"},
     Line{Phrase::show_connections, y, {8, 0, 22}, "SHOW REPLICA STATUS"},
-    Line{Phrase::start_both, a, any, "START SLAVE"},
-    Line{Phrase::start_both, y, any, "START SLAVE"},
+    Line{Phrase::start_both, either, any, "START SLAVE"},
     Line{Phrase::start_both, y, {8, 0, 22}, "START REPLICA"},
-    Line{Phrase::start_receiver, a, any, "START SLAVE IO_THREAD"},
-    Line{Phrase::start_receiver, y, any, "START SLAVE IO_THREAD"},
+    Line{Phrase::start_receiver, either, any, "START SLAVE IO_THREAD"},
     Line{Phrase::start_receiver, y, {8, 0, 22}, "START REPLICA IO_THREAD"},
-    Line{Phrase::start_applier, a, any, "START SLAVE SQL_THREAD"},
-    Line{Phrase::start_applier, y, any, "START SLAVE SQL_THREAD"},
+    Line{Phrase::start_applier, either, any, "START SLAVE SQL_THREAD"},
     Line{Phrase::start_applier, y, {8, 0, 22}, "START REPLICA SQL_THREAD"},
-    Line{Phrase::stop_both, a, any, "STOP SLAVE"},
-    Line{Phrase::stop_both, y, any, "STOP SLAVE"},
+    Line{Phrase::stop_both, either, any, "STOP SLAVE"},
     Line{Phrase::stop_both, y, {8, 0, 22}, "STOP REPLICA"},
-    Line{Phrase::stop_receiver, a, any, "STOP SLAVE IO_THREAD"},
-    Line{Phrase::stop_receiver, y, any, "STOP SLAVE IO_THREAD"},
+    Line{Phrase::stop_receiver, either, any, "STOP SLAVE IO_THREAD"},
     Line{Phrase::stop_receiver, y, {8, 0, 22}, "STOP REPLICA IO_THREAD"},
-    Line{Phrase::stop_applier, a, any, "STOP SLAVE SQL_THREAD"},
-    Line{Phrase::stop_applier, y, any, "STOP SLAVE SQL_THREAD"},
+    Line{Phrase::stop_applier, either, any, "STOP SLAVE SQL_THREAD"},
     Line{Phrase::stop_applier, y, {8, 0, 22}, "STOP REPLICA SQL_THREAD"},
-    Line{Phrase::forget_replication, a, any, "RESET SLAVE ALL"},
-    Line{Phrase::forget_replication, y, any, "RESET SLAVE ALL"},
+    Line{Phrase::forget_replication, either, any, "RESET SLAVE ALL"},
     Line{Phrase::forget_replication, y, {8, 0, 22}, "RESET REPLICA ALL"},
-    Line{Phrase::change_primary, a, any, "CHANGE MASTER TO"},
-    Line{Phrase::change_primary, y, any, "CHANGE MASTER TO"},
+    Line{Phrase::change_primary, either, any, "CHANGE MASTER TO"},
     Line{Phrase::change_primary, y, {8, 0, 23}, "CHANGE REPLICATION SOURCE TO"},
-    Line{Phrase::reset_log, a, any, "RESET MASTER"},
-    Line{Phrase::reset_log, y, any, "RESET MASTER"},
-    Line{Phrase::reset_log, y, {8, 2, 0}, "RESET BINARY LOGS AND GTIDS"},
-    Line{Phrase::show_log_position, a, any, "SHOW MASTER STATUS"},
-    Line{Phrase::show_log_position, y, any, "SHOW MASTER STATUS"},
+    Line{Phrase::show_log_position, either, any, "SHOW MASTER STATUS"},
     Line{Phrase::show_log_position, y, {8, 2, 0}, "SHOW BINARY LOG STATUS"},
     Line{Phrase::set_read_only, a, any, "SET GLOBAL read_only=ON"},
     // This also applies to accounts with SUPER, and sets read_only, too.
     Line{Phrase::set_read_only, y, any, "SET GLOBAL super_read_only=ON"},
-    Line{Phrase::set_writable, a, any, "SET GLOBAL read_only=OFF"},
-    Line{Phrase::set_writable, y, any, "SET GLOBAL read_only=OFF"},  // also ends super_read_only
+    Line{Phrase::set_writable, either, any, "SET GLOBAL read_only=OFF"},  // on MySQL, this also ends super_read_only
 
-    Line{Phrase::option_prefix, a, any, "MASTER_"},
-    Line{Phrase::option_prefix, y, any, "MASTER_"},
+    Line{Phrase::option_prefix, either, any, "MASTER_"},
     Line{Phrase::option_prefix, y, {8, 0, 23}, "SOURCE_"},
     Line{Phrase::by_gtid, a, any, "MASTER_USE_GTID=slave_pos"},
     Line{Phrase::by_gtid, y, any, "MASTER_AUTO_POSITION=1"},
@@ -85,43 +71,31 @@ constexpr std::array dialects{
     Line{Phrase::keep_trying, a, any, ""},
     Line{Phrase::keep_trying, y, any, "MASTER_RETRY_COUNT=86400"},
     Line{Phrase::keep_trying, y, {8, 0, 23}, "SOURCE_RETRY_COUNT=86400"},  // otherwise 8.4 gives up after 10 s
-    Line{Phrase::ask_public_key, a, any, ""},
-    Line{Phrase::ask_public_key, y, any, ""},
+    Line{Phrase::ask_public_key, either, any, ""},
     Line{Phrase::ask_public_key, y, {8, 0, 4}, "GET_MASTER_PUBLIC_KEY=1"},
     Line{Phrase::ask_public_key, y, {8, 0, 23}, "GET_SOURCE_PUBLIC_KEY=1"},
 
-    Line{Phrase::host, a, any, "Master_Host"},
-    Line{Phrase::host, y, any, "Master_Host"},
+    Line{Phrase::host, either, any, "Master_Host"},
     Line{Phrase::host, y, {8, 0, 22}, "Source_Host"},
-    Line{Phrase::port, a, any, "Master_Port"},
-    Line{Phrase::port, y, any, "Master_Port"},
+    Line{Phrase::port, either, any, "Master_Port"},
     Line{Phrase::port, y, {8, 0, 22}, "Source_Port"},
-    Line{Phrase::receiver_runs, a, any, "Slave_IO_Running"},
-    Line{Phrase::receiver_runs, y, any, "Slave_IO_Running"},
+    Line{Phrase::receiver_runs, either, any, "Slave_IO_Running"},
     Line{Phrase::receiver_runs, y, {8, 0, 22}, "Replica_IO_Running"},
-    Line{Phrase::applier_runs, a, any, "Slave_SQL_Running"},
-    Line{Phrase::applier_runs, y, any, "Slave_SQL_Running"},
+    Line{Phrase::applier_runs, either, any, "Slave_SQL_Running"},
     Line{Phrase::applier_runs, y, {8, 0, 22}, "Replica_SQL_Running"},
-    Line{Phrase::applier_state, a, any, "Slave_SQL_Running_State"},
-    Line{Phrase::applier_state, y, any, "Slave_SQL_Running_State"},
+    Line{Phrase::applier_state, either, any, "Slave_SQL_Running_State"},
     Line{Phrase::applier_state, y, {8, 0, 22}, "Replica_SQL_Running_State"},
-    Line{Phrase::primary_log, a, any, "Master_Log_File"},
-    Line{Phrase::primary_log, y, any, "Master_Log_File"},
+    Line{Phrase::primary_log, either, any, "Master_Log_File"},
     Line{Phrase::primary_log, y, {8, 0, 22}, "Source_Log_File"},
-    Line{Phrase::received_to, a, any, "Read_Master_Log_Pos"},
-    Line{Phrase::received_to, y, any, "Read_Master_Log_Pos"},
+    Line{Phrase::received_to, either, any, "Read_Master_Log_Pos"},
     Line{Phrase::received_to, y, {8, 0, 22}, "Read_Source_Log_Pos"},
-    Line{Phrase::applied_log, a, any, "Relay_Master_Log_File"},
-    Line{Phrase::applied_log, y, any, "Relay_Master_Log_File"},
+    Line{Phrase::applied_log, either, any, "Relay_Master_Log_File"},
     Line{Phrase::applied_log, y, {8, 0, 22}, "Relay_Source_Log_File"},
-    Line{Phrase::applied_to, a, any, "Exec_Master_Log_Pos"},
-    Line{Phrase::applied_to, y, any, "Exec_Master_Log_Pos"},
+    Line{Phrase::applied_to, either, any, "Exec_Master_Log_Pos"},
     Line{Phrase::applied_to, y, {8, 0, 22}, "Exec_Source_Log_Pos"},
-    Line{Phrase::primary_id, a, any, "Master_Server_Id"},
-    Line{Phrase::primary_id, y, any, "Master_Server_Id"},
+    Line{Phrase::primary_id, either, any, "Master_Server_Id"},
     Line{Phrase::primary_id, y, {8, 0, 22}, "Source_Server_Id"},
-    Line{Phrase::behind, a, any, "Seconds_Behind_Master"},
-    Line{Phrase::behind, y, any, "Seconds_Behind_Master"},
+    Line{Phrase::behind, either, any, "Seconds_Behind_Master"},
     Line{Phrase::behind, y, {8, 0, 22}, "Seconds_Behind_Source"},
     Line{Phrase::follows_by, a, any, "Using_Gtid"},
     Line{Phrase::follows_by, y, any, "Auto_Position"},
@@ -134,14 +108,11 @@ constexpr std::array dialects{
     Line{Phrase::above_a_second, y, any, "TIME > 1"},
     Line{Phrase::waits_for_space, a, any, "Waiting for someone to free space"},
     Line{Phrase::waits_for_space, y, any, "Waiting for disk space"},
-    Line{Phrase::semi_sync_source, a, any, "rpl_semi_sync_master"},
-    Line{Phrase::semi_sync_source, y, any, "rpl_semi_sync_master"},
+    Line{Phrase::semi_sync_source, either, any, "rpl_semi_sync_master"},
     Line{Phrase::semi_sync_source, y, {8, 0, 26}, "rpl_semi_sync_source"},
-    Line{Phrase::semi_sync_replica, a, any, "rpl_semi_sync_slave"},
-    Line{Phrase::semi_sync_replica, y, any, "rpl_semi_sync_slave"},
+    Line{Phrase::semi_sync_replica, either, any, "rpl_semi_sync_slave"},
     Line{Phrase::semi_sync_replica, y, {8, 0, 26}, "rpl_semi_sync_replica"},
-    Line{Phrase::semi_sync_alone, a, any, "rpl_semi_sync_master_wait_no_slave"},
-    Line{Phrase::semi_sync_alone, y, any, "rpl_semi_sync_master_wait_no_slave"},
+    Line{Phrase::semi_sync_alone, either, any, "rpl_semi_sync_master_wait_no_slave"},
     Line{Phrase::semi_sync_alone, y, {8, 0, 26}, "rpl_semi_sync_source_wait_no_replica"},
     Line{Phrase::semi_sync_source_plugin, a, any, ""},
     Line{Phrase::semi_sync_source_plugin, y, any, "semisync_master.so"},
@@ -149,18 +120,14 @@ constexpr std::array dialects{
     Line{Phrase::semi_sync_replica_plugin, a, any, ""},
     Line{Phrase::semi_sync_replica_plugin, y, any, "semisync_slave.so"},
     Line{Phrase::semi_sync_replica_plugin, y, {8, 0, 26}, "semisync_replica.so"},
-    Line{Phrase::waits_for_replica, a, any, "Waiting for semi-sync ACK from slave"},
-    Line{Phrase::waits_for_replica, y, any, "Waiting for semi-sync ACK from slave"},
+    Line{Phrase::waits_for_replica, either, any, "Waiting for semi-sync ACK from slave"},
     Line{Phrase::waits_for_replica, y, {8, 0, 26}, "Waiting for semi-sync ACK from replica"},
 
-    Line{Phrase::skip_start, a, any, "skip-slave-start"},
-    Line{Phrase::skip_start, y, any, "skip-slave-start"},
+    Line{Phrase::skip_start, either, any, "skip-slave-start"},
     Line{Phrase::skip_start, y, {8, 0, 26}, "skip-replica-start"},
-    Line{Phrase::log_updates, a, any, "log-slave-updates"},
-    Line{Phrase::log_updates, y, any, "log-slave-updates"},
+    Line{Phrase::log_updates, either, any, "log-slave-updates"},
     Line{Phrase::log_updates, y, {8, 0, 26}, "log-replica-updates"},
-    Line{Phrase::net_timeout, a, any, "slave-net-timeout"},
-    Line{Phrase::net_timeout, y, any, "slave-net-timeout"},
+    Line{Phrase::net_timeout, either, any, "slave-net-timeout"},
     Line{Phrase::net_timeout, y, {8, 0, 26}, "replica-net-timeout"},
     Line{Phrase::keep_place, a, any, ""},
     Line{Phrase::keep_place, y, any, "relay-log-info-repository=TABLE"},
@@ -169,16 +136,7 @@ constexpr std::array dialects{
     Line{Phrase::may_see_replication, a, any, "REPLICATION SLAVE ADMIN"},
     Line{Phrase::may_see_replication, a, {10, 5, 9}, "SLAVE MONITOR"},
     Line{Phrase::may_see_replication, y, any, "REPLICATION CLIENT"},
-    Line{Phrase::may_see_log_position, a, any, "BINLOG MONITOR"},
-    Line{Phrase::may_see_log_position, y, any, "REPLICATION CLIENT"},
-    Line{Phrase::may_change_replication, a, any, "REPLICATION SLAVE ADMIN"},
-    Line{Phrase::may_change_replication, y, any, "SUPER"},
-    Line{Phrase::may_change_replication, y, {8, 0, 0}, "REPLICATION_SLAVE_ADMIN"},
 };
-
-bool says_mariadb(std::string_view text) {
-  return lower(text).find("mariadb") != std::string::npos;
-}
 
 }  // namespace
 
@@ -186,14 +144,14 @@ std::string_view to_string(Product product) {
   return product == Product::mariadb ? "MariaDB" : "MySQL";
 }
 
-bool names_product(std::string_view version) {
-  return says_mariadb(version);
+bool says_mariadb(std::string_view text) {
+  return lower(text).find("mariadb") != std::string::npos;
 }
 
 std::string_view Dialect::operator[](Phrase phrase) const {
   const Line* best = nullptr;
   for (const Line& line : dialects)
-    if (line.phrase == phrase && line.product == product_ && line.since <= version_ &&
+    if (line.phrase == phrase && line.product.value_or(product_) == product_ && line.since <= version_ &&
         (best == nullptr || best->since < line.since))
       best = &line;
   return best == nullptr ? std::string_view{} : best->text;

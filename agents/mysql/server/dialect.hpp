@@ -6,7 +6,6 @@
 // MySQL server.
 #pragma once
 
-#include <string>
 #include <string_view>
 
 #include "agents/mysql/failover/release.hpp"
@@ -30,7 +29,6 @@ enum class Phrase {
   stop_applier,
   forget_replication,  // also deletes the relay log
   change_primary,      // its options follow, each with option_prefix
-  reset_log,           // deletes all binary logs, and on MySQL also gtid_executed
   show_log_position,   // columns File and Position
   set_read_only,
   set_writable,
@@ -71,9 +69,7 @@ enum class Phrase {
   keep_place,  // of the applier, in a table and in the same transaction; "": the default, or impossible
   // Privileges, for messages.
   may_see_replication,
-  may_see_log_position,
-  may_change_replication,
-  last = may_change_replication,
+  last = may_see_replication,
 };
 
 class Dialect {
@@ -99,8 +95,8 @@ class Dialect {
   Version version_;
 };
 
-/// Whether the version alone identifies the product. Otherwise the server's configuration may hide the name, and
+/// Whether the text names MariaDB. If a version does not, the server's configuration may hide the name, and
 /// @@version_comment is needed, too.
-bool names_product(std::string_view version);
+bool says_mariadb(std::string_view text);
 
 }  // namespace systole::mysql

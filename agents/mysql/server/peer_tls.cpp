@@ -8,7 +8,7 @@
 
 #include <algorithm>
 
-#include "agents/mysql/server/labels.hpp"
+#include "agents/mysql/server/owner.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::mysql {

@@ -16,7 +16,7 @@
 #include "agents/kit/values.hpp"
 #include "agents/mysql/sql/connection.hpp"
 #include "common/base/result.hpp"
-#include "common/os/files.hpp"
+#include "common/os/child.hpp"
 
 namespace systole::mysql {
 

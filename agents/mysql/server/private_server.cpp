@@ -3,9 +3,10 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <signal.h>
-#include <sys/stat.h>
 #include <unistd.h>
+#include <algorithm>
 #include <filesystem>
+#include "agents/mysql/failover/exit_reasons.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "common/base/text.hpp"
 #include "common/os/child.hpp"
@@ -29,20 +30,9 @@ Result<Fd> make_private_folder(const std::string& folder, const Owner& owner) {
   return log;
 }
 
-/// Returns the last line of the installer's output that mentions an error, or else the last line.
-std::string last_error(const std::string& output) {
-  std::string last, error;
-  for (const std::string& line : split(output, '\n')) {
-    if (trim(line).empty()) continue;
-    last = trim(line);
-    if (lower(line).find("error") != std::string::npos) error = last;
-  }
-  return error.empty() ? last : error;
-}
-
 }  // namespace
 
-std::string PrivateServer::last_words() const {
+std::string PrivateServer::logged_reason() const {
   const auto text = read_file(fmt::format("/proc/self/fd/{}", log_.get()), 16 << 20);
   if (!text) return "it wrote no log";
   return reason_in_log(*text);
@@ -81,7 +71,7 @@ Result<PrivateServer> PrivateServer::start(const Settings& settings, const Optio
     if (answer.error().code == Errc::permission) return answer.error();
     if (wanted.interrupted()) return Error{Errc::refused, "interrupted"};
     if (made.process_.ended_by(deadline.within(try_again).at()))
-      return Error{Errc::io, fmt::format("the server exited while starting: {}", made.last_words())};
+      return Error{Errc::io, fmt::format("the server exited while starting: {}", made.logged_reason())};
     if (deadline.over())
       return Error{Errc::timeout, fmt::format("the server did not answer in time: {}", answer.error().what)};
   }
@@ -92,7 +82,7 @@ Result<void> PrivateServer::stop(Duration timeout) {
   if (!process_.ended_by(Deadline::in(timeout).at()))
     return Error{Errc::timeout, fmt::format("the server, pid {}, did not exit in time", process_.pid())};
   if (const int code = process_.reap(); code != 0)
-    return Error{Errc::io, fmt::format("the server exited with {}: {}", code, last_words())};
+    return Error{Errc::io, fmt::format("the server exited with {}: {}", code, logged_reason())};
   std::error_code none;
   std::filesystem::remove_all(folder_, none);
   return {};
@@ -112,6 +102,29 @@ std::string reason_in_log(std::string_view text) {
   return error.empty() ? last : error;
 }
 
+StartFailure classify_start_failure(std::string_view logged) {
+  const auto mentions = [logged](std::initializer_list<std::string_view> phrases) {
+    return std::ranges::any_of(phrases,
+                               [&](std::string_view each) { return logged.find(each) != std::string_view::npos; });
+  };
+  std::string_view prefix = ended_while_starting;
+  if (mentions({"error 28 ", "errno: 28", "No space left", "is full"}) || logged.ends_with("error 28"))
+    prefix = server_disk_full;
+  else if (mentions({"InnoDB", "Aria", "corrupt", "Corrupt", "damaged"}))
+    prefix = ended_by_damage;
+  return {.exit_reason = fmt::format("{}: {}", prefix, logged), .concerns_tls = mentions({"SSL"})};
+}
+
+std::string last_error_line(std::string_view output) {
+  std::string last, error;
+  for (const std::string& line : split(output, '\n')) {
+    if (trim(line).empty()) continue;
+    last = trim(line);
+    if (lower(line).find("error") != std::string::npos) error = last;
+  }
+  return error.empty() ? last : error;
+}
+
 Result<void> install_database(const Settings& settings, const std::string& datadir,
                               const std::vector<std::string>& options, Deadline deadline) {
   const auto user = Owner(settings).user();
@@ -125,11 +138,11 @@ Result<void> install_database(const Settings& settings, const std::string& datad
   // Otherwise the server that the installer starts refuses to run as root.
   if (user->user == 0) install.argv.emplace_back("--user=root");
   install.argv.insert(install.argv.end(), options.begin(), options.end());
-  const auto ran = run_with_input(install, {}, deadline.at());
+  const auto ran = run_program(install, deadline.at());
   if (!ran) return ran.error();
   if (ran->code != 0)
     return Error{Errc::io,
-                 fmt::format("mariadb-install-db exited with {}: {}", ran->code, last_error(ran->out + ran->err))};
+                 fmt::format("mariadb-install-db exited with {}: {}", ran->code, last_error_line(ran->out + ran->err))};
   if (::access((datadir + "/mysql").c_str(), F_OK) != 0)
     return Error{Errc::io, fmt::format("mariadb-install-db succeeded, but there is no '{}/mysql'", datadir)};
   return {};

@@ -33,7 +33,7 @@ class PrivateServer {
  private:
   PrivateServer(std::string folder, Fd log)
       : folder_(std::move(folder)), socket_(folder_ + "/socket"), log_(std::move(log)) {}
-  std::string last_words() const;
+  std::string logged_reason() const;
 
   std::string folder_, socket_;
   Fd log_;
@@ -45,6 +45,16 @@ class PrivateServer {
 /// Takes what the server has logged since it was started. Returns the error that came first if InnoDB gave up, because
 /// the later ones only result from it; otherwise the last error, or else the last line.
 std::string reason_in_log(std::string_view text);
+
+struct StartFailure {
+  std::string exit_reason;  // begins with a prefix from exit_reasons.hpp
+  bool concerns_tls = false;
+};
+/// Classifies a result of reason_in_log(). The log has no error numbers, so this is the one place that interprets it.
+StartFailure classify_start_failure(std::string_view logged);
+
+/// Returns the last line of a tool's output that mentions an error, or else the last line.
+std::string last_error_line(std::string_view output);
 
 // Creates a new, empty database with mariadb-install-db.
 

@@ -16,7 +16,7 @@
 #include <cstdlib>
 #include <filesystem>
 
-#include "agents/kit/values.hpp"
+#include "common/base/exit_codes.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"
@@ -61,13 +61,9 @@ std::string real_path(const std::string& path) {
   return real.empty() ? path : real.string();
 }
 
-std::string base_name(const std::string& path) {
-  return fs::path(path).filename().string();
-}
-
 bool is_server_binary(const std::string& executable, const ServerPlace& place) {
-  const std::string name = base_name(executable);
-  return name == "mariadbd" || name == "mysqld" || name == base_name(place.binary) ||
+  const std::string name = last_part(executable);
+  return name == "mariadbd" || name == "mysqld" || name == last_part(place.binary) ||
          executable == real_path(place.binary);
 }
 

@@ -8,13 +8,11 @@
 
 #include <sys/types.h>
 
-#include <optional>
 #include <string>
 #include <vector>
 
 #include "common/base/handles.hpp"
 #include "common/base/result.hpp"
-#include "common/os/child.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/launch.hpp"
 

@@ -308,12 +308,6 @@ About make_about() {
   return about;
 }
 
-std::string first_existing(const std::vector<std::string>& paths) {
-  for (const std::string& path : paths)
-    if (::access(path.c_str(), X_OK) == 0) return path;
-  return paths.front();
-}
-
 /// Finds a program that is given without a path, which the shell agents allow.
 std::string found_binary(const std::string& name) {
   if (name.find('/') != std::string::npos) return name;
@@ -323,7 +317,10 @@ std::string found_binary(const std::string& name) {
 }
 
 std::string default_binary() {
-  return first_existing({"/usr/sbin/mariadbd", "/usr/sbin/mysqld", "/usr/libexec/mariadbd", "/usr/libexec/mysqld"});
+  for (const char* const path :
+       {"/usr/sbin/mariadbd", "/usr/sbin/mysqld", "/usr/libexec/mariadbd", "/usr/libexec/mysqld"})
+    if (::access(path, X_OK) == 0) return path;
+  return "/usr/sbin/mariadbd";
 }
 
 constexpr std::size_t user_bytes_max = 128;

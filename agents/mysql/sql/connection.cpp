@@ -218,14 +218,6 @@ void shorten_beginning() {
 #endif
 }
 
-}  // namespace
-
-void leave_tls_alone() {
-  OPENSSL_init_crypto(OPENSSL_INIT_NO_LOAD_CONFIG, nullptr);
-}
-
-namespace {
-
 /// Limits the authentication plugins to those that are allowed for this server. libmariadb would use any that it finds,
 /// such as mysql_clear_password and dialog, which send the password as it is.
 void limit_plugins(MYSQL* mysql, const Endpoint& endpoint) {
@@ -265,6 +257,10 @@ Result<bool> expect_tls(MYSQL* mysql, Deadline deadline) {
 }
 
 }  // namespace
+
+void leave_tls_alone() {
+  OPENSSL_init_crypto(OPENSSL_INIT_NO_LOAD_CONFIG, nullptr);
+}
 
 Result<Connection> Connection::open(const Endpoint& endpoint, const Account& account, Deadline deadline) {
   shorten_beginning();
@@ -319,10 +315,6 @@ Result<Connection> Connection::open(const Endpoint& endpoint, const Account& acc
   Error error = error_of(mysql, fmt::format("connecting to {} as '{}'", place(endpoint), account.user));
   if (local && error.code == Errc::not_connected && has_full_backlog(endpoint.socket)) error.code = Errc::timeout;
   return error;
-}
-
-Reply Connection::query(const std::string& statement, Deadline deadline) {
-  return query(statement, deadline, Duration::zero(), {});
 }
 
 Reply Connection::query(const std::string& statement, Deadline deadline, Duration pause,

@@ -24,8 +24,8 @@
 #include <string_view>
 #include <vector>
 
+#include <sys/wait.h>
 #include "common/base/result.hpp"
-#include "common/os/child.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/launch.hpp"
 
@@ -109,9 +109,9 @@ class Connection {
   Connection(Connection&&) noexcept = default;
   Connection& operator=(Connection&&) noexcept = default;
 
-  Reply query(const std::string& statement, Deadline deadline);
-  /// The same, but calls `meanwhile` every `pause` until the server has answered.
-  Reply query(const std::string& statement, Deadline deadline, Duration pause, const std::function<void()>& meanwhile);
+  /// Calls `meanwhile` every `pause` until the server has answered.
+  Reply query(const std::string& statement, Deadline deadline, Duration pause = {},
+              const std::function<void()>& meanwhile = {});
   /// Sends the statement and does not wait for its answer. Afterwards the connection can only be closed.
   Result<void> send(const std::string& statement, Deadline deadline);
   /// Returns the text as an SQL string literal, including the quotes.

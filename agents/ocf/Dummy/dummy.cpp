@@ -14,6 +14,7 @@
 #include "agents/kit/rehearsal.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
+#include "common/os/files.hpp"
 
 namespace systole::agents::dummy {
 
@@ -44,29 +45,6 @@ std::vector<Param> params() {
   };
   all.insert(all.end(), own.begin(), own.end());
   return all;
-}
-
-About make_about() {
-  return {.name = "Dummy",
-          .version = "0.1",
-          .brief = "A resource that is a file",
-          .about =
-              "Manages nothing: it is running while its state file exists. To test a cluster manager, its actions can "
-              "be made slow or made to fail. A monitor with OCF_CHECK_LEVEL 10 takes half a minute, with 20 it "
-              "sometimes fails, with 30 it always fails, and with 40 it returns the number in the state file.",
-          .params = params(),
-          .actions = {
-              {.name = "start", .timeout = "20s"},
-              {.name = "stop", .timeout = "20s"},
-              {.name = "status", .timeout = "20s", .interval = "10s", .depth = "0"},
-              {.name = "monitor", .timeout = "20s", .interval = "10s", .depth = "0"},
-              {.name = "reload", .timeout = "20s"},
-              {.name = "reload-agent", .timeout = "20s"},
-              {.name = "migrate_to", .timeout = "20s"},
-              {.name = "migrate_from", .timeout = "20s"},
-              {.name = "validate-all", .timeout = "20s"},
-              {.name = "meta-data", .timeout = "5s"},
-          }};
 }
 
 // For the signal handler: it removes this file, which would make the next monitor fail if a SIGKILL follows.
@@ -122,7 +100,7 @@ OcfCode check_closely(Call& call, const std::string& state) {
   return degraded_if_wanted(call, OcfCode::ok);
 }
 
-OcfCode look(Call& call) {
+OcfCode check_state(Call& call) {
   if (const auto taken = take_time(call, Alone::required); !taken)
     return call.explain(OcfCode::error, taken.error().what);
   const auto state = read_state(call);
@@ -131,17 +109,16 @@ OcfCode look(Call& call) {
 }
 
 OcfCode begin(Call& call) {
-  const OcfCode seen = look(call);
+  const OcfCode seen = check_state(call);
   const bool runs = seen == OcfCode::ok || seen == OcfCode::degraded;
   if (!runs) {
     if (const auto written = write_state(call, ""); !written)
       return call.explain(written.error().code == Errc::permission ? OcfCode::permission : OcfCode::error,
                           written.error().what);
   }
-  std::array<char, 256> host{};
-  ::gethostname(host.data(), host.size() - 1);
-  if (!call.params().given("fail_start_on") || call.params().text("fail_start_on") != host.data()) return OcfCode::ok;
-  return call.fail(OcfCode::error, "parameter 'fail_start_on' names this machine, '{}'", host.data());
+  const std::string host = host_name();
+  if (!call.params().given("fail_start_on") || call.params().text("fail_start_on") != host) return OcfCode::ok;
+  return call.fail(OcfCode::error, "parameter 'fail_start_on' names this machine, '{}'", host);
 }
 
 OcfCode end(Call& call) {
@@ -154,15 +131,29 @@ OcfCode end(Call& call) {
 
 }  // namespace
 
-const About& about_dummy() {
-  static const About about = make_about();
-  return about;
-}
-
-OcfCode Dummy::validate(Call& call) {
-  dump_environment(call);
-  const bool thorough = call.action() == "validate-all" && call.meta().check_level() >= 10;
-  return thorough ? check_rehearsal_folders(call) : OcfCode::ok;
+const About& Dummy::about() const {
+  static const About table{
+      .name = "Dummy",
+      .version = "0.1",
+      .brief = "A resource that is a file",
+      .about =
+          "Manages nothing: it is running while its state file exists. To test a cluster manager, its actions can "
+          "be made slow or made to fail. A monitor with OCF_CHECK_LEVEL 10 takes half a minute, with 20 it "
+          "sometimes fails, with 30 it always fails, and with 40 it returns the number in the state file.",
+      .params = params(),
+      .actions = {
+          {.name = "start", .timeout = "20s"},
+          {.name = "stop", .timeout = "20s"},
+          {.name = "status", .timeout = "20s", .interval = "10s", .depth = "0"},
+          {.name = "monitor", .timeout = "20s", .interval = "10s", .depth = "0"},
+          {.name = "reload", .timeout = "20s"},
+          {.name = "reload-agent", .timeout = "20s"},
+          {.name = "migrate_to", .timeout = "20s"},
+          {.name = "migrate_from", .timeout = "20s"},
+          {.name = "validate-all", .timeout = "20s"},
+          {.name = "meta-data", .timeout = "5s"},
+      }};
+  return table;
 }
 
 OcfCode Dummy::start(Call& call) {
@@ -175,7 +166,7 @@ OcfCode Dummy::stop(Call& call) {
 }
 
 OcfCode Dummy::monitor(Call& call) {
-  return traced(call, look(call));
+  return traced(call, check_state(call));
 }
 
 OcfCode Dummy::reload(Call& call) {

@@ -2,17 +2,13 @@
 // ocf:systole:Dummy runs while a file exists. It is for testing managers: its actions can be slow, or fail.
 #pragma once
 
-#include "agents/kit/agent.hpp"
+#include "agents/kit/rehearsal.hpp"
 
 namespace systole::agents::dummy {
 
-const About& about_dummy();
-
-class Dummy final : public Agent {
+class Dummy final : public Rehearsal {
  public:
-  const About& about() const override { return about_dummy(); }
-  bool keeps_time(std::string_view) const override { return false; }
-  OcfCode validate(Call& call) override;
+  const About& about() const override;
   OcfCode start(Call& call) override;
   OcfCode stop(Call& call) override;
   OcfCode monitor(Call& call) override;

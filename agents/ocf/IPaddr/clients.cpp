@@ -10,6 +10,7 @@
 #include "common/base/bytes.hpp"
 #include "common/base/result.hpp"
 #include "common/base/text.hpp"
+#include "common/net/address.hpp"
 
 namespace systole::agents::ipaddr {
 
@@ -17,27 +18,6 @@ namespace {
 
 constexpr Duration copy_again = 10s;
 constexpr std::size_t ipv4_head = 20, ipv4_source = 12, ipv6_source = 8, tcp_head = 20, tcp_checksum = 16;
-
-std::string end_of(const Client& client) {
-  const std::string ip = to_text(client.ip);
-  return client.ip.is_v6() ? fmt::format("[{}]:{}", ip, client.port) : fmt::format("{}:{}", ip, client.port);
-}
-
-std::optional<std::uint16_t> parse_port(std::string_view text) {
-  const auto port = parse_int<std::uint16_t>(text);
-  return port && *port != 0 ? port : std::nullopt;
-}
-
-std::optional<Client> parse_end(std::uint16_t service, std::string_view text, IpFamily family) {
-  const std::size_t colon = text.rfind(':');
-  if (colon == std::string_view::npos) return std::nullopt;
-  std::string_view host = text.substr(0, colon);
-  if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
-  const auto ip = parse_ip(host);
-  const auto port = parse_port(text.substr(colon + 1));
-  if (!ip || !port || ip->family != family || ip->is_multicast() || ip->is_unspecified()) return std::nullopt;
-  return Client{.service = service, .ip = *ip, .port = *port};
-}
 
 Packet ip_head(const Ip& from, const Ip& to) {
   constexpr unsigned hops = 64;
@@ -60,7 +40,7 @@ ClientList to_text(std::vector<Client> clients, std::size_t bytes_max) {
     const std::string head = service == client.service ? ","
                              : service                 ? fmt::format(" {}=", client.service)
                                                        : fmt::format("{}=", client.service);
-    const std::string one = head + end_of(client);
+    const std::string one = head + net::to_text(net::Address{.ip = client.ip, .port = client.port});
     if (list.text.size() + one.size() > bytes_max) {
       ++list.left_out;
       continue;
@@ -75,10 +55,13 @@ std::vector<Client> parse_clients(std::string_view text, IpFamily family) {
   std::vector<Client> clients;
   for (const std::string& group : split(text, ' ')) {
     const std::size_t equals = group.find('=');
-    const auto service = parse_port(std::string_view(group).substr(0, equals));
-    if (equals == std::string::npos || !service) continue;
+    const auto service = parse_int<std::uint16_t>(std::string_view(group).substr(0, equals));
+    if (equals == std::string::npos || service.value_or(0) == 0) continue;
     for (const std::string& end : split(std::string_view(group).substr(equals + 1), ',')) {
-      if (const auto client = parse_end(*service, end, family)) clients.push_back(*client);
+      const auto from = net::parse_endpoint(end, 0);
+      if (from && from->zone.empty() && from->ip.family == family && !from->ip.is_multicast() &&
+          !from->ip.is_unspecified())
+        clients.push_back({.service = *service, .ip = from->ip, .port = from->port});
     }
   }
   return clients;

@@ -68,8 +68,8 @@ Result<std::vector<inet_diag_msg>> find_all(net::Netlink& diag, std::uint32_t st
   return sockets;
 }
 
-}  // namespace
-
+/// Resets every TCP connection whose local address is `ip`, also IPv4-mapped IPv6 ones, and returns their number.
+/// Errc::invalid: this kernel was built without CONFIG_INET_DIAG_DESTROY.
 Result<std::size_t> reset_connections(const Ip& ip, Time deadline) {
   auto diag = net::Netlink::open(NETLINK_SOCK_DIAG, deadline);
   if (!diag) return diag.error();
@@ -87,6 +87,8 @@ Result<std::size_t> reset_connections(const Ip& ip, Time deadline) {
   }
   return reset;
 }
+
+}  // namespace
 
 void reset_clients(Call& call, const Ip& ip) {
   const auto reset = reset_connections(ip, call.deadline());

@@ -3,7 +3,6 @@
 // client waits for its own timeout, often for minutes, although the service is already running elsewhere.
 #pragma once
 
-#include <cstddef>
 #include <vector>
 
 #include "agents/kit/agent.hpp"
@@ -14,11 +13,7 @@
 
 namespace systole::agents::ipaddr {
 
-/// Resets every TCP connection whose local address is `ip`, also IPv4-mapped IPv6 ones, and returns their number.
-/// Errc::invalid: this kernel was built without CONFIG_INET_DIAG_DESTROY.
-Result<std::size_t> reset_connections(const Ip& ip, Time deadline);
-
-/// Does the same for a stop: the result is logged, and an error is ignored.
+/// Resets every TCP connection whose local address is `ip`. The result is logged, and an error is ignored.
 void reset_clients(Call& call, const Ip& ip);
 
 /// Returns the remote ends of the open TCP connections to `ip`, and of those whose client waits for the last replies.

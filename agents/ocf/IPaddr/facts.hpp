@@ -46,7 +46,6 @@ struct Address {
   bool noprefixroute = false;
   bool nodad = false;                     // IPv6: added without duplicate address detection
   bool optimistic = false;                // IPv6: in use while that detection is running
-  bool tentative = false;                 // IPv6: not in use yet
   bool dadfailed = false;                 // IPv6: another machine has it
   std::uint32_t preferred_lft = forever;  // seconds; 0: never used as a source
   bool operator==(const Address&) const = default;

@@ -101,12 +101,11 @@ std::optional<Claim> arp_claim(std::span<const std::uint8_t> frame, const Ip& ip
 }
 
 std::optional<Claim> discovery_claim(std::span<const std::uint8_t> frame, const Ip& ip) {
-  constexpr std::size_t source_mac = 6;
   if (frame.size() < layout::icmp_options || frame[layout::ipv6_next_header] != layout::icmpv6 ||
       !ip_at(frame, layout::icmp_target, ip)) {
     return std::nullopt;
   }
-  const Mac by = mac_at(frame, source_mac);
+  const Mac by = mac_at(frame, layout::ethernet_source);
   if (frame[layout::icmp_type] == layout::advertisement) return Claim{by, false, true};
   const bool from_nowhere = ip_at(frame, layout::ipv6_source, v6({}, {}));
   if (frame[layout::icmp_type] == layout::solicitation && from_nowhere) return Claim{by, true};

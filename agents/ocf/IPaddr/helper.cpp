@@ -6,12 +6,14 @@
 #include <poll.h>
 #include <sched.h>
 #include <unistd.h>
-#include <algorithm>
 #include <climits>
+#include <thread>
 #include "agents/kit/manager.hpp"
 #include "agents/kit/resident.hpp"
+#include "agents/ocf/IPaddr/rtnl.hpp"
 #include "agents/ocf/IPaddr/tickler.hpp"
 #include "common/os/clock.hpp"
+#include "common/os/files.hpp"
 
 namespace systole::agents::ipaddr {
 namespace {
@@ -31,15 +33,14 @@ std::string helper_pid_file(const Place& at) {
 class Helper {
  public:
   Helper(const Place& at, std::vector<Duration> announcements, Time begin)
-      : at_(at), resident_(at.options, std::move(announcements), begin), state_file_(helper_state_file(at)) {}
+      : at_(at), resident_(at.options, std::move(announcements), begin), state_file_(helper_file(at, "state")) {}
 
   int run() {
     auto changes = Changes::open(at_.options.ip.family);
     if (!changes) return 1;
     write_state();
-    std::optional<Tickler> tickler;
-    if (Tickler::is_wanted(at_)) tickler.emplace(at_);
-    ResidentEvent event = looked();  // finds changes from before the socket was open
+    const std::jthread tickler = start_tickler(at_);
+    ResidentEvent event = check_address();  // finds changes from before the socket was open
     for (;;) {
       const ResidentEffects effects = resident_.step(boot_time(), event);
       event = act(effects);
@@ -47,7 +48,7 @@ class Helper {
       if (event.announced) continue;
       wait(*changes);
       if (changes->drain()) {
-        event = looked();
+        event = check_address();
       } else if (link_) {
         event.heard = link_->hear();
       }
@@ -55,12 +56,12 @@ class Helper {
   }
 
  private:
-  ResidentEvent looked() {
+  ResidentEvent check_address() {
     ResidentEvent event;
-    const auto seen = look(at_.options, false, boot_time() + kernel_timeout);
+    const auto seen = observe(at_.options, false, boot_time() + kernel_timeout);
     if (!seen) return event;  // no verdict without facts
     const auto there = served(at_.options, seen->facts);
-    event.looked = seen->verdict;
+    event.verdict = seen->verdict;
     event.there = !there.empty();
     if (there.empty()) return event;
     const Interface& nic = *seen->facts.interface(there.front().index);
@@ -85,7 +86,7 @@ class Helper {
 
   std::string announce() {
     // Check again immediately before: announcing an address that has left would take it away from its next owner.
-    const auto seen = look(at_.options, false, boot_time() + kernel_timeout);
+    const auto seen = observe(at_.options, false, boot_time() + kernel_timeout);
     if (!link_ || !seen || served(at_.options, seen->facts).empty()) return {};
     auto route = net::Netlink::open(NETLINK_ROUTE, boot_time() + kernel_timeout);
     if (!route) return route.error().what;
@@ -135,7 +136,7 @@ class Helper {
 
 }  // namespace
 
-Result<Observation> look(const Options& options, bool probe, Time deadline) {
+Result<Observation> observe(const Options& options, bool probe, Time deadline) {
   auto route = net::Netlink::open(NETLINK_ROUTE, deadline);
   if (!route) return route.error();
   auto facts = gather_facts(*route, options.ip.family, Depth::addresses);
@@ -151,10 +152,6 @@ Result<Observation> look(const Options& options, bool probe, Time deadline) {
 std::string place_name(const Options& options) {
   const std::string& net = options.network_namespace;
   return fmt::format("{}{}{}", to_text(options.ip), net.empty() ? "" : "@", net);
-}
-
-std::string helper_state_file(const Place& at) {
-  return helper_file(at, "state");
 }
 
 Result<void> launch_helper(const Place& at, std::vector<Duration> announcements, Time begin) {
@@ -176,7 +173,7 @@ Result<void> end_helper(const Place& at) {
   const auto known = read_file(helper_pid_file(at));
   const auto helper = known ? parse_process_id(*known) : std::nullopt;
   if (auto ended = end_background(helper_pid_file(at)); !ended) return ended;
-  const std::string state = helper_state_file(at);
+  const std::string state = helper_file(at, "state");
   // The helper may have been killed while it wrote the file.
   if (helper) static_cast<void>(::unlink(temporary_of(state, helper->pid).c_str()));
   static_cast<void>(::unlink(state.c_str()));
@@ -189,7 +186,7 @@ bool has_helper_of_other_manager(const Place& at) {
 
 std::optional<ResidentState> helper_state(const Place& at) {
   if (!find_background(helper_pid_file(at))) return std::nullopt;
-  const auto state = read_file(helper_state_file(at));
+  const auto state = read_file(helper_file(at, "state"));
   return state ? parse_resident_state(*state) : ResidentState{};
 }
 

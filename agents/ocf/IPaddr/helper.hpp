@@ -8,9 +8,9 @@
 #include "agents/kit/agent.hpp"
 #include "agents/ocf/IPaddr/link_socket.hpp"
 #include "agents/ocf/IPaddr/resident.hpp"
-#include "agents/ocf/IPaddr/rtnl.hpp"
 #include "common/base/handles.hpp"
 #include "common/base/result.hpp"
+#include "common/net/netlink.hpp"
 
 namespace systole::agents::ipaddr {
 
@@ -46,7 +46,7 @@ struct Observation {
   Facts facts;
   Verdict verdict;
 };
-Result<Observation> look(const Options& options, bool probe, Time deadline);
+Result<Observation> observe(const Options& options, bool probe, Time deadline);
 
 /// Returns the address, and the network namespace if there is one. Together they identify the resource.
 std::string place_name(const Options& options);
@@ -58,7 +58,6 @@ Result<void> end_helper(const Place& at);
 bool has_helper_of_other_manager(const Place& at);
 /// Returns what the helper has written last; nullopt if it is not running.
 std::optional<ResidentState> helper_state(const Place& at);
-std::string helper_state_file(const Place& at);
 
 /// Announces the address to everyone, and to each known neighbour separately, because some ignore broadcasts.
 Result<void> announce_once(LinkSocket& link, net::Netlink& route, const Interface& nic, IpFamily family);

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "agents/kit/agent.hpp"
-#include "agents/ocf/IPaddr/plan.hpp"
+#include "agents/ocf/IPaddr/options.hpp"
 
 namespace systole::agents::ipaddr {
 

@@ -6,7 +6,6 @@
 #include <linux/rtnetlink.h>
 
 #include <algorithm>
-#include <bit>
 #include <climits>
 #include <utility>
 

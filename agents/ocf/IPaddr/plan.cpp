@@ -3,8 +3,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-
 #include "common/base/text.hpp"
 
 namespace systole::agents::ipaddr {

@@ -2,11 +2,9 @@
 // The decisions of the agent, as pure functions. The exit codes are those of ocf:heartbeat:IPaddr2, which users know.
 #pragma once
 
-#include <optional>
 #include <string>
 #include <vector>
 
-#include "agents/kit/table.hpp"
 #include "agents/ocf/IPaddr/options.hpp"
 #include "common/base/result.hpp"
 #include "common/base/time.hpp"

@@ -73,9 +73,9 @@ void Resident::plan_again(Time now) {
 }
 
 void Resident::take_in(Time now, const ResidentEvent& event) {
-  if (event.looked) {
+  if (event.verdict) {
     const bool was_well = state_.health.code == OcfCode::ok;
-    state_.health = *event.looked;
+    state_.health = *event.verdict;
     if (!event.there && !gone_since_) gone_since_ = now;
     if (event.there) gone_since_.reset();
     // The link may now lead to another port or to another switch.

@@ -87,8 +87,8 @@ ResidentState parse_resident_state(std::string_view text);
 Verdict judge_state(const ResidentState& state, const Options& options);
 
 struct ResidentEvent {
-  std::optional<Verdict> looked = {};         // the verdict, if the address and its link were checked
-  bool there = true;                          // if `looked` is set: the address is on this machine
+  std::optional<Verdict> verdict = {};        // the verdict, if the address and its link were checked
+  bool there = true;                          // if `verdict` is set: the address is on this machine
   std::optional<Claim> heard = {};            // a frame of another machine about the address
   std::optional<std::string> announced = {};  // an announcement was tried; the text says why it failed
 };

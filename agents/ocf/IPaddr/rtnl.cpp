@@ -12,7 +12,6 @@
 #include <net/if_arp.h>
 #include <sys/socket.h>
 
-#include <algorithm>
 #include <cerrno>
 
 namespace systole::agents::ipaddr {
@@ -83,7 +82,6 @@ std::optional<Address> parse_address(Bytes body) {
                  .noprefixroute = (flags & IFA_F_NOPREFIXROUTE) != 0,
                  .nodad = v6 && (flags & IFA_F_NODAD) != 0,
                  .optimistic = v6 && (flags & IFA_F_OPTIMISTIC) != 0,
-                 .tentative = v6 && (flags & IFA_F_TENTATIVE) != 0,
                  .dadfailed = v6 && (flags & IFA_F_DADFAILED) != 0,
                  .preferred_lft = lifetimes ? lifetimes->ifa_prefered : forever};
 }

@@ -9,6 +9,7 @@
 #include "agents/kit/rehearsal.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
+#include "common/os/files.hpp"
 
 namespace systole::agents::stateful {
 
@@ -95,7 +96,7 @@ OcfCode end(Call& call) {
   return removed ? OcfCode::ok : call.explain(OcfCode::error, removed.error().what);
 }
 
-OcfCode look(Call& call) {
+OcfCode check_state(Call& call) {
   if (const auto ordered = read_file(state_file_of(call) + ".rc")) {
     const int code = parse_int<int>(trim(*ordered)).value_or(1);
     return call.fail(static_cast<OcfCode>(code & 0xff), "the file '{}.rc' says {}", state_file_of(call), code);
@@ -108,15 +109,9 @@ OcfCode look(Call& call) {
 
 }  // namespace
 
-const About& about_stateful() {
-  static const About about = make_about();
-  return about;
-}
-
-OcfCode Stateful::validate(Call& call) {
-  dump_environment(call);
-  const bool thorough = call.action() == "validate-all" && call.meta().check_level() >= 10;
-  return thorough ? check_rehearsal_folders(call) : OcfCode::ok;
+const About& Stateful::about() const {
+  static const About table = make_about();
+  return table;
 }
 
 OcfCode Stateful::start(Call& call) {
@@ -129,7 +124,7 @@ OcfCode Stateful::stop(Call& call) {
 }
 
 OcfCode Stateful::monitor(Call& call) {
-  return traced(call, look(call));
+  return traced(call, check_state(call));
 }
 
 OcfCode Stateful::promote(Call& call) {

@@ -2,17 +2,13 @@
 // ocf:systole:Stateful is a file that says Promoted or Unpromoted, for testing managers of promotable clones.
 #pragma once
 
-#include "agents/kit/agent.hpp"
+#include "agents/kit/rehearsal.hpp"
 
 namespace systole::agents::stateful {
 
-const About& about_stateful();
-
-class Stateful final : public Agent {
+class Stateful final : public Rehearsal {
  public:
-  const About& about() const override { return about_stateful(); }
-  bool keeps_time(std::string_view) const override { return false; }
-  OcfCode validate(Call& call) override;
+  const About& about() const override;
   OcfCode start(Call& call) override;
   OcfCode stop(Call& call) override;
   OcfCode monitor(Call& call) override;

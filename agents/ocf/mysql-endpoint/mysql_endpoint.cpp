@@ -9,7 +9,9 @@
 #include "common/base/limits.hpp"
 #include "common/base/text.hpp"
 #include "common/net/tcp.hpp"
+#include "common/os/child.hpp"
 #include "common/os/clock.hpp"
+#include "common/os/files.hpp"
 #include "common/os/process.hpp"
 
 namespace systole::agents::endpoint {
@@ -70,12 +72,13 @@ std::vector<std::string> command_line(const Call& call) {
 
 int become(std::vector<std::string> argv, const Environment& env) {
   std::vector<std::string> settings = assignments(env);
-  ::execvpe(program, c_strings(argv).data(), c_strings(settings).data());
+  if (const auto path = find_in_path(program, env))
+    ::execve(path->c_str(), c_strings(argv).data(), c_strings(settings).data());
   return 127;
 }
 
 /// Asks at the first of the addresses.
-Result<Greeting> look(const Call& call, Time deadline) {
+Result<Greeting> probe(const Call& call, Time deadline) {
   const auto place = net::parse_endpoint(words(call.params().text("listen")).front(), default_port);
   return place ? ask(*place, deadline) : place.error();
 }
@@ -85,12 +88,6 @@ bool waits_for_port(const Call& call) {
   if (!process) return false;
   const auto name = read_file(fmt::format("/proc/{}/comm", process->pid));
   return name && trim(*name) == waiting_name;
-}
-
-bool is_in_path(const Environment& env) {
-  for (const std::string& folder : split(value_or(env, "PATH", "/usr/sbin:/usr/bin:/sbin:/bin"), ':'))
-    if (::access(fmt::format("{}/{}", folder, program).c_str(), X_OK) == 0) return true;
-  return false;
 }
 
 }  // namespace
@@ -110,7 +107,7 @@ OcfCode MysqlEndpoint::validate(Call& call) {
     return call.explain(OcfCode::not_configured, "parameter 'answer_timeout' must be from 50ms to 60s");
   if (call.params().given("key") && !call.params().given("certificate"))
     return call.explain(OcfCode::not_configured, "parameter 'key' needs 'certificate'");
-  if (call.action() == "start" && !is_in_path(call.environment()))
+  if (call.action() == "start" && !find_in_path(program, call.environment()))
     return call.fail(OcfCode::not_installed, "program '{}' is not in PATH", program);
   return OcfCode::ok;
 }
@@ -125,7 +122,7 @@ OcfCode MysqlEndpoint::start(Call& call) {
     if (!child) return call.explain(OcfCode::error, child.error().what);
   }
   for (;;) {
-    const auto answers = look(call, std::min(call.deadline(), boot_time() + 5s));
+    const auto answers = probe(call, std::min(call.deadline(), boot_time() + 5s));
     // Our own process must be alive, too: another program may be listening there.
     if (!may_be_running(pid_file(call)))
       return call.fail(OcfCode::error, "'{}' exited at once; its log says why. Is '{}' an address of this node?",
@@ -153,7 +150,7 @@ OcfCode MysqlEndpoint::monitor(Call& call) {
     return call.fail(OcfCode::degraded,
                      "another program has the port of '{}' (see: ss -tlnp); waiting until it is free",
                      call.params().text("listen"));
-  const auto answers = look(call, call.deadline());
+  const auto answers = probe(call, call.deadline());
   if (!answers) return call.fail(OcfCode::error, "it is running, but {}", answers.error().what);
   const auto expires_s = answers->certificate_expires_s;
   if (!expires_s || *expires_s > std::time(nullptr) + limits::certificate_warning_s) return OcfCode::ok;

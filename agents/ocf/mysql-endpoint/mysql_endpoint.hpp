@@ -5,8 +5,6 @@
 
 #include <cstdint>
 #include <optional>
-#include <string>
-#include <string_view>
 #include "agents/kit/agent.hpp"
 #include "common/base/result.hpp"
 #include "common/base/time.hpp"

@@ -82,6 +82,64 @@ ErrorClass dump_ended(std::string_view text) {
   return ErrorClass::unknown;
 }
 
+struct Meaning {
+  std::string_view name;
+  Reaction reaction;
+  std::string_view advice;
+};
+
+Meaning meaning_of(ErrorClass found) {
+  switch (found) {
+    case ErrorClass::none:
+      return {"none", Reaction::none, ""};
+    case ErrorClass::connection:
+      return {"connection", Reaction::wait, "the primary cannot be reached; the server retries by itself"};
+    case ErrorClass::credentials:
+      return {"credentials", Reaction::account,
+              "the primary refuses the replication account: check the user, the password and the host for which it is "
+              "granted"};
+    case ErrorClass::purged:
+      return {"purged", Reaction::reseed,
+              "the primary has deleted binary logs that are needed here: give this node a new copy of the primary"};
+    case ErrorClass::diverged:
+      return {
+          "diverged", Reaction::quarantine,
+          "this database has transactions that the primary never had: save what you need, then give this node a new "
+          "copy of the primary"};
+    case ErrorClass::primary_log:
+      return {"primary's log", Reaction::wait,
+              "the primary cannot read its own binary log: check its disk, then give this node a new copy"};
+    case ErrorClass::same_server_id:
+      return {"same server_id", Reaction::wait, "two servers have the same server_id: give each its own"};
+    case ErrorClass::duplicate_row:
+      return {"duplicate row", Reaction::quarantine,
+              "a row to be inserted already exists, so a client has written to this replica: compare the row with the "
+              "primary's, or give this node a new copy"};
+    case ErrorClass::missing_row:
+      return {"missing row", Reaction::quarantine,
+              "a row to be changed does not exist, so a client has written to this replica: compare the table with the "
+              "primary's, or give this node a new copy"};
+    case ErrorClass::out_of_order:
+      return {
+          "out of order", Reaction::quarantine,
+          "a client has written to this replica: compare the data with the primary's, or give this node a new copy"};
+    case ErrorClass::schema:
+      return {"schema", Reaction::quarantine,
+              "a table differs from the primary's: change it to match, then run START SLAVE, or give this node a new "
+              "copy"};
+    case ErrorClass::interrupted:
+      return {"interrupted", Reaction::start_again, "the transaction was interrupted; the server retries it"};
+    case ErrorClass::disk_full:
+      return {"disk full", Reaction::start_again, "the disk is full: free some space; the server then retries"};
+    case ErrorClass::relay_log:
+      return {"relay log", Reaction::fetch_again,
+              "the relay log is damaged; its transactions will be fetched from the primary again"};
+    case ErrorClass::unknown:
+      break;
+  }
+  return {"unknown", Reaction::quarantine, "see the server's log"};
+}
+
 }  // namespace
 
 ErrorClass classify(Thread thread, unsigned number, std::string_view text) {
@@ -98,134 +156,21 @@ ErrorClass classify(Thread thread, unsigned number, std::string_view text) {
 }
 
 Reaction reaction_to(Thread thread, ErrorClass found) {
-  switch (found) {
-    case ErrorClass::none:
-      return Reaction::none;
-    case ErrorClass::connection:
-      return Reaction::wait;
-    case ErrorClass::credentials:
-      return Reaction::account;
-    case ErrorClass::purged:
-      return Reaction::reseed;
-    case ErrorClass::interrupted:
-    case ErrorClass::disk_full:
-      return Reaction::start_again;
-    case ErrorClass::relay_log:
-      return Reaction::fetch_again;
-    case ErrorClass::same_server_id:
-    case ErrorClass::primary_log:
-      return Reaction::wait;
-    case ErrorClass::diverged:
-    case ErrorClass::duplicate_row:
-    case ErrorClass::missing_row:
-    case ErrorClass::out_of_order:
-    case ErrorClass::schema:
-      return Reaction::quarantine;
-    case ErrorClass::unknown:
-      return thread == Thread::receiver ? Reaction::start_again : Reaction::quarantine;
-  }
-  return Reaction::quarantine;
+  if (found == ErrorClass::unknown && thread == Thread::receiver) return Reaction::start_again;
+  return meaning_of(found).reaction;
 }
 
 bool data_is_right(Thread thread, ErrorClass found) {
-  switch (found) {
-    case ErrorClass::none:
-    case ErrorClass::connection:
-    case ErrorClass::credentials:
-    case ErrorClass::same_server_id:
-    case ErrorClass::primary_log:
-    case ErrorClass::interrupted:
-    case ErrorClass::disk_full:
-    case ErrorClass::relay_log:
-      return true;
-    case ErrorClass::purged:
-    case ErrorClass::diverged:
-    case ErrorClass::duplicate_row:
-    case ErrorClass::missing_row:
-    case ErrorClass::out_of_order:
-    case ErrorClass::schema:
-      return false;
-    case ErrorClass::unknown:
-      return thread == Thread::receiver;
-  }
-  return false;
+  const Reaction reaction = reaction_to(thread, found);
+  return reaction != Reaction::quarantine && reaction != Reaction::reseed;
 }
 
 std::string_view to_string(ErrorClass found) {
-  switch (found) {
-    case ErrorClass::none:
-      return "none";
-    case ErrorClass::connection:
-      return "connection";
-    case ErrorClass::credentials:
-      return "credentials";
-    case ErrorClass::purged:
-      return "purged";
-    case ErrorClass::diverged:
-      return "diverged";
-    case ErrorClass::primary_log:
-      return "primary's log";
-    case ErrorClass::same_server_id:
-      return "same server_id";
-    case ErrorClass::duplicate_row:
-      return "duplicate row";
-    case ErrorClass::missing_row:
-      return "missing row";
-    case ErrorClass::out_of_order:
-      return "out of order";
-    case ErrorClass::schema:
-      return "schema";
-    case ErrorClass::interrupted:
-      return "interrupted";
-    case ErrorClass::disk_full:
-      return "disk full";
-    case ErrorClass::relay_log:
-      return "relay log";
-    case ErrorClass::unknown:
-      return "unknown";
-  }
-  return "unknown";
+  return meaning_of(found).name;
 }
 
 std::string_view advice(ErrorClass found) {
-  switch (found) {
-    case ErrorClass::none:
-      return "";
-    case ErrorClass::connection:
-      return "the primary cannot be reached; the server retries by itself";
-    case ErrorClass::credentials:
-      return "the primary refuses the replication account: check the user, the password and the host for which it is "
-             "granted";
-    case ErrorClass::purged:
-      return "the primary has deleted binary logs that are needed here: give this node a new copy of the primary";
-    case ErrorClass::diverged:
-      return "this database has transactions that the primary never had: save what you need, then give this node a new "
-             "copy of the primary";
-    case ErrorClass::primary_log:
-      return "the primary cannot read its own binary log: check its disk, then give this node a new copy";
-    case ErrorClass::same_server_id:
-      return "two servers have the same server_id: give each its own";
-    case ErrorClass::duplicate_row:
-      return "a row to be inserted already exists, so a client has written to this replica: compare the row with the "
-             "primary's, or give this node a new copy";
-    case ErrorClass::missing_row:
-      return "a row to be changed does not exist, so a client has written to this replica: compare the table with the "
-             "primary's, or give this node a new copy";
-    case ErrorClass::out_of_order:
-      return "a client has written to this replica: compare the data with the primary's, or give this node a new copy";
-    case ErrorClass::schema:
-      return "a table differs from the primary's: change it to match, then run START SLAVE, or give this node a new "
-             "copy";
-    case ErrorClass::interrupted:
-      return "the transaction was interrupted; the server retries it";
-    case ErrorClass::disk_full:
-      return "the disk is full: free some space; the server then retries";
-    case ErrorClass::relay_log:
-      return "the relay log is damaged; its transactions will be fetched from the primary again";
-    case ErrorClass::unknown:
-      return "see the server's log";
-  }
-  return "";
+  return meaning_of(found).advice;
 }
 
 }  // namespace systole::mysql_replication

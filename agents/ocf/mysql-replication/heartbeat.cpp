@@ -93,19 +93,20 @@ class Writer {
   }
 
   void prune(const std::string& id) {
-    const auto done =
-        write_statement(fmt::format("DELETE FROM {} WHERE server_id <> {} AND ts < {} AND "
-                                    "@@global.read_only = 0",
-                                    settings_.heartbeat_table, id, wall_us() - old_row_us));
+    const auto done = ask(fmt::format("DELETE FROM {} WHERE server_id <> {} AND ts < {} AND "
+                                      "@@global.read_only = 0",
+                                      settings_.heartbeat_table, id, wall_us() - old_row_us),
+                          Deadline::in(timeout_));
     pruned_ = done.has_value();
     if (!done && connection_ && done.error().is_missing_table()) make_table();
   }
 
   void write(const std::string& id) {
-    const auto done = write_statement(
+    const auto done = ask(
         fmt::format("INSERT INTO {} (server_id, ts) SELECT {}, {} FROM DUAL WHERE @@global.read_only = 0 ON DUPLICATE "
                     "KEY UPDATE ts = VALUES(ts)",
-                    settings_.heartbeat_table, id, wall_us()));
+                    settings_.heartbeat_table, id, wall_us()),
+        Deadline::in(timeout_));
     if (done) return complaint_.clear();
     if (connection_ && done.error().is_missing_table()) return make_table();
     complain(done.error().what);
@@ -119,13 +120,9 @@ class Writer {
                       "ENGINE=InnoDB COMMENT='microseconds since 1970 of each primary; replicas tell their lag by it'",
                       settings_.heartbeat_table)}) {
       if (!connection_) return;
-      if (const auto made = write_statement(statement, table_timeout); !made) return complain(made.error().what);
+      if (const auto made = ask(statement, Deadline::in(table_timeout)); !made) return complain(made.error().what);
     }
     log_.notice("made the table {}", settings_.heartbeat_table);
-  }
-
-  sql::Reply write_statement(const std::string& statement, std::optional<Duration> timeout = {}) {
-    return ask(statement, Deadline::in(timeout.value_or(timeout_)));
   }
 
   /// A connection that missed its deadline is closed. Its session may still wait in the server; nothing is written

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 
+#include "agents/mysql/failover/exit_reasons.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::mysql_replication {
@@ -101,32 +102,12 @@ Repair start_of(const Channel& channel) {
 
 Repair repair_of(const Channel& channel, ErrorClass receiver, ErrorClass applier, const Settings& settings) {
   if (channel.drain_interrupted) return channel.sql_running && !channel.all_read ? Repair::none : Repair::start_both;
+  if (!data_is_right(Thread::applier, applier) || !data_is_right(Thread::receiver, receiver)) return Repair::none;
+  const bool can_ask_primary = settings.has_account && channel.by_gtid;
   // The applier's error decides first: starting the receiver would repair nothing, and may delete what was received.
-  switch (reaction_to(Thread::applier, applier)) {
-    case Reaction::fetch_again:
-      return settings.has_account && channel.by_gtid ? Repair::fetch_again : Repair::none;
-    case Reaction::quarantine:
-    case Reaction::reseed:
-      return Repair::none;
-    case Reaction::none:
-    case Reaction::wait:
-    case Reaction::account:
-    case Reaction::start_again:
-      break;
-  }
-  switch (reaction_to(Thread::receiver, receiver)) {
-    case Reaction::account:
-      if (settings.has_account && channel.by_gtid) return Repair::account;
-      break;
-    case Reaction::quarantine:
-    case Reaction::reseed:
-      return Repair::none;
-    case Reaction::none:
-    case Reaction::wait:
-    case Reaction::start_again:
-    case Reaction::fetch_again:
-      break;
-  }
+  if (reaction_to(Thread::applier, applier) == Reaction::fetch_again)
+    return can_ask_primary ? Repair::fetch_again : Repair::none;
+  if (reaction_to(Thread::receiver, receiver) == Reaction::account && can_ask_primary) return Repair::account;
   return start_of(channel);
 }
 
@@ -191,7 +172,7 @@ Verdict judge_age(const Channel& channel, ErrorClass receiver, ErrorClass applie
   verdict.score = score(memory.late ? score_late : score_replica);
   const std::string age = memory.lag_ms < 0 ? "an unknown time" : seconds(memory.lag_ms);
   if (!channel.sql_running) {
-    verdict.condition = Condition::standing;
+    verdict.condition = Condition::applier_stopped;
     verdict.score = score(score_late);
     if (applier != ErrorClass::none) verdict.code = settings.fault_code;
     verdict.reason = applier == ErrorClass::none
@@ -255,13 +236,13 @@ void note_flow(const Channel& channel, Memory& memory, std::int64_t now_ms) {
 
 /// Returns whether a stopped thread may be started. Without an error, an operator may have stopped it for a backup or a
 /// promotion, so `dwell` must pass first.
-bool is_left_standing(const Channel& channel, ErrorClass receiver, ErrorClass applier, Memory& memory,
+bool may_start_thread(const Channel& channel, ErrorClass receiver, ErrorClass applier, Memory& memory,
                       const Settings& settings, std::int64_t now_ms) {
-  const bool stands = channel.io == IoThread::stopped || !channel.sql_running;
+  const bool stopped = channel.io == IoThread::stopped || !channel.sql_running;
   const bool has_reason = receiver != ErrorClass::none || applier != ErrorClass::none || channel.drain_interrupted;
-  if (!stands || has_reason) {
+  if (!stopped || has_reason) {
     memory.stands_since_ms = -1;
-    return stands;
+    return stopped;
   }
   if (memory.stands_since_ms < 0) memory.stands_since_ms = now_ms;
   return now_ms - memory.stands_since_ms >= to_ms(settings.dwell);
@@ -290,10 +271,10 @@ Verdict judge_replica(const Facts& facts, Memory& memory, const Settings& settin
     verdict.reason += fmt::format(
         "{}the receiver keeps losing its connection without an error: another replica may have the server_id {}",
         verdict.reason.empty() ? "" : "; ", facts.server_id);
-  const bool left = is_left_standing(channel, receiver, applier, memory, settings, now_ms);
+  const bool may_start = may_start_thread(channel, receiver, applier, memory, settings, now_ms);
   if (settings.repair == RepairMode::none || !channel.name.empty()) return verdict;
   Repair wanted = repair_of(channel, receiver, applier, settings);
-  if (wanted == start_of(channel) && !left) wanted = Repair::none;
+  if (wanted == start_of(channel) && !may_start) wanted = Repair::none;
   if (settings.repair == RepairMode::setup && partner_elsewhere) wanted = Repair::follow;
   if (wanted != Repair::none && may_repair(memory, settings, now_ms, verdict.reason)) verdict.repair = wanted;
   return verdict;
@@ -419,7 +400,7 @@ std::string_view to_string(Condition condition) {
       return "delayed";
     case Condition::disconnected:
       return "disconnected";
-    case Condition::standing:
+    case Condition::applier_stopped:
       return "standing";
     case Condition::quarantined:
       return "quarantined";
@@ -430,7 +411,7 @@ std::string_view to_string(Condition condition) {
     case Condition::writable_replica:
       return "writable replica";
     case Condition::no_space:
-      return "no space";
+      return mysql::no_space_condition;
     case Condition::hung:
       return "hung";
     case Condition::down:

@@ -25,8 +25,7 @@ std::vector<Param> server_params() {
                 "/var/run/mysql/mysql.sock and /tmp/mysql.sock."},
       {.name = "pid",
        .brief = "The server's pid file",
-       .about = "Optional. With it, error messages can distinguish a server that is not running from one that does not "
-                "accept connections."},
+       .about = "Has no effect. It is accepted so that existing configurations remain valid."},
       {.name = "user",
        .fallback = "root",
        .reloadable = true,

@@ -3,11 +3,8 @@
 // are not sent away.
 #include "agents/ocf/mysql-replication/publisher.hpp"
 
-#include <fmt/format.h>
-
 #include "agents/ocf/mysql-replication/observe.hpp"
 #include "common/base/text.hpp"
-#include "common/os/child.hpp"
 #include "common/os/clock.hpp"
 
 namespace systole::mysql_replication {
@@ -19,17 +16,17 @@ constexpr std::string_view no_score = "none";
 
 }  // namespace
 
-Cluster::Cluster(agents::Call& call, const Settings& settings, Memory& memory)
+Publisher::Publisher(agents::Call& call, const Settings& settings, Memory& memory)
     : call_(call), settings_(settings), memory_(memory), attributes_(call.environment()), now_ms_(boot_ms()) {
   limits_.full = settings.reader_failcount;
   limits_.dwell = settings.dwell;
 }
 
-Time Cluster::deadline() const {
+Time Publisher::deadline() const {
   return Deadline(call_.deadline()).within(5s).at();
 }
 
-std::optional<std::vector<ReaderView>> Cluster::views() {
+std::optional<std::vector<ReaderView>> Publisher::views() {
   // Read the marks first, so that a node that leaves meanwhile is seen as gone.
   std::map<std::string, std::string> marks;
   if (memory_.readers.marked_ms >= 0) {
@@ -53,7 +50,7 @@ std::optional<std::vector<ReaderView>> Cluster::views() {
   return all;
 }
 
-bool Cluster::take(ReaderStep step) {
+bool Publisher::take(ReaderStep step) {
   ReaderState& state = memory_.readers;
   const auto done = [&](ReaderStep what) {
     state = after(state, what, limits_, now_ms_, std::max<std::int64_t>(0, memory_.lag_ms));
@@ -96,12 +93,7 @@ bool Cluster::take(ReaderStep step) {
   return false;
 }
 
-void Cluster::step_readers(const Verdict& verdict) {
-  for (int steps = 0; steps < 3; ++steps)
-    if (!take(next_step(memory_.readers, verdict.readers, limits_, now_ms_))) return;
-}
-
-void Cluster::publish(const std::string& name, const std::string& value, std::string& reported, bool insist) {
+void Publisher::publish(const std::string& name, const std::string& value, std::string& reported, bool insist) {
   if (value == reported && !insist) return;
   if (const auto sent = attributes_.set_transient(name, value, {}, deadline()); sent) {
     reported = value;
@@ -110,7 +102,7 @@ void Cluster::publish(const std::string& name, const std::string& value, std::st
   }
 }
 
-void Cluster::publish_score(const Score& score, bool insist) {
+void Publisher::publish_score(const Score& score, bool insist) {
   if (settings_.score_of.empty() || score.kind == Score::Kind::as_it_was) return;
   const std::string name = "master-" + settings_.score_of;
   if (score.kind == Score::Kind::value)
@@ -121,10 +113,11 @@ void Cluster::publish_score(const Score& score, bool insist) {
   if (!gone) call_.log().warning("{} could not be deleted: {}", name, gone.error().what);
 }
 
-void Cluster::notify(const Verdict& verdict, bool insist) {
+void Publisher::notify(const Verdict& verdict, bool insist) {
   const bool again = insist || memory_.reported_ms < 0 || now_ms_ - memory_.reported_ms > old_ms;
   if (again) memory_.reported_ms = now_ms_;
-  step_readers(verdict);
+  for (int steps = 0; steps < 3; ++steps)
+    if (!take(next_step(memory_.readers, verdict.readers, limits_, now_ms_))) break;
   publish(settings_.reader_attribute, std::to_string(std::max(0, memory_.readers.value)), memory_.reported_readable,
           again);
   if (verdict.writable)
@@ -132,7 +125,7 @@ void Cluster::notify(const Verdict& verdict, bool insist) {
   publish_score(verdict.score, again);
 }
 
-void Cluster::withdraw() {
+void Publisher::withdraw() {
   publish(settings_.reader_attribute, "0", memory_.reported_readable, true);
   publish(settings_.writer_attribute, "0", memory_.reported_writable, true);
   publish_score({.kind = Score::Kind::none}, true);

@@ -8,16 +8,15 @@
 
 namespace systole::mysql_replication {
 
-class Cluster {
+class Publisher {
  public:
-  Cluster(agents::Call& call, const Settings& settings, Memory& memory);
+  Publisher(agents::Call& call, const Settings& settings, Memory& memory);
 
   void notify(const Verdict& verdict, bool insist);
   /// Call this when nothing watches the server any longer.
   void withdraw();
 
  private:
-  void step_readers(const Verdict& verdict);
   /// Returns whether another step may follow at once.
   bool take(ReaderStep step);
   /// Returns what all other nodes have published; nullopt if that could not be read.

@@ -9,14 +9,13 @@
 
 #include <cerrno>
 
-#include "agents/mysql/server/process.hpp"
-#include "agents/ocf/mysql-replication/acts.hpp"
 #include "agents/ocf/mysql-replication/heartbeat.hpp"
 #include "agents/ocf/mysql-replication/observe.hpp"
-#include "agents/ocf/mysql-replication/peer.hpp"
 #include "agents/ocf/mysql-replication/publisher.hpp"
+#include "agents/ocf/mysql-replication/repairs.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
+#include "common/os/files.hpp"
 
 namespace systole::mysql_replication {
 
@@ -36,9 +35,9 @@ std::string partner_elsewhere(Call& call, const Settings& settings, const Facts&
   if (followed && (!facts.peer || facts.peer->writable)) return {};
   const Deadline deadline = Deadline(call.deadline()).within(3s);
   std::string partner = find_partner(settings, call.environment(), deadline, call.log());
-  if (partner.empty() || !facts.channel || followed || partner == facts.channel->host) {
-    return partner == (facts.channel ? facts.channel->host : "") ? "" : partner;
-  }
+  if (partner.empty() || !facts.channel) return partner;
+  if (partner == facts.channel->host) return {};
+  if (followed) return partner;
   // One server may have two names, so a server that is followed and writable is kept.
   const auto now = ask_primary(settings, facts, deadline);
   return now && now->writable ? "" : partner;
@@ -63,14 +62,14 @@ void handle_heartbeat(Call& call, const Settings& settings) {
   if (!done) call.log().warning("the heartbeat's writer: {}", done.error().what);
 }
 
-void repair(Call& call, const Settings& settings, Seen& seen, const std::string& partner, Judgement& judged) {
+void repair(Call& call, const Settings& settings, Observation& seen, const std::string& partner, Judgement& judged) {
   Verdict& verdict = judged.verdict;
   call.log().notice("repair: {} ({})", to_string(verdict.repair),
                     verdict.reason.empty() ? judged.memory.condition : verdict.reason);
   const Deadline deadline = Deadline(call.deadline()).within(call.left() * 3 / 4);
   const Channel* const channel = seen.facts.channel ? &*seen.facts.channel : nullptr;
-  const auto done =
-      act(verdict.repair, *seen.server, settings, channel, partner, mysql::receipt_place(call), deadline, call.log());
+  const auto done = run_repair(verdict.repair, *seen.server, settings, channel, partner, mysql::receipt_place(call),
+                               deadline, call.log());
   if (done) return;
   call.log().warning("not repaired: {}", done.error().what);
   if (done.error().code != Errc::refused) return;
@@ -80,14 +79,14 @@ void repair(Call& call, const Settings& settings, Seen& seen, const std::string&
 
 OcfCode update(Call& call, const Settings& settings, Memory memory, bool insist) {
   const Memory before = memory;
-  Seen seen = look(settings, memory, Deadline(call.deadline()));
+  Observation seen = observe(settings, memory, Deadline(call.deadline()));
   const std::string partner = partner_elsewhere(call, settings, seen.facts, memory);
   Judgement judged = judge(seen.facts, std::move(memory), settings, !partner.empty(), boot_ms());
   if (judged.verdict.repair != Repair::none) {
     keep(call, settings, judged.memory);  // remembers the attempt, in case the agent does not survive it
     repair(call, settings, seen, partner, judged);
   }
-  Cluster(call, settings, judged.memory).notify(judged.verdict, insist);
+  Publisher(call, settings, judged.memory).notify(judged.verdict, insist);
   keep(call, settings, judged.memory);
   handle_heartbeat(call, settings);
   const Verdict& verdict = judged.verdict;
@@ -132,7 +131,7 @@ OcfCode ReplicationAgent::stop(Call& call) {
   const Settings settings = settings_of(call);
   if (const auto ended = end_heartbeat(settings); !ended) return call.explain(OcfCode::error, ended.error().what);
   Memory memory = remembered(settings);
-  Cluster(call, settings, memory).withdraw();
+  Publisher(call, settings, memory).withdraw();
   if (::unlink(settings.state.c_str()) != 0 && errno != ENOENT)
     return call.explain(OcfCode::error, errno_error(fmt::format("remove '{}'", settings.state)).what);
   return OcfCode::ok;

@@ -7,7 +7,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 
 #include "agents/mysql/server/credentials.hpp"
 #include "common/base/text.hpp"
@@ -75,7 +74,6 @@ void take_account(const agents::Values& values, mysql::Settings& server, bool& h
 mysql::Settings server_from(const agents::Values& values, bool& has_account) {
   mysql::Settings server;
   server.socket = found_socket(values.text("socket"));
-  server.pid = values.text("pid");
   take_account(values, server, has_account);
   server.replication_port = static_cast<unsigned>(values.number("replication_port"));
   server.tls = {.required = values.flag("replication_require_ssl"),
@@ -89,16 +87,13 @@ mysql::Settings server_from(const agents::Values& values, bool& has_account) {
 
 }  // namespace
 
-std::string state_file(const agents::Call& call) {
-  if (call.params().given("state")) return call.params().text("state");
-  return fmt::format("{}/systole-mysql-replication-{}.state", call.paths().state, call.meta().resource());
-}
-
 Settings settings_of(const agents::Call& call) {
   const agents::Values& values = call.params();
   Settings settings;
   settings.server = server_from(values, settings.has_account);
-  settings.state = state_file(call);
+  settings.state = values.given("state") ? values.text("state")
+                                         : fmt::format("{}/systole-mysql-replication-{}.state", call.paths().state,
+                                                       call.meta().resource());
   settings.reader_attribute = values.text("reader_attribute");
   settings.writer_attribute = values.text("writer_attribute");
   settings.reader_failcount = static_cast<int>(values.number("reader_failcount"));

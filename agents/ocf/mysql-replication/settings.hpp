@@ -2,7 +2,6 @@
 // The agent's parameters, and their typed form. The names are those of Percona's mysql_monitor, with additions.
 #pragma once
 
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -45,9 +44,6 @@ struct Settings {
   std::string primary_from;  // a resource that publishes the primary's address
   bool has_account = false;  // replication_user or the credentials file names an account
 };
-
-/// Returns the parameter `state`, or else a file in HA_RSCTMP that is named after the resource.
-std::string state_file(const agents::Call& call);
 
 Settings settings_of(const agents::Call& call);
 

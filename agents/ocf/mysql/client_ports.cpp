@@ -13,8 +13,8 @@
 #include "agents/ocf/mysql/cluster.hpp"
 #include "agents/ocf/mysql/helper.hpp"
 #include "common/base/text.hpp"
-#include "common/os/child.hpp"
 #include "common/os/clock.hpp"
+#include "common/os/files.hpp"
 
 namespace systole::mysql {
 
@@ -22,16 +22,12 @@ namespace {
 
 constexpr Duration port_check_interval = 1s, port_timeout = 500ms, port_nodes_every = 5s;
 
-std::string port_file(const agents::Call& call, std::string_view kind) {
-  return helper_file(call.paths(), call.meta().resource(), kind);
-}
-
 /// By node: whether the port is open. Nodes whose port was never open are absent.
 using Ports = std::map<std::string, bool>;
 
 Ports read_ports(const agents::Call& call) {
   Ports ports;
-  const auto text = read_file(port_file(call, "client-ports"));
+  const auto text = read_file(helper_file(call, "client-ports"));
   for (const std::string& line : split(text ? *text : std::string{}, '\n'))
     if (const auto parts = words(line); parts.size() == 2) ports[parts[0]] = parts[1] == "open";
   return ports;
@@ -48,10 +44,10 @@ class Checker {
       : call_(call), settings_(settings), cluster_(call, settings_), ports_(read_ports(call)) {}
 
   int run() {
-    while (agents::may_be_running(port_file(call_, "pid"))) {  // while the helper runs
+    while (agents::may_be_running(helper_file(call_, "pid"))) {  // while the helper runs
       const Time now = boot_time();
       if (now >= next_nodes_) learn_nodes(now);
-      for (const auto& [node, host] : hosts_) look(node, host);
+      for (const auto& [node, host] : hosts_) check_port(node, host);
       pause_for(port_check_interval, now + port_check_interval);
     }
     return 0;
@@ -69,7 +65,7 @@ class Checker {
       if (node != cluster_.self() && notice.kind != Notice::Kind::down) hosts_[node] = cluster_.address_of(node);
   }
 
-  void look(const std::string& node, const std::string& host) {
+  void check_port(const std::string& node, const std::string& host) {
     const bool open = can_log_in(host, settings_.replication_port);
     const auto known = ports_.find(node);
     if (!open && known == ports_.end()) return;
@@ -79,7 +75,7 @@ class Checker {
     ports_[node] = open;
     std::string text;
     for (const auto& [each, is_open] : ports_) text += fmt::format("{} {}\n", each, is_open ? "open" : "closed");
-    if (const auto written = write_file(port_file(call_, "client-ports"), text); !written)
+    if (const auto written = write_file(helper_file(call_, "client-ports"), text); !written)
       call_.log().info("{}", written.error().what);
   }
 
@@ -100,12 +96,12 @@ class Checker {
 }  // namespace
 
 ClientPorts::ClientPorts(agents::Call& call, const Settings& settings, std::string self)
-    : call_(call), settings_(settings), self_(std::move(self)), own_mark_(port_file(call, "port-closed")) {}
+    : call_(call), settings_(settings), self_(std::move(self)), own_mark_(helper_file(call, "port-closed")) {}
 
-void ClientPorts::look(bool has_clients) {
+void ClientPorts::step(bool has_clients) {
   if (has_clients) note_own(false);
   closed_ = read_closed();
-  const std::string pid_file = port_file(call_, "client-ports.pid");
+  const std::string pid_file = helper_file(call_, "client-ports.pid");
   if (settings_.extra_port == 0 || agents::may_be_running(pid_file)) return;
   const auto child = agents::launch_resident(call_, "client-ports", pid_file,
                                              [&](agents::Call& own) { return Checker(own, settings_).run(); });
@@ -133,10 +129,6 @@ std::string ClientPorts::read_closed() const {
     if (!is_open) all.push_back(node);
   if (::access(own_mark_.c_str(), F_OK) == 0) all.push_back(self_);
   return join(all, ",");
-}
-
-Result<void> end_client_ports(const agents::Call& call) {
-  return end_background(port_file(call, "client-ports.pid"));
 }
 
 }  // namespace systole::mysql

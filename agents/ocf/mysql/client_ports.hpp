@@ -19,7 +19,7 @@ class ClientPorts {
   ClientPorts(agents::Call& call, const Settings& settings, std::string self);
 
   /// Starts the process unless it is running. `has_clients`: a client on another machine is connected here.
-  void look(bool has_clients);
+  void step(bool has_clients);
   /// Only other nodes can test this node's port. Their last result remains valid when they fail and this node takes
   /// over.
   void hear(std::map<std::string, Notice> notices);
@@ -36,6 +36,5 @@ class ClientPorts {
   const std::string self_, own_mark_;  // the file exists while this node's port is closed
   std::string closed_;
 };
-Result<void> end_client_ports(const agents::Call& call);
 
 }  // namespace systole::mysql

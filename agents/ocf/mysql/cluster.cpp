@@ -2,27 +2,69 @@
 // If a tool of the cluster fails, this is usually only logged, and the next monitor tries again: the operation of a
 // healthy server must not fail because an attribute could not be set.
 #include "agents/ocf/mysql/cluster.hpp"
-
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/file.h>
-
 #include <cerrno>
-
+#include <string>
+#include "agents/kit/attributes.hpp"
 #include "agents/mysql/record/own_copy.hpp"
 #include "agents/mysql/record/shared_record.hpp"
-#include "agents/mysql/server/own_address.hpp"
+#include "agents/ocf/mysql/helper.hpp"
 #include "common/base/handles.hpp"
 #include "common/base/text.hpp"
+#include "common/net/tcp.hpp"
 #include "common/os/child.hpp"
 #include "common/os/clock.hpp"
+#include "common/os/files.hpp"
 
 namespace systole::mysql {
-
 namespace {
+
+// A permanent node attribute holds the address at which the other nodes reach this node's database server. These
+// functions help to update it when the machine gets another address.
+// Connecting a datagram socket sends nothing, but makes the kernel choose the source address.
+
+/// Applies bind(2) or connect(2) to a new datagram socket. On failure, the socket is empty and errno says why.
+Fd datagram_socket(int (*call)(int, const sockaddr*, socklen_t), const std::string& host, std::uint16_t port) {
+  errno = EINVAL;
+  const auto address = net::parse_address(host);
+  if (!address) return {};
+  const auto to = net::SocketAddress::of({address->ip, address->zone, port});
+  if (!to) return {};
+  Fd socket(::socket(to->storage.ss_family, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+  return socket && call(socket.get(), to->get(), to->size) == 0 ? std::move(socket) : Fd();
+}
+
+/// Returns whether this machine does not have the address. False for a host name.
+bool is_foreign_address(const std::string& address) {
+  return !datagram_socket(::bind, address, 0) && errno == EADDRNOTAVAIL;
+}
+
+/// Returns the source address that this machine uses towards `peer`; "" if there is no route or `peer` is this machine.
+std::string address_towards(const std::string& peer) {
+  constexpr std::uint16_t discard_port = 9;
+  const Fd socket = datagram_socket(::connect, peer, discard_port);
+  if (!socket) return {};
+  net::Address own = net::own_address(socket.get());
+  own.port = 0;
+  return to_text(own) == peer ? std::string{} : to_text(own);
+}
 
 constexpr std::int64_t memo_is_old_s = 300;
 constexpr Duration lock_timeout = 500ms;
+
+/// The manager adds up the fail counts of all operations. This one belongs to none, so no other result changes it. It
+/// expires with the others unless it is removed.
+std::string fail_count(const agents::Call& call) {
+  return fmt::format("fail-count-{}#takeover_0", call.meta().resource());
+}
+
+bool can_take_over(const DatabaseFacts& facts, const std::string& resource) {
+  const auto replica = facts.notices.find(facts.record.in_sync);
+  return replica != facts.notices.end() && replica->second.kind == Notice::Kind::replica &&
+         replica->second.behind_s == 0 && !obstacle_to_takeover(facts, resource, facts.record.in_sync);
+}
 
 }  // namespace
 
@@ -335,6 +377,29 @@ Result<std::vector<std::pair<std::string, std::string>>> Cluster::progress_of(co
   for (const std::string& node : nodes)
     if (all && all->contains(node)) found.emplace_back(node, all->at(node));
   return found;
+}
+
+// This decides only where the database runs next. Whether that node has every acknowledged write is checked again when
+// it is promoted.
+
+void step_aside(agents::Call& call, const Settings& settings, Cluster& cluster) {
+  const auto record = cluster.own_copy();
+  if (!settings.keeps_record() || !record || record->primary != cluster.self() || record->in_sync.empty()) return;
+  const SharedRecord shared(call.environment(), call.log(), call.meta().resource());
+  const Time deadline = Deadline(call.deadline()).within(tool_timeout).at();
+  const auto facts = shared.facts(*record, deadline);
+  if (!facts || !can_take_over(*facts, call.meta().resource())) return;
+  const auto set =
+      agents::Attributes(call.environment()).set_transient(fail_count(call), "INFINITY", cluster.self(), deadline);
+  if (!set) return call.log().warning("restarting the server here: {}", set.error().what);
+  call.log().notice("the server has ended; {} has every acknowledged write and takes over", record->in_sync);
+}
+
+void let_return(agents::Call& call, const std::string& node) {
+  const auto done =
+      agents::Attributes(call.environment()).delete_transient(fail_count(call), node, boot_time() + tool_timeout);
+  if (!done && done.error().code != Errc::not_found)
+    call.log().warning("{} may run the database again only later: {}", node, done.error().what);
 }
 
 }  // namespace systole::mysql

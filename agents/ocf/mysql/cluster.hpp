@@ -11,13 +11,11 @@
 #include <set>
 #include <string>
 #include <vector>
-
 #include "agents/kit/agent.hpp"
 #include "agents/kit/attributes.hpp"
 #include "agents/mysql/binlog/coordinates.hpp"
 #include "agents/mysql/failover/copy_limits.hpp"
 #include "agents/mysql/failover/judge.hpp"
-#include "agents/mysql/failover/promotion.hpp"
 #include "agents/mysql/failover/record.hpp"
 #include "agents/mysql/replication/receipt_folder.hpp"
 #include "agents/mysql/server/settings.hpp"
@@ -120,9 +118,8 @@ class Cluster {
   Result<bool> kept_events(bool configured);
   Result<void> keep_events(bool run);
 
-  /// Publishes a Candidate's history. With an empty one, this node takes no part in the election.
-  void publish_history(const GtidList& history) { publish_progress(to_string(history)); }
-  /// Publishes received positions in another format than MariaDB's GTIDs.
+  /// Publishes the received positions: a Candidate's history, or another format than MariaDB's GTIDs. With an empty
+  /// history, this node takes no part in the election.
   void publish_progress(const std::string& text);
   /// Returns what these nodes have published, by node. A node that has published nothing is left out.
   Result<std::vector<std::pair<std::string, std::string>>> progress_of(const std::vector<std::string>& nodes);
@@ -137,5 +134,16 @@ class Cluster {
   Memo memo_;
   std::map<std::string, std::string> addresses_;  // by node, as last reported by the cluster; "": not set
 };
+
+// If the server of the primary ends, the in-sync replica takes over: restarting the server takes longer, with a large
+// database minutes. The manager would wait for that restart before it promotes another instance. So the node gets a
+// fail count that keeps the instance away from it, until the other one is promoted.
+
+/// Call this on a node whose server has ended. Does nothing if it was not the primary's, or if the in-sync replica
+/// could not take over at once.
+void step_aside(agents::Call& call, const Settings& settings, Cluster& cluster);
+
+/// Lets the instance run on the node again.
+void let_return(agents::Call& call, const std::string& node);
 
 }  // namespace systole::mysql

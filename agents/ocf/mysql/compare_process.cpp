@@ -15,8 +15,9 @@
 #include "agents/mysql/failover/takeover.hpp"
 #include "agents/mysql/record/helper_state.hpp"
 #include "agents/mysql/record/own_copy.hpp"
-#include "agents/mysql/replication/rejoin_mark.hpp"
 #include "agents/mysql/replication/server.hpp"
+#include "agents/mysql/server/datadir_mark.hpp"
+#include "agents/ocf/mysql/helper.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
 
@@ -28,10 +29,6 @@ constexpr Duration connect_timeout = 15s, answer_timeout = 30s, nap = 500ms;
 constexpr unsigned attempts = 30;
 constexpr std::int64_t keep_every_s = 5;
 
-std::string run_file(const agents::Call& call, std::string_view kind) {
-  return helper_file(call.paths(), call.meta().resource(), kind);
-}
-
 class Comparer {
  public:
   Comparer(agents::Call& call, const Settings& settings)
@@ -39,7 +36,7 @@ class Comparer {
 
   int run() {
     ::setpriority(PRIO_PROCESS, 0, 19);
-    while (agents::may_be_running(run_file(call_, "pid"))) {  // while the helper runs
+    while (agents::may_be_running(helper_file(call_, "pid"))) {  // while the helper runs
       const auto done = take_step();
       if (!done) {
         here_.reset();
@@ -62,7 +59,8 @@ class Comparer {
     std::string difference = comparison_.difference();
     const bool undecided = settings_.keeps_record() && !comparison_.primary_is_right();
     if (undecided)
-      difference += fmt::format(", and {}, because the primary has changed since they were equal", either_may_be_right);
+      difference =
+          fmt::format("{}, because the primary has changed since they were equal: {}", either_may_be_right, difference);
     call_.log().error("this database is not a complete copy of the primary's: {}", difference);
     // The helper reads the second mark, and the replica is no longer in sync. Without the first, it would be replaced.
     for (bool reported = false;; reported = true) {
@@ -71,7 +69,7 @@ class Comparer {
         if (const auto set = IncompleteMark(settings_).set_once(difference); !set) marked = set.error();
       if (marked) return 0;
       if (!reported) call_.log().error("{}; retrying", marked.error().what);
-      if (!agents::may_be_running(run_file(call_, "pid"))) return 1;
+      if (!agents::may_be_running(helper_file(call_, "pid"))) return 1;
       pause_for(nap, never);
     }
   }
@@ -83,7 +81,7 @@ class Comparer {
       there_.reset();
     }
     const Time end = boot_time() + (idle ? nap * 10 : comparison_.pause());
-    while (agents::may_be_running(run_file(call_, "pid")) && pause_for(nap, end)) continue;
+    while (agents::may_be_running(helper_file(call_, "pid")) && pause_for(nap, end)) continue;
   }
 
   void keep() {
@@ -93,7 +91,7 @@ class Comparer {
     kept_ = state;
     kept_at_ = now();
     const std::string text = to_text(state);
-    for (const auto& written : {mark_.set(text), write_file(run_file(call_, "compared"), text)})
+    for (const auto& written : {mark_.set(text), write_file(helper_file(call_, "compared"), text)})
       if (!written) call_.log().info("{}", written.error().what);
   }
 
@@ -331,15 +329,11 @@ ComparisonState ComparedMark::state() const {
 }
 
 Result<void> handle_comparison(agents::Call& call, const Settings& settings) {
-  const std::string pid_file = run_file(call, "compare.pid");
+  const std::string pid_file = helper_file(call, "compare.pid");
   if (agents::may_be_running(pid_file)) return {};
   const auto child = agents::launch_resident(call, "compare", pid_file,
                                              [&](agents::Call& own) { return Comparer(own, settings).run(); });
   return child ? Result<void>{} : child.error();
-}
-
-Result<void> end_comparison(const agents::Call& call) {
-  return end_background(run_file(call, "compare.pid"));
 }
 
 }  // namespace systole::mysql

@@ -20,6 +20,5 @@ class ComparedMark : public DatadirMark {
 
 /// Starts the process unless it is running.
 Result<void> handle_comparison(agents::Call& call, const Settings& settings);
-Result<void> end_comparison(const agents::Call& call);
 
 }  // namespace systole::mysql

@@ -1,14 +1,17 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The operation demote. It stops writes, disconnects the clients, and waits until the replicas have the last
-// transaction, so that a switchover loses nothing. Each step has a time limit, because a dead replica or a long
-// statement must not delay the cluster.
+// The operation demote, and its preflight check. A demotion stops writes, disconnects the clients, and waits until the
+// replicas have the last transaction, so that a switchover loses nothing. Each step has a time limit, because a dead
+// replica or a long statement must not delay the cluster.
 #include <fmt/format.h>
 #include <signal.h>
 
 #include <set>
 
+#include <cstdlib>
 #include "agents/mysql/replication/events.hpp"
+#include "agents/ocf/mysql/helper.hpp"
 #include "agents/ocf/mysql/mysql_agent.hpp"
+#include "common/base/text.hpp"
 #include "common/os/clock.hpp"
 
 namespace systole::mysql {
@@ -18,6 +21,8 @@ using agents::Call;
 namespace {
 
 constexpr Duration standstill_max = 500ms;
+constexpr int long_transaction_s = 3;
+constexpr Duration apply_timeout = 3s;
 
 /// Waits until each replica says that it has applied `last`. The replicas themselves are asked, as replication_user:
 /// what was sent may not have arrived, and a semi-synchronous acknowledgement comes from one replica only. Returns the
@@ -52,12 +57,12 @@ std::string wait_for_replicas(const std::set<std::string>& hosts, const Settings
 std::string wait_for_replicas_plain(Server& server, const std::set<std::string>& hosts, const Settings& settings,
                                     PositionKind track, Cluster& cluster, Deadline deadline) {
   std::string unsure;
-  const auto around = cluster.cluster_facts();
-  if (!around) return around.error().what;
+  const auto facts = cluster.cluster_facts();
+  if (!facts) return facts.error().what;
   for (const std::string& host : hosts) {
     for (;;) {
       const PrimaryAddress peer{.host = host, .port = settings.peer_port()};
-      const auto behind = backlog_of(server, settings, track, *around, peer, Deadline::in(settings.sql_timeout));
+      const auto behind = backlog_of(server, settings, track, *facts, peer, Deadline::in(settings.sql_timeout));
       if (behind && behind->empty()) break;
       const bool wait_on = behind || behind.error().code == sql::no_free_connection;
       if (wait_on && pause_for(20ms, deadline.at())) continue;
@@ -97,6 +102,8 @@ void hand_over_scheduler(Server& server, Call& call, Cluster& cluster, bool runs
     call.log().warning("the event scheduler stays on: {}", off.error().what);
 }
 
+/// Returns the addresses of the other live instances as the cluster knows them, or of all connected replicas if the
+/// resource gets no notifications.
 std::set<std::string> find_replicas(Server& server, const Call& call, Cluster& cluster, Deadline deadline) {
   std::set<std::string> hosts;
   for (const std::string& node : cluster.live_others()) hosts.insert(cluster.address_of(node));
@@ -111,13 +118,48 @@ std::set<std::string> find_replicas(Server& server, const Call& call, Cluster& c
   return hosts;
 }
 
-}  // namespace
-
 std::set<std::string> replica_hosts(Server& server, Call& call, Cluster& cluster, Deadline deadline) {
   std::set<std::string> hosts = find_replicas(server, call, cluster, deadline);
   cluster.learn_missing_tls(hosts);  // they are asked next
   return hosts;
 }
+
+/// Warns of long transactions, because a demotion ends all client connections. Returns "" if there are none.
+std::string long_transactions(Server& server, Deadline deadline) {
+  const auto found =
+      server.ask(fmt::format("SELECT COUNT(*) AS n, MAX(TIMESTAMPDIFF(SECOND, trx_started, NOW())) AS age FROM "
+                             "information_schema.INNODB_TRX WHERE trx_started < NOW() - INTERVAL {} SECOND",
+                             long_transaction_s),
+                 deadline);
+  if (!found) return fmt::format("its transactions cannot be listed: {}", found.error().what);
+  if (found->text(0, "n") == "0") return {};
+  return fmt::format(
+      "a switchover would end long transactions ({} running, the oldest for {} s): wait until they are complete",
+      found->text(0, "n"), found->text(0, "age"));
+}
+
+/// Waits until the replica has applied everything in `committed`. Returns why it has not; "" if it has.
+std::string behind(Server& server, const std::string& host, const Settings& settings, const GtidList& committed,
+                   Deadline deadline) {
+  for (;;) {
+    // The last query gets as much time as the others; otherwise a replica that lags would seem not to answer.
+    const auto peer =
+        ask_peer(settings, {.host = host, .port = settings.peer_port()}, Deadline::in(settings.sql_timeout));
+    if (!peer) return fmt::format("{} does not answer: {}", host, peer.error().what);
+    // Read after the replica's answer, so that this history includes everything that the replica can have.
+    const auto now = server.variables(Deadline::in(settings.sql_timeout));
+    if (!now) return now.error().what;
+    if (const auto errant = diverged(peer->position, now->history()))
+      return fmt::format("{} has {}, which this server never had", host, to_string(*errant));
+    if (contains(peer->position, committed)) return {};
+    if (pause_for(50ms, deadline.at())) continue;
+    return fmt::format(
+        "{} lacks {} of the transactions that were committed here {} ago: wait until it has applied them", host,
+        missing(peer->position, committed), systole::to_text(apply_timeout));
+  }
+}
+
+}  // namespace
 
 OcfCode MysqlAgent::demote(Call& call) {
   const Settings settings = settings_of(call);
@@ -164,6 +206,35 @@ OcfCode MysqlAgent::demote(Call& call) {
     cluster.publish_score(score_unrelated);
   }
   return OcfCode::ok;
+}
+
+/// The preflight action runs on the primary before a planned switchover; `systole mysql switch` calls it. It checks
+/// that the switchover would be short and would not interrupt long transactions. It changes nothing.
+OcfCode MysqlAgent::preflight(Call& call) {
+  const Settings settings = settings_of(call);
+  const Deadline deadline(call.deadline());
+  auto server = Server::connect(settings, deadline.within(settings.sql_timeout));
+  if (!server) return call.explain(OcfCode::error, server.error().what);
+  const auto variables = server->variables(deadline.within(settings.sql_timeout));
+  if (!variables) return call.explain(OcfCode::error, variables.error().what);
+  if (variables->read_only) return call.fail(OcfCode::error, "this server is not the primary");
+  std::vector<std::string> faults;
+  if (std::string found = long_transactions(*server, deadline.within(settings.sql_timeout)); !found.empty())
+    faults.push_back(std::move(found));
+  Cluster cluster(call, settings);
+  const auto hosts = replica_hosts(*server, call, cluster, deadline.within(settings.sql_timeout));
+  if (hosts.empty()) faults.emplace_back("no replica is connected");
+  const Deadline until = deadline.within(apply_timeout);
+  const auto track = position_kind_of(settings, *server, *variables);
+  if (!track) return call.explain(OcfCode::bad_arguments, track.error().what);
+  if (*track != PositionKind::mariadb_gtid)
+    return call.fail(OcfCode::error,
+                     "without MariaDB's GTIDs, a switchover cannot be checked in advance: let the replica catch up, "
+                     "then move the promoted role with the cluster manager");
+  for (const std::string& host : hosts)
+    if (std::string found = behind(*server, host, settings, variables->applied(), until); !found.empty())
+      faults.push_back(std::move(found));
+  return faults.empty() ? OcfCode::ok : call.explain(OcfCode::error, systole::join(faults, "; "));
 }
 
 }  // namespace systole::mysql

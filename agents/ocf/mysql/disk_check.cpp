@@ -83,8 +83,8 @@ void DiskCheck::step(Time now) {
     if (done == 0) {
       if (now - begun_ < answer_within) return;
       has_answer_ = true;
-      trouble_ = Trouble{.kind = Trouble::Kind::disk,
-                         .text = fmt::format("{}: no answer within {} s", folders_.front(), answer_within / 1s)};
+      fault_ = Fault{.kind = Fault::Kind::disk,
+                     .text = fmt::format("{}: no answer within {} s", folders_.front(), answer_within / 1s)};
       return;
     }
     child_ = 0;
@@ -93,7 +93,7 @@ void DiskCheck::step(Time now) {
   }
   if (now < next_) return;
   begun_ = now;
-  const bool writes = trouble_ || now >= next_write_;
+  const bool writes = fault_ || now >= next_write_;
   if (writes) next_write_ = now + write_every;
   const pid_t child = ::fork();
   if (child == 0) ::_exit(as_ && !become_user(*as_) ? 0 : check(folders_, writes));
@@ -107,14 +107,14 @@ void DiskCheck::ended(Time now, int code) {
   if (scarce_) code = 0;
   next_ = now + check_every;
   if (code == 0) {
-    trouble_.reset();
+    fault_.reset();
     failing_since_.reset();
     return;
   }
   const std::string& folder = (code & second_folder) != 0 ? folders_.back() : folders_.front();
   const int problem = code & (second_folder - 1);
-  trouble_ = Trouble{.kind = problem == EACCES ? Trouble::Kind::folder : Trouble::Kind::disk,
-                     .text = fmt::format("{}: {}", folder, std::strerror(problem))};
+  fault_ = Fault{.kind = problem == EACCES ? Fault::Kind::folder : Fault::Kind::disk,
+                 .text = fmt::format("{}: {}", folder, std::strerror(problem))};
   if (problem == EACCES)
     failing_since_.reset();
   else if (!failing_since_)

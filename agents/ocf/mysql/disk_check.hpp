@@ -12,7 +12,6 @@
 #include <vector>
 #include "agents/mysql/failover/takeover.hpp"
 #include "common/base/time.hpp"
-#include "common/os/child.hpp"
 #include "common/os/launch.hpp"
 
 namespace systole::mysql {
@@ -38,7 +37,7 @@ class DiskCheck {
   /// Whether a check has ended or timed out.
   bool has_answer() const { return has_answer_; }
   /// The result of the last complete check, or of one that takes too long.
-  const std::optional<Trouble>& trouble() const { return trouble_; }
+  const std::optional<Fault>& fault() const { return fault_; }
   /// Whether less than 5 % and less than 10 GiB of one of the disks is free.
   bool is_scarce() const { return scarce_; }
   /// Since when the disk has refused writes; nullopt: it does not.
@@ -52,7 +51,7 @@ class DiskCheck {
   pid_t child_ = 0;
   Time begun_{}, next_{}, next_write_{};
   bool has_answer_ = false, scarce_ = false;
-  std::optional<Trouble> trouble_;
+  std::optional<Fault> fault_;
   std::optional<Time> failing_since_;
 };
 

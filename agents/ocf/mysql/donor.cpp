@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "agents/ocf/mysql/donor.hpp"
 
-#include <fmt/format.h>
-#include <unistd.h>
-
 #include <algorithm>
 
 #include "agents/kit/attributes.hpp"
@@ -18,11 +15,7 @@ namespace systole::mysql {
 
 namespace {
 
-std::string pid_file(const agents::Call& call) {
-  return helper_file(call.paths(), call.meta().resource(), "giver.pid");
-}
-
-int give(agents::Call& own, const Settings& settings, const std::string& node, const CopyRequest& request) {
+int send_copy(agents::Call& own, const Settings& settings, const std::string& node, const CopyRequest& request) {
   own.log().notice("sending a copy of this database to {}", node);
   const agents::Attributes attributes(own.environment());
   const std::string name = copy_answer_name(own.meta().resource());
@@ -43,19 +36,19 @@ int give(agents::Call& own, const Settings& settings, const std::string& node, c
 
 }  // namespace
 
-bool Donor::is_giving() const {
-  return agents::may_be_running(pid_file(call_));
+bool Donor::is_sending() const {
+  return agents::may_be_running(helper_file(call_, "giver.pid"));
 }
 
 void Donor::see(const std::string& node) {
-  if (is_giving()) return;
+  if (is_sending()) return;
   const agents::Attributes attributes(call_.environment());
   const auto text = attributes.transient(copy_request_name(call_.meta().resource()), node, boot_time() + tool_timeout);
   if (text) consider(node, *text);
 }
 
-void Donor::look() {
-  if (is_giving()) return;
+void Donor::check_requests() {
+  if (is_sending()) return;
   const agents::Attributes attributes(call_.environment());
   const auto all = attributes.everywhere(copy_request_name(call_.meta().resource()), boot_time() + tool_timeout);
   if (!all) return;
@@ -67,14 +60,11 @@ bool Donor::consider(const std::string& node, std::string_view text) {
   const auto request = parse_copy_request(text);
   if (!request || std::ranges::find(self_, request->donor) == self_.end() || request->half == answered_) return false;
   answered_ = request->half;
-  begin(node, *request);
-  return true;
-}
-
-void Donor::begin(const std::string& node, const CopyRequest& request) {
-  const auto child = agents::launch_resident(call_, "copy", pid_file(call_),
-                                             [&](agents::Call& own) { return give(own, settings_, node, request); });
+  const auto child = agents::launch_resident(call_, "copy", helper_file(call_, "giver.pid"), [&](agents::Call& own) {
+    return send_copy(own, settings_, node, *request);
+  });
   if (!child) call_.log().warning("{} requests a copy, but: {}", node, child.error().what);
+  return true;
 }
 
 }  // namespace systole::mysql

@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "agents/kit/agent.hpp"
-#include "agents/mysql/record/copy_request.hpp"
 #include "agents/mysql/server/settings.hpp"
 
 namespace systole::mysql {
@@ -22,13 +21,12 @@ class Donor {
   /// Call this when a node says that it wants a copy. Its request tells from which donor, and where to send it.
   void see(const std::string& node);
   /// Looks for a request of any node.
-  void look();
+  void check_requests();
 
  private:
-  bool is_giving() const;
+  bool is_sending() const;
   /// Returns whether the request is for this node and was accepted.
   bool consider(const std::string& node, std::string_view text);
-  void begin(const std::string& node, const CopyRequest& request);
 
   agents::Call& call_;
   const Settings& settings_;

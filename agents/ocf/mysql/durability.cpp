@@ -4,10 +4,8 @@
 #include <fmt/format.h>
 
 #include "agents/kit/manager.hpp"
-#include "agents/mysql/replication/rejoin_mark.hpp"
 #include "agents/mysql/replication/server.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
-#include "agents/ocf/mysql/helper.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
 

@@ -2,7 +2,6 @@
 // The primary record during an operation of the agent: what the operation must know about it, and how it changes it.
 #pragma once
 
-#include <optional>
 #include <string>
 
 #include "agents/kit/agent.hpp"

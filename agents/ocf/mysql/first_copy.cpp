@@ -14,6 +14,7 @@
 #include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/mysql/server/private_server.hpp"
 #include "agents/mysql/server/server_config.hpp"
+#include "agents/ocf/mysql/helper.hpp"
 #include "agents/ocf/mysql/mysql_agent.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"

@@ -1,36 +1,39 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The loop looks at the server, calls SyncCoordinator::step(), performs the effects, and returns their results as
-// events. Each of these has a time limit, so that the next look follows within seconds even if something hangs.
+// events. Each of these has a time limit, so that the next check follows within seconds even if something hangs.
 #include "agents/ocf/mysql/helper.hpp"
 #include <fmt/format.h>
 #include <signal.h>
 #include <unistd.h>
+#include <algorithm>
 #include <deque>
+#include <map>
+#include "agents/kit/agent.hpp"
 #include "agents/kit/manager.hpp"
-#include "agents/kit/overtime.hpp"
 #include "agents/kit/resident.hpp"
 #include "agents/mysql/copy/copy_places.hpp"
 #include "agents/mysql/copy/copy_stream.hpp"
 #include "agents/mysql/copy/copy_taker.hpp"
+#include "agents/mysql/failover/acknowledgers.hpp"
+#include "agents/mysql/failover/exit_reasons.hpp"
+#include "agents/mysql/record/copy_request.hpp"
 #include "agents/mysql/record/helper_state.hpp"
 #include "agents/mysql/record/own_copy.hpp"
-#include "agents/mysql/replication/rejoin_mark.hpp"
+#include "agents/mysql/replication/replication.hpp"
 #include "agents/mysql/server/danger_words.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
+#include "agents/mysql/server/same_data.hpp"
+#include "agents/mysql/sql/connection.hpp"
 #include "agents/ocf/mysql/client_ports.hpp"
 #include "agents/ocf/mysql/cluster.hpp"
 #include "agents/ocf/mysql/compare_process.hpp"
 #include "agents/ocf/mysql/donor.hpp"
 #include "agents/ocf/mysql/durability.hpp"
-#include "agents/ocf/mysql/node_readers.hpp"
-#include "agents/ocf/mysql/opened_replica.hpp"
 #include "agents/ocf/mysql/publisher.hpp"
 #include "agents/ocf/mysql/rejoin_process.hpp"
 #include "agents/ocf/mysql/sampler.hpp"
 #include "agents/ocf/mysql/server_tls.hpp"
 #include "agents/ocf/mysql/session_watch.hpp"
-#include "agents/ocf/mysql/step_aside.hpp"
-#include "agents/ocf/mysql/trouble_notice.hpp"
 #include "agents/ocf/mysql/upgrade.hpp"
 #include "common/base/text.hpp"
 #include "common/os/child.hpp"
@@ -54,9 +57,47 @@ constexpr Duration score_again = 5min, score_after_failure = 1s;
 // new helper.
 constexpr Duration dead_server_timeout = 5min;
 
-std::string file_of(const agents::Call& call, std::string_view kind) {
-  return helper_file(call.paths(), call.meta().resource(), kind);
-}
+/// Distinguishes the cluster's own replicas from other readers of the primary's binary log, by their addresses. If it
+/// takes a replica for an outsider, that one only has to be brought in sync again after each reconnect.
+class NodeReaders {
+ public:
+  /// `cluster` must outlive this object.
+  explicit NodeReaders(Cluster& cluster) : cluster_(cluster) {}
+
+  /// Clears `from_node` of the readers that come from none of the nodes. It looks addresses up only for a new host, or
+  /// for a new connection of an unknown one.
+  void check(std::vector<Reader>& readers, const std::vector<std::string>& members, const std::string& in_sync) {
+    std::vector<std::string> nodes = members;
+    if (!in_sync.empty() && !has(nodes, in_sync)) nodes.push_back(in_sync);
+    std::erase_if(outsiders_, [&](const auto& each) {
+      return each.second < nodes.size() || std::ranges::count(readers, each.first, &Reader::id) == 0;
+    });
+    for (Reader& reader : readers) {
+      if (!reader.from_node || has(hosts_, reader.host)) continue;
+      reader.from_node = !outsiders_.contains(reader.id) && is_node(reader.host, nodes);
+      if (reader.from_node)
+        hosts_.push_back(reader.host);
+      else
+        outsiders_.try_emplace(reader.id, nodes.size());
+    }
+  }
+
+ private:
+  /// Both the server and the cluster may know a machine by a name or by an address.
+  bool is_node(const std::string& host, std::vector<std::string> nodes) {
+    constexpr Duration resolver_timeout = 500ms;
+    std::erase(nodes, cluster_.self());
+    const auto addresses = sql::resolve(host, Deadline::in(resolver_timeout));
+    return addresses && std::ranges::any_of(nodes, [&](const std::string& node) {
+             const auto known = sql::resolve(cluster_.address_of(node), Deadline::in(resolver_timeout));
+             return known && std::ranges::find_first_of(*known, *addresses) != known->end();
+           });
+  }
+
+  Cluster& cluster_;
+  std::vector<std::string> hosts_;                  // known to be nodes
+  std::map<std::uint64_t, std::size_t> outsiders_;  // by connection: with how many nodes it was compared
+};
 
 class Helper {
  public:
@@ -70,7 +111,7 @@ class Helper {
         sampler_(settings),
         sync_(rules(), std::move(own), boot_time()),
         donor_(call, settings, {cluster_.self()}),
-        troubles_(shared_, settings, cluster_.self(), call.meta().resource()),
+        faults_(shared_, settings, cluster_.self(), call.meta().resource()),
         ports_(call, settings, cluster_.self()) {}
 
   int run() {
@@ -87,23 +128,23 @@ class Helper {
       check_files(seen);
       seen.wants_copy = wants_copy_;
       seen.receipts = receipts_;
-      seen.release = releases_.look(*process, seen);
-      seen.disk_nearly_full = troubles_.disk_is_scarce();
+      seen.release = releases_.sample(*process, seen);
+      seen.disk_nearly_full = faults_.disk_is_scarce();
       seen.closed_ports = ports_.closed();
       lacks_ = seen.why_incomplete = seen.writable ? "" : IncompleteMark(settings_).note(seen.why_incomplete);
       undo_changes(seen.answers);
       handle_equality(seen);
       sessions_.step(seen, sync_.record());
       report_silence(seen);
-      handle_apart(seen);
+      handle_divergence(seen);
       feed(seen);
       notify();
       sessions_.handle_full_disk(*process);
       handle_address();
       ask_silent_primary(seen);
       give_up_takeover(seen);
-      if (alive) handle_troubles();
-      publisher_.step(seen, sync_.record(), troubles_.published());
+      if (alive) handle_faults();
+      publisher_.step(seen, sync_.record(), faults_.published());
       if (alive) continue;
       if (!died) {
         died = boot_time();
@@ -152,10 +193,10 @@ class Helper {
     ports_.hear(seen.notices);
     for (const auto& [node, notice] : seen.notices)
       if (notice.wants_copy && node != cluster_.self()) donor_.see(node);
-    const auto word = own_.operator_confirmed(identity_);
-    if (word && *word == sync_.record() && word != given_word_) {
-      given_word_ = word;
-      feed_word_ = true;
+    const auto confirmed = own_.operator_confirmed(identity_);
+    if (confirmed && *confirmed == sync_.record() && confirmed != confirmation_) {
+      confirmation_ = confirmed;
+      has_new_confirmation_ = true;
     }
     return seen;
   }
@@ -163,7 +204,7 @@ class Helper {
   Answer act(const SetSource& set) {
     if (set.first)
       if (const auto reported = shared_.publish(*set.first, timeout(tool_timeout)); !reported)
-        return done(reported, "notice");  // leave the source as it is; the next look tries again
+        return done(reported, "notice");  // leave the source as it is; the next check tries again
     return done(sampler_.set_source(set.on, settings_.ack_timeout), "semi-sync");
   }
 
@@ -185,7 +226,7 @@ class Helper {
     const std::string host = cluster_.address_of(node);
     const auto known = cluster_.learn_tls(host);
     auto answer = known ? ask_peer_state(settings_, host, Deadline::in(settings_.ack_timeout)) : known.error();
-    not_asked_ = answer ? std::nullopt : std::optional(trouble_of_connection(answer.error()));
+    not_asked_ = answer ? std::nullopt : std::optional(fault_of_connection(answer.error()));
     return answer;
   }
 
@@ -230,7 +271,10 @@ class Helper {
     return done(sampler_.acknowledge(set.on, tool_timeout), "semi-sync");
   }
   Answer act(const EndStreams&) { return done(sampler_.end_streams(settings_.ack_timeout), "connections of replicas"); }
-  Answer act(const Flush& flush) { return done(sampler_.flush(flush.on, tool_timeout), "the relay log"); }
+  Answer act(const Flush& flush) {
+    return done(sampler_.run(fmt::format("SET GLOBAL sync_relay_log={}", flush.on ? "1" : "DEFAULT"), tool_timeout),
+                "the relay log");
+  }
   Answer act(const HoldWrites& hold) { return done(sampler_.hold_writes(hold.on, settings_.ack_timeout), "the lock"); }
   Answer act(const RepairHistory& repair) {
     report_undone(std::string(repair.words()));
@@ -292,7 +336,7 @@ class Helper {
     written_ = false;
   }
 
-  void handle_apart(const SeenServer& seen) {
+  void handle_divergence(const SeenServer& seen) {
     const Time now = boot_time();
     const bool replica = seen.alive && seen.answers && !seen.writable && sync_.record().primary != cluster_.self();
     const bool flows = seen.streams && !seen.applier_failed && seen.why_incomplete.empty();
@@ -300,7 +344,7 @@ class Helper {
     if (!stuck_since_) stuck_since_ = now;
     if (now - *stuck_since_ < stuck_before_check || now < next_check_) return;
     next_check_ = now + stuck_check_again;
-    check_whether_apart(call_, settings_);
+    check_for_divergence(call_, settings_);
   }
 
   /// Starts the comparison with the primary if this replica follows it and no comparison is running.
@@ -331,7 +375,7 @@ class Helper {
     if (!closed) call_.log().warning("a writable replica cannot be made read-only: {}", closed.error().what);
     if (!closed || !*closed) return false;
     report_undone(std::string(opened_replica_closed));
-    check_whether_apart(call_, settings_, true);
+    check_for_divergence(call_, settings_, true);
     return true;
   }
 
@@ -343,13 +387,13 @@ class Helper {
     written_ = false;
   }
 
-  /// Sets changed settings back. Failures are logged only now and then, because every look tries again. A setting that
+  /// Sets changed settings back. Failures are logged only now and then, because every check tries again. A setting that
   /// was never right was not changed at run time: another program has started the server.
   void undo_changes(bool answered) {
     const Time now = boot_time();
     std::vector<std::string> adapted;
     for (const Change& change : sampler_.changes()) {
-      const auto undone = sampler_.undo(change, settings_.ack_timeout);
+      const auto undone = sampler_.run(undoing(change), settings_.ack_timeout);
       const std::string what = fmt::format("{} {} '{}' while the server runs", change.variable,
                                            settings_seen_right_ ? "was set to" : "is", change.found);
       if (undone && !settings_seen_right_) {
@@ -395,7 +439,7 @@ class Helper {
     refresh_accounts(settings_, call_.params());
     const auto rejoin = rejoin_state(call_.paths(), call_.meta().resource());
     wants_copy_ = rejoin && rejoin->running && rejoin->wants_copy;
-    if (seen.alive) ports_.look(sampler_.has_clients());
+    if (seen.alive) ports_.step(sampler_.has_clients());
     rejoin_obstacle_ = rejoin ? rejoin->obstacle : std::string{};
     if (seen.answers) handle_request(seen.writable);
     if (now < next_receipts_check_) return;
@@ -455,20 +499,20 @@ class Helper {
 
   bool leads() const { return sync_.state() != SyncState::replica && sync_.state() != SyncState::in_sync; }
 
-  void handle_troubles() {
+  void handle_faults() {
     const bool leads = this->leads();
     if (sync_.state() == SyncState::sync) not_asked_.reset();
-    std::optional<Trouble> trouble = leads || !sampler_.trouble() ? not_asked_ : sampler_.trouble();
-    if (!leads && !trouble && settings_.credentials_fault)
-      trouble = Trouble{.kind = Trouble::Kind::login,
-                        .text = settings_.awaits_join ? std::string(not_joined) : settings_.credentials_fault->what};
-    const bool is_specific = trouble && trouble->kind != Trouble::Kind::applier;
+    std::optional<Fault> fault = leads || !sampler_.fault() ? not_asked_ : sampler_.fault();
+    if (!leads && !fault && settings_.credentials_fault)
+      fault = settings_.awaits_join ? Fault{.kind = Fault::Kind::awaits_join, .text = std::string(not_joined)}
+                                    : Fault{.kind = Fault::Kind::login, .text = settings_.credentials_fault->what};
+    const bool is_specific = fault && fault->kind != Fault::Kind::applier;
     if (!leads && !is_specific && !rejoin_obstacle_.empty())
-      trouble = Trouble{.kind = Trouble::Kind::rejoin, .text = rejoin_obstacle_};
-    troubles_.step({.replication = std::move(trouble),
-                    .log_folder = sampler_.log_folder(),
-                    .record = sync_.record(),
-                    .leads = leads});
+      fault = Fault{.kind = Fault::Kind::rejoin, .text = rejoin_obstacle_};
+    faults_.step({.replication = std::move(fault),
+                  .log_folder = sampler_.log_folder(),
+                  .record = sync_.record(),
+                  .leads = leads});
   }
 
   /// Logs that the server does not answer: its helper cannot release waiting writers then.
@@ -483,15 +527,15 @@ class Helper {
 
   /// Publishes the promotion score and writes the state file, if they have changed.
   void notify() {
-    if (feed_word_) {
-      feed_word_ = false;
-      feed(OperatorConfirmation{*given_word_});
+    if (has_new_confirmation_) {
+      has_new_confirmation_ = false;
+      feed(OperatorConfirmation{*confirmation_});
     }
     PromotionFacts promotion_facts = sync_.promotion_facts();
     if (!promotion_facts.shared) return;  // the cluster's record is not known yet
     promotion_facts.must_follow = MustFollow(settings_).may_be_set();
     promotion_facts.why_incomplete = lacks_;
-    if (const auto gives_way = troubles_.gives_way())
+    if (const auto gives_way = faults_.gives_way())
       publish_score(*gives_way ? std::nullopt : promotion_score(promotion_facts));
     if (std::exchange(state_.durability, promotion_facts.durability) != promotion_facts.durability) written_ = false;
     if (written_ && state_.state == sync_.state() && state_.record == sync_.record()) return;
@@ -499,7 +543,7 @@ class Helper {
     state_.state = sync_.state();
     state_.record = sync_.record();
     state_.since = local_timestamp();
-    written_ = write_file(file_of(call_, "state"), to_text(state_)).has_value();
+    written_ = write_file(helper_file(call_, "state"), to_text(state_)).has_value();
   }
 
   /// The score is sent again now and then, because the cluster may have lost it.
@@ -531,20 +575,20 @@ class Helper {
   Sampler sampler_;
   SyncCoordinator sync_;
   GtidList barrier_;
-  std::optional<Record> given_word_;
-  bool feed_word_ = false;
+  std::optional<Record> confirmation_;
+  bool has_new_confirmation_ = false;
   std::optional<std::optional<int>> reported_;
   Time reported_at_{};
   std::string score_complaint_;
-  std::string lacks_;  // from the last look
+  std::string lacks_;  // from the last check
   Donor donor_;
-  TroubleNotice troubles_;
+  FaultNotice faults_;
   ClientPorts ports_;
   NodeReaders readers_{cluster_};
   Publisher publisher_{call_, sampler_};
   ReleaseWatch releases_{settings_, sampler_};
   SessionWatch sessions_{settings_, sampler_, call_.log()};
-  std::optional<Trouble> not_asked_;  // why the invited replica, or the silent primary, could not be asked
+  std::optional<Fault> not_asked_;  // why the invited replica, or the silent primary, could not be asked
   std::optional<Time> silent_since_, unheard_since_, let_return_at_;
   Time next_question_{};
   std::optional<Time> stuck_since_;
@@ -560,18 +604,18 @@ class Helper {
   bool wants_copy_ = false;
   Receipts receipts_ = Receipts::none;
   std::string rejoin_obstacle_;
-  bool settings_seen_right_ = false;  // at an earlier look
+  bool settings_seen_right_ = false;  // at an earlier check
   HelperState state_;
   bool written_ = false;
 };
 
 }  // namespace
 
-int run_helper(agents::Call& call, Settings settings, std::string identity, Record own) {
-  return Helper(call, settings, std::move(identity), std::move(own)).run();
-}
-
 // Launches and ends the process of the resident helper; see helper.hpp.
+
+std::string helper_file(const agents::Call& call, std::string_view kind) {
+  return helper_file(call.paths(), call.meta().resource(), kind);
+}
 
 Result<void> launch_helper(agents::Call& call, const Settings& settings) {
   if (auto made = make_folder(call.paths().state); !made) return made;
@@ -581,9 +625,10 @@ Result<void> launch_helper(agents::Call& call, const Settings& settings) {
   if (!identity) return identity.error();
   const auto record = OwnCopy(call.paths(), call.meta().resource()).read();
   if (!record) return record.error();
-  const auto child =
-      agents::launch_resident(call, "helper", helper_file(call.paths(), call.meta().resource(), "pid"),
-                              [&](agents::Call& own) { return run_helper(own, settings, *identity, *record); });
+  const auto child = agents::launch_resident(call, "helper", helper_file(call, "pid"), [&](agents::Call& own) {
+    Settings changeable = settings;
+    return Helper(own, changeable, *identity, *record).run();
+  });
   if (!child) return child.error();
   return {};
 }
@@ -594,21 +639,11 @@ void bring_helper_back(agents::Call& call, const Settings& settings) {
 }
 
 Result<void> end_helper(const agents::Call& call) {
-  if (auto ended = end_background(helper_file(call.paths(), call.meta().resource(), "pid")); !ended) return ended;
-  // Only now, because the helper would launch it again.
-  if (auto ended = end_comparison(call); !ended) return ended;
-  if (auto ended = end_client_ports(call); !ended) return ended;
-  ::unlink(helper_file(call.paths(), call.meta().resource(), "state").c_str());
+  // The helper comes first, because it would launch the others again.
+  for (const char* const kind : {"pid", "compare.pid", "client-ports.pid"})
+    if (auto ended = end_background(helper_file(call, kind)); !ended) return ended;
+  ::unlink(helper_file(call, "state").c_str());
   return {};
-}
-
-bool has_helper_of_other_manager(const agents::Call& call) {
-  const std::string pid_file = helper_file(call.paths(), call.meta().resource(), "pid");
-  return find_background(pid_file) && agents::has_other_manager(call, pid_file);
-}
-
-std::optional<HelperState> helper_state(const agents::Call& call) {
-  return read_helper_state(call.paths(), call.meta().resource());
 }
 
 }  // namespace systole::mysql

@@ -5,9 +5,9 @@
 // sync_coordinator.hpp.
 #pragma once
 
-#include <optional>
 #include <string>
 
+#include <string_view>
 #include "agents/kit/agent.hpp"
 #include "agents/mysql/record/helper_state.hpp"
 #include "agents/mysql/server/settings.hpp"
@@ -16,15 +16,12 @@ namespace systole::mysql {
 
 constexpr Duration tool_timeout = 5s;  // for one call of the cluster manager's tools
 
-/// The helper's main function. `own` is this node's copy of the record.
-int run_helper(agents::Call& call, Settings settings, std::string identity, Record own);
+/// `kind` is the end of the file's name, such as "pid" or "state".
+std::string helper_file(const agents::Call& call, std::string_view kind);
+
 Result<void> launch_helper(agents::Call& call, const Settings& settings);
 /// Like launch_helper(), but only logs an error, because the monitor launches the helper again.
 void bring_helper_back(agents::Call& call, const Settings& settings);
 Result<void> end_helper(const agents::Call& call);
-/// Reports whether the helper that runs was launched under another cluster manager than the one that calls now.
-bool has_helper_of_other_manager(const agents::Call& call);
-/// nullopt: no helper runs.
-std::optional<HelperState> helper_state(const agents::Call& call);
 
 }  // namespace systole::mysql

@@ -10,11 +10,15 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <cstdlib>
 #include "agents/mysql/replication/events.hpp"
+#include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/server_config.hpp"
+#include "agents/ocf/mysql/helper.hpp"
 #include "agents/ocf/mysql/mysql_agent.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
+#include "common/os/files.hpp"
 
 namespace systole::mysql {
 

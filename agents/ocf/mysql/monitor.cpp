@@ -5,19 +5,21 @@
 #include "agents/kit/manager.hpp"
 #include "agents/kit/resident.hpp"
 #include "agents/mysql/copy/copy_places.hpp"
+#include "agents/mysql/failover/exit_reasons.hpp"
+#include "agents/mysql/record/helper_state.hpp"
 #include "agents/mysql/record/shared_record.hpp"
 #include "agents/mysql/replication/events.hpp"
-#include "agents/mysql/replication/rejoin_mark.hpp"
-#include "agents/mysql/server/credentials.hpp"
+#include "agents/mysql/replication/replication.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
+#include "agents/ocf/mysql/cluster.hpp"
 #include "agents/ocf/mysql/donor.hpp"
 #include "agents/ocf/mysql/durability.hpp"
+#include "agents/ocf/mysql/helper.hpp"
 #include "agents/ocf/mysql/mysql_agent.hpp"
-#include "agents/ocf/mysql/opened_replica.hpp"
 #include "agents/ocf/mysql/rejoin_process.hpp"
 #include "agents/ocf/mysql/server_tls.hpp"
-#include "agents/ocf/mysql/step_aside.hpp"
 #include "common/os/cgroup.hpp"
+#include "common/os/child.hpp"
 #include "common/os/clock.hpp"
 
 namespace systole::mysql {
@@ -93,9 +95,10 @@ void take_from_other_manager(Call& call, const ServerProcess& process) {
 /// Restarts the resident helper if it was killed or is outdated, and repeats its last error, because operators rarely
 /// read old log lines.
 void handle_helper(Call& call, const Settings& settings) {
-  const bool moved = has_helper_of_other_manager(call);
+  const std::string pid_file = helper_file(call, "pid");
+  const bool moved = find_background(pid_file) && agents::has_other_manager(call, pid_file);
   if (call.is_probe() && !moved) return;
-  const auto state = helper_state(call);
+  const auto state = read_helper_state(call.paths(), call.meta().resource());
   if (state && (state->outdated || moved)) {
     call.log().notice("the resident helper belongs to {}: restarting it",
                       state->outdated ? "an earlier version" : "another cluster manager");
@@ -145,8 +148,8 @@ std::optional<Verdict> while_rejoining(Call& call, const Verdict& verdict) {
 }
 
 /// For servers whose errant transactions cannot be rolled back, and that get no copy: if they cannot follow, they fail.
-void mend_plain(Server& server, const Settings& settings, Cluster& cluster, const Facts& facts, Verdict& verdict,
-                Deadline deadline, Log& log) {
+void repair_plain(Server& server, const Settings& settings, Cluster& cluster, const Facts& facts, Verdict& verdict,
+                  Deadline deadline, Log& log) {
   if (verdict.repair == Repair::none) return;
   const auto repaired = repair(server, verdict, facts, settings, cluster, deadline.within(settings.sql_timeout), log);
   if (repaired) return;
@@ -165,7 +168,7 @@ void repair(Call& call, const Settings& settings, Cluster& cluster, Server& serv
     return;
   }
   if (track != PositionKind::mariadb_gtid)
-    return mend_plain(server, settings, cluster, facts, verdict, deadline, call.log());
+    return repair_plain(server, settings, cluster, facts, verdict, deadline, call.log());
   if (verdict.may_have_diverged) {
     const Error cause{Errc::refused, verdict.reason};
     handle_rejoin(call, settings, server, facts, cause, verdict, deadline);
@@ -241,7 +244,7 @@ void handle_opened(Call& call, const Settings& settings, const Cluster& cluster,
   if (!closed) call.log().warning("a writable replica cannot be made read-only: {}", closed.error().what);
   if (!closed || !*closed) return;
   call.log().warning("{}", opened_replica_closed);
-  check_whether_apart(call, settings, true);
+  check_for_divergence(call, settings, true);
   facts = gather(settings, deadline, true, &server);
 }
 
@@ -356,7 +359,7 @@ OcfCode MysqlAgent::monitor(Call& call) {
     // A node that needs a copy does not follow, so a replica is missing. Replicas outside the cluster can hide that for
     // a while.
     if (gives && (due || misses_a_replica(call, *facts.variables)))
-      Donor(call, settings, {cluster.self(), cluster.memo().published}).look();
+      Donor(call, settings, {cluster.self(), cluster.memo().published}).check_requests();
   }
   if (settings.keeps_record()) handle_helper(call, settings);
   if (code == OcfCode::error || code == OcfCode::not_installed || code == OcfCode::degraded)
@@ -371,8 +374,6 @@ OcfCode MysqlAgent::monitor(Call& call) {
 
 // The watch action returns as soon as the server ends, so that its manager knows within milliseconds, and soon after a
 // signal has stopped the server. A server that runs but does not answer may only be busy; that is for the monitor.
-
-using agents::Call;
 
 OcfCode MysqlAgent::extra(Call& call) {
   if (call.action() == "preflight") return preflight(call);

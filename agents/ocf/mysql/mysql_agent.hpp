@@ -3,18 +3,15 @@
 // then acts. The actions are in files of the same names; server, replication and cluster hold what they share.
 #pragma once
 
-#include <set>
 #include <string>
 
 #include "agents/kit/agent.hpp"
 #include "agents/mysql/replication/plain_replication.hpp"
-#include "agents/mysql/replication/rejoin_mark.hpp"
 #include "agents/mysql/replication/replication.hpp"
 #include "agents/mysql/replication/server.hpp"
-#include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/process.hpp"
 #include "agents/ocf/mysql/cluster.hpp"
-#include "agents/ocf/mysql/helper.hpp"
+#include "common/base/handles.hpp"
 #include "common/os/clock.hpp"
 
 namespace systole::mysql {
@@ -65,13 +62,19 @@ OcfCode without_server(agents::Call& call, const Result<ServerProcess>& found);
 /// Returns whether the action needs all that a start needs. The server's configuration is then read again and checked.
 bool prepares_server(std::string_view action);
 
+/// Provides what a server needs before it can start: folders that its user can write to, and a database.
+/// Returns `permission` if a folder cannot be created or the server's user cannot write to it, and `generic` if no
+/// database could be created. `record` is the newest known record.
+OcfCode prepare(const Settings& settings, agents::Call& call, Cluster& cluster, const Record& record,
+                Deadline deadline);
+
+/// Opens the error log for the server's first messages. In a folder of root's, root creates the file and gives it to
+/// the server's user; any other file is opened with that user's rights.
+Result<Fd> open_error_log(const Settings& settings);
+
 /// Calls follow() and waits up to `timeout` until this server has reached the primary's position. Updates the
 /// MustFollow mark and the memo.
 Result<void> follow_and_wait(Server& server, const Settings& settings, Cluster& cluster, const PrimaryAddress& primary,
                              Deadline deadline, Duration timeout, Log& log);
-
-/// Returns the addresses of the other live instances as the cluster knows them, or of all connected replicas if the
-/// resource gets no notifications.
-std::set<std::string> replica_hosts(Server& server, agents::Call& call, Cluster& cluster, Deadline deadline);
 
 }  // namespace systole::mysql

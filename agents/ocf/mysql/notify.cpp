@@ -3,8 +3,8 @@
 #include <fmt/format.h>
 #include <algorithm>
 #include "agents/kit/resident.hpp"
+#include "agents/mysql/failover/sync_coordinator.hpp"
 #include "agents/mysql/replication/lost_tables.hpp"
-#include "agents/mysql/replication/rejoin_mark.hpp"
 #include "agents/mysql/replication/sessions.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/ocf/mysql/mysql_agent.hpp"
@@ -23,8 +23,8 @@ constexpr Duration follow_timeout = 60s;
 void before_promotion(Server& server, const Settings& settings, Call& call, Cluster& cluster, Deadline deadline) {
   if (cluster.live_others().empty()) return;
   if (const auto track = track_now(server, settings, deadline); track && *track != PositionKind::mariadb_gtid) {
-    const auto around = cluster.cluster_facts();
-    const auto progress = around ? progress_here(server, *track, *around, deadline) : around.error();
+    const auto facts = cluster.cluster_facts();
+    const auto progress = facts ? progress_here(server, *track, *facts, deadline) : facts.error();
     if (progress) return cluster.publish_progress(*progress);
     return call.log().warning("the position of the received transactions cannot be published: {}",
                               progress.error().what);
@@ -32,10 +32,10 @@ void before_promotion(Server& server, const Settings& settings, Call& call, Clus
   const auto status = server.replication(deadline);
   const bool apart = status && *status && says_diverged(**status);
   if (apart || MustFollow(settings).is_set() || IncompleteMark(settings).is_set())
-    return cluster.publish_history({});  // takes part in no election
+    return cluster.publish_progress(to_string(GtidList{}));  // takes part in no election
   const auto history = history_here(server, settings, deadline);
   if (history) {
-    cluster.publish_history(*history);
+    cluster.publish_progress(to_string(*history));
   } else {
     call.log().warning("the position of the received transactions cannot be published: {}", history.error().what);
   }
@@ -151,9 +151,9 @@ Result<void> follow_and_wait(Server& server, const Settings& settings, Cluster& 
   const auto track = track_now(server, settings, deadline);
   if (!track) return track.error();
   if (*track != PositionKind::mariadb_gtid) {
-    const auto around = cluster.cluster_facts();
-    if (!around) return Error{Errc::not_connected, around.error().what};
-    const auto followed = follow_plain(server, settings, *track, *around, primary, deadline, log);
+    const auto facts = cluster.cluster_facts();
+    if (!facts) return Error{Errc::not_connected, facts.error().what};
+    const auto followed = follow_plain(server, settings, *track, *facts, primary, deadline, log);
     if (!followed) return followed;
     // On this track crash recovery never removes transactions. The mark belongs to a database that was created here and
     // is empty.

@@ -2,7 +2,7 @@
 // Checks and creates what a server needs. If the agent is killed while it creates a database, a mark tells the next
 // start, which then changes nothing: an incomplete database would start as an empty one or not at all. If the creation
 // fails, only the new files are removed, and the next start tries again.
-#include "agents/ocf/mysql/prepare.hpp"
+#include "agents/ocf/mysql/mysql_agent.hpp"
 
 #include <fcntl.h>
 #include <fmt/format.h>
@@ -16,16 +16,13 @@
 #include <set>
 
 #include "agents/kit/rights.hpp"
+#include "agents/mysql/failover/exit_reasons.hpp"
 #include "agents/mysql/record/shared_record.hpp"
-#include "agents/mysql/replication/rejoin_mark.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
-#include "agents/mysql/server/labels.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "agents/mysql/server/private_server.hpp"
 #include "agents/ocf/mysql/disk_check.hpp"
-#include "agents/ocf/mysql/mysql_agent.hpp"
 #include "common/base/text.hpp"
-#include "common/os/child.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"
 
@@ -200,7 +197,8 @@ OcfCode prepare(const Settings& settings, Call& call, Cluster& cluster, const Re
                        settings.user, folder, parameter);
   }
   // Fail at once: the server would need seconds to fail, and the promotion of another node would wait for it.
-  if (is_full(settings.datadir)) return call.fail(OcfCode::error, "the disk of '{}' is full", settings.datadir);
+  if (is_full(settings.datadir))
+    return call.fail(OcfCode::error, "{}: no space left in '{}'", server_disk_full, settings.datadir);
   // No server runs here. A server could not replace a pid file of root's, which a manual start may have left.
   if (const auto gone = owner.remove_file(settings.pid); !gone)
     return call.explain(OcfCode::permission, gone.error().what);

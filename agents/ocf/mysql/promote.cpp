@@ -9,14 +9,15 @@
 
 #include "agents/mysql/replication/events.hpp"
 #include "agents/mysql/replication/lost_tables.hpp"
-#include "agents/mysql/replication/rejoin_mark.hpp"
+#include "agents/mysql/replication/replication.hpp"
 #include "agents/mysql/replication/sessions.hpp"
+#include "agents/mysql/server/datadir_mark.hpp"
+#include "agents/ocf/mysql/cluster.hpp"
 #include "agents/ocf/mysql/durability.hpp"
+#include "agents/ocf/mysql/helper.hpp"
 #include "agents/ocf/mysql/mysql_agent.hpp"
-#include "agents/ocf/mysql/opened_replica.hpp"
 #include "agents/ocf/mysql/rejoin_process.hpp"
 #include "agents/ocf/mysql/sampler.hpp"
-#include "agents/ocf/mysql/step_aside.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
 
@@ -304,13 +305,13 @@ OcfCode MysqlAgent::promote_by_histories(Call& call, const Settings& settings, S
 OcfCode MysqlAgent::promote_plain(Call& call, const Settings& settings, Server& server, Cluster& cluster,
                                   PositionKind track) {
   const Deadline deadline(call.deadline());
-  const auto around = retried(call, [&] { return cluster.cluster_facts(); });
-  if (!around) return call.explain(OcfCode::error, around.error().what);
+  const auto facts = retried(call, [&] { return cluster.cluster_facts(); });
+  if (!facts) return call.explain(OcfCode::error, facts.error().what);
   const auto others = retried(call, [&] { return cluster.progress_of(cluster.live_others()); });
   if (!others) return call.explain(OcfCode::error, others.error().what);
   const Deadline until = deadline.within(std::min<Duration>(5s, deadline.left() / 4));
   for (;;) {
-    const auto own = progress_here(server, track, *around, deadline);
+    const auto own = progress_here(server, track, *facts, deadline);
     if (!own) return call.explain(OcfCode::error, own.error().what);
     const auto better = who_has_more(track, *own, *others);
     if (!better) return call.explain(OcfCode::error, better.error().what);
@@ -324,7 +325,7 @@ OcfCode MysqlAgent::promote_plain(Call& call, const Settings& settings, Server& 
   if (const auto drained = drain_plain(server, settings, track, deadline); !drained)
     return call.fail(OcfCode::error, "not promoted, as data would be lost: {}", drained.error().what);
   if (track == PositionKind::file) {
-    const auto takeover = takeover_here(server, *around, deadline);
+    const auto takeover = takeover_here(server, *facts, deadline);
     if (!takeover) return call.fail(OcfCode::error, "not promoted: {}", takeover.error().what);
     cluster.publish_takeover(*takeover);
   }

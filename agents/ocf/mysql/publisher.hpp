@@ -1,15 +1,17 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Publishes what the resident helper knows and only people need: events, and figures for status and metrics. Under
+// Publishes what the resident helper knows and only people need: events, and metrics for the status. Under
 // other cluster managers than crmd, it does nothing.
 #pragma once
 
 #include <optional>
 #include <string>
 #include <utility>
-
 #include "agents/kit/agent.hpp"
 #include "agents/mysql/failover/news.hpp"
 #include "agents/mysql/failover/takeover.hpp"
+#include "agents/mysql/record/shared_record.hpp"
+#include "agents/mysql/server/settings.hpp"
+#include "agents/ocf/mysql/disk_check.hpp"
 #include "agents/ocf/mysql/sampler.hpp"
 
 namespace systole::mysql {
@@ -17,10 +19,10 @@ namespace systole::mysql {
 class Publisher {
  public:
   /// Both must outlive this object.
-  Publisher(agents::Call& call, Sampler& look) : call_(call), sampler_(look) {}
+  Publisher(agents::Call& call, Sampler& sampler) : call_(call), sampler_(sampler) {}
 
-  /// Call this after each look at the server, when everything urgent is done.
-  void step(const SeenServer& seen, const Record& record, std::optional<Trouble> trouble);
+  /// Call this after each check of the server, when everything urgent is done.
+  void step(const SeenServer& seen, const Record& record, std::optional<Fault> fault);
 
  private:
   agents::Call& call_;
@@ -30,6 +32,46 @@ class Publisher {
   Metrics metrics_;
   std::optional<Metrics> published_;
   Time next_metrics_{}, next_certificate_{};
+};
+
+// Publishes the problems of the resident helper's server, and decides whether a disk that cannot be written requires
+// another primary.
+
+class FaultNotice {
+ public:
+  /// `shared` must outlive this object.
+  FaultNotice(const SharedRecord& shared, const Settings& settings, std::string self, std::string resource);
+
+  struct Seen {
+    std::optional<Fault> replication = {};  // of this server, or of the one that is to be brought in sync
+    std::string log_folder = {};
+    Record record = {};
+    bool leads = false;
+  };
+  /// Call this after each check of the server.
+  void step(const Seen& seen);
+
+  /// Returns whether the replica in sync should be promoted, because this server cannot write and that one can.
+  /// nullopt: not known yet; what was published before stays valid, because a demotion for lack of space restarts the
+  /// helper.
+  std::optional<bool> gives_way() const { return gives_way_; }
+  /// Returns the problem that the other nodes know about.
+  std::optional<Fault> published() const { return parse_fault(reported_.value_or("")); }
+  /// Returns whether the server's disk is nearly full.
+  bool disk_is_scarce() const { return disk_.is_scarce(); }
+
+ private:
+  void notify(const std::optional<Fault>& fault, Time now);
+  bool can_give_way(const Seen& seen) const;
+
+  const SharedRecord& shared_;
+  std::string self_, resource_;
+  DiskCheck disk_;
+  std::optional<bool> gives_way_;
+  std::string present_;  // the present problem, as text
+  std::optional<std::string>
+      reported_;  // what was published last; nullopt: unknown, an earlier helper may have done so
+  Time since_{}, next_publication_{}, next_question_{};
 };
 
 }  // namespace systole::mysql

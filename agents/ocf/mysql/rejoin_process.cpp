@@ -222,8 +222,6 @@ bool is_refused_again(Server& server, const Replication& before, Deadline deadli
   return false;
 }
 
-}  // namespace
-
 Result<void> launch_rejoin(agents::Call& call, const Settings& settings, const PrimaryAddress& primary) {
   if (auto made = make_folder(call.paths().state); !made) return made;
   if (const auto state = rejoin_state(call.paths(), call.meta().resource()); state && state->running) return {};
@@ -232,6 +230,8 @@ Result<void> launch_rejoin(agents::Call& call, const Settings& settings, const P
   if (!child) return child.error();
   return {};
 }
+
+}  // namespace
 
 Result<std::string> rejoin_instead(agents::Call& call, const Settings& settings, Server& server,
                                    const PrimaryAddress& primary, const Error& cause, Deadline deadline) {
@@ -269,7 +269,7 @@ Result<std::string> rejoin_instead(agents::Call& call, const Settings& settings,
   return fmt::format("rejoining, which repairs this automatically: {}", cause.what.substr(0, cause.what.find(". ")));
 }
 
-void check_whether_apart(agents::Call& call, const Settings& settings, bool written_to) {
+void check_for_divergence(agents::Call& call, const Settings& settings, bool written_to) {
   const std::string pid_file = rejoin_file(call.paths(), call.meta().resource(), "look.pid");
   if (!settings.rejoin || agents::may_be_running(pid_file)) return;
   const auto child = agents::launch_resident(call, "rejoin", pid_file, [&](agents::Call& own) {
@@ -305,10 +305,8 @@ std::string follow_pid_file(const agents::Call& call) {
 }
 
 Result<void> end_rejoin(const agents::Call& call) {
-  if (auto ended = end_background(follow_pid_file(call)); !ended) return ended;
-  for (const char* const kind : {"look.pid", "removal.pid"})
+  for (const char* const kind : {"follow.pid", "look.pid", "removal.pid", "pid"})
     if (auto ended = end_background(rejoin_file(call.paths(), call.meta().resource(), kind)); !ended) return ended;
-  if (auto ended = end_background(rejoin_file(call.paths(), call.meta().resource(), "pid")); !ended) return ended;
   ::unlink(rejoin_file(call.paths(), call.meta().resource(), "state").c_str());
   return {};
 }

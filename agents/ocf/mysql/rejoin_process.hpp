@@ -3,13 +3,10 @@
 // launched when the server cannot follow its primary, and ended by the stop action. It can be killed at any moment.
 #pragma once
 
-#include <optional>
 #include <string>
 
 #include "agents/kit/agent.hpp"
-#include "agents/mysql/record/helper_state.hpp"
 #include "agents/mysql/replication/replication.hpp"
-#include "agents/ocf/mysql/cluster.hpp"
 #include "common/os/clock.hpp"
 
 namespace systole::mysql {
@@ -20,10 +17,9 @@ namespace systole::mysql {
 Result<std::string> rejoin_instead(agents::Call& call, const Settings& settings, Server& server,
                                    const PrimaryAddress& primary, const Error& cause, Deadline deadline);
 
-Result<void> launch_rejoin(agents::Call& call, const Settings& settings, const PrimaryAddress& primary);
 /// Does now, in a process of its own, what the next monitor would do: if the server has errant transactions, the rejoin
 /// begins. `written_to`: clients may have written here, so the primary is asked even if replication works.
-void check_whether_apart(agents::Call& call, const Settings& settings, bool written_to = false);
+void check_for_divergence(agents::Call& call, const Settings& settings, bool written_to = false);
 /// The pid file of the process that makes this server a replica of a new primary.
 std::string follow_pid_file(const agents::Call& call);
 /// Ends all of these processes.

@@ -3,8 +3,8 @@
 #include <fmt/format.h>
 #include <time.h>
 #include "agents/mysql/replication/lost_tables.hpp"
+#include "agents/mysql/replication/replication.hpp"
 #include "agents/mysql/server/danger_words.hpp"
-#include "agents/ocf/mysql/opened_replica.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
 
@@ -87,6 +87,14 @@ Server* Sampler::server(Deadline deadline) {
   return &*server_;
 }
 
+template <class Work>
+std::invoke_result_t<Work, Server&, Deadline> Sampler::with_server(Duration timeout, Work work) {
+  const Deadline deadline = Deadline::in(timeout);
+  Server* const own = server(deadline);
+  if (own == nullptr) return Error{Errc::not_connected, "the server does not answer"};
+  return work(*own, deadline);
+}
+
 SeenServer Sampler::at(bool alive, Duration timeout) {
   SeenServer seen{.alive = alive};
   changes_.clear();
@@ -98,7 +106,7 @@ SeenServer Sampler::at(bool alive, Duration timeout) {
   const Deadline deadline = Deadline::in(timeout);
   Server* const own = server(deadline);
   if (own == nullptr) return seen;
-  trouble_.reset();
+  fault_.reset();
   auto reported = source_facts(*own, seen, deadline);
   if (reported && !seen.writable) reported = replica_facts(*own, seen, deadline);
   if (!reported) {
@@ -203,13 +211,13 @@ Result<void> Sampler::replica_facts(Server& server, SeenServer& seen, Deadline d
   if (!positions) return positions.error();
   for (const GtidList& position : *positions) seen.received = merged(seen.received, position);
   seen.delays = parse_int<unsigned>(text("SQL_Delay")).value_or(0) > 0;
-  trouble_ = trouble_of_replication(text("Slave_IO_Running") == "Yes", {text("Last_IO_Errno"), text("Last_IO_Error")},
-                                    {text("Last_SQL_Errno"), text("Last_SQL_Error")});
+  fault_ = fault_of_replication(text("Slave_IO_Running") == "Yes", {text("Last_IO_Errno"), text("Last_IO_Error")},
+                                {text("Last_SQL_Errno"), text("Last_SQL_Error")});
   seen.applier_failed = parse_int<unsigned>(text("Last_SQL_Errno")).value_or(0) != 0;
   seen.behind = std::chrono::seconds(parse_int<std::uint32_t>(text("Seconds_Behind_Master")).value_or(0));
   for (std::size_t row = 0; row < answer->rows.size() && seen.why_incomplete.empty(); ++row)
     seen.why_incomplete = gap_in([&](std::string_view column) { return answer->text(row, column); });
-  if (seen.delays && !trouble_) trouble_ = Trouble{.text = "MASTER_DELAY is set; the next monitor removes it"};
+  if (seen.delays && !fault_) fault_ = Fault{.text = "MASTER_DELAY is set; the next monitor removes it"};
   const auto skipped = skips_.check(server, applier_, deadline);
   if (!skipped) return skipped.error();
   if (seen.why_incomplete.empty()) seen.why_incomplete = *skipped;
@@ -225,27 +233,21 @@ Result<void> Sampler::replica_facts(Server& server, SeenServer& seen, Deadline d
   return {};
 }
 
+Result<void> Sampler::run(const std::string& statement, Duration timeout) {
+  return with_server(timeout, [&](Server& own, Deadline deadline) { return own.run(statement, deadline); });
+}
+
 Result<void> Sampler::set_source(bool on, Duration timeout) {
-  const Deadline deadline = Deadline::in(timeout);
-  Server* const own = server(deadline);
-  if (own == nullptr) return Error{Errc::not_connected, "the server does not answer"};
-  return own->set_semi_sync(on, settings_, deadline);
+  return with_server(timeout,
+                     [&](Server& own, Deadline deadline) { return own.set_semi_sync(on, settings_, deadline); });
 }
 
 Result<void> Sampler::acknowledge(bool on, Duration timeout) {
-  const Deadline deadline = Deadline::in(timeout);
-  Server* const own = server(deadline);
-  if (own == nullptr) return Error{Errc::not_connected, "the server does not answer"};
-  if (const auto set = own->set_may_acknowledge(on, deadline); !set) return set;
-  if (const auto again = restart_receiver(*own, on, deadline); !again) return again;
-  return on ? own->set_may_acknowledge(false, deadline) : Result<void>{};
-}
-
-Result<void> Sampler::flush(bool on, Duration timeout) {
-  const Deadline deadline = Deadline::in(timeout);
-  Server* const own = server(deadline);
-  if (own == nullptr) return Error{Errc::not_connected, "the server does not answer"};
-  return own->run(fmt::format("SET GLOBAL sync_relay_log={}", on ? "1" : "DEFAULT"), deadline);
+  return with_server(timeout, [&](Server& own, Deadline deadline) -> Result<void> {
+    if (const auto set = own.set_may_acknowledge(on, deadline); !set) return set;
+    if (const auto again = restart_receiver(own, on, deadline); !again) return again;
+    return on ? own.set_may_acknowledge(false, deadline) : Result<void>{};
+  });
 }
 
 /// Restarts the receiver while the applier continues, so that received transactions are kept. If the applier is
@@ -271,66 +273,49 @@ Result<void> Sampler::restart_receiver(Server& server, bool acknowledges, Deadli
   return {};
 }
 
-Result<void> Sampler::undo(const Change& change, Duration timeout) {
-  const Deadline deadline = Deadline::in(timeout);
-  Server* const own = server(deadline);
-  if (own == nullptr) return Error{Errc::not_connected, "the server does not answer"};
-  return own->run(undoing(change), deadline);
-}
-
 Result<bool> Sampler::close_opened(Duration timeout) {
-  const Deadline deadline = Deadline::in(timeout);
-  Server* const own = server(deadline);
-  if (own == nullptr) return Error{Errc::not_connected, "the server does not answer"};
-  return close_opened_replica(*own, settings_, deadline);
+  return with_server(timeout,
+                     [&](Server& own, Deadline deadline) { return close_opened_replica(own, settings_, deadline); });
 }
 
 Result<void> Sampler::end_connection(unsigned long id, Duration timeout) {
-  const Deadline deadline = Deadline::in(timeout);
-  Server* const own = server(deadline);
-  if (own == nullptr) return Error{Errc::not_connected, "the server does not answer"};
-  return own->run(fmt::format("KILL CONNECTION {}", id), deadline);
+  return run(fmt::format("KILL CONNECTION {}", id), timeout);
 }
 
 /// The server tells this only on an encrypted connection. Its file may already contain a newer certificate.
 Result<std::int64_t> Sampler::certificate_end(Duration timeout) {
-  const Deadline deadline = Deadline::in(timeout);
-  Server* const own = server(deadline);
-  if (own == nullptr) return Error{Errc::not_connected, "the server does not answer"};
-  const auto file = own->ask("SELECT @@global.ssl_cert", deadline);
-  if (!file) {
-    server_.reset();
-    return file.error();
-  }
-  if (file->value().empty() || file->value() == settings_.peers.server_file()) return 0;  // ours never expires
-  sql::Endpoint endpoint = settings_.local();
-  endpoint.tls.required = true;
-  auto encrypted = sql::Connection::open(endpoint, settings_.control, deadline);
-  const auto answer =
-      encrypted ? encrypted->query("SHOW STATUS LIKE 'Ssl_server_not_after'", deadline) : encrypted.error();
-  if (!answer) return answer.error();
-  std::tm end{};
-  return ::strptime(answer->text(0, "Value").c_str(), "%b %d %H:%M:%S %Y GMT", &end) != nullptr ? ::timegm(&end) : 0;
+  return with_server(timeout, [&](Server& own, Deadline deadline) -> Result<std::int64_t> {
+    const auto file = own.ask("SELECT @@global.ssl_cert", deadline);
+    if (!file) {
+      server_.reset();
+      return file.error();
+    }
+    if (file->value().empty() || file->value() == settings_.peers.server_file()) return 0;  // ours never expires
+    sql::Endpoint endpoint = settings_.local();
+    endpoint.tls.required = true;
+    auto encrypted = sql::Connection::open(endpoint, settings_.control, deadline);
+    const auto answer =
+        encrypted ? encrypted->query("SHOW STATUS LIKE 'Ssl_server_not_after'", deadline) : encrypted.error();
+    if (!answer) return answer.error();
+    std::tm end{};
+    return ::strptime(answer->text(0, "Value").c_str(), "%b %d %H:%M:%S %Y GMT", &end) != nullptr ? ::timegm(&end) : 0;
+  });
 }
 
 Result<void> Sampler::end_streams(Duration timeout) {
-  const Deadline deadline = Deadline::in(timeout);
-  Server* const own = server(deadline);
-  if (own == nullptr) return Error{Errc::not_connected, "the server does not answer"};
-  const auto threads =
-      own->ask("SELECT ID FROM information_schema.PROCESSLIST WHERE COMMAND = 'Binlog Dump'", deadline);
-  if (!threads) return threads.error();
-  for (std::size_t row = 0; row < threads->rows.size(); ++row)
-    [[maybe_unused]]  // it may have ended already
-    const auto ended = own->run("KILL CONNECTION " + threads->text(row, "ID"), deadline);
-  return {};
+  return with_server(timeout, [&](Server& own, Deadline deadline) -> Result<void> {
+    const auto threads =
+        own.ask("SELECT ID FROM information_schema.PROCESSLIST WHERE COMMAND = 'Binlog Dump'", deadline);
+    if (!threads) return threads.error();
+    for (std::size_t row = 0; row < threads->rows.size(); ++row)
+      [[maybe_unused]]  // it may have ended already
+      const auto ended = own.run("KILL CONNECTION " + threads->text(row, "ID"), deadline);
+    return {};
+  });
 }
 
 Result<void> Sampler::rebind_acknowledgement(Duration timeout) {
-  const Deadline deadline = Deadline::in(timeout);
-  Server* const own = server(deadline);
-  if (own == nullptr) return Error{Errc::not_connected, "the server does not answer"};
-  return own->set_may_acknowledge(false, deadline);
+  return with_server(timeout, [&](Server& own, Deadline deadline) { return own.set_may_acknowledge(false, deadline); });
 }
 
 /// The lock is never granted while a commit waits, but the request for it already blocks further writes.

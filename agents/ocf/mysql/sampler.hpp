@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <type_traits>
 #include "agents/mysql/failover/sync_coordinator.hpp"
 #include "agents/mysql/failover/takeover.hpp"
 #include "agents/mysql/replication/server.hpp"
@@ -51,13 +52,12 @@ class Sampler {
   const std::string& uncovered_tables(Duration timeout);
   /// Guarded settings that were changed, as of the last sample.
   const std::vector<Change>& changes() const { return changes_; }
-  Result<void> undo(const Change& change, Duration timeout);
-  /// See opened_replica.hpp.
+  /// See close_opened_replica().
   Result<bool> close_opened(Duration timeout);
   /// Why the last sample that failed was not answered.
   const std::string& why_not() const { return why_not_; }
   /// Why replication did not work at the last sample; nullopt: no reason was found.
-  const std::optional<Trouble>& trouble() const { return trouble_; }
+  const std::optional<Fault>& fault() const { return fault_; }
   /// The folder of the server's binary logs; "": not known yet.
   const std::string& log_folder() const { return log_folder_; }
 
@@ -69,11 +69,11 @@ class Sampler {
   const std::string& log() const { return log_; }
 
   // These run statements for the helper on the same connection.
+  Result<void> run(const std::string& statement, Duration timeout);
   Result<void> end_connection(unsigned long id, Duration timeout);
   Result<void> set_source(bool on, Duration timeout);
   Result<void> acknowledge(bool on, Duration timeout);
   Result<void> end_streams(Duration timeout);
-  Result<void> flush(bool on, Duration timeout);
   Result<void> rebind_acknowledgement(Duration timeout);
   Result<void> hold_writes(bool on, Duration timeout);
   Result<void> repair_history(const RepairHistory& repair, const Record& record, Duration timeout);
@@ -90,6 +90,9 @@ class Sampler {
   void disconnect() { server_.reset(); }
 
  private:
+  /// Calls `work` with the connection and a deadline; fails if the server does not answer.
+  template <class Work>
+  std::invoke_result_t<Work, Server&, Deadline> with_server(Duration timeout, Work work);
   static Result<void> restart_receiver(Server& server, bool acknowledges, Deadline deadline);
   Result<void> source_facts(Server& server, SeenServer& seen, Deadline deadline);
   Result<void> replica_facts(Server& server, SeenServer& seen, Deadline deadline);
@@ -98,7 +101,7 @@ class Sampler {
   std::optional<Server> server_;
   std::vector<Change> changes_;
   std::string why_not_;
-  std::optional<Trouble> trouble_;
+  std::optional<Fault> fault_;
   std::string log_folder_;
   unsigned long waits_for_room_ = 0;
   std::string log_;

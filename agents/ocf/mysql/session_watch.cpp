@@ -2,15 +2,13 @@
 // While nothing waits, this takes one or two cheap queries per second.
 #include "agents/ocf/mysql/session_watch.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <cstdlib>
 #include <set>
 #include <utility>
 
 #include "agents/mysql/replication/events.hpp"
-#include "agents/mysql/replication/rejoin_mark.hpp"
+#include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/ocf/mysql/disk_check.hpp"
 #include "common/base/text.hpp"
 #include "common/os/files.hpp"

@@ -5,17 +5,18 @@
 
 #include <filesystem>
 
+#include "agents/mysql/binlog/relay_log.hpp"
 #include "agents/mysql/copy/copy_places.hpp"
-#include "agents/mysql/replication/dangers.hpp"
 #include "agents/mysql/replication/lost_tables.hpp"
-#include "agents/mysql/replication/rejoin_mark.hpp"
+#include "agents/mysql/replication/server.hpp"
 #include "agents/mysql/replication/sessions.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
+#include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/private_server.hpp"
 #include "agents/mysql/server/same_data.hpp"
 #include "agents/ocf/mysql/durability.hpp"
+#include "agents/ocf/mysql/helper.hpp"
 #include "agents/ocf/mysql/mysql_agent.hpp"
-#include "agents/ocf/mysql/prepare.hpp"
 #include "agents/ocf/mysql/rejoin_process.hpp"
 #include "agents/ocf/mysql/server_tls.hpp"
 #include "agents/ocf/mysql/upgrade.hpp"
@@ -32,18 +33,21 @@ std::string relay_log_of(const Settings& settings) {
   return relay_log_name(info ? *info : std::string{});
 }
 
-std::string why_it_ended(const Settings& settings, std::uintmax_t from) {
+StartFailure why_it_ended(const Settings& settings, std::uintmax_t from) {
   const auto text = Owner(settings).read_file(settings.log, 64 << 20);
-  if (!text || text->size() <= from) return "its log is empty";
-  return fmt::format("{} (log: {})", reason_in_log(std::string_view(*text).substr(from)), settings.log);
+  if (!text || text->size() <= from) return classify_start_failure("its log is empty");
+  StartFailure failure = classify_start_failure(reason_in_log(std::string_view(*text).substr(from)));
+  failure.exit_reason += fmt::format(" (log: {})", settings.log);
+  return failure;
 }
 
 constexpr int starts_max = 3;
 
 /// Starts the server and waits until it answers. If it is killed, for example by the kernel when memory is short, it is
-/// started again, because a failed start would keep the node from serving for a while. Errors: io: it ended by itself;
-/// timeout: it runs, but does not answer.
-Result<Server> launch(const Settings& settings, const ServerOptions& options, Deadline deadline) {
+/// started again, because a failed start would keep the node from serving for a while. If it cannot read its
+/// certificate, for example because of SELinux, it is started without it: MariaDB would not start at all. Errors: io:
+/// it ended by itself; timeout: it runs, but does not answer.
+Result<Server> launch(const Settings& settings, ServerOptions& options, Call& call, Deadline deadline) {
   std::error_code none;
   const std::uintmax_t log_before =
       std::filesystem::exists(settings.log, none) ? std::filesystem::file_size(settings.log, none) : 0;
@@ -63,7 +67,13 @@ Result<Server> launch(const Settings& settings, const ServerOptions& options, De
       if (!process) return process.error();
       continue;
     }
-    if (ended) return Error{Errc::io, fmt::format("{}: {}", ended_while_starting, why_it_ended(settings, log_before))};
+    if (ended) {
+      const StartFailure failure = why_it_ended(settings, log_before);
+      if (!failure.concerns_tls || options.certificate.empty()) return Error{Errc::io, failure.exit_reason};
+      call.log().warning("{}; starting it without its certificate", failure.exit_reason);
+      options.certificate.clear();
+      return launch(settings, options, call, deadline);
+    }
     if (deadline.over())
       return Error{Errc::timeout, fmt::format("the server did not answer in time: {}", server.error().what)};
   }
@@ -77,19 +87,6 @@ std::string certificate_for(Call& call, const Settings& settings, const std::vec
   if (file) return *file;
   call.log().warning("cannot create a certificate for the server: {}", file.error().what);
   return {};
-}
-
-/// Starts the server without its certificate if it cannot read that, for example because of SELinux: MariaDB would not
-/// start at all.
-Result<Server> launch_with_certificate(const Settings& settings, ServerOptions& options, Call& call,
-                                       Deadline deadline) {
-  auto server = launch(settings, options, deadline);
-  const bool refuses_it = !server && !options.certificate.empty() && server.error().code == Errc::io &&
-                          server.error().what.find("SSL") != std::string::npos;
-  if (!refuses_it) return server;
-  call.log().warning("{}; starting it without its certificate", server.error().what);
-  options.certificate.clear();
-  return launch(settings, options, deadline);
 }
 
 std::optional<bool> instrumented_by(const std::vector<std::string>& configured) {
@@ -129,11 +126,11 @@ Result<Server> launch_in_role(const Settings& settings, const std::vector<std::s
   if (const auto removed = remove_empty_settings(settings); !removed) return removed.error();
   if (plan.cut_tail || plan.was_alone)
     if (const auto marked = MustFollow(settings).set(); !marked) return marked.error();
-  auto server = launch_with_certificate(settings, options, call, deadline);
+  auto server = launch(settings, options, call, deadline);
   if (server || !plan.cut_tail || server.error().code != Errc::io) return server;
   call.log().warning("{}; starting it with the errant transactions, which cannot be removed", server.error().what);
   options.role = Role::primary;
-  return launch_with_certificate(settings, options, call, deadline);
+  return launch(settings, options, call, deadline);
 }
 
 /// The record says what to do. Without a record, the server becomes a replica if another one is promoted.
@@ -178,8 +175,8 @@ Result<void> check_last_end(Call& call, const Settings& settings, Cluster& clust
 void check_after_recovery(Call& call, const Settings& settings, Cluster& cluster, Server& server, const Record& record,
                           Deadline deadline) {
   const bool replica = record.exists() && record.primary != cluster.self();
-  if (const auto looked = check_recovery(server, settings, replica, deadline); !looked)
-    call.log().warning("cannot determine whether crash recovery has undone a transaction: {}", looked.error().what);
+  if (const auto checked = check_recovery(server, settings, replica, deadline); !checked)
+    call.log().warning("cannot determine whether crash recovery has undone a transaction: {}", checked.error().what);
   if (record.primary == cluster.self() && IncompleteMark(settings).is_set()) cluster.publish_score(score_lagging, true);
 }
 

@@ -6,12 +6,12 @@
 
 #include <algorithm>
 
-#include "agents/kit/overtime.hpp"
+#include "agents/kit/agent.hpp"
 #include "agents/mysql/replication/lost_tables.hpp"
-#include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "agents/ocf/mysql/disk_check.hpp"
 #include "agents/ocf/mysql/durability.hpp"
+#include "agents/ocf/mysql/helper.hpp"
 #include "agents/ocf/mysql/mysql_agent.hpp"
 #include "agents/ocf/mysql/rejoin_process.hpp"
 #include "agents/ocf/mysql/sampler.hpp"
@@ -37,9 +37,9 @@ bool ends_by_itself(Call& call, const Settings& settings, const ServerProcess& p
     const bool full = is_full(settings.datadir);
     if (deadline.over() || (was_full && !full)) return false;
     if (full && !was_full && settings.keeps_record()) {
-      const Trouble trouble{.kind = Trouble::Kind::disk, .text = settings.datadir + ": No space left on device"};
+      const Fault fault{.kind = Fault::Kind::disk, .text = settings.datadir + ": No space left on device"};
       const SharedRecord shared(call.environment(), call.log(), call.meta().resource());
-      if (const auto reported = shared.publish(trouble, deadline.within(1s).at()); !reported)
+      if (const auto reported = shared.publish(fault, deadline.within(1s).at()); !reported)
         call.log().info("{}", reported.error().what);
     }
     was_full = full;
@@ -74,7 +74,7 @@ int first_signal(Call& call, const Settings& settings, Cluster& cluster) {
 }
 
 /// Ends the helper and gives up the place in sync while the server still runs. Returns the first signal for the server.
-int part_from_protocol(Call& call, const Settings& settings, Cluster& cluster) {
+int leave_protocol(Call& call, const Settings& settings, Cluster& cluster) {
   // When a deleted resource is stopped, the manager may leave out the parameters by which it kept a record.
   if (const auto ended = end_helper(call); !ended) call.log().warning("the resident helper: {}", ended.error().what);
   if (const auto own = cluster.own_copy(); !settings.keeps_record() && own && !own->exists()) return SIGTERM;
@@ -97,7 +97,7 @@ OcfCode MysqlAgent::stop(Call& call) {
   const Settings settings = settings_of(call);
   Cluster cluster(call, settings);
   if (const auto ended = end_rejoin(call); !ended) call.log().warning("the rejoin: {}", ended.error().what);
-  const int first = part_from_protocol(call, settings, cluster);
+  const int first = leave_protocol(call, settings, cluster);
   // There can be more than one only if a second server was started by hand.
   for (auto process = find_server(settings); !is_absent(process); process = find_server(settings)) {
     if (!process) return without_server(call, process);

@@ -46,7 +46,7 @@ Result<void> run_upgrade_in(const std::string& scratch, const Settings& settings
                   .inherits = {options->fd()},
                   .as = *user};
   if (scope == UpgradeScope::system_tables) command.argv.emplace_back("--upgrade-system-tables");
-  const auto ran = run_with_input(command, {}, deadline.at());
+  const auto ran = run_program(command, deadline.at());
   if (!ran) return ran.error();
   if (ran->code == 0) return {};
   constexpr std::size_t said_bytes_max = 400;
@@ -116,7 +116,7 @@ OcfCode MysqlAgent::upgrade(agents::Call& call) {
   return call.explain(OcfCode::error, done.error().what);
 }
 
-const Release& ReleaseWatch::look(const ServerProcess& process, const SeenServer& seen) {
+const Release& ReleaseWatch::sample(const ServerProcess& process, const SeenServer& seen) {
   const Time now = boot_time();
   if (now < next_check_ || !seen.answers) return release_;
   next_check_ = now + 1s;

@@ -27,8 +27,8 @@ class ReleaseWatch {
  public:
   /// Both must outlive this object.
   ReleaseWatch(const Settings& settings, Sampler& sampler) : settings_(settings), sampler_(sampler) {}
-  /// Looks again about once a second, but not while commits wait so long that the helper may have to release them.
-  const Release& look(const ServerProcess& process, const SeenServer& seen);
+  /// Checks again about once a second, but not while commits wait so long that the helper may have to release them.
+  const Release& sample(const ServerProcess& process, const SeenServer& seen);
 
  private:
   void check_new_program();

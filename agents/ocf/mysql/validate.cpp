@@ -8,8 +8,10 @@
 #include <pwd.h>
 #include <unistd.h>
 
-#include "agents/mysql/replication/dangers.hpp"
+#include "agents/mysql/replication/server.hpp"
+#include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/server_config.hpp"
+#include "agents/ocf/mysql/helper.hpp"
 #include "agents/ocf/mysql/mysql_agent.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
@@ -21,7 +23,7 @@ namespace {
 
 using agents::Call;
 
-struct Fault {
+struct ValidationFault {
   OcfCode code = OcfCode::ok;
   std::string what = {};
 };
@@ -32,7 +34,7 @@ OcfCode code_of(Errc code) {
 }
 
 /// Checks the credentials file. A user who cannot read it can still check everything else.
-Fault fault_of_credentials(const Settings& settings) {
+ValidationFault fault_of_credentials(const Settings& settings) {
   if (!settings.credentials_fault) return {};
   const bool not_for_us = ::geteuid() != 0 && settings.credentials_fault->code == Errc::permission;
   if (not_for_us) return {};
@@ -40,7 +42,7 @@ Fault fault_of_credentials(const Settings& settings) {
 }
 
 /// Checks the datadir, unless the start action will create it.
-Fault fault_of_datadir(const Settings& settings, bool may_be_made) {
+ValidationFault fault_of_datadir(const Settings& settings, bool may_be_made) {
   if (may_be_made && settings.enable_creation) return {};
   if (!is_folder(settings.datadir))
     return {OcfCode::not_installed, fmt::format("directory '{}' does not exist (parameter datadir)", settings.datadir)};
@@ -51,7 +53,7 @@ Fault fault_of_datadir(const Settings& settings, bool may_be_made) {
   return {};
 }
 
-Fault first_fault(const Settings& settings, bool may_be_made) {
+ValidationFault first_fault(const Settings& settings, bool may_be_made) {
   if (::access(settings.binary.c_str(), X_OK) != 0)
     return {OcfCode::not_installed,
             fmt::format("there is no server program '{}': install mariadb-server or set the parameter binary",
@@ -63,14 +65,14 @@ Fault first_fault(const Settings& settings, bool may_be_made) {
     return {OcfCode::not_installed, fmt::format("user '{}' does not exist (parameter user)", settings.user)};
   if (::getgrnam(settings.group.c_str()) == nullptr)
     return {OcfCode::not_installed, fmt::format("group '{}' does not exist (parameter group)", settings.group)};
-  if (Fault fault = fault_of_datadir(settings, may_be_made); fault.code != OcfCode::ok) return fault;
+  if (ValidationFault fault = fault_of_datadir(settings, may_be_made); fault.code != OcfCode::ok) return fault;
   return fault_of_credentials(settings);
 }
 
 /// A monitor looks for the process even if something is not installed. That matters only while the server runs, because
 /// it could not be started again.
 OcfCode before_monitor(const Settings& settings, Call& call) {
-  const Fault fault = first_fault(settings, true);
+  const ValidationFault fault = first_fault(settings, true);
   if (fault.code == OcfCode::ok || !ServerProcess::find(settings.place())) return OcfCode::ok;
   return call.fail(OcfCode::error, "the server is running, but could not be restarted: {}", fault.what);
 }
@@ -118,7 +120,7 @@ OcfCode MysqlAgent::validate(Call& call) {
   // A running server may accept the agent's login all the same. If not, the action reports it.
   if (!starts) settings.credentials_fault.reset();
   if (call.action() == "monitor") return before_monitor(settings, call);
-  if (const Fault fault = first_fault(settings, starts); fault.code != OcfCode::ok)
+  if (const ValidationFault fault = first_fault(settings, starts); fault.code != OcfCode::ok)
     return call.explain(fault.code, fault.what);
   if (!starts) return OcfCode::ok;
   // The following faults concern only this machine: `configured` would make the manager stop the healthy instances

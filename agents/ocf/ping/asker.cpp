@@ -11,8 +11,7 @@
 #include <cerrno>
 #include <cstring>
 #include <thread>
-#include "agents/kit/agent.hpp"
-#include "common/base/handles.hpp"
+#include "common/base/exit_codes.hpp"
 #include "common/base/text.hpp"
 #include "common/net/icmp.hpp"
 #include "common/os/child.hpp"
@@ -65,7 +64,8 @@ class Round {
     if (const auto opened = open_sockets(); !opened) return opened.error();
     const Time begin = boot_time();
     for (int attempt = 0; attempt < manner_.attempts && is_any_open(); ++attempt) {
-      send_all();
+      for (std::size_t i = 0; i < hosts_.size(); ++i)
+        if (is_open(i)) send(i);
       receive_until(begin + manner_.wait * (attempt + 1));
     }
     for (std::size_t i = 0; i < hosts_.size(); ++i)
@@ -102,11 +102,6 @@ class Round {
     for (std::size_t i = 0; i < hosts_.size(); ++i)
       if (is_open(i)) return true;
     return false;
-  }
-
-  void send_all() {
-    for (std::size_t i = 0; i < hosts_.size(); ++i)
-      if (is_open(i)) send(i);
   }
 
   void send(std::size_t i) {

@@ -6,11 +6,11 @@
 #include <optional>
 #include <string>
 #include <vector>
-#include "agents/kit/values.hpp"
 #include "agents/ocf/ping/options.hpp"
 #include "common/base/result.hpp"
 #include "common/base/time.hpp"
 #include "common/net/address.hpp"
+#include "common/os/process.hpp"
 
 namespace systole::agents::ping {
 

@@ -52,7 +52,7 @@ bool take(Options& options, char letter, std::string_view value) {
       return bytes.has_value();
     }
     default:
-      options.unheeded.push_back(fmt::format("-{} {}", letter, value));
+      options.ignored.push_back(fmt::format("-{} {}", letter, value));
       return true;
   }
 }
@@ -61,7 +61,7 @@ void take(Options& options, char letter) {
   if (letter == '4') options.only = IpFamily::v4;
   if (letter == '6') options.only = IpFamily::v6;
   if (letter == '4' || letter == '6' || without_effect.find(letter) != std::string_view::npos) return;
-  options.unheeded.push_back(fmt::format("-{}", letter));
+  options.ignored.push_back(fmt::format("-{}", letter));
 }
 
 }  // namespace
@@ -72,7 +72,7 @@ Result<Options> parse_options(std::string_view text) {
   for (std::size_t i = 0; i < all.size(); ++i) {
     const std::string& word = all[i];
     if (word.size() < 2 || word[0] != '-' || word[1] == '-') {
-      options.unheeded.push_back(word);
+      options.ignored.push_back(word);
       continue;
     }
     for (std::size_t at = 1; at < word.size(); ++at) {

@@ -14,13 +14,13 @@
 namespace systole::agents::ping {
 
 struct Options {
-  std::string through;                // -I: interface or source address; empty: according to the routes
-  std::optional<int> attempts;        // -c
-  std::optional<Duration> timeout;    // -W, in seconds
-  std::size_t payload_bytes = 56;     // -s
-  std::optional<int> ttl;             // -t
-  std::optional<IpFamily> only;       // -4, -6: for names that have addresses of both
-  std::vector<std::string> unheeded;  // options that have no effect here
+  std::string through;               // -I: interface or source address; empty: according to the routes
+  std::optional<int> attempts;       // -c
+  std::optional<Duration> timeout;   // -W, in seconds
+  std::size_t payload_bytes = 56;    // -s
+  std::optional<int> ttl;            // -t
+  std::optional<IpFamily> only;      // -4, -6: for names that have addresses of both
+  std::vector<std::string> ignored;  // options that have no effect here
 };
 
 /// Errc::invalid: the value of a supported option is invalid.

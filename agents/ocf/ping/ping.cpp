@@ -12,6 +12,7 @@
 #include "agents/ocf/ping/settings.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
+#include "common/os/files.hpp"
 
 namespace systole::agents::ping {
 namespace {
@@ -20,13 +21,8 @@ Result<Settings> settings_of(const Call& call) {
   return settings_from(call.params(), call.meta(), call.paths());
 }
 
-/// Returns when the pings must end, so that there is time left to set the attribute.
-Time end_of_asking(const Call& call) {
-  return boot_time() + call.left() * 3 / 4;
-}
-
 Result<std::vector<Answer>> ask_hosts(Call& call, const Settings& settings) {
-  const Time end = end_of_asking(call);
+  const Time end = boot_time() + call.left() * 3 / 4;  // the rest is for setting the attribute
   const Duration timeout = std::min(settings.timeout * settings.attempts, (end - boot_time()) / 2);
   const auto addresses = addresses_of(settings.hosts, settings.options.only, call.environment(), boot_time() + timeout);
   const Duration wait = wait_of_attempt(settings, end - boot_time());
@@ -45,10 +41,10 @@ void notify(Call& call, const Settings& settings, const std::vector<Answer>& ans
     const Answer& answer = answers[i];
     const bool was_silent = std::ranges::find(before, host) != before.end();
     if (answer.came && was_silent) call.log().notice("host '{}' answers again", host);
-    if (answer.came && !was_silent && settings.telling == Verbosity::everything)
+    if (answer.came && !was_silent && settings.verbosity == Verbosity::everything)
       call.log().info("host '{}' answered after {}", host,
                       systole::to_text(std::chrono::floor<std::chrono::microseconds>(answer.round_trip)));
-    if (!answer.came && (!was_silent || settings.telling != Verbosity::changes))
+    if (!answer.came && (!was_silent || settings.verbosity != Verbosity::changes))
       call.log().warning("host '{}' does not answer: {}", host, answer.why);
   }
 }

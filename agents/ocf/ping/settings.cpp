@@ -40,7 +40,7 @@ Result<std::vector<std::string>> hosts_from(const std::string& text) {
   return hosts;
 }
 
-std::optional<Verbosity> telling_from(std::string_view text) {
+std::optional<Verbosity> verbosity_from(std::string_view text) {
   const std::string word = lower(trim(text));
   if (word == "verbose" || word == "2") return Verbosity::everything;
   const auto flag = parse_bool(word);
@@ -58,11 +58,11 @@ std::string pid_file_from(const Values& values, const Meta& meta, const Paths& p
 }
 
 void add_notices(Settings& settings, const Values& values) {
-  if (!settings.options.unheeded.empty())
+  if (!settings.options.ignored.empty())
     settings.notices.push_back(
         fmt::format("'{}' in parameter 'options' has no effect, because this agent does not use ping(8)",
-                    join(settings.options.unheeded, " ")));
-  if (!telling_from(values.text("debug")))
+                    join(settings.options.ignored, " ")));
+  if (!verbosity_from(values.text("debug")))
     settings.notices.push_back(fmt::format(
         "parameter 'debug' is '{}', but must be true, false or verbose; proceeding with false", values.text("debug")));
   if (!settings.place.pid_file.starts_with('/'))
@@ -93,7 +93,7 @@ Result<Settings> settings_from(const Values& values, const Meta& meta, const Pat
   settings.multiplier = values.number("multiplier");
   if (values.given("failure_score")) settings.failure_score = values.number("failure_score");
   settings.place = place_from(values, meta, paths);
-  settings.telling = telling_from(values.text("debug")).value_or(Verbosity::changes);
+  settings.verbosity = verbosity_from(values.text("debug")).value_or(Verbosity::changes);
   add_notices(settings, values);
   return settings;
 }

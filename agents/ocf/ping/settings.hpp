@@ -10,7 +10,6 @@
 #include "agents/kit/values.hpp"
 #include "agents/ocf/ping/options.hpp"
 #include "common/base/result.hpp"
-#include "common/os/files.hpp"
 
 namespace systole::agents::ping {
 
@@ -31,7 +30,7 @@ struct Settings {
   std::int64_t multiplier = 1;
   std::optional<std::int64_t> failure_score;
   Place place;
-  Verbosity telling = Verbosity::changes;
+  Verbosity verbosity = Verbosity::changes;
   Options options;
   std::vector<std::string> notices;  // warnings, for example about parameters without effect
 };

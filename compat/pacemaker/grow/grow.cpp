@@ -6,14 +6,13 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <ctime>
 #include <filesystem>
 #include <fstream>
 #include <map>
 #include <optional>
 
-#include "agents/kit/agent.hpp"
+#include <sys/stat.h>
 #include "agents/kit/attributes.hpp"
 #include "cib/model/cluster_options.hpp"
 #include "cib/xml/cib_xml.hpp"
@@ -30,7 +29,6 @@
 #include "common/os/launch.hpp"
 #include "common/os/process.hpp"
 #include "compat/pacemaker/grow/hand_over.hpp"
-#include "health/status.hpp"
 #include "services/control/commands.hpp"
 
 namespace systole::tools {
@@ -43,6 +41,7 @@ constexpr const char* kept_cib = "/var/lib/systole/grow/cib.xml";
 constexpr const char* kept_runs = "/var/lib/systole/grow/runs";
 
 constexpr Duration tool_timeout = 20s, others_timeout = 1h, stop_timeout = 10min, start_timeout = 5min;
+constexpr Duration apt_timeout = 15min;
 
 struct Manager {
   const char* name;
@@ -60,6 +59,49 @@ const Manager& pacemaker_manager() {
   static const Manager one{
       "Pacemaker", "pacemaker", {"pacemaker", "corosync", "pacemaker-cli-utils"}, {"corosync", "pacemaker"}};
   return one;
+}
+
+/// Installs packages. Existing configuration files stay as they are.
+Result<std::string> apt_get(const std::vector<std::string>& options, const std::vector<std::string>& wanted) {
+  // Another apt-get may be running, such as the nightly upgrade.
+  std::vector<std::string> command{"env",
+                                   "DEBIAN_FRONTEND=noninteractive",
+                                   "apt-get",
+                                   "--quiet",
+                                   "--yes",
+                                   "--no-install-recommends",
+                                   "--option=DPkg::Lock::Timeout=300",
+                                   "--option=Dpkg::Options::=--force-confold"};
+  command.insert(command.end(), options.begin(), options.end());
+  command.emplace_back("install");
+  command.insert(command.end(), wanted.begin(), wanted.end());
+  return run_tool(command, apt_timeout);
+}
+
+/// While this object exists, packages start no services (see invoke-rc.d(8)). An administrator's own rule stays.
+class NoServiceStarts {
+ public:
+  NoServiceStarts() {
+    constexpr std::string_view ours = "#!/bin/sh\n# Written by 'systole grow' while it installs packages.\nexit 101\n";
+    const auto present = read_file(path);
+    if (present ? *present != ours : present.error().code != Errc::not_found) return;
+    std::ofstream(path) << ours;
+    made_ = ::chmod(path, 0755) == 0;
+  }
+  ~NoServiceStarts() {
+    if (made_) ::unlink(path);
+  }
+  NoServiceStarts(const NoServiceStarts&) = delete;
+  NoServiceStarts& operator=(const NoServiceStarts&) = delete;
+
+ private:
+  static constexpr const char* path = "/usr/sbin/policy-rc.d";
+  bool made_ = false;
+};
+
+bool is_installed(const std::string& package) {
+  const auto status = run_tool({"dpkg-query", "--show", "--showformat=${db:Status-Status}", package});
+  return status && trim(*status) == "installed";
 }
 
 std::string query_cib() {
@@ -121,7 +163,7 @@ class Growing {
   }
 
   int run() {
-    look();
+    check_preconditions();
     if (!faults_.empty()) {
       std::string text = fmt::format("systole grow: nothing was changed, because:\n");
       for (const std::string& fault : faults_) text += fmt::format("  - {}\n", fault);
@@ -157,7 +199,7 @@ class Growing {
 
   // ---- before anything changes
 
-  void look() {
+  void check_preconditions() {
     if (::geteuid() != 0) faults_.emplace_back("this command needs root");
     if (!is_folder("/run/systemd/system") || ::access("/usr/bin/apt-get", X_OK) != 0)
       faults_.emplace_back(
@@ -190,10 +232,10 @@ class Growing {
     if (grows() && !has_option(cib, cib::shutdown_keeps_resources)) check_health();  // set: an earlier run was killed
     for (const std::string& node : missing_members()) faults_.push_back(fmt::format("{} is offline", node));
     const auto classes = cib::select(cib, "//primitive", "class");
-    if (!grows() && std::ranges::find(classes, "stonith") != classes.end())
+    if (!grows() && has(classes, "stonith"))
       faults_.emplace_back(
           "a node could be fenced during the move: first delete the devices, and set stonith-enabled to false");
-    if (grows() && std::ranges::find(classes, "heartbeat") != classes.end())
+    if (grows() && has(classes, "heartbeat"))
       faults_.emplace_back(
           "Pacemaker no longer has the class heartbeat: first replace these resources by OCF agents, init scripts or "
           "units of systemd");
@@ -215,16 +257,16 @@ class Growing {
   }
 
   void check_packages() {
-    const auto removed = removed_by(wanted_);
-    if (!removed) {
+    const auto simulated = apt_get({"--simulate"}, wanted_);
+    if (!simulated) {
       const char* const advice =
           grows() ? "Run 'apt-get update', and try again" : "If the package is a file, name it with --package";
       return faults_.push_back(
-          fmt::format("{} cannot be installed. {}. {}", fmt::join(wanted_, " "), advice, removed.error().what));
+          fmt::format("{} cannot be installed. {}. {}", fmt::join(wanted_, " "), advice, simulated.error().what));
     }
-    removed_ = *removed;
+    removed_ = parse_removed(*simulated);
     for (const char* const needed : {"resource-agents-systole", "systole-tools"})
-      if (std::ranges::find(removed_, needed) != removed_.end())
+      if (has(removed_, needed))
         faults_.push_back(fmt::format("apt-get would remove {}, which the resources need", needed));
   }
 
@@ -233,7 +275,7 @@ class Growing {
     const std::vector<std::string> names = present ? words(*present) : std::vector<std::string>{};
     std::vector<std::string> missing;
     for (const std::string& node : nodes_)
-      if (std::ranges::find(names, node) == names.end()) missing.push_back(node);
+      if (!has(names, node)) missing.push_back(node);
     return missing;
   }
 
@@ -256,7 +298,7 @@ class Growing {
 
   Result<void> prepare() {
     if (!is_installed(to_.package)) {
-      if (auto done = download_packages(wanted_); !done) return done;
+      if (const auto done = apt_get({"--download-only"}, wanted_); !done) return done.error();
       say("packages downloaded");
     }
     if (auto done = meet_others(); !done) return done;
@@ -365,7 +407,8 @@ class Growing {
     if (!is_installed(to_.package)) {
       if (const auto left = grows() ? Result<void>() : leave_pacemakers_cgroup(); !left)
         say("warning: " + left.error().what);
-      if (auto done = install_packages(wanted_); !done) return done;
+      const NoServiceStarts none;
+      if (const auto done = apt_get({}, wanted_); !done) return done.error();
       say(fmt::format("{} is installed", to_.name));
     }
     // They were dependencies of a package that is gone, and apt-get autoremove would remove them.

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// What one cluster manager hands over to another: the configuration, and the picture of what runs where. All functions
+// What one cluster manager hands over to another: the configuration, and a snapshot of what runs where. All functions
 // here are pure.
 #pragma once
 
@@ -35,18 +35,7 @@ Result<Prediction> predict_for_crmd(std::string_view cib, std::int64_t now_s);
 /// Returns the changes in the output of Pacemaker's `crm_simulate --simulate`.
 std::string changes_in(std::string_view output);
 
-// Replaces Debian packages with apt-get.
-
-bool is_installed(const std::string& package);
-
-/// Returns the packages that an installation of these would remove. Fails if apt-get cannot install them.
-Result<std::vector<std::string>> removed_by(const std::vector<std::string>& wanted);
-/// Reads the output of `apt-get --simulate`.
+/// Returns the packages that the output of `apt-get --simulate` lists for removal.
 std::vector<std::string> parse_removed(std::string_view output);
-
-/// Downloads the packages, so that install_packages() needs no network.
-Result<void> download_packages(const std::vector<std::string>& wanted);
-/// Installs the packages, but starts no service. Existing configuration files stay as they are.
-Result<void> install_packages(const std::vector<std::string>& wanted);
 
 }  // namespace systole::tools

@@ -3,7 +3,6 @@
 // comes a confirmation with code 112, then the answer as an event. Also pacemakerd, which uses the same messages.
 #include <fmt/format.h>
 
-#include "common/base/text.hpp"
 #include "compat/pacemaker/protocol/conversation.hpp"
 
 namespace systole::pacemaker {

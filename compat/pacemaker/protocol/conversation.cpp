@@ -16,6 +16,7 @@ constexpr std::size_t waiting_max = 32;
 namespace ipc = wire::ipc;
 namespace xml = cib::xml;
 
+/// The attribute manager (pacemaker-attrd). The tools do not learn whether a change worked, but wait for the attempt.
 class AboutAttributes final : public Conversation {
   void handle(const Message& message, xmlNode* request) override {
     const std::string task = xml::text_of(request, "task");
@@ -132,7 +133,7 @@ std::unique_ptr<Conversation> converse(Service service, std::string client) {
     case Service::cib:
       return converse_about_cib(std::move(client), true);
     case Service::attributes:
-      return converse_with_attributes();
+      return std::make_unique<AboutAttributes>();
     case Service::controller:
       return converse_with_controller();
     case Service::fencer:
@@ -141,12 +142,6 @@ std::unique_ptr<Conversation> converse(Service service, std::string client) {
       return converse_with_launcher();
   }
   return nullptr;
-}
-
-// The attribute manager (pacemaker-attrd). The tools do not learn whether a change worked, but wait until it was tried.
-
-std::unique_ptr<Conversation> converse_with_attributes() {
-  return std::make_unique<AboutAttributes>();
 }
 
 }  // namespace systole::pacemaker

@@ -51,7 +51,8 @@ class Conversation {
 
   void respond(const Message& to, std::string xml) { effects_.push_back(Say{to.id, std::move(xml)}); }
   void notify(std::string xml) { effects_.push_back(Say{0, std::move(xml)}); }
-  /// Confirms the receipt, if the client waits for that. `code` is an exit code; 112 announces that an event follows.
+  /// Acknowledges the request, if the client waits for that. `code` is an exit code; 112 announces that an event
+  /// follows.
   void acknowledge(const Message& message, int code = 0);
   void ask(wire::ipc::Request request, std::function<void(const Reply&)> then);
 
@@ -73,7 +74,6 @@ std::unique_ptr<Conversation> converse(Service service, std::string client);
 
 // For the conversations' own files:
 std::unique_ptr<Conversation> converse_about_cib(std::string client, bool may_write);
-std::unique_ptr<Conversation> converse_with_attributes();
 std::unique_ptr<Conversation> converse_with_controller();
 std::unique_ptr<Conversation> converse_with_fencer(std::string client);
 std::unique_ptr<Conversation> converse_with_launcher();

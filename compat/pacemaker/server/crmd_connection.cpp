@@ -6,7 +6,6 @@
 #include <boost/asio/post.hpp>
 #include <boost/asio/read.hpp>
 #include <boost/asio/write.hpp>
-#include <deque>
 #include <utility>
 
 #include "common/base/exit_codes.hpp"

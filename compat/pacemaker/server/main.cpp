@@ -8,11 +8,60 @@
 #include <boost/asio/signal_set.hpp>
 #include <csignal>
 
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/steady_timer.hpp>
+#include <cstdio>
+#include <fstream>
+#include <sstream>
+#include <string>
 #include "common/base/exit_codes.hpp"
+#include "common/base/time.hpp"
 #include "common/log/log.hpp"
 #include "compat/pacemaker/server/qb_server.hpp"
-#include "compat/pacemaker/server/shown_conf.hpp"
 #include "crmd/io/service_manager.hpp"
+
+namespace systole::pacemaker {
+namespace {
+
+constexpr Duration conf_check_interval = 2s;
+constexpr std::string_view notice =
+    "# A copy of {}, which Systole keeps for pcs and crmsh.\n"
+    "# Changes here are lost. Edit the original, and run 'systole reload'.\n";
+
+/// Keeps a copy of cluster.conf where pcs and crmsh look for corosync.conf, whose syntax it has. They read the names of
+/// the nodes there. It is a copy, so that `pcs` cannot change the cluster's own file.
+class ShownConf {
+ public:
+  ShownConf(boost::asio::io_context& context, std::string from, std::string to, Log& log)
+      : next_check_(context), from_(std::move(from)), to_(std::move(to)), log_(log) {}
+
+  /// Copies the file now, and later whenever it has changed.
+  void keep() {
+    std::ostringstream text;
+    text << std::ifstream(from_).rdbuf();
+    if (!text.view().empty() && text.view() != copied_) {
+      copied_ = text.str();
+      const std::string fresh = to_ + ".new";
+      std::ofstream out(fresh);
+      out << fmt::format(notice, from_) << copied_;
+      out.close();
+      if (!out || std::rename(fresh.c_str(), to_.c_str()) != 0) log_.warning("cannot write '{}'", to_);
+    }
+    next_check_.expires_after(conf_check_interval);
+    next_check_.async_wait([this](const boost::system::error_code& stopped) {
+      if (!stopped) keep();
+    });
+  }
+
+ private:
+  boost::asio::steady_timer next_check_;
+  const std::string from_, to_;
+  Log& log_;
+  std::string copied_;
+};
+
+}  // namespace
+}  // namespace systole::pacemaker
 
 int main(int argc, char** argv) {
   using namespace systole;

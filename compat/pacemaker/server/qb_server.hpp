@@ -6,7 +6,6 @@
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/steady_timer.hpp>
-#include <deque>
 #include <map>
 #include <memory>
 #include <string>
@@ -14,7 +13,7 @@
 #include "common/log/log.hpp"
 #include "compat/pacemaker/protocol/conversation.hpp"
 #include "compat/pacemaker/server/crmd_connection.hpp"
-#include "crmd/io/kept_sockets.hpp"
+#include "crmd/io/service_manager.hpp"
 
 namespace systole::pacemaker {
 

@@ -4,7 +4,6 @@
 // (-p). It is small because agents start these tools thousands of times a day.
 #pragma once
 
-#include <initializer_list>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -48,6 +47,12 @@ class Arguments {
 
 std::string help_text(std::string_view usage, const std::vector<Option>& options);
 
+/// Parses the tool's command line, answers --help and --version, and otherwise calls `tool_main`.
+int with_arguments(ToolContext& here, std::string_view tool, std::string_view summary,
+                   const std::vector<Option>& options, int (*tool_main)(ToolContext&, const Arguments&));
+
+/// This tool is in a library of its own, because it needs libxml2.
+int cibadmin(ToolContext& here);
 int crm_attribute(ToolContext& here);
 int crm_master(ToolContext& here);
 int attrd_updater(ToolContext& here);

@@ -58,11 +58,7 @@ std::string in_quotes(std::string_view text) {
 }
 
 int query(ToolContext& here, const std::string& name, const std::string& node, bool all) {
-  ipc::QueryAttribute query;
-  query.name = name;
-  query.node = node;
-  query.all_nodes = all;
-  const auto reply = here.daemon->ask(query);
+  const auto reply = here.daemon->ask(ipc::QueryAttribute{name, node, all});
   if (reply && reply->exit_code == exit_code::no_such) {
     here.err += fmt::format("Could not query value of {}: attribute does not exist\n", name);
     return exit_no_value;
@@ -84,10 +80,7 @@ int update(ToolContext& here, const Arguments& arguments, ipc::SetAttribute set)
     if (!set.dampening) return usage(here, updater_tool, fmt::format("'{}' is not a valid duration", *delay));
   }
   if (action == 'Y') {
-    ipc::QueryAttribute query;
-    query.name = set.name;
-    query.node = set.node;
-    const auto present = here.daemon->ask(query);
+    const auto present = here.daemon->ask(ipc::QueryAttribute{set.name, set.node});
     if (const int code = updater_answer(here, present); code != 0) return code;
     if (!present->attributes.empty()) set.value = present->attributes.front().value;
   } else if (action != 'D') {
@@ -96,30 +89,25 @@ int update(ToolContext& here, const Arguments& arguments, ipc::SetAttribute set)
   return updater_answer(here, here.daemon->ask(set));
 }
 
+int run_attrd_updater(ToolContext& here, const Arguments& arguments) {
+  if (arguments.has('R')) return 0;
+  ipc::SetAttribute set;
+  set.name = arguments.value('n').value_or("");
+  if (set.name.empty()) return usage(here, updater_tool, "the name of the attribute is missing (-n)");
+  set.node = arguments.value('N').value_or("");
+  if (set.node.empty() || set.node == "localhost") set.node = node_of_environment(here);
+  set.is_private = arguments.has('p');
+  if (arguments.has('Q')) return query(here, set.name, set.node, arguments.has('A'));
+  if (arguments.last_of("UvBYD") == 0)
+    return usage(here, updater_tool, "an action is missing: -U VALUE, -B VALUE -d TIME, -D or -Q");
+  return update(here, arguments, std::move(set));
+}
+
 }  // namespace
 
 int attrd_updater(ToolContext& here) {
-  const auto arguments = Arguments::parse(updater_options(), here.words);
-  if (!arguments) return usage(here, updater_tool, arguments.error().what);
-  if (arguments->has('?')) {
-    here.out += help_text("attrd_updater: show, set and delete transient node attributes", updater_options());
-    return 0;
-  }
-  if (arguments->has('$')) {
-    here.out += "Pacemaker 2.1.5 (Systole " SYSTOLE_VERSION ")\n";
-    return 0;
-  }
-  if (arguments->has('R')) return 0;
-  ipc::SetAttribute set;
-  set.name = arguments->value('n').value_or("");
-  if (set.name.empty()) return usage(here, updater_tool, "the name of the attribute is missing (-n)");
-  set.node = arguments->value('N').value_or("");
-  if (set.node.empty() || set.node == "localhost") set.node = node_of_environment(here);
-  set.is_private = arguments->has('p');
-  if (arguments->has('Q')) return query(here, set.name, set.node, arguments->has('A'));
-  if (arguments->last_of("UvBYD") == 0)
-    return usage(here, updater_tool, "an action is missing: -U VALUE, -B VALUE -d TIME, -D or -Q");
-  return update(here, *arguments, std::move(set));
+  return with_arguments(here, updater_tool, "show, set and delete transient node attributes", updater_options(),
+                        run_attrd_updater);
 }
 
 }  // namespace systole::tools

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // cibadmin reads and changes the CIB. Its options, texts and exit codes are those of Pacemaker 2.1. After each of
 // Pacemaker's error messages, a line of our own gives the details.
-#include "compat/pacemaker/tools/cibadmin.hpp"
 
 #include <fmt/format.h>
 
@@ -88,10 +87,7 @@ int failed(ToolContext& here, const ipc::Reply& reply) {
 
 int run(ToolContext& here, const ipc::Request& request, std::string* answer = nullptr) {
   const auto reply = here.daemon->ask(request);
-  if (!reply) {
-    here.err += fmt::format("{}: {}\n", cibadmin_tool, reply.error().what);
-    return exit_code_of(reply.error());
-  }
+  if (!reply) return fail(here, cibadmin_tool, reply.error());
   if (reply->exit_code != 0) return failed(here, *reply);
   std::string& out = answer != nullptr ? *answer : here.out;
   out += reply->text;
@@ -108,12 +104,7 @@ int query(ToolContext& here, const Arguments& arguments) {
   std::string whole;
   if (const int code = run(here, ipc::QueryCib{}, &whole); code != 0) return code;
   const auto paths = cib::query_paths(whole, query.xpath);
-  if (!paths) {
-    ipc::Reply reply;
-    reply.exit_code = exit_code_of(paths.error());
-    reply.text = paths.error().what;
-    return failed(here, reply);
-  }
+  if (!paths) return failed(here, {exit_code_of(paths.error()), paths.error().what});
   for (const std::string& path : *paths) here.out += path + "\n";
   return 0;
 }
@@ -186,26 +177,21 @@ int change(ToolContext& here, const Arguments& arguments, char action) {
   return run(here, change);
 }
 
-int run_cibadmin(ToolContext& here) {
-  const auto arguments = Arguments::parse(cibadmin_options(), here.words);
-  if (!arguments) return usage(here, cibadmin_tool, arguments.error().what);
-  if (arguments->has('?')) {
-    here.out += help_text("cibadmin: read and change the cluster's configuration (CIB)", cibadmin_options());
-    return 0;
-  }
-  if (arguments->has('$') || arguments->has('!')) {
-    here.out += "Pacemaker 2.1.5 (Systole " SYSTOLE_VERSION ")\n";
-    return 0;
-  }
-  if (!arguments->rest().empty())
-    return usage(here, cibadmin_tool, fmt::format("unexpected argument '{}'", arguments->rest().front()));
-  const char action = arguments->last_of(actions);
+int query_or_change(ToolContext& here, const Arguments& arguments) {
+  if (!arguments.rest().empty())
+    return usage(here, cibadmin_tool, fmt::format("unexpected argument '{}'", arguments.rest().front()));
+  const char action = arguments.last_of(actions);
   if (action == 0) return usage(here, cibadmin_tool, "a command is missing: -Q, -R, -C, -M, -D, -P …");
   if (action == 'a') {
     here.out += cib::empty_document("");
     return 0;
   }
-  return action == 'Q' ? query(here, *arguments) : change(here, *arguments, action);
+  return action == 'Q' ? query(here, arguments) : change(here, arguments, action);
+}
+
+int run_cibadmin(ToolContext& here) {
+  return with_arguments(here, cibadmin_tool, "read and change the cluster's configuration (CIB)", cibadmin_options(),
+                        query_or_change);
 }
 
 }  // namespace

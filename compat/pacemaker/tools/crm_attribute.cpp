@@ -39,10 +39,8 @@ const std::vector<Option>& attribute_options() {
 
 using Where = StoredAttribute::Where;
 
-struct AttributeCommand {
-  Where where = Where::nodes;
+struct AttributeCommand : StoredAttribute {
   std::string tool;
-  std::string name, node, set, id;
   char action = 'G';
   std::string value;
   std::optional<std::string> fallback;
@@ -68,10 +66,7 @@ int print_value(ToolContext& here, const AttributeCommand& command, const std::o
 
 int transient(ToolContext& here, const AttributeCommand& command) {
   if (command.action == 'G') {
-    ipc::QueryAttribute query;
-    query.name = command.name;
-    query.node = command.node;
-    const auto reply = here.daemon->ask(query);
+    const auto reply = here.daemon->ask(ipc::QueryAttribute{command.name, command.node});
     if (!reply) return fail(here, command.tool, reply.error());
     if (reply->exit_code != 0 && reply->exit_code != exit_code::no_such)
       return finish(here, command, reply->exit_code, reply->text);
@@ -96,19 +91,13 @@ int stored(ToolContext& here, AttributeCommand command) {
     if (!reply->cluster) return finish(here, command, reply->exit_code, reply->text);
     command.node = reply->cluster->self;
   }
-  StoredAttribute attribute;
-  attribute.where = command.where;
-  attribute.name = command.name;
-  attribute.node = command.node;
-  attribute.set = command.set;
-  attribute.id = command.id;
   if (command.action == 'G') {
-    const auto found = find_stored(*here.daemon, attribute);
+    const auto found = find_stored(*here.daemon, command);
     if (!found) return fail(here, command.tool, found.error());
     return print_value(here, command, found->empty() ? std::nullopt : std::optional(found->front().value));
   }
-  const auto done = command.action == 'D' ? erase(*here.daemon, attribute, command.tool)
-                                          : store(*here.daemon, attribute, command.value, command.tool);
+  const auto done = command.action == 'D' ? erase(*here.daemon, command, command.tool)
+                                          : store(*here.daemon, command, command.value, command.tool);
   if (!done) return fail(here, command.tool, done.error());
   if (command.action == 'D' && done->exit_code == 0 && !done->text.empty())
     here.out += fmt::format("Deleted {} {}: id={} name={}\n", scope_of(command.where),
@@ -116,18 +105,11 @@ int stored(ToolContext& here, AttributeCommand command) {
   return finish(here, command, done->exit_code, done->text);
 }
 
-/// Returns "" and sets *problem to a message for the user if the name is missing.
-std::string name_of(const ToolContext& here, const Arguments& arguments, bool promotion, std::string* problem) {
-  if (!promotion) {
-    if (!arguments.value('n') || arguments.value('n')->empty()) *problem = "the name of the attribute is missing (-n)";
-    return arguments.value('n').value_or("");
-  }
+/// Returns "" if the name is missing.
+std::string name_of(const ToolContext& here, const Arguments& arguments, bool promotion) {
+  if (!promotion) return arguments.value('n').value_or("");
   const auto resource = arguments.value('p') ? arguments.value('p') : here.environment("OCF_RESOURCE_INSTANCE");
-  if (!resource || resource->empty()) {
-    *problem = "the resource of the promotion score is missing: add -p RESOURCE, or set OCF_RESOURCE_INSTANCE";
-    return "";
-  }
-  return "master-" + *resource;
+  return resource && !resource->empty() ? "master-" + *resource : "";
 }
 
 std::optional<Where> where_of(const Arguments& arguments, bool promotion, bool has_node) {
@@ -144,9 +126,12 @@ std::optional<Where> where_of(const Arguments& arguments, bool promotion, bool h
 int run(ToolContext& here, const std::string& tool, const Arguments& arguments, bool promotion) {
   AttributeCommand command;
   command.tool = tool;
-  std::string problem;
-  command.name = name_of(here, arguments, promotion, &problem);
-  if (!problem.empty()) return usage(here, tool, problem);
+  command.name = name_of(here, arguments, promotion);
+  if (command.name.empty())
+    return usage(here, tool,
+                 promotion
+                     ? "the resource of the promotion score is missing: add -p RESOURCE, or set OCF_RESOURCE_INSTANCE"
+                     : "the name of the attribute is missing (-n)");
   command.node = arguments.value('N').value_or(arguments.value('U').value_or(""));
   const auto where = where_of(arguments, promotion, !command.node.empty());
   if (!where)
@@ -168,21 +153,15 @@ int run(ToolContext& here, const std::string& tool, const Arguments& arguments, 
   return command.where == Where::status && !in_file ? transient(here, command) : stored(here, command);
 }
 
+int run_crm_attribute(ToolContext& here, const Arguments& arguments) {
+  return run(here, "crm_attribute", arguments, arguments.has('p'));
+}
+
 }  // namespace
 
 int crm_attribute(ToolContext& here) {
-  const auto arguments = Arguments::parse(attribute_options(), here.words);
-  if (!arguments) return usage(here, "crm_attribute", arguments.error().what);
-  if (arguments->has('?')) {
-    here.out +=
-        help_text("crm_attribute: show, set and delete node attributes and cluster properties", attribute_options());
-    return 0;
-  }
-  if (arguments->has('$')) {
-    here.out += "Pacemaker 2.1.5 (Systole " SYSTOLE_VERSION ")\n";
-    return 0;
-  }
-  return run(here, "crm_attribute", *arguments, arguments->has('p'));
+  return with_arguments(here, "crm_attribute", "show, set and delete node attributes and cluster properties",
+                        attribute_options(), run_crm_attribute);
 }
 
 int crm_master(ToolContext& here) {

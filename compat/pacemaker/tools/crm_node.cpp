@@ -70,32 +70,17 @@ int remove_node(ToolContext& here, const ipc::ClusterInfo& cluster, const std::s
   }
   const auto literal = xpath_literal(name);
   if (!literal) return usage(here, node_tool, fmt::format("'{}' is not a valid node name", name));
-  ipc::ChangeCib change;
-  change.request.kind = cib::ChangeKind::erase;
-  change.request.xpath = fmt::format("/cib/configuration/nodes/node[@uname={}]", *literal);
-  change.request.client = node_tool;
-  const auto reply = here.daemon->ask(change);
+  const std::string xpath = fmt::format("/cib/configuration/nodes/node[@uname={}]", *literal);
+  const auto reply = here.daemon->ask(
+      ipc::ChangeCib{{.kind = cib::ChangeKind::erase, .xpath = xpath, .client = std::string(node_tool)}});
   if (!reply) return fail(here, node_tool, reply.error());
   return reply->exit_code == 0 || reply->exit_code == exit_code::no_such ? 0 : fail(here, node_tool, refusal(*reply));
 }
 
-}  // namespace
-
-int crm_node(ToolContext& here) {
-  const auto arguments = Arguments::parse(node_options(), here.words);
-  if (!arguments) return usage(here, node_tool, arguments.error().what);
-  if (arguments->has('?')) {
-    here.out += help_text("crm_node: show the nodes, which of them are online, and whether the cluster has quorum",
-                          node_options());
-    return 0;
-  }
-  if (arguments->has('$')) {
-    here.out += "Pacemaker 2.1.5 (Systole " SYSTOLE_VERSION ")\n";
-    return 0;
-  }
-  const char action = arguments->last_of("nilpqNR");
+int run_crm_node(ToolContext& here, const Arguments& arguments) {
+  const char action = arguments.last_of("nilpqNR");
   if (action == 0) return usage(here, node_tool, "a command is missing: -n, -i, -l, -p or -q");
-  if (action == 'R' && !arguments->has('f'))
+  if (action == 'R' && !arguments.has('f'))
     return usage(here, node_tool, "--remove needs --force: the supplied command is considered dangerous");
   if (action == 'n') {
     // An agent that runs for a bundle or remote node needs the name of that node, not of this host.
@@ -123,13 +108,20 @@ int crm_node(ToolContext& here) {
       here.out += cluster.quorate ? "1\n" : "0\n";
       return cluster.quorate ? 0 : exit_code::no_quorum;
     case 'R':
-      return remove_node(here, cluster, arguments->value('R').value_or(""));
+      return remove_node(here, cluster, arguments.value('R').value_or(""));
     case 'N':
-      return print_name_for_id(here, cluster, arguments->value('N').value_or(""));
+      return print_name_for_id(here, cluster, arguments.value('N').value_or(""));
   }
   for (const ipc::NodeInfo& node : cluster.nodes)
     if (node.name == cluster.self) here.out += fmt::format("{}\n", node.id);
   return 0;
+}
+
+}  // namespace
+
+int crm_node(ToolContext& here) {
+  return with_arguments(here, node_tool, "show the nodes, which of them are online, and whether the cluster has quorum",
+                        node_options(), run_crm_node);
 }
 
 }  // namespace systole::tools

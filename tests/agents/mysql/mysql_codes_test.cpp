@@ -10,7 +10,10 @@
 #include <filesystem>
 #include <fstream>
 
+#include <cstdlib>
+#include "agents/mysql/failover/exit_reasons.hpp"
 #include "agents/mysql/failover/takeover.hpp"
+#include "agents/ocf/mysql/helper.hpp"
 #include "agents/ocf/mysql/mysql_agent.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"

@@ -105,7 +105,8 @@ Result<std::uint64_t> take(
     const std::function<void(std::uint64_t)>& look = [](std::uint64_t) {}) {
   auto channel = accept_copy(listener, key, Deadline::in(10s));
   if (!channel) return channel.error();
-  return take_copy(*channel, settings, folder, {.begin = [](const CopyHead&) { return Result<void>(); }, .look = look});
+  return take_copy(*channel, settings, folder,
+                   {.begin = [](const CopyHead&) { return Result<void>(); }, .progress = look});
 }
 
 TEST(MysqlCopy, matches_the_donor_under_writes_and_knows_its_position) {

@@ -12,6 +12,7 @@
 #include <array>
 #include <filesystem>
 
+#include <cstdlib>
 #include "agents/mysql/replication/rejoin.hpp"
 #include "agents/mysql/sql/connection.hpp"
 #include "common/base/handles.hpp"

@@ -8,6 +8,7 @@
 
 #include <thread>
 
+#include <cstdlib>
 #include "agents/mysql/replication/rejoin.hpp"
 #include "common/os/clock.hpp"
 #include "tests/agents/mysql/rejoin_rig.hpp"

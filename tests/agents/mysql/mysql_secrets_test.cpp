@@ -167,7 +167,7 @@ struct Impostor {
     const auto options = SecretText::of(client_options(endpoint, account));
     const auto fails = [&](std::vector<std::string> argv) {
       const auto ran =
-          run_with_input({.argv = std::move(argv), .inherits = {options->fd()}}, "SELECT 1", boot_time() + 10s);
+          run_program({.argv = std::move(argv), .inherits = {options->fd()}}, boot_time() + 10s, "SELECT 1");
       ASSERT_TRUE(ran) << ran.error().what;
       EXPECT_NE(ran->code, 0);
     };

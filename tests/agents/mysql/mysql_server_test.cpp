@@ -14,6 +14,7 @@
 #include <fstream>
 
 #include "agents/kit/agent.hpp"
+#include "agents/mysql/failover/exit_reasons.hpp"
 #include "agents/mysql/failover/takeover.hpp"
 #include "agents/ocf/mysql/disk_check.hpp"
 #include "agents/ocf/mysql/sampler.hpp"
@@ -335,7 +336,7 @@ TEST(MysqlServer, is_not_started_on_a_full_disk) {
   std::ofstream(datadir + "/fill") << std::string(64 << 10, 'x');
   const Answer start = rig.call("n1", "start");
   EXPECT_EQ(start.code, 1);
-  EXPECT_NE(start.err.find("' is full"), std::string::npos) << start.err;
+  EXPECT_NE(start.err.find(server_disk_full), std::string::npos) << start.err;
   EXPECT_EQ(::umount(datadir.c_str()), 0);
 }
 

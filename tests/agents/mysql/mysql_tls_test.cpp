@@ -134,9 +134,9 @@ class MysqlTls : public ::testing::Test {
     const agents::Call call(about_mysql(), env, "start", boot_time());
     const Settings settings = settings_of(call);
     const auto options = SecretText::of(client_options(settings.peer(wire.host(), rig.port()), settings.replication));
-    const auto ran = run_with_input(
+    const auto ran = run_program(
         {.argv = {"mariadb", "--defaults-file=" + options->path(), "--skip-column-names"}, .inherits = {options->fd()}},
-        "SELECT 1", boot_time() + 10s);
+        boot_time() + 10s, "SELECT 1");
     return ran ? ran->out + ran->err : ran.error().what;
   }
   Rig rig{{"n1", "n2", "n3"}};

@@ -6,6 +6,7 @@
 #include <filesystem>
 #include <fstream>
 
+#include <cstdlib>
 #include "agents/mysql/copy/login_relay.hpp"
 #include "agents/mysql/failover/sync_coordinator.hpp"
 #include "agents/mysql/replication/server.hpp"
@@ -66,8 +67,8 @@ TEST(MysqlUpgrade, tools_cannot_reconnect_after_their_session_was_killed) {
     const sql::Endpoint server{.socket = relay->socket(), .host = {}, .port = 0, .tls = {}};
     const auto options = SecretText::of(client_options(server, settings.control) + "skip-ssl\n");
     const auto ran =
-        run_with_input({.argv = {"mariadb", "--defaults-file=" + options->path()}, .inherits = {options->fd()}},
-                       statement, boot_time() + 60s);
+        run_program({.argv = {"mariadb", "--defaults-file=" + options->path()}, .inherits = {options->fd()}},
+                    boot_time() + 60s, statement);
     return ran && ran->code == 0;
   };
   EXPECT_FALSE(succeeds("SELECT no_such_column"));

@@ -16,6 +16,7 @@
 #include <utility>
 #include <vector>
 
+#include <memory>
 #include "common/base/handles.hpp"
 #include "common/base/result.hpp"
 

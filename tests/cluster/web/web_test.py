@@ -2,7 +2,10 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """What people and programs can see and do through the web page of a running cluster, and what they cannot. The same
 cluster serves for `systole top` and `systole report`."""
+import contextlib
 import json
+import os
+import pathlib
 import re
 import subprocess
 import tarfile
@@ -20,6 +23,32 @@ SLOW_CLIENTS = """import socket, sys, time
 all = [socket.create_connection((sys.argv[1], int(sys.argv[2]))) for _ in range(500)]
 print("connected", flush=True)
 time.sleep(3000)"""
+
+
+def traces_of_key(pem):
+    """Returns pieces of a P-256 key's secret: as in PEM, as in DER, and as OpenSSL's number on a little-endian CPU."""
+    text = subprocess.run(["openssl", "pkey", "-noout", "-text"], input=pem, capture_output=True, text=True,
+                          check=True).stdout
+    secret = int(re.sub(r"[\s:]", "", re.search(r"priv:(.*)pub:", text, re.S)[1]), 16)
+    numbers = [secret.to_bytes(32, order) for order in ("big", "little")]
+    lines = pem.partition("PRIVATE KEY-----")[2].encode().split()[:2]
+    # Halves, because free() overwrites the beginning of a block.
+    return lines + [half for number in numbers for half in (number[:16], number[16:])]
+
+
+def regions_with(pid, traces):
+    """Returns the lines of /proc/PID/maps for the writable memory that contains one of the traces."""
+    found = []
+    with open(f"/proc/{pid}/mem", "rb", buffering=0) as memory:
+        for line in pathlib.Path(f"/proc/{pid}/maps").read_text().splitlines():
+            span, rights = line.split()[:2]
+            begin, end = (int(each, 16) for each in span.split("-"))
+            if rights.startswith("rw") and end - begin < 1 << 28:  # larger ones are a sanitizer's shadow
+                with contextlib.suppress(OSError):  # it was unmapped meanwhile
+                    data = os.pread(memory.fileno(), end - begin, begin)
+                    if any(trace in data for trace in traces):
+                        found.append(line)
+    return found
 
 
 class WebTest(unittest.TestCase):
@@ -146,6 +175,31 @@ class WebTest(unittest.TestCase):
         self.assertRegex(status, r"Uid:\s+[1-9]")
         self.assertRegex(status, r"CapPrm:\s+0+\n")
         self.assertRegex(self.cluster.at("n1", "readlink", f"/proc/{pid}/root").stdout, r"^/proc/\d+/fdinfo$")
+
+    def test_the_worker_of_a_user_does_not_have_the_private_key(self):
+        node = "n2"  # another test replaces the certificate of n1
+        traces = traces_of_key(self.cluster.file(node, "var/lib/systole/web.pem"))
+        self.cluster.add_user(node, "dora", "-G", "haclient")
+        uid = self.cluster.at(node, "id", "-u", "dora").stdout.strip()
+        self.assertEqual(self.browser(node, "dora").ask("/api/state")[0], 200)
+        servers, workers = [], []
+        for pid in self.cluster.pids_of(node, "systole-web"):
+            with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # the worker of an earlier test has ended
+                if "/fdinfo" in os.readlink(f"/proc/{pid}/root"):
+                    servers.append(pid)
+                if re.search(rf"Uid:\s+{uid}\s", pathlib.Path(f"/proc/{pid}/status").read_text()):
+                    workers.append(pid)
+        (server,), (worker,) = servers, workers
+        self.assertTrue(regions_with(server, traces), "the search must find the key where it is needed")
+        self.assertTrue(regions_with(worker, [b"dora"]), "the search must be able to read the worker's memory")
+        self.assertEqual(regions_with(worker, traces), [])
+        self.assertNotIn("web.pem", pathlib.Path(f"/proc/{worker}/maps").read_text())
+        for descriptor in pathlib.Path(f"/proc/{worker}/fd").iterdir():
+            target = os.readlink(descriptor)
+            self.assertNotIn("web.pem", target)
+            if descriptor.is_file():
+                data = descriptor.read_bytes()
+                self.assertFalse(any(trace in data for trace in traces), target)
 
     def test_the_port_of_the_page_answers_no_health_checks(self):
         url = f"https://127.0.0.1:{PORT}/health"

@@ -16,7 +16,7 @@
 <content type="string"/>
 </parameter>
 <parameter name="pid" unique="0" required="0" reloadable="0">
-<longdesc lang="en">Optional. With it, error messages can distinguish a server that is not running from one that does not accept connections.</longdesc>
+<longdesc lang="en">Has no effect. It is accepted so that existing configurations remain valid.</longdesc>
 <shortdesc lang="en">The server's pid file</shortdesc>
 <content type="string"/>
 </parameter>

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "agents/mysql/failover/exit_reasons.hpp"
 #include "agents/mysql/failover/takeover.hpp"
 #include "tests/unit/health/shop.hpp"
 
@@ -165,7 +166,7 @@ inline const std::vector<Scenario>& scenarios_of_recovery() {
          shop.record("-");
          shop.forgets_failures();
          shop.cannot_start("n2", "db",
-                           fmt::format("{}: Unknown/unsupported storage engine: InnoDB", mysql::ended_while_starting));
+                           fmt::format("{}: Unknown/unsupported storage engine: InnoDB", mysql::ended_by_damage));
          shop.count("n2", "db", "start", "3");
          shop.notify("n2", "lineage", "down 3.7");
        }},
@@ -173,7 +174,7 @@ inline const std::vector<Scenario>& scenarios_of_recovery() {
        [](Shop& shop) {
          shop.record("-");
          shop.cannot_start("n2", "db",
-                           fmt::format("{}: Unknown/unsupported storage engine: InnoDB", mysql::ended_while_starting));
+                           fmt::format("{}: Unknown/unsupported storage engine: InnoDB", mysql::ended_by_damage));
          shop.notify("n2", "lineage", "down 3.7");
        }},
       {"the other node is off, and only it has every acknowledged write", 2,

@@ -100,7 +100,7 @@ TEST_F(StatusTest, a_dead_link_is_redundancy_that_is_gone) {
 
 TEST_F(StatusTest, links_are_named_only_when_one_is_not_well) {
   EXPECT_EQ(status_text(view(), false).find("Links"), std::string::npos);
-  daemon.cluster.nodes[1].links[0].trouble = "loses 12 % of the packets";
+  daemon.cluster.nodes[1].links[0].problem = "loses 12 % of the packets";
   daemon.cluster.nodes[1].links[0].address = "192.0.2.2";
   const StatusView seen = view();
   EXPECT_EQ(seen.exit_code(), 0);
@@ -133,7 +133,7 @@ TEST_F(StatusTest, link_status_shows_measurements_and_exits_1_on_trouble) {
   for (const char* const part : {"192.0.2.2", " up ", "1m3s", "1.2 %", "0.20 / 0.35 / 1.20", " 3\n", "All links of "})
     EXPECT_NE(here.out.find(part), std::string::npos) << part << "\n" << here.out;
   here.out.clear();
-  link.trouble = "never heard";
+  link.problem = "never heard";
   EXPECT_EQ(link_status(here, true), 1);
   const Json peer = Json::parse(here.out)["peers"][0], seen = peer["links"][0];
   EXPECT_EQ(peer["name"], "n2");
@@ -285,7 +285,7 @@ TEST_F(StatusTest, names_a_certificate_two_weeks_before_its_end) {
 
 TEST_F(StatusTest, advises_no_new_copy_for_a_full_disk) {
   record("");
-  cannot_start("n2", "db", "the server ended while starting: InnoDB: preallocating failed with error 28 (log: x)");
+  cannot_start("n2", "db", "the disk of the server is full: InnoDB: preallocating failed with error 28 (log: x)");
   EXPECT_TRUE(tests::each_has_facts(view().findings.advice(), {{"n2", "df -h"}}));
 }
 

@@ -10,6 +10,7 @@
 
 #include "agents/kit/agent.hpp"
 #include "common/os/clock.hpp"
+#include "common/os/files.hpp"
 #include "tests/golden/facts.hpp"
 
 namespace systole::agents {
@@ -66,12 +67,12 @@ TEST_F(Attribute, sets_dampened_values_and_replaces_the_dampening_on_request) {
             "attrd_updater -n pingd -D -d 5s\n");
 }
 
-TEST_F(Attribute, reads_a_score_and_knows_when_there_is_none) {
+TEST_F(Attribute, reads_a_value_and_knows_when_there_is_none) {
   fake("crm_attribute", "echo 100");
-  EXPECT_EQ(Attributes(env_).promotion("n2", soon()).value(), Score{100});
-  EXPECT_EQ(calls(), "crm_attribute -p -N n2 -G -q\n");
+  EXPECT_EQ(Attributes(env_).permanent("epoch", "n2", soon()).value(), "100");
+  EXPECT_EQ(calls(), "crm_attribute -n epoch -l forever -N n2 -G -q\n");
   fake("crm_attribute", "echo 'crm_attribute: Error performing operation: No such device or address' >&2; exit 105");
-  EXPECT_EQ(Attributes(env_).promotion("n2", soon()).error().code, Errc::not_found);
+  EXPECT_EQ(Attributes(env_).permanent("epoch", "n2", soon()).error().code, Errc::not_found);
 }
 
 TEST_F(Attribute, writes_transient_ones_through_the_attribute_daemon) {
@@ -86,6 +87,7 @@ TEST_F(Attribute, that_is_unset_differs_from_a_failed_query) {
   for (const int code : {78, 102, 105}) {
     fake("attrd_updater", "exit " + std::to_string(code));
     EXPECT_EQ(Attributes(env_).everywhere("gtid", soon()).error().code == Errc::not_found, code != 102) << code;
+    EXPECT_EQ(Attributes(env_).transient("gtid", "n2", soon()).error().code == Errc::not_found, code != 102) << code;
   }
 }
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Tests the help text and the manual page, which are made from the parameter table.
-#include "agents/kit/help.hpp"
+#include "agents/kit/table.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Tests that an agent that hangs ends itself before the manager's timeout.
-#include "agents/kit/overtime.hpp"
 
 #include <gtest/gtest.h>
 

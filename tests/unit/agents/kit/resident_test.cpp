@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include <filesystem>
+#include "common/os/files.hpp"
 
 namespace systole::agents {
 namespace {

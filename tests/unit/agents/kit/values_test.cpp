@@ -122,7 +122,6 @@ TEST(Meta, reads_an_empty_list_that_is_written_as_one_blank) {
                         {"OCF_RESKEY_CRM_meta_notify_start_resource", "db db"},
                         {"OCF_RESKEY_CRM_meta_notify_stop_uname", " "}};
   EXPECT_EQ(Meta(env).notify_nodes("start"), (std::vector<std::string>{"n1", "n2"}));
-  EXPECT_EQ(Meta(env).notify_resources("start"), (std::vector<std::string>{"db", "db"}));
   EXPECT_TRUE(Meta(env).notify_nodes("stop").empty());
 }
 

@@ -6,8 +6,6 @@
 
 #include <map>
 
-#include "agents/lsb/service.hpp"
-
 namespace systole::lsb {
 namespace {
 
@@ -43,8 +41,6 @@ TEST(Codes, ocf_codes_map_to_lsb_codes_and_heartbeat_words) {
 TEST(Codes, only_those_of_ocf_have_words) {
   EXPECT_EQ(in_words(7), "not running");
   EXPECT_EQ(in_words(42), "no OCF code");
-  EXPECT_TRUE(is_ocf_code(191));
-  EXPECT_FALSE(is_ocf_code(10));
 }
 
 /// An agent that answers from a table (0 if the action is missing there) and records the requested actions.

@@ -8,7 +8,7 @@
 
 #include <fstream>
 
-#include "agents/mysql/replication/dangers.hpp"
+#include "agents/mysql/server/danger_words.hpp"
 
 namespace systole::mysql {
 namespace {

@@ -54,20 +54,20 @@ TEST_F(SmallDisk, is_full_and_has_room_again) {
   DiskCheck sound(folder, std::nullopt);
   check(sound);
   EXPECT_TRUE(sound.has_answer());
-  EXPECT_FALSE(sound.trouble());
+  EXPECT_FALSE(sound.fault());
   fill();
   DiskCheck disk(folder, std::nullopt);
   check(disk);
-  ASSERT_TRUE(disk.trouble());
-  EXPECT_EQ(disk.trouble()->text, folder + ": No space left on device");
+  ASSERT_TRUE(disk.fault());
+  EXPECT_EQ(disk.fault()->text, folder + ": No space left on device");
   EXPECT_TRUE(disk.failing_since());
   std::filesystem::remove(folder + "/big");
-  for (int i = 0; i < 500 && disk.trouble(); ++i) {
+  for (int i = 0; i < 500 && disk.fault(); ++i) {
     now += 2s;
     disk.step(now);
     ::usleep(10'000);
   }
-  EXPECT_FALSE(disk.trouble());
+  EXPECT_FALSE(disk.fault());
   EXPECT_FALSE(disk.failing_since());
   EXPECT_TRUE(std::filesystem::is_empty(folder)) << "it leaves nothing behind";
 }
@@ -76,14 +76,14 @@ TEST_F(SmallDisk, is_noticed_half_a_second_after_it_became_full) {
   ASSERT_EQ(::mount(nullptr, folder.c_str(), nullptr, MS_REMOUNT, "size=32m"), 0);
   DiskCheck disk(folder, std::nullopt);
   check(disk);
-  ASSERT_FALSE(disk.trouble());
+  ASSERT_FALSE(disk.fault());
   fill();
   now += 500ms;
-  for (int i = 0; i < 500 && !disk.trouble(); ++i) {
+  for (int i = 0; i < 500 && !disk.fault(); ++i) {
     disk.step(now);
     ::usleep(10'000);
   }
-  EXPECT_TRUE(disk.trouble());
+  EXPECT_TRUE(disk.fault());
 }
 
 TEST_F(SmallDisk, is_nearly_full) {
@@ -94,7 +94,7 @@ TEST_F(SmallDisk, is_nearly_full) {
     ::close(fd);
     DiskCheck disk(folder, std::nullopt);
     check(disk);
-    EXPECT_FALSE(disk.trouble()) << disk.trouble()->text;
+    EXPECT_FALSE(disk.fault()) << disk.fault()->text;
     return disk.is_scarce();
   };
   ASSERT_EQ(::mount(nullptr, folder.c_str(), nullptr, MS_REMOUNT, "size=4m"), 0);
@@ -107,8 +107,8 @@ TEST_F(SmallDisk, with_an_inaccessible_folder_is_not_a_failed_disk) {
   std::filesystem::permissions(folder, std::filesystem::perms::owner_all);
   DiskCheck disk(folder, user_by_name("nobody").value());
   check(disk);
-  ASSERT_TRUE(disk.trouble());
-  EXPECT_EQ(disk.trouble()->kind, Trouble::Kind::folder);
+  ASSERT_TRUE(disk.fault());
+  EXPECT_EQ(disk.fault()->kind, Fault::Kind::folder);
   EXPECT_FALSE(disk.failing_since());
 }
 
@@ -117,8 +117,8 @@ TEST_F(SmallDisk, of_the_binary_logs_counts_as_well) {
   DiskCheck disk("/tmp", std::nullopt);
   disk.add(folder);
   check(disk);
-  ASSERT_TRUE(disk.trouble());
-  EXPECT_EQ(disk.trouble()->text, folder + ": No space left on device");
+  ASSERT_TRUE(disk.fault());
+  EXPECT_EQ(disk.fault()->text, folder + ": No space left on device");
 }
 
 }  // namespace

@@ -7,9 +7,8 @@
 
 #include <filesystem>
 
-#include "agents/mysql/replication/rejoin_mark.hpp"
+#include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/ocf/mysql/cluster.hpp"
-#include "agents/ocf/mysql/step_aside.hpp"
 #include "common/os/clock.hpp"
 #include "tests/unit/agents/mysql/fake_cluster.hpp"
 

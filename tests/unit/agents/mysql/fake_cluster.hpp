@@ -12,6 +12,7 @@
 #include "agents/kit/agent.hpp"
 #include "agents/mysql/record/shared_record.hpp"
 #include "common/os/clock.hpp"
+#include "common/os/files.hpp"
 
 namespace systole::mysql {
 

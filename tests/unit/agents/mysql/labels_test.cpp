@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The marks and SELinux labels in a datadir. Without SELinux, root can store any text as a label.
-#include "agents/mysql/server/labels.hpp"
+#include "agents/mysql/server/owner.hpp"
 
 #include <gtest/gtest.h>
 #include <sys/xattr.h>
@@ -10,7 +10,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "agents/mysql/replication/rejoin_mark.hpp"
+#include "agents/mysql/server/datadir_mark.hpp"
 
 namespace systole::mysql {
 namespace {

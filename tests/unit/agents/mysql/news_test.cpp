@@ -20,11 +20,11 @@ struct NewsTest : testing::Test {
 };
 
 TEST_F(NewsTest, tells_a_flickering_problem_once) {
-  seen.trouble = Trouble{Trouble::Kind::applier, "error 1062"};
+  seen.fault = Fault{Fault::Kind::applier, "error 1062"};
   EXPECT_TRUE(tests::each_has_facts(during(10s), {{"1062"}}));
-  const auto trouble = std::exchange(seen.trouble, std::nullopt);
+  const auto fault = std::exchange(seen.fault, std::nullopt);
   EXPECT_TRUE(during(1s).empty());
-  seen.trouble = trouble;
+  seen.fault = fault;
   EXPECT_TRUE(during(1s).empty());
   seen = {};
   EXPECT_TRUE(during(1min).empty()) << "a server that does not answer is not repaired";

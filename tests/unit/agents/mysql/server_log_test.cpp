@@ -3,6 +3,7 @@
 #include "agents/mysql/server/private_server.hpp"
 
 #include <gtest/gtest.h>
+#include "agents/mysql/failover/exit_reasons.hpp"
 
 namespace systole::mysql {
 namespace {
@@ -17,6 +18,16 @@ TEST(ServerLog, names_what_made_innodb_give_up) {
                           "2026-12-21  7:10:54 0 [ERROR] Unknown/unsupported storage engine: InnoDB\n"
                           "2026-12-21  7:10:54 0 [ERROR] Aborting\n"),
             "InnoDB: Inconsistent tablespace ID in ./ibdata1");
+}
+
+TEST(ServerLog, classifies_a_failed_start) {
+  const auto begins_with = [](std::string_view logged, std::string_view prefix) {
+    return classify_start_failure(logged).exit_reason.starts_with(std::string(prefix) + ": ");
+  };
+  EXPECT_TRUE(begins_with("InnoDB: preallocating failed with error 28", server_disk_full));
+  EXPECT_TRUE(begins_with("InnoDB: Inconsistent tablespace ID in ./ibdata1", ended_by_damage));
+  EXPECT_TRUE(begins_with("unknown variable 'x=1'", ended_while_starting));
+  EXPECT_TRUE(classify_start_failure("Failed to setup SSL").concerns_tls);
 }
 
 TEST(ServerLog, otherwise_names_the_last_error) {

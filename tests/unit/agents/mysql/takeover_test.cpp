@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include "agents/mysql/failover/exit_reasons.hpp"
 #include "tests/golden/facts.hpp"
 
 namespace systole::mysql {
@@ -11,12 +12,12 @@ namespace {
 
 using tests::has_facts;
 
-using Kind = Trouble::Kind;
+using Kind = Fault::Kind;
 
 DatabaseFacts facts(const std::string& in_sync, const char* replica = "replica 3.7 streams") {
   return {.record = {.epoch = 3, .sequence = 7, .primary = "n1", .in_sync = in_sync},
           .notices = {{"n1", *parse_notice("primary 3.7")}, {"n2", *parse_notice(replica)}},
-          .troubles = {}};
+          .faults = {}};
 }
 
 std::string why(const DatabaseFacts& known, const std::string& node = "n2") {
@@ -34,21 +35,21 @@ TEST(Takeover, is_for_the_replica_in_sync) {
 
 TEST(Takeover, is_not_for_a_server_with_applier_or_disk_errors) {
   DatabaseFacts known = facts("n2");
-  known.troubles["n2"] = {.kind = Kind::network, .text = "the primary is gone"};
+  known.faults["n2"] = {.kind = Kind::network, .text = "the primary is gone"};
   EXPECT_EQ(why(known), "");
-  known.troubles["n2"] = {.kind = Kind::applier, .text = "error 1062: Duplicate entry"};
+  known.faults["n2"] = {.kind = Kind::applier, .text = "error 1062: Duplicate entry"};
   EXPECT_TRUE(has_facts(why(known), {"n2", "error 1062"}));
-  known.troubles["n2"] = {.kind = Kind::disk, .text = "/var/lib/mysql: No space left on device"};
+  known.faults["n2"] = {.kind = Kind::disk, .text = "/var/lib/mysql: No space left on device"};
   EXPECT_NE(why(known), "");
 }
 
 TEST(Takeover, does_not_follow_from_a_folder_without_permissions) {
   DatabaseFacts known = facts("n2");
-  known.troubles["n1"] = {.kind = Kind::folder, .text = "/var/lib/mysql: Permission denied"};
-  EXPECT_FALSE(trouble_of_primary(known)) << "it can still write to its tables";
+  known.faults["n1"] = {.kind = Kind::folder, .text = "/var/lib/mysql: Permission denied"};
+  EXPECT_FALSE(fault_of_primary(known)) << "it can still write to its tables";
   ASSERT_EQ(warnings_of(known, "db").size(), 1U);
   EXPECT_TRUE(has_facts(warnings_of(known, "db").front(), {"n1", "/var/lib/mysql: Permission denied"}));
-  known.troubles["n2"] = known.troubles["n1"];
+  known.faults["n2"] = known.faults["n1"];
   EXPECT_TRUE(has_facts(why(known), {"n2", "Permission denied"}));
 }
 
@@ -74,7 +75,7 @@ TEST(Takeover, by_an_older_series_needs_its_upgrade) {
 
 TEST(Takeover, by_a_replaced_machine_needs_a_join) {
   DatabaseFacts known = facts("");
-  known.troubles["n2"] = {.kind = Kind::login, .text = std::string(not_joined)};
+  known.faults["n2"] = {.kind = Kind::awaits_join, .text = std::string(not_joined)};
   const auto obstacle = obstacle_to_takeover(known, "db", "n2");
   ASSERT_TRUE(obstacle);
   EXPECT_TRUE(has_facts(obstacle->why, {"n2", "copy of db"}));
@@ -94,11 +95,11 @@ TEST(Takeover, leaves_tables_behind_that_no_comparison_covers) {
 
 TEST(Takeover, of_a_primary_that_cannot_write_is_asked_for) {
   DatabaseFacts known = facts("n2");
-  EXPECT_FALSE(trouble_of_primary(known));
-  known.troubles["n1"] = {.kind = Kind::login, .text = "n2 refuses us"};
-  EXPECT_FALSE(trouble_of_primary(known));
-  known.troubles["n1"] = {.kind = Kind::disk, .text = "/var/lib/mysql: No space left on device"};
-  ASSERT_TRUE(trouble_of_primary(known));
+  EXPECT_FALSE(fault_of_primary(known));
+  known.faults["n1"] = {.kind = Kind::login, .text = "n2 refuses us"};
+  EXPECT_FALSE(fault_of_primary(known));
+  known.faults["n1"] = {.kind = Kind::disk, .text = "/var/lib/mysql: No space left on device"};
+  ASSERT_TRUE(fault_of_primary(known));
 }
 
 TEST(Takeover, does_not_help_clients_that_are_refused_or_locked_out) {
@@ -106,21 +107,21 @@ TEST(Takeover, does_not_help_clients_that_are_refused_or_locked_out) {
     DatabaseFacts known = facts("n2");
     known.notices["n1"] = *parse_notice(notice);
     EXPECT_EQ(to_string(known.notices["n1"]), notice);
-    ASSERT_TRUE(trouble_of_primary(known));
-    EXPECT_FALSE(trouble_of_primary(known)->heals);
+    ASSERT_TRUE(fault_of_primary(known));
+    EXPECT_FALSE(fault_of_primary(known)->heals);
   }
 }
 
 TEST(Takeover, is_asked_for_if_clients_probably_cannot_connect) {
   DatabaseFacts known = facts("n2");
   known.notices["n1"].closed_ports = "n2";
-  EXPECT_FALSE(trouble_of_primary(known));
+  EXPECT_FALSE(fault_of_primary(known));
   ASSERT_EQ(warnings_of(known, "db").size(), 1U) << "they could not after a failover";
   EXPECT_TRUE(has_facts(warnings_of(known, "db")[0], {"failover", "connect to n2"}));
   known.notices["n2"].closed_ports = "n1,n3";
   known.notices["n2"] = *parse_notice(to_string(known.notices["n2"]));
-  ASSERT_TRUE(trouble_of_primary(known));
-  EXPECT_TRUE(has_facts(trouble_of_primary(known)->why, {"clients", "database on n1"}));
+  ASSERT_TRUE(fault_of_primary(known));
+  EXPECT_TRUE(has_facts(fault_of_primary(known)->why, {"clients", "database on n1"}));
 }
 
 TEST(Takeover, by_a_joiner_awaiting_its_first_copy_needs_no_advice) {
@@ -144,43 +145,47 @@ TEST(Takeover, that_waits_for_a_long_statement_is_announced) {
 TEST(Takeover, by_a_replica_that_cannot_rejoin_names_the_cause) {
   DatabaseFacts known = facts("");
   known.notices["n2"].wants_copy = true;  // it asks again and again
-  known.troubles["n2"] = {.kind = Kind::rejoin, .text = "the copy needs 1.6 GB, but only 577.7 MB are free"};
-  known.troubles["n2"] = *parse_trouble(to_string(known.troubles["n2"]));
+  known.faults["n2"] = {.kind = Kind::rejoin, .text = "the copy needs 1.6 GB, but only 577.7 MB are free"};
+  known.faults["n2"] = *parse_fault(to_string(known.faults["n2"]));
   const auto obstacle = obstacle_to_takeover(known, "db", "n2");
   ASSERT_TRUE(obstacle);
   EXPECT_TRUE(has_facts(obstacle->why, {"n2 cannot rejoin n1", "1.6 GB"}));
   EXPECT_FALSE(obstacle->heals);
 }
 
-TEST(Trouble, travels_as_one_bounded_line) {
-  const Trouble trouble{.kind = Kind::applier, .text = "a \"quoted\"\nerror"};
-  EXPECT_EQ(to_string(trouble), "applier a 'quoted' error");
-  EXPECT_EQ(parse_trouble(to_string(trouble)), (Trouble{.kind = Kind::applier, .text = "a 'quoted' error"}));
+TEST(Fault, travels_as_one_bounded_line) {
+  const Fault fault{.kind = Kind::applier, .text = "a \"quoted\"\nerror"};
+  EXPECT_EQ(to_string(fault), "applier a 'quoted' error");
+  EXPECT_EQ(parse_fault(to_string(fault)), (Fault{.kind = Kind::applier, .text = "a 'quoted' error"}));
   EXPECT_EQ(to_string(std::nullopt), "");
-  for (const char* const none : {"", "applier", "nonsense here"}) EXPECT_FALSE(parse_trouble(none)) << none;
+  for (const char* const none : {"", "applier"}) EXPECT_FALSE(parse_fault(none)) << none;
+  const Fault unjoined{.kind = Kind::awaits_join, .text = std::string(not_joined)};
+  EXPECT_EQ(to_string(unjoined), "login " + unjoined.text) << "as earlier versions write and read it";
+  EXPECT_EQ(parse_fault(to_string(unjoined)), unjoined);
+  EXPECT_EQ(parse_fault("future kind"), (Fault{.kind = Kind::other, .text = "kind"}));
   std::string umlauts;
   for (int i = 0; i < 200; ++i) umlauts += "ü";
-  const std::string cut = to_string(Trouble{.kind = Kind::other, .text = "x" + umlauts});
+  const std::string cut = to_string(Fault{.kind = Kind::other, .text = "x" + umlauts});
   EXPECT_LE(cut.size(), 220U);
   EXPECT_TRUE(cut.ends_with("ü…")) << cut;
 }
 
-TEST(Trouble, is_told_apart_by_the_servers_error_numbers) {
+TEST(Fault, is_told_apart_by_the_servers_error_numbers) {
   const auto of = [](const char* number, const char* message) {
-    return trouble_of_replication(false, {number, message}, {"0", ""}).value_or(Trouble{});
+    return fault_of_replication(false, {number, message}, {"0", ""}).value_or(Fault{});
   };
-  const Trouble refused = of("1045",
-                             "error connecting to master 'systole_replication@192.0.2.1:3307' - retry-time: 1  "
-                             "maximum-retries: 100000  message: Access denied for user 'systole_replication'@'n2'");
+  const Fault refused = of("1045",
+                           "error connecting to master 'systole_replication@192.0.2.1:3307' - retry-time: 1  "
+                           "maximum-retries: 100000  message: Access denied for user 'systole_replication'@'n2'");
   EXPECT_EQ(refused.kind, Kind::login);
   EXPECT_EQ(refused.text, "192.0.2.1:3307: Access denied for user 'systole_replication'@'n2'");
   EXPECT_EQ(of("2003", "Can't connect").kind, Kind::network);
   EXPECT_EQ(of("2005", "Unknown MySQL server host 'n1' (-3)").kind, Kind::network);
   EXPECT_EQ(of("1236", "Could not find first log").kind, Kind::applier) << "it needs a new copy";
-  EXPECT_FALSE(trouble_of_replication(true, {"2003", "of an earlier connection"}, {"0", ""}));
-  EXPECT_EQ(trouble_of_replication(true, {"0", ""}, {"1062", "Duplicate entry"})->kind, Kind::applier);
-  EXPECT_EQ(trouble_of_connection(Error{Errc::permission, "x"}).kind, Kind::login);
-  EXPECT_EQ(trouble_of_connection(Error{Errc::timeout, "x"}).kind, Kind::network);
+  EXPECT_FALSE(fault_of_replication(true, {"2003", "of an earlier connection"}, {"0", ""}));
+  EXPECT_EQ(fault_of_replication(true, {"0", ""}, {"1062", "Duplicate entry"})->kind, Kind::applier);
+  EXPECT_EQ(fault_of_connection(Error{Errc::permission, "x"}).kind, Kind::login);
+  EXPECT_EQ(fault_of_connection(Error{Errc::timeout, "x"}).kind, Kind::network);
 }
 
 }  // namespace

@@ -8,7 +8,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "common/base/systemd_unit.hpp"
+#include "common/base/names.hpp"
 #include "common/base/time.hpp"
 
 namespace systole::agents::systemd {

@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-#include "common/base/systemd_unit.hpp"
+#include "common/base/names.hpp"
 #include "common/base/time.hpp"
 #include "tests/golden/facts.hpp"
 

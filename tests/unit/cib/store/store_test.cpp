@@ -7,6 +7,7 @@
 
 #include <functional>
 
+#include "cib/store/codec.hpp"
 #include "tests/fakes/fake_disk.hpp"
 #include "tests/golden/facts.hpp"
 

@@ -16,6 +16,7 @@
 
 #include "common/base/handles.hpp"
 #include "common/base/message_ids.hpp"
+#include "tests/places/capture_sink.hpp"
 #include "tests/places/places.hpp"
 
 namespace systole {

@@ -12,6 +12,7 @@
 #include "agents/kit/agent.hpp"
 #include "common/base/limits.hpp"
 #include "common/os/clock.hpp"
+#include "common/os/files.hpp"
 
 namespace systole::agents {
 namespace {

@@ -15,7 +15,9 @@ constexpr const char* pair = "node a b\nbcast eth0\n";
 HaMachine machine() {
   HaMachine one;
   one.host = "a";
-  one.addresses = {{"lo", "127.0.0.1", 8}, {"eth0:0", "192.0.2.100", 24}, {"eth0", "192.0.2.1", 24}};
+  one.addresses = {{"lo", {*parse_ip("127.0.0.1")}, 8},
+                   {"eth0:0", {*parse_ip("192.0.2.100")}, 24},
+                   {"eth0", {*parse_ip("192.0.2.1")}, 24}};
   one.resolved = {{"b", {"203.0.113.7", "192.0.2.2"}}};
   one.scripts = {{"nginx", {HaScript::Kind::init_script, true}},
                  {"drbddisk", {HaScript::Kind::resource_d, true}},
@@ -139,7 +141,7 @@ TEST(Translation, addresses_of_nodes_come_from_the_interface_and_the_names) {
   lost.resolved.clear();
   EXPECT_NE(join(translated("", "a nginx", lost).faults, "").find("--address b=ADDRESS"), std::string::npos);
   EXPECT_TRUE(translated("", "a nginx", lost, {.addresses = {{"b", {"192.0.2.9"}}}}).faults.empty());
-  lost.addresses = {{"ens3", "192.0.2.1", 24}};
+  lost.addresses = {{"ens3", {*parse_ip("192.0.2.1")}, 24}};
   EXPECT_NE(join(translated("", "a nginx", lost).faults, "").find("ens3"), std::string::npos);
   lost.host = "other";
   EXPECT_FALSE(translated("", "a nginx", lost).faults.empty());
@@ -147,10 +149,10 @@ TEST(Translation, addresses_of_nodes_come_from_the_interface_and_the_names) {
 
 TEST(Translation, the_own_address_is_the_one_of_the_link) {
   HaMachine two = machine();
-  two.addresses = {{"eth0", "198.51.100.1", 24}, {"eth0", "192.0.2.1", 24}};
+  two.addresses = {{"eth0", {*parse_ip("198.51.100.1")}, 24}, {"eth0", {*parse_ip("192.0.2.1")}, 24}};
   EXPECT_NE(translated("", "a nginx", two).cluster_conf.find("ring0_addr: 192.0.2.1\n"), std::string::npos)
       << "the one in the other node's network";
-  two.addresses.insert(two.addresses.begin(), {"eth0", "192.0.2.9", 24});
+  two.addresses.insert(two.addresses.begin(), {"eth0", {*parse_ip("192.0.2.9")}, 24});
   const auto named = translated("ucast eth0 192.0.2.1\nucast eth0 192.0.2.2", "a nginx", two);
   EXPECT_NE(named.cluster_conf.find("ring0_addr: 192.0.2.1\n"), std::string::npos) << "the one that ucast names";
 }

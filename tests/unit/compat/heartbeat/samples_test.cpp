@@ -60,7 +60,7 @@ HaMachine machine_for(const Sample& sample, const HaCf& conf, std::size_t self) 
         addresses = {link["addresses"][conf.nodes[0]], link["addresses"][conf.nodes[1]]};
     for (std::size_t i = 0; i < conf.nodes.size() && i < addresses.size(); ++i)
       if (i == self)
-        machine.addresses.push_back({medium.device, addresses[i], 24});
+        machine.addresses.push_back({medium.device, {parse_ip(addresses[i]).value()}, 24});
       else
         machine.resolved[conf.nodes[i]].push_back(addresses[i]);
   }

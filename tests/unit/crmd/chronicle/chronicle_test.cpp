@@ -83,9 +83,9 @@ TEST(Chronicle, distinguishes_problems_by_node_and_by_text) {
     chronicle.write({.at_ms = 1, .what = Happened::degraded, .node = node, .resource = "db", .why = "it is slow"});
   EXPECT_EQ(chronicle.entries().size(), 2U);
   for (const char* const why : {"no quorum", "no space", "no quorum"})
-    chronicle.write({.at_ms = 2, .what = Happened::trouble, .why = why});
+    chronicle.write({.at_ms = 2, .what = Happened::problem, .why = why});
   EXPECT_EQ(chronicle.entries().size(), 4U);
-  chronicle.write({.at_ms = 3, .what = Happened::trouble_over, .why = "no disk"});
+  chronicle.write({.at_ms = 3, .what = Happened::problem_over, .why = "no disk"});
   EXPECT_EQ(chronicle.entries().size(), 4U);
 }
 

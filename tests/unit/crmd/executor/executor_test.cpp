@@ -2,6 +2,7 @@
 // Tests the executor: the order of agent calls, their environment and their results.
 #include <gtest/gtest.h>
 
+#include <functional>
 #include "cib/model/digest.hpp"
 #include "tests/unit/crmd/executor/effects.hpp"
 

@@ -9,10 +9,12 @@
 #include <thread>
 
 #include "common/base/handles.hpp"
+#include "common/base/limits.hpp"
 #include "common/log/log.hpp"
 #include "common/os/clock.hpp"
 #include "crmd/io/agents.hpp"
 #include "crmd/io/clock.hpp"
+#include "tests/places/capture_sink.hpp"
 #include "tests/unit/crmd/io/scratch.hpp"
 
 namespace systole::io {

@@ -3,6 +3,7 @@
 #include "crmd/io/agent_rules.hpp"
 
 #include <gtest/gtest.h>
+#include "common/base/limits.hpp"
 
 namespace systole::io {
 namespace {

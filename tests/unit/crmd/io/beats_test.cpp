@@ -159,7 +159,7 @@ TEST_F(BeatsTest, a_peer_that_returns_after_being_lost_gets_no_echo) {
 struct PatientBeats : BeatsTest {
   PatientBeats() {
     BeatTimes times;
-    times.patient = true;
+    times.may_defer = true;
     beats = Beats{times};
     core_says(said());
   }

@@ -74,7 +74,7 @@ class RealCgroups : public testing::Test {
 TEST_F(RealCgroups, a_program_that_is_started_there_is_in_it) {
   const auto path = cgroups_->make("db:0");
   ASSERT_TRUE(path);
-  const Fd door = Cgroups::door_of(*path);
+  const Fd door = Cgroups::open_folder(*path);
   ASSERT_TRUE(door);
   std::vector<std::string> words{"sleep", "60"};
   const Fd null(::open("/dev/null", O_RDWR | O_CLOEXEC));
@@ -87,13 +87,13 @@ TEST_F(RealCgroups, a_program_that_is_started_there_is_in_it) {
   child_ = child.pid;
   std::ifstream procs(*path + "/cgroup.procs");
   EXPECT_EQ(std::string(std::istreambuf_iterator<char>(procs), {}), std::to_string(child_) + "\n");
-  EXPECT_FALSE(cgroups_->remove("db:0")) << "something is in it";
+  EXPECT_NE(::rmdir(path->c_str()), 0) << "something is in it";
   EXPECT_TRUE(cgroups_->kill("db:0"));
   int status = 0;
   ASSERT_EQ(::waitpid(std::exchange(child_, 0), &status, 0) > 0, true);
   EXPECT_EQ(WTERMSIG(status), SIGKILL);
   EXPECT_FALSE(cgroups_->kill("db:0")) << "nothing is in it";
-  EXPECT_TRUE(cgroups_->remove("db:0"));
+  EXPECT_EQ(::rmdir(path->c_str()), 0);
 }
 
 TEST_F(RealCgroups, empty_ones_are_swept_and_made_again_when_needed) {

@@ -14,6 +14,7 @@
 #include "common/log/log.hpp"
 #include "common/os/clock.hpp"
 #include "crmd/io/clock.hpp"
+#include "tests/places/capture_sink.hpp"
 #include "tests/places/places.hpp"
 #include "tests/unit/crmd/io/scratch.hpp"
 

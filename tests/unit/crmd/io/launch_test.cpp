@@ -81,7 +81,7 @@ TEST_P(Launches, happen_in_the_cgroup) {
   if (!cgroups) GTEST_SKIP() << cgroups.error().what;
   const auto path = cgroups->make("vip");
   ASSERT_TRUE(path);
-  const Fd door = Cgroups::door_of(*path);
+  const Fd door = Cgroups::open_folder(*path);
   ASSERT_TRUE(door);
   const Launched launched = start("/bin/sh", "cat /proc/self/cgroup", door.get());
   ASSERT_EQ(launched.error, 0);
@@ -103,7 +103,7 @@ TEST_P(Launches, happen_in_a_cgroup_where_all_was_killed_before) {
   ASSERT_EQ(::write(kill.get(), "1", 1), 1);
   const auto path = cgroups->make("vip");
   ASSERT_TRUE(path);
-  const Fd door = Cgroups::door_of(*path);
+  const Fd door = Cgroups::open_folder(*path);
   const Launched launched = start("/bin/sh", "echo lives", door.get());
   ASSERT_EQ(launched.error, 0);
   EXPECT_EQ(all(), "lives\n");

@@ -34,7 +34,7 @@ TEST_F(OneLink, silence_makes_the_link_late_and_then_dead) {
   now += 500ms;
   EXPECT_EQ(view().state, LinkState::dead);
   EXPECT_EQ(view().lasts, 100ms);
-  EXPECT_TRUE(has_facts(view().trouble, {"1.1 s"}));
+  EXPECT_TRUE(has_facts(view().problem, {"1.1 s"}));
 }
 
 TEST_F(OneLink, the_first_packet_is_not_a_flap) {
@@ -98,24 +98,24 @@ TEST_F(OneLink, a_peers_reboot_is_not_a_flap) {
 TEST_F(OneLink, keeps_recent_round_trips_and_reports_a_slow_link) {
   for (int i = 0; i < 100; ++i) link.round_trip(1s);
   hear_for(2s);
-  EXPECT_TRUE(has_facts(view().trouble, {"1000 ms", "200 ms"}));
+  EXPECT_TRUE(has_facts(view().problem, {"1000 ms", "200 ms"}));
   for (int i = 1; i <= 100; ++i) link.round_trip(i * 1ms);
   ASSERT_TRUE(view().round_trip);
   EXPECT_EQ(view().round_trip->least, 1ms);
   EXPECT_EQ(view().round_trip->most, 100ms);
   EXPECT_EQ(view().round_trip->average, 50500us);
-  EXPECT_EQ(view().trouble, "");
+  EXPECT_EQ(view().problem, "");
 }
 
 TEST_F(OneLink, packets_of_an_outage_do_not_count_as_lost_afterwards) {
-  const auto trouble = [&] { return link.view(now, Time{}, {.lost = 10, .expected = 100}).trouble; };
+  const auto problem = [&] { return link.view(now, Time{}, {.lost = 10, .expected = 100}).problem; };
   hear_for(2s);
-  EXPECT_TRUE(has_facts(trouble(), {"10 %"}));
+  EXPECT_TRUE(has_facts(problem(), {"10 %"}));
   now += 2s;
   hear_for(90 * keepalive);
-  EXPECT_EQ(trouble(), "") << "the outage is among the last 100 packets";
+  EXPECT_EQ(problem(), "") << "the outage is among the last 100 packets";
   hear_for(20 * keepalive);
-  EXPECT_TRUE(has_facts(trouble(), {"10 %"}));
+  EXPECT_TRUE(has_facts(problem(), {"10 %"}));
 }
 
 TEST(Arrivals, packets_seen_only_on_another_link_count_as_lost) {
@@ -173,7 +173,7 @@ TEST(LinkHealth, a_cluster_measures_loss_and_round_trip_per_link) {
   EXPECT_EQ(peer.links.at(0).lost, 0U);
   EXPECT_EQ(peer.links.at(1).expected, Arrivals::window);
   EXPECT_EQ(peer.links.at(1).lost, 20U);
-  EXPECT_TRUE(has_facts(peer.links.at(1).trouble, {"20 %"}));
+  EXPECT_TRUE(has_facts(peer.links.at(1).problem, {"20 %"}));
   ASSERT_TRUE(peer.links.at(0).round_trip);
   EXPECT_EQ(peer.links.at(0).round_trip->average, 2 * Cluster::flight);
 }

@@ -12,8 +12,8 @@
 #include <fstream>
 #include <functional>
 
-#include "guardian/process/addresses.hpp"
 #include "guardian/process/processes.hpp"
+#include "guardian/process/teardown.hpp"
 #include "guardian/process/watchdog.hpp"
 
 namespace systole::guardian {

@@ -28,7 +28,7 @@ class ReporterTest : public testing::Test {
   }
   void run(int seconds, int step = 1) {
     for (int second = 0; second < seconds; second += step, now_ms_ += step * 1000)
-      EXPECT_TRUE(reporter_->look(now_ms_));
+      EXPECT_TRUE(reporter_->poll(now_ms_));
   }
   /// Only the status shows this, and not the chronicle.
   void address(bool works) { shop_.done("n1", "vip", works ? "start" : "stop"); }

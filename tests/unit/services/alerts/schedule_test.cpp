@@ -92,10 +92,10 @@ TEST_F(AlertScheduleTest, a_clean_shutdown_is_reported_only_after_five_minutes) 
 }
 
 TEST_F(AlertScheduleTest, brief_trouble_is_not_reported) {
-  happens(100, Happened::trouble, Health::well, "no fencing");
-  happens(101, Happened::trouble_over, Health::well, "no fencing");
+  happens(100, Happened::problem, Health::well, "no fencing");
+  happens(101, Happened::problem_over, Health::well, "no fencing");
   EXPECT_EQ(due(100, 300, well), 0);
-  happens(300, Happened::trouble, Health::well, "no space");
+  happens(300, Happened::problem, Health::well, "no space");
   EXPECT_EQ(due(300, 400, well), 310);
 }
 

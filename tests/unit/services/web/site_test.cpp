@@ -12,6 +12,7 @@
 #include "common/log/log.hpp"
 #include "services/web/supervisor.hpp"
 #include "tests/golden/facts.hpp"
+#include "tests/places/capture_sink.hpp"
 
 namespace systole::web {
 namespace {

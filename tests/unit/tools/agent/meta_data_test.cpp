@@ -5,6 +5,7 @@
 
 #include "cib/xml/agent_meta_data.hpp"
 #include "tests/golden/facts.hpp"
+#include "tests/unit/common/client/fake_tools.hpp"
 #include "tools/agent/verbs.hpp"
 
 namespace systole::tools {
@@ -85,6 +86,16 @@ TEST(Actions, have_the_time_that_the_agent_advertises) {
   EXPECT_EQ(timeout_of(data, "notify"), 20s);
   EXPECT_TRUE(offers(data, "monitor"));
   EXPECT_FALSE(offers(data, "promote"));
+}
+
+TEST(AgentRequests, fail_if_the_parameters_cannot_be_read) {
+  const test::FakeTools machine;
+  machine.install("agent", "");
+  machine.install("crm_node", "echo n1");
+  machine.install("cibadmin", "exit 105");
+  EXPECT_TRUE(request_for_resource(machine.folder + "/agent", "db", "copy").value().parameters.empty());
+  machine.install("cibadmin", "exit 124");
+  EXPECT_EQ(request_for_resource(machine.folder + "/agent", "db", "copy").error().code, Errc::timeout);
 }
 
 }  // namespace

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Tests an import into a cluster whose databases write into the CIB at the same time.
-#include "tools/cluster/import.hpp"
 
 #include <gtest/gtest.h>
 

@@ -60,7 +60,7 @@ MysqlView mysql_view(const Shop& shop, const Situation& situation) {
     view.record = view.own = found->second.record;
     view.shared = view.record;
     view.notices = found->second.notices;
-    view.troubles = found->second.troubles;
+    view.faults = found->second.faults;
   }
   return view;
 }
@@ -120,6 +120,25 @@ TEST(Agreement, of_all_commands_on_nodes_and_resources) {
     EXPECT_EQ(stands_by.code, endings.empty() ? 0 : 107) << stands_by.text;
     for (const Ending& ending : endings)
       EXPECT_NE(stands_by.text.find(ending.why), std::string::npos) << ending.why << "\n" << stands_by.text;
+  }
+}
+
+TEST(Move, that_waits_fails_if_a_service_that_worked_before_is_out) {
+  for (const bool address_follows : {true, false}) {
+    Shop shop;
+    shop.daemon.on_change = [&] {
+      shop.done("n1", "vip", "stop");
+      shop.done("n1", "db", "demote");
+      shop.done("n2", "db", "promote");
+      if (address_follows) shop.done("n2", "vip", "start");
+    };
+    MoveOptions options;
+    options.resource = "db-clone";
+    options.node = "n2";
+    options.wait = true;
+    options.timeout = 2s;
+    EXPECT_EQ(move_resource(shop.here, options, at_once), address_follows ? 0 : 124) << shop.here.out << shop.here.err;
+    EXPECT_EQ(shop.here.err.find("vip") == std::string::npos, address_follows) << shop.here.err;
   }
 }
 

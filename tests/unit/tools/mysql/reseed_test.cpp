@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Tests when a replica without a known fault may be replaced by a new copy.
-#include "tools/mysql/reseed.hpp"
 
 #include <gtest/gtest.h>
 
 #include "tests/golden/facts.hpp"
+#include "tools/mysql/commands.hpp"
 
 namespace systole::tools {
 namespace {
@@ -49,7 +49,7 @@ TEST(MysqlReseed, needs_another_database_with_every_write) {
   view.notices["n1"].identity = "cc";
   EXPECT_NE(refusal(view), "") << "n1 got a new disk";
   view = healthy_pair();
-  view.troubles["n1"] = {.kind = mysql::Trouble::Kind::disk, .text = "No space left on device"};
+  view.faults["n1"] = {.kind = mysql::Fault::Kind::disk, .text = "No space left on device"};
   EXPECT_NE(refusal(view), "") << "n2 is about to take over";
   view = healthy_pair();
   view.cut_off = true;

@@ -9,10 +9,9 @@
 #include "common/net/local_network.hpp"
 #include "tests/golden/facts.hpp"
 #include "tools/mysql/client.hpp"
-#include "tools/mysql/compare.hpp"
 #include "tools/mysql/datadir.hpp"
 #include "tools/mysql/dropin.hpp"
-#include "tools/mysql/own_service.hpp"
+#include "tools/mysql/own_server.hpp"
 #include "tools/mysql/setup.hpp"
 #include "tools/mysql/setup_cib.hpp"
 
@@ -326,13 +325,15 @@ TEST(MysqlClient, a_literal_escapes_quotes_and_backslashes) {
 }
 
 TEST(LocalNetwork, an_account_pattern_is_the_network_with_its_mask) {
-  EXPECT_EQ(account_pattern({"eth0", "192.0.2.17", 24}), "192.0.2.0/255.255.255.0");
-  EXPECT_EQ(account_pattern({"eth0", "10.77.3.4", 20}), "10.77.0.0/255.255.240.0");
-  EXPECT_EQ(account_pattern({"eth0", "2001:db8::1", 64}), "");
+  EXPECT_EQ(account_pattern({"eth0", {*parse_ip("192.0.2.17")}, 24}), "192.0.2.0/255.255.255.0");
+  EXPECT_EQ(account_pattern({"eth0", {*parse_ip("10.77.3.4")}, 20}), "10.77.0.0/255.255.240.0");
+  EXPECT_EQ(account_pattern({"eth0", {*parse_ip("2001:db8::1")}, 64}), "");
 }
 
 TEST(LocalNetwork, the_most_exact_network_holds_an_address) {
-  const std::vector<LocalAddress> ours{{"eth0", "10.0.0.1", 8}, {"eth1", "10.1.0.1", 16}, {"eth2", "2001:db8::1", 64}};
+  const std::vector<net::LocalAddress> ours{{"eth0", {*parse_ip("10.0.0.1")}, 8},
+                                            {"eth1", {*parse_ip("10.1.0.1")}, 16},
+                                            {"eth2", {*parse_ip("2001:db8::1")}, 64}};
   EXPECT_EQ(network_of(ours, "10.1.2.3")->interface, "eth1");
   EXPECT_EQ(network_of(ours, "10.2.2.3")->interface, "eth0");
   EXPECT_EQ(network_of(ours, "2001:db8::5")->interface, "eth2");
@@ -343,8 +344,9 @@ TEST(LocalNetwork, the_most_exact_network_holds_an_address) {
 TEST(LocalNetwork, our_address_is_that_of_our_entry_among_the_nodes) {
   const std::string conf =
       "node {\n ring0_addr: 10.0.0.9\n}\nnode {\n  ring0_addr: 10.0.0.1\n ring1_addr: 10.1.0.1\n}\n";
-  EXPECT_EQ(own_ring_address(conf, {{"eth1", "10.1.0.1", 16}, {"eth0", "10.0.0.1", 8}}), "10.0.0.1");
-  EXPECT_EQ(own_ring_address(conf, {{"eth1", "10.1.0.1", 16}}), "");
+  EXPECT_EQ(own_ring_address(conf, {{"eth1", {*parse_ip("10.1.0.1")}, 16}, {"eth0", {*parse_ip("10.0.0.1")}, 8}}),
+            "10.0.0.1");
+  EXPECT_EQ(own_ring_address(conf, {{"eth1", {*parse_ip("10.1.0.1")}, 16}}), "");
 }
 
 TEST(Undo, goes_backwards_and_says_what_it_could_not_take_back) {

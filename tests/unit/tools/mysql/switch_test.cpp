@@ -4,8 +4,10 @@
 
 #include <gtest/gtest.h>
 
+#include "common/os/clock.hpp"
 #include "tests/golden/facts.hpp"
 #include "tests/unit/common/client/fake_daemon.hpp"
+#include "tests/unit/common/client/fake_tools.hpp"
 
 namespace systole::tools {
 namespace {
@@ -120,6 +122,17 @@ TEST(MysqlCommands, on_a_witness_name_the_nodes_with_databases) {
   daemon.cluster.nodes.push_back({3, "mon", true, false, true, {}});
   daemon.cluster.self = "mon";
   EXPECT_TRUE(has_facts(refusal_of_witness(here), {"mon", "n1 or n2"}));
+}
+
+TEST(MysqlStatus, does_not_take_unreadable_maintenance_mode_for_off) {
+  const test::FakeTools machine;
+  const auto after = [&](const std::string& script) {
+    machine.install("crm_attribute", script);
+    return is_in_maintenance(process_environment(), boot_time() + tool_timeout);
+  };
+  EXPECT_TRUE(after("echo true").value());
+  EXPECT_FALSE(after("exit 105").value());
+  EXPECT_TRUE(after("exit 102").has_error());
 }
 
 }  // namespace

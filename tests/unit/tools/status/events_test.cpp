@@ -8,6 +8,7 @@
 #include <cstdlib>
 #include <ctime>
 
+#include "health/incidents.hpp"
 #include "tests/golden/facts.hpp"
 #include "tests/unit/common/client/fake_daemon.hpp"
 

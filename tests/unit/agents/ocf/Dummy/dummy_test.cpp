@@ -112,7 +112,7 @@ TEST_F(DummyAgent, checks_folders_in_a_thorough_validation_only) {
 }
 
 TEST(DummyMetaData, is_what_the_golden_file_says) {
-  systole::tests::expect_golden("tests/golden/meta-data/Dummy.xml", meta_data(about_dummy()));
+  systole::tests::expect_golden("tests/golden/meta-data/Dummy.xml", meta_data(Dummy().about()));
 }
 
 }  // namespace

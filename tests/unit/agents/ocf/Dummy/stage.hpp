@@ -10,6 +10,8 @@
 #include "agents/kit/agent.hpp"
 #include "common/log/log.hpp"
 #include "common/os/clock.hpp"
+#include "common/os/files.hpp"
+#include "tests/places/capture_sink.hpp"
 
 namespace systole::agents {
 

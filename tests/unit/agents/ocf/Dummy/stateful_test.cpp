@@ -97,7 +97,7 @@ TEST_F(StatefulAgent, may_be_degraded_in_either_role) {
 }
 
 TEST(StatefulMetaData, is_what_the_golden_file_says) {
-  systole::tests::expect_golden("tests/golden/meta-data/Stateful.xml", meta_data(about_stateful()));
+  systole::tests::expect_golden("tests/golden/meta-data/Stateful.xml", meta_data(Stateful().about()));
 }
 
 }  // namespace

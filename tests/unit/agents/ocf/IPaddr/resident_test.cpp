@@ -25,7 +25,7 @@ class Life {
     options.ip = *parse_ip("10.0.0.9");
     options.conflict_check = check;
     resident_.emplace(options, std::move(schedule), begin());
-    notify({.looked = well});
+    notify({.verdict = well});
   }
   static Time begin() { return Time(100s); }
 
@@ -128,27 +128,27 @@ TEST(Resident, reports_a_fault_once_and_announces_again_after_recovery) {
   Life life;
   life.pass(10s);
   life.announced.clear();
-  for (int i = 0; i < 3; ++i) life.notify({.looked = link_down});
+  for (int i = 0; i < 3; ++i) life.notify({.verdict = link_down});
   EXPECT_EQ(life.reported, (std::vector<Duration>{10s}));
   EXPECT_EQ(life.state().health, link_down);
   life.pass(5s);
   EXPECT_TRUE(life.announced.empty());
-  life.notify({.looked = well});
+  life.notify({.verdict = well});
   life.pass(10s);
   EXPECT_EQ(life.announced, (std::vector<Duration>{15s, 15s + 50ms, 15s + 150ms}));
-  life.notify({.looked = link_down});
+  life.notify({.verdict = link_down});
   EXPECT_EQ(life.reported.size(), 2U);
 }
 
 TEST(Resident, ends_when_the_address_stays_away) {
   Life life;
-  life.notify({.looked = link_down, .there = false});
+  life.notify({.verdict = link_down, .there = false});
   EXPECT_TRUE(life.pass(59s));
   EXPECT_FALSE(life.pass(2s));
   Life back;
-  back.notify({.looked = link_down, .there = false});
+  back.notify({.verdict = link_down, .there = false});
   back.pass(50s);
-  back.notify({.looked = well});
+  back.notify({.verdict = well});
   EXPECT_TRUE(back.pass(1h));
 }
 

@@ -199,7 +199,7 @@ TEST(Netlink, reads_an_ipv6_address_with_its_flags) {
   EXPECT_EQ(plain.ip, ip6);
   EXPECT_EQ(plain.prefix, 64);
   EXPECT_EQ(plain.preferred_lft, 0U);
-  EXPECT_FALSE(plain.secondary || plain.tentative || plain.dadfailed || plain.optimistic || plain.nodad);
+  EXPECT_FALSE(plain.secondary || plain.dadfailed || plain.optimistic || plain.nodad);
   EXPECT_TRUE(parse_address(ipv6_address_message(IFA_F_DADFAILED | IFA_F_TENTATIVE))->dadfailed);
   EXPECT_TRUE(parse_address(ipv6_address_message(IFA_F_OPTIMISTIC))->optimistic);
 }

@@ -3,6 +3,7 @@
 #include "agents/ocf/ping/asker.hpp"
 
 #include <gtest/gtest.h>
+#include "common/base/exit_codes.hpp"
 
 namespace systole::agents::ping {
 namespace {

@@ -22,7 +22,7 @@ TEST(Options, may_be_separate_attached_or_bundled) {
     EXPECT_EQ(options->payload_bytes, 100U) << text;
     EXPECT_EQ(options->ttl, 9) << text;
     EXPECT_EQ(options->only, IpFamily::v4) << text;
-    EXPECT_TRUE(options->unheeded.empty()) << text;
+    EXPECT_TRUE(options->ignored.empty()) << text;
   }
 }
 
@@ -33,7 +33,7 @@ TEST(Options, take_fractions_of_a_second) {
 }
 
 TEST(Options, that_mean_nothing_here_are_named) {
-  EXPECT_EQ(parse_options("-i 0.2 -A -Q3 host --flood -")->unheeded,
+  EXPECT_EQ(parse_options("-i 0.2 -A -Q3 host --flood -")->ignored,
             (std::vector<std::string>{"-i 0.2", "-A", "-Q 3", "host", "--flood", "-"}));
 }
 

@@ -28,7 +28,7 @@ TEST(Settings, have_the_shell_agents_defaults) {
   EXPECT_EQ(made->place.attribute, "pingd");
   EXPECT_EQ(made->place.dampening, "5s");
   EXPECT_EQ(made->place.pid_file, "/run/resource-agents/ping-pingd");
-  EXPECT_EQ(made->telling, Verbosity::changes);
+  EXPECT_EQ(made->verbosity, Verbosity::changes);
   EXPECT_TRUE(made->notices.empty());
 }
 
@@ -44,9 +44,9 @@ TEST(Settings, read_debug_as_the_shell_agent_does) {
   const std::vector<std::pair<std::string, Verbosity>> rows{
       {"0", Verbosity::changes},       {"False", Verbosity::changes}, {"1", Verbosity::all_silent},
       {"TRUE", Verbosity::all_silent}, {"2", Verbosity::everything},  {"Verbose", Verbosity::everything}};
-  for (const auto& [text, expected] : rows) EXPECT_EQ(settings({{"OCF_RESKEY_debug", text}})->telling, expected);
+  for (const auto& [text, expected] : rows) EXPECT_EQ(settings({{"OCF_RESKEY_debug", text}})->verbosity, expected);
   const auto odd = settings({{"OCF_RESKEY_debug", "loud"}});
-  EXPECT_EQ(odd->telling, Verbosity::changes);
+  EXPECT_EQ(odd->verbosity, Verbosity::changes);
   EXPECT_EQ(odd->notices.size(), 1U);
 }
 

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Tests the messages and exit codes of cibadmin, with a daemon and with CIB_file.
-#include "compat/pacemaker/tools/cibadmin.hpp"
 
 #include <gtest/gtest.h>
 #include <signal.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "common/base/durable.hpp"
+#include "common/base/handles.hpp"
 
 #include <fmt/format.h>
 #include <unistd.h>

@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Each repair first reads the status again, because an operator may have changed it meanwhile.
-#include "agents/ocf/mysql-replication/acts.hpp"
+#include "agents/ocf/mysql-replication/repairs.hpp"
 
 #include <fmt/format.h>
 #include <pwd.h>
 #include <sys/stat.h>
 
+#include "agents/mysql/failover/judge.hpp"
 #include "agents/mysql/replication/plain_replication.hpp"
-#include "agents/mysql/replication/rejoin_mark.hpp"
 #include "agents/mysql/replication/replication.hpp"
+#include "agents/mysql/server/datadir_mark.hpp"
 #include "common/os/clock.hpp"
 
 namespace systole::mysql_replication {
@@ -22,12 +23,8 @@ using mysql::Server;
 
 constexpr Duration settling = 500ms;
 
-Result<std::optional<mysql::Replication>> state_now(Server& server, Deadline deadline) {
-  return server.replication(deadline);
-}
-
 Result<void> start_receiver(Server& server, Deadline deadline) {
-  const auto now = state_now(server, deadline);
+  const auto now = server.replication(deadline);
   if (!now) return now.error();
   // If the applier is stopped too, starting the receiver may delete what was received.
   if (!*now || (*now)->io != IoThread::stopped || !(*now)->sql_running) return {};
@@ -35,7 +32,7 @@ Result<void> start_receiver(Server& server, Deadline deadline) {
 }
 
 Result<void> start_applier(Server& server, Deadline deadline) {
-  const auto now = state_now(server, deadline);
+  const auto now = server.replication(deadline);
   if (!now) return now.error();
   if (!*now || (*now)->io == IoThread::stopped || (*now)->sql_running) return {};
   return server.run(Phrase::start_applier, deadline);
@@ -104,7 +101,7 @@ Result<void> start_both(Server& server, const Settings& settings, const PrimaryA
   if (!placed) return placed.error();
   if (drain_interrupted)
     if (const auto stopped = server.run(Phrase::stop_applier, deadline); !stopped) return stopped.error();
-  const auto now = state_now(server, deadline);
+  const auto now = server.replication(deadline);
   if (!now) return now.error();
   if (!*now || (*now)->io != IoThread::stopped || (*now)->sql_running) return {};
   if (!(*now)->by_gtid && !drain_interrupted)
@@ -130,7 +127,7 @@ Result<void> start_both(Server& server, const Settings& settings, const PrimaryA
 }
 
 Result<void> follow(Server& server, const Settings& settings, const PrimaryAddress& primary,
-                    const mysql::ReceiptPlace& receipts, Deadline deadline, Log& log) {
+                    const mysql::ReceiptPlace& archive, Deadline deadline, Log& log) {
   const auto placed = with_datadir(server, settings, deadline);
   if (!placed) return placed.error();
   const auto track = mysql::track_now(server, *placed, deadline);
@@ -139,7 +136,7 @@ Result<void> follow(Server& server, const Settings& settings, const PrimaryAddre
     return Error{Errc::io, "without GTIDs the position at which to start is unknown, so replication is not set up"};
   if (*track == mysql::PositionKind::mysql_gtid)
     return follow_plain(server, *placed, *track, {}, primary, deadline, log);
-  const auto position = mysql::follow(server, *placed, primary, receipts, std::nullopt, deadline, log);
+  const auto position = mysql::follow(server, *placed, primary, archive, std::nullopt, deadline, log);
   if (!position) return position.error();
   const mysql::MustFollow mark(*placed);
   mark.set_target(*position);
@@ -168,7 +165,7 @@ Result<void> fetch_again_on_mysql(Server& server, const Settings& settings, cons
 
 /// The start deletes the damaged relay log and fetches its contents again. No other replication setting changes.
 Result<void> fetch_again(Server& server, const Settings& settings, const PrimaryAddress& primary, Deadline deadline) {
-  const auto status = state_now(server, deadline);
+  const auto status = server.replication(deadline);
   if (!status) return status.error();
   const auto applied = server.applied(deadline);
   if (!applied) return applied.error();
@@ -177,7 +174,7 @@ Result<void> fetch_again(Server& server, const Settings& settings, const Primary
   // Check this before anything is changed: if the primary is gone, this relay log may be the only copy.
   if (const auto alive = mysql::ask_peer(settings.server, primary, deadline.within(2s)); !alive) return alive.error();
   if (const auto gone = server.stop_receiver(deadline); !gone) return gone;
-  const auto last = state_now(server, deadline);  // includes what arrived meanwhile
+  const auto last = server.replication(deadline);  // includes what arrived meanwhile
   if (!last || !*last) return Error{Errc::io, "the replication status cannot be read"};
   const auto peer = mysql::ask_peer(settings.server, primary, deadline.within(2s));
   if (!peer) return peer.error();
@@ -202,7 +199,7 @@ Result<void> set_account_on_mysql(Server& server, const Settings& settings, cons
                                   Deadline deadline) {
   if (const auto taken = mysql::executed_by(settings.server, primary, deadline.within(2s)); !taken)
     return taken.error();
-  const auto now = state_now(server, deadline);
+  const auto now = server.replication(deadline);
   if (!now) return now.error();
   if (!*now || !(*now)->sql_running)
     return Error{Errc::io, "the applier has stopped, and its relay log would be deleted"};
@@ -226,8 +223,8 @@ Result<void> set_account(Server& server, const Settings& settings, const Primary
 
 }  // namespace
 
-Result<void> act(Repair repair, Server& server, const Settings& settings, const Channel* channel,
-                 const std::string& partner, const mysql::ReceiptPlace& receipts, Deadline deadline, Log& log) {
+Result<void> run_repair(Repair repair, Server& server, const Settings& settings, const Channel* channel,
+                        const std::string& partner, const mysql::ReceiptPlace& archive, Deadline deadline, Log& log) {
   const PrimaryAddress followed =
       channel == nullptr ? PrimaryAddress{} : PrimaryAddress{.host = channel->host, .port = channel->port};
   switch (repair) {
@@ -244,7 +241,7 @@ Result<void> act(Repair repair, Server& server, const Settings& settings, const 
     case Repair::fetch_again:
       return fetch_again(server, settings, followed, deadline);
     case Repair::follow:
-      return follow(server, settings, {.host = partner, .port = settings.server.replication_port}, receipts, deadline,
+      return follow(server, settings, {.host = partner, .port = settings.server.replication_port}, archive, deadline,
                     log);
   }
   return {};

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The rules are those of systemd.unit(5).
-#include "common/base/systemd_unit.hpp"
+#include "common/base/names.hpp"
 
 #include <algorithm>
-#include <iterator>
 
 namespace systole {
 

@@ -11,8 +11,8 @@
 
 namespace systole::mysql_replication {
 
-/// `partner` and `receipts` are only for Repair::follow.
-Result<void> act(Repair repair, mysql::Server& server, const Settings& settings, const Channel* channel,
-                 const std::string& partner, const mysql::ReceiptPlace& receipts, Deadline deadline, Log& log);
+/// `partner` and `archive` are only for Repair::follow.
+Result<void> run_repair(Repair repair, mysql::Server& server, const Settings& settings, const Channel* channel,
+                        const std::string& partner, const mysql::ReceiptPlace& archive, Deadline deadline, Log& log);
 
 }  // namespace systole::mysql_replication
