@@ -24,7 +24,7 @@ License:        GPL-2.0-or-later
 URL:            https://systole.invalid/
 Source0:        %{name}-%{version}.tar.gz
 # The web page is built with Preact, which these distributions do not package.
-Source1:        https://registry.npmjs.org/preact/-/preact-8.2.5.tgz
+Source1:        https://registry.npmjs.org/preact/-/preact-11.3.0.tgz
 
 %if %{undefined systole_build}
 BuildRequires:  cmake >= 3.25

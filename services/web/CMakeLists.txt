@@ -1,7 +1,7 @@
 # The web page, the metrics and the health checks. What needs neither a socket nor root is apart, for tests.
 systole_library(web_answers KIND outer SOURCES answers.cpp database_sampler.cpp frame.cpp history.cpp metrics.cpp
   USES control mysql_replication Threads::Threads)
-systole_library(web_server KIND shell SOURCES http_server.cpp no_rights.cpp server_certificate.cpp site.cpp supervisor.cpp worker_link.cpp
+systole_library(web_server KIND shell SOURCES http_server.cpp server_certificate.cpp site.cpp supervisor.cpp worker_link.cpp
   USES web_answers libsodium net tls)
 systole_program(systole_web shell SOURCES main.cpp workers.cpp USES web_server check_options libpam)
 set_target_properties(systole_web PROPERTIES OUTPUT_NAME systole-web RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/lib/systole)
@@ -9,7 +9,7 @@ systole_link(systole_web dynamic)
 install(TARGETS systole_web RUNTIME DESTINATION lib/systole)
 install(FILES ${CMAKE_SOURCE_DIR}/system/systole.pam DESTINATION ${CMAKE_INSTALL_FULL_SYSCONFDIR}/pam.d RENAME systole)
 
-# The page: TypeScript with Preact, in one script. Preact comes from Debian, or from node_modules at the top of the sources.
+# The page: TypeScript with Preact, in one script. Preact comes from node_modules at the top of the sources, or else from the system.
 file(GLOB page_sources CONFIGURE_DEPENDS page/*.ts page/*.tsx)
 set(page ${CMAKE_BINARY_DIR}/lib/systole/web)
 add_custom_command(OUTPUT ${page}/app.js ${page}/index.html ${page}/app.css
@@ -17,6 +17,6 @@ add_custom_command(OUTPUT ${page}/app.js ${page}/index.html ${page}/app.css
           --jsx-factory=h --jsx-fragment=h --log-level=warning --outfile=${page}/app.js
   COMMAND ${CMAKE_COMMAND} -E copy index.html app.css ${page}
   WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/page
-  DEPENDS ${page_sources} page/index.html page/app.css)
+  DEPENDS ${page_sources} ${CMAKE_SOURCE_DIR}/cmake/fetch_preact.cmake page/index.html page/app.css)
 add_custom_target(web_page ALL DEPENDS ${page}/app.js)
 install(FILES ${page}/index.html ${page}/app.css ${page}/app.js DESTINATION lib/systole/web)

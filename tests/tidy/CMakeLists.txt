@@ -3,5 +3,6 @@ add_test(NAME tidy_test COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/tidy_test
 set_tests_properties(tidy tidy_test PROPERTIES LABELS unit TIMEOUT 900)
 if(CMAKE_UNITY_BUILD AND CMAKE_CXX_COMPILER_ID STREQUAL Clang)
   add_test(NAME includes COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/includes.py ${CMAKE_BINARY_DIR})
-  set_tests_properties(includes PROPERTIES COST 1400 LABELS full TIMEOUT 7200)
+  add_test(NAME clang_tidy COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/clang_tidy.py ${CMAKE_BINARY_DIR})
+  set_tests_properties(includes clang_tidy PROPERTIES COST 1400 LABELS full TIMEOUT 7200)
 endif()

@@ -42,13 +42,13 @@ export interface Resource {
   instances: Instance[];
 }
 
-/** The output of `systole status --json`, without the parts that the page does not show. */
 export interface Finding {
   kind: string;
   severity: "well" | "problems" | "no redundancy" | "out of service";
   text: string;
 }
 
+/** The output of `systole status --json`, without the parts that the page does not show. */
 export interface Status {
   cluster: string;
   self: string;
@@ -61,7 +61,6 @@ export interface Status {
   databases: {resource: string; copies: string[]; since_s: number; risk: string}[];
   cut_off: boolean;
   under_way: string[];
-  problems: string[];
   failures: string[];
   unsupported: string[];
   moves: string[];
@@ -156,8 +155,7 @@ async function request<T>(path: string, timeoutMs: number, body?: object): Promi
   }
 }
 
-export const login = (user: string, password: string) =>
-  request<{user: string}>("/api/login", 15_000, {user, password});
+export const login = (user: string, password: string) => request<object>("/api/login", 15_000, {user, password});
 export const logout = () => request<object>("/api/logout", 5_000, {});
 export const getState = () => request<State>("/api/state", 8_000);
 export const getHistory = () => request<{series: Series[]}>("/api/history", 20_000);

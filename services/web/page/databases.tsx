@@ -4,7 +4,7 @@
 import {h} from "preact";
 import {Database, DatabaseNode, State, Status} from "./api";
 import {Badge, Tone} from "./parts";
-import {dayOf, duration, timeOf} from "./words";
+import {dayAndTimeOf, duration} from "./words";
 
 function replication(node: DatabaseNode): {text: string; tone: Tone} {
   if (node.kind === "down") return {text: "no server", tone: "bad"};
@@ -20,7 +20,7 @@ function summary({resource}: Database, {self, cut_off, databases}: Status): stri
   const judged = databases.find((each) => each.resource === resource);
   if (!judged) return "No node is the primary now.";
   const {copies, since_s, risk} = judged;
-  const since = since_s ? ` since ${dayOf(since_s * 1000)}, ${timeOf(since_s * 1000)}` : "";
+  const since = since_s ? ` since ${dayAndTimeOf(since_s * 1000)}` : "";
   const count = copies.length > 1 ? `${copies.length} usable copies` : "Only 1 usable copy";
   return `${count} (${copies.join(", ")})${since}. ${risk[0].toUpperCase()}${risk.slice(1)}.`;
 }
@@ -34,7 +34,7 @@ const DatabaseCard = ({database, status}: {database: Database; status: Status}) 
         const {text, tone} = replication(node);
         return (
           <li key={node.node}>
-            <strong class="name">{node.node}</strong>
+            <strong>{node.node}</strong>
             {node.kind !== "down" && <Badge tone={node.kind === "primary" ? "main" : "plain"}>{node.kind}</Badge>}
             {node.kind === "replica" && node.node === database.in_sync && <Badge tone="good">in sync</Badge>}
             <span class={`fact ${tone}`}>{text}</span>

@@ -3,14 +3,15 @@
 
 import {Component, h} from "preact";
 import {Incident} from "./api";
-import {dayOf, exactTimeOf, timeOf, zone} from "./words";
+import {ShowAll} from "./parts";
+import {dayAndTimeOf, exactTimeOf, zone} from "./words";
 
 const Time = ({ms, text}: {ms: number; text: string}) => <time dateTime={new Date(ms).toISOString()}>{text}</time>;
 
 const IncidentItem = ({incident}: {incident: Incident}) => (
   <details>
     <summary>
-      <Time ms={incident.at_ms} text={`${dayOf(incident.at_ms)}, ${timeOf(incident.at_ms)}`} />
+      <Time ms={incident.at_ms} text={dayAndTimeOf(incident.at_ms)} />
       <span>{incident.headline}</span>
     </summary>
     <ol>
@@ -37,11 +38,8 @@ export class Events extends Component<{incidents: Incident[]}, {showsAll: boolea
             {shown.map((incident) => <IncidentItem key={`${incident.at_ms} ${incident.lines[0]?.text}`} incident={incident} />)}
           </div>
         )}
-        {shown.length < newestFirst.length && (
-          <button type="button" onClick={() => this.setState({showsAll: true})}>
-            Show all {newestFirst.length} events
-          </button>
-        )}
+        {shown.length < newestFirst.length &&
+          <ShowAll count={newestFirst.length} of="events" onClick={() => this.setState({showsAll: true})} />}
         <p class="quiet">Times are in your time zone, {zone}.</p>
       </section>
     );

@@ -39,7 +39,7 @@ export class Login extends Component<{onLogin: () => void}, LoginState> {
         <form class="card" onSubmit={this.submit}>
           <h1>Systole</h1>
           <label>User
-            <input name="user" ref={(element) => (this.user = element)} autocomplete="username" autocapitalize="none"
+            <input name="user" ref={(element) => { this.user = element; }} autocomplete="username" autocapitalize="none"
               spellcheck={false} required />
           </label>
           <label>Password

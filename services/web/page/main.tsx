@@ -4,7 +4,7 @@
 import {Component, h, render} from "preact";
 import {getHistory, getState, logout, Refusal, Series, State} from "./api";
 import {Databases} from "./databases";
-import {AnswerDialog, Wish} from "./dialog";
+import {AnswerDialog, Prompt} from "./dialog";
 import {Events} from "./events";
 import {HealthStatement, showInWindow} from "./health";
 import {Login} from "./login";
@@ -18,9 +18,9 @@ interface AppState {
   needsLogin: boolean;
   data: State | null;  // the last answer
   answeredAt: number;
-  trouble: string;  // why `data` is old; "" if it is not
+  whyOld: string;  // "" if `data` is current
   series: Series[];
-  wish: Wish | null;
+  prompt: Prompt | null;
 }
 
 const oldAfterMs = 10_000;
@@ -38,7 +38,7 @@ const Header = ({state, onLogout}: {state: State; onLogout: () => void}) => (
 );
 
 class App extends Component<{}, AppState> {
-  state: AppState = {needsLogin: false, data: null, answeredAt: 0, trouble: "", series: [], wish: null};
+  state: AppState = {needsLogin: false, data: null, answeredAt: 0, whyOld: "", series: [], prompt: null};
   private readonly statePoller =
     new Poller(() => this.update(), () => this.state.data?.health === "well" ? 5_000 : 2_000);
   private readonly historyPoller = new Poller(() => this.updateHistory(), () => 60_000);
@@ -48,16 +48,15 @@ class App extends Component<{}, AppState> {
   }
 
   componentDidUpdate() {
-    const {needsLogin, data, trouble} = this.state;
+    const {needsLogin, data, whyOld} = this.state;
     if (needsLogin) document.title = "Log in – Systole";
-    else if (trouble || data) showInWindow(trouble || !data ? "unknown" : data.health, data?.status.cluster ?? "");
+    else if (whyOld || data) showInWindow(whyOld || !data ? "unknown" : data.health, data?.status.cluster ?? "");
   }
 
-  private readonly begin = async () => {
-    this.setState({needsLogin: false});
+  private readonly begin = () => this.setState({needsLogin: false}, async () => {
     await this.statePoller.run();
     this.historyPoller.run();
-  };
+  });
 
   private async update() {
     const {needsLogin, data, answeredAt} = this.state;
@@ -65,13 +64,13 @@ class App extends Component<{}, AppState> {
     // The page must not show an old state as the present one, for example when the user returns to it after hours.
     const age = Date.now() - answeredAt;
     const timer = setTimeout(() => {
-      if (data && !this.state.trouble) this.setState({trouble: waiting});
+      if (data && !this.state.whyOld) this.setState({whyOld: waiting});
     }, Math.max(700, oldAfterMs - age));
     try {
-      this.setState({data: await getState(), answeredAt: Date.now(), trouble: ""});
+      this.setState({data: await getState(), answeredAt: Date.now(), whyOld: ""});
     } catch (error) {
-      if (error instanceof Refusal && error.status === 401) this.setState({needsLogin: true, data: null, wish: null});
-      else this.setState({trouble: error instanceof Refusal ? error.message : "The server cannot be reached."});
+      if (error instanceof Refusal && error.status === 401) this.setState({needsLogin: true, data: null, prompt: null});
+      else this.setState({whyOld: error instanceof Refusal ? error.message : "The server cannot be reached."});
     } finally {
       clearTimeout(timer);
     }
@@ -79,7 +78,7 @@ class App extends Component<{}, AppState> {
 
   private async updateHistory() {
     if (this.state.needsLogin) return;
-    const history = await getHistory().catch(() => null);  // the plots can wait, and the other poller tells why
+    const history = await getHistory().catch(() => null);  // the plots can wait, and the other poller reports why
     if (history) this.setState({series: history.series});
   }
 
@@ -88,46 +87,46 @@ class App extends Component<{}, AppState> {
     this.statePoller.run();
   };
 
-  private readonly wishFor = (wish: Wish) => this.setState({wish});
+  private readonly openDialog = (prompt: Prompt) => this.setState({prompt});
 
   private readonly closeDialog = () => {
-    this.setState({wish: null});
+    this.setState({prompt: null});
     this.statePoller.run();
   };
 
-  private trouble() {
-    const {trouble, data, answeredAt} = this.state;
+  private notice() {
+    const {whyOld, data, answeredAt} = this.state;
     return (
-      <div role="status" class="trouble">
-        {trouble && <p>
-          <strong>{trouble}</strong>{" "}
+      <div role="status" class="notice">
+        {whyOld && <p>
+          <strong>{whyOld}</strong>{" "}
           {data && `This page shows the state of ${exactTimeOf(answeredAt)}. `}
-          {trouble !== waiting && "It retries every few seconds. Other nodes may answer: open this page there."}
+          {whyOld !== waiting && "It retries every few seconds. Other nodes may answer: open this page there."}
         </p>}
       </div>
     );
   }
 
   render() {
-    const {needsLogin, data, trouble, series, wish} = this.state;
+    const {needsLogin, data, whyOld, series, prompt} = this.state;
     if (needsLogin) return <Login onLogin={this.begin} />;
-    if (!data) return <main>{this.trouble()}</main>;
+    if (!data) return <main>{this.notice()}</main>;
     const resources = data.status.resources.map((resource) => resource.id);
     return (
       <div>
         <Header state={data} onLogout={this.logOut} />
-        {this.trouble()}
-        <main class={trouble ? "old" : ""}>
+        {this.notice()}
+        <main class={whyOld ? "old" : ""}>
           <HealthStatement state={data} />
           <Databases state={data} />
-          <Nodes state={data} onWish={this.wishFor} />
-          <Resources state={data} onWish={this.wishFor} />
+          <Nodes state={data} onOpen={this.openDialog} />
+          <Resources state={data} onOpen={this.openDialog} />
           <Timeline now={Math.max(data.now_ms, Date.now())} resources={resources} outages={data.outages}
             series={series} />
           <Events incidents={data.incidents} />
         </main>
         <footer class="quiet">Systole {data.status.version}</footer>
-        {wish && <AnswerDialog wish={wish} onClose={this.closeDialog} />}
+        {prompt && <AnswerDialog prompt={prompt} onClose={this.closeDialog} />}
       </div>
     );
   }

@@ -3,7 +3,7 @@
 
 import {h} from "preact";
 import {ClusterNode, Link, State} from "./api";
-import {Wish} from "./dialog";
+import {Prompt} from "./dialog";
 import {Badge, Button} from "./parts";
 import {duration, number} from "./words";
 
@@ -21,7 +21,7 @@ function LinkRow({link, index}: {link: Link; index: number}) {
   ].filter(Boolean).join(", ");
   return (
     <li>
-      <span class="name">link {index}</span>
+      <span>link {index}</span>
       <span class={`fact ${!isUp ? "bad" : link.trouble ? "warn" : "good"}`}>{link.state}</span>
       <span class="quiet">{details}</span>
       <span class="quiet address">{link.address}</span>
@@ -29,13 +29,13 @@ function LinkRow({link, index}: {link: Link; index: number}) {
   );
 }
 
-const standbyWish = (name: string, isStandby: boolean): Wish => isStandby
+const standbyPrompt = (name: string, isStandby: boolean): Prompt => isStandby
   ? {title: `End standby of ${name}?`, action: {action: "online", node: name, resource: ""},
     confirm: `End standby of ${name}`}
   : {title: `Put ${name} in standby?`, action: {action: "standby", node: name, resource: ""},
     confirm: `Put ${name} in standby`};
 
-function NodeCard({node, state, onWish}: {node: ClusterNode; state: State; onWish: (wish: Wish) => void}) {
+function NodeCard({node, state, onOpen}: {node: ClusterNode; state: State; onOpen: (prompt: Prompt) => void}) {
   const {name, standby} = node;
   const {self, leader} = state.status;
   const mayChange = state.may_act && !node.witness && (node.up || standby);
@@ -53,20 +53,20 @@ function NodeCard({node, state, onWish}: {node: ClusterNode; state: State; onWis
       {name === self ? <p class="quiet">This node answers this page.</p>
         : <ul class="rows links">{node.links.map((link, i) => <LinkRow key={i} link={link} index={i} />)}</ul>}
       <div class="buttons">
-        {node.up && <Button text="What if it fails?" about={`(${name})`} onClick={() => onWish({
+        {node.up && <Button text="What if it fails?" about={`(${name})`} onClick={() => onOpen({
           title: `What if ${name} fails?`, question: {question: "loss", node: name}})} />}
         {mayChange && <Button text={standby ? "End standby" : "Standby"} about={`(${name})`}
-          onClick={() => onWish(standbyWish(name, standby))} />}
+          onClick={() => onOpen(standbyPrompt(name, standby))} />}
       </div>
     </article>
   );
 }
 
-export const Nodes = ({state, onWish}: {state: State; onWish: (wish: Wish) => void}) => (
+export const Nodes = ({state, onOpen}: {state: State; onOpen: (prompt: Prompt) => void}) => (
   <section aria-labelledby="nodes">
     <h2 id="nodes">Nodes</h2>
     <div class="cards">
-      {state.status.nodes.map((node) => <NodeCard key={node.name} node={node} state={state} onWish={onWish} />)}
+      {state.status.nodes.map((node) => <NodeCard key={node.name} node={node} state={state} onOpen={onOpen} />)}
     </div>
     <p class="quiet">
       {state.status.quorate ? "The cluster has quorum." : "No quorum."} Mode {state.status.mode}:{" "}

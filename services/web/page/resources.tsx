@@ -3,11 +3,11 @@
 
 import {h} from "preact";
 import {Instance, Resource, State} from "./api";
-import {Wish} from "./dialog";
+import {Prompt} from "./dialog";
 import {Badge, Button, Tone} from "./parts";
 
-const hasFailures = ({failed, failure, fail_count}: Instance) =>
-  failed || failure !== "" || (fail_count !== "" && fail_count !== "0");
+const hasFailCount = ({fail_count}: Instance) => fail_count !== "" && fail_count !== "0";
+const hasFailures = (instance: Instance) => instance.failed || instance.failure !== "" || hasFailCount(instance);
 
 function InstanceBadge({instance}: {instance: Instance}) {
   const {node, role, failed, pending} = instance;
@@ -25,17 +25,17 @@ function Nowhere({resource, isKnown}: {resource: Resource; isKnown: boolean}) {
 const Failure = ({instance}: {instance: Instance}) => (
   <p class="fact warn">
     {instance.node}: {instance.failure || "failed earlier"}
-    {instance.fail_count !== "" && instance.fail_count !== "0" && ` (fail count ${instance.fail_count})`}
+    {hasFailCount(instance) && ` (fail count ${instance.fail_count})`}
   </p>
 );
 
 interface RowProps {
   resource: Resource;
   state: State;
-  onWish: (wish: Wish) => void;
+  onOpen: (prompt: Prompt) => void;
 }
 
-function ResourceRow({resource, state, onWish}: RowProps) {
+function ResourceRow({resource, state, onOpen}: RowProps) {
   const {id} = resource;
   const failures = resource.instances.filter(hasFailures);
   const database = state.databases.find((each) => each.resource === id);
@@ -46,11 +46,11 @@ function ResourceRow({resource, state, onWish}: RowProps) {
   const isRunning = !isKnown || resource.instances_running > 0;
   return (
     <li class="resource">
-      <div class="what">
+      <div>
         <h3>{id}</h3>
         <span class="quiet">{resource.agent}{resource.parent && `, in ${resource.parent}`}</span>
       </div>
-      <div class="where">
+      <div>
         <p class="badges">
           {(!isKnown || resource.instances_running === 0) && <Nowhere resource={resource} isKnown={isKnown} />}
           {resource.instances.map((each) => <InstanceBadge key={each.node} instance={each} />)}
@@ -59,13 +59,13 @@ function ResourceRow({resource, state, onWish}: RowProps) {
         {failures.map((each) => <Failure key={each.node} instance={each} />)}
       </div>
       <div class="buttons">
-        <Button text={isRunning ? "Why here?" : "Why stopped?"} about={`(${id})`} onClick={() => onWish({
+        <Button text={isRunning ? "Why here?" : "Why stopped?"} about={`(${id})`} onClick={() => onOpen({
           title: isRunning ? `Why does ${id} run there?` : `Why is ${id} stopped?`,
           question: {question: "why", resource: id}})} />
-        {state.may_act && failures.length > 0 && <Button text="Clean up" about={`(${id})`} onClick={() => onWish({
+        {state.may_act && failures.length > 0 && <Button text="Clean up" about={`(${id})`} onClick={() => onOpen({
           title: `Forget the failures of ${id}?`, confirm: `Clean up ${id}`,
           action: {action: "cleanup", node: "", resource: id}})} />}
-        {state.may_act && next && <Button text="Switch over" about={`(${id})`} onClick={() => onWish({
+        {state.may_act && next && <Button text="Switch over" about={`(${id})`} onClick={() => onOpen({
           title: `Make ${next} the primary of ${id}?`, confirm: `Switch over to ${next}`,
           action: {action: "switch", node: next, resource: id}})} />}
       </div>
@@ -73,13 +73,13 @@ function ResourceRow({resource, state, onWish}: RowProps) {
   );
 }
 
-export const Resources = ({state, onWish}: {state: State; onWish: (wish: Wish) => void}) => (
+export const Resources = ({state, onOpen}: {state: State; onOpen: (prompt: Prompt) => void}) => (
   <section aria-labelledby="resources">
     <h2 id="resources">Resources</h2>
     {state.status.resources.length === 0 ? <p class="quiet">None are configured.</p> : (
       <ul class="card list">
         {state.status.resources.map((each) =>
-          <ResourceRow key={each.id} resource={each} state={state} onWish={onWish} />)}
+          <ResourceRow key={each.id} resource={each} state={state} onOpen={onOpen} />)}
       </ul>
     )}
   </section>

@@ -11,32 +11,27 @@ interface Curve {
 
 const curves = new WeakMap<Series, Curve>();
 
-/** Draws in seconds since `originMs`, and in negative values, because SVG's y axis points down. */
-function draw({points}: Series, originMs: number): Curve {
+const originOf = ({points}: Series) => points[0]?.[0] ?? 0;
+
+/** Draws in seconds since the first point, and in negative values, because SVG's y axis points down. */
+export function curveOf(series: Series): Curve {
+  const known = curves.get(series);
+  if (known) return known;
+  const {points} = series;
   const steps = points.slice(1).map(([ms], i) => ms - points[i][0]).sort((a, b) => a - b);
   const gapMs = 3 * (steps[steps.length >> 1] ?? 60_000);
   let path = "";
   points.forEach(([ms, value], i) => {
     const isStart = i === 0 || ms - points[i - 1][0] > gapMs;
-    path += `${isStart ? "M" : "L"}${Math.round((ms - originMs) / 1000)} ${-value}${isStart ? "h0" : ""}`;
+    path += `${isStart ? "M" : "L"}${Math.round((ms - originOf(series)) / 1000)} ${-value}${isStart ? "h0" : ""}`;
   });
+  curves.set(series, {path, gapMs});
   return {path, gapMs};
 }
 
-function curveOf(series: Series): Curve {
-  const known = curves.get(series);
-  if (known) return known;
-  const curve = draw(series, series.points[0]?.[0] ?? 0);
-  curves.set(series, curve);
-  return curve;
-}
-
-export const pathOf = (series: Series) => curveOf(series).path;
-
 /** Returns the part of the path's coordinates that shows this time, and values from 0 to `most`. */
 export function viewBoxOf(series: Series, fromMs: number, toMs: number, most: number): string {
-  const originMs = series.points[0]?.[0] ?? 0;
-  return `${(fromMs - originMs) / 1000} ${-1.06 * most} ${(toMs - fromMs) / 1000} ${1.12 * most}`;
+  return `${(fromMs - originOf(series)) / 1000} ${-1.06 * most} ${(toMs - fromMs) / 1000} ${1.12 * most}`;
 }
 
 /** Returns the upper end of the scale: the next of 1, 2, 5, 10, 20 … above all values since `fromMs`. */

@@ -2,10 +2,11 @@
 // The outages of the last hours or days as bars, and measured values as plots below, on one time axis. The pointer or
 // the arrow keys select a moment; the values of that moment are then shown beside the names.
 
-import {Child, Component, h} from "preact";
+import {ComponentChildren, Component, h} from "preact";
 import {Outage, Series} from "./api";
-import {pathOf, scaleOf, valueAt, viewBoxOf} from "./series";
-import {dayOf, duration, number, timeOf} from "./words";
+import {ShowAll} from "./parts";
+import {curveOf, scaleOf, valueAt, viewBoxOf} from "./series";
+import {dayAndTimeOf, dayOf, duration, number, timeOf} from "./words";
 
 const hour = 3600_000;
 const firstPlots = 6;
@@ -44,23 +45,21 @@ function axisOf(to: number, days: number, cursor: number | null): Axis {
   return {from, to, ticks, cursor: cursor === null ? null : from + cursor * (to - from)};
 }
 
-const place = (axis: Axis, ms: number) =>
-  `${(100 * Math.min(1, Math.max(0, (ms - axis.from) / (axis.to - axis.from)))).toFixed(3)}%`;
+const clamp = (fraction: number) => Math.min(1, Math.max(0, fraction));
+const place = (axis: Axis, ms: number) => `${(100 * clamp((ms - axis.from) / (axis.to - axis.from))).toFixed(3)}%`;
+
+const verticalLine = (kind: string, x: string) => <line class={kind} x1={x} x2={x} y1="0" y2="100%" />;
 
 /** Draws one line of the timeline between its grid and the cursor. */
-const track = (axis: Axis, kind: string, content: Child) => (
+const track = (axis: Axis, kind: string, content: ComponentChildren) => (
   <svg class={`track ${kind}`} aria-hidden="true">
-    {axis.ticks.map(({ms}) => {
-      const x = place(axis, ms);
-      return <line class="grid" x1={x} x2={x} y1="0" y2="100%" />;
-    })}
+    {axis.ticks.map(({ms}) => verticalLine("grid", place(axis, ms)))}
     {content}
-    {axis.cursor !== null && <line class="cursor" x1={place(axis, axis.cursor)} x2={place(axis, axis.cursor)}
-      y1="0" y2="100%" />}
+    {axis.cursor !== null && verticalLine("cursor", place(axis, axis.cursor))}
   </svg>
 );
 
-const Row = ({name, value, children}: {name: string; value: string; children?: Child}) => (
+const Row = ({name, value, children}: {name: string; value: string; children?: ComponentChildren}) => (
   <div class="row">
     <p><span>{name}</span><span class="value">{value}</span></p>
     {children}
@@ -105,7 +104,7 @@ function plotRow(axis: Axis, series: Series) {
           <line class="grid" x1="0" x2="100%" y1="17" y2="17" />,
           <svg viewBox={viewBoxOf(series, axis.from, axis.to, most)} preserveAspectRatio="none"
             y="17" width="100%" height="42">
-            <path d={pathOf(series)} vector-effect="non-scaling-stroke" />
+            <path d={curveOf(series).path} vector-effect="non-scaling-stroke" />
           </svg>,
         ])}
         <span class="scale">{number(most)} {series.unit}</span>
@@ -119,7 +118,7 @@ export class Timeline extends Component<Props, TimelineState> {
 
   private readonly point = (event: PointerEvent) => {
     const area = (event.currentTarget as Element).getBoundingClientRect();
-    this.setState({cursor: Math.min(1, Math.max(0, (event.clientX - area.left) / area.width))});
+    this.setState({cursor: clamp((event.clientX - area.left) / area.width)});
   };
 
   private readonly leave = (event: PointerEvent) => {
@@ -131,7 +130,7 @@ export class Timeline extends Component<Props, TimelineState> {
     const next = {ArrowLeft: cursor - 0.01, ArrowRight: cursor + 0.01, Home: 0, End: 1}[event.key];
     if (next === undefined) return;
     event.preventDefault();
-    this.setState({cursor: Math.min(1, Math.max(0, next))});
+    this.setState({cursor: clamp(next)});
   };
 
   private rangeButton(days: number, text: string) {
@@ -153,7 +152,7 @@ export class Timeline extends Component<Props, TimelineState> {
     const steady = resources.filter((name) => !failed.includes(name));
     const shown = showsAll ? series : series.slice(0, firstPlots);
     const outagesOf = (name: string) => recent.filter(({resource}) => resource === name);
-    const moment = axis.cursor === null ? "" : `${dayOf(axis.cursor)}, ${timeOf(axis.cursor)}`;
+    const moment = axis.cursor === null ? "" : dayAndTimeOf(axis.cursor);
     const values = [...failed.map((name) => `${name} ${outageWords(axis, outagesOf(name))}`),
       ...shown.map((each) => `${each.name} ${valueAt(each, axis.cursor)}`)];
     return (
@@ -166,10 +165,10 @@ export class Timeline extends Component<Props, TimelineState> {
           </div>
         </div>
         <div class="card">
-          <div class="axis-area" role="slider" tabIndex={0} aria-label="Moment" aria-valuemin="0" aria-valuemax="100"
+          <div class="axis-area" role="slider" tabIndex={0} aria-label="Moment" aria-valuemin={0} aria-valuemax={100}
             aria-valuenow={Math.round(100 * (cursor ?? 1))} aria-valuetext={[moment || "now", ...values].join("; ")}
             onPointerDown={this.point} onPointerMove={this.point} onPointerLeave={this.leave} onKeyDown={this.step}
-            onFocus={() => this.setState({cursor: this.state.cursor ?? 1})}
+            onFocus={() => this.setState((state) => ({cursor: state.cursor ?? 1}))}
             onBlur={() => this.setState({cursor: null})}>
             <p class="moment">{moment || (days > 1 ? "Last 7 days" : "Last 24 hours")}</p>
             {failed.map((name) => outageRow(axis, name, outagesOf(name)))}
@@ -183,11 +182,8 @@ export class Timeline extends Component<Props, TimelineState> {
                 <text x={place(axis, ms)} y="12">{label}</text>)}
             </svg>
           </div>
-          {shown.length < series.length && (
-            <button type="button" onClick={() => this.setState({showsAll: true})}>
-              Show all {series.length} plots
-            </button>
-          )}
+          {shown.length < series.length &&
+            <ShowAll count={series.length} of="plots" onClick={() => this.setState({showsAll: true})} />}
         </div>
       </section>
     );

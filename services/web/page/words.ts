@@ -10,6 +10,7 @@ export const zone = clock.resolvedOptions().timeZone;
 export const timeOf = (ms: number) => clock.format(ms);
 export const exactTimeOf = (ms: number) => exactClock.format(ms);
 export const dayOf = (ms: number) => day.format(ms).replace(",", "");
+export const dayAndTimeOf = (ms: number) => `${dayOf(ms)}, ${timeOf(ms)}`;
 
 /** "0.4 s", "12 s", "3 min 5 s", "2 h 10 min", "3 days". */
 export function duration(ms: number): string {
