@@ -176,7 +176,7 @@ class WebTest(unittest.TestCase):
         self.assertRegex(status, r"CapPrm:\s+0+\n")
         self.assertRegex(self.cluster.at("n1", "readlink", f"/proc/{pid}/root").stdout, r"^/proc/\d+/fdinfo$")
 
-    def test_the_worker_of_a_user_does_not_have_the_private_key(self):
+    def test_a_users_worker_lacks_the_private_key(self):
         node = "n2"  # another test replaces the certificate of n1
         traces = traces_of_key(self.cluster.file(node, "var/lib/systole/web.pem"))
         self.cluster.add_user(node, "dora", "-G", "haclient")

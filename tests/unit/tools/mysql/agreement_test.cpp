@@ -123,7 +123,7 @@ TEST(Agreement, of_all_commands_on_nodes_and_resources) {
   }
 }
 
-TEST(Move, that_waits_fails_if_a_service_that_worked_before_is_out) {
+TEST(Move, that_waits_fails_on_a_new_outage) {
   for (const bool address_follows : {true, false}) {
     Shop shop;
     shop.daemon.on_change = [&] {

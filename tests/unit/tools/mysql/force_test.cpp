@@ -125,7 +125,7 @@ TEST(MysqlStatus, without_a_record_promises_nothing_unless_quorum_is_known) {
   EXPECT_EQ(status_without_record("exit 102", "echo false"), 2);
 }
 
-TEST(MysqlStatus, without_a_record_promises_nothing_if_the_cluster_may_be_in_maintenance) {
+TEST(MysqlStatus, without_a_record_promises_nothing_in_possible_maintenance) {
   EXPECT_EQ(status_without_record("echo 1", "exit 105"), 0);  // the property is not set
   EXPECT_EQ(status_without_record("echo 1", "echo true"), 2);
   EXPECT_EQ(status_without_record("echo 1", "exit 102"), 2);
