@@ -26,7 +26,7 @@ struct Situation {
   std::map<std::string, std::string> web = {};  // by node: the value of web_attribute, while the web page is enabled
 };
 
-/// Returns the input of the scheduler, which refers to `now`.
+/// Returns the input of the scheduler. It points into the situation, which must outlive it.
 scheduler::View view_of(const Situation& now);
 
 /// Returns the primary records, as the CIB has them. What the servers report is not in the CIB.

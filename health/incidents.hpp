@@ -11,9 +11,9 @@
 
 namespace systole::health {
 
-/// Returns the entries as people see them: without what was to be expected after a shutdown, what a node says that was
-/// itself lost, restarts that were planned, and retries of a failed start. `why` of `started` is set if the machine was
-/// not shut down before.
+/// Returns the entries that are worth showing. It omits the expected consequences of a shutdown, losses reported by a
+/// node that was itself lost, and retries of a failed start. An entry `started` gets a `why` if the machine had not
+/// been shut down.
 std::vector<wire::ChronicleEntry> noteworthy(const std::vector<wire::ChronicleEntry>& entries);
 
 /// Returns the sentence for an entry of the kind `fenced`.

@@ -197,17 +197,18 @@ void add_unrecorded(const Situation& situation, StatusView& view) {
 /// `endings`: what would stop if its node failed now.
 void count_copies(const Situation& situation, const std::vector<Ending>& endings, StatusView& view) {
   for (const auto& [id, facts] : situation.databases) {
-    const std::string &primary = facts.record.primary, &next = facts.record.in_sync;
+    const std::string &primary = facts.record.primary, &in_sync = facts.record.in_sync;
     const auto reported = facts.notices.find(primary);
     const auto resource = std::ranges::find(view.resources, id, &ResourceView::id);
     if (reported == facts.notices.end() || reported->second.kind != mysql::Notice::Kind::primary ||
         resource == view.resources.end() || resource->promoted_running == 0)
       continue;
     DatabaseView database{.resource = id, .primary = primary, .copies = {primary}, .summary = {}, .risk = {}};
-    const bool has_second = !next.empty() && !mysql::obstacle_to_takeover(facts, id, next);
-    if (has_second) database.copies.push_back(next);
-    // The helper's time is that of the record, which may still name a replica that has just failed.
-    if (const auto metrics = facts.metrics.find(primary); metrics != facts.metrics.end() && has_second == !next.empty())
+    const bool has_second = !in_sync.empty() && !mysql::obstacle_to_takeover(facts, id, in_sync);
+    if (has_second) database.copies.push_back(in_sync);
+    // since_s is when the record last changed. That is not the time to show if its replica has failed since then.
+    const bool record_is_current = has_second || in_sync.empty();
+    if (const auto metrics = facts.metrics.find(primary); metrics != facts.metrics.end() && record_is_current)
       database.since_s = metrics->second.since_s;
     database.summary = fmt::format("{} ({}){}", has_second ? "2 usable copies" : "only 1 usable copy",
                                    join(database.copies, ", "), since_words(database.since_s, situation.now_s));
@@ -216,7 +217,7 @@ void count_copies(const Situation& situation, const std::vector<Ending>& endings
     database.risk = fmt::format("if {} fails now, {}", primary,
                                 !has_second ? "the service stops, and newer writes exist only on its disk"
                                 : stops     ? "the service stops, but no acknowledged write is lost"
-                                            : next + " takes over with every acknowledged write");
+                                            : in_sync + " takes over with every acknowledged write");
     if (has_second && !mysql::uncovered_tables(facts).empty()) database.risk += " (InnoDB tables only)";
     database.versions = mysql::versions_in_words(mysql::releases_of(facts));
     const auto durability = mysql::durability_of(facts);
@@ -490,8 +491,8 @@ void judge_cluster(const Situation& situation, StatusView& view) {
       findings.add({Kind::web_failed, node, "", fmt::format("the web page cannot start on {}: {}", node, value)});
 }
 
-/// Includes those of crm_resource, which have the same ids. Constraints with an end are omitted.
-std::vector<std::string> lasting_moves(const cib::Configuration& configuration) {
+/// Returns a sentence for each constraint that `systole move` or crm_resource has left, unless it expires.
+std::vector<std::string> permanent_moves(const cib::Configuration& configuration) {
   std::vector<std::string> moves;
   for (const cib::Location& each : configuration.locations) {
     const bool prefers = each.id.starts_with("cli-prefer-");
@@ -527,13 +528,15 @@ StatusView make_status(const Situation& situation) {
   const auto maintenance = cib::value_of(situation.configuration.cluster_properties, "maintenance-mode");
   view.maintenance = maintenance && parse_bool(*maintenance).value_or(false);
   view.unsupported = situation.configuration.unsupported;
-  view.moves = lasting_moves(situation.configuration);
+  view.moves = permanent_moves(situation.configuration);
   const bool runs_nothing = cluster.leader.empty() && cluster.lease_ms == 0;
   // In the modes none and fencing, a node has a lease without a leader.
   const bool is_outside = runs_nothing || (cluster.leader.empty() && cluster.configuration == Stamp{});
   if (runs_nothing) forget_own_instances(view);
   for (const std::string& each : cluster.problems) view.findings.add({Kind::manager_problem, "", "", each});
-  if (is_outside && (cluster.quorate || !runs_nothing) && is_just_connected(cluster))
+  // This node is joining, cut off, waiting for the first leader, or a member. Only a member can judge the other nodes.
+  const bool has_quorum_or_lease = cluster.quorate || !runs_nothing;
+  if (is_outside && has_quorum_or_lease && is_just_connected(cluster))
     view.findings.add({Kind::joining, cluster.self, "",
                        fmt::format("{} is joining the cluster, and knows no leader yet", cluster.self)});
   else if (is_outside)
@@ -547,25 +550,26 @@ StatusView make_status(const Situation& situation) {
 }
 
 void judge_database(const std::string& resource, const mysql::DatabaseFacts& facts, Findings& findings) {
-  const std::string &primary = facts.record.primary, &next = facts.record.in_sync;
+  const std::string &primary = facts.record.primary, &in_sync = facts.record.in_sync;
   for (const std::string& each : mysql::warnings_of(facts, resource))
     findings.add({Kind::database_warning, "", resource, fmt::format("{}: {}", resource, each)});
   if (const auto notice = facts.notices.find(primary);
-      notice != facts.notices.end() && notice->second.stalled && !next.empty())
+      notice != facts.notices.end() && notice->second.stalled && !in_sync.empty())
     findings.add({Kind::writes_blocked,
                   primary,
                   resource,
-                  fmt::format("{}: writes wait for {}", resource, next),
+                  fmt::format("{}: writes wait for {}", resource, in_sync),
                   {"this usually ends within seconds; if not, 'systole mysql status' says what to do"},
                   true});
   if (const auto obstacle = mysql::fault_of_primary(facts)) {
-    const bool fails_over = obstacle->heals && !next.empty() && !mysql::obstacle_to_takeover(facts, resource, next);
+    const bool fails_over =
+        obstacle->heals && !in_sync.empty() && !mysql::obstacle_to_takeover(facts, resource, in_sync);
     findings.add(
         {Kind::primary_unusable,
          primary,
          resource,
          fmt::format("{}: {}", resource, obstacle->why),
-         {fails_over ? fmt::format("nothing now: {} takes over within seconds", next) : "", obstacle->advice}});
+         {fails_over ? fmt::format("nothing now: {} takes over within seconds", in_sync) : "", obstacle->advice}});
   }
 }
 

@@ -26,11 +26,11 @@
 namespace systole::controller {
 
 // ---- events, besides those of the replica and of membership, Decided and ChangeChecked
-/// The first event. released: when each node that is not up no longer runs any resources.
+/// The first event.
 struct TermBegins {
   std::set<NodeId> up;
-  std::map<NodeId, Time> released;
-  std::map<NodeId, Time> heard;  // for each node that was ever lost: when its last packet arrived
+  std::map<NodeId, Time> released;  // for each node that is not up: the time after which it runs no resources
+  std::map<NodeId, Time> heard;     // for each node that was ever lost: when its last packet arrived
 };
 /// The list of nodes has changed. released: as for TermBegins.
 struct NodesChanged {
@@ -105,7 +105,8 @@ class Leader {
   void handle_result(Now now, NodeId from, const executor::Report& report);
   /// Lets each node that is shutting down leave if nothing is active on it any longer.
   void let_empty_nodes_go(Now now);
-  /// A witness causes no decision, or it could abort every transition. One that leaves waits for one that is due.
+  /// Lets a witness that is shutting down leave, unless the cluster is still working. A witness never causes a
+  /// decision, because it could then abort every transition.
   void let_witness_go(Now now, NodeId id);
   /// Permits a member to leave.
   void let_go(NodeId id, bool keeps_resources = false);
@@ -128,7 +129,7 @@ class Leader {
   void reschedule(std::string why);
   /// Begins the actions that are ready, and asks for a decision if one is due and possible. Most handlers end with it.
   void proceed(Now now);
-  /// Returns true if every node has reported what runs there, or its lease is over and nothing does.
+  /// Returns true if every node has either reported what runs there, or has lost its lease and so runs nothing.
   bool knows_what_runs(Now now) const;
   /// Returns true if a decision is due and nothing delays it.
   bool may_schedule(Now now) const;

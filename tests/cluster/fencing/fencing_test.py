@@ -65,6 +65,7 @@ class FencingTest(unittest.TestCase):
             self.run_at("n1", f"systole fence add {node} fence_systole_test")
         self.run_at("n1", "systole fence enable")
         self.wait_for_status("n1", "All is well")
+        self.assertRegex(self.run_at("n1", "systole fence test"), "(?s)n1.*n2")
 
     def cut_the_network(self):
         """The fenced node boots while the network is still down, and must not fence the survivor."""
@@ -99,12 +100,19 @@ class FencingTest(unittest.TestCase):
         self.assertRegex(history, "reboot of n1 successful")
         self.redundant()
 
+    def fence_by_hand(self):
+        before = len(self.cluster.switch.cut)
+        self.run_at("n2", "systole fence reboot n1 --yes")
+        self.assertEqual([node for _, node in self.cluster.switch.cut[before:]], ["n1"])
+        self.redundant()
+
     def test_a_cluster_with_fencing(self):
         self.set_up_devices()
         self.cluster.start_writers(writers=2, rate=20)
         self.cut_the_network()
         self.lose_the_primary_with_its_device()
         self.use_stonith_admin()
+        self.fence_by_hand()
         self.run_at("n2", "systole events")
         self.cluster.end_children("writers", seconds=PATIENCE)
         self.assertTrue(self.cluster.acknowledged())
