@@ -10,6 +10,7 @@ import re
 import shutil
 import subprocess
 import sys
+import time
 import urllib.error
 import urllib.request
 
@@ -35,22 +36,27 @@ def alone(folder):
         yield
 
 
-def is_made(to, build):
-    """Returns whether the packages are newer than the build and all sources."""
-    listed = subprocess.run(["git", "ls-files", "-z", "--cached", "--others", "--exclude-standard"], cwd=SOURCES,
-                            capture_output=True, text=True)
-    sums = to / "SHA256SUMS"
-    if listed.returncode != 0 or not sums.exists():
-        return False
-    into = [build / ".ninja_log", *(SOURCES / name for name in listed.stdout.split("\0") if name)]
-    return all(path.lstat().st_mtime < sums.stat().st_mtime for path in into if os.path.lexists(path))
+def fingerprint(build):
+    """Returns a name that changes whenever a source file or a result of the build does."""
+    sources = []
+    for folder, folders, files in os.walk(SOURCES):
+        folders[:] = [name for name in folders if name not in (".git", "__pycache__", "build", "dist")]
+        sources += [os.lstat(os.path.join(folder, name)).st_mtime_ns for name in files]
+    # The third column is when the result was made. Ninja also adds lines if it has nothing to do.
+    results = [int(line.split()[2]) for line in (build / ".ninja_log").read_text().splitlines()[1:]]
+    return f"{max(sources)}-{max(results)}"
 
 
 def make_packages(kind, build):
-    """Makes the packages (kind: deb or rpm) and returns their folder. To save time they are not compressed."""
-    to = build / f"dist-{kind}"
+    """Makes the packages (kind: deb or rpm) and returns their folder. To save time they are not compressed. The folder
+    never changes afterwards, because other tests may be installing from it."""
+    to = build / f"dist-{kind}" / fingerprint(build)
     with alone(build / "dist"):
-        if not is_made(to, build):
+        if not (to / "SHA256SUMS").exists():
+            for old in to.parent.glob("*-*/"):
+                if old.is_dir() and old.stat().st_mtime < time.time() - 6 * 3600:
+                    shutil.rmtree(old)
+            to.mkdir(parents=True, exist_ok=True)
             env = os.environ | {"DEB_BUILD_OPTIONS": "noautodbgsym", "DPKG_DEB_COMPRESSOR_TYPE": "none"}
             subprocess.run([SOURCES / "system/make_packages", kind, build, to], env=env, check=True,
                            stdout=subprocess.DEVNULL)
