@@ -17,7 +17,7 @@ class PowerSwitch(threading.Thread):
         self.rig, self.folder = rig, folder
         self.power_off, self.power_on = power_off, power_on
         self.works, self.cut, self.ended = True, [], threading.Event()
-        self.calls = 0
+        self.calls, self.switching_on = 0, threading.Lock()
 
     def run(self):
         while not self.ended.wait(0.02):
@@ -42,8 +42,9 @@ class PowerSwitch(threading.Thread):
         return 0
 
     def switch_on(self, node):
-        if not self.ended.is_set() and self.rig.pid(node) is None:
-            self.power_on(node)
+        with self.switching_on:
+            if not self.ended.is_set() and self.rig.pid(node) is None:
+                self.power_on(node)
 
     def end(self):
         self.ended.set()

@@ -99,6 +99,7 @@ class FencedNode(Case):
         self.cluster.switch.works = True
         wait_until(self.fenced, PATIENCE, "n2 to be fenced")
         self.change("n1")
+        self.cluster.switch.switch_on("n2")  # after two failed reboots, the fencer only switches a node off
         self.wait_for_status("n2", "confirm-lost")
 
     def test_the_survivors_configuration_stays(self):
