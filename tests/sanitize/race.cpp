@@ -6,4 +6,5 @@ int main() {
   static volatile int shared = 0;
   const std::jthread other([] { shared = 1; });
   shared = 2;
+  return shared == 0 ? 1 : 0;
 }
