@@ -257,9 +257,9 @@ class Cluster(Machines):
             return False
         return all(self.acknowledges(n) == (n == record["s"]) for n in self.others(primary))
 
-    def status(self, node):
+    def status(self, node, seconds=3):
         """Returns the output of `systole status --json`, or None."""
-        done = self.at(node, "timeout", "3", "systole", "status", "--json", check=False)
+        done = self.at(node, "timeout", str(seconds), "systole", "status", "--json", check=False)
         try:
             return json.loads(done.stdout)
         except ValueError:

@@ -5,6 +5,8 @@
 extern "C" const char* __tsan_default_options();  // NOLINT: the sanitizer's name
 
 extern "C" const char* __tsan_default_options() {
-  // A thread may still be running when its program ends.
-  return "log_path=" SYSTOLE_RACE_REPORTS "/race:log_exe_name=1:report_thread_leaks=0:atexit_sleep_ms=0";
+  // A thread may still be running when its program ends. Tests fork while their clients' threads run.
+  return "log_path=" SYSTOLE_RACE_REPORTS
+         "/race:log_exe_name=1:report_thread_leaks=0:atexit_sleep_ms=0"
+         ":die_after_fork=0";
 }

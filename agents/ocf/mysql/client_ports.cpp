@@ -66,11 +66,13 @@ class Checker {
   }
 
   void check_port(const std::string& node, const std::string& host) {
-    const bool open = can_log_in(host, settings_.replication_port);
+    bool open = can_log_in(host, settings_.replication_port, port_timeout);
     const auto known = ports_.find(node);
     if (!open && known == ports_.end()) return;
     // If the port for replicas is silent, too, the server or the network has another problem.
-    if (!open && !can_log_in(host, settings_.extra_port)) return;
+    if (!open && !can_log_in(host, settings_.extra_port, port_timeout)) return;
+    // The server may have been starting, or slow, at the first attempt.
+    if (!open) open = can_log_in(host, settings_.replication_port, 4 * port_timeout);
     if (known != ports_.end() && known->second == open) return;
     ports_[node] = open;
     std::string text;
@@ -79,9 +81,8 @@ class Checker {
       call_.log().info("{}", written.error().what);
   }
 
-  bool can_log_in(const std::string& host, unsigned port) {
-    const auto opened =
-        sql::Connection::open(settings_.peer(host, port), settings_.replication, Deadline::in(port_timeout));
+  bool can_log_in(const std::string& host, unsigned port, Duration timeout) {
+    const auto opened = sql::Connection::open(settings_.peer(host, port), settings_.replication, Deadline::in(timeout));
     return opened || !is_unreachable(opened.error());
   }
 

@@ -1,7 +1,8 @@
 # Systole's agents under another manager: real Pacemaker and Corosync on the rig. Needs root.
 add_test(NAME pacemaker
   COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/pacemaker_test.py ${product})
-add_test(NAME pacemaker_trixie COMMAND ${in_trixie} ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/pacemaker_test.py ${product})
+add_test(NAME pacemaker_trixie COMMAND ${in_trixie} ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/pacemaker_test.py ${product}
+  --prefix test-t-pcmk --logs ${CMAKE_BINARY_DIR}/pacemaker-logs-trixie)
 set_tests_properties(pacemaker pacemaker_trixie PROPERTIES LABELS full TIMEOUT 900 SKIP_RETURN_CODE 77)
 add_test(NAME pacemaker_small_agents
   COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/small_agents_test.py ${product}/lib/ocf/resource.d/systole)

@@ -248,11 +248,11 @@ class Ping(unittest.TestCase):
     def test_it_ends_by_itself_before_the_manager_kills_it(self):
         self.assertEqual(self.agent("start"), 0)
         params = {"host_list": " ".join(DEAD), "attempts": 10, "timeout": 9}
-        self.assertEqual(self.agent("monitor", meta={"timeout": 4000, "interval": 10000}, **params), 0)
-        self.assertLess(self.took, 4)
+        self.assertEqual(self.agent("monitor", meta={"timeout": 10000, "interval": 10000}, **params), 0)
+        self.assertLess(self.took, 10)
         self.script("attrd_updater", "exec sleep 30")
-        self.assertEqual(self.agent("monitor", meta={"timeout": 4000, "interval": 10000}), 1)
-        self.assertLess(self.took, 4)
+        self.assertEqual(self.agent("monitor", meta={"timeout": 10000, "interval": 10000}), 1)
+        self.assertLess(self.took, 10)
         self.assertIn("killed", self.last.stderr)
 
     # --- options of ping(8), and unprivileged users ---

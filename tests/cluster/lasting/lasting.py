@@ -41,10 +41,10 @@ class WithMount(ClusterTest):
         agent = self.machines.stage / "agents/mount"
         agent.write_text(AGENT)
         agent.chmod(0o755)
+        for node in self.rig.nodes():  # the machines outlast a test, and its daemons end without stopping anything
+            self.run_at(node, "sh", "-c", "while umount --recursive /run/www; do :; done")
         self.set_up_cluster({node: [f"10.77.{ring}.{node[1:]}" for ring in (0, 1)] for node in self.rig.nodes()},
                             totem="  keepalive: 300\n  deadtime: 3000\n")
-        for node in self.rig.nodes():
-            self.addCleanup(self.run_at, node, "umount", "--recursive", "/run/www")
         self.create("crm_config", NO_FENCING)
         self.create("resources", GROUP)
         self.owner = self.wait_for_service()

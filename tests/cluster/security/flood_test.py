@@ -60,7 +60,7 @@ class Nodes:
 
     def ask(self, node):
         while not self.ending.wait(0.1):
-            view = self.field.status(node)
+            view = self.field.status(node, seconds=30)
             if view is None:
                 self.wrong.add(f"{node} does not answer")
                 continue

@@ -151,7 +151,6 @@ TEST_F(IpcServerTest, unfinished_requests_of_one_user_take_limited_memory) {
   const std::string head = writer.take(), piece(1 << 20, 'x');
   const std::size_t each = limits::ipc_frame_bytes_max / 4;
   std::vector<Fd> unfinished;
-  int refused = 0;
   for (int connection = 0; connection < 8; ++connection) {
     unfinished.push_back(connect());
     const int fd = unfinished.back().get();
@@ -164,10 +163,13 @@ TEST_F(IpcServerTest, unfinished_requests_of_one_user_take_limited_memory) {
     });
     context.restart();
     context.run_for(std::chrono::milliseconds(50));
-    char answer = 0;
-    if (::recv(fd, &answer, 1, MSG_DONTWAIT) >= 0 || errno != EAGAIN) ++refused;
   }
-  EXPECT_GE(refused, 4) << "the daemon keeps more than one whole frame";
+  // On a slow machine the first connections time out, which makes room for the last ones.
+  const auto closed = std::ranges::count_if(unfinished, [](const Fd& fd) {
+    char answer = 0;
+    return ::recv(fd.get(), &answer, 1, MSG_DONTWAIT) >= 0 || errno != EAGAIN;
+  });
+  EXPECT_GE(closed, 4) << "the daemon keeps more than one whole frame";
   unfinished.clear();
   EXPECT_TRUE(ask(ipc::QueryCluster{})) << "the memory is free again";
 }
