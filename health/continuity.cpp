@@ -359,21 +359,12 @@ scheduler::View view_of(const Situation& now) {
           .epoch_s = now.now_s};
 }
 
-bool is_unrecorded_database(const cib::Configuration& configuration, const std::string& id) {
-  const cib::Primitive* const primitive = cib::find_primitive(configuration, ResourceId{id});
-  if (primitive == nullptr || primitive->provider != "systole" || primitive->type != "mysql") return false;
-  const auto parameter = [&](std::string_view name) { return cib::value_of(primitive->instance, name).value_or(""); };
-  return !mysql::keeps_record(parameter("durability"), parameter("semi_sync"));
-}
-
 std::map<std::string, mysql::DatabaseFacts> recorded_databases(const cib::Configuration& configuration) {
   std::map<std::string, mysql::DatabaseFacts> found;
   for (const cib::AttributeSet& set : configuration.cluster_properties) {
     if (set.id != mysql::record_properties) continue;
     for (const auto& [resource, text] : set.pairs)
-      if (const auto record = mysql::parse_record(text);
-          record && record->exists() && !is_unrecorded_database(configuration, resource))
-        found[resource].record = *record;
+      if (const auto record = mysql::parse_record(text); record && record->exists()) found[resource].record = *record;
   }
   return found;
 }

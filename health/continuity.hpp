@@ -83,7 +83,4 @@ std::string why_not_there(const Situation& now, const cib::Location& location);
 /// lasting ones that would wait. In a cluster with a single server, there is nothing to report.
 std::vector<Ending> without_takeover(const Situation& now);
 
-/// Returns whether the resource is a database that is configured to keep no primary record (durability available).
-bool is_unrecorded_database(const cib::Configuration& configuration, const std::string& id);
-
 }  // namespace systole::health

@@ -84,7 +84,7 @@ bool is_readable(const Seen& seen) {
   mysql::Facts facts{.alive = true, .replication_known = true};
   facts.variables = mysql::Variables{.read_only = true};
   facts.replication = seen.stream->status;
-  return mysql::judge(facts, {.max_slave_lag_s = seen.max_slave_lag_s, .semi_sync = false}).readable;
+  return mysql::judge(facts, {.max_slave_lag_s = seen.max_slave_lag_s}).readable;
 }
 
 Json text_or_null(std::string_view text) {

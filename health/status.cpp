@@ -178,22 +178,6 @@ void judge_promoted(const std::string& id, const mysql::DatabaseFacts& facts, St
                        true});
 }
 
-/// Adds the databases that keep no record, and so promise nothing about acknowledged writes.
-void add_unrecorded(const Situation& situation, StatusView& view) {
-  for (const ResourceView& resource : view.resources) {
-    const auto primary =
-        std::ranges::find(resource.instances, scheduler::to_words(scheduler::Role::promoted), &InstanceView::role);
-    if (primary == resource.instances.end() || !is_unrecorded_database(situation.configuration, resource.id)) continue;
-    view.databases.push_back(
-        {.resource = resource.id,
-         .primary = primary->node,
-         .copies = {primary->node},
-         .summary = "no primary record",
-         .risk = fmt::format("if {} fails now, writes that no replica has received are lost", primary->node),
-         .durability = "available"});
-  }
-}
-
 /// `endings`: what would stop if its node failed now.
 void count_copies(const Situation& situation, const std::vector<Ending>& endings, StatusView& view) {
   for (const auto& [id, facts] : situation.databases) {
@@ -222,8 +206,7 @@ void count_copies(const Situation& situation, const std::vector<Ending>& endings
     database.versions = mysql::versions_in_words(mysql::releases_of(facts));
     const auto durability = mysql::durability_of(facts);
     if (durability) database.durability = to_string(*durability);
-    if (has_second && durability == mysql::Durability::crash_safe)
-      database.risk += "; a cut of all links can lose writes";
+    if (has_second && durability > mysql::Durability::lossless) database.risk += "; a cut of all links can lose writes";
     view.databases.push_back(std::move(database));
   }
 }
@@ -237,7 +220,6 @@ std::vector<Ending> judge_continuity(const Situation& situation, StatusView& vie
   }
   std::vector<Ending> endings = without_takeover(situation);
   count_copies(situation, endings, view);
-  add_unrecorded(situation, view);
   for (const Ending& ending : endings) {
     if (ending.nodes_missing && view.findings.has(Health::no_redundancy))
       continue;  // the offline nodes are listed already

@@ -1,3 +1,3 @@
-foreach(folder sql binlog failover server record replication data_comparison copy)
+foreach(folder sql binlog failover controller server record replication data_comparison copy)
   add_subdirectory(${folder})
 endforeach()

@@ -39,10 +39,8 @@ std::string words_of(const Error& error, const mysql::Settings& settings, Durati
   return "the server closed the connection or sent an invalid answer; see the endpoint's log";
 }
 
-/// Reads no primary record if the present `durability` keeps none, because there may be an outdated one.
 void read_record(const Parameters& parameters, const agents::Paths& paths, Seen& seen) {
   seen.helper = mysql::read_helper_state(paths, parameters.resource);
-  if (!parameters.settings.keeps_record()) return;
   if (const auto own = mysql::OwnCopy(paths, parameters.resource).read()) seen.record = *own;
   if (seen.helper) seen.record = mysql::newer(seen.record, seen.helper->record);
 }
@@ -80,7 +78,7 @@ auto essence_of(const Parameters& parameters) {
   const mysql::Settings& settings = parameters.settings;
   return std::tuple(parameters.node, parameters.resource, settings.socket, settings.control.user,
                     settings.control.password, settings.replication.user, settings.replication.password,
-                    settings.credentials_fault, settings.max_slave_lag_s, settings.keeps_record());
+                    settings.credentials_fault, settings.max_slave_lag_s);
 }
 
 Environment call_environment(const Chosen& chosen) {
@@ -146,7 +144,7 @@ Seen NodeSampler::sample() {
 
 Result<void> NodeSampler::ask(const mysql::Settings& settings, Seen& seen, Deadline deadline) {
   if (!server_) {
-    auto opened = mysql::Server::connect(settings, deadline);
+    auto opened = mysql::LocalServer::connect(settings, deadline);
     if (!opened) return opened.error();
     server_.emplace(std::move(*opened));
   }

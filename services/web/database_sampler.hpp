@@ -95,7 +95,7 @@ class NodeSampler {
   ParameterKeeper& keeper_;
   const Duration timeout_;
   std::shared_ptr<const Parameters> parameters_;
-  std::optional<mysql::Server> server_;
+  std::optional<mysql::LocalServer> server_;
   std::string progress_;  // of the receiver, to see whether it still receives
   Time progressed_{};
   BeatWatch beat_;

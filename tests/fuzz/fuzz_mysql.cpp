@@ -4,7 +4,6 @@
 #include <span>
 #include <sstream>
 
-#include "agents/mysql/binlog/coordinates.hpp"
 #include "agents/mysql/binlog/errant.hpp"
 #include "agents/mysql/binlog/gtid_set.hpp"
 #include "agents/mysql/binlog/receipt.hpp"
@@ -136,10 +135,6 @@ void check_positions(const std::string& text) {
   if (one && other) {
     ensure(one->with(*other).contains(*other) && one->without(*other).with(*other) == one->with(*other));
     ensure(one->contains(*other) == other->without(*one).empty());
-  }
-  if (const auto takeover = parse_takeover(text)) {
-    const auto again = parse_takeover(to_text(*takeover));
-    ensure(again && again->own == takeover->own && again->former == takeover->former);
   }
   if (const auto dialect = Dialect::of(text)) ensure(!(*dialect)[Phrase::show_replication].empty());
   static_cast<void>(Dialect::of_program(text));

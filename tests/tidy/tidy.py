@@ -18,8 +18,8 @@ LAYERS = [("cmake", "common", "cib"), ("crmd", "guardian", "agents"), ("health",
 # These folders do no I/O, and include only each other.
 PURE = ("common/base", "common/bzip2", "common/pattern", "common/wire", "cib/model", "cib/xml", "crmd/attributes",
         "crmd/chronicle", "crmd/controller", "crmd/executor", "crmd/fencer", "crmd/membership", "crmd/replica",
-        "crmd/scheduler", "guardian/core", "agents/mysql/binlog", "agents/mysql/data_comparison",
-        "agents/mysql/failover", "health", "compat/pacemaker/protocol")
+        "crmd/scheduler", "guardian/core", "agents/mysql/binlog", "agents/mysql/controller",
+        "agents/mysql/data_comparison", "agents/mysql/failover", "health", "compat/pacemaker/protocol")
 # Headers of other folders from which `health` takes only types and formatting.
 VALUE_HEADERS = ("common/client/json.hpp", "common/os/local_time.hpp", "common/config/cluster_conf.hpp",
                  "agents/mysql/record/helper_state.hpp")

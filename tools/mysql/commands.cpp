@@ -11,9 +11,11 @@
 #include "agents/kit/logging.hpp"
 #include "agents/kit/values.hpp"
 #include "agents/mysql/binlog/receipt.hpp"
+#include "agents/mysql/controller/records.hpp"
 #include "agents/mysql/failover/facts.hpp"
+#include "agents/mysql/record/cluster_manager.hpp"
 #include "agents/mysql/record/helper_state.hpp"
-#include "agents/mysql/record/shared_record.hpp"
+#include "agents/mysql/record/own_copy.hpp"
 #include "cib/xml/cib_xml.hpp"
 #include "common/base/result.hpp"
 #include "common/base/text.hpp"
@@ -33,62 +35,12 @@
 namespace systole::tools {
 namespace {
 
-// `systole mysql status` for a database with durability available. It has neither a primary record nor helpers, so all
-// that is known about it is what its monitors publish for the cluster manager.
-
 /// Returns the ids of all resources of ocf:systole:mysql in clones.
 Result<std::vector<std::string>> configured_databases() {
   const auto found = query_cib("//resources/*/primitive[@provider='systole'][@type='mysql'][not(parent::group)]");
   if (found) return cib::select(*found, "//primitive", "id");
   if (found.error().code == Errc::not_found) return std::vector<std::string>{};
   return found.error();
-}
-
-/// Shows the status and returns its exit code: 0 with a primary and a replica that follows it, 1 with a primary alone,
-/// and otherwise 2. Returns nullopt unless the resource is configured to keep no record.
-std::optional<int> show_unrecorded(ToolContext& here, const std::string& resource, const Environment& env) {
-  const auto id = xpath_literal(resource);
-  if (!id) return std::nullopt;
-  const auto xml = query_cib(fmt::format("//primitive[@id={}]/instance_attributes", *id));
-  if (!xml) return std::nullopt;  // the usual status says what is unknown
-  const auto parameter = [&](std::string_view name, const std::string& otherwise = "") {
-    return cib::select_first(*xml, fmt::format("//nvpair[@name='{}']", name), "value").value_or(otherwise);
-  };
-  if (mysql::keeps_record(parameter("durability"), parameter("semi_sync"))) return std::nullopt;
-
-  const agents::Attributes attributes(env);
-  const auto scores = attributes.everywhere("master-" + resource, boot_time() + tool_timeout);
-  const auto readable = attributes.everywhere(parameter("reader_attribute", "readable"), boot_time() + tool_timeout);
-  here.out += fmt::format("Database {}\n\n  {:<12} available: there is no primary record\n", resource, "durability");
-  const auto maintenance = is_in_maintenance(env, boot_time() + tool_timeout);
-  if (maintenance && *maintenance) {
-    here.out += "\nUNKNOWN: no monitor runs while the cluster is in maintenance.\n";
-    return 2;
-  }
-  if (const auto cut_off = read_cut_off(here); !maintenance || !scores || !readable || !cut_off || *cut_off) {
-    here.out += "\nUNKNOWN: no monitor has reported a server, or the cluster does not answer. See 'systole status'.\n";
-    return 2;
-  }
-  std::vector<std::string> primaries, replicas;
-  for (const auto& [node, value] : *readable) {
-    const bool leads = scores->contains(node) && parse_int<int>(scores->at(node)) == mysql::score_promoted;
-    if (value == "1") (leads ? primaries : replicas).push_back(node);
-    here.out += fmt::format("  {:<12} {}\n", node,
-                            value != "1" ? "not readable"
-                            : leads      ? "primary"
-                                         : "replica, replication runs");
-  }
-  if (primaries.empty()) {
-    here.out += "\nNO PRIMARY: 'systole status' says why.\n";
-    return 2;
-  }
-  here.out +=
-      replicas.empty()
-          ? fmt::format("\nONLY ONE COPY: new writes are stored only on {}.\n", primaries.front())
-          : fmt::format(
-                "\nWrites on {0} are replicated to {1}. If {0} fails, those that no replica has received are lost.\n",
-                primaries.front(), join(replicas, " and "));
-  return replicas.empty() ? 1 : 0;
 }
 
 // `systole mysql receipts` lists errant transactions that were removed from this node's databases, so that they could
@@ -276,7 +228,7 @@ MysqlView with_evidence(MysqlView view, Environment env, Log& log) {
   const agents::Paths paths = agents::paths_from(env);
   if (crmd_answers()) env["SYSTOLE_RUNDIR"] = paths.rundir;  // as crmd sets it for its agents
   view.cluster =
-      mysql::check_cluster(mysql::SharedRecord(env, log, view.resource), mysql::OwnCopy(paths, view.resource),
+      mysql::check_cluster(mysql::ClusterManager(env, log, view.resource), mysql::OwnCopy(paths, view.resource),
                            boot_time() + tool_timeout, mysql::Asker::command);
   return view;
 }
@@ -377,17 +329,17 @@ Result<bool> is_in_maintenance(const Environment& env, Time deadline) {
 
 MysqlView check_database(const std::string& resource, const Environment& env, Log& log) {
   const agents::Paths paths = agents::paths_from(env);
-  const mysql::SharedRecord shared(env, log, resource);
+  const mysql::ClusterManager shared(env, log, resource);
   const mysql::OwnCopy own(paths, resource);
   const Time deadline = boot_time() + tool_timeout;
   MysqlView view{.resource = resource, .self = agents::Attributes(env).local_node(deadline)};
-  const auto record = shared.read(deadline);
+  const auto record = shared.record(deadline);
   const auto copy = own.read();
   if (record) view.shared = *record;
   if (copy) view.own = *copy;
   if (!copy) view.unknown = copy.error();
   view.record = view.shared ? mysql::newer(*view.shared, view.own) : view.own;
-  if (const auto facts = shared.facts(view.record, deadline)) {
+  if (const auto facts = mysql::facts_with(shared, view.record, deadline)) {
     view.notices = facts->notices;
     view.faults = facts->faults;
   } else {
@@ -434,7 +386,7 @@ std::string mysql_status_text(const MysqlView& view) {
     text += fmt::format("  {:<12} {}\n", "version", versions);
   if (const auto durability = mysql::durability_of(facts_of(view)))
     text += fmt::format("  {:<12} {}{}\n", "durability", to_string(*durability),
-                        durability == mysql::Durability::crash_safe ? ": a cut of all links can lose writes" : "");
+                        durability > mysql::Durability::lossless ? ": a cut of all links can lose writes" : "");
   if (view.helper && !view.helper->since.empty()) {  // otherwise the helper has just started
     text += fmt::format("  {:<12} {} since {}\n", "here", words_for(view.helper->state), view.helper->since);
     if (!view.helper->undone.empty()) text += fmt::format("  {:<12} {}\n", "", view.helper->undone);
@@ -587,8 +539,6 @@ int mysql_command(ToolContext& here, const CLI::App& verb, const MysqlOptions& o
   }
   const auto resource = resource_of(options);
   if (!resource) return fail(here, mysql_tool, resource.error());
-  if (name == "status")
-    if (const auto code = show_unrecorded(here, *resource, env)) return *code;
   Log log;
   agents::open_log(log, env, "mysql", {.stderr_is_terminal = false});
   const auto read_view = [&] {

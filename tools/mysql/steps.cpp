@@ -11,8 +11,8 @@
 
 #include "agents/kit/attributes.hpp"
 #include "agents/kit/values.hpp"
+#include "agents/mysql/record/cluster_manager.hpp"
 #include "agents/mysql/record/helper_state.hpp"
-#include "agents/mysql/record/shared_record.hpp"
 #include "agents/mysql/server/credentials.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/mysql/server/options.hpp"
@@ -179,7 +179,7 @@ Result<void> forget_in_cluster(const std::string& resource, const std::string& n
   const Environment env = process_environment();  // the others refer to it
   const agents::Attributes attributes(env);
   Log log;
-  const mysql::SharedRecord shared(env, log, resource);
+  const mysql::ClusterManager shared(env, log, resource);
   const Time deadline = boot_time() + tool_timeout;
   const auto notices = shared.notices(deadline);
   if (!notices) return notices.error();
@@ -187,7 +187,7 @@ Result<void> forget_in_cluster(const std::string& resource, const std::string& n
     for (const std::string& name :
          {mysql::notice_attribute(resource), mysql::fault_attribute(resource), "master-" + resource})
       if (const auto gone = attributes.delete_transient(name, each, deadline); !gone) return gone;
-  const auto record = shared.read(deadline);
+  const auto record = shared.record(deadline);
   if (!record) return record.error();
   return record->primary == node ? shared.remove(deadline) : Result<void>();
 }

@@ -14,7 +14,7 @@
 #include <string>
 #include <string_view>
 
-#include "agents/mysql/binlog/coordinates.hpp"
+#include "agents/mysql/failover/facts.hpp"
 #include "agents/mysql/server/settings.hpp"
 #include "common/net/tls_channel.hpp"
 #include "common/os/child.hpp"

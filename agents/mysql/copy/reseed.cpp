@@ -37,7 +37,7 @@ bool is_within(const std::string& folder, const std::string& datadir) {
 
 /// Saves what this database has and the primary does not have in receipts, then sets the mark that says so.
 Result<void> Reseed::keep_surplus(const PeerHistory& peer, Deadline deadline) const {
-  auto server = Server::connect(settings_, deadline.within(settings_.sql_timeout));
+  auto server = LocalServer::connect(settings_, deadline.within(settings_.sql_timeout));
   if (!server) return server.error();
   const auto logs = map_binary_logs(*server, settings_, deadline);
   if (!logs) return logs.error();
@@ -90,7 +90,7 @@ Result<void> Reseed::make_ready(const GtidList& position, bool disposable, Deadl
 
 /// Reads the server's series, and checks that all of its data is in the datadir, because a copy replaces only that.
 Result<void> Reseed::check_server(Deadline deadline) {
-  auto server = Server::connect(settings_, deadline.within(settings_.sql_timeout));
+  auto server = LocalServer::connect(settings_, deadline.within(settings_.sql_timeout));
   if (!server) return server.error();
   const auto reported = server->ask(
       "SELECT COALESCE(@@global.innodb_data_home_dir, '') AS innodb_data_home_dir, "
@@ -131,7 +131,7 @@ Result<void> Reseed::run(Deadline deadline, bool disposable) {
 
 Result<void> answer_copy_request(const Settings& settings, const CopyRequest& request, const std::string& scratch,
                                  const std::function<Result<void>(const std::string&)>& publish, Log& log) {
-  auto server = Server::connect(settings, Deadline::in(settings.sql_timeout));
+  auto server = LocalServer::connect(settings, Deadline::in(settings.sql_timeout));
   if (!server) return server.error();
   const auto version = running_version(server->connection(), Deadline::in(settings.sql_timeout));
   if (!version) return version.error();
@@ -149,7 +149,7 @@ Result<void> answer_copy_request(const Settings& settings, const CopyRequest& re
     const Deadline deadline = Deadline::in(settings.sql_timeout);
     auto seen = server ? guard.read(*server, deadline) : server.error();
     if (!seen) {
-      server = Server::connect(settings, deadline);
+      server = LocalServer::connect(settings, deadline);
       return;
     }
     for (Session& session : seen->all)

@@ -3,13 +3,20 @@
 // so that no decision depends on a later answer. Values that could not be read are absent.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
-#include "agents/mysql/binlog/coordinates.hpp"
 #include "agents/mysql/binlog/gtid.hpp"
 #include "agents/mysql/binlog/gtid_set.hpp"
 
 namespace systole::mysql {
+
+/// A position in the binary log of one server.
+struct Coordinates {
+  std::string file = {};  // such as name.000123
+  std::uint64_t position = 0;
+  bool operator==(const Coordinates&) const = default;
+};
 
 enum class IoThread { stopped, connecting, running };
 
@@ -37,15 +44,12 @@ struct Variables {
   bool log_bin = false;
   std::uint32_t server_id = 0;
   GtidList binlog_position = {}, binlog_state = {},
-           replicated = {};       // gtid_binlog_pos, gtid_binlog_state, gtid_slave_pos
-  bool semi_sync_source = false;  // rpl_semi_sync_master_enabled
-  unsigned dump_threads = 0;      // connected replicas
-  bool events = false;            // event_scheduler; MariaDB only
+           replicated = {};   // gtid_binlog_pos, gtid_binlog_state, gtid_slave_pos
+  bool logs_updates = true;   // log_slave_updates; MariaDB only
+  unsigned dump_threads = 0;  // connected replicas
+  bool events = false;        // event_scheduler; MariaDB only
   std::string relay_log_index = {};
-  // MySQL only.
-  bool has_gtids = true;               // gtid_mode is ON; always true for MariaDB
-  bool has_semi_sync = true;           // the plugin is loaded; always true for MariaDB
-  GtidSet executed = {}, purged = {};  // gtid_executed, gtid_purged
+  GtidSet executed = {};  // gtid_executed; MySQL only
 
   /// Everything that this server has applied.
   GtidList applied() const { return merged(replicated, binlog_position); }
@@ -65,21 +69,18 @@ struct Facts {
   std::optional<Variables> variables = {};
   bool replication_known = false;               // its status could be read
   std::optional<Replication> replication = {};  // nullopt: not configured, or unknown
-  bool must_follow = false;                     // started as a replica, and has not caught up with a primary since
   std::string why_incomplete = {};  // why this is not a complete copy of the primary (IncompleteMark); "": it is
-  std::string primary_host = {};    // the primary's address from the last notification or start; "": unknown
+  std::string primary = {}, primary_host = {};  // the node to follow, and its address; "": unknown
   unsigned primary_port = 0;
 };
 
-// All promotion scores of a database. judge() computes a node's score where the nodes compare their histories, and
-// promotion_score() where a primary record exists. The cluster promotes the node with the highest score; without a
-// score, a node is not promoted.
+// All promotion scores of a database, see promotion_score(). The cluster promotes the node with the highest one.
 
 inline constexpr int score_promoted = 1000;
 inline constexpr int score_preferred = 500;  // has received more than the node that was about to be promoted
 inline constexpr int score_replica = 100;
-inline constexpr int score_unrelated = 10;  // follows no server: a new or cold-started cluster, or a former primary
-inline constexpr int score_lagging = 5;  // only if no other node is better: nothing is lost, but catching up takes long
+inline constexpr int score_unrelated = 10;      // there is no record yet
+inline constexpr int score_lagging = 5;         // only if no other node is better
 inline constexpr int score_never = -1'000'000;  // -INFINITY: not promoted, whatever constraints say
 
 }  // namespace systole::mysql

@@ -13,28 +13,20 @@ constexpr int success = 0, generic = 1, installed = 5, not_running = 7, running_
 constexpr unsigned er_access_denied = 1045;
 constexpr unsigned er_master_fatal = 1236, er_server_source_fatal = 13114;
 
-Verdict judge_promoted(const Facts& facts, const Limits& limits) {
-  Verdict verdict{.code = running_promoted, .reason = {}, .score = score_promoted, .readable = true};
-  const Variables& variables = *facts.variables;
-  if (limits.semi_sync && variables.has_semi_sync && !variables.semi_sync_source && variables.dump_threads > 0)
-    verdict.repair = Repair::enable_semi_sync;
-  return verdict;
-}
-
 bool wrong_primary(const Facts& facts, const Replication& replication) {
   if (facts.primary_host.empty()) return false;
   return replication.host != facts.primary_host || replication.port != facts.primary_port;
 }
 
-Repair repair_of(const Facts& facts, const Replication& replication, const Limits& limits) {
+Repair repair_of(const Facts& facts, const Replication& replication) {
   if (wrong_primary(facts, replication)) return Repair::follow;
   // The password of the replication account was changed, but the receiver still uses the old one.
   const bool denied = replication.io != IoThread::running && replication.io_errno == er_access_denied;
-  if ((denied || (replication.delays && limits.no_delay)) && !facts.primary_host.empty()) return Repair::follow;
+  if ((denied || replication.delays) && !facts.primary_host.empty()) return Repair::follow;
   const bool io_stopped = replication.io == IoThread::stopped;
-  // Replication must be set up again if it uses another kind of position than configured, or if both threads are
+  // Replication must be set up again if it does not use GTIDs, or if both threads are
   // stopped: a plain start would continue at a wrong position, or delete what was received.
-  if (replication.by_gtid == limits.by_file || (io_stopped && !replication.sql_running))
+  if (!replication.by_gtid || (io_stopped && !replication.sql_running))
     return facts.primary_host.empty() ? Repair::none : Repair::follow;
   if (io_stopped) return Repair::start_io;
   if (!replication.sql_running) return Repair::start_sql;
@@ -68,23 +60,23 @@ Verdict judge_replica(const Facts& facts, const Replication& replication, const 
             .may_have_diverged = true};
   if (std::string why = limits.evict_outdated ? reason_to_evict(replication, limits) : ""; !why.empty())
     return {.code = installed, .reason = std::move(why)};
-  Verdict verdict{.code = success, .reason = {}, .score = score_replica, .readable = true};
+  Verdict verdict{.code = success};
   if (replication.sql_errno != 0) {
     verdict.reason = fmt::format("replication stopped with error {}: {}", replication.sql_errno, replication.sql_error);
-    verdict.score.reset();
-    verdict.readable = false;
     // There may be errant transactions, so the primary must be asked. Each worker of a parallel applier reports a GTID
     // that is used twice (error 1950) in other words, and errant rows make later changes fail, too.
     verdict.may_have_diverged = true;
     return verdict;  // starting it again would fail at the same transaction
   }
-  verdict.repair = repair_of(facts, replication, limits);
+  verdict.repair = repair_of(facts, replication);
   const bool flows = replication.io == IoThread::running && replication.sql_running;
+  // Its binary log would not show that it has a barrier, and could not serve another replica after a promotion.
+  if (limits.may_restart && flows && replication.by_gtid && !facts.variables->logs_updates)
+    return {.code = generic, .reason = "the replica must be restarted once: it was started without log_slave_updates"};
   const bool late = replication.behind_s && *replication.behind_s > limits.max_slave_lag_s;
   if (late) {
     verdict.reason = fmt::format("{} s behind the primary, more than max_slave_lag={}", *replication.behind_s,
                                  limits.max_slave_lag_s);
-    verdict.score = score_lagging;
   } else if (!flows && replication.io_errno != 0) {
     verdict.reason = fmt::format("no connection to the primary {}: error {}: {}", replication.host,
                                  replication.io_errno, replication.io_error);
@@ -111,24 +103,12 @@ Verdict judge(const Facts& facts, const Limits& limits) {
   if (!facts.variables)
     return {.code = generic,
             .reason = fmt::format("the server's process is running but does not answer: {}", facts.silence)};
-  if (!facts.variables->read_only) return judge_promoted(facts, limits);
+  if (!facts.variables->read_only) return {.code = running_promoted, .readable = true};
   if (!facts.replication_known)
     return {.code = generic, .reason = fmt::format("cannot read the replication status: {}", facts.silence)};
 
-  Verdict verdict;
-  if (facts.replication) {
-    verdict = judge_replica(facts, *facts.replication, limits);
-  } else {
-    verdict = {.code = success, .reason = {}, .score = score_unrelated};
-    if (!facts.primary_host.empty()) verdict.repair = Repair::follow;
-    // Another server was the last primary, and without GTIDs it is unknown how much of its data is here.
-    if (limits.by_file && !facts.primary_host.empty()) verdict.score.reset();
-  }
-  if (facts.must_follow) {
-    verdict.score.reset();
-    if (verdict.reason.empty()) verdict.reason = "has not caught up with the primary since it was started as a replica";
-  }
-  return verdict;
+  if (facts.replication) return judge_replica(facts, *facts.replication, limits);
+  return {.code = success, .repair = facts.primary_host.empty() ? Repair::none : Repair::follow};
 }
 
 }  // namespace systole::mysql

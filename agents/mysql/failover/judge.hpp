@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Derives the result of a monitor from Facts: exit code, reason, promotion score, reader attribute, and what to repair.
+// Derives the result of a monitor from Facts: exit code, reason, reader attribute, and what to repair.
 // The tables in tests/unit/agents/mysql cover every line.
 //
 // Two rules are the most important. An instance counts as promoted (exit code 8) only if the server itself has reported
@@ -7,7 +7,6 @@
 // has lost its primary is healthy, because it is the one that takes over.
 #pragma once
 
-#include <optional>
 #include <string>
 
 #include "agents/mysql/failover/facts.hpp"
@@ -18,25 +17,21 @@ enum class Repair {
   none,
   start_io,   // only the receiver is stopped: starting it keeps the relay log
   start_sql,  // only the applier is stopped, without an error
-  follow,     // not configured, both threads stopped, or the wrong primary: set up replication again
-  enable_semi_sync,
+  follow,     // not configured, both threads stopped, no GTIDs, or the wrong primary: set up replication again
 };
 
 struct Verdict {
-  int code = 0;                   // OCF exit code
-  std::string reason = {};        // the exit reason if the code is not 0, 7 or 8; else a note, or ""
-  std::optional<int> score = {};  // promotion score; nullopt: none, must not be promoted
-  bool readable = false;          // value of the reader attribute
+  int code = 0;             // OCF exit code
+  std::string reason = {};  // the exit reason if the code is not 0, 7 or 8; else a note, or ""
+  bool readable = false;    // value of the reader attribute
   Repair repair = Repair::none;
   bool may_have_diverged = false;  // replication reports errant transactions, or may have stopped because of them
 };
 
 struct Limits {
   long max_slave_lag_s = 3600;
-  bool semi_sync = true;
-  bool by_file = false;         // replication should use file and position
   bool evict_outdated = false;  // a replica behind max_slave_lag_s, or stopped by an error, gets exit code 5
-  bool no_delay = false;        // MASTER_DELAY must be removed
+  bool may_restart = false;     // a replica whose server needs other options fails, so that it is started again
 };
 
 Verdict judge(const Facts& facts, const Limits& limits);

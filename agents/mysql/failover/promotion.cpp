@@ -20,7 +20,7 @@ Evidence evidence(const PromotionFacts& promotion_facts) {
   if (other.fenced) return Evidence::fenced;
   if (promotion_facts.operator_confirmed) return Evidence::operator_confirmed;
   const bool silent = other.seen && !other.member;
-  if (promotion_facts.durability == Durability::crash_safe && silent) return Evidence::silence;
+  if (promotion_facts.durability != Durability::lossless && silent) return Evidence::silence;
   return Evidence::none;
 }
 
@@ -144,6 +144,8 @@ std::string_view to_string(Evidence evidence) {
       return "an administrator confirmed it";
     case Evidence::silence:
       return "the other node is silent (crash-safe)";
+    case Evidence::timeout:
+      return "commits have waited for ack_timeout (durability available)";
   }
   return "";
 }
@@ -228,8 +230,8 @@ Evidence may_release(const PromotionFacts& promotion_facts) {
   // has to give up its place itself.
   PromotionFacts without = promotion_facts;
   without.other.member = false;
-  if (promotion_facts.other.member && !promotion_facts.majority) return Evidence::none;
-  return evidence(without);
+  const Evidence by = promotion_facts.other.member && !promotion_facts.majority ? Evidence::none : evidence(without);
+  return by == Evidence::none && promotion_facts.durability == Durability::available ? Evidence::timeout : by;
 }
 
 bool is_eligible(const PromotionFacts& promotion_facts) {

@@ -19,7 +19,7 @@ namespace systole::mysql {
 enum class Durability {
   lossless,    // no acknowledged write is ever lost: without evidence the cluster waits
   crash_safe,  // like lossless, but the silence of a former member is evidence: if all links fail, writes can be lost
-  available,   // the primary waits at most semi_sync_timeout for a replica, and there is no record
+  available,   // like crash_safe, but the primary continues after ack_timeout without any evidence
 };
 std::optional<Durability> parse_durability(std::string_view word);
 std::string_view to_string(Durability durability);
@@ -39,7 +39,8 @@ enum class Evidence {
   majority,       // a change of the record is valid only if a majority of three or more voters has stored it
   fenced,         // the other node was confirmed fenced, and this node has been up since the record was written
   operator_confirmed,  // the operator has confirmed it
-  silence,             // crash_safe only: the other node was a member since this node was started, but no longer is
+  silence,             // not lossless: the other node was a member since this node was started, but no longer is
+  timeout,             // available only, and only to continue without a replica: commits have waited for ack_timeout
 };
 std::string_view to_string(Evidence evidence);
 
@@ -116,8 +117,8 @@ bool is_eligible(const PromotionFacts& promotion_facts);
 /// Returns nullopt if this node gets no score.
 std::optional<int> promotion_score(const PromotionFacts& promotion_facts);
 
-// Decides by the servers' histories whether this replica may become the primary, if there is no primary record; if
-// there is one, promotion.hpp decides. Among several live replicas, only the one that *received* most may: otherwise
+// Decides by the servers' histories whether this replica may become the primary, where the primary record does not
+// decide. Among several live replicas, only the one that *received* most may: otherwise
 // the others would have transactions that the new primary lacks. Before a promotion every live instance publishes its
 // history, and the candidate compares them. If two histories contradict each other, no node is promoted, and an
 // administrator must decide.

@@ -420,6 +420,7 @@ void SyncCoordinator::agree_on_record(Effects& out) {
     own_ = *cluster_.shared;
     out.push_back(KeepOwn{own_});
   } else {
+    probe("own copy written to the cluster");
     write(own_, true, out);  // this copy is newer: a write was never confirmed, or an older CIB was restored
   }
 }

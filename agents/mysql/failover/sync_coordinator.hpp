@@ -208,7 +208,7 @@ struct Publish {
   Notice notice;
 };
 struct Say {
-  enum class Level { notice, warning, error } level = Level::notice;
+  enum class Level { info, notice, warning, error } level = Level::notice;
   std::string text;
 };
 using SyncEffect =

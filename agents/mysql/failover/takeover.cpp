@@ -372,10 +372,6 @@ std::optional<Obstacle> fault_of_primary(const DatabaseFacts& facts) {
   return std::nullopt;
 }
 
-bool keeps_record(std::string_view durability, std::string_view semi_sync) {
-  return parse_durability(trim(durability)) != Durability::available && parse_bool(trim(semi_sync)).value_or(true);
-}
-
 std::string metrics_attribute(std::string_view resource) {
   return fmt::format("{}-figures", resource);
 }

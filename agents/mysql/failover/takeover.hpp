@@ -111,7 +111,4 @@ std::vector<std::string> uncompared_tables(const DatabaseFacts& facts);
 /// Returns why the primary cannot do its work now, although it runs; nullopt if it can.
 std::optional<Obstacle> fault_of_primary(const DatabaseFacts& facts);
 
-/// Returns whether a promotable resource with these parameters keeps a primary record. "" is a parameter's default.
-bool keeps_record(std::string_view durability, std::string_view semi_sync);
-
 }  // namespace systole::mysql

@@ -34,13 +34,13 @@ std::vector<EventState> states_in(const sql::Table& answer) {
   return all;
 }
 
-std::string is_event(Server& server, const EventState& event) {
+std::string is_event(LocalServer& server, const EventState& event) {
   return fmt::format("db = {} AND name = {}", server.quoted(event.schema), server.quoted(event.name));
 }
 
 /// Changes the status on this server only. ALTER EVENT also overwrites the event's version and character sets, so they
 /// are set back. `row` is the event's in `events`.
-Result<void> restore_event(Server& server, const EventState& wanted, const sql::Table& events, std::size_t row,
+Result<void> restore_event(LocalServer& server, const EventState& wanted, const sql::Table& events, std::size_t row,
                            Deadline deadline) {
   const auto before = [&](std::string_view column) { return server.quoted(events.text(row, column)); };
   const auto altered = server.run(
@@ -61,7 +61,7 @@ Result<void> restore_event(Server& server, const EventState& wanted, const sql::
       deadline);
 }
 
-Result<void> write_notes(Server& server, const EventPlan& plan, bool has_table, Deadline deadline) {
+Result<void> write_notes(LocalServer& server, const EventPlan& plan, bool has_table, Deadline deadline) {
   if (plan.note.empty() && plan.forget.empty()) return {};
   std::vector<std::string> statements;
   if (!has_table)
@@ -88,7 +88,7 @@ bool wants_events(const std::vector<std::string>& options) {
   return is_switched_on(options, "event-scheduler");
 }
 
-Result<std::string> events_digest(Server& server, Deadline deadline) {
+Result<std::string> events_digest(LocalServer& server, Deadline deadline) {
   const auto digest = server.ask(
       "SET STATEMENT lock_wait_timeout=0 FOR SELECT SUM(CRC32(CONCAT_WS(',', EVENT_SCHEMA, EVENT_NAME, STATUS, "
       "LAST_ALTERED, ORIGINATOR))) FROM information_schema.EVENTS",
@@ -100,7 +100,7 @@ Result<std::string> events_digest(Server& server, Deadline deadline) {
 Result<KeptEvents> keep_event_states(const Settings& settings, Deadline deadline) {
   // An older connection would have the server_id from before the promotion, and its statements would count as
   // replicated.
-  auto server = Server::connect(settings, deadline);
+  auto server = LocalServer::connect(settings, deadline);
   if (!server) return server.error();
   const auto ready = server->run(
       "SET NAMES utf8mb4, SESSION time_zone='+00:00', SESSION lock_wait_timeout=0, SESSION innodb_lock_wait_timeout=0",
@@ -145,8 +145,7 @@ Result<KeptEvents> keep_event_states(const Settings& settings, Deadline deadline
   return kept;
 }
 
-void keep_event_states(Server& server, const Settings& settings, Deadline deadline, Log& log) {
-  if (server.dialect().is_mysql()) return;
+void keep_event_states(LocalServer& server, const Settings& settings, Deadline deadline, Log& log) {
   if (const auto digest = events_digest(server, deadline); digest && digest->empty()) return;
   const auto kept = keep_event_states(settings, deadline);
   if (!kept) return log.warning("cannot keep the states of scheduled events: {}", kept.error().what);
@@ -154,12 +153,12 @@ void keep_event_states(Server& server, const Settings& settings, Deadline deadli
     log.warning("these events stay off until ALTER EVENT enables or disables them: {}", kept->left_off);
 }
 
-void start_events(Server& server, Deadline deadline, Log& log) {
+void start_events(LocalServer& server, Deadline deadline, Log& log) {
   if (const auto on = server.run("SET GLOBAL event_scheduler=ON", deadline); !on)
     log.warning("scheduled events do not run: {}", on.error().what);
 }
 
-Result<void> stop_events(Server& server, Deadline deadline) {
+Result<void> stop_events(LocalServer& server, Deadline deadline) {
   return server.run("SET GLOBAL event_scheduler=OFF", deadline);
 }
 

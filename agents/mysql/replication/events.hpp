@@ -13,7 +13,7 @@ namespace systole::mysql {
 bool wants_events(const std::vector<std::string>& options);
 
 /// Returns a text that changes when an event does; "" if there are no events. It never waits for a lock.
-Result<std::string> events_digest(Server& server, Deadline deadline);
+Result<std::string> events_digest(LocalServer& server, Deadline deadline);
 
 struct KeptEvents {
   std::string left_off = {};  // names the events whose state on the former primary is unknown
@@ -23,11 +23,11 @@ struct KeptEvents {
 /// just been closed for writers; then nothing is restored.
 Result<KeptEvents> keep_event_states(const Settings& settings, Deadline deadline);
 /// Does so if there are events. Errors are only logged, because the database is more important than its events.
-void keep_event_states(Server& server, const Settings& settings, Deadline deadline, Log& log);
+void keep_event_states(LocalServer& server, const Settings& settings, Deadline deadline, Log& log);
 
 /// Turns the scheduler on.
-void start_events(Server& server, Deadline deadline, Log& log);
+void start_events(LocalServer& server, Deadline deadline, Log& log);
 /// For a server that is to become read-only, or for a replica on which the scheduler is running.
-Result<void> stop_events(Server& server, Deadline deadline);
+Result<void> stop_events(LocalServer& server, Deadline deadline);
 
 }  // namespace systole::mysql

@@ -19,7 +19,7 @@ namespace systole::mysql {
 
 namespace {
 
-Result<void> check_for_lost_tables(Server& server, const Settings& settings, std::span<const LogFile> logs,
+Result<void> check_for_lost_tables(LocalServer& server, const Settings& settings, std::span<const LogFile> logs,
                                    bool replica, Deadline deadline) {
   const auto created = created_with_rows(logs);
   if (!created) return created.error();
@@ -38,7 +38,7 @@ Result<void> check_for_lost_tables(Server& server, const Settings& settings, std
   return LostTables(settings).set(join(lost, ", ") + "\n");
 }
 
-Result<void> check_for_lost_xa(Server& server, const Settings& settings, std::span<const LogFile> logs,
+Result<void> check_for_lost_xa(LocalServer& server, const Settings& settings, std::span<const LogFile> logs,
                                Deadline deadline) {
   const auto logged = logged_xa(logs);
   if (!logged) return logged.error();
@@ -60,19 +60,18 @@ Result<void> check_for_lost_xa(Server& server, const Settings& settings, std::sp
 
 }  // namespace
 
-Result<void> check_recovery(Server& server, const Settings& settings, bool replica, Deadline deadline) {
+Result<void> check_recovery(LocalServer& server, const Settings& settings, bool replica, Deadline deadline) {
   const auto logs = map_binary_logs(server, settings, deadline);
   if (!logs) return logs.error();
   // The newest log belongs to this start, and the one before it may belong to a failed start.
   const std::span<const LogFile> all(logs->files);
   const std::size_t before = all.empty() ? 0 : all.size() - 1, checked_at = std::min<std::size_t>(before, 2);
   const auto last = all.subspan(before - checked_at, checked_at);
-  if (settings.keeps_record())
-    if (const auto checked = check_for_lost_xa(server, settings, last, deadline); !checked) return checked;
+  if (const auto checked = check_for_lost_xa(server, settings, last, deadline); !checked) return checked;
   return check_for_lost_tables(server, settings, last, replica, deadline);
 }
 
-Result<void> drop_lost_tables(Server& server, const Settings& settings, Deadline deadline) {
+Result<void> drop_lost_tables(LocalServer& server, const Settings& settings, Deadline deadline) {
   const LostTables mark(settings);
   if (!mark.is_set()) return {};
   const auto names = mark.text();

@@ -24,9 +24,9 @@ class LostTables : public DatadirMark {
 /// Compares the database with the end of its binary log; call this once after each launch of the server. A lost step of
 /// an XA transaction marks it as incomplete. `replica`: the primary may have acknowledged a lost table, so this
 /// database must not be promoted.
-Result<void> check_recovery(Server& server, const Settings& settings, bool replica, Deadline deadline);
+Result<void> check_recovery(LocalServer& server, const Settings& settings, bool replica, Deadline deadline);
 /// Call this on a new primary before clients can write.
-Result<void> drop_lost_tables(Server& server, const Settings& settings, Deadline deadline);
+Result<void> drop_lost_tables(LocalServer& server, const Settings& settings, Deadline deadline);
 
 /// Returns the tables whose files no crash recovery makes agree with the binary log, such as MyISAM and Aria tables, by
 /// the names of these files. The server's own tables are left out: Aria flushes each change of an account.

@@ -36,7 +36,7 @@ std::uint64_t size_of(const ErrantTransactions& errant, const std::vector<LogFil
   return size;
 }
 
-Result<bool> has_undone(Server& server, Deadline deadline) {
+Result<bool> has_undone(LocalServer& server, Deadline deadline) {
   const auto found = server.ask(
       "SELECT COUNT(*) FROM information_schema.TABLES WHERE TABLE_SCHEMA = 'systole' AND TABLE_NAME = 'rejoin'",
       deadline);
@@ -56,8 +56,8 @@ bool is_irreversible(const sql::Failure& failure) {
 
 /// Returns the name of one of these columns that is not generated; "" if there is none. The hash columns of long unique
 /// keys are generated and come last, but are not listed.
-Result<std::string> stored_column_among(const std::set<std::size_t>& unlogged, Server& server, const std::string& where,
-                                        Deadline deadline) {
+Result<std::string> stored_column_among(const std::set<std::size_t>& unlogged, LocalServer& server,
+                                        const std::string& where, Deadline deadline) {
   const auto columns = server.ask(
       "SELECT COLUMN_NAME, IS_GENERATED FROM information_schema.COLUMNS WHERE " + where + " ORDER BY ORDINAL_POSITION",
       deadline);
@@ -80,7 +80,7 @@ GtidList sorted(GtidList list) {
 }
 
 /// Returns the last transaction of each server in the binary log, sorted.
-Result<GtidList> written(Server& server, Deadline deadline) {
+Result<GtidList> written(LocalServer& server, Deadline deadline) {
   const auto text = server.ask("SELECT @@global.gtid_binlog_state", deadline);
   if (!text) return text.error();
   const auto state = parse_gtids(text->value());
@@ -88,7 +88,7 @@ Result<GtidList> written(Server& server, Deadline deadline) {
   return sorted(*state);
 }
 
-Result<GtidList> written_when_quiet(Server& server, Deadline deadline) {
+Result<GtidList> written_when_quiet(LocalServer& server, Deadline deadline) {
   const Deadline until = Deadline::in(quiet_within);
   for (auto before = written(server, deadline);;) {
     if (!before || !pause_for(quiet_for, deadline.at())) return before;
@@ -116,7 +116,7 @@ GtidList with_tail(GtidList before, const ErrantTransactions& errant) {
 
 }  // namespace
 
-Result<Relation> relation_to(Server& server, const Settings& settings, const PrimaryAddress& primary,
+Result<Relation> relation_to(LocalServer& server, const Settings& settings, const PrimaryAddress& primary,
                              Deadline deadline) {
   // The primary is asked last: if replication runs, this server may get new transactions at any moment.
   const auto variables = server.variables(deadline);
@@ -134,7 +134,7 @@ Result<Relation> relation_to(Server& server, const Settings& settings, const Pri
   return whole ? Relation::subset : Relation::ahead;
 }
 
-Result<void> Rejoin::run_all(Server& server, std::initializer_list<std::string> statements, Deadline deadline) {
+Result<void> Rejoin::run_all(LocalServer& server, std::initializer_list<std::string> statements, Deadline deadline) {
   for (const std::string& statement : statements) {
     at_.place.between_steps();
     if (auto done = server.run(statement, deadline); !done) return done;
@@ -144,7 +144,7 @@ Result<void> Rejoin::run_all(Server& server, std::initializer_list<std::string> 
 }
 
 Result<RejoinOutcome> Rejoin::run(const PrimaryAddress& primary, Deadline deadline) {
-  auto server = Server::connect(settings_, deadline.within(settings_.sql_timeout));
+  auto server = LocalServer::connect(settings_, deadline.within(settings_.sql_timeout));
   if (!server) return server.error();
   const auto variables = server->variables(deadline.within(settings_.sql_timeout));
   if (!variables) return variables.error();
@@ -178,8 +178,8 @@ Result<RejoinOutcome> Rejoin::run(const PrimaryAddress& primary, Deadline deadli
   return ready_if(RejoinMark(settings_).remove());
 }
 
-Result<RejoinOutcome> Rejoin::roll_back_errant(Server& server, const PrimaryAddress& primary, const PeerHistory& peer,
-                                               Deadline deadline) {
+Result<RejoinOutcome> Rejoin::roll_back_errant(LocalServer& server, const PrimaryAddress& primary,
+                                               const PeerHistory& peer, Deadline deadline) {
   const auto before = written_when_quiet(server, deadline);
   if (!before) return before.error();
   const auto logs = map_binary_logs(server, settings_, deadline);
@@ -231,7 +231,8 @@ Result<RejoinOutcome> Rejoin::roll_back_errant(Server& server, const PrimaryAddr
 
 /// Finds obstacles that the log does not show: rows that the server changed because of foreign keys, engines that
 /// cannot roll back, and columns that are neither logged nor generated.
-Result<std::string> Rejoin::obstacle_in_schema(Server& server, const ErrantTransactions& errant, Deadline deadline) {
+Result<std::string> Rejoin::obstacle_in_schema(LocalServer& server, const ErrantTransactions& errant,
+                                               Deadline deadline) {
   for (const auto& [schema, table] : errant.tables()) {
     const std::string where =
         fmt::format("TABLE_SCHEMA = {} AND TABLE_NAME = {}", server.quoted(schema), server.quoted(table));
@@ -269,7 +270,7 @@ Result<std::string> Rejoin::obstacle_in_schema(Server& server, const ErrantTrans
 
 /// Undoes the tail in one transaction, which also inserts the row that says so and holds the positions to be set.
 /// Without a file, there is nothing to undo.
-Result<RejoinOutcome> Rejoin::apply_undo(Server& server, const std::string& file, const Undone& undone,
+Result<RejoinOutcome> Rejoin::apply_undo(LocalServer& server, const std::string& file, const Undone& undone,
                                          Deadline deadline) {
   if (auto ready = run_all(
           server,
@@ -304,7 +305,7 @@ Result<RejoinOutcome> Rejoin::apply_undo(Server& server, const std::string& file
 /// Can be repeated: while the row exists, the database matches this position. RESET MASTER deletes the history of who
 /// wrote what. So commits are blocked between the last check and the new state, and it is an error if anybody has
 /// written since the tail was read: the changes would be in the tables, but in no log.
-Result<RejoinOutcome> Rejoin::set_positions(Server& server, Deadline deadline) {
+Result<RejoinOutcome> Rejoin::set_positions(LocalServer& server, Deadline deadline) {
   const auto undone = has_undone(server, deadline);
   if (!undone) return undone.error();
   if (!*undone) return RejoinOutcome{};  // there was no tail

@@ -29,7 +29,7 @@ enum class Relation {
   subset,     // the primary has all of it
   ahead,      // it has transactions that the primary does not have
 };
-Result<Relation> relation_to(Server& server, const Settings& settings, const PrimaryAddress& primary,
+Result<Relation> relation_to(LocalServer& server, const Settings& settings, const PrimaryAddress& primary,
                              Deadline deadline);
 
 /// How a rejoin has ended. Only facts about the database are outcomes; what may pass is an error, and is tried again.
@@ -50,16 +50,17 @@ class Rejoin {
   Result<RejoinOutcome> run(const PrimaryAddress& primary, Deadline deadline);
 
  private:
-  Result<RejoinOutcome> roll_back_errant(Server& server, const PrimaryAddress& primary, const PeerHistory& peer,
+  Result<RejoinOutcome> roll_back_errant(LocalServer& server, const PrimaryAddress& primary, const PeerHistory& peer,
                                          Deadline deadline);
-  Result<std::string> obstacle_in_schema(Server& server, const ErrantTransactions& errant, Deadline deadline);
+  Result<std::string> obstacle_in_schema(LocalServer& server, const ErrantTransactions& errant, Deadline deadline);
   struct Undone {
     GtidList state = {};  // where the histories part: the new gtid_binlog_state
     GtidList seen = {};   // gtid_binlog_state when the tail was read
   };
-  Result<RejoinOutcome> apply_undo(Server& server, const std::string& file, const Undone& undone, Deadline deadline);
-  Result<void> run_all(Server& server, std::initializer_list<std::string> statements, Deadline deadline);
-  Result<RejoinOutcome> set_positions(Server& server, Deadline deadline);
+  Result<RejoinOutcome> apply_undo(LocalServer& server, const std::string& file, const Undone& undone,
+                                   Deadline deadline);
+  Result<void> run_all(LocalServer& server, std::initializer_list<std::string> statements, Deadline deadline);
+  Result<RejoinOutcome> set_positions(LocalServer& server, Deadline deadline);
 
   const Settings& settings_;
   Outputs at_;

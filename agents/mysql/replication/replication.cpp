@@ -23,6 +23,7 @@
 namespace systole::mysql {
 namespace {
 
+constexpr std::string_view no_log_file = "none.000001";
 constexpr unsigned er_master_info = 1201;  // the files with the replication settings are damaged
 
 /// Maps a whole file, and adds it to `logs`. An empty file has no bytes.
@@ -79,7 +80,7 @@ GtidList applied_of(const Variables& variables, const GtidList& wanted) {
 
 /// Waits until `wanted` is applied, while the receiver is stopped. If the applier stops before that, the error has its
 /// message.
-Result<GtidList> wait_applied(Server& server, const GtidList& wanted, Deadline deadline) {
+Result<GtidList> wait_applied(LocalServer& server, const GtidList& wanted, Deadline deadline) {
   for (;;) {
     const auto status = server.replication(deadline);  // first: it may stop after the last transaction
     if (!status) return status.error();
@@ -125,14 +126,15 @@ Result<void> follows_without_gap(const Variables& variables, const RelayScan& sc
 }
 
 /// Applies the relay log from the place that the scan has found. `more` begins the options of CHANGE MASTER.
-Result<GtidList> apply_scanned(Server& server, const RelayScan& scan, const GtidList& known, Deadline deadline,
+Result<GtidList> apply_scanned(LocalServer& server, const RelayScan& scan, const GtidList& known, Deadline deadline,
                                std::string_view more = {}) {
   // MASTER_LOG_FILE has no effect here, but the parallel applier of 10.11 crashes if it is empty: it compares the
   // numbers after the dots in the names.
   const std::string change = fmt::format(
-      "CHANGE MASTER TO {}MASTER_USE_GTID=NO, MASTER_LOG_FILE='none.000001', MASTER_LOG_POS=4, "
+      "CHANGE MASTER TO {}MASTER_USE_GTID=NO, MASTER_LOG_FILE='{}', MASTER_LOG_POS=4, "
       "RELAY_LOG_FILE={}, RELAY_LOG_POS={}",
-      more, server.quoted(std::filesystem::path(scan.resume->path).filename().string()), scan.resume->offset);
+      more, no_log_file, server.quoted(std::filesystem::path(scan.resume->path).filename().string()),
+      scan.resume->offset);
   if (const auto changed = server.ask(change, deadline); !changed)
     return Error{changed.error().number == er_master_info ? Errc::corrupt : changed.error().code, changed.error().what};
   if (const auto started = server.run("START SLAVE SQL_THREAD", deadline); !started) return started.error();
@@ -145,7 +147,7 @@ Result<GtidList> apply_scanned(Server& server, const RelayScan& scan, const Gtid
 }
 
 /// Applies the relay log although clients have used up the sequence numbers of its next transactions.
-Result<GtidList> apply_after_local_writes(Server& server, const Settings& settings, const Variables& variables,
+Result<GtidList> apply_after_local_writes(LocalServer& server, const Settings& settings, const Variables& variables,
                                           const RelayScan& scan, const GtidList& known, Deadline deadline) {
   GtidList common = variables.history();
   for (Gtid& gtid : common) gtid.sequence -= missing(variables.replicated, {gtid});
@@ -164,7 +166,8 @@ Result<GtidList> apply_after_local_writes(Server& server, const Settings& settin
 /// Applies the relay log while both threads are stopped, from the first transaction that is not applied; that one is
 /// found in the files by its GTID. `known` is what the server itself remembers to have received (nothing after a
 /// restart), and must be in the files.
-Result<GtidList> apply_from_files(Server& server, const Settings& settings, const GtidList& known, Deadline deadline) {
+Result<GtidList> apply_from_files(LocalServer& server, const Settings& settings, const GtidList& known,
+                                  Deadline deadline) {
   const auto variables = server.variables(deadline);
   if (!variables) return variables.error();
   if (!contains(variables->replicated, variables->binlog_position)) {
@@ -184,7 +187,7 @@ Result<GtidList> apply_from_files(Server& server, const Settings& settings, cons
 
 /// Without its replication settings the server ignores the relay log. RESET SLAVE deletes both, so a relay log that is
 /// left means that the settings were damaged.
-Result<GtidList> drain_without_settings(Server& server, const Settings& settings, Deadline deadline) {
+Result<GtidList> drain_without_settings(LocalServer& server, const Settings& settings, Deadline deadline) {
   const auto variables = server.variables(deadline);
   if (!variables) return variables.error();
   const auto scan = read_relay_log(*variables, variables->applied(), settings);
@@ -206,13 +209,18 @@ Result<void> flush_replication_settings(const Settings& settings) {
   return flush_folder(settings.datadir);
 }
 
+Error not_a_primary(const PrimaryAddress& peer) {
+  return {Errc::not_connected, fmt::format("{} is read-only, so it is not a primary (yet)", peer.host)};
+}
+
 Error divergence(const Gtid& errant, const PrimaryAddress& primary) {
   return {Errc::refused, fmt::format("this database has transaction {}, which the primary {} never had, so it cannot "
                                      "follow it. Save what you need, then give this node a new copy of the primary",
                                      to_string(errant), primary.host)};
 }
 
-Result<void> check_series(Server& server, const PeerHistory& peer, const PrimaryAddress& primary, Deadline deadline) {
+Result<void> check_series(LocalServer& server, const PeerHistory& peer, const PrimaryAddress& primary,
+                          Deadline deadline) {
   if (server.dialect().version().series() >= peer.version.series()) return {};
   const auto own = running_version(server.connection(), deadline);
   if (!own) return own.error();
@@ -224,7 +232,7 @@ Result<void> check_series(Server& server, const PeerHistory& peer, const Primary
 }
 
 /// The applier converts the rows that it receives from an older primary, and would not find them in such a table.
-Result<void> check_versioned_tables(Server& server, const Settings& settings, Deadline deadline) {
+Result<void> check_versioned_tables(LocalServer& server, const Settings& settings, Deadline deadline) {
   const auto running = running_version(server.connection(), deadline);
   if (!running) return running.error();
   if (const auto data = read_data_version(settings); data && !data->needs_upgrade_for(*running)) return {};
@@ -236,7 +244,7 @@ Result<void> check_versioned_tables(Server& server, const Settings& settings, De
 
 }  // namespace
 
-Result<std::string> find_outdated_table(Server& server, std::string_view types, Deadline deadline) {
+Result<std::string> find_outdated_table(LocalServer& server, std::string_view types, Deadline deadline) {
   const auto tables =
       server.ask(fmt::format("SELECT TABLE_SCHEMA AS db, TABLE_NAME AS name FROM information_schema.TABLES "
                              "WHERE TABLE_TYPE IN ({}) AND TABLE_SCHEMA <> 'performance_schema'",
@@ -278,6 +286,22 @@ Result<PeerHistory> ask_peer(const Settings& settings, const PrimaryAddress& pee
   return history;
 }
 
+Result<GtidSet> executed_by(const Settings& settings, const PrimaryAddress& peer, Deadline deadline, bool as_primary) {
+  sql::Endpoint endpoint = settings.peer(peer.host, peer.port);
+  endpoint.is_mysql = true;
+  auto connection = sql::Connection::open(endpoint, settings.replication, deadline);
+  if (!connection) return connection.error();
+  if (as_primary) {
+    const auto read_only = connection->query("SELECT @@global.read_only", deadline);
+    if (!read_only) return read_only.error();
+    if (read_only->value() != "0") return not_a_primary(peer);
+  }
+  const auto answer = connection->query("SELECT @@global.gtid_executed", deadline);
+  if (!answer) return answer.error();
+  if (const auto set = GtidSet::parse(answer->value())) return *set;
+  return Error{Errc::invalid, fmt::format("gtid_executed is not a valid set of GTIDs: '{}'", answer->value())};
+}
+
 Result<GtidList> ask_position_at(const Settings& settings, const PrimaryAddress& peer, const Coordinates& place,
                                  Deadline deadline) {
   auto connection = sql::Connection::open(settings.peer(peer.host, peer.port), settings.replication, deadline);
@@ -288,11 +312,11 @@ Result<GtidList> ask_position_at(const Settings& settings, const PrimaryAddress&
   const bool reported = !answer->rows.empty() && !answer->rows.front().empty() && answer->rows.front().front();
   auto position = reported ? parse_gtids(answer->value()) : std::nullopt;
   if (position) return std::move(*position);
-  return Error{Errc::invalid, fmt::format("{} does not know which transactions come before {} of its binary log {}",
-                                          peer.host, place.position, place.file)};
+  return Error{Errc::not_found, fmt::format("{} does not know which transactions come before {} of its binary log {}",
+                                            peer.host, place.position, place.file)};
 }
 
-Result<MappedLogs> map_binary_logs(Server& server, const Settings& settings, Deadline deadline) {
+Result<MappedLogs> map_binary_logs(LocalServer& server, const Settings& settings, Deadline deadline) {
   const auto index = server.ask("SELECT @@global.log_bin_index", deadline);
   if (!index) return index.error();
   return map_logs(index->value(), settings);
@@ -307,7 +331,7 @@ Result<std::string> forgot_in_crash(const Variables& variables, const Settings& 
   return forgotten(variables.replicated, variables.binlog_position);
 }
 
-Result<GtidList> received_here(Server& server, const Settings& settings, Deadline deadline) {
+Result<GtidList> received_here(LocalServer& server, const Settings& settings, Deadline deadline) {
   const auto variables = server.variables(deadline);
   if (!variables) return variables.error();
   const auto status = server.replication(deadline);
@@ -321,7 +345,7 @@ Result<GtidList> received_here(Server& server, const Settings& settings, Deadlin
   return scan ? merged(received, scan->received) : received;
 }
 
-Result<GtidList> history_here(Server& server, const Settings& settings, Deadline deadline) {
+Result<GtidList> history_here(LocalServer& server, const Settings& settings, Deadline deadline) {
   const auto received = received_here(server, settings, deadline);
   if (!received) return received.error();
   const auto variables = server.variables(deadline);
@@ -333,7 +357,7 @@ Result<GtidList> history_here(Server& server, const Settings& settings, Deadline
   return history;
 }
 
-Result<bool> logged_only_maintenance(Server& server, const Settings& settings, const GtidList& known,
+Result<bool> logged_only_maintenance(LocalServer& server, const Settings& settings, const GtidList& known,
                                      Deadline deadline) {
   const auto logs = map_binary_logs(server, settings, deadline);
   if (!logs) return logs.error();
@@ -351,7 +375,7 @@ Result<void> remove_empty_settings(const Settings& settings) {
   return {};
 }
 
-Result<GtidList> drain_received(Server& server, const Settings& settings, Deadline deadline) {
+Result<GtidList> drain_received(LocalServer& server, const Settings& settings, Deadline deadline) {
   auto status = server.replication(deadline);
   if (!status) return status.error();
   if (!*status) return drain_without_settings(server, settings, deadline);
@@ -369,7 +393,7 @@ Result<GtidList> drain_received(Server& server, const Settings& settings, Deadli
   return apply_from_files(server, settings, (*status)->received, deadline);
 }
 
-Result<std::optional<std::string>> keep_received(Server& server, const Settings& settings, const PeerHistory& peer,
+Result<std::optional<std::string>> keep_received(LocalServer& server, const Settings& settings, const PeerHistory& peer,
                                                  const std::string& primary, const ReceiptPlace& receipts,
                                                  Deadline deadline) {
   const auto variables = server.variables(deadline);
@@ -390,9 +414,64 @@ Result<std::optional<std::string>> keep_received(Server& server, const Settings&
 
 namespace {
 
+Result<PeerHistory> ask_primary(const Settings& settings, const PrimaryAddress& primary, Deadline deadline) {
+  auto peer = ask_peer(settings, primary, deadline.within(3s));
+  if (!peer || peer->writable) return peer;
+  return not_a_primary(primary);
+}
+
+/// Each may be a name or an address.
+Result<bool> is_same_machine(const std::string& one, const std::string& other, Deadline deadline) {
+  if (one == other) return true;
+  const auto these = sql::resolve(one, deadline), those = sql::resolve(other, deadline);
+  if (!these || !those) return these ? those.error() : these.error();
+  return std::ranges::find_first_of(*these, *those) != these->end();
+}
+
+Error needs_copy(const Settings& settings, const std::string& why) {
+  const auto marked = IncompleteMark(settings).set_once(why);
+  return marked ? Error{Errc::refused, why} : marked.error();
+}
+
+/// Gives a replica that follows the primary by file and position the GTID position that corresponds to it, and stops
+/// its replication. Its own gtid_slave_pos may be anything, such as empty after a dump was loaded. If its binary log
+/// has transactions that the primary never had, it gets a copy: they may be that dump, so they must not be rolled back.
+Result<void> convert_position(LocalServer& server, const Settings& settings, const PrimaryAddress& primary,
+                              Deadline deadline, Log& log) {
+  auto status = server.replication(deadline);
+  if (!status) return status.error();
+  if (!*status || (*status)->by_gtid || (*status)->applied_to.file.empty()) return {};
+  if ((*status)->received_to.file == no_log_file) return {};  // a drain was interrupted
+  const auto same = is_same_machine((*status)->host, primary.host, deadline.within(3s));
+  if (!same) return same.error();
+  if (!*same) return {};  // the position is one of another log
+  const auto own = server.variables(deadline);
+  if (!own) return own.error();
+  const auto peer = ask_primary(settings, primary, deadline);  // last, because replication is still running
+  if (!peer) return peer.error();
+  for (const Gtid& gtid : own->binlog_state)
+    if (!has_transaction(peer->state, gtid))
+      return needs_copy(settings, fmt::format("it replicated by file and position, and its binary log has transaction "
+                                              "{}, which the primary never had",
+                                              to_string(gtid)));
+  if (const auto gone = server.stop_receiver(deadline); !gone) return gone;
+  if (const auto stopped = server.run("STOP SLAVE", deadline); !stopped) return stopped;
+  status = server.replication(deadline);
+  if (!status) return status.error();
+  if (!*status) return {};
+  const Coordinates& place = (*status)->applied_to;
+  const auto position = ask_position_at(settings, primary, place, deadline);
+  if (!position)
+    return position.error().code == Errc::not_found ? needs_copy(settings, position.error().what) : position.error();
+  const std::string text = to_string(merged(own->binlog_position, *position));
+  if (const auto set = server.run("SET GLOBAL gtid_slave_pos=" + server.quoted(text), deadline); !set) return set;
+  log.notice("replication by file and position is converted: {}:{} is GTID '{}'", place.file, place.position, text);
+  return {};
+}
+
 /// Applies what was received from the old primary, if the new primary has it too: if that one dies before it has sent
 /// it again, this may be the last copy. What the new primary does not have is saved in a receipt.
-Result<void> settle_received(Server& server, const Settings& settings, const PeerHistory& peer,
+Result<void> settle_received(LocalServer& server, const Settings& settings, const PeerHistory& peer,
                              const PrimaryAddress& primary, const ReceiptPlace& receipts, Deadline deadline, Log& log) {
   const auto received = received_here(server, settings, deadline);
   if (!received) return received.error();
@@ -416,12 +495,14 @@ Result<void> settle_received(Server& server, const Settings& settings, const Pee
 
 }  // namespace
 
-Result<GtidList> follow(Server& server, const Settings& settings, const PrimaryAddress& primary,
+Result<GtidList> follow(LocalServer& server, const Settings& settings, const PrimaryAddress& primary,
                         const ReceiptPlace& receipts, std::optional<bool> acknowledges, Deadline deadline, Log& log) {
-  const auto peer = ask_peer(settings, primary, deadline.within(3s));
+  const bool is_ours = acknowledges.has_value();
+  if (is_ours)
+    if (const auto converted = convert_position(server, settings, primary, deadline, log); !converted)
+      return converted.error();
+  const auto peer = ask_primary(settings, primary, deadline);
   if (!peer) return peer.error();
-  if (!peer->writable)
-    return Error{Errc::not_connected, fmt::format("{} is read-only, so it is not a primary (yet)", primary.host)};
   const auto variables = server.variables(deadline);
   if (!variables) return variables.error();
   if (const auto errant = diverged(variables->applied(), peer->state)) return divergence(*errant, primary);
@@ -446,8 +527,8 @@ Result<GtidList> follow(Server& server, const Settings& settings, const PrimaryA
     const auto set = server.run(fmt::format("SET GLOBAL gtid_slave_pos={}", server.quoted(position)), deadline);
     if (!set) return set.error();
   }
-  std::string change = change_primary(server, settings, primary, server.dialect()[Phrase::by_gtid]);
-  if (settings.keeps_record()) change += ", MASTER_DELAY=0";
+  const std::string change = change_primary(server, settings, primary, server.dialect()[Phrase::by_gtid]) +
+                             (is_ours ? ", MASTER_DELAY=0" : "");
   auto changed = server.ask(change, deadline);
   // After a power failure, the files with the old replication settings can be damaged. They are not needed any more.
   if (!changed && changed.error().number == er_master_info) {
@@ -460,7 +541,7 @@ Result<GtidList> follow(Server& server, const Settings& settings, const PrimaryA
   // Not earlier, because the helper revokes the right while an old connection is up; and not later: the replica in sync
   // never acknowledges what it has received without the right, and after two such commits the primary's writers would
   // wait forever.
-  if (acknowledges)
+  if (is_ours)
     if (const auto set = server.set_may_acknowledge(*acknowledges, deadline); !set) return set.error();
   if (const auto started = server.run("START SLAVE", deadline); !started) return started.error();
   const std::string position = to_string(settled->applied());
@@ -469,7 +550,7 @@ Result<GtidList> follow(Server& server, const Settings& settings, const PrimaryA
   return peer->logged;
 }
 
-std::string change_primary(Server& server, const Settings& settings, const PrimaryAddress& primary,
+std::string change_primary(LocalServer& server, const Settings& settings, const PrimaryAddress& primary,
                            std::string_view position) {
   const Dialect& dialect = server.dialect();
   const std::string_view prefix = dialect[Phrase::option_prefix];
@@ -486,7 +567,7 @@ std::string change_primary(Server& server, const Settings& settings, const Prima
   return text;
 }
 
-bool caught_up(Server& server, const GtidList& position, Deadline deadline) {
+bool caught_up(LocalServer& server, const GtidList& position, Deadline deadline) {
   do {
     const auto status = server.replication(deadline);
     const auto applied = server.applied(deadline);
@@ -496,7 +577,7 @@ bool caught_up(Server& server, const GtidList& position, Deadline deadline) {
   return false;
 }
 
-Result<bool> close_opened_replica(Server& server, const Settings& settings, Deadline deadline) {
+Result<bool> close_opened_replica(LocalServer& server, const Settings& settings, Deadline deadline) {
   const auto replication = server.replication(deadline);
   if (!replication) return replication.error();
   if (!*replication) return false;

@@ -33,7 +33,12 @@ struct PeerHistory {
 /// Asks the other server over TCP, as replication_user.
 Result<PeerHistory> ask_peer(const Settings& settings, const PrimaryAddress& peer, Deadline deadline);
 
-/// Returns the GTID position that corresponds to `place` in the other server's binary log, as that server reports it.
+/// Returns gtid_executed of another server, which is MySQL. `as_primary`: fails if that server is read-only.
+Result<GtidSet> executed_by(const Settings& settings, const PrimaryAddress& peer, Deadline deadline,
+                            bool as_primary = false);
+
+/// Returns the GTID position that corresponds to `place` in the other server's binary log.
+/// Errc::not_found: that server does not have this place.
 Result<GtidList> ask_position_at(const Settings& settings, const PrimaryAddress& peer, const Coordinates& place,
                                  Deadline deadline);
 
@@ -42,7 +47,7 @@ struct MappedLogs {
   std::vector<std::shared_ptr<void>> maps;
   std::vector<LogFile> files;  // oldest first; their bytes are in `maps`
 };
-Result<MappedLogs> map_binary_logs(Server& server, const Settings& settings, Deadline deadline);
+Result<MappedLogs> map_binary_logs(LocalServer& server, const Settings& settings, Deadline deadline);
 
 /// Returns a description if a crash has removed transactions from the tables that the binary log still has, which
 /// happens if the server does not flush its commits (innodb_flush_log_at_trx_commit is not 1). Returns "" unless the
@@ -50,13 +55,13 @@ Result<MappedLogs> map_binary_logs(Server& server, const Settings& settings, Dea
 Result<std::string> forgot_in_crash(const Variables& variables, const Settings& settings);
 
 /// Returns everything that this server has received, applied or not, even if it was restarted since.
-Result<GtidList> received_here(Server& server, const Settings& settings, Deadline deadline);
+Result<GtidList> received_here(LocalServer& server, const Settings& settings, Deadline deadline);
 
 /// The same with all that is known about who wrote it: gtid_binlog_state, gtid_slave_pos and what was received.
-Result<GtidList> history_here(Server& server, const Settings& settings, Deadline deadline);
+Result<GtidList> history_here(LocalServer& server, const Settings& settings, Deadline deadline);
 
 /// Returns whether the binary log has transactions beyond the state `known`, and none of them has changed any data.
-Result<bool> logged_only_maintenance(Server& server, const Settings& settings, const GtidList& known,
+Result<bool> logged_only_maintenance(LocalServer& server, const Settings& settings, const GtidList& known,
                                      Deadline deadline);
 
 /// Call this before the server is launched. After a power failure, the files with its replication settings can be
@@ -66,36 +71,37 @@ Result<void> remove_empty_settings(const Settings& settings);
 /// Stops the receiver and applies everything received. Returns what is applied then; the applier may still run. Error:
 /// something received could not be applied by the deadline; nothing is deleted. Errc::corrupt: it can never be applied,
 /// because it was deleted, or a crash has removed the transactions before it (RelayGap).
-Result<GtidList> drain_received(Server& server, const Settings& settings, Deadline deadline);
+Result<GtidList> drain_received(LocalServer& server, const Settings& settings, Deadline deadline);
 
 /// Returns the name of a table that the server wants rebuilt or repaired, with the reason; "" if there is none. `types`
 /// is an SQL list of values of TABLE_TYPE.
-Result<std::string> find_outdated_table(Server& server, std::string_view types, Deadline deadline);
+Result<std::string> find_outdated_table(LocalServer& server, std::string_view types, Deadline deadline);
 
 /// Follows the primary by GTID, and returns the position that the primary reported. `acknowledges` says whether this
-/// replica may acknowledge; nullopt leaves that as it is. Received transactions that the primary does not have are
-/// saved in a receipt. Error refused: this server's history is not a part of the primary's; the replication settings
-/// are unchanged. Error protocol: this node must be upgraded first, because the primary is of a newer series, or a
-/// system-versioned table of an older one; MariaDB 11.5 has changed how such a table marks its current rows.
-/// Any other error: the primary cannot be asked now, or is read-only
-/// because an address in the CIB is older than the last failover; try again later.
-Result<GtidList> follow(Server& server, const Settings& settings, const PrimaryAddress& primary,
+/// replica may acknowledge. It is nullopt for a server that the agent mysql does not manage. Any other one loses its
+/// MASTER_DELAY, and is converted if it follows the primary by file and position. Received transactions
+/// that the primary does not have are saved in a receipt. Error refused: this server's history is not a part of the
+/// primary's; the replication settings are unchanged. Error protocol: this node must be upgraded first, because the
+/// primary is of a newer series, or a system-versioned table of an older one; MariaDB 11.5 has changed how such a table
+/// marks its current rows. Any other error: the primary cannot be asked now, or is read-only because an address in the
+/// CIB is older than the last failover; try again later.
+Result<GtidList> follow(LocalServer& server, const Settings& settings, const PrimaryAddress& primary,
                         const ReceiptPlace& receipts, std::optional<bool> acknowledges, Deadline deadline, Log& log);
 
 /// Saves the transactions in the relay log that the primary does not have in a receipt, and returns its folder; nullopt
 /// if there are none.
-Result<std::optional<std::string>> keep_received(Server& server, const Settings& settings, const PeerHistory& peer,
+Result<std::optional<std::string>> keep_received(LocalServer& server, const Settings& settings, const PeerHistory& peer,
                                                  const std::string& primary, const ReceiptPlace& receipts,
                                                  Deadline deadline);
 
 /// Returns the statement CHANGE MASTER TO, or its equivalent on this server, with the replication account. `position`
 /// is the part that says where to begin.
-std::string change_primary(Server& server, const Settings& settings, const PrimaryAddress& primary,
+std::string change_primary(LocalServer& server, const Settings& settings, const PrimaryAddress& primary,
                            std::string_view position);
 
 /// Waits until the receiver runs and `position` is applied here. Returns false if the deadline passes or the histories
 /// differ.
-bool caught_up(Server& server, const GtidList& position, Deadline deadline);
+bool caught_up(LocalServer& server, const GtidList& position, Deadline deadline);
 
 // An opened replica accepts writes although it was not promoted, usually because of SET GLOBAL read_only=0.
 // What clients write there never reaches the primary. Unlike a replaced primary, such a server need not be killed: no
@@ -104,11 +110,6 @@ bool caught_up(Server& server, const GtidList& position, Deadline deadline);
 /// Makes a writable server read-only again if it has a primary. A promoted server has none, because its promotion
 /// removes the replication settings before it allows writes. Returns whether the server was an opened replica. Clients
 /// whose statements would delay this are disconnected.
-Result<bool> close_opened_replica(Server& server, const Settings& settings, Deadline deadline);
-
-/// What the log and the status say about it.
-inline constexpr std::string_view opened_replica_closed =
-    "this replica was writable (read_only=0), and is read-only again: the primary would never get what clients write "
-    "here";
+Result<bool> close_opened_replica(LocalServer& server, const Settings& settings, Deadline deadline);
 
 }  // namespace systole::mysql

@@ -10,6 +10,7 @@
 #include <filesystem>
 #include "agents/kit/agent.hpp"
 #include "agents/mysql/server/danger_words.hpp"
+#include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/same_data.hpp"
 #include "common/base/handles.hpp"
 #include "common/base/text.hpp"
@@ -72,7 +73,7 @@ Result<Coordinates> coordinates_in(const sql::Table& answer, const Dialect& dial
   const std::string name = answer.text(0, dialect[file]);
   const auto offset = parse_int<std::uint64_t>(answer.text(0, dialect[position]));
   if (!offset && !name.empty()) return invalid_cell(answer, dialect[position]);
-  return Coordinates{.host = answer.text(0, dialect[Phrase::host]), .file = name, .position = offset.value_or(0)};
+  return Coordinates{.file = name, .position = offset.value_or(0)};
 }
 
 /// MySQL reports 1 or 0, MariaDB the kind of position or No.
@@ -82,7 +83,7 @@ bool follows_by_gtid(const Dialect& dialect, const std::string& word) {
 
 /// Returns the first column of the first few rows; "": there is no row, or no answer. The server itself ends a query
 /// that takes too long (max_statement_time). If the agent only closed the connection, the server would continue.
-std::string listed(Server& server, const std::string& question, Deadline deadline) {
+std::string listed(LocalServer& server, const std::string& question, Deadline deadline) {
   // In MySQL, a hint after the first word limits the time of a SELECT.
   const std::string bounded = server.dialect().is_mysql()
                                   ? "SELECT /*+ MAX_EXECUTION_TIME(1000) */" + question.substr(question.find(' '))
@@ -95,7 +96,7 @@ std::string listed(Server& server, const std::string& question, Deadline deadlin
 }
 
 /// Accounts that may write in spite of read_only.
-std::vector<std::string> our_users(Server& server, const Settings& settings) {
+std::vector<std::string> our_users(LocalServer& server, const Settings& settings) {
   std::vector<std::string> ours;
   for (const std::string& user : {std::string("root"), std::string("mysql.sys"), std::string("mariadb.sys"),
                                   settings.user, settings.control.user, settings.replication.user})
@@ -105,7 +106,7 @@ std::vector<std::string> our_users(Server& server, const Settings& settings) {
 
 /// Returns one sentence for each. Queries that the server does not answer within a second are skipped, because they can
 /// take long with very many tables.
-std::vector<std::string> dangers_of(Server& server, const Settings& settings, Deadline deadline) {
+std::vector<std::string> dangers_of(LocalServer& server, const Settings& settings, Deadline deadline) {
   std::vector<std::string> all;
   const auto format =
       server.ask("SELECT @@global.binlog_format AS f, @@global.binlog_row_image AS i, VERSION() AS v", deadline);
@@ -177,7 +178,7 @@ Result<sql::Connection> open_with_retries(const Settings& settings, const sql::A
 
 }  // namespace
 
-Result<Server> Server::connect(const Settings& settings, Deadline deadline, bool retries) {
+Result<LocalServer> LocalServer::connect(const Settings& settings, Deadline deadline, bool retries) {
   std::string refusal = settings.credentials_fault ? settings.credentials_fault->what : std::string{};
   std::vector<std::string> others;  // that were also refused
   for (const sql::Account& account : accounts_of(settings)) {
@@ -186,7 +187,7 @@ Result<Server> Server::connect(const Settings& settings, Deadline deadline, bool
     if (opened) {
       const auto dialect = dialect_of(*opened, deadline);
       if (!dialect) return dialect.error();
-      Server server(std::move(*opened), *dialect);
+      LocalServer server(std::move(*opened), *dialect);
       server.refusal_ = std::move(refusal);
       return server;
     }
@@ -200,27 +201,22 @@ Result<Server> Server::connect(const Settings& settings, Deadline deadline, bool
                others.empty() ? refusal : fmt::format("{} (also refused: {})", refusal, join(others, ", "))};
 }
 
-sql::Reply Server::ask(const std::string& statement, Deadline deadline) {
+sql::Reply LocalServer::ask(const std::string& statement, Deadline deadline) {
   if (meanwhile_) meanwhile_();
   return connection_.query(statement, deadline, 10ms, meanwhile_);
 }
 
-Result<void> Server::run(const std::string& statement, Deadline deadline) {
+Result<void> LocalServer::run(const std::string& statement, Deadline deadline) {
   const auto answer = ask(statement, deadline);
   if (!answer) return answer.error();
   return {};
 }
 
-Result<Variables> Server::variables_of_mysql(Deadline deadline) {
-  const auto answer =
-      ask(fmt::format(
-              "SELECT @@global.read_only AS ro, @@global.log_bin AS log_bin, @@global.server_id AS id, "
-              "@@global.gtid_mode AS gtid_mode, @@global.gtid_executed AS executed, @@global.gtid_purged AS purged, "
-              "(SELECT VARIABLE_VALUE FROM performance_schema.global_variables WHERE VARIABLE_NAME = '{}_enabled') "
-              "AS semi, (SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE COMMAND LIKE 'Binlog Dump%') AS "
-              "dumps",
-              dialect_[Phrase::semi_sync_source]),
-          deadline);
+Result<Variables> LocalServer::variables_of_mysql(Deadline deadline) {
+  const auto answer = ask(
+      "SELECT @@global.read_only AS ro, @@global.log_bin AS log_bin, @@global.server_id AS id, @@global.gtid_executed "
+      "AS executed, (SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE COMMAND LIKE 'Binlog Dump%') AS dumps",
+      deadline);
   if (!answer) return answer.error();
   const auto number = [&](std::string_view column) { return parse_int<std::uint32_t>(answer->text(0, column)); };
   const auto read_only = number("ro");
@@ -229,28 +225,24 @@ Result<Variables> Server::variables_of_mysql(Deadline deadline) {
   all.read_only = *read_only != 0;
   all.log_bin = number("log_bin").value_or(0) != 0;
   all.server_id = number("id").value_or(0);
-  all.has_gtids = answer->text(0, "gtid_mode") == "ON";
-  all.has_semi_sync = !answer->text(0, "semi").empty();
-  all.semi_sync_source = answer->text(0, "semi") == "ON";
   all.dump_threads = number("dumps").value_or(0);
   // A set that cannot be parsed must not count as empty.
-  const auto executed = GtidSet::parse(answer->text(0, "executed")), purged = GtidSet::parse(answer->text(0, "purged"));
-  if (!executed || !purged)
+  const auto executed = GtidSet::parse(answer->text(0, "executed"));
+  if (!executed)
     return Error{Errc::invalid,
                  fmt::format("gtid_executed is not a valid set of GTIDs: '{}'", answer->text(0, "executed"))};
   all.executed = *executed;
-  all.purged = *purged;
   return all;
 }
 
-Result<Variables> Server::variables(Deadline deadline) {
+Result<Variables> LocalServer::variables(Deadline deadline) {
   if (dialect_.is_mysql()) return variables_of_mysql(deadline);
-  const auto answer = ask(
-      "SELECT @@global.read_only AS ro, @@global.log_bin AS log_bin, @@global.server_id AS id, "
-      "@@global.gtid_binlog_pos AS pos, @@global.gtid_binlog_state AS state, @@global.gtid_slave_pos AS slave_pos, "
-      "@@global.rpl_semi_sync_master_enabled AS semi, @@global.relay_log_index AS relay, @@global.event_scheduler AS "
-      "events, (SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE COMMAND = 'Binlog Dump') AS dumps",
-      deadline);
+  const auto answer =
+      ask("SELECT @@global.read_only AS ro, @@global.log_bin AS log_bin, @@global.server_id AS id, "
+          "@@global.gtid_binlog_pos AS pos, @@global.gtid_binlog_state AS state, @@global.gtid_slave_pos AS slave_pos, "
+          "@@global.log_slave_updates AS updates, @@global.relay_log_index AS relay, @@global.event_scheduler AS "
+          "events, (SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE COMMAND = 'Binlog Dump') AS dumps",
+          deadline);
   if (!answer) return answer.error();
   const auto number = [&](std::string_view column) { return parse_int<std::uint32_t>(answer->text(0, column)); };
   const auto read_only = number("ro");
@@ -264,13 +256,13 @@ Result<Variables> Server::variables(Deadline deadline) {
                    .binlog_position = position,
                    .binlog_state = state,
                    .replicated = replicated,
-                   .semi_sync_source = number("semi").value_or(0) != 0,
+                   .logs_updates = number("updates") != 0U,
                    .dump_threads = number("dumps").value_or(0),
                    .events = answer->text(0, "events") == "ON",
                    .relay_log_index = answer->text(0, "relay")};
 }
 
-Result<std::optional<Replication>> Server::replication(Deadline deadline) {
+Result<std::optional<Replication>> LocalServer::replication(Deadline deadline) {
   const auto answer = ask(std::string(dialect_[Phrase::show_replication]), deadline);
   if (!answer) return answer.error();
   return replication_in(*answer, dialect_);
@@ -308,7 +300,7 @@ Result<std::optional<Replication>> replication_in(const sql::Table& answer, cons
   });
 }
 
-Result<GtidList> Server::applied(Deadline deadline) {
+Result<GtidList> LocalServer::applied(Deadline deadline) {
   const auto answer =
       ask("SELECT CONCAT_WS(',', NULLIF(@@global.gtid_slave_pos, ''), NULLIF(@@global.gtid_binlog_pos, '')) AS pos",
           deadline);
@@ -318,7 +310,7 @@ Result<GtidList> Server::applied(Deadline deadline) {
   return position_of(*both);
 }
 
-Result<unsigned> Server::disconnect_clients(Deadline deadline, bool spare_waiters, unsigned long also_spare) {
+Result<unsigned> LocalServer::disconnect_clients(Deadline deadline, bool spare_waiters, unsigned long also_spare) {
   const auto threads = ask(client_threads(dialect_, spare_waiters), deadline);
   if (!threads) return threads.error();
   unsigned ended = 0;
@@ -330,7 +322,7 @@ Result<unsigned> Server::disconnect_clients(Deadline deadline, bool spare_waiter
   return ended;
 }
 
-Result<void> Server::make_read_only(const Settings& settings, Deadline deadline, Duration spare_waiters) {
+Result<void> LocalServer::make_read_only(const Settings& settings, Deadline deadline, Duration spare_waiters) {
   auto helper = connect(settings, deadline);
   if (!helper) return helper.error();
   const Deadline grace = deadline.within(50ms);  // usually the statement needs less than a millisecond
@@ -345,7 +337,7 @@ Result<void> Server::make_read_only(const Settings& settings, Deadline deadline,
   return {};
 }
 
-Result<void> Server::stop_receiver(Deadline deadline) {
+Result<void> LocalServer::stop_receiver(Deadline deadline) {
   // A semi-sync receiver that is woken from its wait asks the primary to close its side too, and waits again if the
   // primary is silent. KILL ends the first wait, and STOP SLAVE the second, if the receiver has got that far; otherwise
   // STOP SLAVE takes as long as the second wait. In MariaDB 11.8, neither statement wakes a receiver that is
@@ -375,26 +367,21 @@ Result<void> Server::stop_receiver(Deadline deadline) {
   return stopped ? Result<void>() : stopped.error();
 }
 
-Result<void> Server::set_semi_sync(bool on, const Settings& settings, Deadline deadline) {
+Result<void> LocalServer::set_semi_sync(bool on, Deadline deadline) {
   const std::string_view name = dialect_[Phrase::semi_sync_source];
-  if (dialect_.is_mysql()) {
-    const auto known = variables(deadline);
-    if (!known) return known.error();
-    if (!known->has_semi_sync) return {};
-  }
   if (!on) return run(fmt::format("SET GLOBAL {}_enabled=OFF", name), deadline);
   return run(fmt::format("SET GLOBAL {0}_wait_point='AFTER_SYNC', GLOBAL {1}=ON, GLOBAL {0}_timeout={2}, GLOBAL "
                          "{0}_enabled=ON",
-                         name, dialect_[Phrase::semi_sync_alone], settings.commit_wait_ms()),
+                         name, dialect_[Phrase::semi_sync_alone], commit_wait_ms),
              deadline);
 }
 
-Result<void> Server::set_may_acknowledge(bool may, Deadline deadline) {
+Result<void> LocalServer::set_may_acknowledge(bool may, Deadline deadline) {
   return run(fmt::format("SET GLOBAL {}_enabled={}", dialect_[Phrase::semi_sync_replica], may ? "ON" : "OFF"),
              deadline);
 }
 
-Result<std::uint32_t> Server::take_fresh_server_id(Deadline deadline) {
+Result<std::uint32_t> LocalServer::take_fresh_server_id(Deadline deadline) {
   const auto known = variables(deadline);
   if (!known) return known.error();
   GtidList used = known->history();
@@ -406,9 +393,9 @@ Result<std::uint32_t> Server::take_fresh_server_id(Deadline deadline) {
 
 namespace {
 
-Facts gather_once(const Settings& settings, Deadline bound, std::optional<Server>* keep) {
+Facts gather_once(const Settings& settings, Deadline bound, std::optional<LocalServer>* keep) {
   Facts facts{.alive = true};
-  auto server = Server::connect(settings, bound);
+  auto server = LocalServer::connect(settings, bound);
   if (!server) {
     facts.silence = server.error().what;
     facts.refused = server.error().code == Errc::permission;
@@ -436,7 +423,7 @@ Facts gather_once(const Settings& settings, Deadline bound, std::optional<Server
 
 }  // namespace
 
-Facts gather(const Settings& settings, Deadline deadline, bool process_alive, std::optional<Server>* keep) {
+Facts gather(const Settings& settings, Deadline deadline, bool process_alive, std::optional<LocalServer>* keep) {
   if (!process_alive) return {};
   const Deadline bound = deadline.within(settings.sql_timeout);
   for (int attempts_left = 2;; --attempts_left) {
@@ -446,7 +433,7 @@ Facts gather(const Settings& settings, Deadline deadline, bool process_alive, st
   }
 }
 
-void warn_of_dangers(Server& server, const Settings& settings, agents::Call& call, Deadline deadline) {
+void warn_of_dangers(LocalServer& server, const Settings& settings, agents::Call& call, Deadline deadline) {
   for (const std::string& danger : dangers_of(server, settings, deadline)) call.log().warning("{}", danger);
 }
 

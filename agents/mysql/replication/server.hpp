@@ -19,13 +19,13 @@ Result<Dialect> dialect_of(sql::Connection& connection, Deadline deadline);
 /// `version` serves to deceive applications.
 Result<Version> running_version(sql::Connection& connection, Deadline deadline);
 
-class Server {
+class LocalServer {
  public:
   /// Logs in as test_user. If the server refuses that account, tries the system user that the server runs as, for which
   /// MariaDB's installation makes an account with all rights, and then replication_user. Tries again after "Too many
   /// connections" until the deadline, if `retries`. Errc::permission: the server runs, but refuses all of them; the
   /// text names test_user first.
-  static Result<Server> connect(const Settings& settings, Deadline deadline, bool retries = true);
+  static Result<LocalServer> connect(const Settings& settings, Deadline deadline, bool retries = true);
   /// Returns why test_user was refused, if another account was accepted; else "".
   const std::string& refusal() const { return refusal_; }
 
@@ -59,13 +59,13 @@ class Server {
   /// Sets whether this replica acknowledges on connections that it makes from now on.
   Result<void> set_may_acknowledge(bool may, Deadline deadline);
   /// Turns the source side of semi-sync on or off. On means AFTER_SYNC, and that a commit waits even if no replica is
-  /// connected at that moment. Does nothing on a MySQL server without the plugin.
-  Result<void> set_semi_sync(bool on, const Settings& settings, Deadline deadline);
+  /// connected at that moment.
+  Result<void> set_semi_sync(bool on, Deadline deadline);
   /// Sets and returns a server_id that occurs in no history known to this server.
   Result<std::uint32_t> take_fresh_server_id(Deadline deadline);
 
  private:
-  Server(sql::Connection connection, Dialect dialect) : connection_(std::move(connection)), dialect_(dialect) {}
+  LocalServer(sql::Connection connection, Dialect dialect) : connection_(std::move(connection)), dialect_(dialect) {}
   Result<Variables> variables_of_mysql(Deadline deadline);
   sql::Connection connection_;
   Dialect dialect_;
@@ -94,10 +94,11 @@ Result<std::optional<Replication>> replication_in(const sql::Table& answer, cons
 
 /// Reads all facts for the decisions. The caller says whether the server's process exists. A statement that fails is
 /// tried again on a new connection, because an administrator or a tool may have killed just the connection.
-Facts gather(const Settings& settings, Deadline deadline, bool process_alive, std::optional<Server>* keep = nullptr);
+Facts gather(const Settings& settings, Deadline deadline, bool process_alive,
+             std::optional<LocalServer>* keep = nullptr);
 
 /// Finds properties of a server that make replication less safe than it seems. `start` and `validate-all` log them as
 /// warnings: the agent cannot fix them, and the server can run with them.
-void warn_of_dangers(Server& server, const Settings& settings, agents::Call& call, Deadline deadline);
+void warn_of_dangers(LocalServer& server, const Settings& settings, agents::Call& call, Deadline deadline);
 
 }  // namespace systole::mysql

@@ -47,7 +47,7 @@ std::map<SessionId, Session*> by_id(SeenSessions& seen) {
 }
 
 /// The query's own lock proves that the server reports locks. Without that, or without the privilege, they are unknown.
-Result<void> read_locks(Server& server, SeenSessions& seen, Deadline deadline) {
+Result<void> read_locks(LocalServer& server, SeenSessions& seen, Deadline deadline) {
   const auto locks = server.ask(
       "SELECT PROCESSLIST_ID AS id, CONCAT_WS(' ', OBJECT_TYPE, OBJECT_SCHEMA, OBJECT_NAME) AS object, LOCK_TYPE, "
       "LOCK_STATUS FROM performance_schema.metadata_locks JOIN performance_schema.threads ON THREAD_ID = "
@@ -72,7 +72,7 @@ std::string without_refusal(const std::string& text) {
 
 }  // namespace
 
-Result<SeenSessions> SessionGuard::read(Server& server, Deadline deadline) {
+Result<SeenSessions> SessionGuard::read(LocalServer& server, Deadline deadline) {
   const auto threads = server.ask(
       "SELECT ID, USER, HOST, COMMAND, STATE, @@global.read_only AS ro, @@global.max_connections AS most, "
       "@@global.gtid_slave_pos AS replicated, "
@@ -102,7 +102,7 @@ Result<SeenSessions> SessionGuard::read(Server& server, Deadline deadline) {
   return seen;
 }
 
-Result<void> SessionGuard::read_transactions(Server& server, SeenSessions& seen, Deadline deadline) {
+Result<void> SessionGuard::read_transactions(LocalServer& server, SeenSessions& seen, Deadline deadline) {
   if (boot_time() - transactions_at_ >= transactions_every) {
     auto answer = server.ask(
         "SELECT own.trx_mysql_thread_id AS id, own.trx_lock_structs AS locks, other.trx_mysql_thread_id AS blocker "
@@ -127,20 +127,19 @@ Result<void> SessionGuard::read_transactions(Server& server, SeenSessions& seen,
   return {};
 }
 
-void SessionGuard::enforce(Server& server, const SeenSessions& seen, Duration grace, Deadline deadline) {
+void SessionGuard::enforce(LocalServer& server, const SeenSessions& seen, Duration grace, Deadline deadline) {
   const std::vector<Session> ended = blockers_.step(boot_time(), seen, grace);
   refuse(server, blockers_.barred(boot_time()), deadline);  // first, because their clients reconnect at once
   end(server, ended, deadline);
 }
 
-void SessionGuard::end(Server& server, const std::vector<Session>& sessions, Deadline deadline) {
+void SessionGuard::end(LocalServer& server, const std::vector<Session>& sessions, Deadline deadline) {
   for (const Session& session : sessions)
     if (server.run(fmt::format("KILL CONNECTION {}", session.id), deadline))  // it may have ended by itself
       log_.warning("ended {}, which held up {}", to_string(session), work_);
 }
 
-Result<void> SessionGuard::clear_the_way_for_writers(Server& server, Deadline deadline) {
-  if (server.dialect().is_mysql()) return {};
+Result<void> SessionGuard::clear_the_way_for_writers(LocalServer& server, Deadline deadline) {
   const auto seen = read(server, deadline);
   if (!seen) return seen.error();
   end(server, in_the_way_of_writers(*seen), deadline);
@@ -148,7 +147,7 @@ Result<void> SessionGuard::clear_the_way_for_writers(Server& server, Deadline de
   return {};
 }
 
-void SessionGuard::refuse(Server& server, const std::vector<std::string>& users, Deadline deadline) {
+void SessionGuard::refuse(LocalServer& server, const std::vector<std::string>& users, Deadline deadline) {
   if (users == refused_ && (users.empty() || boot_time() < renew_refusal_at_)) return;
   if (users != refused_ && !users.empty())
     log_.warning("refusing the logins of {} for now, because their sessions held up {} repeatedly", join(users, ", "),
@@ -160,7 +159,7 @@ void SessionGuard::refuse(Server& server, const std::vector<std::string>& users,
 
 /// The server has no switch that refuses logins, so init_connect fails for these users. The condition includes the
 /// time, so that it expires even if this process is killed. Accounts with CONNECTION ADMIN are exempt from it.
-void SessionGuard::write_refusal(Server& server, const std::vector<std::string>& users, Deadline deadline) {
+void SessionGuard::write_refusal(LocalServer& server, const std::vector<std::string>& users, Deadline deadline) {
   const auto present = server.ask("SELECT @@global.init_connect", deadline);
   if (!present) return;
   std::vector<std::string> tests;
@@ -178,13 +177,12 @@ void SessionGuard::write_refusal(Server& server, const std::vector<std::string>&
     log_.warning("cannot change which users are refused: {}", set.error().what);
 }
 
-Precedence::Precedence(Server& server, const Settings& settings, SessionGuard& guard, Duration grace)
+Precedence::Precedence(LocalServer& server, const Settings& settings, SessionGuard& guard, Duration grace)
     : server_(server),
       settings_(settings),
       guard_(guard),
       grace_(grace),
       next_check_(boot_time() + calm_check_interval) {
-  if (server_.dialect().is_mysql()) return;
   connect();
   server_.meanwhile([this] { check_sessions(); });
 }
@@ -197,13 +195,13 @@ Precedence::~Precedence() {
 /// If clients have taken all connections, the first one of the agent has taken the reserved one. A limit that is higher
 /// by one makes another reserved connection, and none for the clients.
 void Precedence::connect() {
-  auto opened = Server::connect(settings_, Deadline::in(check_timeout), false);
+  auto opened = LocalServer::connect(settings_, Deadline::in(check_timeout), false);
   const auto change_limit = [&](int by) {
     return server_.run(fmt::format("SET GLOBAL max_connections = @@global.max_connections + {}", by),
                        Deadline::in(check_timeout));
   };
   if (!opened && opened.error().code == sql::no_free_connection && change_limit(1)) {
-    opened = Server::connect(settings_, Deadline::in(check_timeout));
+    opened = LocalServer::connect(settings_, Deadline::in(check_timeout));
     [[maybe_unused]] const auto restored = change_limit(-1);
   }
   if (opened) second_.emplace(std::move(*opened));
@@ -213,7 +211,7 @@ void Precedence::check_sessions() {
   if (boot_time() < next_check_) return;
   const Deadline deadline = Deadline::in(check_timeout);
   if (!second_)
-    if (auto opened = Server::connect(settings_, deadline, false)) second_.emplace(std::move(*opened));
+    if (auto opened = LocalServer::connect(settings_, deadline, false)) second_.emplace(std::move(*opened));
   if (second_) {
     if (auto seen = guard_.read(*second_, deadline)) {
       for (Session& session : seen->all)

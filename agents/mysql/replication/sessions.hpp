@@ -20,22 +20,22 @@ class SessionGuard {
       : settings_(settings), log_(log), work_(std::move(work)) {}
 
   /// Reads all sessions. The applier's threads count as the cluster's work.
-  Result<SeenSessions> read(Server& server, Deadline deadline);
+  Result<SeenSessions> read(LocalServer& server, Deadline deadline);
   /// Ends the sessions that have held up the work for `grace`, and refuses users that take their locks again.
-  void enforce(Server& server, const SeenSessions& seen, Duration grace, Deadline deadline);
-  void end(Server& server, const std::vector<Session>& sessions, Deadline deadline);
+  void enforce(LocalServer& server, const SeenSessions& seen, Duration grace, Deadline deadline);
+  void end(LocalServer& server, const std::vector<Session>& sessions, Deadline deadline);
   /// Ends the sessions whose locks would keep clients from writing.
-  Result<void> clear_the_way_for_writers(Server& server, Deadline deadline);
+  Result<void> clear_the_way_for_writers(LocalServer& server, Deadline deadline);
   /// Lets the users in again that enforce() has refused.
-  void admit_all(Server& server, Deadline deadline) { refuse(server, {}, deadline); }
+  void admit_all(LocalServer& server, Deadline deadline) { refuse(server, {}, deadline); }
   /// Begins a new piece of work, with its whole grace.
   void restart() { blockers_ = {}; }
   const Blockers& blockers() const { return blockers_; }
 
  private:
-  Result<void> read_transactions(Server& server, SeenSessions& seen, Deadline deadline);
-  void refuse(Server& server, const std::vector<std::string>& users, Deadline deadline);
-  void write_refusal(Server& server, const std::vector<std::string>& users, Deadline deadline);
+  Result<void> read_transactions(LocalServer& server, SeenSessions& seen, Deadline deadline);
+  void refuse(LocalServer& server, const std::vector<std::string>& users, Deadline deadline);
+  void write_refusal(LocalServer& server, const std::vector<std::string>& users, Deadline deadline);
 
   const Settings& settings_;
   Log& log_;
@@ -50,7 +50,7 @@ class SessionGuard {
 /// watches through a second connection. All references must outlive it.
 class Precedence {
  public:
-  Precedence(Server& server, const Settings& settings, SessionGuard& guard, Duration grace);
+  Precedence(LocalServer& server, const Settings& settings, SessionGuard& guard, Duration grace);
   ~Precedence();
   Precedence(const Precedence&) = delete;
   Precedence& operator=(const Precedence&) = delete;
@@ -59,11 +59,11 @@ class Precedence {
   void connect();
   void check_sessions();
 
-  Server& server_;
+  LocalServer& server_;
   const Settings& settings_;
   SessionGuard& guard_;
   Duration grace_;
-  std::optional<Server> second_;
+  std::optional<LocalServer> second_;
   Time next_check_;
 };
 

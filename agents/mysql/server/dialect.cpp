@@ -53,8 +53,6 @@ constexpr std::array dialects{
     Line{Phrase::forget_replication, y, {8, 0, 22}, "RESET REPLICA ALL"},
     Line{Phrase::change_primary, either, any, "CHANGE MASTER TO"},
     Line{Phrase::change_primary, y, {8, 0, 23}, "CHANGE REPLICATION SOURCE TO"},
-    Line{Phrase::show_log_position, either, any, "SHOW MASTER STATUS"},
-    Line{Phrase::show_log_position, y, {8, 2, 0}, "SHOW BINARY LOG STATUS"},
     Line{Phrase::set_read_only, a, any, "SET GLOBAL read_only=ON"},
     // This also applies to accounts with SUPER, and sets read_only, too.
     Line{Phrase::set_read_only, y, any, "SET GLOBAL super_read_only=ON"},
@@ -65,9 +63,6 @@ constexpr std::array dialects{
     Line{Phrase::by_gtid, a, any, "MASTER_USE_GTID=slave_pos"},
     Line{Phrase::by_gtid, y, any, "MASTER_AUTO_POSITION=1"},
     Line{Phrase::by_gtid, y, {8, 0, 23}, "SOURCE_AUTO_POSITION=1"},
-    Line{Phrase::by_file, a, any, "MASTER_USE_GTID=no"},
-    Line{Phrase::by_file, y, any, "MASTER_AUTO_POSITION=0"},
-    Line{Phrase::by_file, y, {8, 0, 23}, "SOURCE_AUTO_POSITION=0"},
     Line{Phrase::keep_trying, a, any, ""},
     Line{Phrase::keep_trying, y, any, "MASTER_RETRY_COUNT=86400"},
     Line{Phrase::keep_trying, y, {8, 0, 23}, "SOURCE_RETRY_COUNT=86400"},  // otherwise 8.4 gives up after 10 s
@@ -114,28 +109,9 @@ constexpr std::array dialects{
     Line{Phrase::semi_sync_replica, y, {8, 0, 26}, "rpl_semi_sync_replica"},
     Line{Phrase::semi_sync_alone, either, any, "rpl_semi_sync_master_wait_no_slave"},
     Line{Phrase::semi_sync_alone, y, {8, 0, 26}, "rpl_semi_sync_source_wait_no_replica"},
-    Line{Phrase::semi_sync_source_plugin, a, any, ""},
-    Line{Phrase::semi_sync_source_plugin, y, any, "semisync_master.so"},
-    Line{Phrase::semi_sync_source_plugin, y, {8, 0, 26}, "semisync_source.so"},
-    Line{Phrase::semi_sync_replica_plugin, a, any, ""},
-    Line{Phrase::semi_sync_replica_plugin, y, any, "semisync_slave.so"},
-    Line{Phrase::semi_sync_replica_plugin, y, {8, 0, 26}, "semisync_replica.so"},
     Line{Phrase::waits_for_replica, either, any, "Waiting for semi-sync ACK from slave"},
     Line{Phrase::waits_for_replica, y, {8, 0, 26}, "Waiting for semi-sync ACK from replica"},
 
-    Line{Phrase::skip_start, either, any, "skip-slave-start"},
-    Line{Phrase::skip_start, y, {8, 0, 26}, "skip-replica-start"},
-    Line{Phrase::log_updates, either, any, "log-slave-updates"},
-    Line{Phrase::log_updates, y, {8, 0, 26}, "log-replica-updates"},
-    Line{Phrase::net_timeout, either, any, "slave-net-timeout"},
-    Line{Phrase::net_timeout, y, {8, 0, 26}, "replica-net-timeout"},
-    Line{Phrase::keep_place, a, any, ""},
-    Line{Phrase::keep_place, y, any, "relay-log-info-repository=TABLE"},
-    Line{Phrase::keep_place, y, {8, 0, 2}, ""},  // the default since then, and the only way since 8.3
-
-    Line{Phrase::may_see_replication, a, any, "REPLICATION SLAVE ADMIN"},
-    Line{Phrase::may_see_replication, a, {10, 5, 9}, "SLAVE MONITOR"},
-    Line{Phrase::may_see_replication, y, any, "REPLICATION CLIENT"},
 };
 
 }  // namespace

@@ -29,13 +29,11 @@ enum class Phrase {
   stop_applier,
   forget_replication,  // also deletes the relay log
   change_primary,      // its options follow, each with option_prefix
-  show_log_position,   // columns File and Position
   set_read_only,
   set_writable,
   // Options of change_primary.
   option_prefix,
   by_gtid,         // follow by GTID
-  by_file,         // follow by file and position
   keep_trying,     // to connect to the primary for a day; "": the default is longer
   ask_public_key,  // the primary's, for caching_sha2_password without TLS; "": there is no such option
   // Columns of show_replication.
@@ -58,18 +56,9 @@ enum class Phrase {
   waits_for_space,   // how the state of a thread that waits for disk space begins
   semi_sync_source,  // how the names of variables such as …_enabled begin
   semi_sync_replica,
-  semi_sync_alone,          // variable: whether a commit waits even if no replica is connected
-  semi_sync_source_plugin,  // the plugin that defines the variables; "": built in
-  semi_sync_replica_plugin,
+  semi_sync_alone,    // variable: whether a commit waits even if no replica is connected
   waits_for_replica,  // state of a session whose commit waits
-  // Options of the server's command line.
-  skip_start,
-  log_updates,
-  net_timeout,
-  keep_place,  // of the applier, in a table and in the same transaction; "": the default, or impossible
-  // Privileges, for messages.
-  may_see_replication,
-  last = may_see_replication,
+  last = waits_for_replica,
 };
 
 class Dialect {

@@ -25,34 +25,10 @@ std::vector<std::string> places_to_read(const ServerOptions& options) {
           fmt::format("--log-error={}", options.log)};
 }
 
-/// These options follow MySQL's manual; no MySQL server was tested with them. The prefix "loose-" makes the server
-/// ignore an option whose plugin is not loaded.
 std::vector<std::string> command_line_of_mysql(const ServerOptions& options) {
-  const Dialect& dialect = options.dialect;
   std::vector<std::string> argv = places_to_read(options);
-  argv.push_back(fmt::format("--{}=10", dialect[Phrase::net_timeout]));
-  // The agent sets a unique server_id before it starts replication.
-  if (!options.server_id_configured) argv.emplace_back("--server-id=1");
   argv.insert(argv.end(), options.additional.begin(), options.additional.end());
-  if (!options.log_bin_configured) argv.emplace_back("--log-bin=mysql-bin");
-  const std::string_view source = dialect[Phrase::semi_sync_source], replica = dialect[Phrase::semi_sync_replica];
-  const std::string_view read_only = options.replicates ? "ON" : "OFF";
-  const std::vector<std::string> fixed{
-      fmt::format("--read-only={}", read_only),
-      fmt::format("--super-read-only={}", read_only),
-      fmt::format("--{}", dialect[Phrase::skip_start]),
-      "--event-scheduler=OFF",
-      fmt::format("--{}=ON", dialect[Phrase::log_updates]),
-      "--relay-log-recovery=OFF",  // received transactions may exist nowhere else
-      "--sync-binlog=1",
-      "--innodb-flush-log-at-trx-commit=1",
-      fmt::format("--loose-{}-enabled=OFF", source),
-      fmt::format("--loose-{}-timeout={}", source, options.semi_sync_timeout_ms),
-      fmt::format("--loose-{}-enabled=ON", replica),
-  };
-  argv.insert(argv.end(), fixed.begin(), fixed.end());
-  if (const std::string_view option = dialect[Phrase::keep_place]; !option.empty())
-    argv.push_back(fmt::format("--{}", option));
+  argv.insert(argv.end(), {"--sync-binlog=1", "--innodb-flush-log-at-trx-commit=1"});
   return argv;
 }
 
@@ -82,12 +58,11 @@ void report_locks(const ServerOptions& options, std::vector<std::string>& argv) 
 }  // namespace
 
 std::vector<std::string> command_line(const ServerOptions& options) {
-  if (options.dialect.is_mysql()) return command_line_of_mysql(options);
+  if (options.is_mysql) return command_line_of_mysql(options);
   std::vector<std::string> argv = places_to_read(options);
   // Optimistic parallel apply shortens a failover under load, which must first apply the relay log. Commits that wait
-  // for each other share their flushes, so many threads help even with few processors if the disk is slow. By file and
-  // position there must be one thread, or there would be no position to resume from after a crash.
-  argv.emplace_back(options.by_file ? "--slave-parallel-threads=0" : "--slave-parallel-threads=16");
+  // for each other share their flushes, so many threads help even with few processors if the disk is slow.
+  argv.emplace_back("--slave-parallel-threads=16");
   argv.emplace_back("--slave-parallel-mode=optimistic");
   // With less than 10 s, a short network failure can deadlock the primary's dump thread.
   argv.emplace_back("--slave-net-timeout=10");
@@ -115,7 +90,7 @@ std::vector<std::string> command_line(const ServerOptions& options) {
       "--rpl-semi-sync-master-enabled=OFF",
       "--rpl-semi-sync-master-wait-point=AFTER_SYNC",
       "--rpl-semi-sync-master-wait-no-slave=ON",
-      fmt::format("--rpl-semi-sync-master-timeout={}", options.semi_sync_timeout_ms),
+      fmt::format("--rpl-semi-sync-master-timeout={}", commit_wait_ms),
       options.acknowledges ? "--rpl-semi-sync-slave-enabled=ON" : "--rpl-semi-sync-slave-enabled=OFF",
       "--rpl-semi-sync-slave-kill-conn-timeout=1",  // seconds that a stopping replica waits for a silent primary
       options.role == Role::replica ? "--init-rpl-role=SLAVE" : "--init-rpl-role=MASTER",
@@ -125,8 +100,7 @@ std::vector<std::string> command_line(const ServerOptions& options) {
     for (std::string& option : overruling_options()) argv.push_back(std::move(option));
     argv.emplace_back("--event-scheduler=OFF");  // see events.hpp
   }
-  // With replication by file and position, the GTIDs in the logs may be inconsistent.
-  if (!options.by_file) argv.emplace_back("--gtid-strict-mode=ON");
+  argv.emplace_back("--gtid-strict-mode=ON");
   return argv;
 }
 

@@ -3,14 +3,17 @@
 // server's own configuration, as it prints them. Pure.
 #pragma once
 
+#include <cstdint>
+#include <limits>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "agents/mysql/server/dialect.hpp"
-
 namespace systole::mysql {
+
+/// The value of rpl_semi_sync_master_timeout. The helper decides how long a commit waits, not the server.
+inline constexpr std::int64_t commit_wait_ms = std::numeric_limits<std::int64_t>::max();
 
 // --init-rpl-role: whether crash recovery keeps or removes unacknowledged transactions.
 enum class Role { primary, replica };
@@ -23,16 +26,13 @@ struct ServerOptions {
   bool log_bin_configured = false;  // in the configuration file or `additional`; or not needed
   bool replicates = false;          // as a primary or a replica, see same_data.hpp
   std::string relay_log = {};       // "": the configuration names it
-  long semi_sync_timeout_ms = 1000;
-  bool acknowledges = true;  // as a replica, acknowledges what it receives
-  unsigned extra_port = 0;   // 0: none
+  bool acknowledges = true;         // as a replica, acknowledges what it receives
+  unsigned extra_port = 0;          // 0: none
   bool extra_connections_configured = false;
   std::optional<bool> instrumented = {};  // performance_schema in the configuration; nullopt: it is not set
   bool sync_relay_log = false;            // flush the relay log before acknowledging
-  Dialect dialect = Dialect::usual();
-  bool by_file = false;               // MariaDB: replicates by file and position
-  bool server_id_configured = false;  // MySQL 5.7 requires a server-id
-  std::string certificate = {};       // file with the server's certificate and key; "": as configured
+  bool is_mysql = false;                  // it runs alone
+  std::string certificate = {};           // file with the server's certificate and key; "": as configured
 };
 
 /// Returns the words of the command line, the binary first.

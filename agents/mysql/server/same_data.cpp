@@ -51,7 +51,7 @@ constexpr std::array guarded{
     GuardedSetting{"rpl-semi-sync-master-wait-point", AtStart::fixed, true, "AFTER_SYNC",
                    "clients would read writes that can still be lost"},
     GuardedSetting{"rpl-semi-sync-master-wait-no-slave", AtStart::fixed, true, "1", unshared},
-    // The value of Settings::commit_wait_ms() if a record is kept; otherwise no helper checks this setting.
+    // The value of commit_wait_ms.
     GuardedSetting{"rpl-semi-sync-master-timeout", AtStart::fixed, true, "9223372036854775807", unshared},
 };
 

@@ -9,7 +9,6 @@
 #include <algorithm>
 #include <array>
 #include <climits>
-#include <limits>
 
 #include "agents/mysql/server/credentials.hpp"
 #include "agents/mysql/server/options.hpp"
@@ -126,14 +125,6 @@ std::vector<Param> replication_params() {
                 "between them. Default: extra-port of the server's own configuration; 0: none.",
        .least = 0,
        .greatest = 65535},
-      {.name = "replicate_by",
-       .fallback = "auto",
-       .brief = "How a replica's position is recorded: auto, gtid or file",
-       .about = "gtid: by global transaction ids. file: by file and position in the primary's binary log, like "
-                "ocf:heartbeat:mysql; this requires durability=available, and a replica whose position in the next "
-                "primary's log is unknown needs a new copy. auto: gtid on MariaDB and on MySQL with gtid_mode=ON, "
-                "otherwise file.",
-       .choices = {"auto", "gtid", "file"}},
       {.name = "replication_require_ssl",
        .type = ParamType::boolean,
        .fallback = "false",
@@ -145,8 +136,7 @@ std::vector<Param> replication_params() {
        .type = ParamType::integer,
        .fallback = "3600",
        .brief = "Seconds a replica may be behind",
-       .about = "A replica that is further behind than this many seconds loses its reader attribute. It is promoted "
-                "only if no better replica is left, after it has applied everything that it has received.",
+       .about = "A replica that is further behind than this many seconds loses its reader attribute.",
        .least = 0,
        .greatest = 31'536'000},
       {.name = "evict_outdated_slaves",
@@ -178,8 +168,8 @@ std::vector<Param> durability_params() {
        .about = "lossless: an acknowledged write is never lost; if the primary loses its replica, commits wait until "
                 "it is proven that the replica is out of service. crash-safe: the same for each single crash or power "
                 "failure, but a silent node counts as out of service, so that a failure of all links can lose writes. "
-                "available: commits wait semi_sync_timeout for a replica, then the primary continues alone; if it "
-                "fails during that time, writes that no replica received are lost. auto: lossless if a majority of "
+                "available: like crash-safe, but after ack_timeout the primary continues without its replica, even if "
+                "that may be alive. auto: lossless if a majority of "
                 "three or more votes stores the primary record (Systole's modes majority and witness) or if Pacemaker "
                 "fences lost nodes (stonith-enabled), otherwise crash-safe.",
        .choices = {"auto", "lossless", "crash-safe", "available"}},
@@ -188,8 +178,8 @@ std::vector<Param> durability_params() {
        .fallback = "1s",
        .brief = "How long a commit waits before the primary checks its replica",
        .about =
-           "With durability lossless or crash-safe: if a commit waits longer than this for the replica, the primary "
-           "looks for proof that the replica is out of service, and continues without it if there is proof."},
+           "If a commit waits longer than this for the replica, the primary looks for proof that the replica is out of "
+           "service, and continues without it if there is proof, or if durability is available."},
       {.name = "apply_lag_max",
        .type = ParamType::time,
        .fallback = "10s",
@@ -212,20 +202,6 @@ std::vector<Param> durability_params() {
                 "replica's disk. off: they survive that only if the primary's own disk is still usable. auto: on with "
                 "durability lossless. A replica flushes only while it is in sync, not while it is catching up.",
        .choices = {"auto", "on", "off"}},
-      {.name = "semi_sync",
-       .type = ParamType::boolean,
-       .fallback = "true",
-       .brief = "Commits wait for a replica",
-       .about = "The primary acknowledges a commit only after a connected replica has received it (semi-synchronous, "
-                "AFTER_SYNC). If this is false, no commit waits for a replica, and durability is available at best."},
-      {.name = "semi_sync_timeout",
-       .type = ParamType::time,
-       .fallback = "1s",
-       .brief = "How long a commit waits for a replica",
-       .about = "With durability=available. If a replica fails, commits wait this long; then the primary continues "
-                "alone, and replication is asynchronous until a replica is back. This favours availability: the "
-                "cluster survives the loss of a replica, but later commits exist on one machine only, and are lost if "
-                "the primary fails before a replica has received them."},
   };
 }
 
@@ -292,15 +268,19 @@ About make_about() {
       .version = "0.1",
       .brief = "MariaDB server, alone or as primary and replicas",
       .about =
-          "Runs one MariaDB server (10.5 or later) or, experimentally, a MySQL server (5.7 to 8.4). As a promotable "
-          "clone with notify=true, it runs one primary and its replicas: the agent sets up replication by GTID, a "
+          "Runs one MariaDB server (10.5 or later) or, experimentally, one MySQL server (5.7 to 8.4). With MariaDB, "
+          "as a promotable clone with notify=true, it runs one primary and its replicas: the agent sets up replication "
+          "by GTID, a "
           "replica applies everything that it has received before it is promoted, and a former primary rejoins as a "
           "replica if its history allows it. The replication address of a node is its permanent node attribute "
           "<resource>_mysql_master_IP or, by default, the node's name. The agent gives its server a new server_id at "
           "each start and promotion. The parameter durability determines what an acknowledged write survives. After "
           "the loss of a replica, new commits exist on one machine only until a replica is back.",
       .params = server_params(),
-      .actions = actions()};
+      .actions = actions(),
+      .retired = {{"replicate_by", "all replicas use GTIDs, and one that uses file and position is converted"},
+                  {"semi_sync", "commits always wait for the in-sync replica; durability=available limits the wait"},
+                  {"semi_sync_timeout", "ack_timeout, with durability=available"}}};
   for (Param& param : control_params()) about.params.push_back(std::move(param));
   for (Param& param : replication_params()) about.params.push_back(std::move(param));
   for (Param& param : durability_params()) about.params.push_back(std::move(param));
@@ -375,11 +355,6 @@ const About& about_mysql() {
   return about;
 }
 
-long Settings::commit_wait_ms() const {
-  // The helper decides how long a commit waits, not the server.
-  return keeps_record() ? std::numeric_limits<long>::max() : semi_sync_timeout_ms;
-}
-
 sql::Tls Settings::tls_towards(const std::string& host) const {
   return tls.is_used() ? tls : peers.towards(host);
 }
@@ -414,18 +389,12 @@ Settings settings_from(const agents::Values& values) {
                   .cert = values.text("replication_master_ssl_cert"),
                   .key = values.text("replication_master_ssl_key")};
   settings.max_slave_lag_s = static_cast<long>(values.number("max_slave_lag"));
-  settings.semi_sync = values.flag("semi_sync");
-  settings.semi_sync_timeout_ms = static_cast<long>(to_ms(values.time("semi_sync_timeout")));
   settings.sql_timeout = values.time("sql_timeout");
   settings.durability = parse_durability(values.text("durability"));
   if (const std::string& flush = values.text("sync_relay_log"); flush != "auto")
     settings.sync_relay_log = flush == "on";
   settings.ack_timeout = std::max<Duration>(values.time("ack_timeout"), 100ms);
   settings.rejoin = values.text("rejoin") != "never";
-  const std::string& by = values.text("replicate_by");
-  settings.replicate_by = by == "file"   ? Settings::Positions::file
-                          : by == "gtid" ? Settings::Positions::gtid
-                                         : Settings::Positions::automatic;
   const std::string& reseed = values.text("reseed");
   settings.reseed = reseed == "auto"  ? Settings::Copies::automatic
                     : reseed == "ask" ? Settings::Copies::asked_for
@@ -480,11 +449,6 @@ std::vector<std::string> value_faults(const Settings& settings, const agents::Va
                                 name, account->user.size(), user_bytes_max));
   if (settings.extra_port == settings.replication_port)
     all.emplace_back("parameter 'extra_port' must differ from replication_port");
-  if (settings.replicate_by == Settings::Positions::file && settings.durability != Durability::available)
-    all.push_back(
-        fmt::format("parameter 'replicate_by' is file, and 'durability' is {}: without GTIDs it cannot be proven that "
-                    "a replica has all acknowledged writes. Set durability=available or replicate_by=gtid",
-                    settings.durability ? to_string(*settings.durability) : "auto"));
   if (!is_table_name(settings.test_table))
     all.emplace_back("parameter 'test_table' must name a table, as in mysql.user");
   if (!is_attribute_name(settings.reader_attribute))

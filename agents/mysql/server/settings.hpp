@@ -28,12 +28,9 @@ struct Settings {
   PeerTls peers;            // otherwise: what the other nodes announce
   long max_slave_lag_s = 3600;
   std::string reader_attribute;
-  bool semi_sync = true;
   std::optional<Durability> durability = {};  // nullopt: the best that this cluster supports
   std::optional<bool> sync_relay_log = {};    // nullopt: on if durability is lossless
   Duration ack_timeout = 1s;
-  enum class Positions { automatic, gtid, file };
-  Positions replicate_by = Positions::automatic;
   bool report_faults = true;  // to Pacemaker (parameter watch_report)
   bool rejoin = true;         // undo transactions that the primary does not have
   enum class Copies { automatic, asked_for, never };
@@ -41,18 +38,12 @@ struct Settings {
   unsigned copy_port = 0;             // where this node waits for a copy; 0: any port
   Duration apply_lag_max = 10s;       // zero: no limit
   bool promotable = false;
-  long semi_sync_timeout_ms = 1000;
   Duration sql_timeout = 5s;
   bool enable_creation = false;                 // start creates a database if there is none
   bool evict_outdated = false;                  // the monitor of a replica that is too far behind fails
   std::optional<Error> credentials_fault = {};  // why the file of the parameter credentials is ignored
   bool awaits_join = false;                     // that file is missing because 'systole mysql join' has not run here
   bool binary_was_wrapper = false;              // the parameter `binary` named mysqld_safe
-
-  /// Returns whether the protocol of sync_coordinator.hpp applies.
-  bool keeps_record() const { return promotable && semi_sync && durability != Durability::available; }
-  /// Returns the value for rpl_semi_sync_master_timeout.
-  long commit_wait_ms() const;
 
   ServerPlace place() const { return {.binary = binary, .datadir = datadir, .pid_file = pid, .user = user}; }
   /// Returns the port at which servers connect to each other. The extra port has room when clients have taken all

@@ -5,7 +5,7 @@
 #include <time.h>
 
 #include "agents/kit/attributes.hpp"
-#include "agents/mysql/record/shared_record.hpp"
+#include "agents/mysql/record/cluster_manager.hpp"
 #include "agents/mysql/replication/replication.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
@@ -48,7 +48,7 @@ std::string statement_for(const Settings& settings, const mysql::Dialect& dialec
                     dialect[Phrase::above_a_second]);
 }
 
-Result<void> ask_variables(mysql::Server& server, const Settings& settings, Facts& facts, Deadline deadline) {
+Result<void> ask_variables(mysql::LocalServer& server, const Settings& settings, Facts& facts, Deadline deadline) {
   const auto answer = server.ask(statement_for(settings, server.dialect()), deadline);
   if (!answer) return answer.error();
   const auto read_only = parse_int<unsigned>(answer->text(0, "ro"));
@@ -76,7 +76,7 @@ Result<void> ask_variables(mysql::Server& server, const Settings& settings, Fact
 }
 
 /// There is no heartbeat if the table does not exist or must not be read.
-void ask_heartbeat(mysql::Server& server, const Settings& settings, Facts& facts, Deadline deadline) {
+void ask_heartbeat(mysql::LocalServer& server, const Settings& settings, Facts& facts, Deadline deadline) {
   const auto answer = server.ask(fmt::format("SELECT ts FROM {} ORDER BY server_id = {} DESC, ts DESC LIMIT 1",
                                              settings.heartbeat_table, facts.channel->primary_id),
                                  deadline);
@@ -200,7 +200,7 @@ Observation observe(const Settings& settings, Memory& memory, Deadline deadline)
   Observation seen;
   Facts& facts = seen.facts;
   const Deadline bound = deadline.within(settings.server.sql_timeout);
-  auto server = mysql::Server::connect(settings.server, bound);
+  auto server = mysql::LocalServer::connect(settings.server, bound);
   const auto silent = [&](const Error& error) {
     facts.contact = contact_of(error);
     facts.silence = error.what;

@@ -16,7 +16,7 @@ namespace systole::mysql_replication {
 
 struct Observation {
   Facts facts;
-  std::optional<mysql::Server> server;  // for repairs; only if the server answers
+  std::optional<mysql::LocalServer> server;  // for repairs; only if the server answers
 };
 
 /// Updates `memory` when the primary was asked.

@@ -7,7 +7,6 @@
 #include <sys/stat.h>
 
 #include "agents/mysql/failover/judge.hpp"
-#include "agents/mysql/replication/plain_replication.hpp"
 #include "agents/mysql/replication/replication.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
 #include "common/os/clock.hpp"
@@ -17,13 +16,13 @@ namespace systole::mysql_replication {
 namespace {
 
 using mysql::IoThread;
+using mysql::LocalServer;
 using mysql::Phrase;
 using mysql::PrimaryAddress;
-using mysql::Server;
 
 constexpr Duration settling = 500ms;
 
-Result<void> start_receiver(Server& server, Deadline deadline) {
+Result<void> start_receiver(LocalServer& server, Deadline deadline) {
   const auto now = server.replication(deadline);
   if (!now) return now.error();
   // If the applier is stopped too, starting the receiver may delete what was received.
@@ -31,7 +30,7 @@ Result<void> start_receiver(Server& server, Deadline deadline) {
   return server.run(Phrase::start_receiver, deadline);
 }
 
-Result<void> start_applier(Server& server, Deadline deadline) {
+Result<void> start_applier(LocalServer& server, Deadline deadline) {
   const auto now = server.replication(deadline);
   if (!now) return now.error();
   if (!*now || (*now)->io == IoThread::stopped || (*now)->sql_running) return {};
@@ -45,7 +44,7 @@ std::string owner_of(const std::string& folder) {
 }
 
 /// Adds the datadir and its owner to the settings, for reading the relay log and setting marks.
-Result<mysql::Settings> with_datadir(Server& server, const Settings& settings, Deadline deadline) {
+Result<mysql::Settings> with_datadir(LocalServer& server, const Settings& settings, Deadline deadline) {
   const auto answer = server.ask("SELECT @@global.datadir", deadline);
   if (!answer) return answer.error();
   mysql::Settings placed = settings.server;
@@ -55,12 +54,12 @@ Result<mysql::Settings> with_datadir(Server& server, const Settings& settings, D
   return placed;
 }
 
-Result<void> back_to_gtids(Server& server, Deadline deadline) {
+Result<void> back_to_gtids(LocalServer& server, Deadline deadline) {
   return server.run("CHANGE MASTER TO MASTER_USE_GTID=slave_pos", deadline);
 }
 
 /// Empties the binary log: transactions that are fetched again must not be in it twice.
-Result<void> forget_in_log(Server& server, const mysql::Variables& variables, Deadline deadline) {
+Result<void> forget_in_log(LocalServer& server, const mysql::Variables& variables, Deadline deadline) {
   if (variables.dump_threads > 0)
     return Error{Errc::refused, "other replicas read this server's binary log, which would have to go: they first"};
   if (const auto emptied = server.run("RESET MASTER", deadline); !emptied) return emptied;
@@ -70,7 +69,7 @@ Result<void> forget_in_log(Server& server, const mysql::Variables& variables, De
 
 /// The relay log does not continue where the tables end (`gap`). If the primary has everything, it sends it again, with
 /// the missing part; the start deletes the relay log.
-Result<void> fetch_over_gap(Server& server, const Settings& settings, const PrimaryAddress& primary,
+Result<void> fetch_over_gap(LocalServer& server, const Settings& settings, const PrimaryAddress& primary,
                             const mysql::GtidList& received, const Error& gap, Deadline deadline, Log& log) {
   if (!settings.has_account)
     return Error{gap.code, gap.what +
@@ -94,8 +93,8 @@ Result<void> fetch_over_gap(Server& server, const Settings& settings, const Prim
 }
 
 /// Starting both threads deletes MariaDB's relay log, so its contents are applied first. MySQL keeps it.
-Result<void> start_both(Server& server, const Settings& settings, const PrimaryAddress& primary, bool drain_interrupted,
-                        Deadline deadline, Log& log) {
+Result<void> start_both(LocalServer& server, const Settings& settings, const PrimaryAddress& primary,
+                        bool drain_interrupted, Deadline deadline, Log& log) {
   if (server.dialect().is_mysql()) return server.run(Phrase::start_both, deadline);
   const auto placed = with_datadir(server, settings, deadline);
   if (!placed) return placed.error();
@@ -126,16 +125,37 @@ Result<void> start_both(Server& server, const Settings& settings, const PrimaryA
   return server.run(Phrase::start_both, deadline);
 }
 
-Result<void> follow(Server& server, const Settings& settings, const PrimaryAddress& primary,
+/// A change of the source deletes the relay log, so the primary must have all that was received, too.
+Result<void> follow_on_mysql(LocalServer& server, const mysql::Settings& settings, const PrimaryAddress& primary,
+                             Deadline deadline, Log& log) {
+  const auto status = server.replication(deadline);
+  if (!status) return status.error();
+  const auto variables = server.variables(deadline);
+  if (!variables) return variables.error();
+  const auto theirs = mysql::executed_by(settings, primary, deadline.within(3s), true);
+  if (!theirs) return theirs.error();
+  if (theirs->empty())
+    return Error{Errc::io, "without GTIDs the position at which to start is unknown, so replication is not set up"};
+  const mysql::GtidSet here = *status ? variables->executed.with((*status)->received_set) : variables->executed;
+  if (const mysql::GtidSet errant = here.without(*theirs); !errant.empty())
+    return Error{Errc::refused,
+                 fmt::format("this server has {} transactions that the primary {} never had ({}), so it cannot follow "
+                             "it: save what you need, then give this node a new copy of the primary",
+                             errant.count(), primary.host, to_string(errant))};
+  for (const std::string& statement :
+       {std::string(server.dialect()[Phrase::stop_both]),
+        mysql::change_primary(server, settings, primary, server.dialect()[Phrase::by_gtid]),
+        std::string(server.dialect()[Phrase::start_both])})
+    if (const auto done = server.run(statement, deadline); !done) return done;
+  log.info("replicating from {}:{}", primary.host, primary.port);
+  return {};
+}
+
+Result<void> follow(LocalServer& server, const Settings& settings, const PrimaryAddress& primary,
                     const mysql::ReceiptPlace& archive, Deadline deadline, Log& log) {
+  if (server.dialect().is_mysql()) return follow_on_mysql(server, settings.server, primary, deadline, log);
   const auto placed = with_datadir(server, settings, deadline);
   if (!placed) return placed.error();
-  const auto track = mysql::track_now(server, *placed, deadline);
-  if (!track) return track.error();
-  if (*track == mysql::PositionKind::file)
-    return Error{Errc::io, "without GTIDs the position at which to start is unknown, so replication is not set up"};
-  if (*track == mysql::PositionKind::mysql_gtid)
-    return follow_plain(server, *placed, *track, {}, primary, deadline, log);
   const auto position = mysql::follow(server, *placed, primary, archive, std::nullopt, deadline, log);
   if (!position) return position.error();
   const mysql::MustFollow mark(*placed);
@@ -145,7 +165,7 @@ Result<void> follow(Server& server, const Settings& settings, const PrimaryAddre
 }
 
 /// MySQL deletes the relay log when the position is changed while both threads are stopped.
-Result<void> fetch_again_on_mysql(Server& server, const Settings& settings, const PrimaryAddress& primary,
+Result<void> fetch_again_on_mysql(LocalServer& server, const Settings& settings, const PrimaryAddress& primary,
                                   const mysql::Replication& status, Deadline deadline) {
   const auto variables = server.variables(deadline);
   if (!variables) return variables.error();
@@ -164,7 +184,8 @@ Result<void> fetch_again_on_mysql(Server& server, const Settings& settings, cons
 }
 
 /// The start deletes the damaged relay log and fetches its contents again. No other replication setting changes.
-Result<void> fetch_again(Server& server, const Settings& settings, const PrimaryAddress& primary, Deadline deadline) {
+Result<void> fetch_again(LocalServer& server, const Settings& settings, const PrimaryAddress& primary,
+                         Deadline deadline) {
   const auto status = server.replication(deadline);
   if (!status) return status.error();
   const auto applied = server.applied(deadline);
@@ -188,14 +209,14 @@ Result<void> fetch_again(Server& server, const Settings& settings, const Primary
   return server.run(Phrase::start_both, deadline);
 }
 
-std::string account_change(Server& server, const Settings& settings) {
+std::string account_change(LocalServer& server, const Settings& settings) {
   return fmt::format("{0} {1}USER={2}, {1}PASSWORD={3}", server.dialect()[Phrase::change_primary],
                      server.dialect()[Phrase::option_prefix], server.quoted(settings.server.replication.user),
                      server.quoted(settings.server.replication.password));
 }
 
 /// MySQL keeps the relay log as long as the applier runs.
-Result<void> set_account_on_mysql(Server& server, const Settings& settings, const PrimaryAddress& primary,
+Result<void> set_account_on_mysql(LocalServer& server, const Settings& settings, const PrimaryAddress& primary,
                                   Deadline deadline) {
   if (const auto taken = mysql::executed_by(settings.server, primary, deadline.within(2s)); !taken)
     return taken.error();
@@ -209,7 +230,8 @@ Result<void> set_account_on_mysql(Server& server, const Settings& settings, cons
 }
 
 /// A change of the account deletes the relay log too, so its contents are applied first.
-Result<void> set_account(Server& server, const Settings& settings, const PrimaryAddress& primary, Deadline deadline) {
+Result<void> set_account(LocalServer& server, const Settings& settings, const PrimaryAddress& primary,
+                         Deadline deadline) {
   if (server.dialect().is_mysql()) return set_account_on_mysql(server, settings, primary, deadline);
   const auto peer = mysql::ask_peer(settings.server, primary, deadline.within(2s));
   if (!peer) return peer.error();
@@ -223,7 +245,7 @@ Result<void> set_account(Server& server, const Settings& settings, const Primary
 
 }  // namespace
 
-Result<void> run_repair(Repair repair, Server& server, const Settings& settings, const Channel* channel,
+Result<void> run_repair(Repair repair, LocalServer& server, const Settings& settings, const Channel* channel,
                         const std::string& partner, const mysql::ReceiptPlace& archive, Deadline deadline, Log& log) {
   const PrimaryAddress followed =
       channel == nullptr ? PrimaryAddress{} : PrimaryAddress{.host = channel->host, .port = channel->port};

@@ -12,7 +12,7 @@
 namespace systole::mysql_replication {
 
 /// `partner` and `archive` are only for Repair::follow.
-Result<void> run_repair(Repair repair, mysql::Server& server, const Settings& settings, const Channel* channel,
+Result<void> run_repair(Repair repair, mysql::LocalServer& server, const Settings& settings, const Channel* channel,
                         const std::string& partner, const mysql::ReceiptPlace& archive, Deadline deadline, Log& log);
 
 }  // namespace systole::mysql_replication

@@ -81,7 +81,6 @@ mysql::Settings server_from(const agents::Values& values, bool& has_account) {
                 .cert = values.text("replication_master_ssl_cert"),
                 .key = values.text("replication_master_ssl_key")};
   server.sql_timeout = std::max<Duration>(values.time("sql_timeout"), 100ms);
-  server.durability = mysql::Durability::available;  // this agent keeps no record
   return server;
 }
 

@@ -8,7 +8,7 @@
 
 #include "agents/kit/resident.hpp"
 #include "agents/mysql/failover/takeover.hpp"
-#include "agents/mysql/record/shared_record.hpp"
+#include "agents/mysql/record/cluster_manager.hpp"
 #include "agents/mysql/sql/connection.hpp"
 #include "agents/ocf/mysql/cluster.hpp"
 #include "agents/ocf/mysql/helper.hpp"
@@ -57,7 +57,7 @@ class Checker {
   void learn_nodes(Time now) {
     next_nodes_ = now + port_nodes_every;
     refresh_accounts(settings_, call_.params());
-    const SharedRecord shared(call_.environment(), call_.log(), call_.meta().resource());
+    const ClusterManager shared(call_.environment(), call_.log(), call_.meta().resource());
     const auto notices = shared.notices(now + tool_timeout);
     if (!notices) return;
     hosts_.clear();

@@ -8,9 +8,8 @@
 #include <cerrno>
 #include <string>
 #include "agents/kit/attributes.hpp"
+#include "agents/mysql/record/cluster_manager.hpp"
 #include "agents/mysql/record/own_copy.hpp"
-#include "agents/mysql/record/shared_record.hpp"
-#include "agents/ocf/mysql/helper.hpp"
 #include "common/base/handles.hpp"
 #include "common/base/text.hpp"
 #include "common/net/tcp.hpp"
@@ -54,18 +53,6 @@ std::string address_towards(const std::string& peer) {
 constexpr std::int64_t memo_is_old_s = 300;
 constexpr Duration lock_timeout = 500ms;
 
-/// The manager adds up the fail counts of all operations. This one belongs to none, so no other result changes it. It
-/// expires with the others unless it is removed.
-std::string fail_count(const agents::Call& call) {
-  return fmt::format("fail-count-{}#takeover_0", call.meta().resource());
-}
-
-bool can_take_over(const DatabaseFacts& facts, const std::string& resource) {
-  const auto replica = facts.notices.find(facts.record.in_sync);
-  return replica != facts.notices.end() && replica->second.kind == Notice::Kind::replica &&
-         replica->second.behind_s == 0 && !obstacle_to_takeover(facts, resource, facts.record.in_sync);
-}
-
 }  // namespace
 
 std::int64_t boot_seconds() {
@@ -74,10 +61,10 @@ std::int64_t boot_seconds() {
 
 std::string to_text(const Memo& memo) {
   return fmt::format(
-      "score={}\nreadable={}\npublished={}\ntakeover={}\nsent={}\nprimary_host={}\nprimary_port={}\nwritable={}"
-      "\nevents={}\ncopies={}\ncopied={}\ncopied_epoch={}\n",
-      memo.score, memo.readable, memo.published, memo.takeover, memo.sent_s, memo.primary_host, memo.primary_port,
-      memo.writable, memo.events, memo.copies.count, memo.copies.last_s, memo.copies.epoch);
+      "readable={}\npublished={}\nsent={}\nprimary={}\nprimary_host={}\nwritable={}\nevents={}\ncopies={}\ncopied={}\n"
+      "copied_epoch={}\n",
+      memo.readable, memo.published, memo.sent_s, memo.primary, memo.primary_host, memo.writable, memo.events,
+      memo.copies.count, memo.copies.last_s, memo.copies.epoch);
 }
 
 Memo parse_memo(std::string_view text) {
@@ -86,13 +73,11 @@ Memo parse_memo(std::string_view text) {
     const std::size_t equals = line.find('=');
     if (equals == std::string::npos) continue;
     const std::string key = line.substr(0, equals), value = line.substr(equals + 1);
-    if (key == "score") memo.score = value;
     if (key == "readable") memo.readable = value;
     if (key == "published") memo.published = value;
-    if (key == "takeover") memo.takeover = value;
     if (key == "sent") memo.sent_s = parse_int<std::int64_t>(value).value_or(0);
     if (key == "primary_host") memo.primary_host = value;
-    if (key == "primary_port") memo.primary_port = parse_int<unsigned>(value).value_or(0);
+    if (key == "primary") memo.primary = value;
     if (key == "writable") memo.writable = value;
     if (key == "events") memo.events = value;
     if (key == "copies") memo.copies.count = parse_int<unsigned>(value).value_or(0);
@@ -146,32 +131,23 @@ Time Cluster::tool_deadline() const {
   return Deadline(call_.deadline()).within(5s).at();
 }
 
-void Cluster::publish_score(std::optional<int> score, bool insist) {
-  const std::string wanted = score ? std::to_string(*score) : std::string{};
-  if (wanted == memo_.score && !insist) return;
-  const Result<void> sent =
-      score ? attributes_.set_promotion(Score{*score}, tool_deadline()) : attributes_.delete_promotion(tool_deadline());
-  if (sent) {
-    remember([&](Memo& memo) { memo.score = wanted; });
-  } else {
-    call_.log().warning("the promotion score could not be set: {}", sent.error().what);
-  }
-}
-
 bool Cluster::is_time_to_repeat() const {
   return boot_seconds() - memo_.sent_s > memo_is_old_s;
 }
 
-void Cluster::publish(const Verdict& verdict, bool insist) {
-  const bool again = insist || is_time_to_repeat();
-  if (again) remember([](Memo& memo) { memo.sent_s = boot_seconds(); });
-  if (!settings_.keeps_record()) publish_score(verdict.score, again);
-  publish_readable(verdict.readable, again);
+void Cluster::note_primary(const std::string& node, const std::string& host) {
+  remember([&](Memo& memo) {
+    memo.primary = node;
+    memo.primary_host = host;
+    memo.published.clear();
+  });
 }
 
 void Cluster::publish_readable(bool may_read, bool insist) {
+  const bool again = insist || is_time_to_repeat();
+  if (again) remember([](Memo& memo) { memo.sent_s = boot_seconds(); });
   const std::string readable = may_read ? "1" : "0";
-  if (readable == memo_.readable && !insist) return;
+  if (readable == memo_.readable && !again) return;
   if (const auto sent = attributes_.set_transient(settings_.reader_attribute, readable, {}, tool_deadline()); sent) {
     remember([&](Memo& memo) { memo.readable = readable; });
   } else {
@@ -183,15 +159,7 @@ void Cluster::publish_primary() {
   if (!memo_.published.empty()) return;
   const std::string address = address_of(self());
   const std::string name = primary_property(resource_);
-  std::string text = address;
-  if (memo_.takeover.starts_with(address + "|")) text = memo_.takeover;
-  // The published text may contain a takeover position that the memo no longer has. Keep it.
-  if (text == address) {
-    const auto there = published_text();
-    if (!there) return call_.log().warning("{} could not be read: {}", name, there.error().what);
-    if (there->starts_with(address + "|")) text = *there;
-  }
-  if (const auto sent = attributes_.set_property(name, text, std::string(replication_properties), tool_deadline());
+  if (const auto sent = attributes_.set_property(name, address, std::string(replication_properties), tool_deadline());
       sent) {
     remember([&](Memo& memo) { memo.published = address; });
   } else {
@@ -199,38 +167,11 @@ void Cluster::publish_primary() {
   }
 }
 
-void Cluster::publish_takeover(const Takeover& takeover) {
-  remember([&](Memo& memo) {
-    memo.takeover = to_text(takeover);
-    memo.published.clear();
-  });
-  publish_primary();
-}
-
 void Cluster::withdraw() {
-  if (!settings_.keeps_record()) {
-    if (!memo_.score.empty()) publish_score(std::nullopt);
-  } else if (const auto own = own_copy(); own && own->primary != self()) {
-    // A node that the record names as the primary keeps its score. Its server resumes as the primary at the next start,
-    // which commits transactions that were never acknowledged. If another node were promoted meanwhile, it would lack
-    // them.
-    publish_score(std::nullopt, true);
-  }
   if (memo_.readable == "1") publish_readable(false);
   Memo rest{};
   rest.copies = memo_.copies;  // each copy stops the server
   if (to_text(memo_) != to_text(rest)) remember([&](Memo& memo) { memo = rest; });
-}
-
-void Cluster::set_score_of(const std::string& node, int score) {
-  const std::string name = fmt::format("master-{}", resource_);
-  if (const auto sent = attributes_.set_transient(name, std::to_string(score), node, tool_deadline()); !sent)
-    call_.log().warning("the promotion score of {} could not be set: {}", node, sent.error().what);
-}
-
-void Cluster::prefer(const std::string& node) {
-  publish_score(score_lagging);
-  set_score_of(node, score_preferred);
 }
 
 Result<void> Cluster::publish_tls(const TlsOffer& offer) {
@@ -261,14 +202,6 @@ Result<Record> Cluster::own_copy() const {
   return OwnCopy(call_.paths(), resource_).read();
 }
 
-bool Cluster::has_authoritative_data(Time deadline) {
-  if (!settings_.keeps_record()) return false;
-  const auto own = own_copy();
-  if (!own || own->primary != self()) return !own;
-  const auto shared = SharedRecord(call_.environment(), call_.log(), resource_).read(deadline);
-  return !shared || !is_newer(*shared, *own);
-}
-
 std::vector<std::string> Cluster::live_others() {
   std::vector<std::string> nodes;
   const agents::Meta& meta = call_.meta();
@@ -279,15 +212,6 @@ std::vector<std::string> Cluster::live_others() {
   const std::vector<std::string> stopping = meta.notify_nodes("stop");
   std::erase_if(nodes, [&](const std::string& node) { return node == self() || has(stopping, node); });
   return nodes;
-}
-
-std::string Cluster::primary_elsewhere() {
-  const std::vector<std::string> demoted = call_.meta().notify_nodes("demote");
-  for (const std::string& node : call_.meta().notify_nodes("promoted"))
-    if (node != self() && !has(demoted, node)) return node;
-  for (const std::string& node : call_.meta().notify_nodes("promote"))
-    if (node != self()) return node;
-  return {};
 }
 
 std::string Cluster::address_of(const std::string& node) {
@@ -327,21 +251,9 @@ void Cluster::renew_address(const std::vector<std::string>& others) {
 }
 
 Result<std::string> Cluster::published_primary() {
-  const auto value = published_text();
-  if (!value) return value;
-  return value->substr(0, value->find('|'));  // followed by |file|position, also from the shell agent
-}
-
-Result<std::string> Cluster::published_text() {
   auto value = attributes_.property(primary_property(resource_), std::string(replication_properties), tool_deadline());
-  if (!value && value.error().code == Errc::not_found) return std::string{};
-  return value;
-}
-
-Result<ClusterFacts> Cluster::cluster_facts() {
-  const auto published = published_text();
-  if (!published) return published.error();
-  return ClusterFacts{.self = address_of(self()), .published = *published};
+  if (!value) return value.error().code == Errc::not_found ? Result<std::string>(std::string{}) : value;
+  return value->substr(0, value->find('|'));  // the shell agent appends |file|position
 }
 
 Result<bool> Cluster::kept_events(bool configured) {
@@ -354,52 +266,6 @@ Result<bool> Cluster::kept_events(bool configured) {
 Result<void> Cluster::keep_events(bool run) {
   return attributes_.set_property(events_property(resource_), run ? "on" : "off", std::string(replication_properties),
                                   tool_deadline());
-}
-
-void Cluster::publish_progress(const std::string& text) {
-  // The attribute is private, so only the attribute daemon stores it. A value in the CIB would make the cluster manager
-  // recompute the transition that this operation belongs to.
-  const auto ran = run_program({"attrd_updater", "-p", "-n", resource_ + "-history", "-U", text}, call_.environment(),
-                               tool_deadline());
-  if (!ran) {
-    call_.log().warning("the position of the received transactions could not be published: {}", ran.error().what);
-  } else if (ran->code != 0) {
-    call_.log().warning("the position of the received transactions could not be published: attrd_updater: {}",
-                        trim(ran->err));
-  }
-}
-
-Result<std::vector<std::pair<std::string, std::string>>> Cluster::progress_of(const std::vector<std::string>& nodes) {
-  std::vector<std::pair<std::string, std::string>> found;
-  if (nodes.empty()) return found;
-  const auto all = attributes_.everywhere(resource_ + "-history", tool_deadline());
-  if (!all && all.error().code != Errc::not_found) return all.error();
-  for (const std::string& node : nodes)
-    if (all && all->contains(node)) found.emplace_back(node, all->at(node));
-  return found;
-}
-
-// This decides only where the database runs next. Whether that node has every acknowledged write is checked again when
-// it is promoted.
-
-void step_aside(agents::Call& call, const Settings& settings, Cluster& cluster) {
-  const auto record = cluster.own_copy();
-  if (!settings.keeps_record() || !record || record->primary != cluster.self() || record->in_sync.empty()) return;
-  const SharedRecord shared(call.environment(), call.log(), call.meta().resource());
-  const Time deadline = Deadline(call.deadline()).within(tool_timeout).at();
-  const auto facts = shared.facts(*record, deadline);
-  if (!facts || !can_take_over(*facts, call.meta().resource())) return;
-  const auto set =
-      agents::Attributes(call.environment()).set_transient(fail_count(call), "INFINITY", cluster.self(), deadline);
-  if (!set) return call.log().warning("restarting the server here: {}", set.error().what);
-  call.log().notice("the server has ended; {} has every acknowledged write and takes over", record->in_sync);
-}
-
-void let_return(agents::Call& call, const std::string& node) {
-  const auto done =
-      agents::Attributes(call.environment()).delete_transient(fail_count(call), node, boot_time() + tool_timeout);
-  if (!done && done.error().code != Errc::not_found)
-    call.log().warning("{} may run the database again only later: {}", node, done.error().what);
 }
 
 }  // namespace systole::mysql

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// What the agent exchanges with the cluster: promotion score, reader attribute, the primary's address, and received
-// positions. Each call runs a program, so the values sent last are kept in a memo in /run. A value is sent again only
-// when it changed, when it is old (the cluster may have lost it), or when the caller sets `insist` (in a probe, because
-// this node has just joined).
+// What the agent exchanges with the cluster beside the protocol: reader attribute, addresses, certificates, and the
+// state of scheduled events. Each call runs a program, so the values sent last are kept in a memo in /run. A value is
+// sent again only when it changed, when it is old (the cluster may have lost it), or when the caller sets `insist` (in
+// a probe, because this node has just joined).
 #pragma once
 
 #include <functional>
@@ -13,7 +13,6 @@
 #include <vector>
 #include "agents/kit/agent.hpp"
 #include "agents/kit/attributes.hpp"
-#include "agents/mysql/binlog/coordinates.hpp"
 #include "agents/mysql/failover/copy_limits.hpp"
 #include "agents/mysql/failover/judge.hpp"
 #include "agents/mysql/failover/record.hpp"
@@ -24,15 +23,12 @@ namespace systole::mysql {
 
 /// The values that were sent last, and the address of the primary.
 struct Memo {
-  std::string score;  // as last sent; "": never sent, or deleted
-  std::string readable;
-  std::string published;    // this node's address, as sent in primary_property()
-  std::string takeover;     // the Takeover sent with it, for replication by file and position
-  std::int64_t sent_s = 0;  // when all values were last sent, in seconds since boot
-  std::string primary_host;
-  unsigned primary_port = 0;
-  std::string writable = {};  // identity of the server process last seen as writable; "": none
-  std::string events = {};    // kept_events() since the promotion: "on", "off", or "" if unknown
+  std::string readable = {};
+  std::string published = {};                   // this node's address, as sent in primary_property()
+  std::int64_t sent_s = 0;                      // when all values were last sent, in seconds since boot
+  std::string primary = {}, primary_host = {};  // the node that this server was last told to follow, and its address
+  std::string writable = {};                    // identity of the server process last seen as writable; "": none
+  std::string events = {};                      // kept_events() since the promotion: "on", "off", or "" if unknown
   CopySeries copies = {};
 };
 
@@ -56,23 +52,13 @@ class Cluster {
   /// server's role.
   bool was_promoted(const ServerProcess& process) const;
 
-  /// Publishes the verdict's promotion score and reader attribute. With a primary record, the helper publishes the
-  /// score.
-  void publish(const Verdict& verdict, bool insist = false);
-  void publish_score(std::optional<int> score, bool insist = false);
-  /// Publishes the reader attribute only.
+  void note_primary(const std::string& node, const std::string& host);
+
   void publish_readable(bool may_read, bool insist = false);
-  /// Publishes this node's address as that of the primary. Replicas use it if no notification named the primary.
+  /// Publishes this node's address as that of the primary, for the shell agents and for mysql-replication.
   void publish_primary();
-  /// Publishes the takeover position with the address, for replication by file and position. If this fails, the next
-  /// publish_primary() sends both.
-  void publish_takeover(const Takeover& takeover);
-  /// Withdraws the score and the reader attribute of a stopped server. If the record names this node as the primary,
-  /// the score stays.
+  /// Withdraws the reader attribute of a stopped server, and clears the memo.
   void withdraw();
-  void set_score_of(const std::string& node, int score);
-  /// Sets the scores so that `node` is promoted instead of this one, because it has received more.
-  void prefer(const std::string& node);
   /// Publishes how this node's server proves its identity to the others, see peer_tls.hpp.
   Result<void> publish_tls(const TlsOffer& offer);
   /// Reads how the other servers prove theirs. Fails if the server at `host` has never announced it: then every
@@ -88,14 +74,8 @@ class Cluster {
   ReceiptPlace receipts() const { return receipt_place(call_); }
   /// This node's copy of the primary record; an empty record if there is none.
   Result<Record> own_copy() const;
-  /// Whether this node's copy of the record names this node as the primary, and the cluster's record is not newer or
-  /// cannot be read. Then its data is authoritative, even if the cluster has demoted it. Another primary, as after a
-  /// partition, must give way. True if this node's copy cannot be read.
-  bool has_authoritative_data(Time deadline);
   /// The other nodes that run an instance and are not being stopped, according to the cluster manager.
   std::vector<std::string> live_others();
-  /// The other node that is promoted, or that this transition promotes; "": none, or the cluster manager did not tell.
-  std::string primary_elsewhere();
 
   /// The node's permanent attribute <resource>_mysql_master_IP, or its name if that is not set. While the cluster does
   /// not answer, this returns the last known value.
@@ -109,20 +89,10 @@ class Cluster {
   /// The last primary's address, from <resource>_REPL_INFO; "": none.
   Result<std::string> published_primary();
 
-  /// The complete text of <resource>_REPL_INFO.
-  Result<std::string> published_text();
-  Result<ClusterFacts> cluster_facts();
-
   /// Whether events run on the primary: as an administrator last set it by hand (<resource>_events), or else as
   /// `configured`. An error means that this is unknown.
   Result<bool> kept_events(bool configured);
   Result<void> keep_events(bool run);
-
-  /// Publishes the received positions: a Candidate's history, or another format than MariaDB's GTIDs. With an empty
-  /// history, this node takes no part in the election.
-  void publish_progress(const std::string& text);
-  /// Returns what these nodes have published, by node. A node that has published nothing is left out.
-  Result<std::vector<std::pair<std::string, std::string>>> progress_of(const std::vector<std::string>& nodes);
 
  private:
   Time tool_deadline() const;
@@ -134,16 +104,5 @@ class Cluster {
   Memo memo_;
   std::map<std::string, std::string> addresses_;  // by node, as last reported by the cluster; "": not set
 };
-
-// If the server of the primary ends, the in-sync replica takes over: restarting the server takes longer, with a large
-// database minutes. The manager would wait for that restart before it promotes another instance. So the node gets a
-// fail count that keeps the instance away from it, until the other one is promoted.
-
-/// Call this on a node whose server has ended. Does nothing if it was not the primary's, or if the in-sync replica
-/// could not take over at once.
-void step_aside(agents::Call& call, const Settings& settings, Cluster& cluster);
-
-/// Lets the instance run on the node again.
-void let_return(agents::Call& call, const std::string& node);
 
 }  // namespace systole::mysql

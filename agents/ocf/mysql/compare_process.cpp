@@ -57,7 +57,7 @@ class Comparer {
 
   int report_difference() {
     std::string difference = comparison_.difference();
-    const bool undecided = settings_.keeps_record() && !comparison_.primary_is_right();
+    const bool undecided = !comparison_.primary_is_right();
     if (undecided)
       difference =
           fmt::format("{}, because the primary has changed since they were equal: {}", either_may_be_right, difference);
@@ -108,7 +108,7 @@ class Comparer {
     if (here_ && there_) return {};
     refresh_accounts(settings_, call_.params());  // the password may have changed since this process started
     const Deadline deadline = Deadline::in(connect_timeout);
-    auto local = Server::connect(settings_, deadline);
+    auto local = LocalServer::connect(settings_, deadline);
     if (!local) return local.error();
     const auto replication = local->replication(deadline);
     if (!replication) return replication.error();
@@ -315,7 +315,7 @@ class Comparer {
   Comparison comparison_;
   ComparisonState kept_;
   std::int64_t kept_at_ = 0;
-  std::optional<Server> here_;
+  std::optional<LocalServer> here_;
   std::optional<sql::Connection> there_;
   std::optional<TableShape> shape_;  // of the table being compared
   std::string met_at_;               // the position of both snapshots

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "agents/ocf/mysql/donor.hpp"
 
-#include <algorithm>
-
 #include "agents/kit/attributes.hpp"
 #include "agents/kit/resident.hpp"
 #include "agents/mysql/copy/reseed.hpp"
@@ -47,24 +45,14 @@ void Donor::see(const std::string& node) {
   if (text) consider(node, *text);
 }
 
-void Donor::check_requests() {
-  if (is_sending()) return;
-  const agents::Attributes attributes(call_.environment());
-  const auto all = attributes.everywhere(copy_request_name(call_.meta().resource()), boot_time() + tool_timeout);
-  if (!all) return;
-  for (const auto& [node, text] : *all)
-    if (consider(node, text)) return;
-}
-
-bool Donor::consider(const std::string& node, std::string_view text) {
+void Donor::consider(const std::string& node, std::string_view text) {
   const auto request = parse_copy_request(text);
-  if (!request || std::ranges::find(self_, request->donor) == self_.end() || request->half == answered_) return false;
+  if (!request || request->donor != self_ || request->half == answered_) return;
   answered_ = request->half;
   const auto child = agents::launch_resident(call_, "copy", helper_file(call_, "giver.pid"), [&](agents::Call& own) {
     return send_copy(own, settings_, node, *request);
   });
   if (!child) call_.log().warning("{} requests a copy, but: {}", node, child.error().what);
-  return true;
 }
 
 }  // namespace systole::mysql

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The donor's side of a copy. It reads the requests that other nodes publish, and sends one copy at a time, in a
-// process of its own. The resident helper uses it or, if there is none, the monitor of the primary.
+// process of its own. The resident helper uses it.
 #pragma once
 
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "agents/kit/agent.hpp"
 #include "agents/mysql/server/settings.hpp"
@@ -14,23 +13,20 @@ namespace systole::mysql {
 
 class Donor {
  public:
-  /// `self` contains the names by which requests can address this node. `call` and `settings` must outlive this object.
-  Donor(agents::Call& call, const Settings& settings, std::vector<std::string> self)
+  /// `self` is the name of this node. `call` and `settings` must outlive this object.
+  Donor(agents::Call& call, const Settings& settings, std::string self)
       : call_(call), settings_(settings), self_(std::move(self)) {}
 
   /// Call this when a node says that it wants a copy. Its request tells from which donor, and where to send it.
   void see(const std::string& node);
-  /// Looks for a request of any node.
-  void check_requests();
 
  private:
   bool is_sending() const;
-  /// Returns whether the request is for this node and was accepted.
-  bool consider(const std::string& node, std::string_view text);
+  void consider(const std::string& node, std::string_view text);
 
   agents::Call& call_;
   const Settings& settings_;
-  std::vector<std::string> self_;
+  std::string self_;
   std::string answered_;  // half of the key in the last request; one that is withdrawn late is not answered twice
 };
 

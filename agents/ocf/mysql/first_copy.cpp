@@ -8,9 +8,9 @@
 #include <cstdio>
 
 #include "agents/mysql/copy/copy_taker.hpp"
+#include "agents/mysql/record/cluster_manager.hpp"
 #include "agents/mysql/record/copy_request.hpp"
 #include "agents/mysql/record/helper_state.hpp"
-#include "agents/mysql/record/shared_record.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/mysql/server/private_server.hpp"
 #include "agents/mysql/server/server_config.hpp"
@@ -29,8 +29,8 @@ constexpr Duration donor_timeout = 30s, start_timeout = 10min, stop_timeout = 30
 
 /// Returns the primary's node according to the record, and the address of its server.
 Result<std::pair<std::string, PrimaryAddress>> find_primary(Call& call, const Settings& settings, Cluster& cluster) {
-  const SharedRecord shared(call.environment(), call.log(), call.meta().resource());
-  const auto record = shared.read(boot_time() + tool_timeout);
+  const ClusterManager shared(call.environment(), call.log(), call.meta().resource());
+  const auto record = shared.record(boot_time() + tool_timeout);
   if (!record) return record.error();
   if (record->primary.empty() || record->primary == cluster.self())
     return Error{Errc::refused, "the cluster's record names no other node as the primary"};
@@ -45,7 +45,7 @@ Result<void> try_copy(const Settings& settings, const std::string& scratch) {
   const auto answers = [&](const std::string& socket) -> Result<void> {
     Settings own = settings;
     own.socket = socket;
-    const auto server = Server::connect(own, Deadline::in(settings.sql_timeout));
+    const auto server = LocalServer::connect(own, Deadline::in(settings.sql_timeout));
     if (!server) return server.error();
     return server->refusal().empty() ? Result<void>() : Error{Errc::permission, server->refusal()};
   };
@@ -120,7 +120,7 @@ Result<void> take_first_copy(Call& call, const Settings& settings, const std::st
 
 OcfCode MysqlAgent::copy(Call& call) {
   const Settings settings = settings_of(call);
-  if (const auto found = find_server(settings); !is_absent(found))
+  if (const auto found = find_server(settings, program_); !is_absent(found))
     return call.explain(OcfCode::error, found ? "a server is running on this node" : found.error().what);
   if (!DatadirMark(settings, "unfinished").is_set() || is_folder(settings.datadir + "/mysql"))
     return call.fail(OcfCode::bad_arguments, "'{}' is not prepared for a copy: run 'systole mysql join'",

@@ -1,16 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The loop looks at the server, calls SyncCoordinator::step(), performs the effects, and returns their results as
-// events. Each of these has a time limit, so that the next check follows within seconds even if something hangs.
+// The loop samples the server, gives the sample to the controller's Supervisor, and does the helper's other duties.
+// Each of these has a time limit, so that the next check follows within seconds even if something hangs.
 #include "agents/ocf/mysql/helper.hpp"
 #include <fmt/format.h>
-#include <signal.h>
 #include <unistd.h>
 #include <algorithm>
-#include <deque>
 #include <map>
 #include "agents/kit/agent.hpp"
 #include "agents/kit/manager.hpp"
 #include "agents/kit/resident.hpp"
+#include "agents/mysql/controller/supervisor.hpp"
 #include "agents/mysql/copy/copy_places.hpp"
 #include "agents/mysql/copy/copy_stream.hpp"
 #include "agents/mysql/copy/copy_taker.hpp"
@@ -28,7 +27,7 @@
 #include "agents/ocf/mysql/cluster.hpp"
 #include "agents/ocf/mysql/compare_process.hpp"
 #include "agents/ocf/mysql/donor.hpp"
-#include "agents/ocf/mysql/durability.hpp"
+#include "agents/ocf/mysql/instance.hpp"
 #include "agents/ocf/mysql/publisher.hpp"
 #include "agents/ocf/mysql/rejoin_process.hpp"
 #include "agents/ocf/mysql/sampler.hpp"
@@ -50,9 +49,7 @@ constexpr Duration silence_reported_after = 3s, silence_reported_again = 57s;
 constexpr Duration comparison_checked_at = 5s, receipts_checked_at = 10s;
 // The in-sync replica can take over regardless of the reason, and must not lose time then.
 constexpr Duration unheard_before_question = 500ms, unheard_in_sync = 5s, question_again = 2s;
-constexpr Duration takeover_timeout = 3s;
 constexpr Duration address_check_interval = 5s, address_timeout = 30s;
-constexpr Duration score_again = 5min, score_after_failure = 1s;
 // How long the helper stays after its server has ended. Then there is nothing left to report, and a start launches a
 // new helper.
 constexpr Duration dead_server_timeout = 5min;
@@ -104,14 +101,10 @@ class Helper {
   Helper(agents::Call& call, Settings& settings, std::string identity, Record own)
       : call_(call),
         settings_(settings),
-        cluster_(call, settings),
-        shared_(call.environment(), call.log(), call.meta().resource()),
-        own_(call.paths(), call.meta().resource()),
-        identity_(std::move(identity)),
-        sampler_(settings),
-        sync_(rules(), std::move(own), boot_time()),
-        donor_(call, settings, {cluster_.self()}),
-        faults_(shared_, settings, cluster_.self(), call.meta().resource()),
+        here_(call, settings),
+        supervisor_(here_.ports(), std::move(identity), std::move(own)),
+        donor_(call, settings, cluster_.self()),
+        faults_(here_.manager, settings, cluster_.self(), call.meta().resource()),
         ports_(call, settings, cluster_.self()) {}
 
   int run() {
@@ -137,12 +130,11 @@ class Helper {
       sessions_.step(seen, sync_.record());
       report_silence(seen);
       handle_divergence(seen);
-      feed(seen);
+      supervise(seen);
       notify();
       sessions_.handle_full_disk(*process);
       handle_address();
       ask_silent_primary(seen);
-      give_up_takeover(seen);
       if (alive) handle_faults();
       publisher_.step(seen, sync_.record(), faults_.published());
       if (alive) continue;
@@ -156,153 +148,15 @@ class Helper {
   }
 
  private:
-  SyncRules rules() {
-    return {.self = cluster_.self(),
-            .identity = identity_,
-            .durability = settings_.durability,
-            .ack_timeout = settings_.ack_timeout,
-            .apply_lag_max = settings_.apply_lag_max,
-            .instances = static_cast<unsigned>(call_.meta().clone_max()),
-            .flushes = settings_.sync_relay_log};
-  }
-
-  /// Processes one event, and all events that result from it.
-  void feed(SyncEvent first) {
-    std::deque<SyncEvent> events{std::move(first)};
-    while (!events.empty()) {
-      const SyncEvent event = std::move(events.front());
-      events.pop_front();
-      for (const SyncEffect& effect : sync_.step(boot_time(), event)) {
-        auto answer = std::visit([&](const auto& each) { return act(each); }, effect);
-        if (answer) events.push_back(std::move(*answer));
-      }
-    }
-  }
-
-  using Answer = std::optional<SyncEvent>;
-
-  Answer act(const ReadCluster&) {
-    SeenCluster seen = check_cluster(shared_, own_, timeout(tool_timeout));
-    if (seen.shared && has_forgotten(sync_.promotion_facts().own, seen.shared, cluster_.self(), identity_)) {
-      // The cluster may have had no record at the start. This one must not be adopted before the database was asked.
-      const auto own = recover_own(own_, settings_, cluster_.self(), *seen.shared, Deadline::in(tool_timeout));
-      if (own) seen.own = *own;
-      if (!own) seen.shared.reset();
-    }
-    members_ = seen.members;
-    ports_.hear(seen.notices);
-    for (const auto& [node, notice] : seen.notices)
+  void supervise(const SeenServer& seen) {
+    const Supervisor::Outcomes found = supervisor_.step(seen);
+    if (!found.complaint.empty()) state_.complaint = found.complaint;
+    if (!found.undone.empty()) report_undone(found.undone);
+    if (!found.cluster) return;
+    members_ = found.cluster->members;
+    ports_.hear(found.cluster->notices);
+    for (const auto& [node, notice] : found.cluster->notices)
       if (notice.wants_copy && node != cluster_.self()) donor_.see(node);
-    const auto confirmed = own_.operator_confirmed(identity_);
-    if (confirmed && *confirmed == sync_.record() && confirmed != confirmation_) {
-      confirmation_ = confirmed;
-      has_new_confirmation_ = true;
-    }
-    return seen;
-  }
-
-  Answer act(const SetSource& set) {
-    if (set.first)
-      if (const auto reported = shared_.publish(*set.first, timeout(tool_timeout)); !reported)
-        return done(reported, "notice");  // leave the source as it is; the next check tries again
-    return done(sampler_.set_source(set.on, settings_.ack_timeout), "semi-sync");
-  }
-
-  Answer act(const CommitBarrier&) {
-    const auto gtid =
-        sampler_.commit_barrier(sync_.record(), sessions_.barrier_guard(), Deadline::in(settings_.ack_timeout));
-    if (!gtid) call_.log().warning("the barrier: {}", gtid.error().what);
-    barrier_ = gtid ? *gtid : GtidList{};
-    return BarrierEnded{gtid.has_value()};
-  }
-
-  Answer act(const Confirm& confirm) {
-    const bool so = confirms(confirm.node);
-    return Confirmed{.in_sync = so, .why_not = so || !not_asked_ ? std::string{} : not_asked_->text};
-  }
-
-  /// Asks another node's server as the replication account does, and notes why it cannot be asked.
-  Result<PeerAnswer> ask(const std::string& node) {
-    const std::string host = cluster_.address_of(node);
-    const auto known = cluster_.learn_tls(host);
-    auto answer = known ? ask_peer_state(settings_, host, Deadline::in(settings_.ack_timeout)) : known.error();
-    not_asked_ = answer ? std::nullopt : std::optional(fault_of_connection(answer.error()));
-    return answer;
-  }
-
-  /// Whether the invited replica has the barrier and acknowledges, no other replica does, and the server counts one.
-  bool confirms(const std::string& node) {
-    const auto answer = ask(node);
-    if (!answer || !answer->acknowledges || first_lost(barrier_, answer->logged)) return false;
-    const auto notices = shared_.notices(timeout(tool_timeout));
-    if (!notices) return false;
-    for (const auto& [other, notice] : *notices) {
-      if (other == node || other == cluster_.self() || notice.kind != Notice::Kind::replica) continue;
-      const auto said = ask_peer_state(settings_, cluster_.address_of(other), Deadline::in(settings_.ack_timeout));
-      if (said && said->acknowledges) return false;
-    }
-    const SeenServer now = sampler_.at(true, settings_.ack_timeout);
-    // If turning on the source has failed, the barrier was committed without waiting for the replica.
-    return now.answers && now.source_on && now.clients == 1;
-  }
-
-  Answer act(const WriteRecord& write) {
-    if (write.own_first) {
-      const auto kept = keep_own(own_, settings_, cluster_.self(), write.wanted);
-      if (!kept) {
-        call_.log().error("{}", kept.error().what);
-        return WriteEnded{.wanted = write.wanted, .outcome = Outcome::unknown};
-      }
-      not_kept_.reset();
-    }
-    return WriteEnded{.wanted = write.wanted, .outcome = shared_.swap(write.from, write.wanted, timeout(tool_timeout))};
-  }
-
-  Answer act(const KeepOwn& keep) {
-    const auto kept = keep_own(own_, settings_, cluster_.self(), keep.record);
-    not_kept_ = kept ? std::nullopt : std::optional(keep.record);
-    return done(kept, "this node's copy of the record");
-  }
-  Answer act(const Acknowledge& set) {
-    if (boot_time() > set.until) return std::nullopt;  // too late: the machine was stalled
-    call_.log().notice("{}",
-                       set.on ? "this replica now acknowledges the transactions that it receives"
-                              : "this replica no longer acknowledges transactions, because it is not the one in sync");
-    return done(sampler_.acknowledge(set.on, tool_timeout), "semi-sync");
-  }
-  Answer act(const EndStreams&) { return done(sampler_.end_streams(settings_.ack_timeout), "connections of replicas"); }
-  Answer act(const Flush& flush) {
-    return done(sampler_.run(fmt::format("SET GLOBAL sync_relay_log={}", flush.on ? "1" : "DEFAULT"), tool_timeout),
-                "the relay log");
-  }
-  Answer act(const HoldWrites& hold) { return done(sampler_.hold_writes(hold.on, settings_.ack_timeout), "the lock"); }
-  Answer act(const RepairHistory& repair) {
-    report_undone(std::string(repair.words()));
-    return done(sampler_.repair_history(repair, sync_.record(), tool_timeout), "the history");
-  }
-  Answer act(const AskStopped& ask) {
-    call_.log().notice("commits wait for {}, where the database was stopped: having the cluster probe it", ask.node);
-    return done(shared_.have_probed(ask.node, timeout(tool_timeout)), "the probe");
-  }
-  Answer act(const RevokeAckOnReconnect&) { return done(sampler_.rebind_acknowledgement(tool_timeout), "semi-sync"); }
-
-  Answer act(const KillServer& kill) {
-    const auto process = ServerProcess::find(settings_.place());
-    if (is_absent(process)) return std::nullopt;
-    say(Level::error, kill.why);
-    return done(process ? process->signal(SIGKILL) : process.error(), "SIGKILL");
-  }
-
-  Answer act(const Publish& publish) {
-    if (const PromotionFacts now = sync_.promotion_facts(); has_forgotten(now.own, now.shared, now.self, identity_))
-      return done(shared_.withdraw_notice(timeout(tool_timeout)), "notice");
-    return done(shared_.publish(publish.notice, timeout(tool_timeout)), "notice");
-  }
-
-  Answer act(const Say& line) {
-    using enum Say::Level;
-    say(line.level == error ? Level::error : line.level == warning ? Level::warning : Level::notice, line.text);
-    return std::nullopt;
   }
 
   void say(Level level, const std::string& text) {
@@ -310,17 +164,10 @@ class Helper {
     if (level == Level::error) state_.complaint = text;
   }
 
-  Answer done(const Result<void>& result, std::string_view what) {
-    if (!result) call_.log().warning("{}: {}", what, result.error().what);
-    return std::nullopt;
-  }
-
-  static Time timeout(Duration span) { return boot_time() + span; }
-
   /// Reports to Pacemaker that the server has failed. An operation that stops it on purpose ends the helper first.
   void report() {
     if (!settings_.report_faults || !agents::pacemaker_called(call_.environment())) return;
-    step_aside(call_, settings_, cluster_);
+    operations::step_aside(here_.ports(), never);
     if (const auto reported = agents::report_failure(call_); !reported)
       call_.log().warning("{}; the next monitor will report it", reported.error().what);
   }
@@ -424,8 +271,9 @@ class Helper {
     if (now - *address_lost_at_ < address_timeout) return;
     cluster_.renew_address(members_);
     const Deadline deadline = Deadline::in(tool_timeout);
-    auto own = Server::connect(settings_, deadline);
-    done(own ? announce_tls(settings_, *own, cluster_, deadline) : own.error(), "the server's certificate");
+    auto own = LocalServer::connect(settings_, deadline);
+    here_.ports().warn_unless(own ? announce_tls(settings_, *own, cluster_, deadline) : own.error(),
+                              "the server's certificate");
   }
 
   /// Reads the accounts, requests, and the state of a rejoin from their files, once per second. Lists the receipts less
@@ -434,8 +282,6 @@ class Helper {
     const Time now = boot_time();
     if (now - files_seen_at_ < 1s) return;
     files_seen_at_ = now;
-    // The disk may have been full. An old copy names an old primary, from which this node would fetch its data.
-    if (not_kept_ && keep_own(own_, settings_, cluster_.self(), *not_kept_)) not_kept_.reset();
     refresh_accounts(settings_, call_.params());
     const auto rejoin = rejoin_state(call_.paths(), call_.meta().resource());
     wants_copy_ = rejoin && rejoin->running && rejoin->wants_copy;
@@ -473,36 +319,23 @@ class Helper {
         seen.answers && !seen.writable && !seen.streams && !primary.empty() && primary != cluster_.self();
     if (!silent) {
       unheard_since_.reset();
-      return not_asked_.reset();
+      return supervisor_.forget_question();
     }
     const Time now = boot_time();
     if (!unheard_since_) unheard_since_ = now;
     const bool in_sync = sync_.state() == SyncState::in_sync;
     const Duration timeout = in_sync ? unheard_in_sync : unheard_before_question;
     if (now - *unheard_since_ < timeout || now < next_question_) return;
-    [[maybe_unused]] const auto answer = ask(primary);
+    [[maybe_unused]] const auto answer = supervisor_.ask(primary);
     next_question_ = boot_time() + question_again;
-  }
-
-  /// The primary's node may wait for this replica to take over. It must serve again if this one is not promoted, and
-  /// sooner if this one has lost its place in sync, for example because both servers have ended together.
-  void give_up_takeover(const SeenServer& seen) {
-    const bool has_no_successor = !leads() && sync_.record().exists() && sync_.record().in_sync.empty();
-    const bool waits = seen.answers && !seen.streams && (has_no_successor || sync_.state() == SyncState::in_sync);
-    if (!waits) return let_return_at_.reset();
-    const Time now = boot_time();
-    if (!let_return_at_) let_return_at_ = now + (has_no_successor ? Duration(1s) : takeover_timeout);
-    if (now < *let_return_at_) return;
-    let_return_at_ = now + takeover_timeout;
-    let_return(call_, sync_.record().primary);
   }
 
   bool leads() const { return sync_.state() != SyncState::replica && sync_.state() != SyncState::in_sync; }
 
   void handle_faults() {
     const bool leads = this->leads();
-    if (sync_.state() == SyncState::sync) not_asked_.reset();
-    std::optional<Fault> fault = leads || !sampler_.fault() ? not_asked_ : sampler_.fault();
+    if (sync_.state() == SyncState::sync) supervisor_.forget_question();
+    std::optional<Fault> fault = leads || !sampler_.fault() ? supervisor_.not_asked() : sampler_.fault();
     if (!leads && !fault && settings_.credentials_fault)
       fault = settings_.awaits_join ? Fault{.kind = Fault::Kind::awaits_join, .text = std::string(not_joined)}
                                     : Fault{.kind = Fault::Kind::login, .text = settings_.credentials_fault->what};
@@ -527,16 +360,9 @@ class Helper {
 
   /// Publishes the promotion score and writes the state file, if they have changed.
   void notify() {
-    if (has_new_confirmation_) {
-      has_new_confirmation_ = false;
-      feed(OperatorConfirmation{*confirmation_});
-    }
-    PromotionFacts promotion_facts = sync_.promotion_facts();
+    const PromotionFacts promotion_facts = sync_.promotion_facts();
     if (!promotion_facts.shared) return;  // the cluster's record is not known yet
-    promotion_facts.must_follow = MustFollow(settings_).may_be_set();
-    promotion_facts.why_incomplete = lacks_;
-    if (const auto gives_way = faults_.gives_way())
-      publish_score(*gives_way ? std::nullopt : promotion_score(promotion_facts));
+    if (const auto gives_way = faults_.gives_way()) supervisor_.publish_score(lacks_, *gives_way);
     if (std::exchange(state_.durability, promotion_facts.durability) != promotion_facts.durability) written_ = false;
     if (written_ && state_.state == sync_.state() && state_.record == sync_.record()) return;
     if (state_.state != sync_.state()) state_.complaint.clear();
@@ -546,40 +372,13 @@ class Helper {
     written_ = write_file(helper_file(call_, "state"), to_text(state_)).has_value();
   }
 
-  /// The score is sent again now and then, because the cluster may have lost it.
-  void publish_score(std::optional<int> score) {
-    const Time now = boot_time();
-    if (reported_ && *reported_ == score && now - reported_at_ < score_again) return;
-    if (!reported_ && now - reported_at_ < score_after_failure) return;
-    const agents::Attributes attributes(call_.environment());
-    // Without any score, a constraint from a manual move could win, and the primary would be demoted in vain.
-    const auto sent = attributes.set_promotion(score ? Score{*score} : Score{score_never}, timeout(tool_timeout));
-    reported_at_ = now;
-    if (sent) {
-      reported_ = score;
-      score_complaint_.clear();
-      return;
-    }
-    reported_.reset();
-    if (sent.error().what == score_complaint_) return;
-    score_complaint_ = sent.error().what;
-    call_.log().warning("the promotion score could not be set: {}", score_complaint_);
-  }
-
   agents::Call& call_;
   Settings& settings_;  // the accounts can change while the helper runs
-  Cluster cluster_;
-  SharedRecord shared_;
-  OwnCopy own_;
-  std::string identity_;
-  Sampler sampler_;
-  SyncCoordinator sync_;
-  GtidList barrier_;
-  std::optional<Record> confirmation_;
-  bool has_new_confirmation_ = false;
-  std::optional<std::optional<int>> reported_;
-  Time reported_at_{};
-  std::string score_complaint_;
+  LocalInstance here_;
+  Cluster& cluster_ = here_.cluster;
+  Sampler& sampler_ = here_.server.sampler();
+  Supervisor supervisor_;
+  const SyncCoordinator& sync_ = supervisor_.sync();
   std::string lacks_;  // from the last check
   Donor donor_;
   FaultNotice faults_;
@@ -588,8 +387,7 @@ class Helper {
   Publisher publisher_{call_, sampler_};
   ReleaseWatch releases_{settings_, sampler_};
   SessionWatch sessions_{settings_, sampler_, call_.log()};
-  std::optional<Fault> not_asked_;  // why the invited replica, or the silent primary, could not be asked
-  std::optional<Time> silent_since_, unheard_since_, let_return_at_;
+  std::optional<Time> silent_since_, unheard_since_;
   Time next_question_{};
   std::optional<Time> stuck_since_;
   Time next_check_{};
@@ -599,7 +397,6 @@ class Helper {
   std::vector<std::string> members_;  // of the cluster
   std::optional<Time> address_lost_at_;
   Time next_address_check_{};
-  std::optional<Record> not_kept_;  // could not be written to this node's copy of the record
   Time files_seen_at_{}, next_receipts_check_{};
   bool wants_copy_ = false;
   Receipts receipts_ = Receipts::none;

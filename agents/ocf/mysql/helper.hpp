@@ -9,12 +9,11 @@
 
 #include <string_view>
 #include "agents/kit/agent.hpp"
+#include "agents/mysql/controller/ports.hpp"
 #include "agents/mysql/record/helper_state.hpp"
 #include "agents/mysql/server/settings.hpp"
 
 namespace systole::mysql {
-
-constexpr Duration tool_timeout = 5s;  // for one call of the cluster manager's tools
 
 /// `kind` is the end of the file's name, such as "pid" or "state".
 std::string helper_file(const agents::Call& call, std::string_view kind);

@@ -87,16 +87,16 @@ agents::Fallbacks MysqlAgent::fallbacks(Call& call) {
   const bool lives = recalled && (starts || call.is_probe()) && lives_at(*recalled, call, settings);
   const bool must_ask = starts || (recalled ? call.is_probe() && !lives : !place_given);
   std::vector<std::string> layout = recalled.value_or(std::vector<std::string>{});
-  configured_ = settings.additional;
-  knows_datadir_ = recalled || given("datadir");
+  program_.options = settings.additional;
+  program_.knows_datadir = recalled || given("datadir");
   if (must_ask && ::access(settings.binary.c_str(), X_OK) == 0 && ::access(settings.config.c_str(), R_OK) == 0) {
     const auto asked = configured_options(settings, call.environment(), Deadline(call.deadline()).within(5s));
     if (!asked) {
-      configuration_fault_ = asked.error().what;
+      program_.configuration_fault = asked.error().what;
     } else {
-      knows_datadir_ = true;
-      configured_.insert(configured_.begin(), asked->begin(), asked->end());
-      if (!lives) layout = layout_of(*asked, wants_events(configured_));
+      program_.knows_datadir = true;
+      program_.options.insert(program_.options.begin(), asked->begin(), asked->end());
+      if (!lives) layout = layout_of(*asked, wants_events(program_.options));
       if (call.action() != "validate-all")
         if (const auto kept = memory.keep(layout); !kept)
           call.log().warning(
@@ -104,19 +104,19 @@ agents::Fallbacks MysqlAgent::fallbacks(Call& call) {
               kept.error().what);
     }
   }
-  wants_events_ = wants_events(layout);
+  program_.wants_events = wants_events(layout);
   return fallbacks_from(layout, call.params());
 }
 
-Result<ServerProcess> MysqlAgent::find_server(const Settings& settings) const {
+Result<ServerProcess> find_server(const Settings& settings, const Program& program) {
   ServerPlace place = settings.place();
   auto found = ServerProcess::find(place);
-  if (knows_datadir_ || configuration_fault_.empty() || !is_absent(found)) return found;
+  if (program.knows_datadir || program.configuration_fault.empty() || !is_absent(found)) return found;
   place.datadir.clear();
   if (is_absent(ServerProcess::find(place))) return found;
   return Error{Errc::io, fmt::format("a database server is running, and it may be this resource's, whose datadir is "
                                      "unknown: {}",
-                                     configuration_fault_)};
+                                     program.configuration_fault)};
 }
 
 OcfCode without_server(Call& call, const Result<ServerProcess>& found) {

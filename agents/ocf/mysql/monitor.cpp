@@ -7,14 +7,12 @@
 #include "agents/mysql/copy/copy_places.hpp"
 #include "agents/mysql/failover/exit_reasons.hpp"
 #include "agents/mysql/record/helper_state.hpp"
-#include "agents/mysql/record/shared_record.hpp"
 #include "agents/mysql/replication/events.hpp"
 #include "agents/mysql/replication/replication.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/ocf/mysql/cluster.hpp"
-#include "agents/ocf/mysql/donor.hpp"
-#include "agents/ocf/mysql/durability.hpp"
 #include "agents/ocf/mysql/helper.hpp"
+#include "agents/ocf/mysql/instance.hpp"
 #include "agents/ocf/mysql/mysql_agent.hpp"
 #include "agents/ocf/mysql/rejoin_process.hpp"
 #include "agents/ocf/mysql/server_tls.hpp"
@@ -28,41 +26,32 @@ using agents::Call;
 
 namespace {
 
-/// Looks for the primary if no notification has named it, or if replication cannot connect to it: the primary's node
-/// may have a new address.
-void find_primary(Facts& facts, Call& call, Cluster& cluster, const Settings& settings) {
-  if (facts.replication && facts.replication->io == IoThread::connecting) {
-    // The receiver reads a new certificate by itself when it reconnects.
-    [[maybe_unused]] const auto learned = cluster.learn_tls(facts.replication->host);
-    if (!settings.keeps_record()) return;
-    const auto own = cluster.own_copy();
-    if (!own || !own->exists() || own->primary == cluster.self()) return;
-    facts.primary_host = cluster.address_of(own->primary);
-    facts.primary_port = settings.peer_port();
+/// Finds the primary of a read-only server. The cluster is asked only if the record on this node names another one than
+/// the server was told to follow, or if replication cannot connect: the primary's node may have a new address.
+void find_primary(Facts& facts, LocalInstance& here) {
+  if (!facts.variables || !facts.variables->read_only) return;
+  Cluster& cluster = here.cluster;
+  facts.primary_port = here.settings.peer_port();
+  const bool connects = facts.replication && facts.replication->io == IoThread::connecting;
+  // The receiver reads a new certificate by itself when it reconnects.
+  if (connects) [[maybe_unused]]
+    const auto learned = cluster.learn_tls(facts.replication->host);
+  if (const auto own = cluster.own_copy();
+      !connects && own && own->exists() && own->primary == cluster.memo().primary) {
+    facts.primary = own->primary;
+    facts.primary_host = cluster.memo().primary_host;
     return;
   }
-  const bool idle = facts.variables && facts.variables->read_only && facts.replication_known && !facts.replication;
-  if (!idle || !facts.primary_host.empty()) return;
-  const Time soon = Deadline(call.deadline()).within(5s).at();
-  if (cluster.has_authoritative_data(soon)) return;
-  facts.primary_port = settings.peer_port();
-  const auto published = cluster.published_primary();
-  if (!published) return;
-  if (*published != cluster.address_of(cluster.self())) {
-    facts.primary_host = *published;
-    return;
-  }
-  // After a partition with a primary on each side, the cluster may have kept the address that this node published.
-  if (!settings.keeps_record()) return;
-  const SharedRecord shared(call.environment(), call.log(), call.meta().resource());
-  const auto notices = shared.notices(soon);
-  if (!notices) return;
-  for (const auto& [node, notice] : *notices)
-    if (node != cluster.self() && notice.kind == Notice::Kind::primary) facts.primary_host = cluster.address_of(node);
+  const Instance& it = here.ports();
+  facts.primary = operations::primary_to_follow(it, it.within(tool_timeout, here.call.deadline()));
+  if (facts.primary.empty()) return;
+  facts.primary_host = cluster.address_of(facts.primary);
+  cluster.note_primary(facts.primary, facts.primary_host);
 }
 
-Result<void> repair(Server& server, const Verdict& verdict, const Facts& facts, const Settings& settings,
-                    Cluster& cluster, Deadline deadline, Log& log) {
+Result<void> repair_replication(LocalInstance& here, LocalServer& server, const Verdict& verdict, const Facts& facts,
+                                Deadline deadline) {
+  Log& log = here.call.log();
   switch (verdict.repair) {
     case Repair::none:
       return {};
@@ -73,13 +62,9 @@ Result<void> repair(Server& server, const Verdict& verdict, const Facts& facts, 
       log.notice("the applier was stopped: started it");
       return server.run(Phrase::start_applier, deadline);
     case Repair::follow:
-      if (facts.replication && facts.replication->delays && settings.keeps_record())
+      if (facts.replication && facts.replication->delays)
         log.warning("MASTER_DELAY is set, and would delay a failover: removing it");
-      return follow_and_wait(server, settings, cluster, {.host = facts.primary_host, .port = facts.primary_port},
-                             deadline, 500ms, log);
-    case Repair::enable_semi_sync:
-      log.notice("a replica has connected: commits now wait for it");
-      return server.set_semi_sync(true, settings, deadline);
+      return operations::follow(here.ports(), facts.primary, 500ms, deadline.at());
   }
   return {};
 }
@@ -117,12 +102,12 @@ void handle_helper(Call& call, const Settings& settings) {
 
 /// Starts the rejoin of a server with errant transactions. Meanwhile the instance is degraded, not failed: a restart
 /// would not help.
-void handle_rejoin(Call& call, const Settings& settings, Server& server, const Facts& facts, const Error& cause,
-                   Verdict& verdict, Deadline deadline) {
+void handle_rejoin(LocalInstance& here, LocalServer& server, const Facts& facts, const Error& cause, Verdict& verdict,
+                   Deadline deadline) {
   PrimaryAddress primary{.host = facts.primary_host, .port = facts.primary_port};
   if (primary.host.empty() && facts.replication)
     primary = {.host = facts.replication->host, .port = facts.replication->port};
-  const auto said = rejoin_instead(call, settings, server, primary, cause, deadline.within(settings.sql_timeout));
+  const auto said = rejoin_instead(here, server, primary, cause, deadline.within(here.settings.sql_timeout));
   if (said) {
     verdict = {.code = static_cast<int>(OcfCode::degraded), .reason = *said};
     return;
@@ -147,39 +132,25 @@ std::optional<Verdict> while_rejoining(Call& call, const Verdict& verdict) {
                                        state->text, state->since)};
 }
 
-/// For servers whose errant transactions cannot be rolled back, and that get no copy: if they cannot follow, they fail.
-void repair_plain(Server& server, const Settings& settings, Cluster& cluster, const Facts& facts, Verdict& verdict,
-                  Deadline deadline, Log& log) {
-  if (verdict.repair == Repair::none) return;
-  const auto repaired = repair(server, verdict, facts, settings, cluster, deadline.within(settings.sql_timeout), log);
-  if (repaired) return;
-  if (repaired.error().code != Errc::refused)
-    return log.warning("replication has not been repaired yet: {}", repaired.error().what);
-  verdict = {.code = static_cast<int>(OcfCode::error), .reason = repaired.error().what};
-}
-
 /// Makes at most one repair and updates the verdict to its result.
-void repair(Call& call, const Settings& settings, Cluster& cluster, Server& server, PositionKind track,
-            const Facts& facts, Verdict& verdict, Deadline deadline) {
+void repair(LocalInstance& here, LocalServer& server, const Facts& facts, Verdict& verdict, Deadline deadline) {
+  Call& call = here.call;
   if (facts.variables && !facts.variables->read_only && verdict.repair == Repair::none) return;
   if (agents::may_be_running(follow_pid_file(call))) return;  // it becomes a replica of a new primary right now
   if (auto busy = while_rejoining(call, verdict)) {
     verdict = std::move(*busy);
     return;
   }
-  if (track != PositionKind::mariadb_gtid)
-    return repair_plain(server, settings, cluster, facts, verdict, deadline, call.log());
   if (verdict.may_have_diverged) {
     const Error cause{Errc::refused, verdict.reason};
-    handle_rejoin(call, settings, server, facts, cause, verdict, deadline);
+    handle_rejoin(here, server, facts, cause, verdict, deadline);
     return;
   }
   if (verdict.repair == Repair::none) return;
-  const auto repaired =
-      repair(server, verdict, facts, settings, cluster, deadline.within(settings.sql_timeout), call.log());
+  const auto repaired = repair_replication(here, server, verdict, facts, deadline.within(here.settings.sql_timeout));
   if (repaired) return;
   if (repaired.error().code == Errc::refused) {
-    handle_rejoin(call, settings, server, facts, repaired.error(), verdict, deadline);
+    handle_rejoin(here, server, facts, repaired.error(), verdict, deadline);
   } else if (repaired.error().code == Errc::protocol) {  // neither waiting nor a restart helps
     verdict = {.code = static_cast<int>(OcfCode::degraded), .reason = repaired.error().what};
   } else {
@@ -187,11 +158,7 @@ void repair(Call& call, const Settings& settings, Cluster& cluster, Server& serv
   }
 }
 
-bool misses_a_replica(const Call& call, const Variables& variables) {
-  return std::cmp_less(variables.dump_threads, call.meta().clone_max() - 1);
-}
-
-OcfCode deep_check(Server& server, const Settings& settings, Call& call, Deadline deadline, OcfCode otherwise) {
+OcfCode deep_check(LocalServer& server, const Settings& settings, Call& call, Deadline deadline, OcfCode otherwise) {
   const auto read = server.ask(fmt::format("SELECT 1 FROM {} LIMIT 1", settings.test_table), deadline);
   if (read) return otherwise;
   return call.fail(otherwise == OcfCode::promoted ? OcfCode::failed_promoted : OcfCode::error, "reading {}: {}",
@@ -238,7 +205,7 @@ OcfCode full(Call& call, const Cluster& cluster, const ServerProcess& process, c
 /// Closes a replica that was opened for writers, and reads the facts again. If it cannot be closed, it is
 /// reported as promoted, and the cluster manager demotes it.
 void handle_opened(Call& call, const Settings& settings, const Cluster& cluster, const ServerProcess& process,
-                   std::optional<Server>& server, Facts& facts, Deadline deadline) {
+                   std::optional<LocalServer>& server, Facts& facts, Deadline deadline) {
   if (!server || !facts.variables || facts.variables->read_only || cluster.was_promoted(process)) return;
   const auto closed = close_opened_replica(*server, settings, deadline.within(settings.sql_timeout));
   if (!closed) call.log().warning("a writable replica cannot be made read-only: {}", closed.error().what);
@@ -248,7 +215,7 @@ void handle_opened(Call& call, const Settings& settings, const Cluster& cluster,
   facts = gather(settings, deadline, true, &server);
 }
 
-void end_events(Server& server, Deadline deadline, Log& log) {
+void end_events(LocalServer& server, Deadline deadline, Log& log) {
   const auto off = stop_events(server, deadline);
   log.warning("the event scheduler was running on a replica, where its events may write: {}",
               off ? std::string("turned off") : off.error().what);
@@ -256,7 +223,8 @@ void end_events(Server& server, Deadline deadline, Log& log) {
 
 /// MariaDB's documentation turns events on with SET GLOBAL, which is not replicated. The cluster stores the last
 /// setting of a primary, so that events do not stop silently after a failover.
-Result<void> handle_events(Server& server, Cluster& cluster, bool run, bool configured, Deadline deadline, Log& log) {
+Result<void> handle_events(LocalServer& server, Cluster& cluster, bool run, bool configured, Deadline deadline,
+                           Log& log) {
   std::string known = cluster.memo().events;
   if (known == (run ? "on" : "off")) return {};
   if (!run && known.empty()) {  // this server was just promoted
@@ -275,16 +243,8 @@ Result<void> handle_events(Server& server, Cluster& cluster, bool run, bool conf
   return {};
 }
 
-void watch_events(Call& call, const Settings& settings, Server& server, Cluster& cluster, bool run, bool configured) {
-  const Deadline deadline(call.deadline());
-  // With a record, the helper does this.
-  if (!settings.keeps_record()) keep_event_states(server, settings, deadline.within(settings.sql_timeout), call.log());
-  if (const auto kept = handle_events(server, cluster, run, configured, deadline, call.log()); !kept)
-    call.log().warning("cannot save whether scheduled events should run: {}", kept.error().what);
-}
-
 /// Reports a refused test_user even if all else is well: the other account may not exist tomorrow.
-OcfCode with_refusal(Call& call, const Settings& settings, const Server& server, OcfCode code) {
+OcfCode with_refusal(Call& call, const Settings& settings, const LocalServer& server, OcfCode code) {
   if (const auto reported = not_joined_yet(call, settings, code)) return *reported;
   const bool sound = code == OcfCode::ok || code == OcfCode::promoted;
   if (server.refusal().empty() || !sound || call.is_probe()) return code;
@@ -293,13 +253,11 @@ OcfCode with_refusal(Call& call, const Settings& settings, const Server& server,
                    how_to_let_in(call));
 }
 
-OcfCode no_server(Call& call, const Settings& settings, Cluster& cluster) {
-  if (settings.keeps_record() && call.is_probe()) {
-    publish_down(call, settings, cluster.self(), Deadline(call.deadline()).within(5s).at());
-    give_up_awaited_place(call, settings, cluster.self(), Deadline(call.deadline()).within(5s).at());
-  }
-  if (!call.is_probe()) step_aside(call, settings, cluster);
-  if (!settings.keeps_record()) cluster.withdraw();  // with a record, stop withdraws the score
+OcfCode no_server(LocalInstance& here) {
+  Call& call = here.call;
+  const Settings& settings = here.settings;
+  if (settings.promotable && call.is_probe()) operations::probe_stopped(here.ports(), call.deadline());
+  if (settings.promotable && !call.is_probe()) operations::step_aside(here.ports(), call.deadline());
   if (!call.is_probe() && is_folder(CopyPlaces(settings).ready()))
     return call.explain(OcfCode::not_running, planned_restart);
   return OcfCode::not_running;
@@ -310,13 +268,14 @@ OcfCode no_server(Call& call, const Settings& settings, Cluster& cluster) {
 OcfCode MysqlAgent::monitor(Call& call) {
   const Settings settings = settings_of(call);
   if (!settings.tls.is_used()) sql::leave_tls_alone();
-  Cluster cluster(call, settings);
+  LocalInstance here(call, settings, program_);
+  Cluster& cluster = here.cluster;
   const Deadline deadline(call.deadline());
-  const auto process = find_server(settings);
-  if (!process) return is_absent(process) ? no_server(call, settings, cluster) : without_server(call, process);
+  const auto process = find_server(settings, program_);
+  if (!process) return is_absent(process) ? no_server(here) : without_server(call, process);
   take_from_other_manager(call, *process);
   if (const std::string why = process->halted(); !why.empty()) return call.explain(OcfCode::error, why);
-  std::optional<Server> server;
+  std::optional<LocalServer> server;
   Facts facts = gather(settings, deadline, true, &server);
   if (facts.refused) return refused(call, settings, cluster, *process, facts.silence);
   if (facts.full) return full(call, cluster, *process, facts.silence);
@@ -329,45 +288,33 @@ OcfCode MysqlAgent::monitor(Call& call) {
   handle_opened(call, settings, cluster, *process, server, facts, deadline);
   const MustFollow mark(settings);
   if (facts.variables && mark.is_set()) mark.clear_when_reached(facts.variables->applied());
-  facts.must_follow = mark.may_be_set();
   facts.why_incomplete = IncompleteMark(settings).note(facts.replication ? facts.replication->gap : "");
-  facts.primary_host = cluster.memo().primary_host;
-  facts.primary_port = cluster.memo().primary_port;
-  find_primary(facts, call, cluster, settings);
-  const auto by =
-      server && facts.variables ? position_kind_of(settings, *server, *facts.variables) : PositionKind::mariadb_gtid;
-  if (!by) return call.explain(OcfCode::bad_arguments, by.error().what);
+  find_primary(facts, here);
   Verdict verdict = judge(facts, {.max_slave_lag_s = settings.max_slave_lag_s,
-                                  .semi_sync = settings.semi_sync && !settings.keeps_record(),
-                                  .by_file = *by == PositionKind::file,
                                   .evict_outdated = settings.evict_outdated,
-                                  .no_delay = settings.keeps_record()});
-  if (server) repair(call, settings, cluster, *server, *by, facts, verdict, deadline);
-  if (verdict.readable && !facts.must_follow && !call.is_probe()) handle_replaced(call, settings);
+                                  .may_restart = !call.is_probe()});
+  if (server) repair(here, *server, facts, verdict, deadline);
+  if (verdict.readable && !mark.may_be_set() && !call.is_probe()) handle_replaced(call, settings);
   const OcfCode code = static_cast<OcfCode>(verdict.code);
   if (facts.variables) cluster.note_role(*process, code == OcfCode::promoted);
   if (facts.variables && facts.variables->read_only && facts.variables->events)
     end_events(*server, deadline, call.log());
   const bool due = cluster.is_time_to_repeat();
-  cluster.publish(verdict, call.is_probe());
+  cluster.publish_readable(verdict.readable, call.is_probe());
   if (server && (due || call.is_probe()))
     if (const auto reported = announce_tls(settings, *server, cluster, deadline); !reported)
       call.log().warning("the other nodes do not know this server's certificate: {}", reported.error().what);
-  if (code == OcfCode::promoted) {
-    cluster.publish_primary();
-    const bool gives = *by == PositionKind::mariadb_gtid && !settings.keeps_record() && !call.is_probe();
-    // A node that needs a copy does not follow, so a replica is missing. Replicas outside the cluster can hide that for
-    // a while.
-    if (gives && (due || misses_a_replica(call, *facts.variables)))
-      Donor(call, settings, {cluster.self(), cluster.memo().published}).check_requests();
-  }
-  if (settings.keeps_record()) handle_helper(call, settings);
+  if (code == OcfCode::promoted) cluster.publish_primary();
+  handle_helper(call, settings);
   if (code == OcfCode::error || code == OcfCode::not_installed || code == OcfCode::degraded)
     return call.explain(code, verdict.reason);
   if (!verdict.reason.empty()) call.log().warning("{}", verdict.reason);
   if (!server) return code;
-  if (code == OcfCode::promoted && !server->dialect().is_mysql() && !call.is_probe())
-    watch_events(call, settings, *server, cluster, facts.variables->events, wants_events_);
+  if (code == OcfCode::promoted && !call.is_probe()) {
+    const auto kept =
+        handle_events(*server, cluster, facts.variables->events, program_.wants_events, deadline, call.log());
+    if (!kept) call.log().warning("cannot save whether scheduled events should run: {}", kept.error().what);
+  }
   const bool deep = call.meta().check_level() >= 10;
   return with_refusal(call, settings, *server, deep ? deep_check(*server, settings, call, deadline, code) : code);
 }
@@ -382,7 +329,7 @@ OcfCode MysqlAgent::extra(Call& call) {
 }
 
 OcfCode MysqlAgent::watch(Call& call) {
-  const auto process = find_server(settings_of(call));
+  const auto process = find_server(settings_of(call), program_);
   if (!process) return without_server(call, process);
   while (!process->ended_by(Deadline::in(1s)))
     if (const std::string why = process->halted(); !why.empty()) return call.explain(OcfCode::error, why);

@@ -17,7 +17,7 @@
 
 #include "agents/kit/rights.hpp"
 #include "agents/mysql/failover/exit_reasons.hpp"
-#include "agents/mysql/record/shared_record.hpp"
+#include "agents/mysql/record/cluster_manager.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "agents/mysql/server/private_server.hpp"
@@ -93,10 +93,10 @@ void undo_creation(const Settings& settings, Deadline deadline) {
 /// there is a record, it also needs a copy of the primary's.
 Result<void> mark_as_new(const Settings& settings, Call& call, Cluster& cluster, const Record& record) {
   if (!call.meta().is_promotable()) return {};
-  bool recorded = settings.keeps_record() && record.exists();
-  if (settings.keeps_record() && !recorded) {  // the start continues if it cannot read the cluster's record
-    const SharedRecord shared(call.environment(), call.log(), call.meta().resource());
-    const auto read = shared.read(call.deadline());
+  bool recorded = record.exists();
+  if (!recorded) {  // the start continues if it cannot read the cluster's record
+    const ClusterManager shared(call.environment(), call.log(), call.meta().resource());
+    const auto read = shared.record(call.deadline());
     if (!read) return read.error();
     recorded = read->exists();
   }
@@ -130,18 +130,20 @@ Result<void> create_database(const Settings& settings, Call& call, Cluster& clus
   return made;
 }
 
-OcfCode provide_database(const Settings& settings, Call& call, Cluster& cluster, const Record& record,
-                         Deadline deadline) {
+Reply provide_database(const Settings& settings, Call& call, Cluster& cluster, const Record& record,
+                       Deadline deadline) {
   if (settings.enable_creation) undo_creation(settings, deadline);
   if (mark_of(settings).may_be_set())
-    return call.fail(OcfCode::error,
-                     "'{}' contains a database whose creation was interrupted: empty the directory to create it again; "
-                     "if you have put a complete database there since, remove '{}'",
-                     settings.datadir, mark_of(settings).path());
-  if (!settings.enable_creation || is_folder(settings.datadir + "/mysql")) return OcfCode::ok;
+    return Reply{
+        OcfCode::error,
+        fmt::format("'{}' contains a database whose creation was interrupted: empty the directory to create it again; "
+                    "if you have put a complete database there since, remove '{}'",
+                    settings.datadir, mark_of(settings).path())};
+  if (!settings.enable_creation || is_folder(settings.datadir + "/mysql")) return {};
   const auto made = create_database(settings, call, cluster, record, deadline);
-  return made ? OcfCode::ok
-              : call.fail(OcfCode::error, "cannot create a database in '{}': {}", settings.datadir, made.error().what);
+  return made ? Reply{}
+              : Reply{OcfCode::error,
+                      fmt::format("cannot create a database in '{}': {}", settings.datadir, made.error().what)};
 }
 
 }  // namespace
@@ -177,31 +179,31 @@ Result<Fd> open_error_log(const Settings& settings) {
   return log;
 }
 
-OcfCode prepare(const Settings& settings, Call& call, Cluster& cluster, const Record& record, Deadline deadline) {
+Reply prepare_machine(const Settings& settings, Call& call, Cluster& cluster, const Record& record, Deadline deadline) {
   const Owner owner(settings);
   if (!owner.user())
-    return call.fail(OcfCode::not_installed, "user '{}' does not exist (parameter user)", settings.user);
+    return Reply{OcfCode::not_installed, fmt::format("user '{}' does not exist (parameter user)", settings.user)};
   if (settings.enable_creation)
     if (const auto made = make_folder_for(settings.datadir, owner); !made)
-      return call.explain(OcfCode::permission, made.error().what);
+      return Reply{OcfCode::permission, made.error().what};
   for (const std::string& file : {settings.log, settings.pid, settings.socket})
     if (const auto made = make_folder_for(folder_of(file), owner); !made)
-      return call.explain(OcfCode::permission, made.error().what);
+      return Reply{OcfCode::permission, made.error().what};
   for (const auto& [folder, parameter] :
        {std::pair{settings.datadir, "datadir"}, std::pair{folder_of(settings.pid), "pid"},
         std::pair{folder_of(settings.socket), "socket"}}) {
     const auto rights = owner.rights();
     if (rights && !may_write_to(folder))
-      return call.fail(OcfCode::permission,
-                       "user '{}' cannot write to '{}' (parameter {}): make that user the owner of the directory",
-                       settings.user, folder, parameter);
+      return Reply{
+          OcfCode::permission,
+          fmt::format("user '{}' cannot write to '{}' (parameter {}): make that user the owner of the directory",
+                      settings.user, folder, parameter)};
   }
   // Fail at once: the server would need seconds to fail, and the promotion of another node would wait for it.
   if (is_full(settings.datadir))
-    return call.fail(OcfCode::error, "{}: no space left in '{}'", server_disk_full, settings.datadir);
+    return Reply{OcfCode::error, fmt::format("{}: no space left in '{}'", server_disk_full, settings.datadir)};
   // No server runs here. A server could not replace a pid file of root's, which a manual start may have left.
-  if (const auto gone = owner.remove_file(settings.pid); !gone)
-    return call.explain(OcfCode::permission, gone.error().what);
+  if (const auto gone = owner.remove_file(settings.pid); !gone) return Reply{OcfCode::permission, gone.error().what};
   return provide_database(settings, call, cluster, record, deadline);
 }
 

@@ -3,6 +3,7 @@
 #include <ctime>
 #include "agents/kit/attributes.hpp"
 #include "agents/kit/manager.hpp"
+#include "agents/mysql/controller/records.hpp"
 #include "agents/ocf/mysql/helper.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/launch.hpp"
@@ -49,7 +50,7 @@ void Publisher::step(const SeenServer& seen, const Record& record, std::optional
 
 // Each change is a message to all nodes, so a problem that ends within a moment is not published.
 
-FaultNotice::FaultNotice(const SharedRecord& shared, const Settings& settings, std::string self, std::string resource)
+FaultNotice::FaultNotice(const ClusterManager& shared, const Settings& settings, std::string self, std::string resource)
     : shared_(shared),
       self_(std::move(self)),
       resource_(std::move(resource)),
@@ -92,7 +93,7 @@ bool FaultNotice::can_give_way(const Seen& seen) const {
   const Record& record = seen.record;
   if (record.primary != self_ || record.in_sync.empty()) return false;
   const Time deadline = boot_time() + tool_timeout;
-  const auto facts = shared_.facts(record, deadline);
+  const auto facts = facts_with(shared_, record, deadline);
   return facts && !obstacle_to_takeover(*facts, resource_, record.in_sync);
 }
 

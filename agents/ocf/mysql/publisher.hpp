@@ -9,7 +9,7 @@
 #include "agents/kit/agent.hpp"
 #include "agents/mysql/failover/news.hpp"
 #include "agents/mysql/failover/takeover.hpp"
-#include "agents/mysql/record/shared_record.hpp"
+#include "agents/mysql/record/cluster_manager.hpp"
 #include "agents/mysql/server/settings.hpp"
 #include "agents/ocf/mysql/disk_check.hpp"
 #include "agents/ocf/mysql/sampler.hpp"
@@ -40,7 +40,7 @@ class Publisher {
 class FaultNotice {
  public:
   /// `shared` must outlive this object.
-  FaultNotice(const SharedRecord& shared, const Settings& settings, std::string self, std::string resource);
+  FaultNotice(const ClusterManager& shared, const Settings& settings, std::string self, std::string resource);
 
   struct Seen {
     std::optional<Fault> replication = {};  // of this server, or of the one that is to be brought in sync
@@ -64,7 +64,7 @@ class FaultNotice {
   void notify(const std::optional<Fault>& fault, Time now);
   bool can_give_way(const Seen& seen) const;
 
-  const SharedRecord& shared_;
+  const ClusterManager& shared_;
   std::string self_, resource_;
   DiskCheck disk_;
   std::optional<bool> gives_way_;

@@ -9,12 +9,13 @@
 
 #include "agents/kit/attributes.hpp"
 #include "agents/kit/resident.hpp"
+#include "agents/mysql/controller/records.hpp"
 #include "agents/mysql/copy/reseed.hpp"
+#include "agents/mysql/failover/judge.hpp"
 #include "agents/mysql/replication/lost_tables.hpp"
 #include "agents/mysql/replication/rejoin.hpp"
 #include "agents/mysql/server/same_data.hpp"
 #include "agents/ocf/mysql/helper.hpp"
-#include "agents/ocf/mysql/mysql_agent.hpp"
 #include "agents/ocf/mysql/upgrade.hpp"
 #include "common/os/clock.hpp"
 
@@ -23,16 +24,14 @@ namespace systole::mysql {
 namespace {
 
 constexpr Duration first_pause = 500ms, last_pause = 30s, poll_interval = 500ms;
-// A helper reads a request within seconds; without a helper, the next monitor of the primary does.
-constexpr Duration helper_timeout = 30s, monitor_timeout = 3min;
+constexpr Duration helper_timeout = 30s;  // it reads a request within seconds
 constexpr Duration overall_timeout = 24h, server_stop_timeout = 60s;
 constexpr Duration short_obstacle = 5s;
 constexpr std::string_view requested = "an administrator requested it";
 
 class Worker {
  public:
-  Worker(agents::Call& call, const Settings& settings, PrimaryAddress primary)
-      : call_(call), settings_(settings), cluster_(call, settings), primary_(std::move(primary)) {}
+  Worker(agents::Call& call, const Settings& settings) : call_(call), settings_(settings), cluster_(call, settings) {}
 
   int run() {
     const auto process = ServerProcess::find(settings_.place());
@@ -124,19 +123,18 @@ class Worker {
   }
 
   Result<void> fetch(bool disposable) {
-    const std::string donor = settings_.keeps_record() ? recorded_primary() : primary_.host;
-    if (donor.empty() || donor == cluster_.self()) return Error{Errc::not_connected, "no primary is known"};
-    const PrimaryAddress primary = primary_now();
+    LocalInstance here(call_, settings_);
+    const std::string donor = operations::primary_to_follow(here.ports(), boot_time() + tool_timeout);
+    if (donor.empty()) return Error{Errc::not_connected, "no primary is known"};
+    const PrimaryAddress primary = reach(here, donor);
     const sql::Endpoint there = settings_.peer(primary.host, primary.port);
     if (std::string why = why_versions_forbid_copy(call_, settings_, cluster_.self(), donor, there); !why.empty())
       return Error{Errc::refused, std::move(why)};
-    if (!settings_.keeps_record())
-      if (const auto stopped = stop_following(); !stopped) return stopped;
     const agents::Attributes attributes(call_.environment());
     const std::string name = copy_request_name(call_.meta().resource());
     const CopySource source{
         .donor = donor,
-        .timeout = settings_.keeps_record() ? helper_timeout : monitor_timeout,
+        .timeout = helper_timeout,
         .primary = primary,
         .address = cluster_.address_of(cluster_.self()),
         .port = settings_.copy_port,
@@ -146,12 +144,6 @@ class Worker {
             [&](const std::string& text) { return attributes.set_private(name, text, {}, boot_time() + tool_timeout); },
         .answers = [&] { return published_answers(attributes, call_.meta().resource()); }};
     return Reseed(settings_, source, receipt_place(call_), call_.log()).run(Deadline::in(overall_timeout), disposable);
-  }
-
-  /// A monitor of the primary looks for requests when a replica is missing.
-  Result<void> stop_following() {
-    auto server = Server::connect(settings_, Deadline::in(settings_.sql_timeout));
-    return server ? server->run(Phrase::stop_receiver, Deadline::in(settings_.sql_timeout)) : server.error();
   }
 
   /// Ends the server, so that the manager starts it again: only the start action launches servers.
@@ -166,31 +158,25 @@ class Worker {
   }
 
   Result<RejoinOutcome> attempt() {
-    const PrimaryAddress primary = primary_now();
+    LocalInstance here(call_, settings_);
+    // The primary may have changed since the process was launched.
+    const std::string node = operations::primary_to_follow(here.ports(), boot_time() + tool_timeout);
+    if (node.empty()) return Error{Errc::not_connected, "no primary is known"};
+    const PrimaryAddress primary = reach(here, node);
     Rejoin rejoin(settings_,
                   {.place = receipt_place(call_), .notify = [this](const std::string& text) { note({.text = text}); }},
                   call_.log());
     const Deadline deadline = Deadline::in(overall_timeout);
     if (auto done = rejoin.run(primary, deadline); !done || !done->needs_copy.empty()) return done;
-    auto server = Server::connect(settings_, deadline.within(settings_.sql_timeout));
-    if (!server) return server.error();
-    const Deadline soon = Deadline::in(30s);
-    const auto followed = follow_and_wait(*server, settings_, cluster_, primary, soon, 2s, call_.log());
+    const auto followed = operations::follow(here.ports(), node, 2s, boot_time() + 30s);
     if (!followed) return followed.error();
     return RejoinOutcome{};
   }
 
-  /// Returns "" if it is unknown.
-  std::string recorded_primary() const {
-    const auto own = cluster_.own_copy();
-    return own ? own->primary : std::string{};
-  }
-
-  /// The primary may have changed since the process was launched.
-  PrimaryAddress primary_now() {
-    const std::string recorded = settings_.keeps_record() ? recorded_primary() : std::string{};
-    if (recorded.empty() || recorded == cluster_.self()) return primary_;
-    return {.host = cluster_.address_of(recorded), .port = settings_.peer_port()};
+  static PrimaryAddress reach(LocalInstance& here, const std::string& node) {
+    PrimaryAddress primary = here.address_of(node);
+    here.cluster.learn_missing_tls({primary.host});
+    return primary;
   }
 
   std::string state_file() { return rejoin_file(call_.paths(), call_.meta().resource(), "state"); }
@@ -204,14 +190,13 @@ class Worker {
   agents::Call& call_;
   const Settings& settings_;
   Cluster cluster_;
-  PrimaryAddress primary_;
   std::string complaint_, obstacle_;  // why the last attempt failed; and the same once it has lasted
   Time complaint_since_{};
 };
 
 /// Returns whether the primary cannot send what this replica needs next. The same error also ends a connection when the
 /// primary's disk is full, or after its crash, so the receiver gets another attempt.
-bool is_refused_again(Server& server, const Replication& before, Deadline deadline) {
+bool is_refused_again(LocalServer& server, const Replication& before, Deadline deadline) {
   if (!cannot_be_served(before) || !before.sql_running || !server.run(Phrase::start_receiver, deadline)) return false;
   const Deadline answered = deadline.within(2s);
   while (pause_for(50ms, answered.at())) {
@@ -222,21 +207,23 @@ bool is_refused_again(Server& server, const Replication& before, Deadline deadli
   return false;
 }
 
-Result<void> launch_rejoin(agents::Call& call, const Settings& settings, const PrimaryAddress& primary) {
+Result<void> launch_rejoin(agents::Call& call, const Settings& settings) {
   if (auto made = make_folder(call.paths().state); !made) return made;
   if (const auto state = rejoin_state(call.paths(), call.meta().resource()); state && state->running) return {};
   const auto child = agents::launch_resident(call, "rejoin", rejoin_file(call.paths(), call.meta().resource(), "pid"),
-                                             [&](agents::Call& own) { return Worker(own, settings, primary).run(); });
+                                             [&](agents::Call& own) { return Worker(own, settings).run(); });
   if (!child) return child.error();
   return {};
 }
 
 }  // namespace
 
-Result<std::string> rejoin_instead(agents::Call& call, const Settings& settings, Server& server,
-                                   const PrimaryAddress& primary, const Error& cause, Deadline deadline) {
+Result<std::string> rejoin_instead(LocalInstance& here, LocalServer& server, const PrimaryAddress& primary,
+                                   const Error& cause, Deadline deadline) {
   if (cause.code != Errc::refused) return cause;
-  if (Cluster(call, settings).has_authoritative_data(deadline.within(3s).at()))
+  agents::Call& call = here.call;
+  const Settings& settings = here.settings;
+  if (has_authoritative_data(here.ports(), deadline.within(3s).at()))
     return Error{Errc::not_connected, "this node has the authoritative data and is waiting to be promoted again"};
   const auto before = rejoin_state(call.paths(), call.meta().resource());
   const bool asked = copy_is_asked_for(call.paths(), call.meta().resource());
@@ -262,7 +249,7 @@ Result<std::string> rejoin_instead(agents::Call& call, const Settings& settings,
   // It must not be promoted before it has followed; an incomplete one needs the operator's confirmation anyway.
   if (!IncompleteMark(settings).is_set())
     if (const auto marked = MustFollow(settings).set(); !marked) return marked.error();
-  if (const auto launched = launch_rejoin(call, settings, primary); !launched) return launched.error();
+  if (const auto launched = launch_rejoin(call, settings); !launched) return launched.error();
   if (UndecidedMark(settings).is_set() && !asked)
     return fmt::format("you must decide which database is right before this one is replaced: {}", cause.what);
   // The rest is advice for the case that the agent is not allowed to do this itself.
@@ -274,14 +261,15 @@ void check_for_divergence(agents::Call& call, const Settings& settings, bool wri
   if (!settings.rejoin || agents::may_be_running(pid_file)) return;
   const auto child = agents::launch_resident(call, "rejoin", pid_file, [&](agents::Call& own) {
     const Deadline deadline = Deadline::in(settings.sql_timeout);
-    std::optional<Server> server;
+    std::optional<LocalServer> server;
     Facts facts = gather(settings, deadline, true, &server);
     facts.why_incomplete = IncompleteMark(settings).note(facts.replication ? facts.replication->gap : "");
     const Verdict verdict = judge(facts, {});
     if (!server || !(verdict.may_have_diverged || written_to) || !facts.replication) return 0;
     const PrimaryAddress primary{.host = facts.replication->host, .port = facts.replication->port};
     const std::string why = verdict.reason.empty() ? "clients wrote to this replica" : verdict.reason;
-    const auto said = rejoin_instead(own, settings, *server, primary, {Errc::refused, why}, deadline);
+    LocalInstance here(own, settings);
+    const auto said = rejoin_instead(here, *server, primary, {Errc::refused, why}, deadline);
     if (said) own.log().notice("{}", *said);
     return 0;
   });

@@ -7,6 +7,7 @@
 
 #include "agents/kit/agent.hpp"
 #include "agents/mysql/replication/replication.hpp"
+#include "agents/ocf/mysql/instance.hpp"
 #include "common/os/clock.hpp"
 
 namespace systole::mysql {
@@ -14,8 +15,8 @@ namespace systole::mysql {
 /// Launches the rejoin process, unless it runs already, if that can make the server follow the primary. Returns the
 /// text to report instead of the error `cause`. Errors: not_found: the primary has everything that this server has, so
 /// there is nothing to undo; refused: `cause` itself, which a person must fix; others: the primary cannot be asked now.
-Result<std::string> rejoin_instead(agents::Call& call, const Settings& settings, Server& server,
-                                   const PrimaryAddress& primary, const Error& cause, Deadline deadline);
+Result<std::string> rejoin_instead(LocalInstance& here, LocalServer& server, const PrimaryAddress& primary,
+                                   const Error& cause, Deadline deadline);
 
 /// Does now, in a process of its own, what the next monitor would do: if the server has errant transactions, the rejoin
 /// begins. `written_to`: clients may have written here, so the primary is asked even if replication works.

@@ -67,7 +67,7 @@ std::vector<Reader> readers_in(const std::string& text, const std::string& repli
 
 /// A server that cannot open its next binary log continues without one: commits no longer wait for a replica, and no
 /// variable or counter shows it. SHOW MASTER STATUS would, but waits for blocked commits.
-Result<bool> is_log_closed(Server& server, Deadline deadline) {
+Result<bool> is_log_closed(LocalServer& server, Deadline deadline) {
   constexpr unsigned no_binary_logging = 1381;
   const auto answer = server.ask("SELECT BINLOG_GTID_POS('none', 4)", deadline);
   if (answer || answer.error().number == no_binary_logging) return answer.has_error();
@@ -76,21 +76,23 @@ Result<bool> is_log_closed(Server& server, Deadline deadline) {
 
 }  // namespace
 
-Server* Sampler::server(Deadline deadline) {
+Result<LocalServer*> Sampler::connect(Deadline deadline) {
   if (server_) return &*server_;
-  auto opened = Server::connect(settings_, deadline);
-  if (!opened) {
-    why_not_ = opened.error().what;
-    return nullptr;
-  }
-  server_.emplace(std::move(*opened));
-  return &*server_;
+  auto opened = LocalServer::connect(settings_, deadline);
+  if (!opened) return opened.error();
+  return &server_.emplace(std::move(*opened));
+}
+
+LocalServer* Sampler::server(Deadline deadline) {
+  const auto connected = connect(deadline);
+  if (!connected) why_not_ = connected.error().what;
+  return connected ? *connected : nullptr;
 }
 
 template <class Work>
-std::invoke_result_t<Work, Server&, Deadline> Sampler::with_server(Duration timeout, Work work) {
+std::invoke_result_t<Work, LocalServer&, Deadline> Sampler::with_server(Duration timeout, Work work) {
   const Deadline deadline = Deadline::in(timeout);
-  Server* const own = server(deadline);
+  LocalServer* const own = server(deadline);
   if (own == nullptr) return Error{Errc::not_connected, "the server does not answer"};
   return work(*own, deadline);
 }
@@ -104,7 +106,7 @@ SeenServer Sampler::at(bool alive, Duration timeout) {
     return seen;
   }
   const Deadline deadline = Deadline::in(timeout);
-  Server* const own = server(deadline);
+  LocalServer* const own = server(deadline);
   if (own == nullptr) return seen;
   fault_.reset();
   auto reported = source_facts(*own, seen, deadline);
@@ -137,7 +139,7 @@ const std::string& Sampler::uncovered_tables(Duration timeout) {
   return uncovered_;
 }
 
-Result<void> Sampler::source_facts(Server& server, SeenServer& seen, Deadline deadline) {
+Result<void> Sampler::source_facts(LocalServer& server, SeenServer& seen, Deadline deadline) {
   const auto answer = server.ask(source_query(holder_ ? holder_->connection().thread_id() : 0), deadline);
   if (!answer) return answer.error();
   const auto number = [&](std::string_view column) { return parse_int<std::uint64_t>(answer->text(0, column)); };
@@ -201,7 +203,7 @@ Result<void> Sampler::source_facts(Server& server, SeenServer& seen, Deadline de
   return {};
 }
 
-Result<void> Sampler::replica_facts(Server& server, SeenServer& seen, Deadline deadline) {
+Result<void> Sampler::replica_facts(LocalServer& server, SeenServer& seen, Deadline deadline) {
   const auto answer = server.ask("SHOW ALL SLAVES STATUS", deadline);
   if (!answer) return answer.error();
   const auto text = [&](std::string_view column) { return answer->text(0, column); };
@@ -228,22 +230,18 @@ Result<void> Sampler::replica_facts(Server& server, SeenServer& seen, Deadline d
     progress_ = progress;
     progressed_ = now;
   }
-  seen.streams = text("Slave_IO_Running") == "Yes" && text("Slave_SQL_Running") == "Yes" &&
-                 now - progressed_ < receiver_silence_max;
+  // A replica that follows by file and position cannot be in sync before the monitor has converted it.
+  seen.streams = text("Using_Gtid") != "No" && text("Slave_IO_Running") == "Yes" &&
+                 text("Slave_SQL_Running") == "Yes" && now - progressed_ < receiver_silence_max;
   return {};
 }
 
 Result<void> Sampler::run(const std::string& statement, Duration timeout) {
-  return with_server(timeout, [&](Server& own, Deadline deadline) { return own.run(statement, deadline); });
-}
-
-Result<void> Sampler::set_source(bool on, Duration timeout) {
-  return with_server(timeout,
-                     [&](Server& own, Deadline deadline) { return own.set_semi_sync(on, settings_, deadline); });
+  return with_server(timeout, [&](LocalServer& own, Deadline deadline) { return own.run(statement, deadline); });
 }
 
 Result<void> Sampler::acknowledge(bool on, Duration timeout) {
-  return with_server(timeout, [&](Server& own, Deadline deadline) -> Result<void> {
+  return with_server(timeout, [&](LocalServer& own, Deadline deadline) -> Result<void> {
     if (const auto set = own.set_may_acknowledge(on, deadline); !set) return set;
     if (const auto again = restart_receiver(own, on, deadline); !again) return again;
     return on ? own.set_may_acknowledge(false, deadline) : Result<void>{};
@@ -253,7 +251,7 @@ Result<void> Sampler::acknowledge(bool on, Duration timeout) {
 /// Restarts the receiver while the applier continues, so that received transactions are kept. If the applier is
 /// stopped, starting the receiver again would delete them. Then it is at most stopped, and the monitor sets up
 /// replication again.
-Result<void> Sampler::restart_receiver(Server& server, bool acknowledges, Deadline deadline) {
+Result<void> Sampler::restart_receiver(LocalServer& server, bool acknowledges, Deadline deadline) {
   const auto status = server.replication(deadline);
   if (!status) return status.error();
   if (!*status || (*status)->io == IoThread::stopped || (acknowledges && !(*status)->sql_running)) return {};
@@ -274,8 +272,8 @@ Result<void> Sampler::restart_receiver(Server& server, bool acknowledges, Deadli
 }
 
 Result<bool> Sampler::close_opened(Duration timeout) {
-  return with_server(timeout,
-                     [&](Server& own, Deadline deadline) { return close_opened_replica(own, settings_, deadline); });
+  return with_server(
+      timeout, [&](LocalServer& own, Deadline deadline) { return close_opened_replica(own, settings_, deadline); });
 }
 
 Result<void> Sampler::end_connection(unsigned long id, Duration timeout) {
@@ -284,7 +282,7 @@ Result<void> Sampler::end_connection(unsigned long id, Duration timeout) {
 
 /// The server tells this only on an encrypted connection. Its file may already contain a newer certificate.
 Result<std::int64_t> Sampler::certificate_end(Duration timeout) {
-  return with_server(timeout, [&](Server& own, Deadline deadline) -> Result<std::int64_t> {
+  return with_server(timeout, [&](LocalServer& own, Deadline deadline) -> Result<std::int64_t> {
     const auto file = own.ask("SELECT @@global.ssl_cert", deadline);
     if (!file) {
       server_.reset();
@@ -303,7 +301,7 @@ Result<std::int64_t> Sampler::certificate_end(Duration timeout) {
 }
 
 Result<void> Sampler::end_streams(Duration timeout) {
-  return with_server(timeout, [&](Server& own, Deadline deadline) -> Result<void> {
+  return with_server(timeout, [&](LocalServer& own, Deadline deadline) -> Result<void> {
     const auto threads =
         own.ask("SELECT ID FROM information_schema.PROCESSLIST WHERE COMMAND = 'Binlog Dump'", deadline);
     if (!threads) return threads.error();
@@ -312,10 +310,6 @@ Result<void> Sampler::end_streams(Duration timeout) {
       const auto ended = own.run("KILL CONNECTION " + threads->text(row, "ID"), deadline);
     return {};
   });
-}
-
-Result<void> Sampler::rebind_acknowledgement(Duration timeout) {
-  return with_server(timeout, [&](Server& own, Deadline deadline) { return own.set_may_acknowledge(false, deadline); });
 }
 
 /// The lock is never granted while a commit waits, but the request for it already blocks further writes.
@@ -329,7 +323,7 @@ Result<void> Sampler::hold_writes(bool on, Duration timeout) {
   if (!on || holder_ || boot_time() < next_hold_) return {};
   // Waiting clients may have taken all connections. That must not delay their release for long.
   const Deadline deadline = Deadline::in(timeout / 2);
-  auto opened = Server::connect(settings_, deadline);
+  auto opened = LocalServer::connect(settings_, deadline);
   const auto sent =
       opened ? opened->connection().send(
                    "SET STATEMENT lock_wait_timeout=31536000, max_statement_time=0 FOR FLUSH TABLES WITH READ LOCK",
@@ -342,7 +336,7 @@ Result<void> Sampler::hold_writes(bool on, Duration timeout) {
 
 Result<void> Sampler::repair_history(const RepairHistory& repair, const Record& record, Duration timeout) {
   const Deadline deadline = Deadline::in(timeout);
-  auto own = Server::connect(settings_, deadline);
+  auto own = LocalServer::connect(settings_, deadline);
   if (!own) return own.error();
   // The server refuses a position before the last transaction with its present server_id.
   if (const auto id = own->take_fresh_server_id(deadline); !id) return id.error();
@@ -356,7 +350,7 @@ namespace {
 
 /// Logs a transaction, if possible by writing the record to its row. A prepared XA transaction may have locked that
 /// row, and has no session that could be ended. So after `timeout_s`, a statement that needs no row is logged instead.
-Result<void> log_transaction(Server& server, const Record& record, int timeout_s, Deadline deadline) {
+Result<void> log_transaction(LocalServer& server, const Record& record, int timeout_s, Deadline deadline) {
   constexpr unsigned lock_wait_timeout = 1205;
   const std::string row = fmt::format(
       "SET STATEMENT innodb_lock_wait_timeout={1} FOR INSERT INTO systole.lineage VALUES (1, {0}, 0) ON DUPLICATE KEY "
@@ -377,14 +371,14 @@ Result<void> log_transaction(Server& server, const Record& record, int timeout_s
 
 }  // namespace
 
-Result<void> begin_history(Server& server, const Record& record, Deadline deadline) {
+Result<void> begin_history(LocalServer& server, const Record& record, Deadline deadline) {
   if (const auto written = log_transaction(server, record, row_timeout_s, deadline); !written) return written;
   const auto id = server.take_fresh_server_id(deadline);
   return id ? Result<void>{} : id.error();
 }
 
 Result<GtidList> Sampler::commit_barrier(const Record& record, SessionGuard& guard, Deadline deadline) {
-  auto own = Server::connect(settings_, deadline);
+  auto own = LocalServer::connect(settings_, deadline);
   if (!own) return own.error();
   const Precedence precedence(*own, settings_, guard, barrier_grace);
   // The deadline may come before the timeout ends. The next attempt then knows what this one has waited for.
@@ -398,7 +392,7 @@ Result<GtidList> Sampler::commit_barrier(const Record& record, SessionGuard& gua
   return Error{Errc::invalid, fmt::format("the barrier's transaction has no GTID: '{}'", gtid->value())};
 }
 
-Result<PeerAnswer> ask_peer_state(const Settings& settings, const std::string& host, Deadline deadline) {
+Result<PeerStatus> ask_peer_state(const Settings& settings, const std::string& host, Deadline deadline) {
   auto connection = sql::Connection::open(settings.peer(host, settings.peer_port()), settings.replication, deadline);
   if (!connection) return connection.error();
   const auto answer = connection->query(
@@ -410,14 +404,14 @@ Result<PeerAnswer> ask_peer_state(const Settings& settings, const std::string& h
   const auto lists = gtid_lists_in(*answer, {"state", "slave_pos", "pos"});
   if (!lists) return lists.error();
   const auto& [state, replicated, position] = *lists;
-  return PeerAnswer{
+  return PeerStatus{
       .applied = merged(replicated, position), .acknowledges = answer->text(0, "acks") == "ON", .logged = state};
 }
 
 // A gap is looked for only after a restart of the applier, because the primary's own numbers can have gaps, too (SET
 // gtid_seq_no).
 
-Result<std::string> SkipFinder::check(Server& server, const Sample& now, Deadline deadline) {
+Result<std::string> SkipFinder::check(LocalServer& server, const Sample& now, Deadline deadline) {
   if (last_ && first_lost(last_->logged, now.logged)) from_ = last_->end = {};  // the log was reset
   if (last_ && last_->applier != now.applier) applier_since_ = boot_time();
   auto skipped = last_ ? find_skip(server, now, deadline) : std::string{};
@@ -435,7 +429,7 @@ Result<std::string> SkipFinder::check(Server& server, const Sample& now, Deadlin
   return skipped;
 }
 
-Result<std::string> SkipFinder::find_skip(Server& server, const Sample& now, Deadline deadline) const {
+Result<std::string> SkipFinder::find_skip(LocalServer& server, const Sample& now, Deadline deadline) const {
   const GtidList applied = merged(position_, now.logged);
   for (const Gtid& gtid : now.replicated)
     if (gtid.server == now.server_id && !contains(applied, {gtid}))

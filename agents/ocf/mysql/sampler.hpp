@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <type_traits>
+#include "agents/mysql/controller/ports.hpp"
 #include "agents/mysql/failover/sync_coordinator.hpp"
 #include "agents/mysql/failover/takeover.hpp"
 #include "agents/mysql/replication/server.hpp"
@@ -29,10 +30,10 @@ class SkipFinder {
     GtidList replicated = {}, logged = {};  // gtid_slave_pos and gtid_binlog_state, read in this order
   };
   /// Returns what was skipped; "" if nothing. Asks the server only for a second after a restart of the applier.
-  Result<std::string> check(Server& server, const Sample& now, Deadline deadline);
+  Result<std::string> check(LocalServer& server, const Sample& now, Deadline deadline);
 
  private:
-  Result<std::string> find_skip(Server& server, const Sample& now, Deadline deadline) const;
+  Result<std::string> find_skip(LocalServer& server, const Sample& now, Deadline deadline) const;
 
   std::optional<Sample> last_;
   Time applier_since_{};
@@ -71,10 +72,8 @@ class Sampler {
   // These run statements for the helper on the same connection.
   Result<void> run(const std::string& statement, Duration timeout);
   Result<void> end_connection(unsigned long id, Duration timeout);
-  Result<void> set_source(bool on, Duration timeout);
   Result<void> acknowledge(bool on, Duration timeout);
   Result<void> end_streams(Duration timeout);
-  Result<void> rebind_acknowledgement(Duration timeout);
   Result<void> hold_writes(bool on, Duration timeout);
   Result<void> repair_history(const RepairHistory& repair, const Record& record, Duration timeout);
   /// Returns when the server's TLS certificate expires, in seconds since 1970; 0 if there is none that does.
@@ -84,21 +83,23 @@ class Sampler {
   /// acknowledges it, the replica has everything that was committed before.
   Result<GtidList> commit_barrier(const Record& record, SessionGuard& guard, Deadline deadline);
 
-  /// Returns the connection; nullptr if the server does not answer.
-  Server* server(Deadline deadline);
+  /// Returns the connection, which is opened if necessary.
+  Result<LocalServer*> connect(Deadline deadline);
+  /// The same; nullptr if the server does not answer.
+  LocalServer* server(Deadline deadline);
   /// Closes the connection, which is unusable after a missed deadline.
   void disconnect() { server_.reset(); }
 
  private:
   /// Calls `work` with the connection and a deadline; fails if the server does not answer.
   template <class Work>
-  std::invoke_result_t<Work, Server&, Deadline> with_server(Duration timeout, Work work);
-  static Result<void> restart_receiver(Server& server, bool acknowledges, Deadline deadline);
-  Result<void> source_facts(Server& server, SeenServer& seen, Deadline deadline);
-  Result<void> replica_facts(Server& server, SeenServer& seen, Deadline deadline);
+  std::invoke_result_t<Work, LocalServer&, Deadline> with_server(Duration timeout, Work work);
+  static Result<void> restart_receiver(LocalServer& server, bool acknowledges, Deadline deadline);
+  Result<void> source_facts(LocalServer& server, SeenServer& seen, Deadline deadline);
+  Result<void> replica_facts(LocalServer& server, SeenServer& seen, Deadline deadline);
 
   const Settings& settings_;
-  std::optional<Server> server_;
+  std::optional<LocalServer> server_;
   std::vector<Change> changes_;
   std::string why_not_;
   std::optional<Fault> fault_;
@@ -112,7 +113,7 @@ class Sampler {
   std::string progress_;              // of the receiver, by the server's counters
   Time progressed_{};
   bool has_clients_ = false;
-  std::optional<Server> holder_;  // has or awaits the lock of HoldWrites
+  std::optional<LocalServer> holder_;  // has or awaits the lock of HoldWrites
   Time next_hold_{};
   SkipFinder skips_;
   SkipFinder::Sample applier_;  // of the last sample
@@ -120,18 +121,13 @@ class Sampler {
   Time next_listing_{};
 };
 
-/// What another server says about itself when it is asked as replication_user.
-struct PeerAnswer {
-  GtidList applied;
-  bool acknowledges = false;  // its receiver acknowledges
-  GtidList logged = {};       // gtid_binlog_state
-};
-Result<PeerAnswer> ask_peer_state(const Settings& settings, const std::string& host, Deadline deadline);
+/// Asks another server as replication_user.
+Result<PeerStatus> ask_peer_state(const Settings& settings, const std::string& host, Deadline deadline);
 
 /// Writes a row to the table systole.lineage, which is created if needed, and then takes a new server_id. This is the
 /// first transaction of each epoch. No later one has its server_id, so after RESET MASTER it is missing from
 /// gtid_binlog_state, however quickly clients reach the former numbers again. If the row stays locked, it keeps the
 /// former record, and another statement is logged.
-Result<void> begin_history(Server& server, const Record& record, Deadline deadline);
+Result<void> begin_history(LocalServer& server, const Record& record, Deadline deadline);
 
 }  // namespace systole::mysql

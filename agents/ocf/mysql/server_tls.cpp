@@ -58,7 +58,7 @@ Result<void> give_to_server(const Settings& settings, const std::string& text) {
 }
 
 /// Returns what the server offers. If it uses the agent's certificate, it first gets the present one.
-Result<TlsOffer> offer_of(const Settings& settings, Server& server, const std::vector<std::string>& hosts,
+Result<TlsOffer> offer_of(const Settings& settings, LocalServer& server, const std::vector<std::string>& hosts,
                           Deadline deadline) {
   const auto answer = server.ask("SELECT @@global.have_ssl AS tls, @@global.ssl_cert AS file", deadline);
   if (!answer) return answer.error();
@@ -94,9 +94,7 @@ Result<std::string> provide_certificate(const Settings& settings, const std::vec
   return settings.peers.server_file();
 }
 
-Result<void> announce_tls(const Settings& settings, Server& server, Cluster& cluster, Deadline deadline) {
-  // The parameters of the resource say how to connect to a MySQL server.
-  if (server.dialect().is_mysql()) return cluster.publish_tls({.host = hosts_of(cluster).front()});
+Result<void> announce_tls(const Settings& settings, LocalServer& server, Cluster& cluster, Deadline deadline) {
   const auto offer = offer_of(settings, server, hosts_of(cluster), deadline);
   return offer ? cluster.publish_tls(*offer) : offer.error();
 }

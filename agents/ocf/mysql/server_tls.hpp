@@ -19,6 +19,6 @@ Result<std::string> provide_certificate(const Settings& settings, const std::vec
                                         Cluster& cluster);
 
 /// Announces what the running server offers. Its certificate changes with its address.
-Result<void> announce_tls(const Settings& settings, Server& server, Cluster& cluster, Deadline deadline);
+Result<void> announce_tls(const Settings& settings, LocalServer& server, Cluster& cluster, Deadline deadline);
 
 }  // namespace systole::mysql

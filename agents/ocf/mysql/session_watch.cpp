@@ -53,7 +53,7 @@ void SessionWatch::step(SeenServer& seen, const Record& record) {
   // While commits wait, the helper must not wait with them.
   const bool events_due = now >= next_events_ && seen.writable && seen.longest_wait == Duration::zero();
   const Deadline deadline = Deadline::in(sessions_timeout);
-  if (Server* const server = seen.answers && (sessions_due || events_due) ? sampler_.server(deadline) : nullptr) {
+  if (LocalServer* const server = seen.answers && (sessions_due || events_due) ? sampler_.server(deadline) : nullptr) {
     const auto done =
         sessions_due ? watch_sessions(*server, seen.writable, urgent, deadline) : watch_event_states(*server, deadline);
     // Thousands of sessions or events must not take all of the helper's time.
@@ -79,7 +79,7 @@ void SessionWatch::handle_full_disk(const ServerProcess& process) {
     log_.warning("the connection: {}", ended.error().what);
 }
 
-Result<void> SessionWatch::watch_sessions(Server& server, bool writable, bool urgent, Deadline deadline) {
+Result<void> SessionWatch::watch_sessions(LocalServer& server, bool writable, bool urgent, Deadline deadline) {
   const auto signs = server.ask(
       "SELECT COUNT(*) AS threads, @@global.max_connections AS most, @@global.extra_max_connections AS extra, "
       "SUM(COMMAND IN ('Slave_SQL', 'Slave_worker') AND (STATE LIKE '%lock' OR STATE LIKE '%flush')) + (SELECT "
@@ -113,7 +113,7 @@ Result<void> SessionWatch::watch_sessions(Server& server, bool writable, bool ur
   return marked;
 }
 
-Result<void> SessionWatch::watch_event_states(Server& server, Deadline deadline) {
+Result<void> SessionWatch::watch_event_states(LocalServer& server, Deadline deadline) {
   const auto digest = events_digest(server, deadline);
   if (!digest) return digest.error();
   if (*digest == kept_digest_) return {};

@@ -21,17 +21,15 @@ class SessionWatch {
   void step(SeenServer& seen, const Record& record);
   /// Ends the connection whose commit blocks all others, when the disk has space again.
   void handle_full_disk(const ServerProcess& process);
-  SessionGuard& barrier_guard() { return barrier_; }
 
  private:
-  Result<void> watch_sessions(Server& server, bool writable, bool urgent, Deadline deadline);
-  Result<void> watch_event_states(Server& server, Deadline deadline);
+  Result<void> watch_sessions(LocalServer& server, bool writable, bool urgent, Deadline deadline);
+  Result<void> watch_event_states(LocalServer& server, Deadline deadline);
 
   const Settings& settings_;
   Sampler& sampler_;
   Log& log_;
   SessionGuard applier_{settings_, log_, "replication"};
-  SessionGuard barrier_{settings_, log_, "the way of a replica into sync"};
   SessionGuard logins_{settings_, log_, "the logins of the cluster by taking their connections"};
   Time next_check_{}, next_events_{};
   bool was_urgent_ = false;

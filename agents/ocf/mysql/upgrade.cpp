@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "agents/mysql/copy/login_relay.hpp"
-#include "agents/mysql/record/shared_record.hpp"
+#include "agents/mysql/record/cluster_manager.hpp"
 #include "agents/mysql/replication/replication.hpp"
 #include "agents/mysql/server/credentials.hpp"
 #include "agents/mysql/server/data_version.hpp"
@@ -65,7 +65,7 @@ Result<void> run_upgrade(agents::Call& call, const Settings& settings, const Ver
 
 /// mariadb-upgrade exits with 0 also if it could not rebuild a table.
 Result<void> check_upgraded(const Settings& settings, Deadline deadline) {
-  auto server = Server::connect(settings, deadline.within(settings.sql_timeout));
+  auto server = LocalServer::connect(settings, deadline.within(settings.sql_timeout));
   if (!server) return server.error();
   const auto left = find_outdated_table(*server, "'BASE TABLE', 'SYSTEM VERSIONED'", deadline);
   if (!left) return left.error();
@@ -99,8 +99,8 @@ void upgrade_system_tables(agents::Call& call, const Settings& settings, const V
 OcfCode MysqlAgent::upgrade(agents::Call& call) {
   const Settings settings = settings_of(call);
   const Deadline deadline(call.deadline());
-  if (const auto process = find_server(settings); !process) return without_server(call, process);
-  auto server = Server::connect(settings, deadline.within(settings.sql_timeout));
+  if (const auto process = find_server(settings, program_); !process) return without_server(call, process);
+  auto server = LocalServer::connect(settings, deadline.within(settings.sql_timeout));
   if (!server) return call.explain(OcfCode::error, server.error().what);
   if (server->dialect().is_mysql()) return call.fail(OcfCode::error, "this action works only with MariaDB");
   const auto data = read_data_version(settings);
@@ -121,7 +121,7 @@ const Release& ReleaseWatch::sample(const ServerProcess& process, const SeenServ
   if (now < next_check_ || !seen.answers) return release_;
   next_check_ = now + 1s;
   const Deadline deadline = Deadline::in(settings_.ack_timeout);
-  if (Server* const server = release_.running ? nullptr : sampler_.server(deadline)) {
+  if (LocalServer* const server = release_.running ? nullptr : sampler_.server(deadline)) {
     if (const auto running = running_version(server->connection(), deadline))
       release_.running = *running;
     else
@@ -150,9 +150,8 @@ std::string why_versions_forbid_copy(agents::Call& call, const Settings& setting
                                      const std::string& donor, const sql::Endpoint& primary) {
   const auto soon = [&] { return Deadline::in(settings.sql_timeout); };
   Releases releases;
-  if (settings.keeps_record())
-    if (const auto notices = SharedRecord(call.environment(), call.log(), call.meta().resource()).notices(soon().at()))
-      releases = releases_of({.notices = *notices});
+  if (const auto notices = ClusterManager(call.environment(), call.log(), call.meta().resource()).notices(soon().at()))
+    releases = releases_of({.notices = *notices});
   if (const auto installed = installed_version(settings, soon())) releases[self].installed = *installed;
   if (releases[donor].running) return why_no_copy(releases, self, donor);
   if (auto connection = sql::Connection::open(primary, settings.replication, soon()))

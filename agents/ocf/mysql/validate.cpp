@@ -80,11 +80,9 @@ OcfCode before_monitor(const Settings& settings, Call& call) {
 std::vector<std::string> faults_on_mysql(const Settings& settings, const Dialect& dialect) {
   std::vector<std::string> all;
   const std::string what = fmt::format("the server '{}' is MySQL {}", settings.binary, to_string(dialect.version()));
-  if (settings.promotable && settings.durability != Durability::available)
+  if (settings.promotable)
     all.push_back(
-        fmt::format("{}, and 'durability' is {}: that no acknowledged write is lost is proven with MariaDB's "
-                    "GTIDs and crash recovery only; set durability=available, or install MariaDB",
-                    what, settings.durability ? to_string(*settings.durability) : "auto"));
+        fmt::format("{}, which this agent runs only as a single server: a promotable clone needs MariaDB", what));
   if (settings.extra_port != 0)
     all.push_back(fmt::format("{}, which has no extra-port: leave the parameter 'extra_port' out", what));
   if (settings.enable_creation)
@@ -98,7 +96,7 @@ std::vector<std::string> faults_on_mysql(const Settings& settings, const Dialect
 void warn_of_running_server(const Settings& settings, Call& call) {
   if (!ServerProcess::find(settings.place())) return;
   const Deadline deadline = Deadline(call.deadline()).within(settings.sql_timeout);
-  auto server = Server::connect(settings, deadline);
+  auto server = LocalServer::connect(settings, deadline);
   if (server)
     warn_of_dangers(*server, settings, call, deadline);
   else if (::geteuid() == 0)
@@ -127,19 +125,19 @@ OcfCode MysqlAgent::validate(Call& call) {
   // elsewhere.
   const auto dialect = dialect_of_program(settings, call.environment(), Deadline(call.deadline()).within(5s));
   if (!dialect) return call.explain(OcfCode::not_installed, dialect.error().what);
-  dialect_ = *dialect;
-  if (dialect_.is_mysql())
-    if (const auto faults = faults_on_mysql(settings, dialect_); !faults.empty())
+  program_.is_mysql = dialect->is_mysql();
+  if (program_.is_mysql)
+    if (const auto faults = faults_on_mysql(settings, *dialect); !faults.empty())
       return call.explain(OcfCode::bad_arguments, join(faults, "; "));
-  if (!configuration_fault_.empty()) return call.explain(OcfCode::not_installed, configuration_fault_);
+  if (!program_.configuration_fault.empty()) return call.explain(OcfCode::not_installed, program_.configuration_fault);
   // If there are several, the server uses the first one.
-  if (const auto other = option_value(configured_, "user"); other && *other != settings.user)
+  if (const auto other = option_value(program_.options, "user"); other && *other != settings.user)
     return call.fail(
         OcfCode::bad_arguments,
         "parameter 'user' is '{}', but '{}' sets user={}, which the server uses: set both to the same user",
         settings.user, settings.config, *other);
   if (!call.meta().is_promotable()) return OcfCode::ok;
-  if (const auto unsafe = unsafe_options(configured_); !unsafe.empty())
+  if (const auto unsafe = unsafe_options(program_.options); !unsafe.empty())
     return call.explain(OcfCode::bad_arguments, join(unsafe, "; "));
   if (call.action() == "validate-all") warn_of_running_server(settings, call);
   return OcfCode::ok;

@@ -13,7 +13,7 @@ mysql_agent_test(mysql_failover_test)
 mysql_agent_test(mysql_rejoin_test)
 mysql_agent_test(mysql_rejoin_crash_test)
 mysql_agent_test(mysql_copy_test)
-mysql_agent_test(mysql_file_position_test)
+mysql_agent_test(mysql_conversion_test)
 mysql_agent_test(mysql_dialects_test)
 mysql_agent_test(mysql_errors_test)
 mysql_agent_test(mysql_upgrade_test)
@@ -33,7 +33,7 @@ set_tests_properties(mysql_each_error_test PROPERTIES LABELS full TIMEOUT 1800)
 set_tests_properties(mysql_copy_test PROPERTIES ENVIRONMENT "GTEST_FILTER=-*may_die_at_any_step*")
 add_test(NAME mysql_copy_crash_test COMMAND ${contained} $<TARGET_FILE:mysql_copy_test> --gtest_filter=*may_die_at_any_step*)
 set_tests_properties(mysql_copy_crash_test PROPERTIES LABELS full TIMEOUT 900)
-set_tests_properties(mysql_dialects_test PROPERTIES TIMEOUT 900)  # 6 tests for each of 3 versions
+set_tests_properties(mysql_dialects_test PROPERTIES TIMEOUT 900)
 
 # The agent without the step that applies received transactions before a promotion. It proves that the tests notice lost
 # writes, and is never installed.

@@ -246,7 +246,7 @@ int main(int argc, char** argv) {
   const State state = load();
   const std::string first = argc > 1 ? argv[argc - 1] : "";
   if (first == "--version") {
-    fmt::print("mysqld  Ver {} for Linux on x86_64 (MySQL Community Server - GPL)\n", state.at("version"));
+    fmt::print("mysqld  Ver {} for Linux on x86_64 (MySQL Community LocalServer - GPL)\n", state.at("version"));
     return 0;
   }
   if (first == "--print-defaults") {

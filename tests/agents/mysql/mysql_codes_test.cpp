@@ -258,7 +258,7 @@ TEST(MysqlCreation, creates_a_database_that_cannot_replace_an_earlier_primary) {
   EXPECT_EQ(rig.sql("n1", "SELECT @@datadir"), datadir + "/");
   EXPECT_TRUE(fs::exists(datadir + "/systole_must_follow"));
   EXPECT_FALSE(fs::exists(datadir + "/systole_unfinished"));
-  EXPECT_EQ(rig.attribute("n1", "master-db"), "") << "an empty database must not be promoted over a lost one";
+  EXPECT_TRUE(rig.gets_score("n1", "")) << "an empty database must not be promoted over a lost one";
   EXPECT_EQ(rig.call("n1", "stop", fresh).code, 0);
 }
 

@@ -482,7 +482,7 @@ TEST(MysqlReseed, a_second_server_leaves_the_temporary_tables_alone) {
   settings.control = {.user = settings.user, .password = {}, .system_user = *Owner(settings).user()};
   const auto answers = [settings](const std::string& socket) mutable -> Result<void> {
     settings.socket = socket;
-    const auto server = Server::connect(settings, Deadline::in(10s));
+    const auto server = LocalServer::connect(settings, Deadline::in(10s));
     return server ? Result<void>() : server.error();
   };
   const auto second = PrivateServer::start(

@@ -108,95 +108,31 @@ class OnMysql : public ::testing::TestWithParam<Series> {
     return line.starts_with(drawn) ? drawn + "N" : line;
   }
 
-  std::string command_line(const std::string& node) const {
-    std::ifstream in(home(node) + "/command_line");
-    std::string all = "# command line\n";
-    for (std::string line; std::getline(in, line);)
-      if (line.find(rig.folder(node)) == std::string::npos) all += line + "\n";
-    return all;
-  }
-
+  /// Starts two single servers, of which n2 follows n1.
   void make_pair() {
-    ASSERT_EQ(call("n1", "start").code, 0);
-    ASSERT_EQ(call("n2", "start").code, 0);
-    ASSERT_EQ(call("n1", "promote", Rig::promotion("n1", "n1 n2")).code, 0);
-    ASSERT_EQ(call("n2", "notify", Rig::after_promotion("n1", "n1 n2")).code, 0);
-    ASSERT_EQ(call("n1", "monitor").code, 8);
-    ASSERT_EQ(call("n2", "monitor").code, 0);
+    for (const char* const node : {"n1", "n2"}) {
+      ASSERT_EQ(call(node, "start", single).code, 0);
+      ASSERT_EQ(call(node, "monitor", single).code, 0);
+    }
+    std::ofstream(home("n2") + "/state", std::ios::app)
+        << "host=" << rig.address("n1") << "\nport=" << rig.port() << "\n";
+    for (const char* const name : {"read_only", "auto"}) set("n2", name, "1");
+    for (const char* const thread : {"io", "sql"}) set("n2", thread, "Yes");
+    set("n2", "file", "mysql-bin.000001");
+    set("n2", "pos", "700");
   }
 
+  const Extra single{{"CRM_meta_promoted_max", ""}};
   Rig rig{{"n1", "n2"}};
   std::string story = "Said to a stand-in that answers by hand-made answers; no MySQL server has heard this.\n";
 };
 
-TEST_P(OnMysql, the_agent_follows_by_auto_position_fails_over_and_joins) {
-  ASSERT_NO_FATAL_FAILURE(make_pair());
-  rig.kill_server("n1");
-  set("n2", "retrieved", first_uuid + ":1-12");
-  set("n2", "executed", first_uuid + ":1-12");
-  const Answer promoted = call("n2", "promote", Rig::promotion("n2", "n2"));
-  ASSERT_EQ(promoted.code, 0) << promoted.err;
-  ASSERT_EQ(call("n2", "monitor").code, 8);
-  set("n1", "read_only", "1");
-  set("n1", "executed", first_uuid + ":1-11");
-  const Answer joined =
-      call("n1", "start", {{"CRM_meta_notify_promoted_uname", "n2"}, {"CRM_meta_notify_active_uname", "n2"}});
-  ASSERT_EQ(joined.code, 0) << joined.err;
-  set("n1", "executed", first_uuid + ":1-12");
-  ASSERT_EQ(call("n2", "demote", {{"CRM_meta_notify_active_uname", "n1 n2"}}).code, 0);
-  tests::expect_golden(fmt::format("tests/agents/mysql/golden/mysql-{}-gtid.txt", GetParam().name),
-                       command_line("n1") + story);
-}
-
-TEST_P(OnMysql, without_gtids_the_agent_follows_by_file_and_position) {
-  set("n1", "gtid_mode", "OFF");
-  set("n2", "gtid_mode", "OFF");
-  ASSERT_NO_FATAL_FAILURE(make_pair());
-  rig.kill_server("n1");
-  const Answer promoted = call("n2", "promote", Rig::promotion("n2", "n2"));
-  ASSERT_EQ(promoted.code, 0) << promoted.err;
-  EXPECT_EQ(rig.attribute("cluster", "db_REPL_INFO"),
-            fmt::format("{}|mysql-bin.000001|700|{}|mysql-bin.000001|700", rig.address("n2"), rig.address("n1")));
-  set("n1", "read_only", "1");
-  const Answer joined =
-      call("n1", "start", {{"CRM_meta_notify_promoted_uname", "n2"}, {"CRM_meta_notify_active_uname", "n2"}});
-  ASSERT_EQ(joined.code, 0) << joined.err;
-  tests::expect_golden(fmt::format("tests/agents/mysql/golden/mysql-{}-file.txt", GetParam().name), story);
-}
-
-TEST_P(OnMysql, transactions_that_the_primary_never_had_are_named) {
-  ASSERT_NO_FATAL_FAILURE(make_pair());
-  rig.kill_server("n1");
-  ASSERT_EQ(call("n2", "promote", Rig::promotion("n2", "n2")).code, 0);
-  set("n1", "read_only", "1");
-  set("n1", "executed", first_uuid + ":1-10," + second_uuid + ":4");
-  const Answer joined =
-      call("n1", "start", {{"CRM_meta_notify_promoted_uname", "n2"}, {"CRM_meta_notify_active_uname", "n2"}});
-  EXPECT_EQ(joined.code, 1);
-  EXPECT_NE(joined.err.find(second_uuid + ":4"), std::string::npos) << joined.err;
-  EXPECT_NE(joined.err.find("new copy"), std::string::npos) << joined.err;
-}
-
-TEST_P(OnMysql, what_was_received_and_cannot_be_applied_prevents_a_promotion) {
-  ASSERT_NO_FATAL_FAILURE(make_pair());
-  rig.kill_server("n1");
-  set("n2", "retrieved", first_uuid + ":1-12");
-  set("n2", "sql_errno", "1062");
-  set("n2", "sql_error", "Duplicate entry");
-  const Answer promoted = call("n2", "promote", Rig::promotion("n2", "n2"));
-  EXPECT_EQ(promoted.code, 1);
-  EXPECT_TRUE(tests::has_facts(promoted.err, {"2 received transactions", "1062"}));
-}
-
-TEST_P(OnMysql, promises_of_mariadb_are_refused_before_anything_runs) {
-  for (const char* const durability : {"lossless", "crash-safe", "auto"}) {
-    const Answer refused = call("n1", "start", {{"durability", durability}});
-    EXPECT_EQ(refused.code, 2) << durability;
-    EXPECT_NE(refused.err.find("durability=available"), std::string::npos) << refused.err;
-  }
-  EXPECT_EQ(call("n1", "start", {{"extra_port", "3307"}}).code, 2);
-  EXPECT_EQ(call("n1", "validate-all").code, 0);
+TEST_P(OnMysql, a_promotable_clone_is_refused_before_anything_runs) {
+  const Answer refused = call("n1", "start");
+  EXPECT_EQ(refused.code, 2);
+  EXPECT_TRUE(tests::has_facts(refused.err, {"single server", "MariaDB"}));
   EXPECT_FALSE(rig.server("n1"));
+  EXPECT_EQ(call("n1", "validate-all", single).code, 0);
 }
 
 TEST_P(OnMysql, the_watcher_reports_the_state_and_restarts_stopped_threads) {

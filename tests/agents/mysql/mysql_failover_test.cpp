@@ -53,20 +53,8 @@ TEST(MysqlFailover, applies_what_was_received_before_it_promotes) {
 /// The helper publishes it, too, but may start only after the former primary has returned with the previous record.
 TEST(MysqlFailover, publishes_the_new_epoch_while_still_a_replica) {
   Rig rig({"n1"});
-  const std::string cibadmin = rig.folder("n1") + "/cibadmin";  // stores the record, and nothing else
-  std::ofstream(cibadmin) << R"sh(#!/bin/sh
-record=$*
-record=${record##* value=\"}
-crm_attribute -t crm_config -n db -v "${record%%\"*}"
-)sh";
-  std::filesystem::permissions(cibadmin, std::filesystem::perms::owner_all);
-  const Extra crash_safe{{"durability", "crash-safe"},
-                         {"CRM_meta_clone_max", "1"},
-                         {"PATH", rig.folder("n1") + ":" + rig.environment("n1", "start").at("PATH")}};
-  ASSERT_EQ(rig.call("n1", "start", crash_safe).code, 0);
-  Extra promotion = Rig::promotion("n1", "n1");
-  promotion.insert(crash_safe.begin(), crash_safe.end());
-  const Answer promoted = rig.call("n1", "promote", promotion);
+  ASSERT_EQ(rig.call("n1", "start").code, 0);
+  const Answer promoted = rig.call("n1", "promote", Rig::promotion("n1", "n1"));
   ASSERT_EQ(promoted.code, 0) << promoted.err;
   const std::string calls = rig.tool_calls();
   EXPECT_LT(calls.find("replica 1."), calls.find("primary 1.")) << calls;
@@ -123,8 +111,9 @@ TEST(MysqlFailover, to_a_restarted_replica_keeps_its_received_transactions) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
   ASSERT_NO_FATAL_FAILURE(receive_without_applying(rig, "n1", "n2"));
-  rig.kill_server("n1");
+  rig.end_background("n2");  // as in a power failure of both nodes
   rig.kill_server("n2");
+  rig.kill_server("n1");
   ASSERT_EQ(rig.call("n2", "start", {{"CRM_meta_notify_start_uname", "n2"}}).code, 0);
   EXPECT_EQ(rig.sql("n2", "SELECT COUNT(*) FROM d.t"), "30");
   ASSERT_EQ(rig.call("n2", "promote", Rig::promotion("n2", "n2")).code, 0);
@@ -156,10 +145,9 @@ TEST(MysqlFailover, under_load_keeps_acknowledged_writes_and_the_old_primary_rej
     ASSERT_EQ(rig.sql(replica, fmt::format("INSERT INTO d.t VALUES ({})", round * 1'000'000 + 999'999)), "");
     const Answer joined = rig.call(primary, "start", joining(replica));
     ASSERT_EQ(joined.code, 0) << joined.err;
-    ASSERT_EQ(
-        rig.call(replica, "notify", {{"CRM_meta_notify_type", "post"}, {"CRM_meta_notify_operation", "start"}}).code,
-        0);
-    EXPECT_EQ(rig.attribute(primary, "master-db"), "100");
+    ASSERT_TRUE(eventually([&] { return rig.call(primary, "monitor").code == 0 && rig.record().in_sync == primary; }));
+    ASSERT_TRUE(rig.has_in_sync(primary));
+    ASSERT_TRUE(rig.gets_score(primary, "100"));
     std::swap(primary, replica);
   }
   EXPECT_TRUE(eventually([&] { return lost(rig, replica, acknowledged).empty(); }));
@@ -186,7 +174,6 @@ TEST(MysqlFailover, by_plan_under_load_loses_nothing_and_is_quick) {
   EXPECT_TRUE(lost(rig, "n2", acknowledged).empty()) << "demote returned before the replica had all";
   EXPECT_EQ(rig.log("n1").find("may not have reached a replica"), std::string::npos);
   EXPECT_EQ(rig.call("n1", "monitor").code, 0);
-  EXPECT_EQ(rig.attribute("n1", "master-db"), "10");
 
   Extra pre = plan;
   pre["CRM_meta_notify_type"] = "pre";
@@ -239,6 +226,7 @@ TEST(MysqlFailover, refuses_a_former_primary_whose_history_differs) {
   for (int k = 1; k <= 3; ++k) ASSERT_EQ(rig.sql("n1", fmt::format("INSERT INTO d.t VALUES ({})", k)), "");
   ASSERT_EQ(rig.call("n1", "stop").code, 0);  // a clean stop, so that the rows are kept
   ASSERT_EQ(rig.call("n2", "start", {{"CRM_meta_notify_start_uname", "n2"}}).code, 0);
+  rig.force("n2");
   ASSERT_EQ(rig.call("n2", "promote", Rig::promotion("n2", "n2")).code, 0);
   Extra as_replica = joining("n2");
   as_replica["rejoin"] = "never";
@@ -252,12 +240,15 @@ TEST(MysqlFailover, does_not_promote_a_returning_server_before_it_catches_up) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
   rig.kill_server("n1");
+  rig.end_background("n1");
+  ASSERT_EQ(rig.call("n2", "promote", Rig::promotion("n2", "n2")).code, 0);
   rig.kill_server("n2");
   ASSERT_EQ(rig.call("n1", "start", joining("n2")).code, 0) << "n2 is promoted, says the cluster, but does not answer";
-  EXPECT_EQ(rig.attribute("n1", "master-db"), "");
+  EXPECT_TRUE(rig.gets_score("n1", ""));
+  rig.force("n1");
   const Answer promoted = rig.call("n1", "promote", Rig::promotion("n1", "n1"));
   EXPECT_EQ(promoted.code, 1);
-  EXPECT_NE(promoted.err.find("systole_must_follow"), std::string::npos) << promoted.err;
+  EXPECT_NE(promoted.err.find("has not caught up"), std::string::npos) << promoted.err;
   EXPECT_EQ(rig.sql("n1", "SELECT @@read_only"), "1");
 }
 
@@ -272,7 +263,6 @@ TEST(MysqlFailover, makes_a_crashed_primary_wait_for_its_successors_promotion) {
   const Answer restarted = rig.call("n1", "start", transition);
   ASSERT_EQ(restarted.code, 0) << restarted.err;
   EXPECT_EQ(rig.slave("n1", "Slave_IO_Running"), "") << "n2 is not a primary yet";
-  EXPECT_EQ(rig.attribute("n1", "master-db"), "");
   ASSERT_EQ(rig.call("n2", "promote", transition).code, 0);
   EXPECT_EQ(rig.sql("n2", "SELECT @@rpl_semi_sync_master_enabled"), "0")
       << "no replica could acknowledge the first commit";
@@ -280,17 +270,14 @@ TEST(MysqlFailover, makes_a_crashed_primary_wait_for_its_successors_promotion) {
   ASSERT_EQ(rig.call("n1", "monitor").code, 0);  // replication is set up even without a notification
   EXPECT_TRUE(eventually([&] { return rig.sql("n1", "SELECT COUNT(*) FROM d.t") == "2"; }));
   ASSERT_EQ(rig.call("n1", "monitor").code, 0);
-  EXPECT_EQ(rig.attribute("n1", "master-db"), "100");
+  EXPECT_TRUE(rig.gets_score("n1", "100"));
 }
 
 TEST(MysqlFailover, refuses_promotion_when_two_histories_have_diverged) {
   Rig rig({"n1", "n2"});
-  for (const char* const node : {"n1", "n2"}) {  // each node has been the only primary
+  for (const char* const node : {"n1", "n2"}) {  // each server has been written to
     ASSERT_EQ(rig.call(node, "start").code, 0);
-    ASSERT_EQ(rig.call(node, "promote", Rig::promotion(node, node)).code, 0);
     ASSERT_EQ(rig.sql(node, "INSERT INTO d.t VALUES (1)"), "");
-    ASSERT_EQ(rig.call(node, "stop").code, 0);
-    ASSERT_EQ(rig.call(node, "start").code, 0);
   }
   Extra pre = Rig::promotion("n1", "n1 n2");
   pre["CRM_meta_notify_type"] = "pre";
@@ -306,7 +293,7 @@ TEST(MysqlFailover, yields_to_a_node_that_received_more) {
   Rig rig({"n1", "n2", "n3"});
   ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
   ASSERT_EQ(rig.call("n3", "start", joining("n1")).code, 0);
-  ASSERT_EQ(rig.sql("n2", "STOP SLAVE IO_THREAD"), "");
+  ASSERT_EQ(rig.sql("n2", "STOP SLAVE"), "");
   for (int k = 1; k <= 5; ++k) ASSERT_EQ(rig.sql("n1", fmt::format("INSERT INTO d.t VALUES ({})", k)), "");
   ASSERT_TRUE(eventually([&] { return rig.sql("n3", "SELECT COUNT(*) FROM d.t") == "5"; }));
   rig.kill_server("n1");
@@ -314,11 +301,13 @@ TEST(MysqlFailover, yields_to_a_node_that_received_more) {
   pre["CRM_meta_notify_type"] = "pre";
   pre["CRM_meta_notify_operation"] = "promote";
   for (const char* const node : {"n2", "n3"}) ASSERT_EQ(rig.call(node, "notify", pre).code, 0);
+  rig.end_background("n3");
+  rig.force("n2");
   const Answer behind = rig.call("n2", "promote", Rig::promotion("n2", "n2 n3"));
   EXPECT_EQ(behind.code, 1);
-  EXPECT_TRUE(tests::has_facts(behind.err, {"n3", "5 transactions"}));
-  EXPECT_EQ(rig.attribute("n2", "master-db"), "5");
-  EXPECT_EQ(rig.attribute("n3", "master-db"), "500");
+  EXPECT_TRUE(tests::has_facts(behind.err, {"n3", "promoted instead"}));
+  EXPECT_TRUE(rig.gets_score("n3", "500"));
+  rig.force("n3");
   ASSERT_EQ(rig.call("n3", "promote", Rig::promotion("n3", "n2 n3")).code, 0);
   ASSERT_EQ(rig.call("n2", "notify", Rig::after_promotion("n3", "n2 n3")).code, 0);
   EXPECT_TRUE(eventually([&] { return rig.sql("n2", "SELECT COUNT(*) FROM d.t") == "5"; }));
@@ -352,6 +341,7 @@ TEST(MysqlEvents, run_on_the_primary_and_only_there) {
   EXPECT_EQ(scheduler("n1"), "OFF") << "a replica's events would write";
 
   ASSERT_EQ(rig.call("n1", "notify", Rig::after_promotion("n2", "n1 n2")).code, 0);
+  ASSERT_TRUE(rig.has_in_sync("n1"));
   ASSERT_EQ(rig.sql("n2", "ALTER EVENT d.`a tick` DISABLE"), "");
   ASSERT_EQ(rig.sql("n2", "SET GLOBAL event_scheduler=OFF"), "");
   ASSERT_EQ(rig.call("n2", "demote").code, 0);
@@ -371,6 +361,7 @@ TEST(MysqlEvents, keep_a_manual_scheduler_setting_across_switchovers) {
     EXPECT_EQ(rig.call(to, "promote", Rig::promotion(to, "n1 n2")).code, 0);
     EXPECT_EQ(rig.call(to, "monitor").code, 8);
     EXPECT_EQ(rig.call(from, "notify", Rig::after_promotion(to, "n1 n2")).code, 0);
+    EXPECT_TRUE(rig.has_in_sync(from));
     return rig.sql(to, "SELECT @@event_scheduler");
   };
   EXPECT_EQ(switch_over("n1", "n2"), "OFF");

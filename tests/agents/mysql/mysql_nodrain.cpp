@@ -7,9 +7,10 @@
 namespace {
 
 class WithoutDrain : public systole::mysql::MysqlAgent {
-  systole::Result<systole::mysql::GtidList> drain(systole::mysql::Server& server, const systole::mysql::Settings&,
-                                                  systole::Deadline deadline) override {
-    return server.applied(deadline);
+ public:
+  WithoutDrain() {
+    program_.drain = [](systole::mysql::LocalServer& server, const systole::mysql::Settings&,
+                        systole::Deadline deadline) { return server.applied(deadline); };
   }
 };
 

@@ -159,10 +159,8 @@ TEST(MysqlRejoinCrash, outlives_the_death_of_its_server_between_any_two_steps) {
   EXPECT_GT(died_at, 15) << "steps there are";
 }
 
-/// Restarts n1 and promotes it again. An administrator has removed the mark that would prevent this.
 void bring_primary_back(Rig& rig) {
   ASSERT_EQ(rig.call("n1", "start").code, 0);
-  std::filesystem::remove(rig.folder("n1") + "/data/systole_must_follow");
   ASSERT_EQ(rig.call("n1", "promote", Rig::promotion("n1", "n1")).code, 0);
 }
 

@@ -20,6 +20,7 @@ void part(Rig& rig, const std::vector<std::string>& alone) {
   ASSERT_NO_FATAL_FAILURE(run_each(rig, "n1", alone));
   ASSERT_EQ(rig.call("n1", "stop").code, 0);  // a clean stop, so that nothing is truncated
   ASSERT_EQ(rig.call("n2", "start", {{"CRM_meta_notify_start_uname", "n2"}}).code, 0);
+  rig.force("n2");
   ASSERT_EQ(rig.call("n2", "promote", Rig::promotion("n2", "n2")).code, 0);
   ASSERT_NO_FATAL_FAILURE(
       run_each(rig, "n2", {"INSERT INTO d.t VALUES (500)", "UPDATE d.wide SET v = 5 WHERE id = 1"}));
@@ -79,7 +80,7 @@ TEST(MysqlRejoin, leaves_a_server_alone_whose_transactions_are_not_row_changes) 
   EXPECT_NE(seen.err.find("ALTER TABLE d.t"), std::string::npos) << seen.err;
   EXPECT_EQ(rig.sql("n1", "SELECT COUNT(*) FROM d.t WHERE k >= 100"), "2") << "nothing is undone";
   EXPECT_EQ(rig.attribute("n1", "readable"), "0");
-  EXPECT_EQ(rig.attribute("n1", "master-db"), "");
+  EXPECT_TRUE(rig.gets_score("n1", ""));
   EXPECT_EQ(rig.call("n1", "promote", Rig::promotion("n1", "n1")).code, 1);
 }
 
@@ -100,20 +101,16 @@ TEST(MysqlRejoin, needs_a_new_copy_when_the_log_lacks_errant_transactions) {
   })) << seen.err;
 }
 
-TEST(MysqlRejoin, by_copy_works_through_the_primarys_monitor_without_a_helper) {
+TEST(MysqlRejoin, by_copy_ends_the_server_for_the_next_start) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));
   ASSERT_NO_FATAL_FAILURE(part(rig, {"INSERT INTO d.t VALUES (100)", "ALTER TABLE d.t ADD COLUMN c INT"}));
   ASSERT_EQ(rig.call("n1", "start", joining("n2")).code, 0);
-  ASSERT_TRUE(eventually([&] { return rig.call("n1", "monitor").err.find("asking") != std::string::npos; }));
   ASSERT_TRUE(eventually([&] { return rig.call("n2", "monitor").code == 8 && !rig.server("n1"); }))
       << "the copy is there: a start has the word";
   ASSERT_EQ(rig.call("n1", "start", joining("n2")).code, 0);
   EXPECT_TRUE(eventually([&] { return rig.call("n1", "monitor").code == 0; }));
   EXPECT_TRUE(eventually([&] { return checksums(rig, "n1") == checksums(rig, "n2"); }));
-  const std::string calls = rig.tool_calls();
-  EXPECT_EQ(rig.call("n2", "monitor").code, 8);
-  EXPECT_EQ(rig.tool_calls(), calls) << "no replica is missing now";
 }
 
 /// There is nothing to roll back here, and a restarted applier would fail with the same error.
@@ -154,7 +151,6 @@ TEST(MysqlRejoin, of_a_replica_that_was_written_to_while_it_replicates) {
   ASSERT_NO_FATAL_FAILURE(run_each(rig, "n2", {"INSERT INTO d.t VALUES (900)", "DELETE FROM d.t WHERE k = 2"}));
   ASSERT_NO_FATAL_FAILURE(run_each(rig, "n1", {"INSERT INTO d.t VALUES (900)", "UPDATE d.t SET k = 22 WHERE k = 2"}));
   ASSERT_TRUE(eventually([&] { return rig.slave("n2", "Last_SQL_Errno") == "1950"; }));
-  EXPECT_EQ(rig.call("n2", "monitor").code, 190);
   EXPECT_TRUE(eventually([&] { return flows(rig, "n2") && checksums(rig, "n1") == checksums(rig, "n2"); }));
   EXPECT_TRUE(eventually([&] { return rig.call("n2", "monitor").code == 0; }));
   EXPECT_EQ(receipts(rig, "n2").size(), 1U);
@@ -171,6 +167,7 @@ TEST(MysqlRejoin, archives_received_transactions_that_the_new_primary_never_had)
       run_each(rig, "n1", {"INSERT INTO d.t VALUES (700), (701)", "FLUSH BINARY LOGS", "CREATE TABLE d.late (a INT)"}));
   ASSERT_TRUE(eventually([&] { return rig.slave("n2", "Gtid_IO_Pos") == rig.sql("n1", "SELECT @@gtid_binlog_pos"); }));
   rig.kill_server("n1");
+  rig.force("n3");
   ASSERT_EQ(rig.call("n3", "promote", Rig::promotion("n3", "n3")).code, 0);
   ASSERT_EQ(rig.sql("n3", "INSERT INTO d.t VALUES (800)"), "");
   ASSERT_EQ(rig.call("n2", "notify", Rig::after_promotion("n3", "n2 n3")).code, 0);
@@ -213,10 +210,8 @@ TEST(MysqlRejoin, of_a_replica_made_writable_needs_no_restart) {
 /// have the table, but the restarted server does not.
 void die_while_a_table_is_made(Rig& rig) {
   ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
-  ASSERT_NO_FATAL_FAILURE(
-      run_each(rig, "n1",
-               {"INSERT INTO d.t VALUES (1), (2)", "SET GLOBAL rpl_semi_sync_master_timeout=600000",
-                "SET GLOBAL rpl_semi_sync_master_wait_no_slave=ON", "SET GLOBAL rpl_semi_sync_master_enabled=ON"}));
+  ASSERT_EQ(rig.sql("n1", "INSERT INTO d.t VALUES (1), (2)"), "");
+  for (const char* const node : {"n1", "n2"}) rig.end_background(node);  // they would release the commit
   ASSERT_NO_FATAL_FAILURE(run_each(
       rig, "n2", {"SET GLOBAL rpl_semi_sync_slave_enabled=OFF", "STOP SLAVE IO_THREAD", "START SLAVE IO_THREAD"}));
   std::thread client([&] { rig.sql("n1", "CREATE TABLE d.made AS SELECT * FROM d.t"); });
@@ -229,6 +224,7 @@ void die_while_a_table_is_made(Rig& rig) {
 TEST(MysqlLostTable, of_a_primary_that_resumes_is_dropped_everywhere) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(die_while_a_table_is_made(rig));
+  ASSERT_EQ(rig.call("n2", "monitor").code, 0);  // restarts its helper
   ASSERT_EQ(rig.call("n1", "start").code, 0);
   ASSERT_EQ(rig.sql("n1", "SHOW TABLES IN d LIKE 'made'"), "") << "else there is nothing to be noticed";
   ASSERT_EQ(rig.call("n1", "promote", Rig::promotion("n1", "n1")).code, 0);
@@ -242,7 +238,6 @@ TEST(MysqlLostTable, of_a_former_primary_comes_back_with_a_copy) {
   ASSERT_EQ(rig.call("n2", "promote", Rig::promotion("n2", "n2")).code, 0);
   ASSERT_EQ(rig.call("n1", "start", joining("n2")).code, 0);
   EXPECT_NE(rig.log("n1").find("`d`.`made`"), std::string::npos) << rig.log("n1");
-  ASSERT_TRUE(eventually([&] { return rig.call("n1", "monitor").err.find("asking") != std::string::npos; }));
   ASSERT_TRUE(eventually([&] { return rig.call("n2", "monitor").code == 8 && !rig.server("n1"); }));
   ASSERT_EQ(rig.call("n1", "start", joining("n2")).code, 0);
   EXPECT_TRUE(eventually([&] { return rig.sql("n1", "SELECT COUNT(*) FROM d.made") == "2"; }));

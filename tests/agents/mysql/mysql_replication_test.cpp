@@ -25,17 +25,17 @@ TEST(MysqlReplication, is_set_up_and_a_steady_monitor_runs_no_tool) {
   ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
   EXPECT_EQ(rig.sql("n1", "INSERT INTO d.t VALUES (1)"), "");
   EXPECT_TRUE(has_all(rig, "n2", "1"));
-  EXPECT_EQ(rig.attribute("n1", "master-db"), "1000");
-  EXPECT_EQ(rig.attribute("n2", "master-db"), "100");
+  EXPECT_TRUE(rig.gets_score("n1", "1000"));
+  EXPECT_TRUE(rig.gets_score("n2", "100"));
   EXPECT_EQ(rig.attribute("n1", "readable"), "1");
   EXPECT_EQ(rig.attribute("n2", "readable"), "1");
   EXPECT_EQ(rig.attribute("cluster", "db_REPL_INFO"), rig.address("n1"));
   EXPECT_EQ(rig.sql("n1", "SELECT @@rpl_semi_sync_master_enabled, @@rpl_semi_sync_master_wait_point"), "1 AFTER_SYNC");
 
-  const std::string calls = rig.tool_calls();
-  EXPECT_EQ(rig.call("n1", "monitor").code, 8);
-  EXPECT_EQ(rig.call("n2", "monitor").code, 0);
-  EXPECT_EQ(rig.tool_calls(), calls);
+  const Extra marked{{"FAKE_NODE", "monitor"}};  // the helpers call tools all the time
+  EXPECT_EQ(rig.call("n1", "monitor", marked).code, 8);
+  EXPECT_EQ(rig.call("n2", "monitor", marked).code, 0);
+  EXPECT_EQ(rig.tool_calls().find("\nmonitor "), std::string::npos) << rig.tool_calls();
 }
 
 TEST(MysqlReplication, stops_a_receiver_that_connects_to_a_silent_primary) {
@@ -54,7 +54,7 @@ TEST(MysqlReplication, stops_a_receiver_that_connects_to_a_silent_primary) {
             "");
   const Environment env = rig.environment("n1", "monitor");
   auto server =
-      Server::connect(settings_of(agents::Call(about_mysql(), env, "monitor", boot_time())), Deadline::in(60s));
+      LocalServer::connect(settings_of(agents::Call(about_mysql(), env, "monitor", boot_time())), Deadline::in(60s));
   ASSERT_TRUE(server) << server.error().what;
   for (int attempt = 0; attempt < 2; ++attempt) {
     ASSERT_EQ(rig.sql("n1", "START SLAVE IO_THREAD"), "");
@@ -73,11 +73,11 @@ TEST(MysqlReplication, never_shows_the_password) {
     extra["replication_passwd"] = "wr'ong";
     return extra;
   }());
+  EXPECT_TRUE(eventually([&] { return rig.log("n2").find("1045") != std::string::npos; })) << "the reason is said";
   for (const std::string& text : {rig.log("n1"), rig.log("n2"), refused.err, refused.out}) {
     EXPECT_EQ(text.find("se'cret"), std::string::npos);
     EXPECT_EQ(text.find("wr'ong"), std::string::npos);
   }
-  EXPECT_NE(rig.log("n2").find("1045"), std::string::npos) << "the reason is said";
 }
 
 TEST(MysqlReplication, is_set_up_when_a_replica_starts_later) {
@@ -89,9 +89,8 @@ TEST(MysqlReplication, is_set_up_when_a_replica_starts_later) {
   const Extra joining{{"CRM_meta_notify_promoted_uname", "n1"}, {"CRM_meta_notify_active_uname", "n1"}};
   ASSERT_EQ(rig.call("n2", "start", joining).code, 0);
   EXPECT_TRUE(has_all(rig, "n2", "2"));
-  EXPECT_EQ(rig.attribute("n2", "master-db"), "100");
-  EXPECT_EQ(rig.call("n1", "notify", {{"CRM_meta_notify_type", "post"}, {"CRM_meta_notify_operation", "start"}}).code,
-            0);
+  EXPECT_TRUE(rig.gets_score("n2", "100"));
+  EXPECT_TRUE(rig.has_in_sync("n2"));
   EXPECT_EQ(rig.sql("n1", "SELECT @@rpl_semi_sync_master_enabled"), "1");
 }
 
@@ -137,7 +136,8 @@ TEST(MysqlReplication, does_not_stop_a_primary_whose_replica_dies) {
   writer.stop();
   EXPECT_EQ(rig.call("n1", "monitor").code, 8);
   EXPECT_EQ(rig.call("n2", "monitor").code, 7);
-  EXPECT_EQ(rig.attribute("n2", "master-db"), "");
+  EXPECT_TRUE(rig.has_in_sync(""));
+  EXPECT_TRUE(rig.gets_score("n2", ""));
 }
 
 TEST(MysqlReplication, of_a_restarted_replica_keeps_what_it_had_received) {
@@ -155,13 +155,14 @@ TEST(MysqlReplication, of_a_restarted_replica_keeps_what_it_had_received) {
 TEST(MysqlReplication, with_a_broken_applier_keeps_running_but_is_not_promotable) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
+  ASSERT_EQ(rig.call("n2", "start", {{"reseed", "never"}}).code, 0);  // for its helper
   ASSERT_EQ(rig.sql("n2", "SET STATEMENT sql_log_bin=0 FOR INSERT INTO d.t VALUES (7)"), "");
   ASSERT_EQ(rig.sql("n1", "INSERT INTO d.t VALUES (7)"), "");
   ASSERT_TRUE(eventually([&] { return rig.slave("n2", "Slave_SQL_Running") == "No"; }));
   const Answer seen = rig.call("n2", "monitor", {{"reseed", "never"}});
   EXPECT_EQ(seen.code, 190) << "its data are not the primary's: it needs a copy";
   EXPECT_NE(seen.err.find("1062"), std::string::npos) << seen.err;
-  EXPECT_EQ(rig.attribute("n2", "master-db"), "");
+  EXPECT_TRUE(rig.gets_score("n2", ""));
   EXPECT_EQ(rig.attribute("n2", "readable"), "0");
   // An administrator may skip the transaction. This hides the difference, but the agent remembers it.
   ASSERT_EQ(rig.sql("n2", "SET GLOBAL sql_slave_skip_counter=1"), "");
@@ -176,6 +177,7 @@ TEST(MysqlReplication, with_a_broken_applier_keeps_running_but_is_not_promotable
 TEST(MysqlReplication, remembers_a_gap_after_its_filter_is_removed) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
+  ASSERT_EQ(rig.call("n2", "start", {{"reseed", "never"}}).code, 0);  // for its helper
   const auto set_filter = [&](const std::string& value) {
     for (const std::string& statement :
          {std::string("STOP SLAVE SQL_THREAD"), "SET GLOBAL replicate_do_db='" + value + "'",
@@ -189,7 +191,7 @@ TEST(MysqlReplication, remembers_a_gap_after_its_filter_is_removed) {
   const Answer seen = rig.call("n2", "monitor", {{"reseed", "never"}});
   EXPECT_EQ(seen.code, 190);
   EXPECT_NE(seen.err.find("replicate-do-db=other"), std::string::npos) << seen.err;
-  EXPECT_EQ(rig.attribute("n2", "master-db"), "");
+  EXPECT_TRUE(rig.gets_score("n2", ""));
   EXPECT_EQ(rig.call("n2", "promote", Rig::promotion("n2", "n2")).code, 1);
 }
 

@@ -220,6 +220,7 @@ TEST(MysqlDangers, are_told_at_start_and_validation) {
   ASSERT_EQ(rig.sql("n1", "CREATE TABLE d.old(k INT) ENGINE=MyISAM"), "");
   ASSERT_EQ(rig.sql("n1", "CREATE USER boss@'%'"), "");
   ASSERT_EQ(rig.sql("n1", "GRANT ALL ON *.* TO boss@'%'"), "");
+  rig.end_background("n1");  // the helper would set it back
   ASSERT_EQ(rig.sql("n1", "SET GLOBAL binlog_format='MIXED'"), "");
   EXPECT_EQ(rig.call("n1", "validate-all").code, 0);
   const std::string log = rig.log("n1").substr(before.size());

@@ -49,21 +49,21 @@ TEST(MysqlServer, starts_read_only_and_stops_and_each_twice) {
   EXPECT_EQ(rig.sql("n1",
                     "SELECT @@read_only, @@event_scheduler, @@gtid_strict_mode, @@log_slave_updates, @@sync_binlog, "
                     "@@innodb_flush_log_at_trx_commit, @@rpl_semi_sync_slave_enabled, @@slave_parallel_mode"),
-            "1 OFF 1 1 1 1 1 optimistic");
-  EXPECT_EQ(rig.attribute("n1", "master-db"), "10");
+            "1 OFF 1 1 1 1 0 optimistic");
+  EXPECT_TRUE(rig.gets_score("n1", "10"));
   EXPECT_EQ(rig.attribute("n1", "readable"), "0");
   EXPECT_EQ(rig.call("n1", "stop").code, 0);
   EXPECT_EQ(rig.call("n1", "stop").code, 0);
   EXPECT_EQ(rig.call("n1", "monitor").code, 7);
-  EXPECT_EQ(rig.attribute("n1", "master-db"), "");
+  EXPECT_TRUE(rig.gets_score("n1", ""));
 }
 
 TEST(MysqlServer, that_another_program_started_gets_our_settings_without_a_warning) {
   Rig rig({"n1"});
-  const Extra recorded{{"durability", "lossless"}};  // with a resident helper
   ASSERT_EQ(rig.call("n1", "start").code, 0);
+  rig.end_background("n1");
   ASSERT_EQ(rig.sql("n1", "SET GLOBAL binlog_format='MIXED', sync_binlog=0"), "");
-  ASSERT_EQ(rig.call("n1", "start", recorded).code, 0);
+  ASSERT_EQ(rig.call("n1", "start").code, 0);
   const auto is_set_back = [&] { return rig.sql("n1", "SELECT @@binlog_format, @@sync_binlog") == "ROW 1"; };
   EXPECT_TRUE(eventually(is_set_back));
   const auto has_said = [&](const char* words) { return rig.log("n1").find(words) != std::string::npos; };
@@ -76,7 +76,7 @@ TEST(MysqlServer, that_another_program_started_gets_our_settings_without_a_warni
     EXPECT_TRUE(eventually(is_set_back));
     return has_said("'MIXED'");
   })) << rig.log("n1");
-  EXPECT_EQ(rig.call("n1", "stop", recorded).code, 0);
+  EXPECT_EQ(rig.call("n1", "stop").code, 0);
 }
 
 TEST(MysqlServer, runs_in_its_own_session_without_the_callers_pipes) {
@@ -270,7 +270,8 @@ TEST(MysqlServer, makes_no_file_that_only_root_may_make) {
 }
 
 TEST(MysqlServer, flushes_its_relay_log_where_that_is_asked_for) {
-  Rig rig({"n1"});
+  Rig rig({"n1", "n2"});
+  rig.set_attribute("cluster", "db", "e=1 q=1 p=n2 s=n1");
   ASSERT_EQ(rig.call("n1", "start", {{"sync_relay_log", "on"}}).code, 0);
   EXPECT_EQ(rig.sql("n1", "SELECT @@global.sync_relay_log"), "1");
   ASSERT_EQ(rig.call("n1", "stop").code, 0);
@@ -301,6 +302,7 @@ TEST(MysqlServer, resumes_writes_promptly_when_a_full_disk_has_space_again) {
   const Extra logs_there{{"additional_parameters", "--log-bin=" + small + "/bin"}};
   ASSERT_EQ(rig.call("n1", "start", logs_there).code, 0);
   ASSERT_EQ(rig.call("n1", "promote", Rig::promotion("n1", "n1")).code, 0);
+  rig.end_background("n1");  // the helper would do what follows
   ASSERT_EQ(rig.sql("n1", "CREATE TABLE d.big (k INT PRIMARY KEY, b LONGBLOB)"), "");
   // There is space for the transaction once, but not twice: newer servers keep it beside the log until it commits.
   constexpr std::uintmax_t size = 1000000;

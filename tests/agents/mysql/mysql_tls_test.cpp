@@ -122,6 +122,7 @@ class MysqlTls : public ::testing::Test {
     ASSERT_EQ(rig.call("n1", "promote", Rig::promotion("n1", "n1 n2")).code, 0);
     ASSERT_EQ(rig.call("n2", "notify", Rig::after_promotion("n1", "n1 n2")).code, 0);
     ASSERT_TRUE(follows()) << rig.slave("n2", "Last_IO_Error");
+    ASSERT_TRUE(rig.has_in_sync("n2"));
   }
   void replicate_secret() {
     ASSERT_EQ(rig.sql("n1", "CREATE TABLE d.cards(no CHAR(20) PRIMARY KEY)"), "");
@@ -172,7 +173,7 @@ TEST_F(MysqlTls, keeps_the_login_from_a_server_in_the_primarys_place) {
     EXPECT_TRUE(eventually([&] { return rig.slave("n2", "Last_IO_Error").find("SSL") != std::string::npos; }))
         << rig.slave("n2", "Last_IO_Error");
     rig.call("n2", "notify", Rig::after_promotion("n1", "n1 n2"));
-    EXPECT_NE(rig.log("n2").find("error 2026"), std::string::npos) << rig.log("n2");
+    EXPECT_TRUE(eventually([&] { return rig.log("n2").find("error 2026") != std::string::npos; })) << rig.log("n2");
     EXPECT_NE(ask_with_program().find("ERROR 2026"), std::string::npos);
     EXPECT_TRUE(wire.hears("mysql_native_password")) << "no client contacted the wrong server";
     EXPECT_FALSE(wire.hears(login));
@@ -246,8 +247,8 @@ TEST_F(MysqlTls, gets_a_new_certificate_with_a_new_address) {
   EXPECT_NE(rig.attribute("n1", "db-certificate"), before);
   EXPECT_EQ(rig.sql("n1", "SELECT @@gtid_binlog_pos"), written) << "a replica would have an errant transaction";
   ASSERT_EQ(rig.call("n2", "notify", Rig::after_promotion("n1", "n1 n2")).code, 0);
+  EXPECT_TRUE(eventually([&] { return rig.slave("n2", "Master_Host") == rig.address("n1"); }));
   ASSERT_TRUE(follows()) << rig.slave("n2", "Last_IO_Error");
-  EXPECT_EQ(rig.slave("n2", "Master_Host"), rig.address("n1"));
   EXPECT_EQ(rig.slave("n2", "Master_SSL_Verify_Server_Cert"), "Yes");
 }
 

@@ -21,8 +21,6 @@ namespace {
 
 namespace fs = std::filesystem;
 
-const Extra with_helper{{"durability", "lossless"}};
-
 Settings settings_on(Rig& rig, const std::string& node) {
   const Environment env = rig.environment(node, "monitor");
   return settings_of(agents::Call(about_mysql(), env, "monitor", boot_time()));
@@ -44,7 +42,7 @@ Release release_on(Rig& rig, const std::string& node) {
 TEST(MysqlUpgrade, start_upgrades_system_tables_and_the_action_the_rest) {
   Rig rig({"n1"});
   make_data_of(rig, "n1", 100611);
-  const Answer started = rig.call("n1", "start", with_helper);
+  const Answer started = rig.call("n1", "start");
   ASSERT_EQ(started.code, 0) << started.err;
   const Version running = *parse_version(rig.sql("n1", "SELECT VERSION()"));
   auto data = read_data_version(settings_on(rig, "n1"));
@@ -100,7 +98,7 @@ TEST(MysqlUpgrade, is_not_needed_for_a_copy_of_this_series) {
   Rig rig({"n1"});
   const Version installed = *installed_version(settings_on(rig, "n1"), Deadline::in(30s));
   make_data_of(rig, "n1", installed.major * 10000 + installed.minor * 100 + 99);
-  ASSERT_EQ(rig.call("n1", "start", with_helper).code, 0);
+  ASSERT_EQ(rig.call("n1", "start").code, 0);
   EXPECT_TRUE(eventually([&] { return release_on(rig, "n1") == Release{.running = installed}; }));
   EXPECT_EQ(read_data_version(settings_on(rig, "n1"))->system_tables->patch, 99U) << "the tables were not touched";
 }
@@ -147,7 +145,7 @@ TEST(MysqlUpgrade, is_not_simulated_by_a_disguised_version) {
   Rig rig({"n1", "n2"});
   std::ofstream(rig.folder("n2") + "/my.cnf", std::ios::app) << "version=10.6.1-MariaDB\n";
   ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
-  auto server = Server::connect(settings_on(rig, "n2"), Deadline::in(30s));
+  auto server = LocalServer::connect(settings_on(rig, "n2"), Deadline::in(30s));
   ASSERT_TRUE(server);
   EXPECT_EQ(*running_version(server->connection(), Deadline::in(30s)),
             *installed_version(settings_on(rig, "n2"), Deadline::in(30s)));
@@ -181,7 +179,7 @@ TEST(MysqlUpgrade, of_the_program_alone_is_published) {
   Rig rig({"n1"});
   const std::string binary = rig.folder("n1") + "/mariadbd";
   fs::copy_file(settings_on(rig, "n1").binary, binary);
-  ASSERT_EQ(rig.call("n1", "start", {{"durability", "lossless"}, {"binary", binary}}).code, 0);
+  ASSERT_EQ(rig.call("n1", "start", {{"binary", binary}}).code, 0);
   ASSERT_TRUE(eventually([&] { return release_on(rig, "n1").running.has_value(); }));
   EXPECT_FALSE(release_on(rig, "n1").replaced);
   ASSERT_TRUE(write_file(binary, "#!/bin/sh\necho 'mariadbd  Ver 99.1.2-MariaDB for Linux'\n", false, 0755));

@@ -15,6 +15,7 @@
 #include <sstream>
 
 #include "agents/kit/agent.hpp"
+#include "agents/mysql/record/own_copy.hpp"
 #include "common/base/text.hpp"
 #include "common/os/child.hpp"
 #include "common/os/clock.hpp"
@@ -113,9 +114,12 @@ void give_to_server(const std::string& path) {
 Rig::Rig(const std::vector<std::string>& nodes)
     : root_(fresh_folder()), nodes_(nodes), port_(20'000 + static_cast<unsigned>(::getpid()) % 10'000) {
   for (const std::string& node : nodes_) make_node(node);
+  set_attribute("cluster", "members", join(nodes_, " "));
+  set_attribute("cluster", "stonith-enabled", "false");
 }
 
 Rig::~Rig() {
+  for (const std::string& node : nodes_) end_background(node);
   for (const std::string& node : nodes_) kill_server(node);
   if (::testing::Test::HasFailure())
     for (const std::string& node : nodes_)
@@ -174,7 +178,7 @@ Environment Rig::environment(const std::string& node, const std::string& action)
       {"OCF_RESKEY_log", home + "/error.log"},
       {"OCF_RESKEY_pid", home + "/run/pid"},
       {"OCF_RESKEY_socket", home + "/run/socket"},
-      {"OCF_RESKEY_durability", "available"},  // there is no cluster that could store a primary record
+      {"OCF_RESKEY_durability", "available"},  // a primary continues alone, although all nodes stay members
       {"OCF_RESKEY_replication_user", "repl"},
       {"OCF_RESKEY_replication_passwd", "se'cret"},
       {"OCF_RESKEY_replication_port", std::to_string(port_)},
@@ -194,6 +198,7 @@ Answer Rig::call_program(const std::string& program, const std::string& node, co
     const bool parameter = name.starts_with("CRM_") || (!name.empty() && name.front() >= 'a' && name.front() <= 'z');
     env[parameter ? "OCF_RESKEY_" + name : name] = value;
   }
+  if (action == "promote" && !record().exists()) prepare_first_promotion(node);
   const Time begin = boot_time();
   const auto ran = run_program({program, action}, env, begin + 60s, Secrets::handed_on);
   if (!ran) return {.code = -1, .out = {}, .err = ran.error().what};
@@ -247,6 +252,47 @@ void Rig::set_attribute(const std::string& node, const std::string& name, const 
   write_text(fmt::format("{}/cluster/{}/{}", root_, node, name), value);
 }
 
+bool Rig::gets_score(const std::string& node, const std::string& score) const {
+  return eventually([&] {
+    const std::string found = attribute(node, "master-db");
+    return found == score || (score.empty() && found == "-INFINITY");
+  });
+}
+
+Record Rig::record() const {
+  return parse_record(attribute("cluster", "db")).value();
+}
+
+bool Rig::has_in_sync(const std::string& replica) const {
+  return eventually([&] {
+    const Record now = record();
+    const auto knows = [&](const std::string& node) {
+      const auto notice = parse_notice(attribute(node, "db-lineage"));
+      return notice && notice->epoch == now.epoch && notice->sequence == now.sequence;
+    };
+    return now.in_sync == replica && knows(now.primary) && (replica.empty() || knows(replica));
+  });
+}
+
+void Rig::force(const std::string& node) const {
+  EXPECT_TRUE(OwnCopy(agents::paths_from(environment(node, "promote")), "db").set_override(record(), ""));
+}
+
+void Rig::prepare_first_promotion(const std::string& node) const {
+  if (!std::ranges::all_of(nodes_, [&](const std::string& each) { return server(each).has_value(); }))
+    return force(node);
+  for (const std::string& each : nodes_)
+    eventually([&] { return each == node || attribute(each, "db-lineage").starts_with("replica"); });
+}
+
+void Rig::end_background(const std::string& node) const {
+  std::error_code none;
+  for (int round = 0; round < 2; ++round)  // the helper may have started another one meanwhile
+    for (const auto& entry : fs::directory_iterator(folder(node) + "/state", none))
+      if (entry.path().string().ends_with("pid")) [[maybe_unused]]
+        const auto ended = systole::end_background(entry.path());
+}
+
 std::string Rig::tool_calls() const {
   return whole_file(root_ + "/cluster/calls");
 }
@@ -275,6 +321,7 @@ void Rig::make_pair_of(const std::string& primary, const std::string& replica) {
   ASSERT_EQ(call(replica, "start").code, 0);
   ASSERT_EQ(call(primary, "promote", promotion(primary, both)).code, 0);
   ASSERT_EQ(call(replica, "notify", after_promotion(primary, both)).code, 0);
+  ASSERT_TRUE(has_in_sync(replica));
   ASSERT_EQ(call(primary, "monitor").code, 8);
   ASSERT_EQ(call(replica, "monitor").code, 0);
 }

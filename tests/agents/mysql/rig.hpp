@@ -12,6 +12,7 @@
 #include <thread>
 #include <vector>
 
+#include "agents/mysql/failover/record.hpp"
 #include "agents/mysql/server/process.hpp"
 #include "agents/mysql/server/settings.hpp"
 #include "agents/mysql/sql/connection.hpp"
@@ -34,7 +35,8 @@ class Rig {
   Rig& operator=(const Rig&) = delete;
 
   /// Calls the agent on a node. Names in `extra` that begin with a lower-case letter or with CRM_ are parameters and
-  /// get the prefix OCF_RESKEY_; others are passed unchanged.
+  /// get the prefix OCF_RESKEY_; others are passed unchanged. As a manager would, the first promotion waits for the
+  /// helpers; if not all nodes run, it is forced.
   Answer call(const std::string& node, const std::string& action, const Extra& extra = {});
   /// Does the same with another program than the agent.
   Answer call_program(const std::string& program, const std::string& node, const std::string& action,
@@ -51,6 +53,15 @@ class Rig {
   /// properties.
   std::string attribute(const std::string& node, const std::string& name) const;
   void set_attribute(const std::string& node, const std::string& name, const std::string& value) const;
+  /// Waits until the node has this promotion score; "": none, or one that forbids a promotion.
+  bool gets_score(const std::string& node, const std::string& score) const;
+  Record record() const;
+  /// Waits until the record names this replica, and both nodes know it. "": until it names none.
+  bool has_in_sync(const std::string& replica) const;
+  /// Does what `systole mysql force` does, so that the node can be promoted whatever the record says.
+  void force(const std::string& node) const;
+  /// Ends the resident helper, and all other background processes of the agent on the node.
+  void end_background(const std::string& node) const;
   /// Returns a line for each call of the cluster's tools: the node, the tool and its arguments.
   std::string tool_calls() const;
   std::string log(const std::string& node) const;  // of the agent
@@ -58,7 +69,7 @@ class Rig {
   std::string address(const std::string& node) const;
   unsigned port() const { return port_; }
 
-  /// Starts both servers, promotes the first, and makes the second replicate from it. The table d.t(k INT PRIMARY KEY)
+  /// Starts both servers, promotes the first, and waits until the second is in sync. The table d.t(k INT PRIMARY KEY)
   /// exists.
   void make_pair_of(const std::string& primary, const std::string& replica);
   /// Returns what the cluster tells an agent when `node` is promoted while the instances on the nodes `live` run.
@@ -69,6 +80,7 @@ class Rig {
   Environment environment(const std::string& node, const std::string& action) const;
 
  private:
+  void prepare_first_promotion(const std::string& node) const;
   void make_node(const std::string& node);
   std::string root_;
   std::vector<std::string> nodes_;

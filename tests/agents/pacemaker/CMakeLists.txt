@@ -19,3 +19,6 @@ set_tests_properties(pacemaker_readers PROPERTIES LABELS full TIMEOUT 900 SKIP_R
 add_test(NAME pacemaker_watchers
   COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/watchers_test.py ${product})
 set_tests_properties(pacemaker_watchers PROPERTIES LABELS full TIMEOUT 900 SKIP_RETURN_CODE 77)
+add_test(NAME pacemaker_takeover
+  COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/takeover_test.py ${product})
+set_tests_properties(pacemaker_takeover PROPERTIES LABELS full TIMEOUT 900 SKIP_RETURN_CODE 77)

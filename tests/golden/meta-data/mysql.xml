@@ -2,7 +2,7 @@
 <!DOCTYPE resource-agent SYSTEM "/usr/share/systole/resource-agent.dtd">
 <resource-agent name="mysql" version="0.1">
 <version>1.1</version>
-<longdesc lang="en">Runs one MariaDB server (10.5 or later) or, experimentally, a MySQL server (5.7 to 8.4). As a promotable clone with notify=true, it runs one primary and its replicas: the agent sets up replication by GTID, a replica applies everything that it has received before it is promoted, and a former primary rejoins as a replica if its history allows it. The replication address of a node is its permanent node attribute &lt;resource&gt;_mysql_master_IP or, by default, the node's name. The agent gives its server a new server_id at each start and promotion. The parameter durability determines what an acknowledged write survives. After the loss of a replica, new commits exist on one machine only until a replica is back.</longdesc>
+<longdesc lang="en">Runs one MariaDB server (10.5 or later) or, experimentally, one MySQL server (5.7 to 8.4). With MariaDB, as a promotable clone with notify=true, it runs one primary and its replicas: the agent sets up replication by GTID, a replica applies everything that it has received before it is promoted, and a former primary rejoins as a replica if its history allows it. The replication address of a node is its permanent node attribute &lt;resource&gt;_mysql_master_IP or, by default, the node's name. The agent gives its server a new server_id at each start and promotion. The parameter durability determines what an acknowledged write survives. After the loss of a replica, new commits exist on one machine only until a replica is back.</longdesc>
 <shortdesc lang="en">MariaDB server, alone or as primary and replicas</shortdesc>
 <parameters>
 <parameter name="binary" unique="0" required="0" reloadable="0">
@@ -105,15 +105,6 @@
 <shortdesc lang="en">A second TCP port, for replicas only</shortdesc>
 <content type="integer" default="0"/>
 </parameter>
-<parameter name="replicate_by" unique="0" required="0" reloadable="0">
-<longdesc lang="en">gtid: by global transaction ids. file: by file and position in the primary's binary log, like ocf:heartbeat:mysql; this requires durability=available, and a replica whose position in the next primary's log is unknown needs a new copy. auto: gtid on MariaDB and on MySQL with gtid_mode=ON, otherwise file.</longdesc>
-<shortdesc lang="en">How a replica's position is recorded: auto, gtid or file</shortdesc>
-<content type="select" default="auto">
-<option value="auto"/>
-<option value="gtid"/>
-<option value="file"/>
-</content>
-</parameter>
 <parameter name="replication_require_ssl" unique="0" required="0" reloadable="0">
 <longdesc lang="en">Replication connections must be encrypted</longdesc>
 <shortdesc lang="en">Replication connections must be encrypted</shortdesc>
@@ -135,7 +126,7 @@
 <content type="string"/>
 </parameter>
 <parameter name="max_slave_lag" unique="0" required="0" reloadable="0">
-<longdesc lang="en">A replica that is further behind than this many seconds loses its reader attribute. It is promoted only if no better replica is left, after it has applied everything that it has received.</longdesc>
+<longdesc lang="en">A replica that is further behind than this many seconds loses its reader attribute.</longdesc>
 <shortdesc lang="en">Seconds a replica may be behind</shortdesc>
 <content type="integer" default="3600"/>
 </parameter>
@@ -155,7 +146,7 @@
 <content type="string" default="readable"/>
 </parameter>
 <parameter name="durability" unique="0" required="0" reloadable="0">
-<longdesc lang="en">lossless: an acknowledged write is never lost; if the primary loses its replica, commits wait until it is proven that the replica is out of service. crash-safe: the same for each single crash or power failure, but a silent node counts as out of service, so that a failure of all links can lose writes. available: commits wait semi_sync_timeout for a replica, then the primary continues alone; if it fails during that time, writes that no replica received are lost. auto: lossless if a majority of three or more votes stores the primary record (Systole's modes majority and witness) or if Pacemaker fences lost nodes (stonith-enabled), otherwise crash-safe.</longdesc>
+<longdesc lang="en">lossless: an acknowledged write is never lost; if the primary loses its replica, commits wait until it is proven that the replica is out of service. crash-safe: the same for each single crash or power failure, but a silent node counts as out of service, so that a failure of all links can lose writes. available: like crash-safe, but after ack_timeout the primary continues without its replica, even if that may be alive. auto: lossless if a majority of three or more votes stores the primary record (Systole's modes majority and witness) or if Pacemaker fences lost nodes (stonith-enabled), otherwise crash-safe.</longdesc>
 <shortdesc lang="en">lossless, crash-safe, available or auto</shortdesc>
 <content type="select" default="auto">
 <option value="auto"/>
@@ -165,7 +156,7 @@
 </content>
 </parameter>
 <parameter name="ack_timeout" unique="0" required="0" reloadable="0">
-<longdesc lang="en">With durability lossless or crash-safe: if a commit waits longer than this for the replica, the primary looks for proof that the replica is out of service, and continues without it if there is proof.</longdesc>
+<longdesc lang="en">If a commit waits longer than this for the replica, the primary looks for proof that the replica is out of service, and continues without it if there is proof, or if durability is available.</longdesc>
 <shortdesc lang="en">How long a commit waits before the primary checks its replica</shortdesc>
 <content type="time" default="1s"/>
 </parameter>
@@ -190,16 +181,6 @@
 <option value="on"/>
 <option value="off"/>
 </content>
-</parameter>
-<parameter name="semi_sync" unique="0" required="0" reloadable="0">
-<longdesc lang="en">The primary acknowledges a commit only after a connected replica has received it (semi-synchronous, AFTER_SYNC). If this is false, no commit waits for a replica, and durability is available at best.</longdesc>
-<shortdesc lang="en">Commits wait for a replica</shortdesc>
-<content type="boolean" default="true"/>
-</parameter>
-<parameter name="semi_sync_timeout" unique="0" required="0" reloadable="0">
-<longdesc lang="en">With durability=available. If a replica fails, commits wait this long; then the primary continues alone, and replication is asynchronous until a replica is back. This favours availability: the cluster survives the loss of a replica, but later commits exist on one machine only, and are lost if the primary fails before a replica has received them.</longdesc>
-<shortdesc lang="en">How long a commit waits for a replica</shortdesc>
-<content type="time" default="1s"/>
 </parameter>
 <parameter name="rejoin" unique="0" required="0" reloadable="0">
 <longdesc lang="en">A server that rejoins may have transactions that the primary never received. They were not acknowledged, except where the durability setting allows such losses. auto: they are archived below /var/lib/systole/rejoin, as binary log, as text and with a receipt ('systole mysql receipts'), and rolled back, and the server follows the primary again; in the meantime its monitor returns 190. Transactions that cannot be rolled back row by row, such as CREATE TABLE, are not touched, and the monitor reports that the node needs a new copy. never: start and monitor fail, and an administrator must decide.</longdesc>

@@ -1,6 +1,6 @@
 # Like tests/sim: most seeds run without sanitizers.
 file(GLOB database_sources CONFIGURE_DEPENDS *.cpp)
-systole_program(sim_database simulator SOURCES ${database_sources} USES mysql_failover base Threads::Threads)
+systole_program(sim_database simulator SOURCES ${database_sources} USES mysql_controller base Threads::Threads)
 
 set(sim_tests)
 if(NOT SYSTOLE_SANITIZE OR NOT product STREQUAL CMAKE_BINARY_DIR)

@@ -29,14 +29,6 @@ bool World::member(int viewer, int other) const {
   return in_[static_cast<std::size_t>(viewer)] && in_[static_cast<std::size_t>(other)];
 }
 
-/// Returns whether the other node was a member since this node booted, and reported then that it knew no newer record.
-bool World::was_agreed_with(int n, int other) const {
-  const Node& here = node(n);
-  const auto reported = here.heard.find(other);
-  const Record& record = mysql::newer(here.own, here.cib);
-  return here.seen.contains(other) && reported != here.heard.end() && agrees_with(reported->second, record);
-}
-
 bool World::quorate(int n) const {
   return leader_ >= 0 && leader_lost_ == never && in_[static_cast<std::size_t>(n)] && linked(n, leader_);
 }
@@ -157,7 +149,7 @@ void World::pair_tick() {
 /// The guardian of a node whose lease has expired kills everything that runs there.
 void World::lapse(int n) {
   Node& lost = node(n);
-  if (!lost.server.alive && !lost.helper.alive && !lost.action) return;
+  if (!lost.server.alive && !lost.helper && !lost.action) return;
   say(fmt::format("{}: its lease is over, all on it is killed", lost.name));
   count("lease over");
   node(n).action.reset();
@@ -177,13 +169,10 @@ void World::join(int a, int b) {
   const bool keeps_attributes = dice_.chance(1, 2);
   for (const auto& [viewer, other] : {std::pair(a, b), std::pair(b, a)}) {
     Node& here = node(viewer);
-    if (here.fenced.contains(other) && was_agreed_with(viewer, other) && !node(other).notice)
-      here.rejoined.insert(other);
     here.seen.insert(other);
     here.fenced.clear();
-    here.heard.erase(other);
     if (keeps_attributes) {
-      if (node(other).notice) here.heard[other] = here.notices[other] = *node(other).notice;
+      if (node(other).notice) here.notices[other] = *node(other).notice;
     } else {
       here.notices.erase(other);
       here.notices.erase(viewer);
@@ -198,7 +187,6 @@ void World::join(int a, int b) {
 
 void World::part(int viewer, int lost) {
   node(viewer).notices.erase(lost);
-  node(viewer).rejoined.erase(lost);
   if (viewer == lost) node(viewer).notices.clear();
 }
 
@@ -237,8 +225,7 @@ void World::fence(int by) {
     if (node(other).up) power_off(other, true);
     if (together_ || linked_since_ != never) return;
     shooter.fenced.insert(-1);  // the cluster manager may act now
-    // Fencing at startup is not evidence of what the other node did before.
-    if (shooter.seen.contains(other)) shooter.fenced.insert(other);
+    shooter.fenced.insert(other);
   });
 }
 
@@ -255,11 +242,11 @@ void World::power_off(int n, bool comes_back) {
   lost.aside_until = {};
   lost.seen.clear();
   lost.fenced.clear();
-  lost.rejoined.clear();
   lost.operator_confirmed.reset();
   lost.notice.reset();
   lost.notices.clear();
-  lost.heard.clear();
+  lost.sightings.clear();
+  lost.history.clear();
   lost.score = 0;
   lost.boots_at = comes_back ? now_ + (dice_.chance(1, 5) ? ms(300, 1500) : ms(1500, 12000)) : never;
 }
@@ -280,7 +267,6 @@ void World::replace_disk(int n) {
   empty.life = here.server.life + 1;
   here.server = empty;
   here.server.identity = fmt::format("d{}", ++disks_);
-  here.must_follow = false;
   if (dice_.chance(1, 2)) here.own = {};
   say(fmt::format("{}: new disk, with database {}", here.name, here.server.identity));
 }
@@ -328,31 +314,18 @@ void World::boot(int n) {
   }
 }
 
-void World::keep_own(int n, const Record& record) {
-  Node& here = node(n);
-  if (!here.up || !mysql::is_newer(record, here.own)) return;
-  here.own = record;
-}
-
-/// Publishes the version of this node's record, as the agent does while no helper runs.
-void World::report_own_version(int n) {
-  const Record& own = node(n).own;
-  const std::optional<Notice> last = node(n).notice;
-  Notice notice = down_notice(own, node(n).server.identity);
-  notice.doubts = last && inherits_doubt(*last, own);
-  publish(n, notice);
-}
-
-void World::publish(int n, const Notice& notice) {
+void World::publish(int n, const std::optional<Notice>& notice) {
+  const auto show = [this, n](int viewer) {
+    if (node(n).notice)
+      node(viewer).notices[n] = *node(n).notice;
+    else
+      node(viewer).notices.erase(n);
+  };
   node(n).notice = notice;
-  after(ms(5, 100), [this, n, power = node(n).power] {
-    const Node& from = node(n);
-    if (from.power != power || !from.notice) return;
-    for (int viewer = 0; viewer < databases_; ++viewer)
-      if (member(viewer, n)) {
-        node(viewer).heard[n] = node(viewer).notices[n] = *from.notice;
-        node(viewer).rejoined.erase(n);
-      }
+  show(n);
+  after(ms(5, 100), [this, n, show, power = node(n).power] {
+    for (int viewer = 0; viewer < databases_ && node(n).power == power; ++viewer)
+      if (member(viewer, n)) show(viewer);
   });
 }
 

@@ -48,8 +48,7 @@ void World::restart_daemon(int n) {
     Node& later = node(n);
     if (!later.up || later.power != power) return;
     for (int other = 0; other < databases_; ++other)
-      if (other != n && member(n, other) && node(other).notice)
-        later.heard[other] = later.notices[other] = *node(other).notice;
+      if (other != n && member(n, other) && node(other).notice) later.notices[other] = *node(other).notice;
   });
 }
 

@@ -37,12 +37,13 @@ constexpr const char* rare_branches[] = {
     "release: the other node was fenced",
     "release: an administrator confirmed it",
     "release: the other node is silent",
+    "release: commits have waited for ack_timeout",
     "promotion refused",
     "the in-sync replica takes over from an ended server",
     "renounced by the helper",
     "renounced at stop",
     "renounced by a probe",
-    "looks: stalled",
+    "samples: stalled",
     "unknown write: done",
     "unknown write: it comes late",
     "unknown write: lost",
@@ -57,7 +58,7 @@ constexpr const char* rare_branches[] = {
     "truncation: refused because of DDL",
     "drain from files",
     "drain impossible",
-    "relay log wiped by START SLAVE",
+    "relay log wiped",
     "joining given up",
     "power lost everywhere",
     "errant tail: needs a new copy",
@@ -73,7 +74,7 @@ constexpr const char* rare_branches[] = {
     "acknowledged alone by KILL QUERY",
     "lone commits noticed",
     "outside replica noticed",
-    "helper died between two effects",
+    "helper died in a call",
     "receiver restarted",
     "connections of replicas ended",
     "lease over",
@@ -127,6 +128,7 @@ std::optional<Options> parse_options(int argc, char** argv) {
 
 struct Total {
   std::map<std::string, std::uint64_t> rare;
+  decltype(Report::effects) effects;
   std::size_t events = 0, writes = 0, acknowledged = 0, promotions = 0, failures = 0;
 };
 
@@ -146,6 +148,8 @@ void run_one(const Options& options, std::uint64_t seed, Total& total) {
   if (options.trace) trace = [](const std::string& line) { fmt::print("{}\n", line); };
   const Report report = World(plan, trace).run();
   for (const auto& [what, times] : report.rare) total.rare[what] += times;
+  for (const auto& [effect, fates] : report.effects)
+    for (std::size_t fate = 0; fate < fates.size(); ++fate) total.effects[effect].at(fate) += fates.at(fate);
   total.events += report.events;
   total.writes += report.writes;
   total.acknowledged += report.acknowledged;
@@ -171,6 +175,22 @@ bool all_rare_taken(const Total& total) {
   return all;
 }
 
+/// Checks that each call of a port has failed, hung, and been cut off, unless its process rarely makes it.
+bool all_effects_harmed(const Total& total, bool lists) {
+  std::size_t harmed = 0;
+  bool all = true;
+  for (const auto& [effect, fates] : total.effects) {
+    const bool was_harmed = std::ranges::count(fates, 0) == 0;
+    const bool is_common = fates[0] > (effect.starts_with("helper") ? 25000U : 5000U);
+    if (lists || (is_common && !was_harmed))
+      fmt::print("{:>10} {:>6} {:>6} {:>6}  {}\n", fates[0], fates[1], fates[2], fates[3], effect);
+    harmed += was_harmed;
+    all = all && (was_harmed || !is_common);
+  }
+  fmt::print("{} of {} calls of ports have failed, hung, and been cut off\n", harmed, total.effects.size());
+  return all;
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -183,7 +203,8 @@ int main(int argc, char** argv) {
   }
   if (options->counters)
     for (const auto& [what, times] : total.rare) fmt::print("{:>10}  {}\n", times, what);
-  const bool rare = !options->rare || options->mode || all_rare_taken(total);
+  const bool rare =
+      !options->rare || options->mode || (all_rare_taken(total) && all_effects_harmed(total, options->counters));
   fmt::print("{} seeds, {} events, {} promotions, {} of {} writes acknowledged, {} failed\n",
              options->last - options->first + 1, total.events, total.promotions, total.acknowledged, total.writes,
              total.failures);

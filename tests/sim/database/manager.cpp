@@ -1,14 +1,36 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The cluster manager: it restarts failed instances, and promotes the one with the highest score in each partition.
+// Each action is a process that runs one of the controller's operations.
 #include <fmt/format.h>
 
 #include <algorithm>
 
-#include "tests/sim/database/world.hpp"
+#include "tests/sim/database/process.hpp"
 
 namespace systole::sim_database {
 
 using namespace mysql;
+
+namespace {
+
+auto without_reply(void (*operation)(const Instance&, Time)) {
+  return [operation](const Instance& it, const Request& request) {
+    operation(it, request.deadline);
+    return Reply{};
+  };
+}
+
+/// What the monitor of a replica does if it does not follow the primary.
+Reply follow_primary(const Instance& it, const Request& request) {
+  const std::string primary = operations::primary_to_follow(it, it.within(tool_timeout));
+  if (primary.empty()) return {};
+  if (const auto followed = operations::follow(it, primary, 500ms, it.within(it.sql_timeout)); !followed)
+      [[maybe_unused]]
+    const auto rejoin = it.host.start_rejoin(primary, followed.error(), request.deadline);
+  return {};
+}
+
+}  // namespace
 
 void World::manage() {
   std::vector<int> members;
@@ -32,7 +54,7 @@ void World::manage_partition(const std::vector<int>& members) {
     count("two promoted after a merge");
     const bool first_older = is_newer(node(promoted[1]).own, node(promoted[0]).own);
     const int loser = promoted[first_older != dice_.chance(1, 5) ? 0 : 1];
-    if (!node(loser).action) demote_action(loser);
+    if (!node(loser).action) begin(loser, "demote", operations::demote);
     return;
   }
   if (promoted.size() == 1) {
@@ -41,7 +63,7 @@ void World::manage_partition(const std::vector<int>& members) {
                         node(switch_to_).rsc == Rsc::started && !node(switch_to_).action && node(switch_to_).score > 0;
     if (target && !node(n).action) {
       count("planned switch-over");
-      demote_action(n);
+      begin(n, "demote", operations::demote);
     }
     return;
   }
@@ -61,42 +83,32 @@ bool World::manage_node(int n, const std::vector<int>& members) {
     here.was_promoted = here.rsc == Rsc::promoted;
     here.rsc = Rsc::failed;
     say(fmt::format("{}: the monitor failed", here.name));
-    if (here.was_promoted && steps_aside(n)) {
-      count("the in-sync replica takes over from an ended server");
-      here.aside_until = now_ + (dice_.chance(1, 5) ? Duration(60s) : ms(3000, 5000));
+    if (!server.alive) {
+      begin(n, "monitor", without_reply(operations::step_aside));
+      return true;
     }
   }
   // The manager lets a running promotion end before it begins a new transition.
-  const bool promotes =
-      std::ranges::any_of(members, [&](int each) { return node(each).action && node(each).action->name == "promote"; });
+  const bool promotes = std::ranges::any_of(
+      members, [&](int each) { return node(each).action && node(each).action->name() == "promote"; });
   if (promotes) return false;
   if (here.rsc == Rsc::failed) {
-    stop_action(n);
+    begin(n, "stop", operations::stop);
     return true;
   }
   const bool wanted = !here.standby && !here.goes_down && now_ >= here.aside_until;
-  if (!wanted && here.rsc == Rsc::promoted) demote_action(n);
-  if (!wanted && here.rsc == Rsc::started) stop_action(n);
+  if (!wanted && here.rsc == Rsc::promoted) begin(n, "demote", operations::demote);
+  if (!wanted && here.rsc == Rsc::started) begin(n, "stop", operations::stop);
   if (here.goes_down && here.rsc == Rsc::stopped) {
     power_off(n, true);
     return true;
   }
   if (wanted && here.rsc == Rsc::stopped && now_ >= here.next_start) {
     plan_beside_start(n, members);
-    start_action(n);
+    begin(n, "start", operations::start);
   }
   if (!here.action && runs && dice_.chance(1, 8)) monitor(n);
   return here.action != nullptr;
-}
-
-/// What the agent's step_aside() decides.
-bool World::steps_aside(int n) {
-  const Node& here = node(n);
-  const int replica = index_of(here.own.in_sync);
-  if (here.server.alive || here.own.primary != here.name || replica < 0) return false;
-  const auto reported = here.notices.find(replica);
-  return reported != here.notices.end() && reported->second.kind == Notice::Kind::replica &&
-         reported->second.behind_s == 0;
 }
 
 /// A manager that no longer knows n's score, because it had lost the node or after a cleanup, may promote another
@@ -117,12 +129,12 @@ void World::choose_primary(const std::vector<int>& members) {
   // The result of an action on a member that cannot be reached at the moment is unknown, so the manager waits for it.
   for (int n = 0; n < databases_; ++n) {
     const bool out_of_reach = node(n).up && !acts(n) && member(members.front(), n);
-    if (out_of_reach && node(n).action && node(n).action->name == "promote") return;
+    if (out_of_reach && node(n).action && node(n).action->name() == "promote") return;
   }
   int best = -1;
   for (const int n : members) {
     const Node& each = node(n);
-    const std::string action = each.action ? each.action->name : "";
+    const std::string action = each.action ? each.action->name() : "";
     const bool was = each.was_promoted || each.rsc == Rsc::promoted;
     if (action == "promote" || action == "demote" || (was && each.rsc != Rsc::started)) return;
     if (each.rsc != Rsc::started || each.action || each.score <= 0 || now_ < each.next_promote) continue;
@@ -132,49 +144,106 @@ void World::choose_primary(const std::vector<int>& members) {
   if (best < 0) return;
   planned_ = -1;
   if (switch_to_ == best) switch_to_ = -1;
-  promote_action(best);
+  promote(best);
 }
 
+/// The agent's monitor is not part of the controller, so this repeats what it does for a running server.
 void World::monitor(int n) {
   Node& here = node(n);
-  if (here.helper.busy) return;
-  if (!here.helper.alive) {
-    if (now_ - here.helper.died > 500ms && here.server.alive) {
-      count("helper restarted");
-      start_helper(n);
-    }
-    return;
+  Server& server = here.server;
+  if (!server.alive || server.frozen) return;
+  if (!here.helper && now_ - here.helper_died > 500ms) {
+    count("helper restarted");
+    start_helper(n);
   }
-  if (here.rsc == Rsc::started) follow_primary(n);
+  if (here.rsc != Rsc::started || !server.read_only) return;
+  if (server.target && contains(position_of(server), *server.target)) server.must_follow = false;
+  if (!server.why_incomplete.empty()) server.needs_copy = true;
+  const int primary = index_of(newer(here.cib, here.own).primary);
+  if (primary < 0 || primary == n || !server.why_incomplete.empty()) return;
+  if (server.receiver.source != primary || !server.receiver.running) begin(n, "monitor", follow_primary);
 }
 
-/// Replicates from the node that the record names, once that is promoted.
-void World::follow_primary(int n) {
+Request World::request_for(int n) const {
+  Request request{.deadline = now_ + 30s, .is_notified = true};
+  for (int other = 0; other < databases_; ++other) {
+    const Node& there = node(other);
+    if (other == n || !member(n, other)) continue;
+    if (there.rsc == Rsc::started || there.rsc == Rsc::promoted) request.live.push_back(there.name);
+    if (there.rsc == Rsc::promoted || there.was_promoted) request.promoted.push_back(there.name);
+    if (there.rsc == Rsc::promoted || other == planned_) request.primary = there.name;
+  }
+  return request;
+}
+
+void World::begin(int n, std::string name, Operation operation) {
+  if (name != "monitor") say(fmt::format("{}: {}", node(n).name, name));
+  Process& process = *(node(n).action = std::make_shared<Process>(*this, n, std::move(name)));
+  const auto reply = std::make_shared<Reply>();
+  process.begin([&process, reply, operation = std::move(operation),
+                 request = request_for(n)] { *reply = operation(process.ports(), request); },
+                [this, n, reply] {
+                  if (!reply->is_ok()) say(fmt::format("{}: {}", node(n).name, reply->reason));
+                  end_action(n, reply->is_ok());
+                });
+}
+
+void World::end_action(int n, bool done) {
   Node& here = node(n);
-  Server& server = here.server;
-  if (!server.alive || server.frozen || !server.read_only) return;
-  if (here.must_follow && here.follow_aim != 0 && (here.follow_aim == 1 || has_trx(n, here.follow_aim, false))) {
-    here.must_follow = false;
-    say(fmt::format("{}: has caught up since it was started as a replica", here.name));
+  const std::string name = here.action->name();
+  here.action.reset();
+  if (name == "monitor") return;
+  say(fmt::format("{}: {} {}", here.name, name, done ? "done" : "failed"));
+  if (name == "start") here.rsc = done ? Rsc::started : Rsc::failed;
+  if (name == "stop") here.rsc = done ? Rsc::stopped : Rsc::failed;
+  if (name == "start" || name == "stop") here.was_promoted = here.was_promoted && !done;
+  if (name == "demote" || (name == "promote" && !done)) here.was_promoted = !done;
+  if (name == "demote") here.rsc = done ? Rsc::started : Rsc::failed;
+  if (name == "promote") {
+    if (done) here.rsc = Rsc::promoted;
+    here.next_promote = now_ + 1s;
+    const bool half_done = here.server.alive && !here.server.read_only;
+    if (!done && (half_done || dice_.chance(1, 4))) here.rsc = Rsc::failed;
+    if (!done && here.rsc != Rsc::failed) here.was_promoted = false;
   }
-  const std::optional<Record> record = read_cib(n);
-  if (!record || !record->exists() || record->primary == here.name) return;
-  const int primary = index_of(record->primary);
-  if (!member(n, primary) || node(primary).rsc != Rsc::promoted || !node(primary).server.alive) return;
-  if (server.receiver.source == primary && server.receiver.diverged) {
-    if (!server.needs_copy) count("errant tail: needs a new copy");
-    server.needs_copy = true;
-    return;
-  }
-  server.needs_copy = false;
-  if (server.receiver.source == primary && server.receiver.running) return;
-  if (record->in_sync == here.name && !server.relay.empty() && server.applier) return;  // first apply what was received
-  if (record->in_sync == here.name && !server.relay.empty()) {
-    count("drain from files before following");
-    apply_all(n);
-  }
-  if (server.receiver.source != primary && here.must_follow) here.follow_aim = 0;
-  start_replication(n, primary);
+  if (name == "stop") here.next_start = now_ + ms(0, 1500);
+  here.noticed_at = never;
+}
+
+void World::promote(int n) {
+  for (int other = 0; other < databases_; ++other)
+    if (member(n, other) && node(other).up && node(other).rsc == Rsc::started)
+      operations::announce_history(Process(*this, other, "notify").ports(), request_for(other));
+  begin(n, "promote", operations::promote);
+}
+
+void World::probe_stopped(int n) {
+  const Node& here = node(n);
+  if (here.up && !here.helper && !here.server.alive && !here.action)
+    begin(n, "probe", without_reply(operations::probe_stopped));
+}
+
+void World::start_helper(int n) {
+  kill_helper(n);
+  if (!node(n).server.alive) return;
+  Process& process = *(node(n).helper = std::make_shared<Process>(*this, n, "helper"));
+  node(n).helper_life += 1;
+  process.begin([&process] { process.supervise(); }, [] {});
+}
+
+void World::kill_helper(int n) {
+  Node& here = node(n);
+  if (!here.helper) return;
+  if (here.helper->is_in_a_call()) count("helper died in a call");
+  here.helper.reset();
+  here.helper_life += 1;
+  here.helper_died = now_;
+}
+
+void World::kill_process(int n, const Process* process) {
+  if (process == node(n).helper.get()) return kill_helper(n);
+  count("agent killed: " + process->name());
+  end_action(n, false);
 }
 
 }  // namespace systole::sim_database

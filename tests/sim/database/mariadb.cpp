@@ -21,15 +21,17 @@ bool same_gtid(const Trx& one, const Trx& other) {
 
 }  // namespace
 
-void World::launch(int n, bool as_replica) {
+/// Returns false if the server refuses the role of a replica, because it cannot remove DDL.
+bool World::launch(int n, bool as_replica) {
   Server& server = node(n).server;
   const std::size_t waiting = server.log.size() - server.committed;
   const std::size_t cut = std::min(server.loose, server.committed);
   const auto tail = std::span(server.log).subspan(server.committed - cut);
   if (as_replica && std::ranges::count(tail, Trx::Kind::definition, &Trx::kind) > 0) {
-    // It refuses this role, and the agent starts it with its whole log.
     count("truncation: refused because of DDL");
-  } else if (as_replica) {
+    return false;
+  }
+  if (as_replica) {
     if (waiting > 0) count("truncation: of unacknowledged transactions");
     if (cut > 0) count("truncation: of acknowledged transactions");
     server.log.resize(server.committed - cut);
@@ -46,9 +48,23 @@ void World::launch(int n, bool as_replica) {
   server.read_only = true;
   server.source_on = server.slave_enabled = false;
   server.alone = 0;
-  server.id = ++last_server_id_;
+  server.id = static_cast<std::uint32_t>(n) + 1;  // as configured
   server.receiver = {};
   server.applier = server.applier_failed = server.applying = false;
+  return true;
+}
+
+void World::become_writable(int n) {
+  Server& server = node(n).server;
+  const Record& record = node(n).own;
+  const int replica = index_of(record.in_sync);
+  server.unsure = plan_.mode != Mode::majority && replica >= 0 && !server.log.empty() &&
+                  !has_trx(replica, server.log.back().id, false);
+  server.read_only = false;
+  server.epoch = record.epoch;
+  report_.promotions += 1;
+  say(fmt::format("{}: writable, {}", node(n).name, to_string(record)));
+  check_history(n, "promoted");
 }
 
 void World::kill_server(int n) {
@@ -96,7 +112,6 @@ std::uint64_t World::append(int n, bool client) {
   const Trx trx{.server = server.id, .seq = seq, .id = ++last_trx_, .kind = client ? draw_kind() : Trx::Kind::rows};
   if (!gtids_.emplace(std::pair(trx.server, trx.seq), trx.id).second)
     fail(fmt::format("{}: GTID {}-{} is used a second time", node(n).name, trx.server, trx.seq), false);
-  is_client_[trx.id] = client;
   server.log.push_back(trx);
   server.waiters.push_back({now_, client});
   for (auto& [id, conn] : conns_)
@@ -136,18 +151,9 @@ void World::kill_query(int n) {
   commit_up_to(n, server.committed + 1);
 }
 
-/// START SLAVE for both threads. If neither was running, or if the source is a new one, the server deletes what it had
-/// received but not applied.
+/// START SLAVE for both threads.
 void World::start_replication(int n, int source) {
   Server& server = node(n).server;
-  const bool standstill = !server.receiver.running && !server.applier;
-  if ((standstill || source != server.receiver.source) && !server.relay.empty()) {
-    count("relay log wiped by START SLAVE");
-    say(fmt::format("{}: START SLAVE wipes {} received transactions", node(n).name, server.relay.size()));
-    server.relay.clear();
-    node(n).must_follow = true;
-    node(n).follow_aim = 0;
-  }
   if (source != server.receiver.source) close_by_replica(n);
   server.receiver.running = true;
   server.receiver.diverged = false;
@@ -221,7 +227,6 @@ void World::connect(int n) {
                             .acks = receiver.acks,
                             .next = next};
   say(fmt::format("{}: receives from {}{}", node(n).name, node(source).name, receiver.acks ? ", acknowledges" : ""));
-  if (node(n).must_follow && node(n).follow_aim == 0) node(n).follow_aim = other.log.empty() ? 1 : other.log.back().id;
   if (receiver.acks)  // it has everything before the position at which it starts
     after(us(100, 1500), [this, id = last_conn_, next] { on_ack(id, next); });
   pump(last_conn_);
@@ -330,7 +335,7 @@ void World::outsider_tick() {
   const int n = outsider_.source;
   if (n < 0 || !has_outsider(n) || !outsider_.acks) return;
   const Node& here = node(n);
-  if (std::exchange(outsider_.helper_life, here.helper.life) != here.helper.life || here.server.frozen)
+  if (std::exchange(outsider_.helper_life, here.helper_life) != here.helper_life || here.server.frozen)
     outsider_.checks = 0;
   if (here.server.frozen || !here.server.source_on) return;
   for (const Trx& trx : std::span(here.server.log).subspan(here.server.committed))

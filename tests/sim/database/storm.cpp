@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "tests/sim/database/world.hpp"
+#include "tests/sim/database/process.hpp"
 
 namespace systole::sim_database {
 
@@ -93,30 +93,28 @@ void World::strike_process() {
         if (node(n).server.life == life) thaw_server(n);
       });
     case 3:
-      if (here.helper.alive) say(fmt::format("{}: helper killed", here.name));
+      if (here.helper) say(fmt::format("{}: helper killed", here.name));
       return kill_helper(n);
     case 4:
       return freeze_helper(n, dice_.chance(1, 2) ? 0 : 500);
     default:
-      if (here.action == nullptr || here.action->name == "stop") return;
-      count("agent killed: " + here.action->name);
-      end_action(n, false);
+      if (here.action) kill_process(n, here.action.get());
   }
 }
 
 /// Freezes the helper, if possible in the middle of an effect. `timeout` is for how many
 /// milliseconds to wait for that.
 void World::freeze_helper(int n, int timeout) {
-  Helper& helper = node(n).helper;
-  if (!helper.alive || helper.frozen || !storming_) return;
-  if (timeout > 0 && !helper.busy) {
+  Process* const helper = node(n).helper.get();
+  if (helper == nullptr || helper->is_frozen() || !storming_) return;
+  if (timeout > 0 && !helper->is_in_a_call()) {
     after(1ms, [this, n, timeout] { freeze_helper(n, timeout - 1); });
     return;
   }
-  say(fmt::format("{}: helper frozen{}", node(n).name, helper.busy ? " in an effect" : ""));
-  helper.frozen = true;
-  after(ms(200, 9000), [this, n, life = helper.life] {
-    if (node(n).helper.life == life) thaw_helper(n);
+  say(fmt::format("{}: helper frozen{}", node(n).name, helper->is_in_a_call() ? " in a call" : ""));
+  helper->set_frozen(true);
+  after(ms(200, 9000), [this, n, life = node(n).helper_life] {
+    if (node(n).helper_life == life) node(n).helper->set_frozen(false);
   });
 }
 
@@ -197,7 +195,6 @@ void World::administer() {
   if (is_replaced(record, here.name, here.server.identity)) return;  // `systole mysql force` refuses this
   node(other).boots_at = std::max(node(other).boots_at, now_ + 15s);
   here.operator_confirmed = record;
-  if (here.helper.alive) feed(n, OperatorConfirmation{record});
 }
 
 /// Gives the node a new copy of the primary's database if it needs one.
@@ -217,8 +214,9 @@ void World::copy_again(int n) {
   here.server.loose = 0;
   here.server.relay.clear();
   here.server.relay_damaged = here.server.needs_copy = false;
-  here.must_follow = true;
-  here.follow_aim = 0;
+  here.server.why_incomplete.clear();
+  here.server.must_follow = true;
+  here.server.target.reset();
 }
 
 void World::heal_everything() {
@@ -234,7 +232,7 @@ void World::heal_everything() {
     here.server.apply_time = 1ms;
     if (!here.up) here.boots_at = std::min(here.boots_at, now_ + 3s);
     thaw_server(n);
-    thaw_helper(n);
+    if (here.helper) here.helper->set_frozen(false);
     here.server.applier_failed = false;
     if (here.server.alive && here.server.receiver.running) here.server.applier = true;
   }

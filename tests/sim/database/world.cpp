@@ -7,6 +7,8 @@
 #include <algorithm>
 #include <unordered_set>
 
+#include "tests/sim/database/process.hpp"
+
 namespace systole::sim_database {
 
 std::string_view to_string(Mode mode) {
@@ -22,8 +24,8 @@ std::string_view to_string(Mode mode) {
 }
 
 std::string Plan::text() const {
-  return fmt::format("seed {}: mode {}, {} databases, {}{}{}{}", seed, to_string(mode), nodes,
-                     cuts ? "links break" : "links hold", waits_for_all ? ", waits for all" : "",
+  return fmt::format("seed {}: mode {}, {}, {} databases, {}{}{}{}", seed, to_string(mode), to_string(durability),
+                     nodes, cuts ? "links break" : "links hold", waits_for_all ? ", waits for all" : "",
                      watchdog_fencing ? ", watchdog_fencing" : "", loses_stores ? ", stores are lost" : "");
 }
 
@@ -39,6 +41,8 @@ Plan draw_plan(std::uint64_t seed, std::optional<Mode> mode) {
   if (dice.chance(1, 2)) std::tie(plan.deadtime, plan.lease) = std::pair(3s, 2900ms);
   plan.watchdog_fencing = plan.mode == Mode::majority && dice.chance(1, 4);
   plan.loses_stores = plan.keeps_changes() && dice.chance(1, 2);
+  if (plan.mode == Mode::pair)
+    plan.durability = dice.chance(1, 3) ? mysql::Durability::available : mysql::Durability::crash_safe;
   return plan;
 }
 
@@ -100,7 +104,6 @@ Report World::run() {
   every(50ms, [this] { membership_tick(); });
   every(20ms, [this] { replication_tick(); });
   every(100ms, [this] { manage(); });
-  for (int n = 0; n < databases_; ++n) after(ms(1, 100), [this, n] { every(100ms, [this, n] { look(n); }); });
   every(25ms, [this] {
     clients_write();
     clients_read();
@@ -123,7 +126,8 @@ void World::clients_write() {
   for (int n = 0; n < databases_; ++n) {
     const Server& server = node(n).server;
     if (!node(n).up || !server.alive || server.frozen || server.read_only || server.waiters.size() >= 4) continue;
-    if (node(n).helper.holds_writes || (!storming_ && !dice_.chance(1, 4))) continue;
+    const auto blocks = [](const auto& process) { return process && process->blocks_writers(); };
+    if (blocks(node(n).helper) || blocks(node(n).action) || (!storming_ && !dice_.chance(1, 4))) continue;
     ++report_.writes;
     append(n, true);
   }
@@ -191,8 +195,8 @@ void World::check_waits() {
     const int other = index_of(here.cib.in_sync);
     if (here.rsc != Rsc::promoted || here.server.waiters.empty() || other < 0 || other == n) continue;
     const Node& replica = node(other);
-    const bool can_act = available(n) && here.server.alive && !here.server.frozen && here.helper.alive &&
-                         !here.helper.frozen && !here.action && here.disk == 0ns;
+    const bool can_act = available(n) && here.server.alive && !here.server.frozen && here.helper &&
+                         !here.helper->is_frozen() && !here.action && here.disk == 0ns;
     waits =
         waits || (can_act && available(other) && member(n, other) && replica.rsc == Rsc::stopped && !replica.action);
   }
@@ -203,14 +207,12 @@ void World::check_waits() {
 
 std::string World::state_of(int n) const {
   const Node& here = node(n);
-  const auto* const machine = here.helper.machine.get();
-  return fmt::format(
-      "{}: {}{}, rsc {}, helper {}, own {}, cib {}, clients {}, waiting {}, relay {}, score {}{}{}{}, {} events wait",
-      here.name, here.server.alive ? "runs" : "down", here.server.read_only ? "" : " writable",
-      static_cast<int>(here.rsc), machine ? to_string(machine->state()) : "none", to_string(here.own),
-      to_string(here.cib), clients_of(n), here.server.waiters.size(), here.server.relay.size(), here.score,
-      here.must_follow ? ", must follow" : "", here.server.needs_copy ? ", needs a copy" : "",
-      here.helper.busy ? ", helper busy" : "", here.helper.inbox.size());
+  return fmt::format("{}: {}{}, rsc {}, own {}, cib {}, clients {}, waiting {}, relay {}, score {}{}{}{}, notice {}",
+                     here.name, here.server.alive ? "runs" : "down", here.server.read_only ? "" : " writable",
+                     static_cast<int>(here.rsc), to_string(here.own), to_string(here.cib), clients_of(n),
+                     here.server.waiters.size(), here.server.relay.size(), here.score,
+                     here.server.must_follow ? ", must follow" : "", here.server.needs_copy ? ", needs a copy" : "",
+                     here.helper ? "" : ", no helper", here.notice ? to_string(*here.notice) : "none");
 }
 
 void World::check_settled() {
@@ -224,6 +226,10 @@ void World::check_settled() {
   }
   // That disk may have had the only record of which node had every acknowledged write.
   if (primary < 0 && disks_ > voters_) return count("a person is needed after a disk was replaced");
+  // Its promotion was cut off, and it no longer knows whose successor it was. The former primary has written more.
+  const int named = index_of(node(0).cib.primary);
+  if (primary < 0 && named >= 0 && !node(named).own.exists() && node(0).cib.epoch > 1)
+    return count("a person is needed after a store was lost in a promotion");
   if (primary < 0) return fail("no node is promoted in the end", false);
   if (now_ - last_ack_ > 2s) return fail("no write is acknowledged in the end", false);
   check_history(primary, "is the primary in the end");

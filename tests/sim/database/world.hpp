@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// A simulated cluster of two or three database nodes: the helpers' real decisions, servers that behave like MariaDB, a
+// A simulated cluster of two or three database nodes: the shipped controller, servers that behave like MariaDB, a
 // cluster manager that promotes and fences, clients with a ledger of acknowledged writes, and all kinds of faults.
 // Everything happens in one thread and in virtual time, and depends only on the seed.
 #pragma once
@@ -15,24 +15,19 @@
 #include <string>
 #include <vector>
 
-#include "agents/mysql/failover/sync_coordinator.hpp"
+#include "agents/mysql/controller/operations.hpp"
 #include "common/base/dice.hpp"
 #include "common/base/probe.hpp"
 
 namespace systole::sim_database {
 
-using mysql::Evidence;
 using mysql::Notice;
 using mysql::Outcome;
-using mysql::PromotionFacts;
 using mysql::Record;
-using mysql::SyncCoordinator;
-using mysql::SyncEffect;
-using mysql::SyncEvent;
 
 enum class Mode {
   majority,  // three voters and leases; lossless
-  pair,      // two nodes that know nothing about each other while they are disconnected; crash_safe
+  pair,      // two nodes that know nothing about each other while they are disconnected; not lossless
   fencing,   // two nodes; a lost node is fenced before anything else happens; lossless
 };
 std::string_view to_string(Mode mode);
@@ -45,6 +40,7 @@ struct Plan {
   bool waits_for_all = true;      // a node that has booted acts only after it has seen the other one
   bool watchdog_fencing = false;  // mode majority: a node whose lease expires is reset
   bool loses_stores = false;      // voters lose their state directories
+  mysql::Durability durability = mysql::Durability::lossless;
   Duration storm = 40s, settle = 90s;
   Duration ack_timeout = 1s, deadtime = 1s, lease = 800ms;
   bool strict() const { return mode != Mode::pair || !cuts; }
@@ -83,6 +79,9 @@ struct Server {
   std::deque<Trx> relay;  // received but not applied
   bool relay_damaged = false;
   bool needs_copy = false;  // its history is not a prefix of the primary's
+  std::string why_incomplete;
+  bool must_follow = false;
+  std::optional<mysql::GtidList> target;  // at which must_follow ends
   // The process.
   bool alive = false, frozen = false;
   std::uint64_t life = 0;
@@ -103,6 +102,8 @@ struct Server {
   Duration apply_time = 1ms;
 };
 
+mysql::GtidList position_of(const Server& server);
+
 /// A replication connection. Each side may not know yet that the other one has closed it.
 struct Conn {
   int replica = 0, source = 0;
@@ -113,16 +114,7 @@ struct Conn {
   std::optional<Time> close_at = {};
 };
 
-struct Helper {
-  std::unique_ptr<SyncCoordinator> machine = {};
-  bool alive = false, frozen = false, busy = false;
-  std::uint64_t life = 0, turn = 0;
-  std::deque<SyncEffect> queue = {};
-  std::deque<SyncEvent> inbox = {};
-  std::uint64_t barrier = 0;  // the id of its transaction
-  bool holds_writes = false;
-  Time died{};
-};
+class Process;
 
 /// A reader of a primary's binary log outside the cluster.
 struct Outsider {
@@ -131,22 +123,6 @@ struct Outsider {
   bool acks = false;
   std::uint64_t helper_life = 0;
   int checks = 0;  // of that helper at the server, since the outsider has connected
-};
-
-enum class Go { next, again, failed, done };
-struct Action {
-  std::string name;
-  std::vector<std::function<Go()>> steps;
-  std::size_t at = 0;
-  std::uint64_t id = 0;
-  Time begun{};
-  // Passed from step to step:
-  PromotionFacts promotion_facts{};
-  mysql::Permission permission{};
-  std::optional<Outcome> outcome = {};
-  Time wait_until{};
-  Time timeout{};
-  bool writes_out = false, asked_twice = false;
 };
 
 enum class Rsc { stopped, started, promoted, failed };
@@ -166,24 +142,23 @@ struct Node {
   std::uint64_t version = 0;  // the number of the last acknowledged change that its daemon has stored
   bool is_blank = false;      // its daemon has lost its files, and has not received a leader's yet
   Daemon daemon;
-  bool must_follow = false;
-  std::uint64_t follow_aim = 0;  // the transaction that it must reach; 0: it has not connected to a primary yet
   // Until the power fails:
   bool up = false;
   std::uint64_t power = 0;  // counts boots
   Time booted{}, boots_at = never;
-  Helper helper;
+  std::shared_ptr<Process> helper, action;
+  std::uint64_t helper_life = 0;  // counts its starts and ends
+  Time helper_died{};
+  mysql::NodeState::Sightings sightings;
+  std::string history;  // as published before a promotion
   Rsc rsc = Rsc::stopped;
   bool was_promoted = false;  // the failed instance was promoted
-  std::unique_ptr<Action> action;
   Time next_start{}, next_promote{}, noticed_at = never;
   Time aside_until{};  // the instance does not run here until then, because the in-sync replica takes over
   std::set<int> seen, fenced;
-  std::set<int> rejoined;                    // fenced nodes that are members again, but have published nothing since
   std::optional<Record> operator_confirmed;  // the operator's confirmation, valid only for this record
   std::optional<Notice> notice;              // as published
   std::map<int, Notice> notices;             // as seen on this node
-  std::map<int, Notice> heard;               // the last one since that node joined; kept when it leaves
   int score = 0;
   Duration disk{};       // the longest delay of a write
   bool fencing = false;  // this node has requested the fencing of the other one
@@ -196,6 +171,8 @@ struct Report {
   Time at{};
   std::size_t events = 0, writes = 0, acknowledged = 0, promotions = 0;
   ProbeCounts rare;
+  /// By process and call of a port: how often it was unharmed in the storm, failed, hung, and was cut off.
+  std::map<std::string, std::array<std::uint64_t, 4>> effects;
 };
 
 class World {
@@ -204,6 +181,8 @@ class World {
   Report run();
 
  private:
+  friend class Process;
+
   // world.cpp: time, clients, invariants
   void after(Duration delay, std::function<void()> what);
   void every(Duration period, const std::function<void()>& what);
@@ -224,7 +203,8 @@ class World {
   int index_of(const std::string& name) const;
 
   // mariadb.cpp
-  void launch(int n, bool as_replica);
+  bool launch(int n, bool as_replica);
+  void become_writable(int n);
   void kill_server(int n);
   void end_server(int n);
   void thaw_server(int n);
@@ -256,7 +236,6 @@ class World {
   bool linked(int a, int b) const;  // for the cluster's messages, in both directions
   bool replicates(int a, int b) const;
   bool member(int viewer, int other) const;
-  bool was_agreed_with(int n, int other) const;
   bool quorate(int n) const;
   bool decided(int n) const;
   bool acts(int n) const;
@@ -274,9 +253,7 @@ class World {
   void replace_disk(int n);
   void lose_store(int n);
   void boot(int n);
-  void keep_own(int n, const Record& record);
-  void report_own_version(int n);
-  void publish(int n, const Notice& notice);
+  void publish(int n, const std::optional<Notice>& notice);
 
   // daemon.cpp
   std::optional<Record> read_cib(int n);
@@ -289,50 +266,22 @@ class World {
   void try_request(const std::shared_ptr<Ask>& ask);
   void hold_unstored(Ask& ask);
 
-  // helper.cpp
-  void start_helper(int n);
-  void kill_helper(int n);
-  void thaw_helper(int n);
-  void look(int n);
-  void feed(int n, SyncEvent event);
-  void serve(int n);
-  void take(int n, const SyncEvent& event);
-  void perform_next(int n);
-  void perform(int n, const SyncEffect& effect);
-  void write_record(int n, const mysql::WriteRecord& write);
-  void commit_barrier(int n);
-  void watch_barrier(int n, std::uint64_t id, Time until);
-  bool confirmed(int n, const std::string& invited) const;
-  mysql::SeenServer seen_server(int n) const;
-  mysql::SeenCluster seen_cluster(int n);
-  void publish_score(int n);
-  void count_state(int n, const SyncCoordinator& machine, const std::vector<SyncEffect>& effects);
-
-  // manager.cpp, actions.cpp
+  // manager.cpp
   void manage();
-  bool steps_aside(int n);
   void manage_partition(const std::vector<int>& members);
   bool manage_node(int n, const std::vector<int>& members);
   void plan_beside_start(int n, const std::vector<int>& members);
   void choose_primary(const std::vector<int>& members);
   void monitor(int n);
-  void follow_primary(int n);
-  void begin(int n, std::string name, std::vector<std::function<Go()>> steps);
-  void step_action(int n, std::uint64_t id);
+  using Operation = std::function<mysql::Reply(const mysql::Instance&, const mysql::Request&)>;
+  mysql::Request request_for(int n) const;
+  void begin(int n, std::string name, Operation operation);
   void end_action(int n, bool done);
-  Go without_helper(int n);
-  PromotionFacts fresh_promotion_facts(int n);
-  void start_action(int n);
-  void promote_action(int n);
-  void demote_action(int n);
-  void stop_action(int n);
+  void promote(int n);
   void probe_stopped(int n);
-  void give_up_place(int n, const Record& shared, std::function<void(Outcome)> answer);
-  std::optional<Notice> serving_primary(int n, const Record& record) const;
-  Go record_written(int n);
-  Go wait_for_replica(int n);
-  Go write_out_replica(int n);
-  Go become_writable(int n);
+  void start_helper(int n);
+  void kill_helper(int n);
+  void kill_process(int n, const Process* process);
 
   // storm.cpp
   void storm();
@@ -368,12 +317,12 @@ class World {
   int databases_ = 2, voters_ = 2;
   std::map<std::uint64_t, Conn> conns_;
   Outsider outsider_;
-  std::uint64_t last_conn_ = 0, last_trx_ = 0, last_action_ = 0;
+  std::uint64_t last_conn_ = 0, last_trx_ = 0;
   std::uint32_t last_server_id_ = 100;
   std::map<std::pair<std::uint32_t, std::uint64_t>, std::uint64_t> gtids_;  // → id
   std::set<std::uint64_t> ledger_, excused_;
-  std::set<std::uint64_t> read_;  // what clients have read from a primary, acknowledged or not
-  std::map<std::uint64_t, bool> is_client_;
+  std::set<std::uint64_t> read_;          // what clients have read from a primary, acknowledged or not
+  std::map<std::uint64_t, Record> rows_;  // by the transactions that have stored a record in the database
   std::uint64_t newest_acking_epoch_ = 0;
   Time last_ack_{};
   Time waits_since_ = never;  // commits have waited since then for a replica that was stopped

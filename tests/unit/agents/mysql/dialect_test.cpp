@@ -40,8 +40,6 @@ const std::vector<Row>& rows() {
       {Phrase::by_gtid, "MASTER_USE_GTID=slave_pos", "MASTER_AUTO_POSITION=1", "SOURCE_AUTO_POSITION=1",
        "SOURCE_AUTO_POSITION=1"},
       {Phrase::ask_public_key, "", "", "GET_SOURCE_PUBLIC_KEY=1", "GET_SOURCE_PUBLIC_KEY=1"},
-      {Phrase::show_log_position, "SHOW MASTER STATUS", "SHOW MASTER STATUS", "SHOW MASTER STATUS",
-       "SHOW BINARY LOG STATUS"},
       {Phrase::set_read_only, "SET GLOBAL read_only=ON", "SET GLOBAL super_read_only=ON",
        "SET GLOBAL super_read_only=ON", "SET GLOBAL super_read_only=ON"},
       {Phrase::host, "Master_Host", "Master_Host", "Source_Host", "Source_Host"},
@@ -51,8 +49,6 @@ const std::vector<Row>& rows() {
       {Phrase::received_gtids, "Gtid_IO_Pos", "Retrieved_Gtid_Set", "Retrieved_Gtid_Set", "Retrieved_Gtid_Set"},
       {Phrase::semi_sync_source, "rpl_semi_sync_master", "rpl_semi_sync_master", "rpl_semi_sync_source",
        "rpl_semi_sync_source"},
-      {Phrase::skip_start, "skip-slave-start", "skip-slave-start", "skip-replica-start", "skip-replica-start"},
-      {Phrase::may_see_replication, "SLAVE MONITOR", "REPLICATION CLIENT", "REPLICATION CLIENT", "REPLICATION CLIENT"},
   };
   return all;
 }
@@ -80,8 +76,6 @@ TEST(Dialect, changes_at_the_release_that_the_manual_names) {
       {Phrase::semi_sync_source, "8.0.25", "rpl_semi_sync_master", "8.0.26", "rpl_semi_sync_source"},
       {Phrase::waits_for_replica, "8.0.25", "Waiting for semi-sync ACK from slave", "8.0.26",
        "Waiting for semi-sync ACK from replica"},
-      {Phrase::show_log_position, "8.1.0", "SHOW MASTER STATUS", "8.2.0", "SHOW BINARY LOG STATUS"},
-      {Phrase::may_see_replication, "10.5.8-MariaDB", "REPLICATION SLAVE ADMIN", "10.5.9-MariaDB", "SLAVE MONITOR"},
   };
   for (const Turn& turn : turns) {
     EXPECT_EQ(dialect(turn.before)[turn.phrase], turn.word_before) << turn.before;
@@ -112,14 +106,14 @@ TEST(Dialect, knows_servers_by_what_they_say) {
   EXPECT_FALSE(dialect("10.11.19-MariaDB-0+deb12u1-log").is_mysql());
   EXPECT_FALSE(dialect("5.5.5-10.6.22-MariaDB").is_mysql()) << "as the greeting has it";
   EXPECT_FALSE(dialect("11.4.2").is_mysql()) << "its configuration hides the name";
-  EXPECT_FALSE(dialect("8.0.99", "MariaDB Server").is_mysql()) << "its configuration lies";
+  EXPECT_FALSE(dialect("8.0.99", "MariaDB LocalServer").is_mysql()) << "its configuration lies";
   EXPECT_TRUE(dialect("5.7.44-48-log", "Percona Server (GPL), Release 48").is_mysql());
-  EXPECT_TRUE(dialect("8.4.3", "MySQL Community Server - GPL").is_mysql());
-  EXPECT_TRUE(dialect("9.5.0", "MySQL Community Server - GPL").is_mysql());
-  EXPECT_TRUE(dialect("26.10.0", "MySQL Community Server - GPL").is_mysql()) << "numbered by years one day";
+  EXPECT_TRUE(dialect("8.4.3", "MySQL Community LocalServer - GPL").is_mysql());
+  EXPECT_TRUE(dialect("9.5.0", "MySQL Community LocalServer - GPL").is_mysql());
+  EXPECT_TRUE(dialect("26.10.0", "MySQL Community LocalServer - GPL").is_mysql()) << "numbered by years one day";
   EXPECT_EQ(to_string(dialect("8.0.36-28.1").version()), "8.0.36");
   const auto program =
-      Dialect::of_program("/usr/sbin/mysqld  Ver 8.0.36 for Linux on x86_64 (MySQL Community Server)\n");
+      Dialect::of_program("/usr/sbin/mysqld  Ver 8.0.36 for Linux on x86_64 (MySQL Community LocalServer)\n");
   ASSERT_TRUE(program);
   EXPECT_EQ(*program, dialect("8.0.36"));
   const auto debian =

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Tests what an operation of the agent finds out about its node and the record, and how it changes the record, with
 // fake tools.
-#include "agents/ocf/mysql/durability.hpp"
-
 #include <fmt/format.h>
+#include <pwd.h>
 
 #include <filesystem>
 
+#include "agents/mysql/controller/records.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
-#include "agents/ocf/mysql/cluster.hpp"
+#include "agents/ocf/mysql/instance.hpp"
 #include "common/os/clock.hpp"
 #include "tests/unit/agents/mysql/fake_cluster.hpp"
 
@@ -22,6 +22,7 @@ class Action : public InTheCluster {
     env_.insert({{"OCF_RESOURCE_INSTANCE", "db"},
                  {"OCF_RESKEY_CRM_meta_clone_max", "2"},
                  {"OCF_RESKEY_CRM_meta_promotable", "true"},
+                 {"OCF_RESKEY_user", ::getpwuid(::geteuid())->pw_name},
                  {"OCF_RESKEY_datadir", folder_}});
     cluster_says("e=3 q=7 p=n2 s=n1");
     fake("crm_node", "echo n1 n2");
@@ -39,13 +40,46 @@ class Action : public InTheCluster {
   void keep(const char* record) { ASSERT_TRUE(own().keep(parse_record(record).value())); }
   OwnCopy own() const { return {agents::paths_from(env_), "db"}; }
   agents::Call call() const { return {about_mysql(), env_, "start", boot_time()}; }
-  Result<PromotionFacts> promotion_facts() {
+  /// Calls `work` with the ports of a new action.
+  template <class Work>
+  auto with_ports(Work work) {
     agents::Call now = call();
-    return promotion_facts_now(now, settings_of(now), "n1", soon());
+    const Settings settings = settings_of(now);
+    LocalInstance here(now, settings);
+    return work(here.ports(), here.request());
   }
-  Result<StartPlan> plan() {
+  Result<PromotionFacts> promotion_facts() {
+    return with_ports(
+        [](const Instance& it, const Request& asked) { return promotion_facts_now(it, asked.promoted, soon()); });
+  }
+  void leave(WhenToLeave when) {
+    with_ports([&](const Instance& it, const Request&) { give_up_place(it, when, soon()); });
+  }
+  void report_down() {
+    with_ports([](const Instance& it, const Request&) { publish_down(it, soon()); });
+  }
+  Durability durability(Time deadline = soon()) {
+    return with_ports([&](const Instance& it, const Request&) { return durability_of(it, deadline); });
+  }
+  /// Returns how the operation start launches the server; an error if it does not.
+  Result<Launch> plan() {
+    struct Recorder : Mariadb {
+      using Mariadb::Mariadb;
+      Result<bool> is_running() override { return false; }
+      Reply prepare(const Record&, Time) override { return {}; }
+      Result<void> launch(const Launch& launch, Time) override {
+        asked = launch;
+        return Error{Errc::timeout, "only recorded"};
+      }
+      Result<Launch> asked = Error{Errc::corrupt, "not launched"};
+    };
     agents::Call now = call();
-    return plan_start(now, settings_of(now), "n1", soon());
+    const Settings settings = settings_of(now);
+    LocalInstance here(now, settings);
+    Recorder server(now, settings, here.cluster, {});
+    const Instance& it = here.ports();
+    operations::start({server, it.manager, it.state, it.manifest, it.host, it.rules}, here.request());
+    return server.asked;
   }
 };
 
@@ -56,9 +90,9 @@ TEST_F(Action, keeps_its_memo_when_a_background_process_saves_later) {
   Cluster(now, settings).publish_readable(true);
   Cluster rejoin(now, settings);
   Cluster(now, settings).publish_readable(false);
-  rejoin.publish_takeover({});
+  rejoin.note_primary("n2", "192.0.2.2");
   EXPECT_EQ(Cluster(now, settings).memo().readable, "0");
-  EXPECT_EQ(Cluster(now, settings).memo().takeover, to_text(Takeover{}));
+  EXPECT_EQ(Cluster(now, settings).memo().primary, "n2");
 }
 
 TEST_F(Action, learns_about_the_other_node_from_manager_and_helper) {
@@ -123,40 +157,39 @@ TEST_F(Action, stops_at_a_damaged_copy_of_the_record) {
 TEST_F(Action, start_truncates_errant_transactions_only_after_another_nodes_promotion) {
   keep("e=3 q=7 p=n1 s=n2");
   cluster_says("e=3 q=7 p=n1 s=n2");
-  EXPECT_FALSE(plan().value().cut_tail) << "it is still the primary, and its replica has what was acknowledged";
+  EXPECT_FALSE(plan().value().cuts_tail) << "it is still the primary, and its replica has what was acknowledged";
   cluster_says("e=4 q=0 p=n2 s=-");
-  EXPECT_TRUE(plan().value().cut_tail);
+  EXPECT_TRUE(plan().value().cuts_tail);
   fake("crm_attribute", "exit 102");
-  EXPECT_FALSE(plan().value().cut_tail) << "the cluster's record is unknown";
+  EXPECT_FALSE(plan().value().cuts_tail) << "the cluster's record is unknown";
   cluster_says("e=2 q=0 p=n2 s=-");
-  EXPECT_FALSE(plan().value().cut_tail) << "the cluster has kept an older record than this disk";
+  EXPECT_FALSE(plan().value().cuts_tail) << "the cluster has kept an older record than this disk";
 }
 
 TEST_F(Action, start_keeps_everything_that_a_lone_primary_has_written) {
   keep("e=3 q=8 p=n1 s=-");
   cluster_says("e=4 q=0 p=n2 s=-");
-  EXPECT_TRUE(plan().value().was_alone);
-  EXPECT_FALSE(plan().value().cut_tail);
+  EXPECT_FALSE(plan().value().cuts_tail);
+  EXPECT_TRUE(std::filesystem::exists(folder_ + "/systole_must_follow"));
 }
 
 TEST_F(Action, start_flushes_the_relay_log_only_in_sync_and_lossless) {
-  EXPECT_TRUE(plan().value().in_sync);
-  EXPECT_FALSE(plan().value().sync_relay_log) << "crash-safe";
+  EXPECT_TRUE(plan().value().acknowledges);
+  EXPECT_FALSE(plan().value().flushes) << "crash-safe";
   env_["OCF_RESKEY_durability"] = "lossless";
-  EXPECT_TRUE(plan().value().sync_relay_log);
+  EXPECT_TRUE(plan().value().flushes);
   env_["OCF_RESKEY_sync_relay_log"] = "off";
-  EXPECT_FALSE(plan().value().sync_relay_log);
+  EXPECT_FALSE(plan().value().flushes);
   cluster_says("e=3 q=8 p=n2 s=-");
   env_["OCF_RESKEY_sync_relay_log"] = "on";
-  EXPECT_FALSE(plan().value().in_sync);
-  EXPECT_FALSE(plan().value().sync_relay_log) << "it no longer acknowledges what it receives";
+  EXPECT_FALSE(plan().value().acknowledges);
+  EXPECT_FALSE(plan().value().flushes) << "it no longer acknowledges what it receives";
 }
 
 TEST_F(Action, stop_records_leaving_sync_locally_before_telling_the_cluster) {
   keep("e=3 q=7 p=n2 s=n1");
   fake("cibadmin", "cat $SYSTOLE_STATEDIR/lineage/db >>$LOG");
-  agents::Call now = call();
-  give_up_place_before_stop(now, settings_of(now), "n1", soon());
+  leave(WhenToLeave::primary_serves);
   EXPECT_EQ(to_string(own().read().value()), "e=3 q=8 p=n2 s=-");
   const std::string after = calls().substr(calls().find("cibadmin"));
   EXPECT_NE(after.find("value=\"e=3 q=8 p=n2 s=-\""), std::string::npos) << after;
@@ -167,8 +200,7 @@ TEST_F(Action, stop_stays_in_sync_while_the_primary_is_gone) {
   keep("e=3 q=7 p=n2 s=n1");
   for (const char* const members : {"echo n1", "exit 102"}) {
     fake("crm_node", members);
-    agents::Call now = call();
-    give_up_place_before_stop(now, settings_of(now), "n1", soon());
+    leave(WhenToLeave::primary_serves);
     EXPECT_EQ(to_string(own().read().value()), "e=3 q=7 p=n2 s=n1") << "it may be the one that takes over";
   }
 }
@@ -177,43 +209,37 @@ TEST_F(Action, a_probe_leaves_sync_only_if_commits_are_waiting) {
   keep("e=3 q=7 p=n2 s=n1");
   for (const char* const primary : {"primary 3.7", "replica 3.7", "primary 3.7 stalled"}) {
     notices_are("down 3.7", primary);
-    agents::Call now = call();
-    give_up_awaited_place(now, settings_of(now), "n1", soon());
+    leave(WhenToLeave::commits_wait);
     const bool waits = std::string_view(primary).ends_with("stalled");
     EXPECT_EQ(to_string(own().read().value()), waits ? "e=3 q=8 p=n2 s=-" : "e=3 q=7 p=n2 s=n1") << primary;
   }
 }
 
 TEST_F(Action, defaults_to_the_best_durability_that_the_cluster_supports) {
-  agents::Call now = call();
-  Settings settings = settings_of(now);
-  EXPECT_EQ(durability_of(settings, shared(), soon()), Durability::crash_safe);
+  EXPECT_EQ(durability(), Durability::crash_safe);
   fake("crm_attribute", "echo true");
-  EXPECT_EQ(durability_of(settings, shared(), soon()), Durability::lossless) << "fencing";
+  EXPECT_EQ(durability(), Durability::lossless) << "fencing";
   env_["SYSTOLE_RUNDIR"] = folder_;
   fake("systole", "echo '{\"mode\": \"none\"}'");
-  EXPECT_EQ(durability_of(settings, shared(), soon()), Durability::crash_safe);
+  EXPECT_EQ(durability(), Durability::crash_safe);
   fake("systole", "echo '{\"mode\": \"witness\"}'");
-  EXPECT_EQ(durability_of(settings, shared(), soon()), Durability::lossless);
+  EXPECT_EQ(durability(), Durability::lossless);
   env_["SYSTOLE_MODE"] = "none";  // given to actions, which need not ask then
-  EXPECT_EQ(durability_of(settings, shared(), soon()), Durability::crash_safe);
-  settings.durability = Durability::available;
-  EXPECT_EQ(durability_of(settings, shared(), soon()), Durability::available);
+  EXPECT_EQ(durability(), Durability::crash_safe);
+  env_["OCF_RESKEY_durability"] = "available";
+  EXPECT_EQ(durability(), Durability::available);
 }
 
 TEST_F(Action, takes_an_unknown_cluster_for_a_lossless_one) {
-  agents::Call now = call();
-  const Settings settings = settings_of(now);
   fake("crm_attribute", "exit 102");
-  EXPECT_EQ(durability_of(settings, shared(), soon()), Durability::lossless);
+  EXPECT_EQ(durability(), Durability::lossless);
   env_["SYSTOLE_RUNDIR"] = folder_;
-  const SharedRecord lasting = shared();
   for (const char* const answer : {"exit 102", "echo '{'", "echo '{\"mode\": null}'", "exec sleep 60"}) {
     fake("systole", answer);
-    EXPECT_EQ(durability_of(settings, lasting, boot_time() + 200ms), Durability::lossless) << answer;
+    EXPECT_EQ(durability(boot_time() + 200ms), Durability::lossless) << answer;
   }
   fake("systole", "echo '{\"mode\": \"ping\"}'");
-  EXPECT_EQ(durability_of(settings, lasting, soon()), Durability::crash_safe) << "it is asked again";
+  EXPECT_EQ(durability(), Durability::crash_safe);
 }
 
 /// n2 is silent and has not been fenced, so it may still acknowledge writes.
@@ -242,19 +268,16 @@ TEST_F(Action, is_never_granted_a_promotion_because_a_tool_fails) {
 TEST_F(Action, publishes_no_version_of_a_damaged_record) {
   ASSERT_TRUE(make_folder(folder_ + "/kept/lineage"));
   ASSERT_TRUE(write_file(folder_ + "/kept/lineage/db", "e=3 q", true));
-  agents::Call now = call();
-  const Settings settings = settings_of(now);
-  publish_down(now, settings, "n1", soon());
+  report_down();
   EXPECT_EQ(calls().find("down"), std::string::npos) << "version 0.0 would agree with every record: " << calls();
-  EXPECT_TRUE(Cluster(now, settings).has_authoritative_data(soon()));
+  EXPECT_TRUE(with_ports([](const Instance& it, const Request&) { return has_authoritative_data(it, soon()); }));
 }
 
 TEST_F(Action, repeats_the_doubt_of_a_stopped_primary) {
   keep("e=3 q=7 p=n1 s=n2");
   const auto published = [&] {
     std::filesystem::remove(folder_ + "/calls");
-    agents::Call now = call();
-    publish_down(now, settings_of(now), "n1", soon());
+    report_down();
     return calls();
   };
   for (const auto& [last, doubts] : {std::pair{"primary 3.7 doubts", true},
@@ -281,10 +304,7 @@ class EndedPrimary : public Action {
     fake("attrd_updater", fmt::format("case $* in *db-lineage*) {};; *db-trouble*) {};; esac",
                                       published("db-lineage", notice), published("db-trouble", trouble)));
     std::filesystem::remove(folder_ + "/calls");
-    agents::Call now = call();
-    const Settings settings = settings_of(now);
-    Cluster cluster(now, settings);
-    step_aside(now, settings, cluster);
+    with_ports([](const Instance& it, const Request&) { operations::step_aside(it, soon()); });
     const auto called = read_file(folder_ + "/calls");
     return called && called->find("fail-count-db#takeover_0") != std::string::npos;
   }

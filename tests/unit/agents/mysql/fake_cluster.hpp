@@ -10,7 +10,7 @@
 #include <string>
 
 #include "agents/kit/agent.hpp"
-#include "agents/mysql/record/shared_record.hpp"
+#include "agents/mysql/record/cluster_manager.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"
 
@@ -36,7 +36,7 @@ class InTheCluster : public ::testing::Test {
     ASSERT_EQ(::chmod(path.c_str(), 0755), 0);
   }
   std::string calls() const { return read_file(folder_ + "/calls").value(); }
-  SharedRecord shared() { return {env_, log_, "db"}; }
+  ClusterManager shared() { return {env_, log_, "db"}; }
   static Time soon() { return boot_time() + 10s; }
 
   std::string folder_;

@@ -10,8 +10,6 @@
 namespace systole::mysql {
 namespace {
 
-constexpr std::optional<int> no_score = std::nullopt;
-
 Facts replica() {
   Facts facts{.alive = true};
   facts.variables = Variables{};
@@ -26,7 +24,6 @@ Facts replica() {
 Facts primary() {
   Facts facts = replica();
   facts.variables->read_only = false;
-  facts.variables->semi_sync_source = true;
   facts.replication.reset();
   facts.primary_host.clear();
   return facts;
@@ -36,7 +33,6 @@ struct Case {
   const char* name;
   Facts facts;
   int code;
-  std::optional<int> score;
   bool readable;
   Repair repair;
 };
@@ -49,27 +45,18 @@ Facts changed(Facts facts, const std::function<void(Facts&)>& change) {
 /// Which role the server has.
 std::vector<Case> roles() {
   return {
-      {"no process", Facts{}, 7, no_score, false, Repair::none},
-      {"a healthy primary", primary(), 8, score_promoted, true, Repair::none},
-      {"a healthy replica", replica(), 0, score_replica, true, Repair::none},
+      {"no process", Facts{}, 7, false, Repair::none},
+      {"a healthy primary", primary(), 8, true, Repair::none},
+      {"a healthy replica", replica(), 0, true, Repair::none},
       {"read_only could not be read: a failure, never a primary",
-       changed(primary(), [](Facts& f) { f.variables.reset(); }), 1, no_score, false, Repair::none},
+       changed(primary(), [](Facts& f) { f.variables.reset(); }), 1, false, Repair::none},
       {"the replication status of a read-only server could not be read",
        changed(replica(),
                [](Facts& f) {
                  f.replication_known = false;
                  f.replication.reset();
                }),
-       1, no_score, false, Repair::none},
-      {"a primary for which a replica waits unasked",
-       changed(primary(),
-               [](Facts& f) {
-                 f.variables->semi_sync_source = false;
-                 f.variables->dump_threads = 1;
-               }),
-       8, score_promoted, true, Repair::enable_semi_sync},
-      {"a primary alone", changed(primary(), [](Facts& f) { f.variables->semi_sync_source = false; }), 8,
-       score_promoted, true, Repair::none},
+       1, false, Repair::none},
   };
 }
 
@@ -82,36 +69,35 @@ std::vector<Case> repairs() {
                  f.replication->io = IoThread::connecting;
                  f.replication->io_errno = 2003;
                }),
-       0, score_replica, false, Repair::none},
+       0, false, Repair::none},
       {"a receiver that was stopped", changed(replica(), [](Facts& f) { f.replication->io = IoThread::stopped; }), 0,
-       score_replica, false, Repair::start_io},
+       false, Repair::start_io},
       {"an applier that was stopped", changed(replica(), [](Facts& f) { f.replication->sql_running = false; }), 0,
-       score_replica, false, Repair::start_sql},
+       false, Repair::start_sql},
       {"both stopped: a plain start would delete the relay log",
        changed(replica(),
                [](Facts& f) {
                  f.replication->io = IoThread::stopped;
                  f.replication->sql_running = false;
                }),
-       0, score_replica, false, Repair::follow},
+       0, false, Repair::follow},
       {"by file and position: a receiver would begin at a wrong place",
        changed(replica(),
                [](Facts& f) {
                  f.replication->io = IoThread::stopped;
                  f.replication->by_gtid = false;
                }),
-       0, score_replica, false, Repair::follow},
+       0, false, Repair::follow},
       {"a receiver whose login is refused: the password may be another one by now",
        changed(replica(),
                [](Facts& f) {
                  f.replication->io = IoThread::connecting;
                  f.replication->io_errno = 1045;
                }),
-       0, score_replica, false, Repair::follow},
-      {"the wrong primary", changed(replica(), [](Facts& f) { f.replication->host = "n3"; }), 0, score_replica, true,
+       0, false, Repair::follow},
+      {"the wrong primary", changed(replica(), [](Facts& f) { f.replication->host = "n3"; }), 0, true, Repair::follow},
+      {"the right host, the wrong port", changed(replica(), [](Facts& f) { f.replication->port = 3307; }), 0, true,
        Repair::follow},
-      {"the right host, the wrong port", changed(replica(), [](Facts& f) { f.replication->port = 3307; }), 0,
-       score_replica, true, Repair::follow},
   };
 }
 
@@ -124,25 +110,23 @@ std::vector<Case> suitability() {
                  f.replication->sql_running = false;
                  f.replication->sql_errno = 1950;
                }),
-       0, no_score, false, Repair::none},
-      {"a replica too far behind is the last choice",
-       changed(replica(), [](Facts& f) { f.replication->behind_s = 61; }), 0, score_lagging, false, Repair::none},
-      {"a replica at the bound", changed(replica(), [](Facts& f) { f.replication->behind_s = 60; }), 0, score_replica,
-       true, Repair::none},
+       0, false, Repair::none},
+      {"a replica too far behind is not read", changed(replica(), [](Facts& f) { f.replication->behind_s = 61; }), 0,
+       false, Repair::none},
+      {"a replica at the bound", changed(replica(), [](Facts& f) { f.replication->behind_s = 60; }), 0, true,
+       Repair::none},
       {"never a replica, no primary known",
        changed(replica(),
                [](Facts& f) {
                  f.replication.reset();
                  f.primary_host.clear();
                }),
-       0, score_unrelated, false, Repair::none},
-      {"not yet a replica of the known primary", changed(replica(), [](Facts& f) { f.replication.reset(); }), 0,
-       score_unrelated, false, Repair::follow},
-      {"started as a replica, not caught up", changed(replica(), [](Facts& f) { f.must_follow = true; }), 0, no_score,
-       true, Repair::none},
+       0, false, Repair::none},
+      {"not yet a replica of the known primary", changed(replica(), [](Facts& f) { f.replication.reset(); }), 0, false,
+       Repair::follow},
       {"a copy that is not whole",
-       changed(replica(), [](Facts& f) { f.why_incomplete = "the replication filter replicate-do-db=demo"; }), 0,
-       no_score, false, Repair::none},
+       changed(replica(), [](Facts& f) { f.why_incomplete = "the replication filter replicate-do-db=demo"; }), 0, false,
+       Repair::none},
       {"histories that differ",
        changed(replica(),
                [](Facts& f) {
@@ -151,7 +135,7 @@ std::vector<Case> suitability() {
                  f.replication->io_error =
                      "… it probably means that the slave has diverged due to executing extra errant transactions";
                }),
-       1, no_score, false, Repair::none},
+       1, false, Repair::none},
       {"another error 1236: the primary has purged its logs, our server is sound",
        changed(replica(),
                [](Facts& f) {
@@ -159,7 +143,7 @@ std::vector<Case> suitability() {
                  f.replication->io_errno = 1236;
                  f.replication->io_error = "Could not find first log file name in binary log index file";
                }),
-       0, score_replica, false, Repair::start_io},
+       0, false, Repair::start_io},
   };
 }
 
@@ -172,48 +156,38 @@ std::vector<Case> evictions() {
     });
   };
   return {
-      {"behind the bound", changed(replica(), [](Facts& f) { f.replication->behind_s = 61; }), 5, no_score, false,
-       Repair::none},
-      {"at the bound", changed(replica(), [](Facts& f) { f.replication->behind_s = 60; }), 0, score_replica, true,
-       Repair::none},
+      {"behind the bound", changed(replica(), [](Facts& f) { f.replication->behind_s = 61; }), 5, false, Repair::none},
+      {"at the bound", changed(replica(), [](Facts& f) { f.replication->behind_s = 60; }), 0, true, Repair::none},
       {"stopped by an error of the applier", unknown_lag([](Facts& f) {
          f.replication->sql_running = false;
          f.replication->sql_errno = 1062;
        }),
-       5, no_score, false, Repair::none},
+       5, false, Repair::none},
       {"stopped by an error of the receiver", unknown_lag([](Facts& f) {
          f.replication->io = IoThread::stopped;
          f.replication->io_errno = 1236;
        }),
-       5, no_score, false, Repair::none},
+       5, false, Repair::none},
       {"looking for a dead primary", unknown_lag([](Facts& f) {
          f.replication->io = IoThread::connecting;
          f.replication->io_errno = 2003;
        }),
-       0, score_replica, false, Repair::none},
-      {"stopped without an error", unknown_lag([](Facts& f) { f.replication->io = IoThread::stopped; }), 0,
-       score_replica, false, Repair::start_io},
-      {"a primary", primary(), 8, score_promoted, true, Repair::none},
+       0, false, Repair::none},
+      {"stopped without an error", unknown_lag([](Facts& f) { f.replication->io = IoThread::stopped; }), 0, false,
+       Repair::start_io},
+      {"a primary", primary(), 8, true, Repair::none},
   };
 }
 
-/// Replication by file and position is intended here.
-TEST(JudgeByFile, takes_file_and_position_for_right_and_gtids_for_wrong) {
-  const Limits limits{.max_slave_lag_s = 60, .semi_sync = true, .by_file = true};
-  Facts facts = replica();
-  EXPECT_EQ(judge(facts, limits).repair, Repair::follow) << "it goes by GTID";
+TEST(Judge, restarts_a_converted_replica_that_logs_no_updates) {
+  Facts facts = changed(replica(), [](Facts& f) { f.variables->logs_updates = false; });
+  EXPECT_EQ(judge(facts, {.may_restart = true}).code, 1);
+  EXPECT_EQ(judge(facts, {}).code, 0) << "a probe";
   facts.replication->by_gtid = false;
-  EXPECT_EQ(judge(facts, limits).repair, Repair::none);
-  EXPECT_EQ(judge(facts, limits).score, score_replica);
-  facts.replication->io = IoThread::stopped;
-  EXPECT_EQ(judge(facts, limits).repair, Repair::start_io);
-}
-
-TEST(JudgeByFile, does_not_score_unconfigured_replicas_once_a_primary_exists) {
-  Facts facts = changed(replica(), [](Facts& f) { f.replication.reset(); });
-  EXPECT_EQ(judge(facts, {.by_file = true}).score, no_score);
-  facts.primary_host.clear();
-  EXPECT_EQ(judge(facts, {.by_file = true}).score, score_unrelated);
+  EXPECT_EQ(judge(facts, {.may_restart = true}).repair, Repair::follow) << "first its position is converted";
+  facts.replication->by_gtid = true;
+  facts.replication->io = IoThread::connecting;
+  EXPECT_EQ(judge(facts, {.may_restart = true}).code, 0) << "it may have to take over";
 }
 
 TEST(JudgeOnMysql, recognizes_the_error_for_diverged_histories) {
@@ -224,19 +198,10 @@ TEST(JudgeOnMysql, recognizes_the_error_for_diverged_histories) {
   EXPECT_FALSE(says_diverged(replication));
 }
 
-TEST(JudgeOnMysql, does_not_enable_semi_sync_without_its_plugin) {
-  Facts facts = primary();
-  facts.variables->semi_sync_source = false;
-  facts.variables->dump_threads = 1;
-  facts.variables->has_semi_sync = false;
-  EXPECT_EQ(judge(facts, {}).repair, Repair::none);
-}
-
 void check(const std::vector<Case>& cases, bool evict = false) {
   for (const Case& row : cases) {
-    const Verdict verdict = judge(row.facts, {.max_slave_lag_s = 60, .semi_sync = true, .evict_outdated = evict});
+    const Verdict verdict = judge(row.facts, {.max_slave_lag_s = 60, .evict_outdated = evict});
     EXPECT_EQ(verdict.code, row.code) << row.name;
-    EXPECT_EQ(verdict.score, row.score) << row.name;
     EXPECT_EQ(verdict.readable, row.readable) << row.name;
     EXPECT_EQ(static_cast<int>(verdict.repair), static_cast<int>(row.repair)) << row.name;
   }
@@ -248,7 +213,7 @@ TEST(Judge, calls_a_server_promoted_only_when_it_says_so_itself) {
 TEST(Judge, repairs_replication_without_endangering_what_was_received) {
   check(repairs());
 }
-TEST(Judge, lets_only_sound_replicas_be_promoted_and_read) {
+TEST(Judge, lets_only_sound_replicas_be_read) {
   check(suitability());
 }
 
@@ -259,13 +224,6 @@ TEST(Judge, evicts_outdated_replicas_on_request_except_promotion_candidates) {
 TEST(Judge, says_why_a_monitor_fails) {
   Facts mute{.alive = true, .silence = "connecting to /run/sock: no answer in time"};
   EXPECT_NE(judge(mute, {}).reason.find("no answer in time"), std::string::npos);
-}
-
-TEST(Judge, leaves_semi_sync_alone_when_it_is_not_wanted) {
-  Facts facts = primary();
-  facts.variables->semi_sync_source = false;
-  facts.variables->dump_threads = 2;
-  EXPECT_EQ(judge(facts, {.max_slave_lag_s = 60, .semi_sync = false}).repair, Repair::none);
 }
 
 TEST(Judge, suspects_errant_transactions_after_certain_replication_errors) {

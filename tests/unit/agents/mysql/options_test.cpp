@@ -27,6 +27,17 @@ ServerOptions plain() {
           .replicates = true};
 }
 
+TEST(CommandLine, for_mysql_has_none_of_mariadbs_options) {
+  ServerOptions options = plain();
+  options.is_mysql = true;
+  options.extra_port = 3307;
+  const auto argv = command_line(options);
+  EXPECT_GE(place(argv, "--sync-binlog=1"), 0);
+  for (const std::string& word : argv)
+    for (const char* const foreign : {"rpl-", "extra-port", "gtid-strict", "slave-parallel-mode"})
+      EXPECT_EQ(word.find(foreign), std::string::npos) << word;
+}
+
 TEST(CommandLine, names_the_configuration_file_first) {
   EXPECT_EQ(command_line(plain()).at(1), "--defaults-file=/etc/my.cnf");
 }
@@ -57,35 +68,6 @@ TEST(CommandLine, enforces_sync_relay_log_when_requested) {
   options.sync_relay_log = true;
   options.additional = {"--sync-relay-log=0"};
   EXPECT_LT(place(command_line(options), "--sync-relay-log=0"), place(command_line(options), "--sync-relay-log=1"));
-}
-
-TEST(CommandLine, by_file_position_applies_serially_without_forcing_strict_mode) {
-  ServerOptions options = plain();
-  options.by_file = true;
-  const auto argv = command_line(options);
-  EXPECT_GE(place(argv, "--slave-parallel-threads=0"), 0);
-  EXPECT_EQ(place(argv, "--gtid-strict-mode=ON"), -1);
-}
-
-TEST(CommandLine, for_mysql_uses_its_options_and_none_of_mariadbs) {
-  for (const auto& [version, skip, updates] :
-       {std::tuple{"5.7.44", "--skip-slave-start", "--log-slave-updates=ON"},
-        std::tuple{"8.0.36", "--skip-replica-start", "--log-replica-updates=ON"},
-        std::tuple{"8.4.3", "--skip-replica-start", "--log-replica-updates=ON"}}) {
-    ServerOptions options = plain();
-    options.dialect = Dialect::of(version).value();
-    options.extra_port = 3307;
-    options.role = Role::replica;
-    options.relay_log = "x";
-    const auto argv = command_line(options);
-    for (const char* const word : {"--read-only=ON", "--super-read-only=ON", skip, updates, "--server-id=1"})
-      EXPECT_GE(place(argv, word), 0) << version << " " << word;
-    for (const std::string& word : argv)
-      for (const char* const foreign :
-           {"init-rpl-role", "extra-port", "gtid-strict", "slave-parallel-mode", "--relay-log="})
-        EXPECT_EQ(word.find(foreign), std::string::npos) << version << " " << word;
-    EXPECT_EQ(place(argv, "--relay-log-info-repository=TABLE") >= 0, std::string(version) == "5.7.44");
-  }
 }
 
 TEST(CommandLine, opens_an_extra_port_when_one_is_configured) {

@@ -134,10 +134,7 @@ TEST(SameData, sets_back_what_was_changed_at_run_time) {
 }
 
 TEST(SameData, keeps_the_wait_that_the_helper_relies_on) {
-  Settings lossless;
-  lossless.promotable = true;
-  ASSERT_TRUE(lossless.keeps_record());
-  EXPECT_TRUE(changes_in(cells({{"rpl_semi_sync_master_timeout", std::to_string(lossless.commit_wait_ms())}})).empty());
+  EXPECT_TRUE(changes_in(cells({{"rpl_semi_sync_master_timeout", std::to_string(commit_wait_ms)}})).empty());
   EXPECT_EQ(changes_in(cells({{"rpl_semi_sync_master_timeout", "1000"}})).size(), 1U);
 }
 

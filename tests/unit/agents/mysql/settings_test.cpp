@@ -22,8 +22,6 @@ TEST(MysqlSettings, have_the_defaults_that_people_know) {
   EXPECT_EQ(settings.replication_port, 3306U);
   EXPECT_EQ(settings.max_slave_lag_s, 3600);
   EXPECT_EQ(settings.reader_attribute, "readable");
-  EXPECT_TRUE(settings.semi_sync);
-  EXPECT_EQ(settings.semi_sync_timeout_ms, 1000);
 }
 
 TEST(MysqlSettings, replace_mysqld_safe_by_the_server) {
@@ -40,10 +38,6 @@ TEST(MysqlSettings, split_additional_parameters_into_words) {
 TEST(MysqlSettings, name_the_error_log_as_the_server_does) {
   EXPECT_EQ(settings_of({{"OCF_RESKEY_log", "/var/log/my.sql/server"}}).log, "/var/log/my.sql/server.err");
   EXPECT_EQ(settings_of({{"OCF_RESKEY_log", "/var/log/mysql/error.log"}}).log, "/var/log/mysql/error.log");
-}
-
-TEST(MysqlSettings, semi_sync_can_be_switched_off) {
-  EXPECT_FALSE(settings_of({{"OCF_RESKEY_semi_sync", "off"}}).semi_sync);
 }
 
 TEST(MysqlSettings, know_all_parameters_of_the_shell_agents) {
@@ -109,7 +103,7 @@ TEST(MysqlMetaData, is_the_golden_one) {
 
 TEST(MysqlMetaData, describes_each_parameter_once) {
   const std::string text = agents::meta_data(about_mysql());
-  for (const char* const name : {"binary", "datadir", "replication_passwd", "reader_attribute", "semi_sync_timeout"}) {
+  for (const char* const name : {"binary", "datadir", "replication_passwd", "reader_attribute", "ack_timeout"}) {
     const std::string mark = std::string("<parameter name=\"") + name + "\"";
     const std::size_t first = text.find(mark);
     ASSERT_NE(first, std::string::npos) << name;
@@ -118,28 +112,17 @@ TEST(MysqlMetaData, describes_each_parameter_once) {
 }
 
 TEST(Memo, comes_back_as_it_was_written) {
-  const Memo memo{.score = "100",
-                  .readable = "1",
+  const Memo memo{.readable = "1",
                   .published = "10.0.0.1",
-                  .takeover = "10.0.0.1|mysql-bin.000001|4",
                   .sent_s = 77,
-                  .primary_host = "n1",
-                  .primary_port = 3306,
+                  .primary = "n1",
+                  .primary_host = "10.0.0.2",
                   .writable = "12 345"};
   EXPECT_EQ(to_text(parse_memo(to_text(memo))), to_text(memo));
 }
 
 TEST(Memo, that_is_damaged_is_as_good_as_none) {
   EXPECT_EQ(to_text(parse_memo("sco\1re\nsent=x\nprimary_port=-1\n=\n")), to_text(Memo{}));
-}
-
-TEST(Settings, by_file_and_position_go_with_no_promise_but_available) {
-  for (const auto& [durability, count] :
-       {std::pair{"available", 0U}, std::pair{"auto", 1U}, std::pair{"lossless", 1U}, std::pair{"crash-safe", 1U}}) {
-    const Environment env{{"OCF_RESKEY_replicate_by", "file"}, {"OCF_RESKEY_durability", durability}};
-    const agents::Values values(about_mysql(), env);
-    EXPECT_EQ(value_faults(settings_from(values), values).size(), count) << durability;
-  }
 }
 
 }  // namespace

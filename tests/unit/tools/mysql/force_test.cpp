@@ -98,39 +98,6 @@ TEST(MysqlStatus, promises_nothing_if_the_cluster_does_not_answer) {
   EXPECT_FALSE(has(mysql_status_text(view), "acknowledged write")) << mysql_status_text(view);
 }
 
-/// Returns the exit code of `systole mysql status` for a healthy pair with durability available. The arguments are the
-/// scripts that answer the queries for the quorum and for maintenance-mode.
-int status_without_record(const std::string& quorum, const std::string& maintenance) {
-  const test::FakeTools fakes;
-  fakes.install("crm_node", quorum);
-  fakes.install("crm_attribute", maintenance);
-  fakes.install("cibadmin",
-                R"(echo '<instance_attributes><nvpair name="durability" value="available"/></instance_attributes>')");
-  fakes.install("attrd_updater", R"(if [ "$4" = master-db ]; then first=1000; else first=1; fi
-    echo "name=\"$4\" host=\"n1\" value=\"$first\""
-    echo "name=\"$4\" host=\"n2\" value=\"1\"")");
-  CLI::App app;
-  MysqlOptions options;
-  describe_mysql(app, options);
-  app.parse(std::string("mysql status db"));
-  ToolContext here;
-  const int code = mysql_command(here, *app.get_subcommand("mysql"), options);
-  EXPECT_TRUE(has(here.out, "available")) << here.out << here.err;
-  return code;
-}
-
-TEST(MysqlStatus, without_a_record_promises_nothing_unless_quorum_is_known) {
-  EXPECT_EQ(status_without_record("echo 1", "echo false"), 0);
-  EXPECT_EQ(status_without_record("echo 0", "echo false"), 2);
-  EXPECT_EQ(status_without_record("exit 102", "echo false"), 2);
-}
-
-TEST(MysqlStatus, without_a_record_promises_nothing_in_possible_maintenance) {
-  EXPECT_EQ(status_without_record("echo 1", "exit 105"), 0);  // the property is not set
-  EXPECT_EQ(status_without_record("echo 1", "echo true"), 2);
-  EXPECT_EQ(status_without_record("echo 1", "exit 102"), 2);
-}
-
 TEST(MysqlForce, is_refused_while_the_other_database_runs) {
   MysqlView view{.resource = "db", .self = "n1", .record = *mysql::parse_record("e=3 q=1 p=n2 s=n1")};
   view.shared = view.own = view.record;

@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The record is one nvpair. To change it, cibadmin replaces the element that has the old value, which compares and
 // writes in one step. The nvpair's id contains the resource's name, so that several databases can each have a record.
-#include "agents/mysql/record/shared_record.hpp"
+#include "agents/mysql/record/cluster_manager.hpp"
 
 #include <fmt/format.h>
 
 #include <ctime>
 #include <nlohmann/json.hpp>
-#include <set>
 #include <utility>
 
 #include "agents/kit/manager.hpp"
@@ -60,19 +59,18 @@ std::string events_property(std::string_view resource) {
   return fmt::format("{}_events", resource);
 }
 
-SharedRecord::SharedRecord(const Environment& env, Log& log, std::string resource)
+ClusterManager::ClusterManager(const Environment& env, Log& log, std::string resource)
     : env_(env), log_(log), attributes_(env), resource_(std::move(resource)) {}
 
-Result<Record> SharedRecord::read(Time deadline) const {
+Result<Record> ClusterManager::record(Time deadline) const {
   const auto text = attributes_.property(resource_, std::string(record_properties), deadline);
   if (!text) return text.error().code == Errc::not_found ? Result<Record>(Record{}) : text.error();
-  const auto record = parse_record(*text);
-  if (record) return *record;
+  if (const auto parsed = parse_record(*text)) return *parsed;
   return Error{Errc::invalid, fmt::format("the property {} of {} is not a valid primary record: '{}'", resource_,
                                           record_properties, *text)};
 }
 
-Outcome SharedRecord::swap(const Record& from, const Record& wanted, Time deadline) const {
+Outcome ClusterManager::replace_record(const Record& from, const Record& wanted, Time deadline) const {
   if (!from.exists()) return create(wanted, deadline);
   const std::string old = fmt::format("{}/nvpair[@name='{}'][@value='{}']", path_of_set(), resource_, to_string(from));
   const auto ran =
@@ -83,7 +81,7 @@ Outcome SharedRecord::swap(const Record& from, const Record& wanted, Time deadli
   return Outcome::unknown;
 }
 
-Result<void> SharedRecord::remove(Time deadline) const {
+Result<void> ClusterManager::remove(Time deadline) const {
   for (const std::string& name : {primary_property(resource_), events_property(resource_)})
     if (const auto gone = attributes_.delete_property(name, std::string(replication_properties), deadline); !gone)
       return gone;
@@ -91,13 +89,13 @@ Result<void> SharedRecord::remove(Time deadline) const {
 }
 
 /// Writes the first record. Creating the whole set fails if the set exists, perhaps with records of other databases.
-Outcome SharedRecord::create(const Record& wanted, Time deadline) const {
+Outcome ClusterManager::create(const Record& wanted, Time deadline) const {
   const std::string whole = fmt::format("<cluster_property_set id=\"{}\">{}</cluster_property_set>", record_properties,
                                         element(resource_, wanted));
   auto ran = run_program({"cibadmin", "--create", "--scope", "crm_config", "--xml-text", whole}, env_, deadline);
   if (ran && ran->code == 0) return Outcome::done;
   if (ran && ran->code == exists) {
-    if (const auto present = read(deadline); present && present->exists()) return Outcome::refused;
+    if (const auto present = record(deadline); present && present->exists()) return Outcome::refused;
     ran = run_program({"cibadmin", "--modify", "--allow-create", "--scope", "crm_config", "--xml-text", whole}, env_,
                       deadline);
     if (ran && ran->code == 0) return Outcome::done;
@@ -106,7 +104,7 @@ Outcome SharedRecord::create(const Record& wanted, Time deadline) const {
   return Outcome::unknown;
 }
 
-Result<std::vector<std::string>> SharedRecord::members(Time deadline) const {
+Result<std::vector<std::string>> ClusterManager::members(Time deadline) const {
   const auto ran = run_program({"crm_node", "-p"}, env_, deadline);
   if (!ran) return ran.error();
   if (ran->code != 0) return Error{Errc::not_connected, fmt::format("crm_node -p: {}", trim(ran->err))};
@@ -115,11 +113,11 @@ Result<std::vector<std::string>> SharedRecord::members(Time deadline) const {
   return now;
 }
 
-Result<std::map<std::string, Notice>> SharedRecord::notices(Time deadline) const {
+Result<std::map<std::string, Notice>> ClusterManager::notices(Time deadline) const {
   return parsed(attributes_.everywhere(notice_name(), deadline), parse_notice);
 }
 
-Result<void> SharedRecord::have_probed(const std::string& node, Time deadline) const {
+Result<void> ClusterManager::have_probed(const std::string& node, Time deadline) const {
   const std::string history = fmt::format("//node_state[@uname='{}']//lrm_resource[@id='{}']", node, resource_);
   // Pacemaker 3.0 restores a history that cibadmin has deleted, and does not probe.
   const std::vector<std::string> command =
@@ -132,27 +130,19 @@ Result<void> SharedRecord::have_probed(const std::string& node, Time deadline) c
   return Error{Errc::io, fmt::format("{} exited with {}: {}", command.front(), ran->code, trim(ran->err))};
 }
 
-Result<DatabaseFacts> SharedRecord::facts(const Record& record, Time deadline) const {
-  const auto reported = notices(deadline);
-  if (!reported) return reported.error();
-  const auto faults = parsed(attributes_.everywhere(fault_attribute(resource_), deadline), parse_fault);
-  if (!faults) return faults.error();
-  return DatabaseFacts{.record = record, .notices = *reported, .faults = *faults};
-}
-
-Result<void> SharedRecord::publish(const std::optional<Fault>& fault, Time deadline) const {
+Result<void> ClusterManager::publish(const std::optional<Fault>& fault, Time deadline) const {
   return attributes_.set_private(fault_attribute(resource_), to_string(fault), {}, deadline);
 }
 
-Result<void> SharedRecord::publish(const Notice& notice, Time deadline) const {
+Result<void> ClusterManager::publish(const Notice& notice, Time deadline) const {
   return attributes_.set_private(notice_name(), to_string(notice), {}, deadline);
 }
 
-Result<void> SharedRecord::withdraw_notice(Time deadline) const {
+Result<void> ClusterManager::withdraw_notice(Time deadline) const {
   return attributes_.set_private(notice_name(), "", {}, deadline);
 }
 
-Result<Safeguards> SharedRecord::safeguards(Time deadline) const {
+Result<Safeguards> ClusterManager::safeguards(Time deadline) const {
   if (boot_time() < safeguards_until_) return safeguards_;
   const auto asked = ask_safeguards(deadline);
   if (!asked) return asked;
@@ -161,7 +151,7 @@ Result<Safeguards> SharedRecord::safeguards(Time deadline) const {
   return asked;
 }
 
-Result<Safeguards> SharedRecord::ask_safeguards(Time deadline) const {
+Result<Safeguards> ClusterManager::ask_safeguards(Time deadline) const {
   if (!agents::crmd_called(env_)) {
     const auto text = attributes_.property("stonith-enabled", {}, deadline);
     if (!text && text.error().code != Errc::not_found) return text.error();
@@ -175,7 +165,7 @@ Result<Safeguards> SharedRecord::ask_safeguards(Time deadline) const {
   return safeguards_of_mode(has_mode ? status["mode"].get<std::string>() : "");
 }
 
-Result<bool> SharedRecord::fenced(const std::string& node, std::int64_t last_seen_s, Time deadline) const {
+Result<bool> ClusterManager::fenced(const std::string& node, std::int64_t last_seen_s, Time deadline) const {
   const auto guards = safeguards(deadline);
   if (!guards) return guards.error();
   if (!guards->fencing || node.find('\'') != std::string::npos) return false;
@@ -198,52 +188,40 @@ Result<bool> SharedRecord::fenced(const std::string& node, std::int64_t last_see
   return was_fenced(history->out, last_seen_s);
 }
 
-namespace {
-
-/// Updates the sighting of a member. It counts as seen only once it has published that it knows no newer record: after
-/// a partition it may. A fenced node that has joined again stays out until it publishes anything, because the agent has
-/// not run there since. Its probe has to wait for a promotion that is under way, so the promotion cannot wait for it.
-void note_member(OwnCopy::Sightings& all, const std::string& node, const SeenCluster& seen) {
-  const OtherNode other = what_is_known_of(node, seen, seen.shared ? newer(*seen.shared, seen.own) : seen.own);
-  if (!other.agrees && !all.contains(node)) return;
-  all[node] = {.member_s = std::time(nullptr), .fenced = all[node].fenced && !seen.notices.contains(node)};
+std::int64_t ClusterManager::wall_seconds() const {
+  return std::time(nullptr);
 }
 
-}  // namespace
+Result<std::map<std::string, Fault>> ClusterManager::faults(Time deadline) const {
+  return parsed(attributes_.everywhere(fault_attribute(resource_), deadline), parse_fault);
+}
 
-SeenCluster check_cluster(const SharedRecord& shared, const OwnCopy& own, Time deadline, Asker asker) {
-  SeenCluster seen;
-  if (const auto copy = own.read()) seen.own = *copy;
-  const auto record = shared.read(deadline);
-  const auto notices = shared.notices(deadline);
-  const auto members = shared.members(deadline);
-  const auto before = own.seen_members();
-  if (notices) seen.notices = *notices;
-  // A failed tool must not look like a silent node, nor as if no node had ever been seen.
-  if (!notices || !members || !before) return seen;
-  if (record) seen.shared = *record;
-  seen.members = *members;
-  const auto guards = shared.safeguards(deadline);
-  seen.majority = guards && guards->majority;
-  seen.unguarded = guards && !guards->any();
-  seen.partial = !guards;
-  OwnCopy::Sightings sightings = *before;
-  for (const std::string& node : seen.members) note_member(sightings, node, seen);
-  // Only nodes that one of the copies names matter. During a promotion the copies differ.
-  const Record& shared_one = seen.shared ? *seen.shared : seen.own;
-  const std::set named{shared_one.primary, shared_one.in_sync, seen.own.primary, seen.own.in_sync};
-  for (auto& [node, sighting] : sightings) {
-    seen.seen.push_back(node);
-    if (!has(seen.members, node)) {
-      const Result<bool> fenced =
-          guards && named.contains(node) ? shared.fenced(node, sighting.member_s, deadline) : false;
-      seen.partial = seen.partial || !fenced;
-      sighting.fenced = fenced && *fenced;
-    }
-    if (sighting.fenced) seen.fenced.push_back(node);
-  }
-  if (asker == Asker::agent && sightings != *before) own.keep_members(sightings);
-  return seen;
+Result<std::map<std::string, std::string>> ClusterManager::histories(Time deadline) const {
+  auto all = attributes_.everywhere(resource_ + "-history", deadline);
+  if (!all && all.error().code == Errc::not_found) return std::map<std::string, std::string>{};
+  return all;
+}
+
+/// The attribute is private: a value in the CIB would make the manager recompute the transition that is running.
+Result<void> ClusterManager::publish_history(const GtidList& history, Time deadline) const {
+  return attributes_.set_private(resource_ + "-history", to_string(history), {}, deadline);
+}
+
+Result<void> ClusterManager::set_score(std::optional<int> score, Time deadline) const {
+  return score ? attributes_.set_promotion(Score{*score}, deadline) : attributes_.delete_promotion(deadline);
+}
+
+Result<void> ClusterManager::set_score_of(const std::string& node, int score, Time deadline) const {
+  return attributes_.set_transient("master-" + resource_, std::to_string(score), node, deadline);
+}
+
+/// The manager adds up the fail counts of all operations. This one belongs to none, so no other result changes it. It
+/// expires with the others unless it is removed.
+Result<void> ClusterManager::set_banned(const std::string& node, bool banned, Time deadline) const {
+  const std::string name = fmt::format("fail-count-{}#takeover_0", resource_);
+  if (banned) return attributes_.set_transient(name, "INFINITY", node, deadline);
+  const auto deleted = attributes_.delete_transient(name, node, deadline);
+  return !deleted && deleted.error().code == Errc::not_found ? Result<void>() : deleted;
 }
 
 }  // namespace systole::mysql

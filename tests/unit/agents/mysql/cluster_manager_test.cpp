@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Tests the cluster's copy of the record with fake tools in PATH, which give prepared answers and record their
 // arguments.
-#include "agents/mysql/record/shared_record.hpp"
+#include "agents/mysql/record/cluster_manager.hpp"
 
 #include <pwd.h>
 
+#include "agents/mysql/controller/records.hpp"
+#include "agents/mysql/record/own_copy.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
 #include "common/os/clock.hpp"
 #include "tests/unit/agents/mysql/fake_cluster.hpp"
@@ -17,17 +19,17 @@ const Record new_one{.epoch = 3, .sequence = 8, .primary = "n1", .in_sync = ""};
 
 TEST_F(InTheCluster, a_missing_record_is_empty_and_an_unreadable_one_fails) {
   fake("crm_attribute", "exit 105");
-  EXPECT_EQ(shared().read(soon()).value(), Record{});
+  EXPECT_EQ(shared().record(soon()).value(), Record{});
   fake("crm_attribute", "echo 'e=3 q=7 p=n1 s=n2'");
-  EXPECT_EQ(shared().read(soon()).value(), old_one);
+  EXPECT_EQ(shared().record(soon()).value(), old_one);
   fake("crm_attribute", "echo 'e=3 q=7'");
-  EXPECT_EQ(shared().read(soon()).error().code, Errc::invalid) << "taken for none it would be created again";
+  EXPECT_EQ(shared().record(soon()).error().code, Errc::invalid) << "taken for none it would be created again";
   fake("crm_attribute", "exit 102");
-  EXPECT_FALSE(shared().read(soon())) << "a cluster that does not answer has not said that there is none";
+  EXPECT_FALSE(shared().record(soon())) << "a cluster that does not answer has not said that there is none";
 }
 
 TEST_F(InTheCluster, it_is_replaced_only_where_the_old_value_stands) {
-  EXPECT_EQ(shared().swap(old_one, new_one, soon()), Outcome::done);
+  EXPECT_EQ(shared().replace_record(old_one, new_one, soon()), Outcome::done);
   EXPECT_EQ(
       calls(),
       "cibadmin --replace --xpath //crm_config/cluster_property_set[@id='systole-lineage']/nvpair[@name='db']"
@@ -37,27 +39,27 @@ TEST_F(InTheCluster, it_is_replaced_only_where_the_old_value_stands) {
 
 TEST_F(InTheCluster, an_unanswered_write_has_an_unknown_outcome) {
   fake("cibadmin", "exit 105");
-  EXPECT_EQ(shared().swap(old_one, new_one, soon()), Outcome::refused);
+  EXPECT_EQ(shared().replace_record(old_one, new_one, soon()), Outcome::refused);
   fake("cibadmin", "exit 102");
-  EXPECT_EQ(shared().swap(old_one, new_one, soon()), Outcome::unknown);
+  EXPECT_EQ(shared().replace_record(old_one, new_one, soon()), Outcome::unknown);
   fake("cibadmin", "sleep 60");
-  EXPECT_EQ(shared().swap(old_one, new_one, boot_time() + 200ms), Outcome::unknown);
+  EXPECT_EQ(shared().replace_record(old_one, new_one, boot_time() + 200ms), Outcome::unknown);
 }
 
 TEST_F(InTheCluster, creating_the_first_record_never_overwrites_another) {
   const Record first{.epoch = 1, .sequence = 0, .primary = "n1", .in_sync = ""};
-  EXPECT_EQ(shared().swap(Record{}, first, soon()), Outcome::done);
+  EXPECT_EQ(shared().replace_record(Record{}, first, soon()), Outcome::done);
   EXPECT_NE(calls().find("cibadmin --create --scope crm_config"), std::string::npos) << calls();
   fake("cibadmin", "exit 108");
   fake("crm_attribute", "echo 'e=1 q=0 p=n2 s=-'");
-  EXPECT_EQ(shared().swap(Record{}, first, soon()), Outcome::refused);
+  EXPECT_EQ(shared().replace_record(Record{}, first, soon()), Outcome::refused);
 }
 
 TEST_F(InTheCluster, the_first_record_joins_that_of_another_database) {
   const Record first{.epoch = 1, .sequence = 0, .primary = "n1", .in_sync = ""};
   fake("cibadmin", "case $1 in --create) exit 108;; esac");
   fake("crm_attribute", "exit 105");
-  EXPECT_EQ(shared().swap(Record{}, first, soon()), Outcome::done);
+  EXPECT_EQ(shared().replace_record(Record{}, first, soon()), Outcome::done);
   EXPECT_NE(calls().find("cibadmin --modify --allow-create --scope crm_config"), std::string::npos) << calls();
 }
 
@@ -172,7 +174,7 @@ TEST_F(AfterALoss, fencing_is_enabled_unless_it_is_disabled) {
 }
 
 TEST_F(AfterALoss, fencing_that_was_enabled_later_counts_at_the_next_loss) {
-  const SharedRecord lasting = shared();
+  const ClusterManager lasting = shared();
   const OwnCopy own(agents::paths_from(env_), "db");
   fake("crm_attribute", "case $* in *stonith-enabled*) echo false;; *) echo 'e=3 q=7 p=n1 s=n2';; esac");
   fake("crm_node", "echo n1 n2");
@@ -197,7 +199,7 @@ TEST_F(AfterALoss, a_fenced_node_stays_out_until_it_publishes_anything) {
 TEST_F(InTheCluster, a_missing_tool_has_not_said_there_is_no_record) {
   fake("crm_attribute", "");
   ASSERT_TRUE(write_file(folder_ + "/crm_attribute", "#!/no/such/interpreter\n", false, 0755));
-  EXPECT_FALSE(shared().read(soon()));
+  EXPECT_FALSE(shared().record(soon()));
 }
 
 TEST_F(InTheCluster, a_primary_replaced_while_alone_remembers_that_until_it_rejoins) {

@@ -1,0 +1,179 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The operation start, and how a server becomes a replica.
+#include <fmt/format.h>
+
+#include "agents/mysql/controller/operations.hpp"
+#include "agents/mysql/controller/records.hpp"
+#include "agents/mysql/failover/facts.hpp"
+#include "common/base/probe.hpp"
+
+namespace systole::mysql::operations {
+namespace {
+
+struct StartPlan {
+  Record record = {};     // the newest known record
+  bool replaced = false;  // this node was the primary, and another one has been promoted since
+  Launch launch = {};
+};
+
+Result<StartPlan> plan_start(const Instance& it, Time deadline) {
+  const auto own = it.state.read();
+  if (!own) return own.error();
+  const auto shared = it.manager.record(deadline);
+  if (!shared) it.warn("the cluster's record: " + shared.error().what);
+  if (shared && *shared != *own) probe("start: both copies of the record differ");
+  StartPlan plan{.record = shared ? newer(*shared, *own) : *own};
+  const std::string& primary = plan.record.primary;
+  plan.replaced = own->primary == it.self() && primary != it.self();
+  // Crash recovery of a primary that was alone cannot tell the last acknowledged transactions from others, so it must
+  // not remove any. The rejoin saves them.
+  plan.launch.cuts_tail = plan.replaced && !own->in_sync.empty();
+  plan.launch.acknowledges = is_in_sync(plan.record, it.self(), it.manifest.identity());
+  plan.launch.flushes = plan.launch.acknowledges && flushes_relay_log(it.rules.flushes, durability_of(it, deadline));
+  if (plan.launch.cuts_tail)
+    it.note(fmt::format(
+        "{} became the primary while this server was down; discarding any local transactions that were never "
+        "acknowledged",
+        primary));
+  else if (plan.replaced)
+    it.host.report_loss(fmt::format(
+        "{0} became the primary although this node was the primary alone: acknowledged writes that {0} lacks are lost, "
+        "and will be saved here; see 'systole mysql receipts'",
+        primary));
+  return plan;
+}
+
+void set_score(const Instance& it, int score, Time deadline) {
+  it.warn_unless(it.manager.set_score(score, it.within(tool_timeout, deadline)),
+                 "the promotion score could not be set");
+}
+
+/// A primary whose data a crash may have changed resumes only if the in-sync replica cannot take over; see
+/// promotion_score().
+void score_damaged_primary(const Instance& it, const Record& record, Time deadline) {
+  if (record.primary != it.self()) return;
+  if (const auto why = it.manifest.why_incomplete(); why && !why->empty()) set_score(it, score_lagging, deadline);
+}
+
+/// Starts the server in its future role. If it cannot remove its unacknowledged transactions, such as DDL, it starts
+/// with all of them, and the comparison of histories finds them.
+Reply launch(const Instance& it, const StartPlan& plan, Time deadline) {
+  if (Reply prepared = it.server.prepare(plan.record, deadline); !prepared.is_ok()) return prepared;
+  if (const auto ended = it.host.end_rejoin(); !ended) return failure(ended.error().what);
+  if (plan.record.exists()) {
+    // Valid until the helper publishes a score. Without one, an order to promote this node would demote the primary.
+    if (plan.record.primary != it.self()) set_score(it, score_never, deadline);
+    const auto damage = it.server.check_last_exit();
+    if (!damage) return failure(damage.error().what);
+    if (!damage->empty()) {
+      it.warn(fmt::format("this database may have lost writes: {}. Use ALTER TABLE … ENGINE=InnoDB", *damage));
+      score_damaged_primary(it, plan.record, deadline);
+    }
+  }
+  if (plan.replaced)
+    if (const auto marked = it.manifest.require_following(); !marked) return failure(marked.error().what);
+  auto launched = it.server.launch(plan.launch, deadline);
+  if (!launched && plan.launch.cuts_tail && launched.error().code == Errc::io) {
+    it.warn(launched.error().what + "; starting it with the errant transactions, which cannot be removed");
+    Launch whole = plan.launch;
+    whole.cuts_tail = false;
+    launched = it.server.launch(whole, deadline);
+  }
+  return launched ? Reply{} : failure(launched.error().what);
+}
+
+/// Stores the record on this node's disk, unless it is of an incomplete promotion of this node, which needs its
+/// evidence again. Returns the newest record, which may be one that only the running database knew.
+Result<Record> keep_record(const Instance& it, const Record& known, Time deadline) {
+  if (!known.exists()) return known;
+  const auto own = recover_own(it, known, deadline);
+  if (!own) return own;
+  const Record record = newer(known, *own);
+  const bool promotes_us = record.primary == it.self() && record.epoch > own->epoch;
+  if (const auto kept = promotes_us ? Result<void>() : keep_own(it, record); !kept) return kept.error();
+  return record;
+}
+
+/// Applies what was received before this start. Until then, a start of replication would delete it.
+void apply_received(const Instance& it, Time deadline) {
+  if (it.manifest.is_rejoining()) return;  // the rejoin continues when there is a primary
+  if (const auto drained = it.server.drain(deadline); !drained)
+    it.warn("the transactions that were received before the start could not be applied: " + drained.error().what);
+}
+
+Reply join_replication(const Instance& it, const Request& request) {
+  const Time deadline = request.deadline;
+  const auto own = it.state.read();
+  std::string primary;
+  if (own && own->primary != it.self()) primary = request.primary.empty() ? own->primary : request.primary;
+  if (primary.empty()) {
+    apply_received(it, deadline);
+    return {};
+  }
+  // The primary may be gone, and the replica in sync then has the only copy.
+  if (own->in_sync == it.self()) apply_received(it, it.within(it.left_until(deadline) / 3));
+  const auto followed = follow(it, primary, 2s, deadline);
+  if (followed) return {};
+  if (followed.error().code != Errc::refused) {
+    it.warn(fmt::format("replication is not set up yet: {}; the monitor tries again", followed.error().what));
+    return {};
+  }
+  const auto rejoin = it.host.start_rejoin(primary, followed.error(), deadline);
+  if (rejoin)
+    it.note(*rejoin);
+  else if (rejoin.error().code == Errc::refused)
+    return failure(rejoin.error().what);
+  else
+    it.warn(fmt::format("not rejoining yet: {}; the monitor tries again", rejoin.error().what));
+  return {};
+}
+
+}  // namespace
+
+Reply start(const Instance& it, const Request& request) {
+  const Time deadline = request.deadline;
+  const auto plan = plan_start(it, it.within(10s, deadline));
+  if (!plan) return failure(plan.error().what);
+  const auto was_running = it.server.is_running();
+  if (!was_running) return failure(was_running.error().what);
+  if (!*was_running)
+    if (Reply launched = launch(it, *plan, deadline); !launched.is_ok()) return launched;
+  // Not earlier: as long as the copy on disk names this node as the primary, a start removes unacknowledged
+  // transactions.
+  const auto record = keep_record(it, plan->record, deadline);
+  if (!record) return failure(record.error().what);
+  if (!*was_running) {
+    it.warn_unless(it.server.check_recovery(record->exists() && record->primary != it.self(), deadline),
+                   "cannot determine whether crash recovery has undone a transaction");
+    score_damaged_primary(it, *record, deadline);
+  }
+  if (Reply ready = it.server.make_ready(deadline); !ready.is_ok()) return ready;
+  if (Reply joined = join_replication(it, request); !joined.is_ok()) return joined;
+  it.host.start_helper();
+  return {};
+}
+
+std::string primary_to_follow(const Instance& it, Time deadline) {
+  const auto own = it.state.read();
+  if (!own) return {};
+  const auto shared = it.manager.record(deadline);
+  const std::string& primary = (shared ? newer(*shared, *own) : *own).primary;
+  return primary == it.self() ? std::string{} : primary;
+}
+
+Result<void> follow(const Instance& it, const std::string& node, Duration timeout, Time deadline) {
+  if (it.manifest.is_rejoining())
+    return Error{Errc::refused, "the errant transactions of this database are being rolled back"};
+  if (const std::string why = it.manifest.why_copy_is_needed(); !why.empty())
+    return Error{Errc::refused, fmt::format("this node needs a copy of the primary's database: {}", why)};
+  const auto own = it.state.read();
+  if (!own) return own.error();
+  // Only the replica in sync may acknowledge: the primary cannot tell whose acknowledgement it receives.
+  const auto position = it.server.follow(node, is_in_sync(*own, it.self(), it.manifest.identity()), deadline);
+  if (!position) return position.error();
+  it.manifest.note_target(*position, false);
+  if (it.server.catch_up(*position, it.within(timeout, deadline))) it.manifest.note_target(*position, true);
+  return {};
+}
+
+}  // namespace systole::mysql::operations

@@ -1,0 +1,164 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The actions start, stop, promote, demote and notify. For a promotable database they run the controller's operations
+// (agents/mysql/controller). A single server has no role, and is only started and ended.
+#include <fcntl.h>
+#include <unistd.h>
+
+#include "agents/kit/resident.hpp"
+#include "agents/mysql/replication/lost_tables.hpp"
+#include "agents/mysql/server/same_data.hpp"
+#include "agents/ocf/mysql/instance.hpp"
+#include "agents/ocf/mysql/mysql_agent.hpp"
+#include "agents/ocf/mysql/rejoin_process.hpp"
+#include "common/base/text.hpp"
+#include "common/os/clock.hpp"
+
+namespace systole::mysql {
+
+using agents::Call;
+
+namespace {
+
+constexpr Duration promotion_grace = 200ms, follow_timeout = 60s;
+
+OcfCode answer(Call& call, const Reply& reply) {
+  return reply.is_ok() ? reply.code : call.explain(reply.code, reply.reason);
+}
+
+/// Without the agent's login, such a server can still serve its clients.
+Reply start_single(LocalInstance& here) {
+  const Time deadline = here.call.deadline();
+  const auto runs = here.server.is_running();
+  if (!runs) return failure(runs.error().what);
+  Result<void> started;
+  if (!*runs) {
+    if (Reply prepared = here.server.prepare({}, deadline); !prepared.is_ok()) return prepared;
+    const Launch launch{.acknowledges = true, .flushes = here.settings.sync_relay_log.value_or(false)};
+    started = here.server.launch(launch, deadline);
+  }
+  const auto server = started ? here.server.connection(deadline) : started.error();
+  if (server) {
+    const auto writable = (*server)->run(Phrase::set_writable, Deadline(deadline));
+    return writable ? Reply{} : failure(writable.error().what);
+  }
+  if (server.error().code != Errc::permission) return failure(server.error().what);
+  here.call.log().warning("the server is running, but refuses the agent's login: {}", server.error().what);
+  return {};
+}
+
+/// Publishes whether clients may read here, and warns of what the agent cannot fix.
+void after_start(LocalInstance& here) {
+  const Deadline deadline(here.call.deadline());
+  std::optional<LocalServer> server;
+  Facts facts = gather(here.settings, deadline, true, &server);
+  facts.why_incomplete = IncompleteMark(here.settings).note("");
+  here.cluster.publish_readable(judge(facts, {.max_slave_lag_s = here.settings.max_slave_lag_s}).readable, true);
+  if (server) warn_of_dangers(*server, here.settings, here.call, deadline);
+}
+
+/// The server does not flush MyISAM tables when it shuts down, and the next start takes them for intact.
+void flush_unrecovered_tables(Call& call, const Settings& settings) {
+  if (const auto tables = unrecovered_tables(settings); !tables || tables->empty()) return;
+  const Fd folder(::open(settings.datadir.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (!folder || ::syncfs(folder.get()) != 0) call.log().warning("{}", errno_error("flushing the database").what);
+}
+
+void follow_promoted(LocalInstance& here, const std::string& node) {
+  const Instance& it = here.ports();
+  Log& log = here.call.log();
+  const Time deadline = it.within(follow_timeout);
+  const auto status = it.server.status(it.within(it.sql_timeout));
+  if (!status) return log.warning("cannot follow the new primary {} yet: {}", node, status.error().what);
+  if (status->writable)
+    return log.error("{} was promoted, but this server is writable, too, so it is not made a replica", node);
+  const auto followed = operations::follow(it, node, Duration::zero(), deadline);
+  if (followed) return;
+  const auto instead = it.host.start_rejoin(node, followed.error(), deadline);
+  if (instead) return log.notice("{}", *instead);
+  log.error("cannot follow the new primary {}: {}", node, instead.error().what);
+}
+
+/// The new primary needs no replica at first. The cluster starts the clients' address only after this notification, so
+/// a process of its own does the work.
+void follow_beside(Call& call, const Settings& settings, const std::string& node) {
+  const auto child = agents::launch_resident(call, "follow", follow_pid_file(call), [&](Call& own) {
+    LocalInstance here(own, settings);
+    follow_promoted(here, node);
+    return 0;
+  });
+  if (!child) call.log().warning("{}; the monitor makes this server a replica", child.error().what);
+}
+
+}  // namespace
+
+OcfCode MysqlAgent::start(Call& call) {
+  const Settings settings = settings_of(call);
+  if (settings.binary_was_wrapper)
+    call.log().warning(
+        "the parameter binary names mysqld_safe, which would restart a failed server without the cluster: starting {} "
+        "instead",
+        settings.binary);
+  LocalInstance here(call, settings, program_);
+  if (!settings.promotable) return answer(call, start_single(here));
+  for (const std::string& overruled : overruled_options(program_.options)) call.log().warning("{}", overruled);
+  const Reply reply = operations::start(here.ports(), here.request());
+  if (reply.is_ok()) after_start(here);
+  return answer(call, reply);
+}
+
+OcfCode MysqlAgent::stop(Call& call) {
+  const Settings settings = settings_of(call);
+  LocalInstance here(call, settings, program_);
+  // When a deleted resource is stopped, the manager may not say that it was promotable.
+  if (const auto own = here.cluster.own_copy(); !settings.promotable && own && !own->exists()) {
+    const auto ended = here.server.shut_down(false, call.deadline());
+    return ended ? OcfCode::ok : call.explain(OcfCode::error, ended.error().what);
+  }
+  const Reply reply = operations::stop(here.ports(), here.request());
+  if (reply.is_ok()) flush_unrecovered_tables(call, settings);
+  return answer(call, reply);
+}
+
+OcfCode MysqlAgent::promote(Call& call) {
+  const Settings settings = settings_of(call);
+  if (const auto process = find_server(settings, program_); !process) return without_server(call, process);
+  LocalInstance here(call, settings, program_);
+  const Time soon = here.ports().within(settings.sql_timeout, call.deadline());
+  if (const auto taken = here.server.take_precedence("the promotion", promotion_grace, soon); !taken)
+    return call.explain(OcfCode::error, taken.error().what);
+  return answer(call, operations::promote(here.ports(), here.request()));
+}
+
+OcfCode MysqlAgent::demote(Call& call) {
+  const Settings settings = settings_of(call);
+  LocalInstance here(call, settings, program_);
+  if (const auto process = find_server(settings, program_); !process) {
+    if (is_absent(process)) {
+      operations::withdraw_score(here.ports(), call.deadline());
+      here.cluster.withdraw();
+    }
+    return without_server(call, process);
+  }
+  // Do not wait long for a server that hangs: the following stop ends it, and meanwhile the clients wait.
+  if (const auto server = here.server.connection(here.ports().within(settings.ack_timeout, call.deadline())); !server)
+    return call.explain(OcfCode::error, server.error().what);
+  return answer(call, operations::demote(here.ports(), here.request()));
+}
+
+/// The cluster ignores a failure of this action, so it is logged, and the monitor does the same work later.
+OcfCode MysqlAgent::notify(Call& call) {
+  const Settings settings = settings_of(call);
+  if (call.meta().notify_operation() != "promote" || is_absent(find_server(settings, program_))) return OcfCode::ok;
+  LocalInstance here(call, settings, program_);
+  if (call.meta().notify_type() == "pre") {
+    Request request = here.request();
+    request.deadline = here.ports().within(2 * settings.sql_timeout, request.deadline);
+    operations::announce_history(here.ports(), request);
+  } else if (const auto promoted = call.meta().notify_nodes("promote");
+             !promoted.empty() && !has(promoted, here.cluster.self())) {
+    follow_beside(call, settings, promoted.front());
+  }
+  return OcfCode::ok;
+}
+
+}  // namespace systole::mysql

@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "agents/ocf/mysql/instance.hpp"
+
+#include "agents/kit/manager.hpp"
+#include "agents/mysql/replication/lost_tables.hpp"
+#include "agents/mysql/server/datadir_mark.hpp"
+#include "agents/ocf/mysql/helper.hpp"
+#include "agents/ocf/mysql/rejoin_process.hpp"
+#include "common/base/text.hpp"
+#include "common/os/child.hpp"
+#include "common/os/clock.hpp"
+#include "common/os/files.hpp"
+
+namespace systole::mysql {
+
+std::string DatadirManifest::identity() const {
+  return database_identity(settings_);
+}
+
+Result<std::string> DatadirManifest::give_identity() const {
+  return mysql::give_identity(settings_);
+}
+
+bool DatadirManifest::has_been_used() const {
+  const auto copied = copied_at(settings_);
+  return is_folder(settings_.datadir + "/mysql") && (!copied || !*copied);
+}
+
+Result<std::string> DatadirManifest::why_incomplete() const {
+  auto why = IncompleteMark(settings_).text();
+  return !why && why.error().code == Errc::not_found ? Result<std::string>(std::string{}) : why;
+}
+
+Result<void> DatadirManifest::mark_incomplete(const std::string& why) const {
+  return IncompleteMark(settings_).set_once(why);
+}
+
+Result<void> DatadirManifest::mark_complete() const {
+  return IncompleteMark(settings_).remove();
+}
+
+std::string DatadirManifest::why_copy_is_needed() const {
+  return why_a_copy_is_needed(settings_);
+}
+
+bool DatadirManifest::is_rejoining() const {
+  return RejoinMark(settings_).may_be_set();
+}
+
+bool DatadirManifest::must_follow() const {
+  return MustFollow(settings_).may_be_set();
+}
+
+Result<void> DatadirManifest::require_following() const {
+  return MustFollow(settings_).set();
+}
+
+void DatadirManifest::note_target(const GtidList& position, bool reached) const {
+  const MustFollow mark(settings_);
+  reached ? mark.clear_when_reached(position) : mark.set_target(position);
+}
+
+LocalInstance::LocalInstance(agents::Call& own_call, const Settings& own_settings, Program program)
+    : call(own_call),
+      settings(own_settings),
+      cluster(call, settings),
+      manager(call.environment(), call.log(), call.meta().resource()),
+      server(call, settings, cluster, std::move(program)),
+      state_(call.paths(), call.meta().resource()),
+      manifest_(settings) {}
+
+const Instance& LocalInstance::ports() {
+  if (ports_) return *ports_;
+  const SyncRules rules{.self = cluster.self(),
+                        .durability = settings.durability,
+                        .ack_timeout = settings.ack_timeout,
+                        .apply_lag_max = settings.apply_lag_max,
+                        .instances = static_cast<unsigned>(call.meta().clone_max()),
+                        .flushes = settings.sync_relay_log};
+  return ports_.emplace(Instance{server, manager, state_, manifest_, *this, rules, settings.sql_timeout});
+}
+
+Request LocalInstance::request() {
+  const agents::Meta& meta = call.meta();
+  Request request{.deadline = call.deadline(), .is_notified = meta.has_notify(), .live = cluster.live_others()};
+  for (const std::string& node : meta.notify_nodes("promoted")) {
+    if (node == cluster.self() || has(meta.notify_nodes("demote"), node)) continue;
+    if (request.primary.empty()) request.primary = node;
+    if (!has(meta.notify_nodes("stop"), node)) request.promoted.push_back(node);
+  }
+  for (const std::string& node : meta.notify_nodes("promote"))
+    if (request.primary.empty() && node != cluster.self()) request.primary = node;
+  return request;
+}
+
+PrimaryAddress LocalInstance::address_of(const std::string& node) {
+  return {.host = cluster.address_of(node), .port = settings.peer_port()};
+}
+
+Time LocalInstance::time() const {
+  return boot_time();
+}
+
+bool LocalInstance::pause(Duration span, Time deadline) {
+  return pause_for(span, deadline);
+}
+
+void LocalInstance::say(Say::Level level, const std::string& text) {
+  using enum Say::Level;
+  call.log().line(level == error     ? Level::error
+                  : level == warning ? Level::warning
+                  : level == notice  ? Level::notice
+                                     : Level::info,
+                  text);
+}
+
+void LocalInstance::report_loss(const std::string& text) {
+  call.log().error("{}", text);
+  agents::report_event(call, text, true);
+}
+
+void LocalInstance::start_helper() {
+  bring_helper_back(call, settings);
+}
+
+Result<void> LocalInstance::end_helper() {
+  return mysql::end_helper(call);
+}
+
+Result<void> LocalInstance::end_following() {
+  return end_background(follow_pid_file(call));
+}
+
+Result<std::string> LocalInstance::start_rejoin(const std::string& node, const Error& cause, Time deadline) {
+  const auto connection = server.connection(deadline);
+  if (!connection) return connection.error();
+  return rejoin_instead(*this, **connection, address_of(node), cause, Deadline(deadline));
+}
+
+Result<void> LocalInstance::end_rejoin() {
+  return mysql::end_rejoin(call);
+}
+
+}  // namespace systole::mysql

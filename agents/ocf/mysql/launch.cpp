@@ -1,0 +1,267 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The part of Mariadb that starts and ends the server's process. It never sends a signal to an unrelated process.
+#include <fmt/format.h>
+#include <signal.h>
+
+#include <filesystem>
+
+#include "agents/mysql/binlog/relay_log.hpp"
+#include "agents/mysql/copy/copy_places.hpp"
+#include "agents/mysql/record/cluster_manager.hpp"
+#include "agents/mysql/replication/lost_tables.hpp"
+#include "agents/mysql/server/datadir_mark.hpp"
+#include "agents/mysql/server/options.hpp"
+#include "agents/mysql/server/private_server.hpp"
+#include "agents/ocf/mysql/disk_check.hpp"
+#include "agents/ocf/mysql/mariadb.hpp"
+#include "agents/ocf/mysql/mysql_agent.hpp"
+#include "agents/ocf/mysql/server_tls.hpp"
+#include "agents/ocf/mysql/upgrade.hpp"
+#include "common/os/clock.hpp"
+
+namespace systole::mysql {
+
+using agents::Call;
+
+namespace {
+
+std::string relay_log_of(const Settings& settings) {
+  const auto info = Owner(settings).read_file(settings.datadir + "/relay-log.info");
+  return relay_log_name(info ? *info : std::string{});
+}
+
+StartFailure why_it_ended(const Settings& settings, std::uintmax_t from) {
+  const auto text = Owner(settings).read_file(settings.log, 64 << 20);
+  if (!text || text->size() <= from) return classify_start_failure("its log is empty");
+  StartFailure failure = classify_start_failure(reason_in_log(std::string_view(*text).substr(from)));
+  failure.exit_reason += fmt::format(" (log: {})", settings.log);
+  return failure;
+}
+
+constexpr int starts_max = 3;
+
+/// Starts the server and waits until it answers. If it is killed, for example by the kernel when memory is short, it is
+/// started again, because a failed start would keep the node from serving for a while. If it cannot read its
+/// certificate, for example because of SELinux, it is started without it: MariaDB would not start at all. Errors: io:
+/// it ended by itself; timeout: it runs, but does not answer.
+Result<void> run_server(const Settings& settings, ServerOptions& options, Call& call, Deadline deadline) {
+  std::error_code none;
+  const std::uintmax_t log_before =
+      std::filesystem::exists(settings.log, none) ? std::filesystem::file_size(settings.log, none) : 0;
+  const auto log = open_error_log(settings);
+  if (!log) return log.error();
+  const auto user = Owner(settings).user();
+  if (!user) return user.error();
+  auto process = ServerProcess::spawn(command_line(options), *log, *user);
+  if (!process) return process.error();
+  for (int starts = 1;;) {
+    auto server = LocalServer::connect(settings, deadline.within(2s));
+    if (server) return {};
+    if (server.error().code == Errc::permission) return server.error();  // it is up, and waiting does not help
+    const bool ended = process->ended_by(deadline.within(10ms));
+    if (ended && process->was_killed() && ++starts <= starts_max) {
+      process = ServerProcess::spawn(command_line(options), *log, *user);
+      if (!process) return process.error();
+      continue;
+    }
+    if (ended) {
+      const StartFailure failure = why_it_ended(settings, log_before);
+      if (!failure.concerns_tls || options.certificate.empty()) return Error{Errc::io, failure.exit_reason};
+      call.log().warning("{}; starting it without its certificate", failure.exit_reason);
+      options.certificate.clear();
+      return run_server(settings, options, call, deadline);
+    }
+    if (deadline.over())
+      return Error{Errc::timeout, fmt::format("the server did not answer in time: {}", server.error().what)};
+  }
+}
+
+/// Returns "" if there is no certificate. The server runs all the same, and others can follow it if the account does
+/// not require TLS.
+std::string certificate_for(Call& call, const Settings& settings, const std::vector<std::string>& configured,
+                            Cluster& cluster) {
+  const auto file = provide_certificate(settings, configured, cluster);
+  if (file) return *file;
+  call.log().warning("cannot create a certificate for the server: {}", file.error().what);
+  return {};
+}
+
+std::optional<bool> instrumented_by(const std::vector<std::string>& configured) {
+  if (is_switched_on(configured, "performance-schema")) return true;
+  return is_switched_off(configured, "performance-schema") ? std::optional(false) : std::nullopt;
+}
+
+/// Sets the positions of a database that was copied from another node to where the copy was made. Can be repeated.
+Result<void> adopt_copy(LocalServer& server, const Settings& settings, Deadline deadline, Log& log) {
+  const auto state = copied_at(settings);
+  if (!state) return state.error();
+  if (!*state) return {};
+  SessionGuard guard(settings, log, "the start of the copy");
+  const Precedence precedence(server, settings, guard, rejoin_grace);
+  for (const std::string& statement :
+       {std::string("RESET MASTER"), "SET GLOBAL gtid_slave_pos=" + server.quoted(to_string(position_of(**state))),
+        "SET GLOBAL gtid_binlog_state=" + server.quoted(to_string(**state))})
+    if (auto done = server.run(statement, deadline); !done) return done;
+  return forget_copied(settings);
+}
+
+/// Returns the filter of the binary log, if any: the server may have been started by hand, with unchecked options.
+std::string log_filter(LocalServer& server, Deadline deadline) {
+  const auto status = server.ask("SHOW MASTER STATUS", deadline);
+  if (!status || status->rows.empty()) return {};
+  for (const auto& [column, option] :
+       {std::pair{"Binlog_Do_DB", "binlog-do-db"}, std::pair{"Binlog_Ignore_DB", "binlog-ignore-db"}})
+    if (const std::string value = status->text(0, column); !value.empty()) return fmt::format("{}={}", option, value);
+  return {};
+}
+
+/// Waits for a clean end. While the disk is full, the server waits for room, and it looks for that only once a minute.
+/// So the wait ends as soon as there is room: a server that is killed then recovers at its next start. Publishes the
+/// cause, because the helper, which would do that, has ended.
+bool ends_by_itself(Call& call, const Settings& settings, const ServerProcess& process, Deadline deadline) {
+  bool was_full = false;
+  while (!process.ended_by(deadline.within(1s))) {
+    const bool full = is_full(settings.datadir);
+    if (deadline.over() || (was_full && !full)) return false;
+    if (full && !was_full && settings.promotable) {
+      const Fault fault{.kind = Fault::Kind::disk, .text = settings.datadir + ": No space left on device"};
+      const ClusterManager shared(call.environment(), call.log(), call.meta().resource());
+      if (const auto reported = shared.publish(fault, deadline.within(1s).at()); !reported)
+        call.log().info("{}", reported.error().what);
+    }
+    was_full = full;
+  }
+  return true;
+}
+
+/// Leaves the server three quarters of the time for a clean end, and then kills it. Its death may use a part of the
+/// reserve: a server that can be killed must not make the stop fail.
+Result<void> end_process(Call& call, const Settings& settings, const ServerProcess& process, int first,
+                         Deadline deadline) {
+  if (const auto asked = process.signal(first); !asked) return asked.error();
+  [[maybe_unused]] const auto woken = process.signal(SIGCONT);  // a process stopped by SIGSTOP cannot react
+  if (ends_by_itself(call, settings, process, deadline.within(deadline.left() * 3 / 4))) return {};
+  call.log().warning("the server, pid {}, did not exit when asked: killed it", process.pid());
+  if (const auto killed = process.signal(SIGKILL); !killed) return killed.error();
+  if (process.ended_by(Deadline(deadline.at() + call.reserve() / 2))) return {};
+  return Error{Errc::timeout,
+               "the server did not exit even after SIGKILL, because it hangs in the kernel: check its disk"};
+}
+
+}  // namespace
+
+Result<bool> Mariadb::is_running() {
+  const auto found = find_server(settings_, program_);
+  if (found || is_absent(found)) return found.has_value();
+  return found.error();
+}
+
+Reply Mariadb::prepare(const Record& record, Time deadline) {
+  const auto adopted = CopyPlaces(settings_).adopt();
+  if (!adopted) return failure(adopted.error().what);
+  if (*adopted)
+    call_.log().notice(
+        "the copy replaces the database, which is kept beside it as .systole-old until the copy follows the primary");
+  if (Reply prepared = prepare_machine(settings_, call_, cluster_, record, Deadline(deadline)); !prepared.is_ok())
+    return prepared;
+  if (settings_.promotable) {
+    const auto outdated = outdated_system_tables(settings_, call_.log(), Deadline(deadline).within(5s));
+    if (!outdated) return {.code = OcfCode::not_installed, .reason = outdated.error().what};
+    old_tables_ = *outdated;
+  }
+  // Keep what the stop after a failed start must withdraw.
+  cluster_.remember([&](Memo& memo) {
+    memo = {.readable = memo.readable,
+            .copies = *adopted ? after_copy(memo.copies, boot_seconds(), record.epoch) : memo.copies};
+  });
+  return {};
+}
+
+Result<std::string> Mariadb::check_last_exit() {
+  return mark_unrecovered_tables(settings_);
+}
+
+Result<void> Mariadb::launch(const Launch& launch, Time deadline) {
+  const std::vector<std::string>& configured = program_.options;
+  ServerOptions options{
+      .binary = settings_.binary,
+      .config = settings_.config,
+      .datadir = settings_.datadir,
+      .user = settings_.user,
+      .log = settings_.log,
+      .pid = settings_.pid,
+      .socket = settings_.socket,
+      .additional = settings_.additional,
+      .hidden_folders = CopyPlaces(settings_).hidden_folders(),
+      .role = launch.cuts_tail ? Role::replica : Role::primary,
+      .log_bin_configured = !settings_.promotable || sets_option(configured, "log-bin"),
+      .replicates = settings_.promotable,
+      .relay_log = sets_option(configured, "relay-log") ? std::string{} : relay_log_of(settings_),
+      .acknowledges = launch.acknowledges,
+      .extra_port = settings_.extra_port,
+      .extra_connections_configured = sets_option(configured, "extra-max-connections"),
+      .instrumented = instrumented_by(configured),
+      .sync_relay_log = launch.flushes,
+      .is_mysql = program_.is_mysql,
+      .certificate = settings_.promotable ? certificate_for(call_, settings_, configured, cluster_) : std::string{}};
+  if (const auto removed = remove_empty_settings(settings_); !removed) return removed;
+  return run_server(settings_, options, call_, Deadline(deadline));
+}
+
+Result<void> Mariadb::check_recovery(bool is_replica, Time deadline) {
+  return with_connection(deadline, [&](LocalServer& server, Deadline end) {
+    return mysql::check_recovery(server, settings_, is_replica, end);
+  });
+}
+
+Reply Mariadb::make_ready(Time until) {
+  const Deadline deadline(until);
+  if (old_tables_) upgrade_system_tables(call_, settings_, *old_tables_, deadline.within(deadline.left() / 2));
+  const auto connected = connection(until);
+  if (!connected) return failure(connected.error().what);
+  LocalServer& server = **connected;
+  const auto variables = server.variables(deadline);
+  if (!variables) return failure(variables.error().what);
+  if (!variables->log_bin)
+    return {OcfCode::bad_arguments, "the server writes no binary log: remove skip-log-bin from its configuration"};
+  if (const std::string filter = log_filter(server, deadline.within(2s)); !filter.empty())
+    return {OcfCode::bad_arguments,
+            fmt::format("the server's binary log is filtered ({}), so replicas would lack writes: remove the option "
+                        "and restart the server",
+                        filter)};
+  if (!variables->read_only)  // it was not started by this agent
+    if (const auto closed = server.make_read_only(settings_, deadline, Duration::zero()); !closed)
+      return failure("the server is running, but cannot be made read-only: " + closed.error().what);
+  if (const auto adopted = adopt_copy(server, settings_, deadline, call_.log()); !adopted)
+    return failure(adopted.error().what);
+  if (const auto id = server.take_fresh_server_id(deadline); !id) return failure(id.error().what);
+  if (const auto reported = announce_tls(settings_, server, cluster_, deadline); !reported)
+    call_.log().warning("the other nodes do not know this server's certificate: {}", reported.error().what);
+  return {};
+}
+
+Result<void> Mariadb::shut_down(bool kills, Time deadline) {
+  sampler_.disconnect();
+  // There can be more than one only if a second server was started by hand.
+  for (auto process = find_server(settings_, program_); !is_absent(process);
+       process = find_server(settings_, program_)) {
+    if (!process) return process.error();
+    if (const auto ended = end_process(call_, settings_, *process, kills ? SIGKILL : SIGTERM, Deadline(deadline));
+        !ended)
+      return ended;
+    call_.log().info("the server, pid {}, has exited", process->pid());
+  }
+  // The server is off, even if the cluster manager does not answer what follows.
+  agents::end_process_after(call_.left() + call_.reserve() * 3 / 4, "", static_cast<int>(OcfCode::ok));
+  for (const std::string& file : {settings_.pid, settings_.socket})
+    if (const auto gone = Owner(settings_).remove_file(file); !gone) call_.log().info("{}", gone.error().what);
+  cluster_.withdraw();
+  return {};
+}
+
+Result<void> Mariadb::kill() {
+  const auto process = find_server(settings_, program_);
+  return process ? process->signal(SIGKILL) : process.error();
+}
+
+}  // namespace systole::mysql

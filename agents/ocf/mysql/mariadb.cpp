@@ -1,0 +1,224 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "agents/ocf/mysql/mariadb.hpp"
+
+#include <fmt/format.h>
+
+#include "agents/mysql/failover/judge.hpp"
+#include "agents/mysql/replication/events.hpp"
+#include "agents/mysql/replication/lost_tables.hpp"
+
+namespace systole::mysql {
+namespace {
+
+constexpr Duration events_timeout = 2s;
+
+Duration time_until(Time deadline) {
+  return Deadline(deadline).left();
+}
+
+}  // namespace
+
+Result<void> Mariadb::take_precedence(std::string work, Duration grace, Time deadline) {
+  const auto server = connection(deadline);
+  if (!server) return server.error();
+  precedence_.reset();
+  precedence_.emplace(**server, settings_, guard_.emplace(settings_, call_.log(), std::move(work)), grace);
+  return {};
+}
+
+Result<ServerStatus> Mariadb::status(Time deadline) {
+  return with_connection(deadline, [](LocalServer& server, Deadline end) -> Result<ServerStatus> {
+    const auto variables = server.variables(end);
+    if (!variables) return variables.error();
+    const auto replication = server.replication(end);
+    if (!replication) return replication.error();
+    if (!*replication) return ServerStatus{.writable = !variables->read_only};
+    return ServerStatus{.writable = !variables->read_only,
+                        .receives = (*replication)->io != IoThread::stopped,
+                        .diverged = says_diverged(**replication),
+                        .gap = (*replication)->gap};
+  });
+}
+
+SeenServer Mariadb::sample(Time deadline) {
+  return sampler_.at(true, time_until(deadline));
+}
+
+Result<GtidList> Mariadb::applied(Time deadline) {
+  return with_connection(deadline, [](LocalServer& server, Deadline end) { return server.applied(end); });
+}
+
+Result<GtidList> Mariadb::history(Time deadline) {
+  return with_connection(deadline,
+                         [&](LocalServer& server, Deadline end) { return history_here(server, settings_, end); });
+}
+
+Result<Record> Mariadb::stored_record(Time deadline) {
+  return with_connection(deadline, [](LocalServer& server, Deadline end) -> Result<Record> {
+    const auto row = server.ask("SELECT record FROM systole.lineage WHERE id = 1", end);
+    if (!row && !row.error().is_missing_table()) return row.error();
+    return !row || row->rows.empty() ? Record{} : parse_record(row->value()).value_or(Record{});
+  });
+}
+
+void Mariadb::locate(const std::vector<std::string>& nodes) {
+  for (const std::string& node : nodes) {
+    const std::string host = cluster_.address_of(node);
+    const auto known = cluster_.learn_tls(host);
+    hosts_.insert_or_assign(node, known ? Result<std::string>(host) : known.error());
+  }
+}
+
+Result<PeerStatus> Mariadb::ask_peer(const std::string& node, Time deadline) {
+  if (!hosts_.contains(node)) locate({node});
+  const Result<std::string>& host = hosts_.at(node);
+  return host ? ask_peer_state(settings_, *host, Deadline(deadline)) : host.error();
+}
+
+Result<GtidList> Mariadb::follow(const std::string& node, bool acknowledges, Time deadline) {
+  const PrimaryAddress primary{.host = cluster_.address_of(node), .port = settings_.peer_port()};
+  if (const auto known = cluster_.learn_tls(primary.host); !known) return known.error();
+  cluster_.note_primary(node, primary.host);
+  return with_connection(deadline, [&](LocalServer& server, Deadline end) {
+    SessionGuard guard(settings_, call_.log(), "the change of the primary");
+    const Precedence precedence(server, settings_, guard, rejoin_grace);
+    return mysql::follow(server, settings_, primary, cluster_.receipts(), acknowledges, end, call_.log());
+  });
+}
+
+bool Mariadb::catch_up(const GtidList& position, Time deadline) {
+  const auto server = connection(deadline);
+  return server && caught_up(**server, position, Deadline(deadline));
+}
+
+Result<GtidList> Mariadb::drain(Time deadline) {
+  return with_connection(deadline, [&](LocalServer& server, Deadline end) {
+    SessionGuard guard(settings_, call_.log(), "the received transactions");
+    std::optional<Precedence> precedence;
+    if (!precedence_) precedence.emplace(server, settings_, guard, rejoin_grace);
+    return program_.drain(server, settings_, end);
+  });
+}
+
+Result<void> Mariadb::acknowledge(bool on, Time deadline) {
+  return sampler_.acknowledge(on, time_until(deadline));
+}
+
+Result<void> Mariadb::revoke_acknowledgement_on_reconnect(Time deadline) {
+  return with_connection(deadline,
+                         [](LocalServer& server, Deadline end) { return server.set_may_acknowledge(false, end); });
+}
+
+Result<void> Mariadb::flush_relay_log(bool on, Time deadline) {
+  return sampler_.run(fmt::format("SET GLOBAL sync_relay_log={}", on ? "1" : "DEFAULT"), time_until(deadline));
+}
+
+Result<void> Mariadb::end_replication(Time deadline) {
+  return with_connection(deadline, [](LocalServer& server, Deadline end) {
+    const auto stopped = server.run(Phrase::stop_both, end);
+    return stopped ? server.run(Phrase::forget_replication, end) : stopped;
+  });
+}
+
+Result<void> Mariadb::renew_server_id(Time deadline) {
+  return with_connection(deadline, [](LocalServer& server, Deadline end) -> Result<void> {
+    if (const auto id = server.take_fresh_server_id(end); !id) return id.error();
+    const auto variables = server.variables(end);
+    if (!variables) return variables.error();
+    // After RESET MASTER on a replica, its next transaction would get the number 1, unless gtid_slave_pos is set.
+    if (contains(variables->binlog_position, variables->replicated)) return {};
+    return server.run("SET GLOBAL gtid_slave_pos=" + server.quoted(to_string(variables->applied())), end);
+  });
+}
+
+Result<void> Mariadb::begin_epoch(const Record& record, Time deadline) {
+  return with_connection(deadline,
+                         [&](LocalServer& server, Deadline end) { return begin_history(server, record, end); });
+}
+
+Result<void> Mariadb::set_semi_sync(bool on, Time deadline) {
+  return with_connection(deadline, [&](LocalServer& server, Deadline end) { return server.set_semi_sync(on, end); });
+}
+
+Result<GtidList> Mariadb::commit_barrier(const Record& record, Time deadline) {
+  return sampler_.commit_barrier(record, barrier_guard_, Deadline(deadline));
+}
+
+Result<void> Mariadb::hold_writes(bool on, Time deadline) {
+  return sampler_.hold_writes(on, time_until(deadline));
+}
+
+Result<void> Mariadb::end_streams(Time deadline) {
+  return sampler_.end_streams(time_until(deadline));
+}
+
+Result<void> Mariadb::repair_history(const RepairHistory& repair, const Record& record, Time deadline) {
+  return sampler_.repair_history(repair, record, time_until(deadline));
+}
+
+Result<void> Mariadb::open(Time deadline) {
+  return with_connection(deadline, [&](LocalServer& server, Deadline end) {
+    if (const auto dropped = drop_lost_tables(server, settings_, end); !dropped) return dropped;
+    SessionGuard guard(settings_, call_.log(), "the promotion");
+    if (const auto cleared = guard.clear_the_way_for_writers(server, end); !cleared)
+      call_.log().warning("locks of clients may keep others from writing: {}", cleared.error().what);
+    const auto opened = server.run(Phrase::set_writable, end);
+    if (opened) note_role(true);
+    return opened;
+  });
+}
+
+Result<void> Mariadb::close(Time deadline) {
+  // Clients whose commits wait are spared to the end, because any answer to them could be wrong.
+  return with_connection(deadline,
+                         [&](LocalServer& server, Deadline end) { return server.make_read_only(settings_, end, 24h); });
+}
+
+Result<bool> Mariadb::close_if_replica(Time deadline) {
+  if (const auto process = find_server(settings_, program_); process && cluster_.was_promoted(*process)) return false;
+  return with_connection(
+      deadline, [&](LocalServer& server, Deadline end) { return close_opened_replica(server, settings_, end); });
+}
+
+void Mariadb::dismiss_clients(bool was_writable, Time deadline) {
+  note_role(false);
+  const auto server = connection(deadline);
+  if (!server) return;
+  const auto soon = [&] { return Deadline(deadline).within(settings_.sql_timeout); };
+  [[maybe_unused]] const auto ended = (*server)->disconnect_clients(soon(), false);
+  if (was_writable) keep_event_states(**server, settings_, soon(), call_.log());
+}
+
+/// Unless the configuration turns the scheduler on, the monitor does so, because asking the cluster takes time.
+void Mariadb::take_over_events(Time deadline) {
+  // The cluster still has the address of another node. The monitor publishes ours.
+  cluster_.remember([](Memo& memo) { memo.primary = memo.primary_host = memo.events = memo.published = ""; });
+  const auto server = connection(deadline);
+  if (!server) return call_.log().warning("scheduled events: {}", server.error().what);
+  keep_event_states(**server, settings_, Deadline(deadline).within(events_timeout), call_.log());
+  if (!program_.wants_events) return;
+  if (const auto wanted = cluster_.kept_events(true); !wanted || !*wanted) return;
+  start_events(**server, Deadline(deadline), call_.log());
+  cluster_.remember([](Memo& memo) { memo.events = "on"; });
+}
+
+/// Turns the scheduler off, and saves a setting by hand that no monitor has seen yet.
+void Mariadb::hand_over_events(Time deadline) {
+  const auto done = with_connection(deadline, [&](LocalServer& server, Deadline end) -> Result<void> {
+    const auto variables = server.variables(end);
+    if (!variables) return variables.error();
+    const bool runs = variables->events;
+    if (cluster_.memo().events == (runs ? "off" : "on"))
+      if (const auto kept = cluster_.keep_events(runs); !kept)
+        call_.log().warning("cannot save whether scheduled events should run: {}", kept.error().what);
+    cluster_.remember([](Memo& memo) { memo.events.clear(); });
+    return runs ? stop_events(server, end) : Result<void>();
+  });
+  if (!done) call_.log().warning("the event scheduler may stay on: {}", done.error().what);
+}
+
+void Mariadb::note_role(bool promoted) {
+  if (const auto process = find_server(settings_, program_)) cluster_.note_role(*process, promoted);
+}
+
+}  // namespace systole::mysql

@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The port Server for MariaDB: its process, and statements over one connection that stays open. launch.cpp has all that
+// concerns the process. A single MySQL server uses that part, too.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "agents/kit/agent.hpp"
+#include "agents/mysql/controller/ports.hpp"
+#include "agents/mysql/replication/replication.hpp"
+#include "agents/mysql/replication/sessions.hpp"
+#include "agents/ocf/mysql/cluster.hpp"
+#include "agents/ocf/mysql/sampler.hpp"
+
+namespace systole::mysql {
+
+/// What an action has found out about the server's program and its configuration.
+struct Program {
+  /// All options for actions that prepare a server; for others perhaps only additional_parameters.
+  std::vector<std::string> options = {};
+  bool wants_events = false;             // the configuration turns the event scheduler on
+  std::string configuration_fault = {};  // why the server cannot read its configuration
+  bool knows_datadir = true;             // from a parameter or from that configuration
+  bool is_mysql = false;
+  /// A test program replaces this by a function that applies nothing, and shows that the loss is detected.
+  decltype(&drain_received) drain = drain_received;
+};
+
+/// Like ServerProcess::find(), but if the datadir is unknown, every server on this machine may be the right one.
+Result<ServerProcess> find_server(const Settings& settings, const Program& program);
+
+class Mariadb : public Server {
+ public:
+  /// The references must outlive this object.
+  Mariadb(agents::Call& call, const Settings& settings, Cluster& cluster, Program program)
+      : call_(call), settings_(settings), cluster_(cluster), program_(std::move(program)) {}
+
+  Sampler& sampler() { return sampler_; }
+  /// Returns the connection, which is opened if necessary.
+  Result<LocalServer*> connection(Time deadline) { return sampler_.connect(Deadline(deadline)); }
+  /// From now on, no session can hold up a statement or the applier for longer than `grace`.
+  Result<void> take_precedence(std::string work, Duration grace, Time deadline);
+
+  Result<bool> is_running() override;
+  Reply prepare(const Record& record, Time deadline) override;
+  Result<std::string> check_last_exit() override;
+  /// Errc::permission: the server runs, but refuses the agent's login.
+  Result<void> launch(const Launch& launch, Time deadline) override;
+  Result<void> check_recovery(bool is_replica, Time deadline) override;
+  Reply make_ready(Time deadline) override;
+  Result<void> shut_down(bool kills, Time deadline) override;
+  Result<void> kill() override;
+
+  Result<ServerStatus> status(Time deadline) override;
+  SeenServer sample(Time deadline) override;
+  Result<GtidList> applied(Time deadline) override;
+  Result<GtidList> history(Time deadline) override;
+  Result<Record> stored_record(Time deadline) override;
+  void locate(const std::vector<std::string>& nodes) override;
+  Result<PeerStatus> ask_peer(const std::string& node, Time deadline) override;
+
+  Result<GtidList> follow(const std::string& node, bool acknowledges, Time deadline) override;
+  bool catch_up(const GtidList& position, Time deadline) override;
+  Result<GtidList> drain(Time deadline) override;
+  Result<void> acknowledge(bool on, Time deadline) override;
+  Result<void> revoke_acknowledgement_on_reconnect(Time deadline) override;
+  Result<void> flush_relay_log(bool on, Time deadline) override;
+  Result<void> end_replication(Time deadline) override;
+
+  Result<void> renew_server_id(Time deadline) override;
+  Result<void> begin_epoch(const Record& record, Time deadline) override;
+  Result<void> set_semi_sync(bool on, Time deadline) override;
+  Result<GtidList> commit_barrier(const Record& record, Time deadline) override;
+  Result<void> hold_writes(bool on, Time deadline) override;
+  Result<void> end_streams(Time deadline) override;
+  Result<void> repair_history(const RepairHistory& repair, const Record& record, Time deadline) override;
+
+  Result<void> open(Time deadline) override;
+  Result<void> close(Time deadline) override;
+  Result<bool> close_if_replica(Time deadline) override;
+  void dismiss_clients(bool was_writable, Time deadline) override;
+  void take_over_events(Time deadline) override;
+  void hand_over_events(Time deadline) override;
+
+ private:
+  /// Calls `work` with the connection and the deadline.
+  template <class Work>
+  std::invoke_result_t<Work, LocalServer&, Deadline> with_connection(Time deadline, Work work) {
+    const auto server = connection(deadline);
+    if (!server) return server.error();
+    return work(**server, Deadline(deadline));
+  }
+  void note_role(bool promoted);
+
+  agents::Call& call_;
+  const Settings& settings_;
+  Cluster& cluster_;
+  Program program_;
+  Sampler sampler_{settings_};
+  SessionGuard barrier_guard_{settings_, call_.log(), "the way of a replica into sync"};
+  std::optional<SessionGuard> guard_;
+  std::optional<Precedence> precedence_;
+  std::map<std::string, Result<std::string>> hosts_;  // by node, since locate()
+  std::optional<Version> old_tables_;                 // the system tables that the launched server must upgrade
+};
+
+}  // namespace systole::mysql

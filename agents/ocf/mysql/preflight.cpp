@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The action preflight.
+#include <fmt/format.h>
+
+#include <set>
+
+#include "agents/ocf/mysql/mysql_agent.hpp"
+#include "common/base/text.hpp"
+#include "common/os/clock.hpp"
+
+namespace systole::mysql {
+
+using agents::Call;
+
+namespace {
+
+constexpr int long_transaction_s = 3;
+constexpr Duration apply_timeout = 3s;
+
+/// Returns the addresses of the other live instances as the cluster knows them, or of all connected replicas if the
+/// resource gets no notifications.
+std::set<std::string> find_replicas(LocalServer& server, const Call& call, Cluster& cluster, Deadline deadline) {
+  std::set<std::string> hosts;
+  for (const std::string& node : cluster.live_others()) hosts.insert(cluster.address_of(node));
+  if (!hosts.empty() || call.meta().has_notify()) return hosts;
+  const auto threads =
+      server.ask("SELECT HOST FROM information_schema.PROCESSLIST WHERE COMMAND LIKE 'Binlog Dump%'", deadline);
+  if (!threads) return hosts;
+  for (std::size_t row = 0; row < threads->rows.size(); ++row) {
+    const std::string host = threads->text(row, "HOST");
+    hosts.insert(host.substr(0, host.rfind(':')));
+  }
+  return hosts;
+}
+
+/// Warns of long transactions, because a demotion ends all client connections. Returns "" if there are none.
+std::string long_transactions(LocalServer& server, Deadline deadline) {
+  const auto found =
+      server.ask(fmt::format("SELECT COUNT(*) AS n, MAX(TIMESTAMPDIFF(SECOND, trx_started, NOW())) AS age FROM "
+                             "information_schema.INNODB_TRX WHERE trx_started < NOW() - INTERVAL {} SECOND",
+                             long_transaction_s),
+                 deadline);
+  if (!found) return fmt::format("its transactions cannot be listed: {}", found.error().what);
+  if (found->text(0, "n") == "0") return {};
+  return fmt::format(
+      "a switchover would end long transactions ({} running, the oldest for {} s): wait until they are complete",
+      found->text(0, "n"), found->text(0, "age"));
+}
+
+/// Waits until the replica has applied everything in `committed`. Returns why it has not; "" if it has.
+std::string behind(LocalServer& server, const std::string& host, const Settings& settings, const GtidList& committed,
+                   Deadline deadline) {
+  for (;;) {
+    // The last query gets as much time as the others; otherwise a replica that lags would seem not to answer.
+    const auto peer =
+        ask_peer(settings, {.host = host, .port = settings.peer_port()}, Deadline::in(settings.sql_timeout));
+    if (!peer) return fmt::format("{} does not answer: {}", host, peer.error().what);
+    // Read after the replica's answer, so that this history includes everything that the replica can have.
+    const auto now = server.variables(Deadline::in(settings.sql_timeout));
+    if (!now) return now.error().what;
+    if (const auto errant = diverged(peer->position, now->history()))
+      return fmt::format("{} has {}, which this server never had", host, to_string(*errant));
+    if (contains(peer->position, committed)) return {};
+    if (pause_for(50ms, deadline.at())) continue;
+    return fmt::format(
+        "{} lacks {} of the transactions that were committed here {} ago: wait until it has applied them", host,
+        missing(peer->position, committed), systole::to_text(apply_timeout));
+  }
+}
+
+}  // namespace
+
+/// The preflight action runs on the primary before a planned switchover; `systole mysql switch` calls it. It checks
+/// that the switchover would be short and would not interrupt long transactions. It changes nothing.
+OcfCode MysqlAgent::preflight(Call& call) {
+  const Settings settings = settings_of(call);
+  const Deadline deadline(call.deadline());
+  auto server = LocalServer::connect(settings, deadline.within(settings.sql_timeout));
+  if (!server) return call.explain(OcfCode::error, server.error().what);
+  const auto variables = server->variables(deadline.within(settings.sql_timeout));
+  if (!variables) return call.explain(OcfCode::error, variables.error().what);
+  if (variables->read_only) return call.fail(OcfCode::error, "this server is not the primary");
+  std::vector<std::string> faults;
+  if (std::string found = long_transactions(*server, deadline.within(settings.sql_timeout)); !found.empty())
+    faults.push_back(std::move(found));
+  Cluster cluster(call, settings);
+  const auto hosts = find_replicas(*server, call, cluster, deadline.within(settings.sql_timeout));
+  cluster.learn_missing_tls(hosts);
+  if (hosts.empty()) faults.emplace_back("no replica is connected");
+  const Deadline until = deadline.within(apply_timeout);
+  for (const std::string& host : hosts)
+    if (std::string found = behind(*server, host, settings, variables->applied(), until); !found.empty())
+      faults.push_back(std::move(found));
+  return faults.empty() ? OcfCode::ok : call.explain(OcfCode::error, systole::join(faults, "; "));
+}
+
+}  // namespace systole::mysql

@@ -1,0 +1,167 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// A process of the agent on a simulated node: one action, or the helper. It runs the controller's shipped code, and is
+// all of its ports. A call takes time, in which the world moves on. During the storm, any call may fail, hang until its
+// deadline, or be the last thing that the process does.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "agents/mysql/controller/operations.hpp"
+#include "tests/sim/database/fiber.hpp"
+#include "tests/sim/database/world.hpp"
+
+namespace systole::sim_database {
+
+class Process final : public std::enable_shared_from_this<Process>,
+                      mysql::Server,
+                      mysql::Manager,
+                      mysql::NodeState,
+                      mysql::Manifest,
+                      mysql::Host {
+ public:
+  using GtidList = mysql::GtidList;
+  using Reply = mysql::Reply;
+
+  /// `name` is that of the action, or "helper".
+  Process(World& world, int n, std::string name);
+
+  /// Runs `work` from the next moment on, and then calls `ended`. Until then, all calls are answered at once.
+  void begin(std::function<void()> work, std::function<void()> ended);
+  /// The loop of the resident helper.
+  void supervise();
+  /// A frozen process does not continue after its present call.
+  void set_frozen(bool frozen);
+
+  const std::string& name() const { return name_; }
+  const mysql::Instance& ports() const { return ports_; }
+  bool is_frozen() const { return frozen_; }
+  bool is_in_a_call() const { return in_call_; }
+  /// Whether its statement or its lock keeps clients from beginning further writes.
+  bool blocks_writers() const { return blocks_writers_; }
+
+ private:
+  enum class Port { server, manager, disk, host };
+  /// Returns the error with which the call ends instead of taking effect, if any.
+  std::optional<Error> reach(Port port, std::string_view effect, Time deadline) const;
+  /// Returns the error that hides the result of a call that has taken effect, if any.
+  std::optional<Error> leave(Time deadline) const;
+  template <class Effect>
+  std::invoke_result_t<Effect> call(Port port, std::string_view name, Time deadline, Effect effect) const {
+    if (const auto error = reach(port, name, deadline)) return *error;
+    auto result = effect();
+    if (const auto error = leave(deadline)) return *error;
+    return result;
+  }
+  /// For effects that cannot fail by themselves.
+  Result<void> perform(Port port, std::string_view name, Time deadline, const std::function<void()>& effect) const;
+  /// Fails if the server ends, or if the deadline comes.
+  Result<void> await(const std::function<bool()>& condition, Time deadline) const;
+  void sleep(Duration span) const;
+  void wake();
+  [[noreturn]] void die() const;
+  Node& here() const { return world_.node(n_); }
+  sim_database::Server& database() const { return here().server; }
+  Result<int> connect_to(const std::string& node, Time deadline) const;
+
+  // mysql::Server; server_port.cpp
+  Result<bool> is_running() override;
+  Reply prepare(const Record& record, Time deadline) override;
+  Result<std::string> check_last_exit() override;
+  Result<void> launch(const mysql::Launch& launch, Time deadline) override;
+  Result<void> check_recovery(bool is_replica, Time deadline) override;
+  Reply make_ready(Time deadline) override;
+  Result<void> shut_down(bool kills, Time deadline) override;
+  Result<void> kill() override;
+  Result<mysql::ServerStatus> status(Time deadline) override;
+  mysql::SeenServer sample(Time deadline) override;
+  Result<GtidList> applied(Time deadline) override;
+  Result<GtidList> history(Time deadline) override;
+  Result<Record> stored_record(Time deadline) override;
+  void locate(const std::vector<std::string>&) override {}
+  Result<mysql::PeerStatus> ask_peer(const std::string& node, Time deadline) override;
+  Result<GtidList> follow(const std::string& node, bool acknowledges, Time deadline) override;
+  bool catch_up(const GtidList& position, Time deadline) override;
+  Result<GtidList> drain(Time deadline) override;
+  Result<void> acknowledge(bool on, Time deadline) override;
+  Result<void> revoke_acknowledgement_on_reconnect(Time deadline) override;
+  Result<void> flush_relay_log(bool, Time) override { return {}; }  // received transactions survive a power failure
+  Result<void> end_replication(Time deadline) override;
+  Result<void> renew_server_id(Time deadline) override;
+  Result<void> begin_epoch(const Record& record, Time deadline) override;
+  Result<void> set_semi_sync(bool on, Time deadline) override;
+  Result<GtidList> commit_barrier(const Record& record, Time deadline) override;
+  Result<void> hold_writes(bool on, Time deadline) override;
+  Result<void> end_streams(Time deadline) override;
+  Result<void> repair_history(const mysql::RepairHistory&, const Record&, Time) override { return {}; }  // no rewinds
+  Result<void> open(Time deadline) override;
+  Result<void> close(Time deadline) override;
+  Result<bool> close_if_replica(Time) override { return false; }  // no administrator opens a replica
+  void dismiss_clients(bool, Time) override {}
+  void take_over_events(Time) override {}
+  void hand_over_events(Time) override {}
+
+  // mysql::Manager; node_ports.cpp, as are the others
+  Result<Record> record(Time deadline) const override;
+  Outcome replace_record(const Record& from, const Record& wanted, Time deadline) const override;
+  Result<std::vector<std::string>> members(Time deadline) const override;
+  Result<mysql::Safeguards> safeguards(Time deadline) const override;
+  std::int64_t wall_seconds() const override { return to_ms(time().time_since_epoch()) / 1000; }
+  Result<bool> fenced(const std::string& node, std::int64_t last_seen_s, Time deadline) const override;
+  Result<std::map<std::string, Notice>> notices(Time deadline) const override;
+  Result<std::map<std::string, mysql::Fault>> faults(Time deadline) const override;
+  Result<std::map<std::string, std::string>> histories(Time deadline) const override;
+  Result<void> publish(const Notice& notice, Time deadline) const override;
+  Result<void> withdraw_notice(Time deadline) const override;
+  Result<void> publish_history(const GtidList& history, Time deadline) const override;
+  Result<void> set_score(std::optional<int> score, Time deadline) const override;
+  Result<void> set_score_of(const std::string& node, int score, Time deadline) const override;
+  Result<void> set_banned(const std::string& node, bool banned, Time deadline) const override;
+  Result<void> have_probed(const std::string& node, Time deadline) const override;
+
+  // mysql::NodeState
+  Result<Record> read() const override;
+  Result<void> keep(const Record& record) const override;
+  std::optional<Record> operator_confirmed(const std::string&) const override { return here().operator_confirmed; }
+  void clear_override() const override { here().operator_confirmed.reset(); }
+  Result<Sightings> seen_members() const override;
+  void keep_members(const Sightings& all) const override;
+
+  // mysql::Manifest
+  std::string identity() const override { return database().identity; }
+  Result<std::string> give_identity() const override;
+  bool has_been_used() const override { return true; }
+  Result<std::string> why_incomplete() const override;
+  Result<void> mark_incomplete(const std::string& why) const override;
+  Result<void> mark_complete() const override;
+  std::string why_copy_is_needed() const override { return {}; }
+  bool is_rejoining() const override { return false; }
+  bool must_follow() const override { return database().must_follow; }
+  Result<void> require_following() const override;
+  void note_target(const GtidList& position, bool reached) const override;
+
+  // mysql::Host
+  Time time() const override { return world_.now_; }
+  bool pause(Duration span, Time deadline) override;
+  void say(mysql::Say::Level level, const std::string& text) override;
+  void report_loss(const std::string& text) override { say(mysql::Say::Level::error, text); }
+  void start_helper() override;
+  Result<void> end_helper() override;
+  Result<void> end_following() override { return {}; }  // here it is an action, which the manager waits for
+  Result<std::string> start_rejoin(const std::string& node, const Error& cause, Time deadline) override;
+  Result<void> end_rejoin() override { return {}; }
+
+  enum class Fate { none, fails, hangs, cut_off };
+  World& world_;
+  int n_;
+  std::string name_;
+  mysql::Instance ports_;
+  std::function<void()> ended_;
+  bool frozen_ = false, due_ = false, blocks_writers_ = false;
+  mutable bool in_call_ = false;
+  mutable Fate fate_after_ = Fate::none;  // of the present call, once it has taken effect
+  std::unique_ptr<Fiber> fiber_;          // last, because its stack refers to the others
+};
+
+}  // namespace systole::sim_database

@@ -1,0 +1,269 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The port Server of a simulated process. mariadb.cpp has what the server does by itself.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <ranges>
+
+#include "tests/sim/database/process.hpp"
+
+namespace systole::sim_database {
+
+using mysql::GtidList;
+
+namespace {
+
+mysql::Gtid gtid_of(const Trx& trx) {
+  return {.domain = 0, .server = trx.server, .sequence = trx.seq};
+}
+
+/// Returns the last transaction of each server, the newest one last.
+GtidList state_of(const std::vector<Trx>& log) {
+  GtidList state;
+  for (const Trx& trx : log) {
+    if (state.empty() || state.back().server != trx.server) state.emplace_back();
+    state.back() = gtid_of(trx);
+  }
+  return state;
+}
+
+}  // namespace
+
+GtidList position_of(const Server& server) {
+  return server.log.empty() ? GtidList{} : GtidList{gtid_of(server.log.back())};
+}
+
+Result<bool> Process::is_running() {
+  return call(Port::host, "is_running", never, [&] { return Result<bool>(database().alive); });
+}
+
+mysql::Reply Process::prepare(const Record&, Time deadline) {
+  const auto done = perform(Port::host, "prepare", deadline, [] {});
+  return done ? Reply{} : mysql::failure(done.error().what);
+}
+
+Result<std::string> Process::check_last_exit() {
+  return call(Port::host, "check_last_exit", never, [] { return Result<std::string>(std::string{}); });
+}
+
+Result<void> Process::launch(const mysql::Launch& launch, Time deadline) {
+  return call(Port::host, "launch", deadline, [&]() -> Result<void> {
+    if (!world_.launch(n_, launch.cuts_tail)) return Error{Errc::io, "the server refuses to cut its tail"};
+    database().slave_enabled = launch.acknowledges;
+    return {};
+  });
+}
+
+Result<void> Process::check_recovery(bool, Time deadline) {
+  return perform(Port::server, "check_recovery", deadline, [] {});
+}
+
+mysql::Reply Process::make_ready(Time deadline) {
+  const auto closed = database().read_only ? Result<void>() : close(deadline);
+  const auto done = closed ? renew_server_id(deadline) : closed;
+  return done ? Reply{} : mysql::failure(done.error().what);
+}
+
+Result<void> Process::shut_down(bool kills, Time deadline) {
+  return perform(Port::host, "shut_down", deadline, [&] {
+    if (kills || database().frozen) world_.kill_server(n_);
+    world_.end_server(n_);
+  });
+}
+
+Result<void> Process::kill() {
+  return perform(Port::host, "kill", never, [&] {
+    if (name_ == "helper" && database().alive) world_.count("outdated primary killed");
+    world_.kill_server(n_);
+  });
+}
+
+Result<mysql::ServerStatus> Process::status(Time deadline) {
+  return call(Port::server, "status", deadline, [&]() -> Result<mysql::ServerStatus> {
+    const Receiver& receiver = database().receiver;
+    return mysql::ServerStatus{
+        .writable = !database().read_only, .receives = receiver.running, .diverged = receiver.diverged};
+  });
+}
+
+mysql::SeenServer Process::sample(Time deadline) {
+  if (!await([] { return true; }, deadline)) return {};
+  const sim_database::Server& server = database();
+  std::vector<mysql::Reader> readers;
+  for (const auto& [id, conn] : world_.conns_)
+    if (conn.source == n_ && conn.source_open && conn.source_life == server.life)
+      readers.push_back({.id = id, .host = world_.node(conn.replica).name, .from_node = true});
+  if (world_.has_outsider(n_)) readers.push_back({.id = world_.outsider_.conn, .host = "outside"});
+  return {.answers = true,
+          .writable = !server.read_only,
+          .source_on = server.source_on,
+          .clients = world_.clients_of(n_),
+          .longest_wait = server.waiters.empty() ? Duration{} : time() - server.waiters.front().since,
+          .alone = server.alone,
+          .streams = world_.streams(n_) && server.applier,
+          .applier_failed = server.applier_failed,
+          .behind = server.apply_time * server.relay.size(),
+          .acknowledges = server.receiver.acks,
+          .will_acknowledge = server.slave_enabled,
+          .readers = std::move(readers),
+          .holds_writes = blocks_writers_};
+}
+
+Result<GtidList> Process::applied(Time deadline) {
+  return call(Port::server, "applied", deadline, [&] { return Result<GtidList>(position_of(database())); });
+}
+
+Result<GtidList> Process::history(Time deadline) {
+  return call(Port::server, "history", deadline, [&] {
+    GtidList all = state_of(database().log);
+    if (!database().relay.empty()) all.push_back(gtid_of(database().relay.back()));
+    return Result<GtidList>(all);
+  });
+}
+
+Result<Record> Process::stored_record(Time deadline) {
+  return call(Port::server, "stored_record", deadline, [&]() -> Result<Record> {
+    for (const Trx& trx : database().log | std::views::take(database().committed) | std::views::reverse)
+      if (const auto row = world_.rows_.find(trx.id); row != world_.rows_.end()) return row->second;
+    return Record{};
+  });
+}
+
+Result<int> Process::connect_to(const std::string& node, Time deadline) const {
+  const int other = world_.index_of(node);
+  for (;; sleep(50ms)) {
+    const sim_database::Server& peer = world_.node(other).server;
+    const bool linked = world_.replicates(n_, other) && world_.replicates(other, n_);
+    if (linked && !peer.alive) return Error{Errc::not_connected, node + " refuses the connection"};
+    if (linked && !peer.frozen) return other;
+    if (time() >= deadline) return Error{Errc::timeout, node + " does not answer"};
+  }
+}
+
+Result<mysql::PeerStatus> Process::ask_peer(const std::string& node, Time deadline) {
+  return call(Port::host, "ask_peer", deadline, [&]() -> Result<mysql::PeerStatus> {
+    const auto other = connect_to(node, deadline);
+    if (!other) return other.error();
+    const sim_database::Server& peer = world_.node(*other).server;
+    return mysql::PeerStatus{
+        .applied = position_of(peer), .acknowledges = peer.receiver.acks, .logged = state_of(peer.log)};
+  });
+}
+
+Result<GtidList> Process::follow(const std::string& node, bool acknowledges, Time deadline) {
+  return call(Port::server, "follow", deadline, [&]() -> Result<GtidList> {
+    const auto primary = connect_to(node, ports_.within(3s, deadline));
+    if (!primary) return primary.error();
+    sim_database::Server& server = database();
+    if (!server.alive || server.frozen) return Error{Errc::not_connected, "the server does not answer"};
+    if (world_.node(*primary).server.read_only) return Error{Errc::not_connected, node + " is read-only"};
+    if (!server.log.empty() && !world_.has_trx(*primary, server.log.back().id, false))
+      return Error{Errc::refused, "this database has a transaction that the primary never had"};
+    world_.stop_receiver(n_);
+    if (!server.relay.empty() && world_.has_trx(*primary, server.relay.back().id, false)) {
+      world_.count(server.relay_damaged || server.applier_failed ? "relay log wiped" : "drain before following");
+      if (!server.relay_damaged && !server.applier_failed) world_.apply_all(n_);
+      if (!server.relay.empty()) server.must_follow = true;
+    }
+    server.relay.clear();
+    server.relay_damaged = server.needs_copy = false;
+    server.slave_enabled = acknowledges;
+    world_.start_replication(n_, *primary);
+    return position_of(world_.node(*primary).server);
+  });
+}
+
+bool Process::catch_up(const GtidList& position, Time deadline) {
+  const auto has_all = [&] { return database().receiver.conn != 0 && contains(position_of(database()), position); };
+  return call(Port::server, "catch_up", deadline, [&] { return await(has_all, deadline); }).has_value();
+}
+
+Result<GtidList> Process::drain(Time deadline) {
+  return call(Port::server, "drain", deadline, [&]() -> Result<GtidList> {
+    sim_database::Server& server = database();
+    world_.stop_receiver(n_);
+    if (server.relay_damaged) {
+      world_.count("drain impossible");
+      return Error{Errc::corrupt, "received transactions are neither applied nor in the relay log"};
+    }
+    if (const auto done = await([&] { return server.relay.empty() || !server.applier; }, deadline); !done)
+      return done.error();
+    if (server.relay.empty()) return position_of(server);
+    if (server.applier_failed) return Error{Errc::refused, "received transactions cannot be applied"};
+    world_.count("drain from files");
+    world_.apply_all(n_);
+    return position_of(server);
+  });
+}
+
+Result<void> Process::acknowledge(bool on, Time deadline) {
+  return perform(Port::server, "acknowledge", deadline, [&] { world_.acknowledge_again(n_, on); });
+}
+
+Result<void> Process::revoke_acknowledgement_on_reconnect(Time deadline) {
+  return perform(Port::server, "revoke_acknowledgement", deadline, [&] { database().slave_enabled = false; });
+}
+
+Result<void> Process::end_replication(Time deadline) {
+  return perform(Port::server, "end_replication", deadline, [&] {
+    world_.stop_receiver(n_);
+    sim_database::Server& server = database();
+    server.receiver = {};
+    server.relay.clear();
+    server.applier = server.applier_failed = server.relay_damaged = false;
+  });
+}
+
+Result<void> Process::renew_server_id(Time deadline) {
+  return perform(Port::server, "renew_server_id", deadline, [&] { database().id = ++world_.last_server_id_; });
+}
+
+Result<void> Process::begin_epoch(const Record& record, Time deadline) {
+  return perform(Port::server, "begin_epoch", deadline, [&] {
+    world_.rows_[world_.append(n_, false)] = record;
+    database().id = ++world_.last_server_id_;
+  });
+}
+
+Result<void> Process::set_semi_sync(bool on, Time deadline) {
+  return perform(Port::server, "set_semi_sync", deadline, [&] { world_.set_source(n_, on); });
+}
+
+/// The session learns that the commit has succeeded, but not whether a replica has acknowledged it.
+Result<GtidList> Process::commit_barrier(const Record& record, Time deadline) {
+  return call(Port::server, "commit_barrier", deadline, [&]() -> Result<GtidList> {
+    world_.rows_[world_.append(n_, false)] = record;
+    const GtidList gtid = position_of(database());
+    const std::size_t count = database().log.size();
+    if (const auto done = await([&] { return database().committed >= count; }, deadline); !done) return done.error();
+    return gtid;
+  });
+}
+
+Result<void> Process::hold_writes(bool on, Time deadline) {
+  return perform(Port::server, "hold_writes", deadline, [&] { blocks_writers_ = on; });
+}
+
+Result<void> Process::end_streams(Time deadline) {
+  return perform(Port::server, "end_streams", deadline, [&] {
+    world_.count("connections of replicas ended");
+    for (auto& [id, conn] : world_.conns_)
+      if (conn.source == n_) conn.source_open = false;
+  });
+}
+
+Result<void> Process::open(Time deadline) {
+  return perform(Port::server, "open", deadline, [&] { world_.become_writable(n_); });
+}
+
+Result<void> Process::close(Time deadline) {
+  return call(Port::server, "close", deadline, [&] {
+    blocks_writers_ = true;
+    auto done = await([&] { return database().waiters.empty(); }, deadline);
+    blocks_writers_ = false;
+    if (done) database().read_only = true;
+    return done;
+  });
+}
+
+}  // namespace systole::sim_database
