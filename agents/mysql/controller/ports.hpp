@@ -67,7 +67,8 @@ class Server {
   virtual Result<void> launch(const Launch& launch, Time deadline) = 0;
   /// Compares the recovered database with its binary log, and marks it if something is missing.
   virtual Result<void> check_recovery(bool is_replica, Time deadline) = 0;
-  /// Makes a running server fit for replication, whoever has started it: read-only, and with an unused server_id.
+  /// Makes a running server fit for replication, also one that another program has started: read-only, and with an
+  /// unused server_id.
   virtual Reply make_ready(Time deadline) = 0;
   /// Ends the server, and kills it if it takes too long. Succeeds if none is running. A clean shutdown would complete
   /// the commits that wait for a replica; `kills` prevents that.

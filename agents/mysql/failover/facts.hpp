@@ -34,8 +34,9 @@ struct Replication {
   GtidSet received_set = {};          // MySQL's Retrieved_Gtid_Set; kept when the server restarts
   // Positions in the primary's log, also when GTIDs are used. An empty file name: nothing yet.
   Coordinates received_to = {}, applied_to = {};
-  std::string gap = {};  // see gap_in()
-  bool delays = false;   // MASTER_DELAY is set
+  std::string gap = {};          // see gap_in()
+  std::uint32_t primary_id = 0;  // the server_id at the last connection; 0: there was none
+  bool delays = false;           // MASTER_DELAY is set
 };
 
 /// The variables that are read with one statement.

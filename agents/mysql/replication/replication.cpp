@@ -269,7 +269,7 @@ Result<PeerHistory> ask_peer(const Settings& settings, const PrimaryAddress& pee
   if (!connection) return connection.error();
   const auto answer = connection->query(
       "SELECT @@global.gtid_binlog_state AS state, @@global.gtid_slave_pos AS slave_pos, @@global.gtid_binlog_pos AS "
-      "pos, @@global.read_only AS read_only, @@global.version AS version",
+      "pos, @@global.read_only AS read_only, @@global.version AS version, @@global.server_id AS id",
       deadline);
   if (!answer) return answer.error();
   const auto lists = gtid_lists_in(*answer, {"state", "slave_pos", "pos"});
@@ -281,7 +281,8 @@ Result<PeerHistory> ask_peer(const Settings& settings, const PrimaryAddress& pee
                       .position = merged(replicated, position),
                       .writable = answer->text(0, "read_only") == "0",
                       .logged = position,
-                      .version = *version};
+                      .version = *version,
+                      .server_id = parse_int<std::uint32_t>(answer->text(0, "id"))};
   for (const Gtid& gtid : replicated) history.state.push_back(gtid);
   return history;
 }
@@ -381,6 +382,10 @@ Result<GtidList> drain_received(LocalServer& server, const Settings& settings, D
   if (!*status) return drain_without_settings(server, settings, deadline);
   if (const auto stopped = server.stop_receiver(deadline); !stopped) return stopped.error();
   if (!(*status)->sql_running) return apply_from_files(server, settings, (*status)->received, deadline);
+  if (!(*status)->by_gtid && (*status)->received_to.file != no_log_file) {  // only its files say what it has received
+    if (const auto stopped = server.run("STOP SLAVE", deadline); !stopped) return stopped.error();
+    return apply_from_files(server, settings, {}, deadline);
+  }
   status = server.replication(deadline);  // includes what arrived while the receiver was stopping
   if (!status) return status.error();
   if (!*status) return server.applied(deadline);
@@ -420,14 +425,6 @@ Result<PeerHistory> ask_primary(const Settings& settings, const PrimaryAddress& 
   return not_a_primary(primary);
 }
 
-/// Each may be a name or an address.
-Result<bool> is_same_machine(const std::string& one, const std::string& other, Deadline deadline) {
-  if (one == other) return true;
-  const auto these = sql::resolve(one, deadline), those = sql::resolve(other, deadline);
-  if (!these || !those) return these ? those.error() : these.error();
-  return std::ranges::find_first_of(*these, *those) != these->end();
-}
-
 Error needs_copy(const Settings& settings, const std::string& why) {
   const auto marked = IncompleteMark(settings).set_once(why);
   return marked ? Error{Errc::refused, why} : marked.error();
@@ -442,9 +439,6 @@ Result<void> convert_position(LocalServer& server, const Settings& settings, con
   if (!status) return status.error();
   if (!*status || (*status)->by_gtid || (*status)->applied_to.file.empty()) return {};
   if ((*status)->received_to.file == no_log_file) return {};  // a drain was interrupted
-  const auto same = is_same_machine((*status)->host, primary.host, deadline.within(3s));
-  if (!same) return same.error();
-  if (!*same) return {};  // the position is one of another log
   const auto own = server.variables(deadline);
   if (!own) return own.error();
   const auto peer = ask_primary(settings, primary, deadline);  // last, because replication is still running
@@ -454,6 +448,9 @@ Result<void> convert_position(LocalServer& server, const Settings& settings, con
       return needs_copy(settings, fmt::format("it replicated by file and position, and its binary log has transaction "
                                               "{}, which the primary never had",
                                               to_string(gtid)));
+  if ((*status)->host != primary.host && (*status)->primary_id != peer->server_id)
+    return needs_copy(
+        settings, fmt::format("it replicated by file and position from {}, which is not the primary", (*status)->host));
   if (const auto gone = server.stop_receiver(deadline); !gone) return gone;
   if (const auto stopped = server.run("STOP SLAVE", deadline); !stopped) return stopped;
   status = server.replication(deadline);

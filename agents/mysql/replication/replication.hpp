@@ -28,6 +28,7 @@ struct PeerHistory {
   bool writable = false;   // it is a primary, and not just a server that answers
   GtidList logged = {};    // gtid_binlog_pos: what it can send to a replica
   Version version = {};
+  std::optional<std::uint32_t> server_id = {};
 };
 
 /// Asks the other server over TCP, as replication_user.

@@ -296,6 +296,7 @@ Result<std::optional<Replication>> replication_in(const sql::Table& answer, cons
       .received_to = *received_to,
       .applied_to = *applied_to,
       .gap = gap_in(text),
+      .primary_id = number(said(Phrase::primary_id)),
       .delays = number(text("SQL_Delay")) > 0,
   });
 }

@@ -7,6 +7,7 @@
 #include "agents/kit/resident.hpp"
 #include "agents/mysql/replication/lost_tables.hpp"
 #include "agents/mysql/server/same_data.hpp"
+#include "agents/ocf/mysql/helper.hpp"
 #include "agents/ocf/mysql/instance.hpp"
 #include "agents/ocf/mysql/mysql_agent.hpp"
 #include "agents/ocf/mysql/rejoin_process.hpp"
@@ -111,6 +112,8 @@ OcfCode MysqlAgent::stop(Call& call) {
   LocalInstance here(call, settings, program_);
   // When a deleted resource is stopped, the manager may not say that it was promotable.
   if (const auto own = here.cluster.own_copy(); !settings.promotable && own && !own->exists()) {
+    for (const auto& helpers : {end_rejoin(call), end_helper(call)})
+      if (!helpers) call.log().warning("{}", helpers.error().what);
     const auto ended = here.server.shut_down(false, call.deadline());
     return ended ? OcfCode::ok : call.explain(OcfCode::error, ended.error().what);
   }

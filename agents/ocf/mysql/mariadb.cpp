@@ -3,6 +3,8 @@
 
 #include <fmt/format.h>
 
+#include <utility>
+
 #include "agents/mysql/failover/judge.hpp"
 #include "agents/mysql/replication/events.hpp"
 #include "agents/mysql/replication/lost_tables.hpp"
@@ -64,7 +66,8 @@ Result<Record> Mariadb::stored_record(Time deadline) {
 void Mariadb::locate(const std::vector<std::string>& nodes) {
   for (const std::string& node : nodes) {
     const std::string host = cluster_.address_of(node);
-    const auto known = cluster_.learn_tls(host);
+    const bool is_known = settings_.peers.knows(host) && !std::exchange(was_refused_, false);
+    const auto known = is_known ? Result<void>() : cluster_.learn_tls(host);
     hosts_.insert_or_assign(node, known ? Result<std::string>(host) : known.error());
   }
 }
@@ -72,7 +75,9 @@ void Mariadb::locate(const std::vector<std::string>& nodes) {
 Result<PeerStatus> Mariadb::ask_peer(const std::string& node, Time deadline) {
   if (!hosts_.contains(node)) locate({node});
   const Result<std::string>& host = hosts_.at(node);
-  return host ? ask_peer_state(settings_, *host, Deadline(deadline)) : host.error();
+  auto peer = host ? ask_peer_state(settings_, *host, Deadline(deadline)) : host.error();
+  was_refused_ = was_refused_ || !peer;
+  return peer;
 }
 
 Result<GtidList> Mariadb::follow(const std::string& node, bool acknowledges, Time deadline) {

@@ -104,6 +104,7 @@ class Mariadb : public Server {
   std::optional<SessionGuard> guard_;
   std::optional<Precedence> precedence_;
   std::map<std::string, Result<std::string>> hosts_;  // by node, since locate()
+  bool was_refused_ = false;                          // by a peer, which may have a new certificate
   std::optional<Version> old_tables_;                 // the system tables that the launched server must upgrade
 };
 

@@ -106,6 +106,32 @@ TEST_F(ByFileAndPosition, without_log_slave_updates_has_its_replica_restarted_on
   expect_lossless_failover(writer);
 }
 
+TEST_F(ByFileAndPosition, that_knows_the_primary_by_another_address_is_converted) {
+  std::ofstream(rig.folder("n1") + "/my.cnf", std::ios::app)
+      << "bind-address=" << rig.address("n1") << ",127.0.250.9\n";
+  rig.set_attribute("n1", "db_mysql_master_IP", "127.0.250.9");
+  ASSERT_NO_FATAL_FAILURE(make_pair("--log-slave-updates", unlogged_dump));
+  EXPECT_EQ(take_over(), 0);
+  EXPECT_EQ(rig.sql("n2", "SELECT COUNT(*) FROM d.t"), "1");
+}
+
+TEST_F(ByFileAndPosition, that_is_promoted_before_its_conversion_applies_everything) {
+  ASSERT_NO_FATAL_FAILURE(make_pair("--log-slave-updates", unlogged_dump));
+  ASSERT_NO_FATAL_FAILURE(run_each(rig, "n1", {"INSERT INTO d.t VALUES (2)"}));
+  ASSERT_TRUE(eventually([&] { return rig.sql("n2", "SELECT COUNT(*) FROM d.t") == "2"; }));
+  std::jthread reader([&] { rig.sql("n2", "SELECT SLEEP(8) FROM d.t WHERE k = 2 LOCK IN SHARE MODE"); });
+  ASSERT_TRUE(eventually([&] {
+    return rig.sql("n2", "SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE STATE = 'User sleep'") == "1";
+  }));
+  ASSERT_NO_FATAL_FAILURE(run_each(rig, "n1", {"DELETE FROM d.t WHERE k = 2", "INSERT INTO d.t VALUES (3), (4)"}));
+  ASSERT_TRUE(eventually(
+      [&] { return rig.slave("n2", "Read_Master_Log_Pos") == words(rig.sql("n1", "SHOW MASTER STATUS")).at(1); }));
+  rig.kill_server("n1");
+  const Answer promoted = rig.call("n2", "promote", Rig::promotion("n2", "n2"));
+  ASSERT_EQ(promoted.code, 0) << promoted.err;
+  EXPECT_EQ(rig.sql("n2", "SELECT k FROM d.t ORDER BY k"), "1 3 4");
+}
+
 /// A rollback of that transaction would delete a row that the primary has.
 TEST_F(ByFileAndPosition, whose_replica_has_logged_its_dump_gets_a_copy) {
   ASSERT_NO_FATAL_FAILURE(make_pair("", "INSERT INTO d.t VALUES (1)"));

@@ -44,6 +44,7 @@ constexpr const char* rare_branches[] = {
     "renounced at stop",
     "renounced by a probe",
     "samples: stalled",
+    "samples: the status promises a takeover",
     "unknown write: done",
     "unknown write: it comes late",
     "unknown write: lost",

@@ -104,6 +104,7 @@ Report World::run() {
   every(50ms, [this] { membership_tick(); });
   every(20ms, [this] { replication_tick(); });
   every(100ms, [this] { manage(); });
+  every(250ms, [this] { check_redundancy(); });
   every(25ms, [this] {
     clients_write();
     clients_read();
@@ -203,6 +204,33 @@ void World::check_waits() {
   if (!waits) waits_since_ = never;
   if (waits && waits_since_ == never) waits_since_ = now_;
   if (waits && now_ - waits_since_ > 8s) fail("commits wait for a replica that was stopped", false);
+}
+
+/// Checks that a replica which the status shows as able to take over has the last acknowledged write, can apply it, and
+/// has a promotion score. What the nodes publish may be some seconds old.
+void World::check_redundancy() {
+  std::string untrue;
+  for (int n = 0; n < databases_ && !lost_something_; ++n) {
+    const Node& here = node(n);
+    const int other = index_of(here.cib.in_sync);
+    if (here.rsc != Rsc::promoted || here.cib.primary != here.name || other < 0) continue;
+    const auto reports = [&](int each) {
+      const Node& one = node(each);
+      return available(each) && member(n, each) && one.server.alive && !one.server.frozen && one.helper &&
+             !one.helper->is_frozen() && !one.action && one.disk == 0ns;
+    };
+    mysql::DatabaseFacts facts{.record = here.cib};
+    for (const auto& [each, notice] : here.notices) facts.notices[node(each).name] = notice;
+    const Node& replica = node(other);
+    if (!reports(n) || !reports(other) || obstacle_to_takeover(facts, "db", replica.name)) continue;
+    count("samples: the status promises a takeover");
+    if (replica.score <= 0) untrue = replica.name + " has no promotion score";
+    if (replica.server.relay_damaged) untrue = replica.name + " cannot apply what it has received";
+    if (!ledger_.empty() && !has_trx(other, *ledger_.rbegin(), true)) untrue = replica.name + " lacks a write";
+  }
+  if (untrue.empty()) untrue_since_ = never;
+  if (!untrue.empty() && untrue_since_ == never) untrue_since_ = now_;
+  if (!untrue.empty() && now_ - untrue_since_ > 12s) fail("the status promises a takeover, but " + untrue, false);
 }
 
 std::string World::state_of(int n) const {

@@ -197,6 +197,7 @@ class World {
   void check_history(int n, std::string_view when);
   void check_settled();
   void check_waits();
+  void check_redundancy();
   std::string state_of(int n) const;
   Node& node(int n) { return nodes_[static_cast<std::size_t>(n)]; }
   const Node& node(int n) const { return nodes_[static_cast<std::size_t>(n)]; }
@@ -325,8 +326,9 @@ class World {
   std::map<std::uint64_t, Record> rows_;  // by the transactions that have stored a record in the database
   std::uint64_t newest_acking_epoch_ = 0;
   Time last_ack_{};
-  Time waits_since_ = never;  // commits have waited since then for a replica that was stopped
-  int disks_ = 0;             // how many disks there have been
+  Time waits_since_ = never;   // commits have waited since then for a replica that was stopped
+  Time untrue_since_ = never;  // the status has promised a takeover since then that would not happen
+  int disks_ = 0;              // how many disks there have been
   bool lost_something_ = false, storming_ = false;
 
   std::uint64_t version_ = 0;                            // counts the acknowledged changes of the cluster's record
