@@ -26,6 +26,13 @@ N little_endian(std::span<const std::byte> bytes, std::size_t at) {
   return value;
 }
 
+/// Returns 0 if no complete event begins at `at`, which must not be beyond the end.
+std::size_t length_of_event(const LogFile& file, std::size_t at) {
+  if (file.bytes.size() - at < header_bytes) return 0;
+  const std::size_t length = little_endian<std::uint32_t>(file.bytes, at + 9);
+  return length < header_bytes || length > file.bytes.size() - at ? 0 : length;
+}
+
 }  // namespace
 
 std::optional<GtidEvent> gtid_of(const LogEvent& event) {
@@ -76,9 +83,12 @@ Statement statement_of(const LogEvent& event) {
 
 bool ends_transaction(const LogEvent& event) {
   if (event.type == event_xid || event.type == event_xa_prepare) return true;
-  if (event.type != event_query) return false;
-  const std::string_view text = statement_of(event).text;
-  return text.starts_with("COMMIT") || text.starts_with("ROLLBACK");
+  return event.type == event_query && ends_transaction(statement_of(event).text);
+}
+
+bool ends_transaction(std::string_view statement) {
+  return statement.starts_with("COMMIT") ||
+         (statement.starts_with("ROLLBACK") && !statement.starts_with("ROLLBACK TO "));
 }
 
 bool ties_files(const LogEvent& event) {
@@ -91,6 +101,12 @@ std::span<const std::byte> whole_event(const LogFile& file, const LogEvent& even
   return file.bytes.subspan(event.offset, header_bytes + event.body.size());
 }
 
+std::vector<std::uint64_t> event_offsets(const LogFile& file) {
+  std::vector<std::uint64_t> offsets{std::min(log_magic_bytes, file.bytes.size())};
+  while (const std::size_t length = length_of_event(file, offsets.back())) offsets.push_back(offsets.back() + length);
+  return offsets;
+}
+
 Result<std::uint64_t> read_events(const LogFile& file, const std::function<bool(const LogEvent&)>& take) {
   static constexpr std::string_view magic =
       "\xfe"
@@ -100,9 +116,7 @@ Result<std::uint64_t> read_events(const LogFile& file, const std::function<bool(
     return Error{Errc::corrupt,
                  fmt::format("'{}' is not a binary log or relay log: its magic number is missing", file.path)};
   std::size_t at = magic.size();
-  while (at + header_bytes <= file.bytes.size()) {
-    const std::uint32_t length = little_endian<std::uint32_t>(file.bytes, at + 9);
-    if (length < header_bytes || length > file.bytes.size() - at) break;
+  while (const std::size_t length = length_of_event(file, at)) {
     const LogEvent event{.type = std::to_integer<std::uint8_t>(file.bytes[at + 4]),
                          .time_s = little_endian<std::uint32_t>(file.bytes, at),
                          .server = little_endian<std::uint32_t>(file.bytes, at + 5),

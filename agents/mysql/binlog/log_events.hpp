@@ -102,9 +102,15 @@ std::span<const std::byte> whole_event(const LogFile& file, const LogEvent& even
 /// Whether the event ends a transaction that is not standalone.
 bool ends_transaction(const LogEvent& event);
 
+/// Whether a statement ends a transaction. A checksum may follow it.
+bool ends_transaction(std::string_view statement);
+
+/// Returns the offset of each complete event, and then that of the end of the last. Encryption does not hide lengths.
+std::vector<std::uint64_t> event_offsets(const LogFile& file);
+
 /// Calls `take` for each complete event until it returns false. Returns the offset at which reading ended:
-/// file.bytes.size() if all events were complete and taken, 0 if nothing was written yet. Returns an error if the file
-/// is not a log, or is encrypted.
+/// file.bytes.size() if all events were complete and taken, 0 if nothing was written yet. Errors: corrupt if the file
+/// is not a log; invalid if it is encrypted.
 Result<std::uint64_t> read_events(const LogFile& file, const std::function<bool(const LogEvent&)>& take);
 
 /// Returns the files that an index file names, in order. Relative names are below `datadir`.

@@ -2,6 +2,8 @@
 // A transaction may begin in one file and end in the next, so the scanner keeps its state.
 #include "agents/mysql/binlog/relay_log.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "common/base/text.hpp"
@@ -10,15 +12,28 @@ namespace systole::mysql {
 
 namespace {
 
+constexpr std::size_t listed_at_once = 1000;
+
+/// The server describes a GTID event as "BEGIN GTID 0-1-2" or "XA START X'61',X'',1 GTID 0-1-2", and as "GTID 0-1-2" if
+/// its transaction is a single statement. More words may follow.
+std::optional<GtidEvent> gtid_of(const ListedEvent& event) {
+  const std::vector<std::string> all = words(event.info);
+  const auto keyword = std::ranges::find(all, "GTID");
+  const auto gtids = all.end() - keyword > 1 ? parse_gtids(keyword[1]) : std::nullopt;
+  if (!gtids || gtids->size() != 1) return std::nullopt;
+  return GtidEvent{.gtid = gtids->front(), .standalone = keyword == all.begin()};
+}
+
 class Scanner {
  public:
   explicit Scanner(const GtidList& applied) : applied_(position_of(applied)) {}
 
-  Result<void> read(const LogFile& file) {
+  Result<void> read(const LogFile& file, const ListEvents& list) {
     const auto end = read_events(file, [&](const LogEvent& event) {
       take(event, {file.path, event.offset});
       return true;
     });
+    if (!end && end.error().code == Errc::invalid && list) return read_encrypted(file, list);
     if (!end) return end.error();
     torn_tail_ = *end == 0 || *end != file.bytes.size();
     return {};
@@ -31,17 +46,50 @@ class Scanner {
   }
 
  private:
-  void take(const LogEvent& event, LogPlace place) {
-    if (event.type == event_gtid) {
-      const auto begun = gtid_of(event);
-      if (!begun) return;
-      open_ = begun->gtid;
-      standalone_ = begun->standalone;
-      opened_at_ = std::move(place);
-      return;
+  /// The server fails at a torn event, so it is asked only for the complete ones.
+  Result<void> read_encrypted(const LogFile& file, const ListEvents& list) {
+    const std::vector<std::uint64_t> offsets = event_offsets(file);
+    const std::size_t complete = offsets.size() - 1;
+    for (std::size_t next = 0; next < complete; next += listed_at_once) {
+      const auto wanted = std::span(offsets).subspan(next, std::min(listed_at_once, complete - next));
+      const auto events = list(file, wanted.front(), wanted.size());
+      if (!events) return events.error();
+      if (!std::ranges::equal(*events, wanted, {}, &ListedEvent::offset))
+        return Error{Errc::invalid, fmt::format("the server does not list all events of '{}'", file.path)};
+      for (const ListedEvent& event : *events)
+        if (!take(event, {file.path, event.offset}))
+          return Error{Errc::invalid, fmt::format("'{}' in '{}' is not a valid GTID", event.info, file.path)};
     }
-    const bool statement = event.type == event_query || event.type == event_query_compressed;
-    if (open_ && (ends_transaction(event) || (standalone_ && statement))) close();
+    torn_tail_ = offsets.back() != file.bytes.size();
+    return {};
+  }
+
+  void take(const LogEvent& event, LogPlace place) {
+    if (event.type != event_gtid)
+      return go_on(event.type == event_query || event.type == event_query_compressed, ends_transaction(event));
+    if (const auto begun = gtid_of(event)) open(*begun, std::move(place));
+  }
+
+  bool take(const ListedEvent& event, LogPlace place) {
+    if (event.type == "Gtid") {
+      const auto begun = gtid_of(event);
+      if (begun) open(*begun, std::move(place));
+      return begun.has_value();
+    }
+    const bool is_statement = event.type == "Query" || event.type == "Query_compressed";
+    go_on(is_statement,
+          is_statement ? ends_transaction(event.info) : event.type == "Xid" || event.type == "XA_prepare");
+    return true;
+  }
+
+  void open(const GtidEvent& begun, LogPlace place) {
+    open_ = begun.gtid;
+    standalone_ = begun.standalone;
+    opened_at_ = std::move(place);
+  }
+
+  void go_on(bool is_statement, bool ends) {
+    if (open_ && (ends || (standalone_ && is_statement))) close();
   }
 
   void close() {
@@ -80,10 +128,10 @@ class Scanner {
 
 }  // namespace
 
-Result<RelayScan> scan_relay_log(std::span<const LogFile> files, const GtidList& applied) {
+Result<RelayScan> scan_relay_log(std::span<const LogFile> files, const GtidList& applied, const ListEvents& list) {
   Scanner scanner(applied);
   for (const LogFile& file : files)
-    if (const Result<void> read = scanner.read(file); !read) return read.error();
+    if (const Result<void> read = scanner.read(file, list); !read) return read.error();
   return std::move(scanner).finish();
 }
 

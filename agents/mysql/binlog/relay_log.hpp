@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Reads relay logs without the server. A replica that was restarted no longer knows what it had received (Gtid_IO_Pos
+// Finds out what relay logs contain. A replica that was restarted no longer knows what it had received (Gtid_IO_Pos
 // is empty), and the next START SLAVE deletes the relay log, although that may be the only copy of acknowledged
 // transactions. So before any START SLAVE the agent looks for the first transaction that is not applied, and tells the
 // server to begin there (CHANGE MASTER TO MASTER_USE_GTID=NO, RELAY_LOG_FILE=…, RELAY_LOG_POS=…). The place is found by
@@ -27,8 +27,17 @@ struct RelayScan {
   std::optional<RelayGap> gap = {};     // applying from `resume` on would leave out transactions
 };
 
-/// `files` must be in order, oldest first. Error: a file is not a relay log, or is encrypted.
-Result<RelayScan> scan_relay_log(std::span<const LogFile> files, const GtidList& applied);
+/// A row of SHOW RELAYLOG EVENTS.
+struct ListedEvent {
+  std::uint64_t offset = 0;
+  std::string type, info;
+};
+/// Has the server list `count` events of a file from an offset on. Only the server can read an encrypted file.
+using ListEvents = std::function<Result<std::vector<ListedEvent>>(const LogFile&, std::uint64_t, std::size_t count)>;
+
+/// `files` must be in order, oldest first. Error: a file is not a relay log, or is encrypted and `list` does not return
+/// all its complete events.
+Result<RelayScan> scan_relay_log(std::span<const LogFile> files, const GtidList& applied, const ListEvents& list = {});
 
 /// Returns the relay log's name without its number, from the text of relay-log.info; "mysql-relay-bin" if the text has
 /// no name.

@@ -22,6 +22,7 @@
 #include "common/base/text.hpp"
 #include "common/os/child.hpp"
 #include "common/os/clock.hpp"
+#include "common/os/files.hpp"
 #include "common/os/process.hpp"
 
 namespace systole::mysql {
@@ -259,6 +260,19 @@ std::string text_of(const Fd& folder, const char* name) {
   return text;
 }
 
+/// Returns where this machine's server has its plugins. mariadb-backup --prepare has no default for that.
+Result<std::string> plugin_folder(const Settings& settings, Deadline deadline) {
+  const auto configured = configured_options(settings, process_environment(), deadline);
+  if (!configured) return configured.error();
+  std::string folder;
+  for (const char* const usual : {"/usr/lib64/mysql/plugin", "/usr/lib64/mariadb/plugin", "/usr/lib/mysql/plugin"})
+    if (is_folder(usual)) folder = usual;
+  for (const std::string& option : *configured)
+    if (option.starts_with("--plugin-dir=") || option.starts_with("--plugin_dir="))
+      folder = option.substr(option.find('=') + 1);
+  return folder;
+}
+
 /// mariadb-backup --prepare takes its options from a file in the copy, and would load any library that is named there.
 /// An attacker on the donor can also have an account on the server that runs here, which can write files as its user.
 /// So while the program runs, root owns this file and the folder, whose sticky bit keeps the user from replacing it.
@@ -273,8 +287,13 @@ class GuardedOptions {
     ::fchmod(folder_.get(), 0700);
   }
 
-  Result<void> write(const std::string& path) const {
-    const std::string safe = safe_backup_options(text_of(folder_, options_name));
+  Result<void> write(const std::string& path, const Settings& settings, Deadline deadline) const {
+    std::string safe = safe_backup_options(text_of(folder_, options_name));
+    if (safe.find("\nplugin_load") != std::string::npos) {
+      const auto plugins = plugin_folder(settings, deadline);
+      if (!plugins) return plugins.error();
+      safe += fmt::format("plugin_dir={}\n", quoted_option(*plugins));
+    }
     if (::geteuid() == 0 && (::fchown(folder_.get(), 0, user_.group) != 0 || ::fchmod(folder_.get(), 01770) != 0))
       return errno_error(fmt::format("protecting '{}'", path));
     ::unlinkat(folder_.get(), options_name, 0);
@@ -333,7 +352,7 @@ Result<void> prepare_copy(const Settings& settings, const std::string& folder, T
   // By descriptor: the user may be able to put another folder in this place.
   const int descriptor = copy.get();
   const GuardedOptions options(std::move(copy), *user);
-  if (const auto written = options.write(folder); !written) return written;
+  if (const auto written = options.write(folder, settings, Deadline(deadline)); !written) return written;
   const Command prepare{
       .argv = {"mariadb-backup", "--prepare", fmt::format("--target-dir=/proc/self/fd/{}", descriptor)},
       .inherits = {descriptor},

@@ -32,6 +32,7 @@ Sentences sentences_for(const Fault& fault) {
     case Fault::Kind::disk:
     case Fault::Kind::folder:
       return {"cannot write to its disk: " + fault.text, "it can write to its disk again"};
+    case Fault::Kind::stalled:
     case Fault::Kind::rejoin:
     case Fault::Kind::other:
       break;

@@ -12,13 +12,14 @@ namespace {
 constexpr std::size_t text_bytes_max = 200;
 
 // Nodes of different versions exchange these words. awaits_join has none of its own: its text begins with not_joined.
-constexpr std::array<std::pair<Fault::Kind, std::string_view>, 8> kinds{{{Fault::Kind::other, "other"},
+constexpr std::array<std::pair<Fault::Kind, std::string_view>, 9> kinds{{{Fault::Kind::other, "other"},
                                                                          {Fault::Kind::applier, "applier"},
                                                                          {Fault::Kind::login, "login"},
                                                                          {Fault::Kind::awaits_join, "login"},
                                                                          {Fault::Kind::network, "network"},
                                                                          {Fault::Kind::disk, "disk"},
                                                                          {Fault::Kind::folder, "folder"},
+                                                                         {Fault::Kind::stalled, "stalled"},
                                                                          {Fault::Kind::rejoin, "rejoin"}}};
 
 /// Makes the text fit into one line and an attribute's value. Never cuts a character in two.
@@ -62,6 +63,12 @@ Obstacle explain(const Fault& fault, std::string_view resource, const std::strin
     case Fault::Kind::rejoin:
       return {fmt::format("{} cannot rejoin {}: {}", node, primary, fault.text),
               fmt::format("remove this cause on {}. The cluster then tries again by itself", node)};
+    case Fault::Kind::stalled:
+      return {
+          fmt::format("{} receives nothing from {}, which answers", node, primary),
+          fmt::format("on {0}, the journal and the database's log say why. If that cannot be repaired, run 'systole "
+                      "mysql reseed {1}' on {0}",
+                      node, resource)};
     case Fault::Kind::other:
       break;
   }
@@ -70,7 +77,7 @@ Obstacle explain(const Fault& fault, std::string_view resource, const std::strin
 
 bool concerns_connection(const Fault& fault) {
   return fault.kind == Fault::Kind::login || fault.kind == Fault::Kind::awaits_join ||
-         fault.kind == Fault::Kind::network;
+         fault.kind == Fault::Kind::network || fault.kind == Fault::Kind::stalled;
 }
 
 const Fault* find(const DatabaseFacts& facts, const std::string& node) {
@@ -236,7 +243,7 @@ std::optional<Obstacle> obstacle_to_takeover(const DatabaseFacts& facts, std::st
   // The replica in sync has everything even if it has just lost the primary. But it must be able to apply and store it.
   const bool can_work = own == nullptr || concerns_connection(*own);
   if (record.in_sync == node && can_work) return std::nullopt;
-  if (own != nullptr) return explain(*own, resource, node, record.primary);
+  if (own != nullptr && own->kind != Fault::Kind::stalled) return explain(*own, resource, node, record.primary);
   if (awaits_upgrade(facts, notice))
     return Obstacle{fmt::format("{} cannot follow {} before its upgrade is complete", node, record.primary),
                     fmt::format("on {}, run 'systole mysql upgrade {}'", node, resource)};
@@ -249,6 +256,7 @@ std::optional<Obstacle> obstacle_to_takeover(const DatabaseFacts& facts, std::st
   if (const Fault* const primary = find(facts, record.primary);
       primary != nullptr && primary->kind != Fault::Kind::folder)
     return explain(*primary, resource, record.primary, node);
+  if (own != nullptr) return explain(*own, resource, node, record.primary);
   if (!notice.streams) return Obstacle{fmt::format("{} is reconnecting to {}", node, record.primary), "", true};
   return Obstacle{fmt::format("{} is not in sync yet", node), "", true};
 }
@@ -268,11 +276,14 @@ std::vector<std::string> warnings_of(const DatabaseFacts& facts, std::string_vie
   std::vector<std::string> all = release_warnings(releases_of(facts), resource);
   const auto primary = facts.notices.find(facts.record.primary);
   const bool leads = primary != facts.notices.end() && primary->second.kind == Notice::Kind::primary;
-  // It has every acknowledged write, but the next one will be stored only on the primary.
+  // It has every acknowledged write, but soon one will be stored only on the primary.
   if (const Fault* const own = find(facts, facts.record.in_sync);
       leads && own != nullptr && concerns_connection(*own)) {
     const Obstacle obstacle = explain(*own, resource, facts.record.in_sync, facts.record.primary);
-    all.push_back(fmt::format("{}. The next write ends the redundancy: {}", obstacle.why, obstacle.advice));
+    const auto replica = facts.notices.find(facts.record.in_sync);
+    const bool streams = replica != facts.notices.end() && replica->second.streams;
+    all.push_back(fmt::format("{}. The next {} ends the redundancy: {}", obstacle.why, streams ? "reconnect" : "write",
+                              obstacle.advice));
   }
   if (const auto replica = facts.notices.find(facts.record.in_sync);
       replica != facts.notices.end() && replica->second.kind == Notice::Kind::replica && replica->second.behind_s > 0 &&

@@ -40,6 +40,7 @@ struct Fault {
     network,      // the other server cannot be reached
     disk,         // the disk cannot be written
     folder,       // the server has no right to create files in its folder; it can still write to those that exist
+    stalled,      // the primary answers, but replication does not start, and the server reports no error
     rejoin,       // the database cannot follow the primary, and its repair or replacement fails
   };
   Kind kind = Kind::other;

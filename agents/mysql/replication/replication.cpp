@@ -24,6 +24,7 @@ namespace systole::mysql {
 namespace {
 
 constexpr std::string_view no_log_file = "none.000001";
+constexpr unsigned er_relay_log_read_failure = 1594;
 constexpr unsigned er_master_info = 1201;  // the files with the replication settings are damaged
 
 /// Maps a whole file, and adds it to `logs`. An empty file has no bytes.
@@ -63,10 +64,24 @@ Result<MappedLogs> map_relay_logs(const Variables& variables, const Settings& se
 }
 
 /// Scans the relay log on disk for what `applied` does not contain. Error not_found: there is none.
-Result<RelayScan> read_relay_log(const Variables& variables, const GtidList& applied, const Settings& settings) {
+Result<RelayScan> read_relay_log(LocalServer& server, const Variables& variables, const GtidList& applied,
+                                 const Settings& settings, Deadline deadline) {
   const auto logs = map_relay_logs(variables, settings);
   if (!logs) return logs.error();
-  return scan_relay_log(logs->files, applied);
+  const auto list = [&](const LogFile& file, std::uint64_t from,
+                        std::size_t count) -> Result<std::vector<ListedEvent>> {
+    const std::string name = server.quoted(std::filesystem::path(file.path).filename().string());
+    const auto rows =
+        server.ask(fmt::format("SHOW RELAYLOG EVENTS IN {} FROM {} LIMIT {}", name, from, count), deadline);
+    if (!rows) return Error{rows.error().code == Errc::not_found ? Errc::io : rows.error().code, rows.error().what};
+    std::vector<ListedEvent> events;
+    for (std::size_t row = 0; row < rows->rows.size(); ++row)
+      events.push_back({.offset = parse_int<std::uint64_t>(rows->text(row, "Pos")).value_or(0),
+                        .type = rows->text(row, "Event_type"),
+                        .info = rows->text(row, "Info")});
+    return events;
+  };
+  return scan_relay_log(logs->files, applied, list);
 }
 
 /// Returns the position up to which `wanted` is applied. What clients have written here does not count, although it has
@@ -171,11 +186,11 @@ Result<GtidList> apply_from_files(LocalServer& server, const Settings& settings,
   const auto variables = server.variables(deadline);
   if (!variables) return variables.error();
   if (!contains(variables->replicated, variables->binlog_position)) {
-    const auto rest = read_relay_log(*variables, variables->replicated, settings);
+    const auto rest = read_relay_log(server, *variables, variables->replicated, settings, deadline);
     if (rest && rest->first && !has_transaction(variables->binlog_state, *rest->first))
       return apply_after_local_writes(server, settings, *variables, *rest, known, deadline);
   }
-  const auto scan = read_relay_log(*variables, variables->applied(), settings);
+  const auto scan = read_relay_log(server, *variables, variables->applied(), settings, deadline);
   if (!scan && scan.error().code != Errc::not_found) return scan.error();
   const GtidList within_reach = merged(applied_of(*variables, known), scan ? scan->received : GtidList{});
   if (const std::uint64_t left = missing(within_reach, known); left > 0)
@@ -190,7 +205,7 @@ Result<GtidList> apply_from_files(LocalServer& server, const Settings& settings,
 Result<GtidList> drain_without_settings(LocalServer& server, const Settings& settings, Deadline deadline) {
   const auto variables = server.variables(deadline);
   if (!variables) return variables.error();
-  const auto scan = read_relay_log(*variables, variables->applied(), settings);
+  const auto scan = read_relay_log(server, *variables, variables->applied(), settings, deadline);
   if (!scan && scan.error().code != Errc::not_found) return scan.error();
   if (!scan || !scan->resume) return variables->applied();
   if (const auto whole = follows_without_gap(*variables, *scan); !whole) return whole.error();
@@ -323,10 +338,11 @@ Result<MappedLogs> map_binary_logs(LocalServer& server, const Settings& settings
   return map_logs(index->value(), settings);
 }
 
-Result<std::string> forgot_in_crash(const Variables& variables, const Settings& settings) {
+Result<std::string> forgot_in_crash(LocalServer& server, const Variables& variables, const Settings& settings,
+                                    Deadline deadline) {
   if (contains(variables.replicated, variables.binlog_position)) return std::string{};
   // Received transactions advance gtid_slave_pos when they are applied; local writes do not, so they prove nothing.
-  const auto scan = read_relay_log(variables, variables.replicated, settings);
+  const auto scan = read_relay_log(server, variables, variables.replicated, settings, deadline);
   if (!scan && scan.error().code != Errc::not_found) return scan.error();
   if (!scan || !scan->first || !has_transaction(variables.binlog_state, *scan->first)) return std::string{};
   return forgotten(variables.replicated, variables.binlog_position);
@@ -341,7 +357,7 @@ Result<GtidList> received_here(LocalServer& server, const Settings& settings, De
   if (!*status) return received;
   received = merged(received, (*status)->received);
   if ((*status)->io != IoThread::stopped || (*status)->sql_running) return received;
-  const auto scan = read_relay_log(*variables, variables->applied(), settings);
+  const auto scan = read_relay_log(server, *variables, variables->applied(), settings, deadline);
   if (!scan && scan.error().code != Errc::not_found) return scan.error();
   return scan ? merged(received, scan->received) : received;
 }
@@ -376,7 +392,9 @@ Result<void> remove_empty_settings(const Settings& settings) {
   return {};
 }
 
-Result<GtidList> drain_received(LocalServer& server, const Settings& settings, Deadline deadline) {
+namespace {
+
+Result<GtidList> drain_once(LocalServer& server, const Settings& settings, Deadline deadline) {
   auto status = server.replication(deadline);
   if (!status) return status.error();
   if (!*status) return drain_without_settings(server, settings, deadline);
@@ -396,6 +414,24 @@ Result<GtidList> drain_received(LocalServer& server, const Settings& settings, D
   if (const auto stopped = server.stop_receiver(deadline); !stopped) return stopped.error();
   if (const auto stopped = server.run("STOP SLAVE", deadline); !stopped) return stopped.error();
   return apply_from_files(server, settings, (*status)->received, deadline);
+}
+
+}  // namespace
+
+// A crash can tear the last event of a relay log. When the parallel applier reads that event, it drops the transactions
+// that wait for a worker. A single applier has applied them by then.
+Result<GtidList> drain_received(LocalServer& server, const Settings& settings, Deadline deadline) {
+  const auto drained = drain_once(server, settings, deadline);
+  if (drained || drained.error().code != Errc::refused) return drained;
+  const auto status = server.replication(deadline);
+  if (!status || !*status || (*status)->sql_errno != er_relay_log_read_failure) return drained;
+  const auto workers = server.ask("SELECT @@global.slave_parallel_threads", deadline);
+  if (!workers) return workers.error();
+  if (const auto set = server.run("SET GLOBAL slave_parallel_threads=0", deadline); !set) return set.error();
+  const auto again = drain_once(server, settings, deadline);
+  [[maybe_unused]]  // without workers, the server is only slower until its next start
+  const auto restored = server.run("SET GLOBAL slave_parallel_threads=" + workers->value(), deadline);
+  return again;
 }
 
 Result<std::optional<std::string>> keep_received(LocalServer& server, const Settings& settings, const PeerHistory& peer,
@@ -478,6 +514,10 @@ Result<void> settle_received(LocalServer& server, const Settings& settings, cons
   if (const auto foreign = diverged(*received, peer.state)) {
     if (const auto gone = server.stop_receiver(deadline); !gone) return gone;
     const auto kept = keep_received(server, settings, peer, primary.host, receipts, deadline);
+    // A copy keeps the old database, and with it the relay log that cannot be read.
+    if (!kept && (kept.error().code == Errc::invalid || kept.error().code == Errc::corrupt))
+      return needs_copy(settings, fmt::format("it has received transaction {}, which the primary never had: {}",
+                                              to_string(*foreign), kept.error().what));
     if (!kept) return kept.error();
     log.warning("received and not applied, unknown to the primary {}: up to {}{}", primary.host, to_string(*foreign),
                 *kept ? fmt::format(", kept in {}", **kept) : std::string{});

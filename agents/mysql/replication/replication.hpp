@@ -53,7 +53,8 @@ Result<MappedLogs> map_binary_logs(LocalServer& server, const Settings& settings
 /// Returns a description if a crash has removed transactions from the tables that the binary log still has, which
 /// happens if the server does not flush its commits (innodb_flush_log_at_trx_commit is not 1). Returns "" unless the
 /// relay log proves it. Both threads must be stopped.
-Result<std::string> forgot_in_crash(const Variables& variables, const Settings& settings);
+Result<std::string> forgot_in_crash(LocalServer& server, const Variables& variables, const Settings& settings,
+                                    Deadline deadline);
 
 /// Returns everything that this server has received, applied or not, even if it was restarted since.
 Result<GtidList> received_here(LocalServer& server, const Settings& settings, Deadline deadline);

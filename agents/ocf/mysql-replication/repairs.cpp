@@ -109,7 +109,7 @@ Result<void> start_both(LocalServer& server, const Settings& settings, const Pri
   if (!received) return received.error();
   const auto variables = server.variables(deadline);
   if (!variables) return variables.error();
-  const auto forgot = mysql::forgot_in_crash(*variables, *placed);
+  const auto forgot = mysql::forgot_in_crash(server, *variables, *placed, deadline);
   if (!forgot) return forgot.error();
   if (!forgot->empty())
     return fetch_over_gap(server, settings, primary, *received, {Errc::corrupt, *forgot}, deadline, log);

@@ -49,6 +49,7 @@ constexpr Duration silence_reported_after = 3s, silence_reported_again = 57s;
 constexpr Duration comparison_checked_at = 5s, receipts_checked_at = 10s;
 // The in-sync replica can take over regardless of the reason, and must not lose time then.
 constexpr Duration unheard_before_question = 500ms, unheard_in_sync = 5s, question_again = 2s;
+constexpr Duration login_again = 5s, reconnect_timeout = 7s;
 constexpr Duration address_check_interval = 5s, address_timeout = 30s;
 // How long the helper stays after its server has ended. Then there is nothing left to report, and a start launches a
 // new helper.
@@ -134,7 +135,7 @@ class Helper {
       notify();
       sessions_.handle_full_disk(*process);
       handle_address();
-      ask_silent_primary(seen);
+      ask_primary(seen);
       if (alive) handle_faults();
       publisher_.step(seen, sync_.record(), faults_.published());
       if (alive) continue;
@@ -284,13 +285,29 @@ class Helper {
     files_seen_at_ = now;
     refresh_accounts(settings_, call_.params());
     const auto rejoin = rejoin_state(call_.paths(), call_.meta().resource());
-    wants_copy_ = rejoin && rejoin->running && rejoin->wants_copy;
+    is_rejoining_ = rejoin && rejoin->running;
+    wants_copy_ = is_rejoining_ && rejoin->wants_copy;
     if (seen.alive) ports_.step(sampler_.has_clients());
     rejoin_obstacle_ = rejoin ? rejoin->obstacle : std::string{};
     if (seen.answers) handle_request(seen.writable);
+    if (seen.answers && seen.longest_wait < check_interval) handle_deleted_logs();  // else it would wait, too
     if (now < next_receipts_check_) return;
     next_receipts_check_ = now + receipts_checked_at;
     receipts_ = unread_receipts(cluster_.receipts().folder, call_.meta().resource());
+  }
+
+  /// Makes the server forget deleted binary logs. A replica that needs one then gets an error, and so a new copy. A log
+  /// must be missing twice, because the server may just have purged it.
+  void handle_deleted_logs() {
+    const auto before = std::exchange(deleted_logs_, sampler_.deleted_logs());
+    if (!deleted_logs_) deletion_reported_ = false;
+    if (!deleted_logs_ || deleted_logs_ != before) return;
+    const auto forgotten = sampler_.forget(*deleted_logs_, settings_.ack_timeout);
+    if (!forgotten) sampler_.disconnect();
+    if (std::exchange(deletion_reported_, true)) return;
+    report_undone(
+        fmt::format("the binary log '{}' was deleted while the server runs; use PURGE BINARY LOGS instead. {}",
+                    deleted_logs_->path, forgotten ? "The server continues without it" : forgotten.error().what));
   }
 
   /// If an administrator wants a new copy of a replica, it counts as incomplete from now on. On a primary the request
@@ -310,23 +327,35 @@ class Helper {
     }
   }
 
-  /// Finds out why this replica receives nothing. Its server reports that only after a timeout of up to a minute, and
-  /// never if replication could not be set up.
-  void ask_silent_primary(const SeenServer& seen) {
+  /// Logs in to the primary as the receiver does. If this replica receives nothing, that shows why: its server reports
+  /// the cause only after up to a minute, and never if replication could not be set up. Otherwise it shows whether the
+  /// next reconnect would succeed.
+  void ask_primary(const SeenServer& seen) {
     const std::string& primary = sync_.record().primary;
-    if (leads()) return;
-    const bool silent =
-        seen.answers && !seen.writable && !seen.streams && !primary.empty() && primary != cluster_.self();
-    if (!silent) {
+    const bool follows = seen.answers && !seen.writable && !primary.empty() && primary != cluster_.self();
+    if (!follows || seen.streams) {
       unheard_since_.reset();
-      return supervisor_.forget_question();
+      stalled_since_.reset();
     }
+    if (leads()) return;
+    if (!follows) return supervisor_.forget_question();
     const Time now = boot_time();
+    if (seen.streams) {
+      // Only a primary that was alive a moment ago is asked, so that this does not delay a takeover.
+      if (now >= next_login_ && sampler_.has_just_heard()) {
+        [[maybe_unused]] const auto answer = supervisor_.ask(primary);
+        next_login_ = boot_time() + login_again;
+      }
+      const auto& fault = supervisor_.not_asked();
+      if (fault && fault->kind != Fault::Kind::login) supervisor_.forget_question();
+      return;
+    }
     if (!unheard_since_) unheard_since_ = now;
     const bool in_sync = sync_.state() == SyncState::in_sync;
     const Duration timeout = in_sync ? unheard_in_sync : unheard_before_question;
     if (now - *unheard_since_ < timeout || now < next_question_) return;
-    [[maybe_unused]] const auto answer = supervisor_.ask(primary);
+    const bool answers = supervisor_.ask(primary).has_value();
+    stalled_since_ = answers && !is_rejoining_ ? std::optional(stalled_since_.value_or(now)) : std::nullopt;
     next_question_ = boot_time() + question_again;
   }
 
@@ -342,6 +371,8 @@ class Helper {
     const bool is_specific = fault && fault->kind != Fault::Kind::applier;
     if (!leads && !is_specific && !rejoin_obstacle_.empty())
       fault = Fault{.kind = Fault::Kind::rejoin, .text = rejoin_obstacle_};
+    if (!leads && !fault && stalled_since_ && boot_time() - *stalled_since_ >= reconnect_timeout)
+      fault = Fault{.kind = Fault::Kind::stalled, .text = "the primary answers, but nothing arrives from it"};
     faults_.step({.replication = std::move(fault),
                   .log_folder = sampler_.log_folder(),
                   .record = sync_.record(),
@@ -388,7 +419,10 @@ class Helper {
   ReleaseWatch releases_{settings_, sampler_};
   SessionWatch sessions_{settings_, sampler_, call_.log()};
   std::optional<Time> silent_since_, unheard_since_;
-  Time next_question_{};
+  std::optional<Time> stalled_since_;  // the primary has answered since then, but has sent nothing
+  Time next_question_{}, next_login_{};
+  std::optional<DeletedLogs> deleted_logs_;
+  bool deletion_reported_ = false;
   std::optional<Time> stuck_since_;
   Time next_check_{};
   Time next_change_reported_{}, next_comparison_{};
@@ -398,7 +432,7 @@ class Helper {
   std::optional<Time> address_lost_at_;
   Time next_address_check_{};
   Time files_seen_at_{}, next_receipts_check_{};
-  bool wants_copy_ = false;
+  bool is_rejoining_ = false, wants_copy_ = false;
   Receipts receipts_ = Receipts::none;
   std::string rejoin_obstacle_;
   bool settings_seen_right_ = false;  // at an earlier check

@@ -151,7 +151,8 @@ void repair(LocalInstance& here, LocalServer& server, const Facts& facts, Verdic
   if (repaired) return;
   if (repaired.error().code == Errc::refused) {
     handle_rejoin(here, server, facts, repaired.error(), verdict, deadline);
-  } else if (repaired.error().code == Errc::protocol) {  // neither waiting nor a restart helps
+  } else if (const Errc code = repaired.error().code;
+             code == Errc::protocol || code == Errc::corrupt) {  // neither waiting nor a restart helps
     verdict = {.code = static_cast<int>(OcfCode::degraded), .reason = repaired.error().what};
   } else {
     call.log().warning("replication has not been repaired yet: {}", repaired.error().what);

@@ -2,9 +2,14 @@
 #include "agents/ocf/mysql/sampler.hpp"
 #include <fmt/format.h>
 #include <time.h>
+#include <algorithm>
+#include <filesystem>
+#include <utility>
+#include "agents/mysql/binlog/log_events.hpp"
 #include "agents/mysql/replication/lost_tables.hpp"
 #include "agents/mysql/replication/replication.hpp"
 #include "agents/mysql/server/danger_words.hpp"
+#include "agents/mysql/server/owner.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
 
@@ -28,7 +33,9 @@ std::string table_cells(const sql::Table& table, const std::vector<std::string_v
 /// Returns the query for everything that source_facts() reads. It runs ten times a second, and each mention of
 /// GLOBAL_STATUS or PROCESSLIST visits every connection, so each is mentioned once.
 std::string source_query(unsigned long holder) {
-  return "SELECT @@global.read_only AS ro, @@global.log_bin_basename AS logs, @@global.rpl_semi_sync_master_enabled AS "
+  return "SELECT @@global.read_only AS ro, @@global.log_bin_basename AS logs, @@global.log_bin_index AS log_index, "
+         "@@global.log_slave_updates AS logs_updates, "
+         "@@global.rpl_semi_sync_master_enabled AS "
          "source, @@global.rpl_semi_sync_slave_enabled AS may, @@global.sync_relay_log AS flush, "
          "@@global.gtid_slave_pos AS replicated, @@global.gtid_binlog_state AS logged, @@global.server_id AS id, "
          "@@global.max_connections AS connections_max, counted.*, threads.*, " +
@@ -170,7 +177,8 @@ Result<void> Sampler::source_facts(LocalServer& server, SeenServer& seen, Deadli
               .server_id = static_cast<std::uint32_t>(number("id").value_or(0)),
               .end = {.file = answer->text(0, "file"), .position = number("size").value_or(0)},
               .replicated = *replicated,
-              .logged = *logged};
+              .logged = *logged,
+              .is_traceable = number("logs_updates") != 0U};
   const auto closed = log_grew || logs.empty() ? Result<bool>(false) : is_log_closed(server, deadline);
   if (!closed) return closed.error();
   seen.log_closed = *closed;
@@ -200,6 +208,7 @@ Result<void> Sampler::source_facts(LocalServer& server, SeenServer& seen, Deadli
     seen.why_incomplete = seen.log_closed ? "its server has closed the binary log after an error" : gap_in(text);
   waits_for_room_ = number("room").value_or(0);
   log_ = logs;
+  log_index_ = text("log_index");
   return {};
 }
 
@@ -220,6 +229,7 @@ Result<void> Sampler::replica_facts(LocalServer& server, SeenServer& seen, Deadl
   for (std::size_t row = 0; row < answer->rows.size() && seen.why_incomplete.empty(); ++row)
     seen.why_incomplete = gap_in([&](std::string_view column) { return answer->text(row, column); });
   if (seen.delays && !fault_) fault_ = Fault{.text = "MASTER_DELAY is set; the next monitor removes it"};
+  if (text("Using_Gtid") == "No") applier_.is_traceable = false;
   const auto skipped = skips_.check(server, applier_, deadline);
   if (!skipped) return skipped.error();
   if (seen.why_incomplete.empty()) seen.why_incomplete = *skipped;
@@ -230,10 +240,38 @@ Result<void> Sampler::replica_facts(LocalServer& server, SeenServer& seen, Deadl
     progress_ = progress;
     progressed_ = now;
   }
+  has_just_heard_ = progressed_ == now;
   // A replica that follows by file and position cannot be in sync before the monitor has converted it.
   seen.streams = text("Using_Gtid") != "No" && text("Slave_IO_Running") == "Yes" &&
                  text("Slave_SQL_Running") == "Yes" && now - progressed_ < receiver_silence_max;
   return {};
+}
+
+// The index lists the logs from the oldest to the active one. Logs are only purged from its beginning, so a file that
+// is missing between others stays in it.
+std::optional<DeletedLogs> Sampler::deleted_logs() const {
+  const Owner owner(settings_);
+  const auto index = owner.read_file(log_index_);
+  const auto rights = owner.rights();
+  if (!rights || applier_.end.file.empty() || (!index && index.error().code != Errc::not_found)) return std::nullopt;
+  const auto exists = [](const std::string& path) {
+    std::error_code unknown;
+    return std::filesystem::exists(path, unknown) || unknown;
+  };
+  std::vector<std::string> files = log_files(index ? *index : "", settings_.datadir);
+  if (files.empty()) files.push_back(log_folder_ + "/" + applier_.end.file);
+  if (!exists(files.back())) return DeletedLogs{.path = files.back(), .purge_to = ""};
+  const auto oldest = std::ranges::find_if(files, exists);
+  if (oldest == files.begin() || oldest == files.end()) return std::nullopt;
+  return DeletedLogs{.path = files.front(), .purge_to = oldest->substr(oldest->rfind('/') + 1)};
+}
+
+Result<void> Sampler::forget(const DeletedLogs& deleted, Duration timeout) {
+  return with_server(timeout, [&](LocalServer& own, Deadline deadline) {
+    return own.run(
+        deleted.purge_to.empty() ? "FLUSH BINARY LOGS" : "PURGE BINARY LOGS TO " + own.quoted(deleted.purge_to),
+        deadline);
+  });
 }
 
 Result<void> Sampler::run(const std::string& statement, Duration timeout) {
@@ -412,6 +450,9 @@ Result<PeerStatus> ask_peer_state(const Settings& settings, const std::string& h
 // gtid_seq_no).
 
 Result<std::string> SkipFinder::check(LocalServer& server, const Sample& now, Deadline deadline) {
+  // A replica that is taken over has no baseline before its conversion, which may fall between the queries of a sample.
+  const bool was_traceable = std::exchange(was_traceable_, now.is_traceable);
+  if (!last_ && !(was_traceable && now.is_traceable)) return std::string{};
   if (last_ && first_lost(last_->logged, now.logged)) from_ = last_->end = {};  // the log was reset
   if (last_ && last_->applier != now.applier) applier_since_ = boot_time();
   auto skipped = last_ ? find_skip(server, now, deadline) : std::string{};

@@ -28,6 +28,7 @@ class SkipFinder {
     std::uint32_t server_id = 0;
     Coordinates end = {};                   // of the binary log
     GtidList replicated = {}, logged = {};  // gtid_slave_pos and gtid_binlog_state, read in this order
+    bool is_traceable = true;               // it replicates by GTID, and logs what it applies
   };
   /// Returns what was skipped; "" if nothing. Asks the server only for a second after a restart of the applier.
   Result<std::string> check(LocalServer& server, const Sample& now, Deadline deadline);
@@ -36,11 +37,20 @@ class SkipFinder {
   Result<std::string> find_skip(LocalServer& server, const Sample& now, Deadline deadline) const;
 
   std::optional<Sample> last_;
+  bool was_traceable_ = true;
   Time applier_since_{};
   // The last sample before which nothing was skipped: its applier, its position, and a place in the log before that.
   std::uint64_t applier_ = 0;
   GtidList position_;
   Coordinates from_;
+};
+
+/// Binary logs that were deleted behind the server's back, as people do when a disk is full. A replica that asks for
+/// one reconnects for ever without an error, and the server would not start after a crash.
+struct DeletedLogs {
+  std::string path;      // one of them
+  std::string purge_to;  // the name of the oldest log that exists; "": the active log is missing
+  bool operator==(const DeletedLogs&) const = default;
 };
 
 class Sampler {
@@ -66,6 +76,10 @@ class Sampler {
   unsigned long waits_for_room() const { return waits_for_room_; }
   /// Returns whether a client on another machine was connected.
   bool has_clients() const { return has_clients_; }
+  /// Returns whether something has arrived from the primary between the last two samples.
+  bool has_just_heard() const { return has_just_heard_; }
+  /// Returns nullopt if no log is missing, or if that is unknown.
+  std::optional<DeletedLogs> deleted_logs() const;
   /// The base name of the binary log.
   const std::string& log() const { return log_; }
 
@@ -73,6 +87,8 @@ class Sampler {
   Result<void> run(const std::string& statement, Duration timeout);
   Result<void> end_connection(unsigned long id, Duration timeout);
   Result<void> acknowledge(bool on, Duration timeout);
+  /// Begins a new binary log, or removes the missing ones from the index.
+  Result<void> forget(const DeletedLogs& deleted, Duration timeout);
   Result<void> end_streams(Duration timeout);
   Result<void> hold_writes(bool on, Duration timeout);
   Result<void> repair_history(const RepairHistory& repair, const Record& record, Duration timeout);
@@ -105,14 +121,14 @@ class Sampler {
   std::optional<Fault> fault_;
   std::string log_folder_;
   unsigned long waits_for_room_ = 0;
-  std::string log_;
+  std::string log_, log_index_;
   std::optional<std::uint64_t> refused_;  // clients for lack of connections, by the server's counter
   std::optional<Time> refused_at_;
   std::optional<Time> locked_since_;  // when writers began to wait for a lock of all tables
   Time locked_at_{};                  // when one of them was last seen
   std::string progress_;              // of the receiver, by the server's counters
   Time progressed_{};
-  bool has_clients_ = false;
+  bool has_clients_ = false, has_just_heard_ = false;
   std::optional<LocalServer> holder_;  // has or awaits the lock of HoldWrites
   Time next_hold_{};
   SkipFinder skips_;

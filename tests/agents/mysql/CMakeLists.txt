@@ -17,6 +17,7 @@ mysql_agent_test(mysql_conversion_test)
 mysql_agent_test(mysql_dialects_test)
 mysql_agent_test(mysql_errors_test)
 mysql_agent_test(mysql_upgrade_test)
+mysql_agent_test(mysql_waits_test)
 
 # Replaces MySQL's server, which Debian does not have.
 systole_program(fake_mysqld outer SOURCES fake_mysqld.cpp USES base Threads::Threads)
@@ -33,6 +34,11 @@ set_tests_properties(mysql_each_error_test PROPERTIES LABELS full TIMEOUT 1800)
 set_tests_properties(mysql_copy_test PROPERTIES ENVIRONMENT "GTEST_FILTER=-*may_die_at_any_step*")
 add_test(NAME mysql_copy_crash_test COMMAND ${contained} $<TARGET_FILE:mysql_copy_test> --gtest_filter=*may_die_at_any_step*)
 set_tests_properties(mysql_copy_crash_test PROPERTIES LABELS full TIMEOUT 900)
+# These tests download a plugin.
+set_tests_properties(mysql_waits_test PROPERTIES ENVIRONMENT "GTEST_FILTER=-Encrypted*")
+add_test(NAME mysql_encryption_test
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/with_key_plugin ${contained} $<TARGET_FILE:mysql_waits_test> --gtest_filter=Encrypted*)
+set_tests_properties(mysql_encryption_test PROPERTIES LABELS full TIMEOUT 900)
 set_tests_properties(mysql_dialects_test PROPERTIES TIMEOUT 900)
 
 # The agent without the step that applies received transactions before a promotion. It proves that the tests notice lost

@@ -33,6 +33,7 @@ class Takeover(story.Story):
         self.set_maintenance("true")
         resources = cluster.at("n1", "cibadmin", "--query", "--scope", "resources").stdout
         resources = resources.replace('provider="heartbeat"', 'provider="systole"').replace('"IPaddr2"', '"IPaddr"')
+        resources = re.sub('<nvpair [^>]*name="extra_port"[^>]*>', "", resources)  # the shell agent did not open it
         cluster.at("n1", "cibadmin", "--replace", "--scope", "resources", "--xml-pipe", data=resources)
         cluster.at("n1", "crm_resource", "--refresh")
 

@@ -141,6 +141,31 @@ TEST(RelayLog, that_is_invalid_or_encrypted_is_reported_by_name) {
   EXPECT_NE(secret.error().what.find("/d/secret"), std::string::npos);
 }
 
+TEST(RelayLog, has_no_complete_transaction_at_a_rollback_to_a_savepoint) {
+  LogMaker log;
+  log.gtid(7, 1).rows().statement("ROLLBACK TO `s`");
+  EXPECT_FALSE(scan({log.file("r")}, "").resume);
+}
+
+TEST(RelayLog, that_is_encrypted_is_known_only_from_a_complete_listing) {
+  LogMaker log;
+  log.event(164, 1, "key").transaction(7, 1);
+  const std::vector<LogFile> files{log.file("r")};
+  const auto at = event_offsets(files.front());
+  std::vector<ListedEvent> events;
+  for (const std::uint64_t offset : std::span(at).first(at.size() - 1)) events.push_back({offset, "Other", ""});
+  ListedEvent& begin = events[events.size() - 3];
+  begin = {begin.offset, "Gtid", "BEGIN GTID 0-7-1 cid=5"};
+  events.back().type = "Xid";
+  const auto scanned = [&] { return scan_relay_log(files, {}, [&](auto&&...) { return events; }); };
+  EXPECT_EQ(scanned().value().resume, (LogPlace{"r", begin.offset}));
+  begin.info = "BEGIN GTID";
+  EXPECT_FALSE(scanned());
+  begin.info = "BEGIN GTID 0-7-1";
+  events.pop_back();
+  EXPECT_FALSE(scanned());
+}
+
 TEST(RelayLog, of_random_bytes_never_leads_outside_the_file) {
   std::uint32_t state = 1;
   for (int round = 0; round < 2000; ++round) {

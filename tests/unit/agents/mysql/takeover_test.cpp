@@ -33,6 +33,17 @@ TEST(Takeover, is_for_the_replica_in_sync) {
   EXPECT_TRUE(has_facts(why(facts("")), {"n2", "sync"}));
 }
 
+TEST(Takeover, is_no_longer_awaited_once_the_replica_is_stalled) {
+  DatabaseFacts known = facts("", "replica 3.7");
+  EXPECT_TRUE(obstacle_to_takeover(known, "db", "n2")->heals);
+  known.faults["n2"] = *parse_fault(to_string(Fault{.kind = Kind::stalled, .text = "nothing arrives"}));
+  EXPECT_FALSE(obstacle_to_takeover(known, "db", "n2")->heals);
+  EXPECT_TRUE(has_facts(obstacle_to_takeover(known, "db", "n2")->advice, {"n2", "systole mysql reseed db"}));
+  known.record.in_sync = "n2";
+  EXPECT_EQ(why(known), "") << "it still has every write";
+  EXPECT_EQ(warnings_of(known, "db").size(), 1U);
+}
+
 TEST(Takeover, is_not_for_a_server_with_applier_or_disk_errors) {
   DatabaseFacts known = facts("n2");
   known.faults["n2"] = {.kind = Kind::network, .text = "the primary is gone"};

@@ -1,0 +1,175 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Causes for which a replica could wait for ever. Each is either removed, or reported.
+#include <fmt/format.h>
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <fstream>
+
+#include "tests/agents/mysql/rejoin_rig.hpp"
+
+namespace systole::mysql {
+namespace {
+
+namespace fs = std::filesystem;
+
+class Pair : public testing::Test {
+ protected:
+  void lose_power(const std::string& node) {
+    rig.end_background(node);
+    rig.kill_server(node);
+  }
+
+  /// Returns the numbered files in the datadir whose names contain `part`, oldest first.
+  std::vector<fs::path> logs(const std::string& node, const std::string& part) {
+    std::vector<fs::path> found;
+    for (const auto& entry : fs::directory_iterator(rig.folder(node) + "/data"))
+      if (entry.path().filename().string().find(part + ".0") != std::string::npos) found.push_back(entry.path());
+    std::ranges::sort(found);
+    return found;
+  }
+
+  void expect_a_copy(const std::string& replica, const std::string& primary) {
+    ASSERT_TRUE(eventually([&] {
+      rig.call(replica, "monitor");
+      return rig.call(primary, "monitor").code == 8 && !rig.server(replica);
+    }));
+    ASSERT_EQ(rig.call(replica, "start", joining(primary)).code, 0);
+    EXPECT_TRUE(eventually([&] { return checksums(rig, "n1") == checksums(rig, "n2"); }));
+    EXPECT_TRUE(rig.has_in_sync(replica));
+  }
+
+  void expect_to_apply_a_torn_relay_log(bool is_encrypted) {
+    ASSERT_EQ(rig.sql("n2", "STOP SLAVE SQL_THREAD"), "");
+    ASSERT_NO_FATAL_FAILURE(run_each(rig, "n1",
+                                     {"BEGIN NOT ATOMIC FOR i IN 100..399 DO INSERT INTO d.t VALUES (i); END FOR; END",
+                                      "FLUSH BINARY LOGS", "CREATE TABLE d.m (k INT) ENGINE=MyISAM",
+                                      "BEGIN NOT ATOMIC XA START 'x'; INSERT INTO d.t VALUES (400); "
+                                      "XA END 'x'; XA PREPARE 'x'; XA COMMIT 'x'; END",
+                                      "INSERT INTO d.m VALUES (1)"}));
+    const std::string position = rig.sql("n1", "SELECT @@gtid_binlog_pos");
+    ASSERT_EQ(rig.sql("n1", "INSERT INTO d.t VALUES (500)"), "");
+    lose_power("n2");
+    lose_power("n1");
+    const fs::path last = logs("n2", "relay-bin").back();
+    ASSERT_EQ(text_of(last).find("INSERT") == std::string::npos, is_encrypted);
+    fs::resize_file(last, fs::file_size(last) - 5);  // the last transaction is torn
+    ASSERT_EQ(rig.call("n2", "start", {{"CRM_meta_notify_start_uname", "n2"}}).code, 0);
+    EXPECT_EQ(rig.sql("n2", "SELECT @@gtid_slave_pos"), position);
+    EXPECT_EQ(rig.sql("n2", "SELECT COUNT(*), MAX(k) FROM d.t"), "304 400");
+    EXPECT_NE(rig.sql("n2", "SELECT @@slave_parallel_threads"), "0");
+  }
+
+  std::string fault() { return rig.attribute("n2", "db-trouble"); }
+
+  Rig rig{{"n1", "n2"}};
+};
+
+class EncryptedPair : public Pair {
+ protected:
+  void SetUp() override {
+    for (const std::string node : {"n1", "n2"}) {
+      const std::string keys = rig.folder("n1") + "/keys";
+      std::ofstream(keys) << "1;" << std::string(64, 'a') << "\n";
+      give_to_server(keys);
+      std::ofstream(rig.folder(node) + "/my.cnf", std::ios::app)
+          << "plugin-load-add=file_key_management\nfile-key-management-filename=" << keys
+          << "\ninnodb-encrypt-tables=ON\ninnodb-encrypt-log=ON\nencrypt-binlog=ON\n";
+    }
+    make_pair_with_tables(rig);
+  }
+};
+
+TEST_F(Pair, applies_a_torn_relay_log_after_a_power_failure) {
+  ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));
+  expect_to_apply_a_torn_relay_log(false);
+}
+
+TEST_F(EncryptedPair, applies_a_torn_relay_log_after_a_power_failure) {
+  expect_to_apply_a_torn_relay_log(true);
+}
+
+TEST_F(EncryptedPair, survives_a_restart_of_the_replica_and_a_failover) {
+  ASSERT_EQ(rig.call("n2", "stop").code, 0);
+  ASSERT_EQ(rig.call("n2", "start", joining("n1")).code, 0);
+  ASSERT_TRUE(eventually([&] { return flows(rig, "n2"); }));
+  ASSERT_TRUE(rig.has_in_sync("n2"));
+  ASSERT_EQ(rig.sql("n2", "STOP SLAVE SQL_THREAD"), "");
+  ASSERT_EQ(rig.sql("n1", "INSERT INTO d.t VALUES (4)"), "");
+  lose_power("n1");
+  const Answer promoted = rig.call("n2", "promote", Rig::promotion("n2", "n2"));
+  ASSERT_EQ(promoted.code, 0) << promoted.err;
+  EXPECT_EQ(rig.sql("n2", "SELECT MAX(k) FROM d.t"), "4");
+  ASSERT_EQ(rig.call("n1", "start", joining("n2")).code, 0);
+  EXPECT_TRUE(rig.has_in_sync("n1"));
+}
+
+TEST_F(EncryptedPair, gets_a_copy_instead_of_a_rollback) {
+  ASSERT_EQ(rig.call("n2", "stop").code, 0);
+  ASSERT_EQ(rig.sql("n1", "INSERT INTO d.t VALUES (100)"), "");
+  ASSERT_EQ(rig.call("n1", "stop").code, 0);
+  ASSERT_EQ(rig.call("n2", "start", {{"CRM_meta_notify_start_uname", "n2"}}).code, 0);
+  rig.force("n2");
+  ASSERT_EQ(rig.call("n2", "promote", Rig::promotion("n2", "n2")).code, 0);
+  ASSERT_EQ(rig.call("n1", "start", joining("n2")).code, 0);
+  expect_a_copy("n1", "n2");
+  EXPECT_NE(rig.log("n1").find("keeping the old database"), std::string::npos);
+}
+
+class DeletedBinaryLogs : public Pair {
+ protected:
+  void SetUp() override { make_pair_with_tables(rig); }
+
+  void delete_them() {
+    const std::string name = fs::path(rig.sql("n1", "SELECT @@log_bin_basename")).filename();
+    const std::vector<fs::path> deleted = logs("n1", name);
+    ASSERT_FALSE(deleted.empty());
+    for (const fs::path& log : deleted) fs::remove(log);
+    ASSERT_TRUE(eventually([&] {
+      return rig.sql("n1", "SHOW BINARY LOGS").find(deleted.back().filename().string()) == std::string::npos;
+    }));
+  }
+};
+
+TEST_F(DeletedBinaryLogs, do_not_affect_a_replica_that_has_everything_or_the_next_crash_recovery) {
+  ASSERT_NO_FATAL_FAILURE(delete_them());
+  EXPECT_NE(rig.log("n1").find("was deleted while the server runs"), std::string::npos);
+  ASSERT_NO_FATAL_FAILURE(run_each(rig, "n2", {"STOP SLAVE", "START SLAVE"}));
+  ASSERT_EQ(rig.sql("n1", "INSERT INTO d.t VALUES (4)"), "");
+  EXPECT_TRUE(eventually([&] { return rig.sql("n2", "SELECT MAX(k) FROM d.t") == "4"; }));
+  lose_power("n1");
+  EXPECT_EQ(rig.call("n1", "start").code, 0);
+}
+
+TEST_F(DeletedBinaryLogs, that_a_replica_needs_lead_to_a_copy) {
+  ASSERT_EQ(rig.call("n2", "stop").code, 0);
+  ASSERT_EQ(rig.sql("n1", "INSERT INTO d.t VALUES (4)"), "");
+  ASSERT_NO_FATAL_FAILURE(delete_them());
+  ASSERT_EQ(rig.call("n2", "start", joining("n1")).code, 0);
+  expect_a_copy("n2", "n1");
+}
+
+TEST_F(DeletedBinaryLogs, between_others_are_reported_by_the_replica_that_waits_for_them) {
+  ASSERT_NO_FATAL_FAILURE(run_each(rig, "n1", {"FLUSH BINARY LOGS", "INSERT INTO d.t VALUES (4)"}));
+  ASSERT_EQ(rig.call("n2", "stop").code, 0);
+  const std::string needed = words(rig.sql("n1", "SHOW MASTER STATUS")).front();
+  ASSERT_NO_FATAL_FAILURE(run_each(rig, "n1", {"INSERT INTO d.t VALUES (5)", "FLUSH BINARY LOGS"}));
+  ASSERT_TRUE(fs::remove(rig.folder("n1") + "/data/" + needed));
+  ASSERT_EQ(rig.call("n2", "start", joining("n1")).code, 0);
+  EXPECT_TRUE(eventually([&] { return fault().starts_with("stalled "); })) << fault();
+}
+
+TEST_F(Pair, notices_a_dropped_account_before_it_reconnects_and_then_its_return) {
+  ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
+  const std::string host = rig.sql("n1", "SELECT Host FROM mysql.user WHERE User = 'repl'");
+  ASSERT_EQ(rig.sql("n1", fmt::format("RENAME USER repl@'{0}' TO gone@'{0}'", host)), "");
+  EXPECT_TRUE(eventually([&] { return fault().starts_with("login "); })) << fault();
+  EXPECT_TRUE(flows(rig, "n2"));
+  EXPECT_TRUE(rig.has_in_sync("n2"));
+  ASSERT_EQ(rig.sql("n1", fmt::format("RENAME USER gone@'{0}' TO repl@'{0}'", host)), "");
+  EXPECT_TRUE(eventually([&] { return fault().empty(); })) << fault();
+}
+
+}  // namespace
+}  // namespace systole::mysql
