@@ -92,6 +92,7 @@ class Server {
   virtual Result<PeerStatus> ask_peer(const std::string& node, Time deadline) = 0;
 
   /// Replicates from the node's server, and returns that one's position. It keeps what was received before.
+  /// Before replication starts, that position becomes the one at which Manifest::must_follow() ends.
   /// Errc::refused: this database cannot follow as it is. Errc::protocol: it must be upgraded first.
   virtual Result<GtidList> follow(const std::string& node, bool acknowledges, Time deadline) = 0;
   /// Waits until replication runs and `position` is applied.
@@ -228,8 +229,8 @@ class Manifest {
   /// Acknowledged transactions may be missing, until the server has caught up with a primary.
   virtual bool must_follow() const = 0;
   virtual Result<void> require_following() const = 0;
-  /// Notes the position at which must_follow() ends, and whether it was reached.
-  virtual void note_target(const GtidList& position, bool reached) const = 0;
+  /// Ends must_follow() if this is at least the position of the last Server::follow().
+  virtual void note_reached(const GtidList& position) const = 0;
 };
 
 /// The machine: its clock, its log, and the controller's background processes.

@@ -171,8 +171,7 @@ Result<void> follow(const Instance& it, const std::string& node, Duration timeou
   // Only the replica in sync may acknowledge: the primary cannot tell whose acknowledgement it receives.
   const auto position = it.server.follow(node, is_in_sync(*own, it.self(), it.manifest.identity()), deadline);
   if (!position) return position.error();
-  it.manifest.note_target(*position, false);
-  if (it.server.catch_up(*position, it.within(timeout, deadline))) it.manifest.note_target(*position, true);
+  if (it.server.catch_up(*position, it.within(timeout, deadline))) it.manifest.note_reached(*position);
   return {};
 }
 

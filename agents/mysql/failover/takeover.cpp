@@ -54,8 +54,8 @@ Obstacle explain(const Fault& fault, std::string_view resource, const std::strin
               true};  // the connection is tried again every few seconds
     case Fault::Kind::disk:
       return {fmt::format("{} cannot write to its disk: {}", node, fault.text),
-              fmt::format("on {}, make room (df -h). The cluster notices it within a minute, or at once after 'systole "
-                          "cleanup'",
+              fmt::format("on {}, make room (df -h), or repair the disk (dmesg). The cluster notices it within a "
+                          "minute, or at once after 'systole cleanup'",
                           node)};
     case Fault::Kind::folder:
       return {fmt::format("the database on {} cannot create files: {}", node, fault.text),

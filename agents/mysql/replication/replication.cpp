@@ -575,6 +575,8 @@ Result<GtidList> follow(LocalServer& server, const Settings& settings, const Pri
   }
   if (!changed) return changed.error();
   if (const auto flushed = flush_replication_settings(settings); !flushed) return flushed.error();
+  // No monitor sets up a replication again that works, so nothing that the mark needs may come after its start.
+  if (const auto set = MustFollow(settings).set_target(peer->logged); !set) return set.error();
   // Not earlier, because the helper revokes the right while an old connection is up; and not later: the replica in sync
   // never acknowledges what it has received without the right, and after two such commits the primary's writers would
   // wait forever.

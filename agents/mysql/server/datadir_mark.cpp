@@ -135,9 +135,8 @@ std::string IncompleteMark::note(const std::string& found) const {
   return stored ? found : fmt::format("{} ({})", found, stored.error().what);
 }
 
-void MustFollow::set_target(const GtidList& position) const {
-  if (is_set()) [[maybe_unused]]
-    const auto kept = set(to_string(position) + "\n");
+Result<void> MustFollow::set_target(const GtidList& position) const {
+  return may_be_set() ? set(to_string(position) + "\n") : Result<void>();
 }
 
 void MustFollow::clear_when_reached(const GtidList& applied) const {

@@ -106,7 +106,7 @@ class MustFollow : public DatadirMark {
   /// The mark of a copy that the server does not use yet.
   MustFollow(const Settings& settings, const std::string& copy) : DatadirMark(settings, copy, "must_follow") {}
   /// Stores the position to reach, once a primary has reported it.
-  void set_target(const GtidList& position) const;
+  Result<void> set_target(const GtidList& position) const;
   void clear_when_reached(const GtidList& applied) const;
 };
 

@@ -159,7 +159,6 @@ Result<void> follow(LocalServer& server, const Settings& settings, const Primary
   const auto position = mysql::follow(server, *placed, primary, archive, std::nullopt, deadline, log);
   if (!position) return position.error();
   const mysql::MustFollow mark(*placed);
-  mark.set_target(*position);
   if (mysql::caught_up(server, *position, deadline.within(settling))) mark.clear_when_reached(*position);
   return {};
 }

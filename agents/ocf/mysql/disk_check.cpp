@@ -11,13 +11,14 @@
 #include <array>
 #include <cstring>
 #include <filesystem>
+#include "common/os/clock.hpp"
 #include "common/os/files.hpp"
 #include "common/os/launch.hpp"
 
 namespace systole::mysql {
 namespace {
 
-constexpr Duration check_every = 500ms, write_every = 2s, answer_within = 10s;
+constexpr Duration check_every = 500ms, write_every = 2s, answer_within = 8s;
 constexpr std::size_t test_bytes = 64 << 10, full_below = 16 << 20;
 // The child's exit code: errno with a flag, or `scarce`, which is not an errno of a disk.
 constexpr int second_folder = 0x80, scarce = 0x7f;
@@ -82,7 +83,8 @@ void DiskCheck::step(Time now) {
     const pid_t done = ::waitpid(child_, &status, WNOHANG);
     if (done == 0) {
       if (now - begun_ < answer_within) return;
-      has_answer_ = true;
+      has_answer_ = hangs_ = true;
+      if (!failing_since_) failing_since_ = begun_;
       fault_ = Fault{.kind = Fault::Kind::disk,
                      .text = fmt::format("{}: no answer within {} s", folders_.front(), answer_within / 1s)};
       return;
@@ -96,13 +98,26 @@ void DiskCheck::step(Time now) {
   const bool writes = fault_ || now >= next_write_;
   if (writes) next_write_ = now + write_every;
   const pid_t child = ::fork();
-  if (child == 0) ::_exit(as_ && !become_user(*as_) ? 0 : check(folders_, writes));
+  if (child == 0) {
+    ::close_range(0, ~0U, 0);  // nothing ends it while it hangs, so it must hold no lock and no pipe
+    ::_exit(as_ && !become_user(*as_) ? 0 : check(folders_, writes));
+  }
   child_ = child;
   if (child < 0) next_ = now + check_every;
 }
 
+Result<void> check_disk_answers(const std::string& folder, std::optional<ProcessUser> as, Time deadline) {
+  DiskCheck disk(folder, std::move(as));
+  do {
+    disk.step(boot_time());
+  } while (!disk.has_answer() && pause_for(1ms, deadline));
+  if (disk.hangs()) return Error{Errc::timeout, "the disk hangs: " + disk.fault()->text};
+  return {};
+}
+
 void DiskCheck::ended(Time now, int code) {
   has_answer_ = true;
+  hangs_ = false;
   scarce_ = code == scarce;
   if (scarce_) code = 0;
   next_ = now + check_every;

@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 #include "agents/mysql/failover/takeover.hpp"
+#include "common/base/result.hpp"
 #include "common/base/time.hpp"
 #include "common/os/launch.hpp"
 
@@ -38,9 +39,11 @@ class DiskCheck {
   bool has_answer() const { return has_answer_; }
   /// The result of the last complete check, or of one that takes too long.
   const std::optional<Fault>& fault() const { return fault_; }
+  /// Whether the present check takes too long.
+  bool hangs() const { return hangs_; }
   /// Whether less than 5 % and less than 10 GiB of one of the disks is free.
   bool is_scarce() const { return scarce_; }
-  /// Since when the disk has refused writes; nullopt: it does not.
+  /// Since when the disk has refused writes, or has not answered; nullopt: it does not.
   const std::optional<Time>& failing_since() const { return failing_since_; }
 
  private:
@@ -50,10 +53,13 @@ class DiskCheck {
   std::optional<ProcessUser> as_;
   pid_t child_ = 0;
   Time begun_{}, next_{}, next_write_{};
-  bool has_answer_ = false, scarce_ = false;
+  bool has_answer_ = false, scarce_ = false, hangs_ = false;
   std::optional<Fault> fault_;
   std::optional<Time> failing_since_;
 };
+
+/// Makes one check, and fails only if the disk hangs.
+Result<void> check_disk_answers(const std::string& folder, std::optional<ProcessUser> as, Time deadline);
 
 // Finds out whether the server can continue after its disk was full. A commit that finds no space for the binary log
 // waits, and all others wait behind it. The server retries only once per minute, but immediately if the connection is

@@ -55,9 +55,8 @@ Result<void> DatadirManifest::require_following() const {
   return MustFollow(settings_).set();
 }
 
-void DatadirManifest::note_target(const GtidList& position, bool reached) const {
-  const MustFollow mark(settings_);
-  reached ? mark.clear_when_reached(position) : mark.set_target(position);
+void DatadirManifest::note_reached(const GtidList& position) const {
+  MustFollow(settings_).clear_when_reached(position);
 }
 
 LocalInstance::LocalInstance(agents::Call& own_call, const Settings& own_settings, Program program)

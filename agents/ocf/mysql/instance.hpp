@@ -30,7 +30,7 @@ class DatadirManifest : public Manifest {
   bool is_rejoining() const override;
   bool must_follow() const override;
   Result<void> require_following() const override;
-  void note_target(const GtidList& position, bool reached) const override;
+  void note_reached(const GtidList& position) const override;
 
  private:
   const Settings& settings_;

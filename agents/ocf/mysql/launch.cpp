@@ -157,6 +157,10 @@ Result<bool> Mariadb::is_running() {
 }
 
 Reply Mariadb::prepare(const Record& record, Time deadline) {
+  // A start that hangs until its timeout would hold up the promotion of another node.
+  if (const auto user = Owner(settings_).user(); user && settings_.promotable)
+    if (const auto answers = check_disk_answers(settings_.datadir, *user, deadline); !answers)
+      return failure(answers.error().what);
   const auto adopted = CopyPlaces(settings_).adopt();
   if (!adopted) return failure(adopted.error().what);
   if (*adopted)

@@ -58,6 +58,7 @@ class FaultNotice {
   /// Returns the problem that the other nodes know about.
   std::optional<Fault> published() const { return parse_fault(reported_.value_or("")); }
   /// Returns whether the server's disk is nearly full.
+  bool disk_hangs() const { return disk_.hangs(); }
   bool disk_is_scarce() const { return disk_.is_scarce(); }
 
  private:

@@ -151,9 +151,8 @@ Result<void> Process::require_following() const {
   });
 }
 
-void Process::note_target(const GtidList& position, bool reached) const {
-  database().target = position;
-  if (reached) database().must_follow = false;
+void Process::note_reached(const GtidList& position) const {
+  if (database().target && contains(position, *database().target)) database().must_follow = false;
 }
 
 void Process::say(mysql::Say::Level, const std::string& text) {

@@ -139,7 +139,7 @@ class Process final : public std::enable_shared_from_this<Process>,
   bool is_rejoining() const override { return false; }
   bool must_follow() const override { return database().must_follow; }
   Result<void> require_following() const override;
-  void note_target(const GtidList& position, bool reached) const override;
+  void note_reached(const GtidList& position) const override;
 
   // mysql::Host
   Time time() const override { return world_.now_; }

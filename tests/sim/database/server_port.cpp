@@ -168,6 +168,7 @@ Result<GtidList> Process::follow(const std::string& node, bool acknowledges, Tim
     server.relay.clear();
     server.relay_damaged = server.needs_copy = false;
     server.slave_enabled = acknowledges;
+    server.target = position_of(world_.node(*primary).server);
     world_.start_replication(n_, *primary);
     return position_of(world_.node(*primary).server);
   });

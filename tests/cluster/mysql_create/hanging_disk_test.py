@@ -1,0 +1,76 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The disk of the primary's database stops answering, for a moment and then for good, while clients write.
+
+usage: hanging_disk_test.py BUILD_FOLDER [unittest's arguments]"""
+import contextlib
+import time
+import unittest
+
+from harness.cluster import VIP
+from harness.debian import PairTest
+from harness.programs import build_folder
+from harness.waiting import wait_until
+
+DATADIR = "/var/lib/mysql"
+
+
+class HangingDisk(PairTest):
+    build, primary = build_folder(), "n1"
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.pair.at("n1", "crm_attribute", "--type", "crm_config", "--name", "stonith-enabled", "--update", "false")
+        cls.pair.at("n1", "systole", "mysql", "create", "--ip", f"{VIP}/24", "--yes")
+        cls.pair.at("n2", "systole", "mysql", "join", "--yes")
+
+    def give_own_disk(self, node):
+        self.pair.at(node, "systole", "standby", node, "--wait")
+        self.pair.at(node, "sh", "-c", f"""set -e
+            mkfs.ext4 -q -d {DATADIR} /var/lib/disk.img 1G; mount -o loop /var/lib/disk.img {DATADIR}
+            rmdir {DATADIR}/lost+found; chown mysql: {DATADIR}""")
+        self.pair.at(node, "systole", "standby", node, "--off", "--wait")
+        self.wait_for_cluster(0, "All is well.", 60)
+
+    @contextlib.contextmanager
+    def frozen(self, node):
+        self.pair.at(node, "fsfreeze", "--freeze", DATADIR)
+        try:
+            yield time.monotonic()
+        finally:
+            self.pair.at(node, "fsfreeze", "--unfreeze", DATADIR)
+
+    def wait_for_writes(self):
+        before = len(self.pair.acknowledged())
+        wait_until(lambda: len(self.pair.acknowledged()) > before + 20, 60, "writes", 0.1,
+                   lambda: self.cluster_status()[1])
+
+    def test_the_replica_takes_over_from_either_node(self):
+        for node in ("n2", "n1"):
+            self.give_own_disk(node)
+        self.pair.start_writers()
+        for _ in range(2):  # one of the nodes leads the cluster
+            wait_until(self.pair.redundant, 60, "two copies")
+            primary = self.pair.redundant()
+            replica = "n2" if primary == "n1" else "n1"
+            self.wait_for_writes()
+            with self.frozen(primary):
+                time.sleep(2)  # as for a snapshot
+            self.wait_for_writes()
+            self.assertEqual(self.pair.role(primary), "primary")
+            with self.frozen(primary) as since:
+                wait_until(lambda: self.pair.role(replica) == "primary", 60, "the replica to take over", 0.2,
+                           lambda: self.cluster_status()[1])
+                self.wait_for_writes()
+                print(f"clients write again {time.monotonic() - since:.1f} s after the disk of {primary} has stopped")
+                self.wait_for_cluster(1, "REDUNDANCY IS GONE")
+                print(self.cluster_status()[1])
+            self.wait_for_cluster(0, "All is well.", 180)
+        self.pair.end_children("writers")
+        found = self.pair.verify(nodes=[replica])[replica]
+        self.assertEqual((found["lost"], found["duplicated"]), (0, 0), found)
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2, warnings="ignore")  # about open log files
