@@ -101,6 +101,17 @@ std::optional<Obstacle> objection_of_primary(const DatabaseFacts& facts) {
   return Obstacle{fmt::format("{} may have acknowledged writes without its replica", primary), "", true};
 }
 
+/// An in-sync replica that cannot connect has every acknowledged write, but soon one will be only on the primary.
+std::optional<std::string> connection_warning(const DatabaseFacts& facts, std::string_view resource) {
+  const Fault* const own = find(facts, facts.record.in_sync);
+  if (own == nullptr || !concerns_connection(*own)) return std::nullopt;
+  const Obstacle obstacle = explain(*own, resource, facts.record.in_sync, facts.record.primary);
+  const auto replica = facts.notices.find(facts.record.in_sync);
+  const bool streams = replica != facts.notices.end() && replica->second.streams;
+  return fmt::format("{}. The next {} ends the redundancy: {}", obstacle.why, streams ? "reconnect" : "write",
+                     obstacle.advice);
+}
+
 bool awaits_upgrade(const DatabaseFacts& facts, const Notice& replica) {
   if (replica.streams || !replica.release.running) return false;
   const auto primary = facts.notices.find(facts.record.primary);
@@ -276,15 +287,7 @@ std::vector<std::string> warnings_of(const DatabaseFacts& facts, std::string_vie
   std::vector<std::string> all = release_warnings(releases_of(facts), resource);
   const auto primary = facts.notices.find(facts.record.primary);
   const bool leads = primary != facts.notices.end() && primary->second.kind == Notice::Kind::primary;
-  // It has every acknowledged write, but soon one will be stored only on the primary.
-  if (const Fault* const own = find(facts, facts.record.in_sync);
-      leads && own != nullptr && concerns_connection(*own)) {
-    const Obstacle obstacle = explain(*own, resource, facts.record.in_sync, facts.record.primary);
-    const auto replica = facts.notices.find(facts.record.in_sync);
-    const bool streams = replica != facts.notices.end() && replica->second.streams;
-    all.push_back(fmt::format("{}. The next {} ends the redundancy: {}", obstacle.why, streams ? "reconnect" : "write",
-                              obstacle.advice));
-  }
+  if (const auto warning = leads ? connection_warning(facts, resource) : std::nullopt) all.push_back(*warning);
   if (const auto replica = facts.notices.find(facts.record.in_sync);
       replica != facts.notices.end() && replica->second.kind == Notice::Kind::replica && replica->second.behind_s > 0 &&
       replica->second.held_up_by.empty())

@@ -132,7 +132,7 @@ class DeletedBinaryLogs : public Pair {
   }
 };
 
-TEST_F(DeletedBinaryLogs, do_not_affect_a_replica_that_has_everything_or_the_next_crash_recovery) {
+TEST_F(DeletedBinaryLogs, affect_neither_a_current_replica_nor_crash_recovery) {
   ASSERT_NO_FATAL_FAILURE(delete_them());
   EXPECT_NE(rig.log("n1").find("was deleted while the server runs"), std::string::npos);
   ASSERT_NO_FATAL_FAILURE(run_each(rig, "n2", {"STOP SLAVE", "START SLAVE"}));
@@ -150,7 +150,7 @@ TEST_F(DeletedBinaryLogs, that_a_replica_needs_lead_to_a_copy) {
   expect_a_copy("n2", "n1");
 }
 
-TEST_F(DeletedBinaryLogs, between_others_are_reported_by_the_replica_that_waits_for_them) {
+TEST_F(DeletedBinaryLogs, between_others_are_reported_by_the_waiting_replica) {
   ASSERT_NO_FATAL_FAILURE(run_each(rig, "n1", {"FLUSH BINARY LOGS", "INSERT INTO d.t VALUES (4)"}));
   ASSERT_EQ(rig.call("n2", "stop").code, 0);
   const std::string needed = words(rig.sql("n1", "SHOW MASTER STATUS")).front();
@@ -160,7 +160,7 @@ TEST_F(DeletedBinaryLogs, between_others_are_reported_by_the_replica_that_waits_
   EXPECT_TRUE(eventually([&] { return fault().starts_with("stalled "); })) << fault();
 }
 
-TEST_F(Pair, notices_a_dropped_account_before_it_reconnects_and_then_its_return) {
+TEST_F(Pair, notices_a_dropped_account_before_it_reconnects) {
   ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
   const std::string host = rig.sql("n1", "SELECT Host FROM mysql.user WHERE User = 'repl'");
   ASSERT_EQ(rig.sql("n1", fmt::format("RENAME USER repl@'{0}' TO gone@'{0}'", host)), "");
