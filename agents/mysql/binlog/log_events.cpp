@@ -83,10 +83,7 @@ Statement statement_of(const LogEvent& event) {
 
 bool ends_transaction(const LogEvent& event) {
   if (event.type == event_xid || event.type == event_xa_prepare) return true;
-  return event.type == event_query && ends_transaction(statement_of(event).text);
-}
-
-bool ends_transaction(std::string_view statement) {
+  const std::string_view statement = event.type == event_query ? statement_of(event).text : "";
   return statement.starts_with("COMMIT") ||
          (statement.starts_with("ROLLBACK") && !statement.starts_with("ROLLBACK TO "));
 }

@@ -102,9 +102,6 @@ std::span<const std::byte> whole_event(const LogFile& file, const LogEvent& even
 /// Whether the event ends a transaction that is not standalone.
 bool ends_transaction(const LogEvent& event);
 
-/// Whether a statement ends a transaction. A checksum may follow it.
-bool ends_transaction(std::string_view statement);
-
 /// Returns the offset of each complete event, and then that of the end of the last. Encryption does not hide lengths.
 std::vector<std::uint64_t> event_offsets(const LogFile& file);
 

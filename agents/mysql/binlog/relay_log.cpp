@@ -77,8 +77,10 @@ class Scanner {
       return begun.has_value();
     }
     const bool is_statement = event.type == "Query" || event.type == "Query_compressed";
+    // The description of a statement can begin with "use `d`; " or "set foreign_key_checks=0; ".
+    const auto is = [&](const std::string& word) { return event.info == word || event.info.ends_with("; " + word); };
     go_on(is_statement,
-          is_statement ? ends_transaction(event.info) : event.type == "Xid" || event.type == "XA_prepare");
+          is_statement ? is("COMMIT") || is("ROLLBACK") : event.type == "Xid" || event.type == "XA_prepare");
     return true;
   }
 

@@ -32,6 +32,7 @@ HelperState parse_helper_state(std::string_view text) {
     if (key == "complaint") state.complaint = value;
     if (key == "undone") state.undone = value;
     if (key == "replaced") state.replaced = value;
+    if (key == "disk_hangs") state.disk_hangs = value == "1";
     if (key != "state") continue;
     for (const SyncState each : all_states)
       if (value == to_string(each)) state.state = each;
@@ -61,9 +62,11 @@ std::string read_mark(const std::string& folder) {
 }  // namespace
 
 std::string to_text(const HelperState& state) {
-  return fmt::format("version={}\nstate={}\nrecord={}\ndurability={}\nsince={}\ncomplaint={}\nundone={}\nreplaced={}\n",
-                     helper_version, to_string(state.state), to_string(state.record), to_string(state.durability),
-                     state.since, state.complaint, state.undone, state.replaced);
+  return fmt::format(
+      "version={}\nstate={}\nrecord={}\ndurability={}\nsince={}\ncomplaint={}\nundone={}\nreplaced={}\n"
+      "disk_hangs={:d}\n",
+      helper_version, to_string(state.state), to_string(state.record), to_string(state.durability), state.since,
+      state.complaint, state.undone, state.replaced, state.disk_hangs);
 }
 
 std::string local_timestamp() {

@@ -24,7 +24,8 @@ struct HelperState {
   std::string complaint = {};  // the last error logged in this state; "": none
   std::string undone = {};     // the last setting that was changed while the server ran, and was set back
   std::string replaced = {};   // folder of a replaced database that an administrator should look at
-  bool outdated = false;       // the helper has another version than this program
+  bool disk_hangs = false;
+  bool outdated = false;  // the helper has another version than this program
 };
 std::string to_text(const HelperState& state);
 

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "agents/kit/resident.hpp"
+#include "agents/mysql/record/helper_state.hpp"
 #include "agents/mysql/replication/lost_tables.hpp"
 #include "agents/mysql/server/same_data.hpp"
 #include "agents/ocf/mysql/helper.hpp"
@@ -141,6 +142,12 @@ OcfCode MysqlAgent::demote(Call& call) {
       here.cluster.withdraw();
     }
     return without_server(call, process);
+  }
+  // A server whose disk hangs can neither be made read-only nor be shut down. The replica takes over as after a crash.
+  if (const auto helper = read_helper_state(call.paths(), call.meta().resource()); helper && helper->disk_hangs) {
+    operations::step_aside(here.ports(), call.deadline());
+    const auto killed = here.server.kill();
+    return call.fail(OcfCode::error, "its disk hangs: {}", killed ? "killed the server" : killed.error().what);
   }
   // Do not wait long for a server that hangs: the following stop ends it, and meanwhile the clients wait.
   if (const auto server = here.server.connection(here.ports().within(settings.ack_timeout, call.deadline())); !server)

@@ -18,7 +18,7 @@
 namespace systole::mysql {
 namespace {
 
-constexpr Duration check_every = 500ms, write_every = 2s, answer_within = 8s;
+constexpr Duration check_every = 500ms, write_every = 2s, answer_within = 7s;
 constexpr std::size_t test_bytes = 64 << 10, full_below = 16 << 20;
 // The child's exit code: errno with a flag, or `scarce`, which is not an errno of a disk.
 constexpr int second_folder = 0x80, scarce = 0x7f;
@@ -84,7 +84,7 @@ void DiskCheck::step(Time now) {
     if (done == 0) {
       if (now - begun_ < answer_within) return;
       has_answer_ = hangs_ = true;
-      if (!failing_since_) failing_since_ = begun_;
+      if (!failing_since_) failing_since_ = now;
       fault_ = Fault{.kind = Fault::Kind::disk,
                      .text = fmt::format("{}: no answer within {} s", folders_.front(), answer_within / 1s)};
       return;

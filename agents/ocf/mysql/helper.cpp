@@ -377,18 +377,7 @@ class Helper {
                   .log_folder = sampler_.log_folder(),
                   .record = sync_.record(),
                   .leads = leads});
-    if (leads && faults_.disk_hangs() && faults_.gives_way() == true) kill_hanging_primary();
-  }
-
-  /// A server whose disk hangs can neither be demoted nor shut down. So the replica takes over as after a crash.
-  void kill_hanging_primary() {
-    if (std::exchange(has_killed_, true)) return;
-    const std::string text =
-        fmt::format("its disk hangs: killing the server, so that {} takes over", sync_.record().in_sync);
-    say(Level::error, text);
-    agents::report_event(call_, text, true);
-    operations::step_aside(here_.ports(), never);  // first, because the manager would try to demote it
-    here_.ports().warn_unless(here_.server.kill(), "SIGKILL");
+    if (std::exchange(state_.disk_hangs, faults_.disk_hangs()) != faults_.disk_hangs()) written_ = false;
   }
 
   /// Logs that the server does not answer: its helper cannot release waiting writers then.
@@ -434,7 +423,7 @@ class Helper {
   std::optional<Time> stalled_since_;  // the primary has answered since then, but has sent nothing
   Time next_question_{}, next_login_{};
   std::optional<DeletedLogs> deleted_logs_;
-  bool deletion_reported_ = false, has_killed_ = false;
+  bool deletion_reported_ = false;
   std::optional<Time> stuck_since_;
   Time next_check_{};
   Time next_change_reported_{}, next_comparison_{};

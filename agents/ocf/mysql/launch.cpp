@@ -158,7 +158,8 @@ Result<bool> Mariadb::is_running() {
 
 Reply Mariadb::prepare(const Record& record, Time deadline) {
   // A start that hangs until its timeout would hold up the promotion of another node.
-  if (const auto user = Owner(settings_).user(); user && settings_.promotable)
+  const bool is_only_copy = record.primary == cluster_.self() && record.in_sync.empty();
+  if (const auto user = Owner(settings_).user(); user && record.exists() && !is_only_copy)
     if (const auto answers = check_disk_answers(settings_.datadir, *user, deadline); !answers)
       return failure(answers.error().what);
   const auto adopted = CopyPlaces(settings_).adopt();

@@ -12,7 +12,8 @@ namespace systole::mysql {
 namespace {
 
 constexpr Duration lasts = 500ms, pause_between = 1s;
-/// The file that filled the disk, such as a failed copy or a sorted table, may be deleted again soon.
+/// The file that filled the disk, such as a failed copy or a sorted table, may be deleted again soon. And if the
+/// nodes share their storage, the replica needs this time to report the same fault.
 constexpr Duration full_for = 5s;
 
 std::optional<ProcessUser> user_of(const Settings& settings) {
@@ -88,13 +89,15 @@ void FaultNotice::notify(const std::optional<Fault>& fault, Time now) {
   if (shared_.publish(fault, now + tool_timeout)) reported_ = present_;
 }
 
-/// Only a server that has every acknowledged write may take over, and only if it has no fault itself.
+/// Only a server that has every acknowledged write may take over, and only if it has no fault itself. If it is
+/// behind, this server may be only busy; otherwise it catches up, because nothing more is written.
 bool FaultNotice::can_give_way(const Seen& seen) const {
   const Record& record = seen.record;
   if (record.primary != self_ || record.in_sync.empty()) return false;
   const Time deadline = boot_time() + tool_timeout;
   const auto facts = facts_with(shared_, record, deadline);
-  return facts && !obstacle_to_takeover(*facts, resource_, record.in_sync);
+  return facts && !obstacle_to_takeover(*facts, resource_, record.in_sync) &&
+         facts->notices.at(record.in_sync).behind_s == 0;
 }
 
 }  // namespace systole::mysql

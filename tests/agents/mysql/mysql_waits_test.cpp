@@ -47,7 +47,7 @@ class Pair : public testing::Test {
                                       "FLUSH BINARY LOGS", "CREATE TABLE d.m (k INT) ENGINE=MyISAM",
                                       "BEGIN NOT ATOMIC XA START 'x'; INSERT INTO d.t VALUES (400); "
                                       "XA END 'x'; XA PREPARE 'x'; XA COMMIT 'x'; END",
-                                      "INSERT INTO d.m VALUES (1)"}));
+                                      "SET STATEMENT foreign_key_checks=0 FOR INSERT INTO d.m VALUES (1)"}));
     const std::string position = rig.sql("n1", "SELECT @@gtid_binlog_pos");
     ASSERT_EQ(rig.sql("n1", "INSERT INTO d.t VALUES (500)"), "");
     lose_power("n2");
@@ -140,6 +140,13 @@ TEST_F(DeletedBinaryLogs, affect_neither_a_current_replica_nor_crash_recovery) {
   EXPECT_TRUE(eventually([&] { return rig.sql("n2", "SELECT MAX(k) FROM d.t") == "4"; }));
   lose_power("n1");
   EXPECT_EQ(rig.call("n1", "start").code, 0);
+}
+
+TEST_F(DeletedBinaryLogs, and_their_index_are_replaced) {
+  const std::string index = rig.sql("n1", "SELECT @@log_bin_index");
+  ASSERT_TRUE(fs::remove(index));
+  ASSERT_NO_FATAL_FAILURE(delete_them());
+  EXPECT_NE(text_of(index).find(words(rig.sql("n1", "SHOW MASTER STATUS")).front()), std::string::npos);
 }
 
 TEST_F(DeletedBinaryLogs, that_a_replica_needs_lead_to_a_copy) {

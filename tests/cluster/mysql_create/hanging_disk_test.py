@@ -13,9 +13,11 @@ from harness.programs import build_folder
 from harness.waiting import wait_until
 
 DATADIR = "/var/lib/mysql"
+PAST_FAILOVER = 17  # seconds
 
 
 class HangingDisk(PairTest):
+    """The second test continues with the state that the first one left."""
     build, primary = build_folder(), "n1"
 
     @classmethod
@@ -46,10 +48,26 @@ class HangingDisk(PairTest):
         wait_until(lambda: len(self.pair.acknowledged()) > before + 20, 60, "writes", 0.1,
                    lambda: self.cluster_status()[1])
 
-    def test_the_replica_takes_over_from_either_node(self):
+    def test_a_nothing_is_killed_in_maintenance_or_when_both_disks_hang(self):
         for node in ("n2", "n1"):
             self.give_own_disk(node)
         self.pair.start_writers()
+        primary, servers = wait_until(self.pair.redundant, 60, "two copies"), self.servers()
+        maintenance = ("n1", "crm_attribute", "--type", "crm_config", "--name", "maintenance-mode", "--update")
+        self.pair.at(*maintenance, "true")
+        with self.frozen(primary):
+            time.sleep(PAST_FAILOVER)
+        self.wait_for_writes()
+        wait_until(lambda: "-INFINITY" not in self.pair.cib(), 60, "the primary to get its score back")
+        self.pair.at(*maintenance, "false")
+        self.wait_for_cluster(0, "All is well.", 60)
+        with self.frozen("n1"), self.frozen("n2"):
+            time.sleep(PAST_FAILOVER)
+        self.wait_for_writes()
+        self.assertEqual(self.servers(), servers)
+        self.wait_for_cluster(0, "All is well.", 60)
+
+    def test_b_the_replica_takes_over_from_either_node(self):
         for _ in range(2):  # one of the nodes leads the cluster
             wait_until(self.pair.redundant, 60, "two copies")
             primary = self.pair.redundant()
@@ -65,7 +83,7 @@ class HangingDisk(PairTest):
                 self.wait_for_writes()
                 print(f"clients write again {time.monotonic() - since:.1f} s after the disk of {primary} has stopped")
                 self.wait_for_cluster(1, "REDUNDANCY IS GONE")
-                print(self.cluster_status()[1])
+            self.pair.at(primary, "systole", "cleanup", "db")
             self.wait_for_cluster(0, "All is well.", 180)
         self.pair.end_children("writers")
         found = self.pair.verify(nodes=[replica])[replica]
@@ -73,4 +91,4 @@ class HangingDisk(PairTest):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2, warnings="ignore")  # about open log files
+    unittest.main(failfast=True, verbosity=2, warnings="ignore")  # about open log files
