@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 #include <poll.h>
+#include <signal.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <unistd.h>
@@ -13,9 +14,11 @@
 #include <filesystem>
 
 #include <cstdlib>
+#include "agents/mysql/record/helper_state.hpp"
 #include "agents/mysql/replication/rejoin.hpp"
 #include "agents/mysql/sql/connection.hpp"
 #include "common/base/handles.hpp"
+#include "common/os/child.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"
 #include "tests/agents/mysql/rejoin_rig.hpp"
@@ -151,10 +154,14 @@ TEST(MysqlErrors, too_many_connections_neither_fail_nor_replace_a_replica) {
   // The rejoin begins, waits for the primary, and then finds its own server full.
   ASSERT_TRUE(write_file(rig.folder("n2") + "/data/systole_rejoin", ""));
   ASSERT_EQ(rig.call("n2", "monitor", {{"sql_timeout", "2s"}}).code, 190);
+  const auto helper = find_background(helper_file(agents::paths_from(rig.environment("n2", "")), "db", "pid"));
+  ASSERT_TRUE(helper);
+  ::kill(helper->pid, SIGSTOP);  // it would end one of the sessions, and so make room
   auto own_clients = fill(rig, "n2");
   EXPECT_TRUE(eventually([&] { return rig.log("n2").find("n2/run/socket as") != std::string::npos; }));
   clients.clear();
   own_clients.clear();
+  ::kill(helper->pid, SIGCONT);
   expect_rejoined_without_a_copy(rig);
 }
 

@@ -48,7 +48,7 @@ class HangingDisk(PairTest):
         wait_until(lambda: len(self.pair.acknowledged()) > before + 20, 60, "writes", 0.1,
                    lambda: self.cluster_status()[1])
 
-    def test_a_nothing_is_killed_in_maintenance_or_when_both_disks_hang(self):
+    def test_a_maintenance_or_two_hanging_disks_kill_nothing(self):
         for node in ("n2", "n1"):
             self.give_own_disk(node)
         self.pair.start_writers()
