@@ -58,7 +58,7 @@ class HangingDisk(PairTest):
         with self.frozen(primary):
             time.sleep(PAST_FAILOVER)
         self.wait_for_writes()
-        wait_until(lambda: "-INFINITY" not in self.pair.cib(), 60, "the primary to get its score back")
+        wait_until(lambda: 'value="-INFINITY"' not in self.pair.cib(), 60, "the primary to get its score back")
         self.pair.at(*maintenance, "false")
         self.wait_for_cluster(0, "All is well.", 60)
         with self.frozen("n1"), self.frozen("n2"):
