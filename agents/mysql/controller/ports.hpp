@@ -109,6 +109,8 @@ class Server {
 
   /// Takes a server_id that no transaction has, and continues the numbers after the applied position.
   virtual Result<void> renew_server_id(Time deadline) = 0;
+  /// Logs the removal of tables that crash recovery has removed although the binary log contains them.
+  virtual Result<void> drop_lost_tables(Time deadline) = 0;
   /// Commits the record as the first transaction of an epoch.
   virtual Result<void> begin_epoch(const Record& record, Time deadline) = 0;
   /// Sets whether commits wait for a replica. Turning it off acknowledges those that wait.

@@ -220,6 +220,8 @@ class Promotion {
     const bool commits_wait = !record.in_sync.empty();
     if (const auto ended = server.end_replication(deadline_); !ended) return ended;
     if (const auto renewed = server.renew_server_id(deadline_); !renewed) return renewed;
+    // Before commits wait: no client was told of these tables, and no helper runs that could end a wait.
+    if (const auto dropped = server.drop_lost_tables(deadline_); !dropped) return dropped;
     if (const auto set = server.set_semi_sync(commits_wait, deadline_); !set) return set;
     if (!commits_wait)
       if (const auto begun = server.begin_epoch(record, deadline_); !begun) return begun;

@@ -161,9 +161,13 @@ Result<void> Mariadb::repair_history(const RepairHistory& repair, const Record& 
   return sampler_.repair_history(repair, record, time_until(deadline));
 }
 
+Result<void> Mariadb::drop_lost_tables(Time deadline) {
+  return with_connection(
+      deadline, [&](LocalServer& server, Deadline end) { return mysql::drop_lost_tables(server, settings_, end); });
+}
+
 Result<void> Mariadb::open(Time deadline) {
   return with_connection(deadline, [&](LocalServer& server, Deadline end) {
-    if (const auto dropped = drop_lost_tables(server, settings_, end); !dropped) return dropped;
     SessionGuard guard(settings_, call_.log(), "the promotion");
     if (const auto cleared = guard.clear_the_way_for_writers(server, end); !cleared)
       call_.log().warning("locks of clients may keep others from writing: {}", cleared.error().what);

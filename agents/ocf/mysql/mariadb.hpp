@@ -71,6 +71,7 @@ class Mariadb : public Server {
   Result<void> end_replication(Time deadline) override;
 
   Result<void> renew_server_id(Time deadline) override;
+  Result<void> drop_lost_tables(Time deadline) override;
   Result<void> begin_epoch(const Record& record, Time deadline) override;
   Result<void> set_semi_sync(bool on, Time deadline) override;
   Result<GtidList> commit_barrier(const Record& record, Time deadline) override;

@@ -224,8 +224,7 @@ void die_while_a_table_is_made(Rig& rig) {
 TEST(MysqlLostTable, of_a_primary_that_resumes_is_dropped_everywhere) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(die_while_a_table_is_made(rig));
-  ASSERT_EQ(rig.call("n2", "monitor").code, 0);  // restarts its helper
-  ASSERT_EQ(rig.call("n1", "start").code, 0);
+  ASSERT_EQ(rig.call("n1", "start").code, 0);  // n2 does not acknowledge, and the promotion must not wait for that
   ASSERT_EQ(rig.sql("n1", "SHOW TABLES IN d LIKE 'made'"), "") << "else there is nothing to be noticed";
   ASSERT_EQ(rig.call("n1", "promote", Rig::promotion("n1", "n1")).code, 0);
   EXPECT_TRUE(eventually([&] { return rig.sql("n2", "SHOW TABLES IN d LIKE 'made'").empty(); }));

@@ -89,6 +89,7 @@ class Process final : public std::enable_shared_from_this<Process>,
   Result<void> flush_relay_log(bool, Time) override { return {}; }  // received transactions survive a power failure
   Result<void> end_replication(Time deadline) override;
   Result<void> renew_server_id(Time deadline) override;
+  Result<void> drop_lost_tables(Time) override { return {}; }
   Result<void> begin_epoch(const Record& record, Time deadline) override;
   Result<void> set_semi_sync(bool on, Time deadline) override;
   Result<GtidList> commit_barrier(const Record& record, Time deadline) override;
