@@ -689,10 +689,13 @@ Time Membership::Impl::desert_at() const {
   return peer == peers.end() || !peer->session ? never : peer->session->heard_at + silence;
 }
 
-/// Deserts a silent leader. All peers are told at once, because a lease of theirs may be about to expire.
+/// Deserts a silent leader. All peers are told at once, because a lease of theirs may be about to expire. They must
+/// answer at once, too: the packet of a peer that deserted a moment earlier has not renewed our lease.
 void Membership::Impl::desert(Time now) {
   if (now < desert_at()) return;
   deserted_term = election.term().number;
+  for (Peer& peer : peers)
+    if (peer.session) peer.session->urging = true;
   keepalive_at = std::min(keepalive_at, now);
 }
 
