@@ -1,8 +1,9 @@
 # The simulator runs thousands of clusters, and the sanitizers make it thirty times slower. So most seeds run in the build without them
 # (see SYSTOLE_PRODUCT), and a build with sanitizers runs some of them as well.
 file(GLOB sim_sources CONFIGURE_DEPENDS *.cpp)
-systole_program(sim simulator SOURCES ${sim_sources}
-  USES controller cib_xml replica membership guardian wire base Threads::Threads)
+list(FILTER sim_sources EXCLUDE REGEX /main.cpp$)
+systole_library(sim_world KIND simulator SOURCES ${sim_sources} USES controller cib_xml replica membership guardian wire base)
+systole_program(sim simulator SOURCES main.cpp USES sim_world Threads::Threads)
 
 # sim_seeds(NAME PROGRAM SHORT ALL OPTIONS…): the short run has the seeds up to SHORT. The full run has enough of them to take every rare
 # branch, which the simulator checks.

@@ -95,7 +95,7 @@ void World::end_agent(Node& node, const std::string& resource, const Agent& agen
     fails ? static_cast<void>(node.unstoppable.insert(resource)) : static_cast<void>(node.unstoppable.erase(resource));
   if (tracing()) notify(fmt::format("node {}: agent {} {} → {}", node.id.value, resource, agent.action, rc));
   if (resource == "db" && node.active[resource] != 0 && (agent.action == "start" || agent.action == "monitor"))
-    feed(node, AgentSays{"master-" + resource, std::to_string(10 + node.id.value)});
+    feed(node, ToolAsks{wire::ipc::SetAttribute{"master-" + resource, "", std::to_string(10 + node.id.value), {}}});
   feed(node, AgentDone{call, executor::Outcome{rc, cib::OpStatus::done, "", took}});
 }
 

@@ -9,6 +9,7 @@
 #include <algorithm>
 
 #include "cib/xml/cib_xml.hpp"
+#include "common/base/exit_codes.hpp"
 #include "common/base/overloaded.hpp"
 #include "common/base/text.hpp"
 #include "crmd/controller/core.hpp"
@@ -21,12 +22,14 @@ namespace {
 
 using Question = std::variant<controller::Decide, controller::CheckChange>;
 
-constexpr const char* first_document = R"(<cib crm_feature_set="3.16.1" validate-with="pacemaker-3.9" admin_epoch="0"
+constexpr const char* head_of_document = R"(<cib crm_feature_set="3.16.1" validate-with="pacemaker-3.9" admin_epoch="0"
  epoch="1" num_updates="0"><configuration>
 <crm_config><cluster_property_set id="opts"><nvpair id="opts-stonith" name="stonith-enabled" value="false"/>
 </cluster_property_set></crm_config>
 <nodes/>
-<resources>
+)";
+
+constexpr const char* usual_configuration = R"(<resources>
 <primitive id="vip" class="ocf" provider="sim" type="plain"><operations>
 <op id="vip-mon" name="monitor" interval="1s" timeout="5s"/></operations></primitive>
 <group id="grp">
@@ -48,7 +51,9 @@ constexpr const char* first_document = R"(<cib crm_feature_set="3.16.1" validate
 </constraints>
 <rsc_defaults><meta_attributes id="defaults"><nvpair id="defaults-end" name="guardian-can-stop" value="true"/>
 </meta_attributes></rsc_defaults>
-</configuration><status/></cib>)";
+)";
+
+constexpr std::uint64_t of_a_tool = 1ULL << 62;  // in the number of a client; the others are writes
 
 class WholeCore final : public Machine {
  public:
@@ -81,7 +86,7 @@ class WholeCore final : public Machine {
               take(core_.step(now, controller::ClientRequest{0, wire::ipc::Reexec{}, "root"}));
             },
             [&](const Leave&) { take(core_.step(now, controller::Shutdown{})); },
-            [&](const AgentSays& says) { set_attribute(now, says); },
+            [&](const ToolAsks& asks) { request(now, asks.client == 0 ? 0 : asks.client | of_a_tool, asks.request); },
             [&](const Inherited& inherited) {
               take(core_.step(now, controller::Inherited{inherited.active, inherited.until}));
             },
@@ -95,12 +100,6 @@ class WholeCore final : public Machine {
               replace(now, "constraints", "<constraints/>");
               replace(now, "resources", edit.resources);
               replace(now, "constraints", edit.constraints);
-            },
-            [&](const CleanUp& cleanup) {
-              request(now, 0, wire::ipc::Cleanup{cleanup.resource, ""});
-            },
-            [&](const FenceByHand& fence) {
-              request(now, 0, wire::ipc::Fence{"reboot", name_of(fence.target)});
             },
             [&](const Carrier& carrier) { take(core_.step(now, controller::CarrierChecked{carrier.is_there})); },
             [&](const Answered& answered) { answer(now, answered); },
@@ -237,13 +236,6 @@ class WholeCore final : public Machine {
     request(now, id, wire::ipc::ChangeCib{change});
   }
 
-  void set_attribute(Now now, const AgentSays& says) {
-    wire::ipc::SetAttribute set;
-    set.name = says.attribute;
-    set.value = says.value;
-    request(now, 0, set);
-  }
-
   void take(std::vector<controller::Effect> effects) {
     for (controller::Effect& effect : effects) {
       std::visit(
@@ -264,8 +256,8 @@ class WholeCore final : public Machine {
               [&](controller::CheckChange& question) { ask(std::move(question)); },
               [&](controller::KeepAttributes& keep) { out_.push_back(KeepAttributes{std::move(keep.values)}); },
               [&](const controller::KeepAside&) { out_.push_back(Rare{"document kept aside"}); },
-              [&](const controller::Reply& reply) { replied(reply); },
-              [&](const controller::ReplyCib&) {},
+              [&](controller::Reply& reply) { replied(reply.client, std::move(reply.reply)); },
+              [&](const controller::ReplyCib& asked) { replied(asked.client, query(asked)); },
               [&](const controller::ReplaceProcess&) { out_.push_back(ProcessReplaced{}); },
               [&](const controller::Reconfigured& done) {
                 out_.push_back(Reloaded{reloading_, done.refused});
@@ -276,12 +268,22 @@ class WholeCore final : public Machine {
     }
   }
 
-  void replied(const controller::Reply& reply) {
-    if (reply.client == 0) return;  // not a client's write
-    if (reply.reply.exit_code == 0)
-      out_.push_back(Acknowledged{reply.client});
+  void replied(std::uint64_t client, wire::ipc::Reply reply) {
+    if (client == 0) return;
+    if ((client & of_a_tool) != 0)
+      out_.push_back(ToolAnswer{client & ~of_a_tool, std::move(reply)});
+    else if (reply.exit_code == 0)
+      out_.push_back(Acknowledged{client});
     else
       out_.push_back(Rare{"write refused"});
+  }
+
+  /// Searches only the configuration. Tools repeat their queries, so the last answer is kept.
+  const wire::ipc::Reply& query(const controller::ReplyCib& asked) {
+    if (asked.document == queried_.document && asked.query.xpath == queried_.xpath) return queried_.reply;
+    const auto found = cib::query(asked.document, "", asked.query.xpath, false);
+    queried_ = {asked.document, asked.query.xpath, {found ? 0 : exit_code_of(found.error()), found ? *found : ""}};
+    return queried_.reply;
   }
 
   NodeId self_;
@@ -291,48 +293,47 @@ class WholeCore final : public Machine {
   controller::Decider decider_{rules_for(false)};
   std::map<std::uint64_t, Question> questions_;
   std::uint64_t last_question_ = 0;
+  struct {
+    std::string document, xpath;
+    wire::ipc::Reply reply;
+  } queried_;
   std::vector<Output> out_;
 };
 
+std::string first_document(std::string_view configuration, Fencing fencing, Duration deadtime) {
+  std::string first = fmt::format("{}{}</configuration><status/></cib>", head_of_document, configuration);
+  if (fencing != Fencing::none) first.replace(first.find("false"), 5, "true");  // stonith-enabled
+  if (fencing == Fencing::watchdogs)
+    first.insert(first.find("</cluster_property_set>"),
+                 R"(<nvpair id="opts-have" name="have-watchdog" value="true"/>)"
+                 R"(<nvpair id="opts-wait" name="stonith-watchdog-timeout" value="1ms"/>)");
+  if (fencing == Fencing::devices)
+    first.insert(
+        first.find("</resources>"),
+        fmt::format(R"(<primitive id="power" class="stonith" type="fence_sim"><instance_attributes id="p">)"
+                    R"(<nvpair id="p1" name="pcmk_host_check" value="none"/>)"
+                    R"(<nvpair id="p2" name="pcmk_delay_base" value="node1:{0}ms"/>)"
+                    R"(<nvpair id="p3" name="pcmk_reboot_timeout" value="{0}ms"/>)"
+                    R"(<nvpair id="p4" name="pcmk_off_timeout" value="{0}ms"/></instance_attributes></primitive>)",
+                    to_ms(deadtime)));
+  return first;
+}
+
 }  // namespace
 
-std::unique_ptr<Machine> core_machine(membership::Config config, std::uint64_t boot, const Disk& disk, Dice dice,
-                                      Now now) {
-  return std::make_unique<WholeCore>(std::move(config), boot, disk, dice, now, first_document);
+Factory core_machine(std::string_view configuration, Fencing fencing) {
+  return [text = std::string(configuration), fencing](membership::Config config, std::uint64_t boot, const Disk& disk,
+                                                      Dice dice, Now now) {
+    if (fencing == Fencing::devices) config.fences = config.wait_for_all = config.mode == membership::Mode::none;
+    std::string first = first_document(text, fencing, config.deadtime);
+    return std::make_unique<WholeCore>(std::move(config), boot, disk, dice, now, std::move(first));
+  };
 }
 
-std::unique_ptr<Machine> edited_core_machine(membership::Config config, std::uint64_t boot, const Disk& disk, Dice dice,
-                                             Now now) {
-  std::string first = first_document;
-  const std::size_t begin = first.find("<constraints>"), end = first.find("</constraints>");
-  first.erase(begin, end - begin).insert(begin, "<constraints>");
-  return std::make_unique<WholeCore>(std::move(config), boot, disk, dice, now, std::move(first));
-}
-
-std::unique_ptr<Machine> fenced_core_machine(membership::Config config, std::uint64_t boot, const Disk& disk, Dice dice,
-                                             Now now) {
-  config.fences = config.wait_for_all = config.mode == membership::Mode::none;
-  std::string first = first_document;
-  first.replace(first.find("false"), 5, "true");  // stonith-enabled
-  first.insert(
-      first.find("</resources>"),
-      fmt::format(R"(<primitive id="power" class="stonith" type="fence_sim"><instance_attributes id="p">)"
-                  R"(<nvpair id="p1" name="pcmk_host_check" value="none"/>)"
-                  R"(<nvpair id="p2" name="pcmk_delay_base" value="node1:{0}ms"/>)"
-                  R"(<nvpair id="p3" name="pcmk_reboot_timeout" value="{0}ms"/>)"
-                  R"(<nvpair id="p4" name="pcmk_off_timeout" value="{0}ms"/></instance_attributes></primitive>)",
-                  to_ms(config.deadtime)));
-  return std::make_unique<WholeCore>(std::move(config), boot, disk, dice, now, std::move(first));
-}
-
-std::unique_ptr<Machine> self_fenced_core_machine(membership::Config config, std::uint64_t boot, const Disk& disk,
-                                                  Dice dice, Now now) {
-  std::string first = first_document;
-  first.replace(first.find("false"), 5, "true");  // stonith-enabled
-  first.insert(first.find("</cluster_property_set>"),
-               R"(<nvpair id="opts-have" name="have-watchdog" value="true"/>)"
-               R"(<nvpair id="opts-wait" name="stonith-watchdog-timeout" value="1ms"/>)");
-  return std::make_unique<WholeCore>(std::move(config), boot, disk, dice, now, std::move(first));
+std::string core_configuration(bool has_constraints) {
+  std::string text = usual_configuration;
+  const std::size_t begin = text.find("<constraints>"), end = text.find("</constraints>");
+  return has_constraints ? text : text.replace(begin, end - begin, "<constraints>");
 }
 
 const std::vector<Expected>& core_resources() {

@@ -24,7 +24,7 @@ void World::call_device(Node& node, const executor::RunAgent& run) {
   if (storming_ && (is_unreachable || dice_.chance(1, 10))) return answer(run.timeout, 1, cib::OpStatus::timed_out);
   if (storming_ && dice_.chance(1, 6)) return answer(some(1ms, 50ms), 1);
   if (run.action == "status") return answer(some(1ms, 50ms), target.clock == Time{} ? 2 : 0);
-  if (storming_ && plan_.seed % 7 == 0 && dice_.chance(1, 2)) {
+  if (storming_ && plan_.devices_may_lie && plan_.seed % 7 == 0 && dice_.chance(1, 2)) {
     device_lied_ = true;
     judge_.device_lied();
     return answer(1ms, 0);
@@ -59,7 +59,7 @@ void World::race_without_cable() {
 }
 
 void World::fence_by_hand() {
-  if (storming_) feed(any_node(), FenceByHand{any_node().id});
+  if (storming_) feed(any_node(), ToolAsks{wire::ipc::Fence{"reboot", fmt::format("node{}", any_node().id.value)}});
 }
 
 }  // namespace systole::sim

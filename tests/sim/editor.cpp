@@ -130,7 +130,7 @@ void World::edit() {
   Node& node = any_node();
   if (dice_.chance(1, 8)) {
     count("edit: cleanup");
-    return feed(node, CleanUp{dice_.chance(1, 2) ? "" : editor_->any_id()});
+    return feed(node, ToolAsks{wire::ipc::Cleanup{dice_.chance(1, 2) ? "" : editor_->any_id(), ""}});
   }
   std::string what = editor_->edit();
   count("edit: " + what);
@@ -279,7 +279,7 @@ void World::finish_edits() {
   const std::string problems = node->machine->problems({local(*node), 1'000'000});
   if (difference.find(" runs on node ") != std::string::npos && problems.find(" is blocked") == std::string::npos)
     return judge_.broken(fmt::format("{}, and nothing says so but '{}'", difference, problems));
-  feed(*node, CleanUp{});
+  feed(*node, ToolAsks{wire::ipc::Cleanup{}});
 }
 
 }  // namespace systole::sim

@@ -12,6 +12,7 @@
 #include <variant>
 #include <vector>
 
+#include "common/wire/ipc.hpp"
 #include "crmd/attributes/attributes.hpp"
 #include "crmd/executor/executor.hpp"
 #include "crmd/membership/membership.hpp"
@@ -38,10 +39,11 @@ struct Write {  // a client changes the configuration; the document then contain
   std::uint64_t id = 0;
 };
 struct Resign {};
-struct Reexec {};   // a request to re-exec the daemon
-struct Leave {};    // an orderly shutdown: the resources are stopped, then the daemon exits
-struct AgentSays {  // an agent on this node has called crm_attribute
-  std::string attribute, value;
+struct Reexec {};  // a request to re-exec the daemon
+struct Leave {};   // an orderly shutdown: the resources are stopped, then the daemon exits
+struct ToolAsks {  // a request on the daemon's socket; unless `client` is 0, a ToolAnswer follows
+  wire::ipc::Request request;
+  std::uint64_t client = 0;
 };
 struct Inherited {  // what the guardian still holds when a daemon starts
   std::vector<executor::ActiveResource> active;
@@ -54,22 +56,16 @@ struct Reload {     // cluster.conf lists these nodes now
 struct Edit {  // replaces the configured elements by these, in three changes
   std::string resources, constraints;
 };
-struct CleanUp {  // systole cleanup
-  std::string resource = {};
-};
 struct Answered {  // the process that decides has answered this question, or died while it worked on it
   std::uint64_t question = 0;
   bool died = false;
-};
-struct FenceByHand {
-  NodeId target;
 };
 struct Carrier {  // the node's cable was pulled or plugged in
   bool is_there = true;
 };
 using Input = std::variant<membership::Tick, membership::PacketIn, membership::VoteStored, membership::PingAnswered,
                            DocumentStored, DocumentFailed, AgentDone, WatchEnded, Write, Resign, Reexec, Leave,
-                           AgentSays, Inherited, Dropped, Reload, Edit, CleanUp, Answered, FenceByHand, Carrier>;
+                           ToolAsks, Inherited, Dropped, Reload, Edit, Answered, Carrier>;
 
 // ---- outputs
 struct StoreDocument {
@@ -77,6 +73,10 @@ struct StoreDocument {
 };
 struct Acknowledged {  // the client was told that its change is stored
   std::uint64_t write = 0;
+};
+struct ToolAnswer {
+  std::uint64_t client = 0;
+  wire::ipc::Reply reply;
 };
 struct Left {  // the orderly shutdown is complete
   std::string reason;
@@ -110,7 +110,7 @@ struct Rare {  // a rare branch was taken; the simulation counts them
 using Output =
     std::variant<membership::Transmit, membership::StoreVote, membership::Note, StoreDocument, Acknowledged, Left,
                  ProcessReplaced, Guard, RenewLease, KeepAttributes, Reloaded, Obeyed, executor::RunAgent,
-                 executor::KillAgent, executor::BeginWatch, executor::EndWatch, Asked, Broken, Rare>;
+                 executor::KillAgent, executor::BeginWatch, executor::EndWatch, Asked, Broken, Rare, ToolAnswer>;
 
 class Machine {
  public:
@@ -148,18 +148,16 @@ struct Expected {
   bool everywhere = false, promoted_once = false;
 };
 
-std::unique_ptr<Machine> core_machine(membership::Config config, std::uint64_t boot, const Disk& disk, Dice dice,
-                                      Now now);
-/// The same without constraints, which would keep resources from being deleted.
-std::unique_ptr<Machine> edited_core_machine(membership::Config config, std::uint64_t boot, const Disk& disk, Dice dice,
-                                             Now now);
-/// The same as core_machine, with a fencing device for all nodes.
-std::unique_ptr<Machine> fenced_core_machine(membership::Config config, std::uint64_t boot, const Disk& disk, Dice dice,
-                                             Now now);
-/// The same as core_machine, with watchdog_fencing as the only way to fence.
-std::unique_ptr<Machine> self_fenced_core_machine(membership::Config config, std::uint64_t boot, const Disk& disk,
-                                                  Dice dice, Now now);
-/// The resources in core_machine's first document.
+enum class Fencing {
+  none,
+  devices,    // there is one device for all nodes
+  watchdogs,  // watchdog_fencing is the only way to fence
+};
+/// `configuration` is the content of that element in the first document, without crm_config and nodes.
+Factory core_machine(std::string_view configuration, Fencing fencing);
+/// Constraints would keep resources from being deleted.
+std::string core_configuration(bool has_constraints);
+/// The resources in core_configuration().
 const std::vector<Expected>& core_resources();
 
 std::unique_ptr<Machine> small_machine(membership::Config config, std::uint64_t boot, const Disk& disk, Dice dice,

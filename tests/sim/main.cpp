@@ -267,9 +267,9 @@ Plan plan_of(const Options& options, std::uint64_t seed) {
 }
 
 Factory factory_of(const Options& options, const Plan& plan) {
-  if (plan.watchdog_fencing) return self_fenced_core_machine;
-  if (options.fencing) return fenced_core_machine;
-  return options.edits ? edited_core_machine : options.core ? core_machine : small_machine;
+  if (!options.core) return small_machine;
+  const Fencing fencing = plan.watchdog_fencing ? Fencing::watchdogs : plan.fencing ? Fencing::devices : Fencing::none;
+  return core_machine(core_configuration(!plan.edits || plan.fencing), fencing);
 }
 
 void story_of(const Options& options, const Plan& plan, std::size_t lines) {

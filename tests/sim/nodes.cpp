@@ -23,7 +23,8 @@ membership::Config World::config_of(const Node& node) const {
           .deadtime = plan_.deadtime,
           .initdead = plan_.initdead,
           .takeover_delay = plan_.takeover_delay,
-          .lease = plan_.lease};
+          .lease = plan_.lease,
+          .wait_for_all = plan_.wait_for_all};
 }
 
 void World::start(Node& node) {

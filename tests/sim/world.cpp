@@ -396,6 +396,7 @@ void World::carry_out(Node& node, Output& output, std::uint64_t known_term) {
                  },
                  [&](StoreDocument& document) { store(node, {std::move(document.document)}); },
                  [&](const Acknowledged& write) { acknowledged(node, write.write); },
+                 [&](ToolAnswer& answer) { answer_tool(answer); },
                  [&](const Left& left) { this->left(node, left); },
                  [&](const ProcessReplaced&) { replace_process(node); },
                  [&](const Guard& list) { report_guardian(node, list.active); },

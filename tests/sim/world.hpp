@@ -46,6 +46,8 @@ struct Plan {  // the properties of a run
   bool watchdog_fencing = false;  // with `fencing`: the nodes have no devices, and their watchdogs reset them
   bool loses_disks = false;
   bool witness_lies = false;
+  bool devices_may_lie = true;
+  bool wait_for_all = false;
   Duration lost_after() const { return deadtime + takeover_delay; }
   Duration extra_time{};            // to settle, in addition to eight deadtimes, because agents take time
   std::vector<Expected> resources;  // and where they must be active in the end
@@ -67,14 +69,17 @@ struct Report {
   ProbeCounts rare;
 };
 
+/// The database's simulator derives from this class, to replace the fake agents by its own.
 class World {
  public:
   /// Calls `trace` with each line of the log; if it is empty, there is no log.
   World(Plan plan, Factory factory, std::function<void(const std::string&)> trace);
 
+  virtual ~World() = default;
+
   Report run();
 
- private:
+ protected:
   struct Store {  // requested from the disk, not yet durable
     std::variant<Vote, replica::Stamped> what;
   };
@@ -170,9 +175,9 @@ class World {
 
   // ---- nodes
   membership::Config config_of(const Node& node) const;
-  void start(Node& node);
+  virtual void start(Node& node);
   void lose_disk(Node& node);
-  void crash(Node& node, bool power_off);
+  virtual void crash(Node& node, bool power_off);
   void lose_power(Node& node);
   void pause(Node& node, Duration how_long);
   void left(Node& node, const Left& left);
@@ -197,6 +202,7 @@ class World {
     return Time{} + since - since * node.drift_ppm / (1'000'000 + node.drift_ppm);
   }
   void carry_out(Node& node, Output& output, std::uint64_t known_term);
+  virtual void answer_tool(ToolAnswer&) {}
   void decide(Node& node, std::uint64_t question);
   void transmit(Node& node, const membership::Transmit& transmit);
   void send(NodeId from, const membership::Transmit& transmit);
@@ -207,12 +213,12 @@ class World {
   std::set<std::uint64_t> writes_of(const Node& node) const;
 
   // ---- resources (agents.cpp)
-  void run_agent(Node& node, const executor::RunAgent& run);
+  virtual void run_agent(Node& node, const executor::RunAgent& run);
   int act(Node& node, const std::string& resource, const Agent& agent);
   void resource_dies(Node& node);
   void end_agent(Node& node, const std::string& resource, const Agent& agent, bool done, Duration took);
-  void kill_agent(Node& node, std::uint64_t call);
-  void begin_watch(Node& node, const executor::RunAgent& run);
+  virtual void kill_agent(Node& node, std::uint64_t call);
+  virtual void begin_watch(Node& node, const executor::RunAgent& run);
   void end_watch(Node& node, std::uint64_t call, bool offered);
   void count_owners(const Node& newest, const std::string& resource);
   /// Returns true for the resource that outlasts a teardown, like a mount.
@@ -265,7 +271,7 @@ class World {
   void guardian_does(Node& node, guardian::Effect& effect);
   void daemon_is_gone(Node& node);
   void teardown_ran(Node& node, const std::vector<guardian::ActiveResource>& active);
-  bool end_by_force(Node& node, const std::string& resource);
+  virtual bool end_by_force(Node& node, const std::string& resource);
   void feed_watchdog(Node& node);
   void watch(Node& node);
   void freeze(Node& node, Duration how_long, Frozen how);

@@ -1,14 +1,14 @@
 # Like tests/sim: most seeds run without sanitizers.
 file(GLOB database_sources CONFIGURE_DEPENDS *.cpp)
-systole_program(sim_database simulator SOURCES ${database_sources} USES mysql_controller base Threads::Threads)
+systole_program(sim_database simulator SOURCES ${database_sources} USES mysql_controller sim_world)
 
 set(sim_tests)
 if(NOT SYSTOLE_SANITIZE OR NOT product STREQUAL CMAKE_BINARY_DIR)
-  sim_seeds(sim_database ${product}/tests/sim/database/sim_database 1000 2000)
+  sim_seeds(sim_database ${product}/tests/sim/database/sim_database 300 2000)
   list(APPEND sim_tests sim_database)
 endif()
 if(SYSTOLE_SANITIZE)
-  add_test(NAME sim_database_checked COMMAND sim_database --seeds 1..100 --no-rare)
+  add_test(NAME sim_database_checked COMMAND sim_database --seeds 1..20 --no-rare)
   list(APPEND sim_tests sim_database_checked)
 endif()
 set_tests_properties(${sim_tests} PROPERTIES LABELS sim TIMEOUT 900

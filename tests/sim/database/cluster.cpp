@@ -1,332 +1,228 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// What the nodes know about each other, and the cluster's copy of the record. In mode majority, the record is a single
-// register that only nodes with quorum can access. In the other modes, each of the two nodes has its own copy. After a
-// partition one of them is kept, which is not always the newer one.
+#include "tests/sim/database/cluster.hpp"
+
 #include <fmt/format.h>
 
-#include <algorithm>
-
+#include "common/base/text.hpp"
 #include "tests/sim/database/world.hpp"
 
 namespace systole::sim_database {
+namespace {
 
-bool World::link(const std::vector<std::vector<int>>& cuts, int from, int to) const {
-  return node(from).up && node(to).up && cuts[static_cast<std::size_t>(from)][static_cast<std::size_t>(to)] == 0;
-}
-
-bool World::linked(int a, int b) const {
-  return a == b ? node(a).up : link(cut_, a, b) && link(cut_, b, a);
-}
-
-/// Returns whether replication traffic from `a` reaches `b`.
-bool World::replicates(int a, int b) const {
-  return link(cut_, a, b) && link(cut_replication_, a, b);
-}
-
-bool World::member(int viewer, int other) const {
-  if (viewer == other) return true;
-  if (plan_.mode != Mode::majority) return together_;
-  return in_[static_cast<std::size_t>(viewer)] && in_[static_cast<std::size_t>(other)];
-}
-
-bool World::quorate(int n) const {
-  return leader_ >= 0 && leader_lost_ == never && in_[static_cast<std::size_t>(n)] && linked(n, leader_);
-}
-
-/// Returns whether this node's partition knows its members and may act.
-bool World::decided(int n) const {
-  if (plan_.mode == Mode::majority) return quorate(n);
-  if (together_) return linked(0, 1);
-  if (!node(n).up || now_ - unlinked_since_ < plan_.deadtime || now_ - node(n).booted < 2s) return false;
-  return !plan_.waits_for_all || !node(n).seen.empty();
-}
-
-/// Returns whether the node's cluster manager may start and promote resources.
-bool World::acts(int n) const {
-  if (!decided(n)) return false;
-  return plan_.mode != Mode::fencing || together_ || node(n).fenced.contains(-1);
-}
-
-void World::membership_tick() {
-  if (plan_.mode == Mode::majority) {
-    majority_tick();
-  } else {
-    pair_tick();
+sim::Plan plan_of_cluster(const Plan& plan) {
+  sim::Plan cluster{.seed = plan.seed,
+                    .nodes = static_cast<std::size_t>(plan.voters()),
+                    .mode = plan.mode == Mode::majority ? membership::Mode::majority : membership::Mode::none,
+                    .keepalive = plan.deadtime / 5,
+                    .deadtime = plan.deadtime,
+                    .initdead = plan.deadtime + 2s,
+                    .lease = plan.deadtime * 98 / 100 - sim::guard - sim::teardown,
+                    .witness = plan.nodes < plan.voters() ? std::optional(NodeId{3}) : std::nullopt,
+                    .fencing = plan.mode == Mode::fencing || plan.watchdog_fencing,
+                    .watchdog_fencing = plan.watchdog_fencing,
+                    .devices_may_lie = false,
+                    .wait_for_all = plan.mode == Mode::pair && plan.waits_for_all,
+                    .resources = {{resource, true, true}}};
+  if (plan.watchdog_fencing) {
+    cluster.watchdog = sim::WatchdogKind::hardware;
+    cluster.takeover_delay = cluster.watchdog_timeout = 1s;
+    cluster.lease -= 20ms;
   }
-  for (int n = 0; n < voters_; ++n) {
-    if (!node(n).up && node(n).boots_at <= now_) boot(n);
-    if (available(n)) node(n).daemon.unstored.reset();  // the leader has sent it the valid record
-  }
+  return cluster;
 }
 
-void World::elect() {
-  const int first = static_cast<int>(dice_.below(static_cast<std::uint64_t>(voters_)));
-  for (int i = 0; i < voters_; ++i) {
-    const int candidate = (first + i) % voters_;
-    int votes = 0, vouching = 0;
-    for (int n = 0; n < voters_; ++n) {
-      if (!linked(candidate, n) || node(n).version > node(candidate).version) continue;
-      ++votes;
-      if (!node(n).is_blank) ++vouching;
-    }
-    if (vouching * 2 <= voters_ && votes < voters_) continue;
-    if (node(candidate).version < version_) return fail("a leader lacks an acknowledged change of the record", false);
-    leader_ = candidate;
-    leader_lost_ = never;
-    say(fmt::format("{} leads", node(candidate).name));
-    return;
+/// The resource is that of `systole mysql create`, with shorter timeouts.
+sim::Factory daemon_for(const Plan& plan) {
+  const std::string configuration = fmt::format(
+      R"(<resources><clone id="{0}-clone"><meta_attributes id="m"><nvpair id="m1" name="promotable" value="true"/>)"
+      R"(<nvpair id="m2" name="notify" value="true"/><nvpair id="m3" name="clone-max" value="{1}"/>)"
+      R"(<nvpair id="m4" name="resource-stickiness" value="100"/>)"
+      R"(<nvpair id="m5" name="migration-threshold" value="3"/><nvpair id="m6" name="failure-timeout" value="{2}s"/>)"
+      R"(</meta_attributes><primitive id="{0}" class="ocf" provider="systole" type="mysql"><operations>)"
+      R"(<op id="o1" name="monitor" interval="1s" role="Promoted"/>)"
+      R"(<op id="o2" name="monitor" interval="2s" role="Unpromoted"/></operations></primitive></clone></resources>)"
+      R"(<constraints/><op_defaults><meta_attributes id="d"><nvpair id="d1" name="timeout" value="30s"/>)"
+      R"(</meta_attributes></op_defaults>)",
+      resource, plan.nodes, to_ms(plan.failure_timeout) / 1000);
+  return sim::core_machine(configuration, plan.watchdog_fencing        ? sim::Fencing::watchdogs
+                                          : plan.mode == Mode::fencing ? sim::Fencing::devices
+                                                                       : sim::Fencing::none);
+}
+
+}  // namespace
+
+Cluster::Cluster(sim_database::World& databases, const Plan& plan, std::function<void(const std::string&)> trace)
+    : World(plan_of_cluster(plan), daemon_for(plan), std::move(trace)),
+      databases_(databases),
+      off_until_(nodes_.size()) {
+  for (Node& each : nodes_) {
+    each.store_time = some(50us, 8ms);
+    at(now_ + some({}, 2s), [this, &each] { start(each); });
   }
 }
 
-void World::store_on_followers() {
-  for (const int n : followers_) {
-    node(n).version = version_;
-    node(n).is_blank = false;
+// ---- what the daemon's shell would do
+
+void Cluster::start(Node& here) {
+  if (here.clock == Time{}) {  // the machine is off
+    if (const Time until = off_until_.at(here.id.value - 1); now_ < until)
+      return at(until, [this, &here] { start(here); });
+    databases_.boot(index_of(here));
   }
+  World::start(here);
 }
 
-void World::majority_tick() {
-  const auto reached_by = [&](int from) {
-    int count = 0;
-    for (int n = 0; n < voters_; ++n) count += linked(from, n);
-    return count;
+void Cluster::crash(Node& here, bool is_power_off) {
+  World::crash(here, is_power_off);
+  const int n = index_of(here);
+  databases_.node(n).action.reset();
+  if (is_power_off) databases_.lose_power(n);
+  std::erase_if(clients_, [&](const auto& client) {
+    const auto& [asked, answer] = client.second;
+    if (asked == n) answer(Error{Errc::not_connected, "the daemon has closed the connection"});
+    return asked == n;
+  });
+}
+
+void Cluster::run_agent(Node& here, const executor::RunAgent& run) {
+  if (run.resource.empty()) return call_device(here, run);
+  if (run.standard != "stonith") return databases_.run_agent(index_of(here), run);
+  const bool is_probe = run.action == "monitor" && !run.environment.contains("OCF_RESKEY_CRM_meta_interval");
+  at(now_ + 1ms,
+     [this, &here, call = run.call, code = is_probe ? OcfCode::not_running : OcfCode::ok, life = here.life] {
+       if (here.life == life) feed(here, sim::AgentDone{call, {static_cast<int>(code), cib::OpStatus::done, ""}});
+     });
+}
+
+void Cluster::kill_agent(Node& here, std::uint64_t call) {
+  at(now_ + some({}, 2ms), [this, &here, call, life = here.life] {
+    if (here.life == life && databases_.node(index_of(here)).call == call) databases_.kill_action(index_of(here));
+  });
+}
+
+void Cluster::begin_watch(Node& here, const executor::RunAgent& run) {
+  here.shell.watches[run.call] = resource;
+  if (run.standard == "stonith") return end_watch(here, run.call, false);
+  if (!databases_.node(index_of(here)).server.alive) end_watch(here, run.call, true);
+}
+
+void Cluster::end_watches(int n) {
+  for (const auto& [call, watched] : node(n).shell.watches) end_watch(node(n), call, true);
+}
+
+bool Cluster::end_by_force(Node& here, const std::string&) {
+  databases_.tear_down(index_of(here));
+  return true;
+}
+
+void Cluster::ask(int n, wire::ipc::Request request, Answer answer) {
+  if (!node(n).machine) return answer ? answer(Error{Errc::not_connected, "no daemon listens"}) : void();
+  const std::uint64_t client = answer ? ++last_client_ : 0;
+  if (answer) clients_[client] = {n, std::move(answer)};
+  feed(node(n), sim::ToolAsks{std::move(request), client});
+}
+
+void Cluster::answer_tool(sim::ToolAnswer& answer) {
+  if (const auto client = clients_.extract(answer.client)) client.mapped().second(std::move(answer.reply));
+}
+
+// ---- what is seen from outside
+
+mysql::Record Cluster::record(int n) const {
+  const Node& here = node(n);
+  const std::string& document = (here.machine ? here.machine->replica().head() : here.disk.document).document;
+  static const std::string before = fmt::format("name=\"{}\" value=\"", resource);
+  return mysql::parse_record(between(document, before, "\"").value_or("")).value();
+}
+
+std::map<std::string, std::string> Cluster::attribute(int n, const std::string& name) {
+  std::map<std::string, std::string> values;
+  if (!node(n).machine || node(n).paused) return values;
+  ask(n, wire::ipc::QueryAttribute{name, "", true}, [&](const Result<wire::ipc::Reply>& reply) {
+    for (const wire::ipc::AttributeValue& each : reply->attributes) values[each.node] = each.value;
+  });
+  return values;
+}
+
+bool Cluster::is_member(int viewer, int other) const {
+  return node(viewer).machine && node(viewer).machine->membership().up().contains(node(other).id);
+}
+
+bool Cluster::is_available(int n) {
+  const Node& here = node(n);
+  if (!here.machine || !here.machine->membership().leader()) return false;
+  const Node& leader = nodes_.at(here.machine->membership().leader().value - 1);
+  const auto works = [&](const Node& one, const Node& other) {
+    const sim::Quality& way = network_.quality({one.id, other.id, 0});
+    return one.machine && !one.paused && one.store_time < 10ms && one.full_until <= now_ && !way.cut &&
+           way.lost_permille == 0 && way.delay < 1ms;
   };
-  const bool leads = leader_ >= 0 && reached_by(leader_) * 2 > voters_;
-  if (leads) leader_lost_ = never;
-  if (!leads && leader_lost_ == never) leader_lost_ = now_;
-  if (!leads && now_ - leader_lost_ >= 300ms) elect();
-  followers_.clear();
-  for (int n = 0; n < voters_; ++n)
-    if (leader_ >= 0 && leader_lost_ == never && linked(n, leader_)) followers_.insert(n);
-  store_on_followers();
-  for (int n = 0; n < voters_; ++n) {
-    const auto at = static_cast<std::size_t>(n);
-    const bool active = leads ? linked(n, leader_) : reached_by(n) * 2 > voters_;
-    if (active) leased_[at] = now_;
-    if (leads && linked(n, leader_)) contact_[at] = now_;
-    if (n < databases_ && node(n).up && now_ - leased_[at] >= plan_.lease) lapse(n);
-    if (leader_lost_ != never || leader_ < 0) continue;
-    if (in_[at] && now_ - contact_[at] >= plan_.deadtime) {
-      in_[at] = false;
-      for (int other = 0; other < databases_; ++other) part(other, n);
-      say(fmt::format("{} is no longer a member", node(n).name));
-    } else if (!in_[at] && linked(n, leader_) && now_ - node(n).booted > 500ms) {
-      in_[at] = true;
-      say(fmt::format("{} is a member", node(n).name));
-      for (int other = 0; other < databases_; ++other)
-        if (other != n && n < databases_ && in_[static_cast<std::size_t>(other)]) join(n, other);
-    }
-    if (in_[at] && linked(n, leader_)) node(n).cib = register_;
+  return works(here, leader) && works(leader, here) && leader.machine->membership().leads();
+}
+
+bool Cluster::has_constraint(std::string_view id) const {
+  return std::ranges::any_of(
+      nodes_, [&](const Node& each) { return each.disk.document.document.find(id) != std::string::npos; });
+}
+
+void Cluster::note_stored(int n, const mysql::Record& record) {
+  if (!is_newer(record, stored_) || !node(n).machine) return;
+  stored_ = record;
+  stored_in_ = node(n).machine->membership().term();
+}
+
+/// Except in mode pair, a change of the record that was acknowledged is never lost.
+void Cluster::check_leaders() {
+  if (plan_.mode != membership::Mode::majority && !plan_.fencing) return;
+  for (const Node& each : nodes_) {
+    if (!each.machine || !each.machine->membership().leads() || !each.machine->replica().ready()) continue;
+    if (each.machine->membership().term() >= stored_in_ && is_newer(stored_, record(index_of(each))))
+      judge_.broken(
+          fmt::format("node{} leads without the record {}, which was acknowledged", each.id.value, to_string(stored_)));
   }
 }
 
-void World::pair_tick() {
-  const bool link = linked(0, 1);
-  if (link) {
-    if (linked_since_ == never) linked_since_ = now_;
-    const bool long_up = now_ - node(0).booted > 500ms && now_ - node(1).booted > 500ms;
-    if (!together_ && long_up && now_ - linked_since_ >= 300ms) {
-      together_ = true;
-      say("both nodes are one cluster");
-      merge_cib();
-      join(0, 1);
-    }
-  } else {
-    if (linked_since_ != never) unlinked_since_ = now_;
-    linked_since_ = never;
-    if (together_ && now_ - unlinked_since_ >= plan_.deadtime) {
-      together_ = false;
-      say("each node is alone");
-      part(0, 1);
-      part(1, 0);
-    }
-  }
-  if (plan_.mode == Mode::fencing)
-    for (int n = 0; n < 2; ++n)
-      if (node(n).up && decided(n) && !together_ && !node(n).fencing && !node(n).fenced.contains(-1)) fence(n);
+// ---- faults
+
+void Cluster::power_off(int n, Duration span) {
+  crash(node(n), true);
+  at(now_ + span, [this, n] { start(node(n)); });
 }
 
-/// The guardian of a node whose lease has expired kills everything that runs there.
-void World::lapse(int n) {
-  Node& lost = node(n);
-  if (!lost.server.alive && !lost.helper && !lost.action) return;
-  say(fmt::format("{}: its lease is over, all on it is killed", lost.name));
-  count("lease over");
-  node(n).action.reset();
-  kill_server(n);
-  kill_helper(n);
-  lost.rsc = Rsc::stopped;
-  if (!plan_.watchdog_fencing) return;
-  after(ms(100, 1000), [this, n, power = lost.power] {
-    if (node(n).power != power) return;
-    count("reset by the watchdog");
-    power_off(n, true);
-  });
+bool Cluster::lose_store(int n) {
+  const Stamp before = node(n).disk.document.stamp;
+  lose_disk(node(n));
+  return before != Stamp{} && node(n).disk.document.stamp == Stamp{};
 }
 
-void World::join(int a, int b) {
-  // Pacemaker keeps the attributes of both sides; crmd has them published again.
-  const bool keeps_attributes = dice_.chance(1, 2);
-  for (const auto& [viewer, other] : {std::pair(a, b), std::pair(b, a)}) {
-    Node& here = node(viewer);
-    here.seen.insert(other);
-    here.fenced.clear();
-    if (keeps_attributes) {
-      if (node(other).notice) here.notices[other] = *node(other).notice;
-    } else {
-      here.notices.erase(other);
-      here.notices.erase(viewer);
-    }
-    after(ms(50, 500), [this, joins = viewer] {  // the manager probes each node that joins
-      probe_stopped(joins);
-    });
-    if (plan_.mode == Mode::majority) continue;
-    here.rsc = !here.server.alive ? Rsc::stopped : here.server.read_only ? Rsc::started : Rsc::promoted;
+void Cluster::restart_daemon(int n, Duration after) {
+  if (!node(n).machine) return;
+  count("daemon restarted");
+  crash(node(n), false);
+  at(now_ + after, [this, n] { start(node(n)); });
+}
+
+void Cluster::disturb_daemon(int n) {
+  switch (dice_.below(6)) {
+    case 0:
+      return pause(node(n), some(1ms, plan_.deadtime * 3));
+    case 1:
+      return slow_disk(node(n));
+    case 2:
+      node(n).full_until = now_ + some(100ms, 6s);
+      return;
+    case 3:
+      return kill_guardian(node(n));
+    case 4:
+      return feed(node(n), sim::Reexec{});
+    default:
+      return restart_daemon(n, some(300ms, plan_.deadtime * 4));
   }
 }
 
-void World::part(int viewer, int lost) {
-  node(viewer).notices.erase(lost);
-  if (viewer == lost) node(viewer).notices.clear();
-}
-
-void World::merge_cib() {
-  Record &one = node(0).cib, &other = node(1).cib;
-  if (plan_.keeps_changes()) {
-    const Node& winner = node(node(0).version > node(1).version ? 0 : 1);
-    one = other = winner.cib;
-    node(0).version = node(1).version = winner.version;
-    node(0).is_blank = node(1).is_blank = false;
-  }
-  if (one == other) return;
-  const bool first_is_newer = mysql::is_newer(one, other);
-  const bool keeps_older = dice_.chance(1, 4);
-  count(keeps_older ? "merge: the older record is kept" : "merge: the newer record is kept");
-  if (one.epoch == other.epoch && one.sequence == other.sequence) count("merge: equal versions");
-  one = other = first_is_newer != keeps_older ? one : other;
-  say(fmt::format("the cluster's record after the merge: {}", to_string(one)));
-}
-
-/// A node that is alone promotes nothing before fencing has succeeded.
-void World::fence(int by) {
-  const int other = 1 - by;
-  node(by).fencing = true;
-  after(ms(300, 3000), [this, by, other, power = node(by).power] {
-    Node& shooter = node(by);
-    if (!shooter.up || shooter.power != power) {
-      if (!storming_ || !dice_.chance(1, 4)) return;
-      count("both nodes are fenced");  // the device had been called already
-      return power_off(other, true);
-    }
-    shooter.fencing = false;
-    if (dice_.chance(1, 10) && storming_) return;  // it failed; the next membership_tick() retries it
-    say(fmt::format("{} fences {}", shooter.name, node(other).name));
-    count("fenced");
-    if (node(other).up) power_off(other, true);
-    if (together_ || linked_since_ != never) return;
-    shooter.fenced.insert(-1);  // the cluster manager may act now
-    shooter.fenced.insert(other);
-  });
-}
-
-void World::power_off(int n, bool comes_back) {
-  Node& lost = node(n);
-  if (!lost.up) return;
-  say(fmt::format("{}: power off", lost.name));
-  node(n).action.reset();
-  kill_server(n);
-  kill_helper(n);
-  lost.up = lost.standby = lost.goes_down = lost.fencing = false;
-  lost.power += 1;
-  lost.rsc = Rsc::stopped;
-  lost.aside_until = {};
-  lost.seen.clear();
-  lost.fenced.clear();
-  lost.operator_confirmed.reset();
-  lost.notice.reset();
-  lost.notices.clear();
-  lost.sightings.clear();
-  lost.history.clear();
-  lost.score = 0;
-  lost.boots_at = comes_back ? now_ + (dice_.chance(1, 5) ? ms(300, 1500) : ms(1500, 12000)) : never;
-}
-
-/// Replaces the node's disk: its database is new and empty, but the node keeps its name. This happens at most once, and
-/// only if another node has every acknowledged write.
-void World::replace_disk(int n) {
-  Node& here = node(n);
-  Record newest = register_;
-  for (int each = 0; each < databases_; ++each)
-    for (const Record& known : {node(each).own, node(each).cib}) newest = mysql::newer(known, newest);
-  const bool is_copied = newest.primary == here.name && !newest.in_sync.empty();
-  const bool has_true_one = newest.primary == here.name || newest.in_sync == here.name;
-  const bool known = !newest.primary_id.empty() && (newest.in_sync.empty() || !newest.in_sync_id.empty());
-  if (disks_ > voters_ || !newest.exists() || !known || (newest.primary == here.name && !is_copied)) return;
-  count(has_true_one ? "disk replaced of a node that the record names" : "disk replaced");
-  Server empty;
-  empty.life = here.server.life + 1;
-  here.server = empty;
-  here.server.identity = fmt::format("d{}", ++disks_);
-  if (dice_.chance(1, 2)) here.own = {};
-  say(fmt::format("{}: new disk, with database {}", here.name, here.server.identity));
-}
-
-/// Empties the node's state directory; its database stays. The other voters have their files, and one of them has the
-/// last change.
-void World::lose_store(int n) {
-  bool has_copy = false;
-  for (int other = 0; other < voters_; ++other) {
-    if (node(other).is_blank) return;
-    has_copy = has_copy || (other != n && node(other).version == version_);
-  }
-  if (!has_copy) return;
-  count("store lost");
-  Node& here = node(n);
-  say(fmt::format("{}: its state directory is empty", here.name));
-  here.own = here.cib = {};
-  here.daemon.unstored.reset();
-  here.version = 0;
-  here.is_blank = true;
-  if (leader_ == n) leader_ = -1;
-}
-
-void World::boot(int n) {
-  if (n < databases_ && storming_ && dice_.chance(1, 8)) replace_disk(n);
-  if (plan_.loses_stores && storming_ && dice_.chance(1, 3)) lose_store(n);
-  Node& comes = node(n);
-  comes.up = true;
-  comes.power += 1;
-  comes.booted = now_;
-  comes.boots_at = never;
-  contact_[static_cast<std::size_t>(n)] = leased_[static_cast<std::size_t>(n)] = now_;
-  say(fmt::format("{}: booted, own {}", comes.name, to_string(comes.own)));
-  // The others notice that it has restarted, even if it was away for less than deadtime.
-  if (plan_.mode != Mode::majority && together_) {
-    together_ = false;
-    linked_since_ = never;
-    unlinked_since_ = now_;
-    part(0, 1);
-    part(1, 0);
-  }
-  if (in_[static_cast<std::size_t>(n)]) {
-    in_[static_cast<std::size_t>(n)] = false;
-    for (int other = 0; other < databases_; ++other) part(other, n);
-  }
-}
-
-void World::publish(int n, const std::optional<Notice>& notice) {
-  const auto show = [this, n](int viewer) {
-    if (node(n).notice)
-      node(viewer).notices[n] = *node(n).notice;
-    else
-      node(viewer).notices.erase(n);
-  };
-  node(n).notice = notice;
-  show(n);
-  after(ms(5, 100), [this, n, show, power = node(n).power] {
-    for (int viewer = 0; viewer < databases_ && node(n).power == power; ++viewer)
-      if (member(viewer, n)) show(viewer);
-  });
+void Cluster::disturb_network() {
+  if (dice_.chance(1, 2)) return bad_weather();
+  one_late_way();
 }
 
 }  // namespace systole::sim_database

@@ -45,12 +45,9 @@ constexpr const char* rare_branches[] = {
     "renounced by a probe",
     "samples: stalled",
     "samples: the status promises a takeover",
-    "unknown write: done",
-    "unknown write: it comes late",
-    "unknown write: lost",
-    "unknown write: no quorum",
-    "unknown write: the daemon was restarted",
-    "read: a change that is not stored",
+    "unknown write: exit code 124",
+    "unknown write: the daemon has closed the connection",
+    "change in doubt: leadership lost",
     "disk replaced of a node that the record names",
     "write refused",
     "outdated primary killed",
@@ -66,10 +63,10 @@ constexpr const char* rare_branches[] = {
     "new copy",
     "start: both copies of the record differ",
     "own copy written to the cluster",
-    "merge: equal versions",
-    "merge: the older record is kept",
+    "document kept aside",
     "two promoted after a merge",
-    "planned switch-over",
+    "switchover",
+    "failover when all was well",
     "demote: killed while commits waited",
     "acknowledgement that came after a cut",
     "acknowledged alone by KILL QUERY",
@@ -78,9 +75,9 @@ constexpr const char* rare_branches[] = {
     "helper died in a call",
     "receiver restarted",
     "connections of replicas ended",
-    "lease over",
-    "reset by the watchdog",
-    "both nodes are fenced",
+    "teardown",
+    "watchdog fired",
+    "fencing: both nodes are switched off",
     "store lost",
     "agent killed: promote",
     "broken promise in a pair whose links were cut",
@@ -133,9 +130,14 @@ struct Total {
   std::size_t events = 0, writes = 0, acknowledged = 0, promotions = 0, failures = 0;
 };
 
+bool is_packet(const std::string& line) {
+  return line.find(" link 0: ") != std::string::npos;
+}
+
 void story_of(const Plan& plan, std::size_t lines) {
   std::deque<std::string> end;
   World world(plan, [&](const std::string& line) {
+    if (is_packet(line)) return;
     end.push_back(line);
     if (end.size() > lines) end.pop_front();
   });
@@ -146,7 +148,10 @@ void story_of(const Plan& plan, std::size_t lines) {
 void run_one(const Options& options, std::uint64_t seed, Total& total) {
   const Plan plan = draw_plan(seed, options.mode);
   std::function<void(const std::string&)> trace;
-  if (options.trace) trace = [](const std::string& line) { fmt::print("{}\n", line); };
+  if (options.trace)
+    trace = [](const std::string& line) {
+      if (!is_packet(line)) fmt::print("{}\n", line);
+    };
   const Report report = World(plan, trace).run();
   for (const auto& [what, times] : report.rare) total.rare[what] += times;
   for (const auto& [effect, fates] : report.effects)

@@ -21,6 +21,11 @@ bool same_gtid(const Trx& one, const Trx& other) {
 
 }  // namespace
 
+/// Returns whether replication traffic from `a` reaches `b`.
+bool World::replicates(int a, int b) {
+  return node(a).up && node(b).up && cut_[{a, b}] == 0 && cut_replication_[{a, b}] == 0;
+}
+
 /// Returns false if the server refuses the role of a replica, because it cannot remove DDL.
 bool World::launch(int n, bool as_replica) {
   Server& server = node(n).server;
@@ -76,7 +81,7 @@ void World::kill_server(int n) {
   server.loose = busy ? dice_.below(3) : 0;
   server.alive = server.frozen = false;
   server.life += 1;
-  server.died = now_;
+  cluster_.end_watches(n);
   server.waiters.clear();
   close_by_replica(n);
   for (auto& [id, conn] : conns_)

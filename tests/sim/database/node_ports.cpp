@@ -1,111 +1,182 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The ports Manager, NodeState, Manifest and Host of a simulated process.
+// The ports Manager, NodeState, Manifest and Host of a simulated process. Manager sends the requests that the tools
+// send for agents/mysql/record/cluster_manager.cpp.
 #include <fmt/format.h>
 
 #include "agents/mysql/controller/records.hpp"
+#include "common/base/names.hpp"
+#include "common/base/text.hpp"
 #include "tests/sim/database/process.hpp"
 
 namespace systole::sim_database {
 
+namespace ipc = wire::ipc;
+
+namespace {
+
+template <class T>
+Result<std::map<std::string, T>> parsed(const Result<std::map<std::string, std::string>>& texts,
+                                        std::optional<T> (*parse)(std::string_view)) {
+  if (!texts) return texts.error();
+  std::map<std::string, T> all;
+  for (const auto& [node, text] : *texts)
+    if (auto value = parse(text)) all[node] = std::move(*value);
+  return all;
+}
+
+ipc::Request private_attribute(std::string name, std::string value) {
+  return ipc::SetAttribute{std::move(name), "", std::move(value), {}, true};
+}
+
+const std::string& path_of_record() {
+  static const std::string path =
+      fmt::format("//crm_config/cluster_property_set[@id='{}']/nvpair[@name='{}']", mysql::record_properties, resource);
+  return path;
+}
+
+cib::Change change_of_record(const Record& from, const Record& wanted) {
+  const std::string element = fmt::format(R"(<nvpair id="{0}-{1}" name="{1}" value="{2}"/>)", mysql::record_properties,
+                                          resource, to_string(wanted));
+  if (from.exists())
+    return {.kind = cib::ChangeKind::replace,
+            .xpath = fmt::format("{}[@value='{}']", path_of_record(), to_string(from)),
+            .xml = element};
+  return {.kind = cib::ChangeKind::create,
+          .scope = "crm_config",
+          .xml = fmt::format(R"(<cluster_property_set id="{}">{}</cluster_property_set>)", mysql::record_properties,
+                             element)};
+}
+
+}  // namespace
+
+/// The daemon does not run on this process's stack, which is small, and which it may destroy.
+Result<ipc::Reply> Process::ask(ipc::Request request, Time deadline) const {
+  if (time() >= deadline) return Error{Errc::timeout, "no time is left"};
+  const auto answer = std::make_shared<std::optional<Result<ipc::Reply>>>();
+  Cluster::Answer deliver = [answer, weak = weak_from_this(), wakings = wakings_](Result<ipc::Reply> reply) {
+    *answer = std::move(reply);
+    if (const auto process = weak.lock(); process && process->wakings_ == wakings) process->wake_after({});
+  };
+  world_.after(
+      {}, [&cluster = world_.cluster_, n = n_, request = std::move(request), deliver = std::move(deliver)]() mutable {
+        cluster.ask(n, std::move(request), std::move(deliver));
+      });
+  in_call_ = true;
+  sleep(std::min<Duration>(deadline - time(), 60s));
+  in_call_ = false;
+  return *answer ? std::move(**answer) : Error{Errc::timeout, "the daemon does not answer"};
+}
+
+Result<void> Process::tell(std::string_view name, ipc::Request request, Time deadline) const {
+  return call(Port::manager, name, deadline, [&]() -> Result<void> {
+    const auto reply = ask(std::move(request), deadline);
+    if (!reply) return reply.error();
+    return reply->exit_code == 0 ? Result<void>() : Error{Errc::refused, reply->text};
+  });
+}
+
+Result<std::map<std::string, std::string>> Process::everywhere(std::string_view name, const std::string& attribute,
+                                                               Time deadline) const {
+  return call(Port::manager, name, deadline, [&]() -> Result<std::map<std::string, std::string>> {
+    auto reply = ask(ipc::QueryAttribute{attribute, "", true}, deadline);
+    if (!reply) return reply.error();
+    std::map<std::string, std::string> all;
+    for (ipc::AttributeValue& each : reply->attributes) all[each.node] = std::move(each.value);
+    return all;
+  });
+}
+
 Result<Record> Process::record(Time deadline) const {
   return call(Port::manager, "record", deadline, [&]() -> Result<Record> {
-    if (const auto record = world_.read_cib(n_)) return *record;
-    return Error{Errc::not_connected, "the cluster does not answer"};
+    const auto reply = ask(ipc::QueryCib{"", path_of_record()}, deadline);
+    if (!reply) return reply.error();
+    if (reply->exit_code == exit_code::no_such) return Record{};
+    return mysql::parse_record(between(reply->text, "value=\"", "\"").value()).value();
   });
 }
 
 Outcome Process::replace_record(const Record& from, const Record& wanted, Time deadline) const {
-  const auto outcome = call(Port::manager, "replace_record", deadline, [&] {
+  const auto reply = call(Port::manager, "replace_record", deadline, [&] {
     if (name_ == "helper" && wanted.in_sync.empty() && wanted.primary != here().name)
       world_.count("renounced by the helper");
-    const auto answer = std::make_shared<std::optional<Outcome>>();
-    world_.request(n_, from, wanted, [answer](Outcome given) { *answer = given; });
-    in_call_ = true;
-    while (!*answer && time() < deadline) sleep(10ms);
-    in_call_ = false;
-    return Result<Outcome>(answer->value_or(Outcome::unknown));
+    world_.say(fmt::format("{}: {} writes the cluster's record: {}", here().name, name_, to_string(wanted)));
+    auto answer = ask(ipc::ChangeCib{change_of_record(from, wanted)}, deadline);
+    if (answer && answer->exit_code == 0) world_.cluster_.note_stored(n_, wanted);
+    return answer;
   });
-  return outcome ? *outcome : Outcome::unknown;
+  if (reply && reply->exit_code == 0) return Outcome::done;
+  const bool is_refused = reply && reply->exit_code == (from.exists() ? exit_code::no_such : exit_code::exists);
+  world_.count(is_refused ? "write refused"
+               : reply    ? fmt::format("unknown write: exit code {}", reply->exit_code)
+                          : "unknown write: " + reply.error().what);
+  return is_refused ? Outcome::refused : Outcome::unknown;
 }
 
 Result<std::vector<std::string>> Process::members(Time deadline) const {
-  return call(Port::manager, "members", deadline, [&] {
+  return call(Port::manager, "members", deadline, [&]() -> Result<std::vector<std::string>> {
+    const auto reply = ask(ipc::QueryCluster{}, deadline);
+    if (!reply) return reply.error();
     std::vector<std::string> all;
-    for (int other = 0; other < world_.databases_; ++other)
-      if (world_.shows_member(n_, other)) all.push_back(world_.node(other).name);
-    return Result<std::vector<std::string>>(all);
+    for (const ipc::NodeInfo& each : reply->cluster.value().nodes)
+      if (each.up) all.push_back(each.name);
+    return all;
   });
 }
 
 Result<mysql::Safeguards> Process::safeguards(Time deadline) const {
-  return call(Port::disk, "safeguards", deadline, [mode = world_.plan_.mode] {  // usually answered from memory
+  return call(Port::disk, "safeguards", deadline, [mode = world_.plan_.mode] {  // crmd puts it into the environment
     return Result<mysql::Safeguards>(mysql::Safeguards{mode == Mode::majority, mode == Mode::fencing});
   });
 }
 
 Result<bool> Process::fenced(const std::string& node, std::int64_t, Time deadline) const {
   if (world_.plan_.mode != Mode::fencing) return false;
-  return call(Port::manager, "fenced", deadline,
-              [&] { return Result<bool>(here().fenced.contains(world_.index_of(node))); });
+  const auto all = everywhere("fenced", std::string(fenced_attribute), deadline);
+  return all ? Result<bool>(all->contains(node)) : all.error();
 }
 
 Result<std::map<std::string, Notice>> Process::notices(Time deadline) const {
-  return call(Port::manager, "notices", deadline, [&] {
-    std::map<std::string, Notice> all;
-    for (const auto& [other, notice] : here().notices) all[world_.node(other).name] = notice;
-    return Result<std::map<std::string, Notice>>(std::move(all));
-  });
+  return parsed(everywhere("notices", mysql::notice_attribute(resource), deadline), mysql::parse_notice);
 }
 
 Result<std::map<std::string, mysql::Fault>> Process::faults(Time deadline) const {
-  using Faults = std::map<std::string, mysql::Fault>;
-  return call(Port::manager, "faults", deadline, [] { return Result<Faults>(Faults{}); });
+  return parsed(everywhere("faults", mysql::fault_attribute(resource), deadline), mysql::parse_fault);
 }
 
 Result<std::map<std::string, std::string>> Process::histories(Time deadline) const {
-  return call(Port::manager, "histories", deadline, [&] {
-    std::map<std::string, std::string> all;
-    for (int other = 0; other < world_.databases_; ++other)
-      if (world_.shows_member(n_, other)) all[world_.node(other).name] = world_.node(other).history;
-    return Result<std::map<std::string, std::string>>(all);
-  });
+  return everywhere("histories", "db-history", deadline);
 }
 
 Result<void> Process::publish(const Notice& notice, Time deadline) const {
-  return perform(Port::manager, "publish", deadline, [&] { world_.publish(n_, notice); });
+  return tell("publish", private_attribute(mysql::notice_attribute(resource), to_string(notice)), deadline);
 }
 
 Result<void> Process::withdraw_notice(Time deadline) const {
-  return perform(Port::manager, "withdraw_notice", deadline, [&] { world_.publish(n_, std::nullopt); });
+  return tell("withdraw_notice", private_attribute(mysql::notice_attribute(resource), ""), deadline);
 }
 
 Result<void> Process::publish_history(const GtidList& history, Time deadline) const {
-  return perform(Port::manager, "publish_history", deadline, [&] { here().history = to_string(history); });
+  return tell("publish_history", private_attribute("db-history", to_string(history)), deadline);
 }
 
 Result<void> Process::set_score(std::optional<int> score, Time deadline) const {
-  return perform(Port::manager, "set_score", deadline, [&] { here().score = score.value_or(0); });
+  const auto text = score ? std::optional(std::to_string(*score)) : std::nullopt;
+  world_.say(fmt::format("{}: {} sets the score {}", here().name, name_, text.value_or("none")));
+  return tell("set_score", ipc::SetAttribute{score_attribute, "", text, {}}, deadline);
 }
 
 Result<void> Process::set_score_of(const std::string& node, int score, Time deadline) const {
-  return perform(Port::manager, "set_score_of", deadline, [&] {
-    if (const int other = world_.index_of(node); world_.member(n_, other)) world_.node(other).score = score;
-  });
+  return tell("set_score_of", ipc::SetAttribute{score_attribute, node, std::to_string(score), {}}, deadline);
 }
 
 Result<void> Process::set_banned(const std::string& node, bool banned, Time deadline) const {
-  return perform(Port::manager, "set_banned", deadline, [&] {
-    if (const int other = world_.index_of(node); world_.member(n_, other))
-      world_.node(other).aside_until = banned ? time() + 60s : Time{};  // failure-timeout
-  });
+  const auto count = banned ? std::optional("INFINITY") : std::nullopt;
+  return tell("set_banned", ipc::SetAttribute{"fail-count-db#takeover_0", node, count, {}}, deadline);
 }
 
 Result<void> Process::have_probed(const std::string& node, Time deadline) const {
-  return perform(Port::manager, "have_probed", deadline, [&] {
-    world_.after(world_.ms(20, 400), [&world = world_, n = n_, other = world_.index_of(node)] {
-      if (world.member(n, other) && world.available(n) && world.available(other)) world.probe_stopped(other);
-    });
-  });
+  const std::string history = fmt::format("//node_state[@uname='{}']//lrm_resource[@id='{}']", node, resource);
+  return tell("have_probed", ipc::ChangeCib{{.kind = cib::ChangeKind::erase, .xpath = history}}, deadline);
 }
 
 Result<Record> Process::read() const {
@@ -156,7 +227,7 @@ void Process::note_reached(const GtidList& position) const {
 }
 
 void Process::say(mysql::Say::Level, const std::string& text) {
-  if (world_.trace_) world_.say(fmt::format("{}: {}: {}", here().name, name_, text));
+  if (world_.is_traced_) world_.say(fmt::format("{}: {}: {}", here().name, name_, text));
 }
 
 void Process::start_helper() {
@@ -165,6 +236,10 @@ void Process::start_helper() {
 
 Result<void> Process::end_helper() {
   return perform(Port::host, "end_helper", never, [&] { world_.kill_helper(n_); });
+}
+
+Result<void> Process::end_following() {
+  return perform(Port::host, "end_following", never, [&] { here().follower.reset(); });
 }
 
 /// Errant transactions are never rolled back here: the database waits for a copy.

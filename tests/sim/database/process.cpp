@@ -30,14 +30,13 @@ Process::Process(World& world, int n, std::string name)
 void Process::begin(std::function<void()> work, std::function<void()> ended) {
   ended_ = std::move(ended);
   fiber_ = std::make_unique<Fiber>(std::move(work));
-  world_.after(world_.ms(1, 20), [weak = weak_from_this()] {
-    if (const auto process = weak.lock()) process->wake();
-  });
+  wake_after(world_.ms(1, 20));
 }
 
 void Process::wake() {
   due_ = frozen_;
   if (frozen_) return;
+  wakings_ += 1;
   fiber_->resume();
   if (fiber_->has_ended()) ended_();
 }
@@ -47,11 +46,15 @@ void Process::set_frozen(bool frozen) {
   if (const auto alive = shared_from_this(); due_) wake();
 }
 
-void Process::sleep(Duration span) const {
-  if (!fiber_) return;
-  world_.after(span, [weak = weak_from_this()] {
-    if (const auto process = weak.lock()) std::const_pointer_cast<Process>(process)->wake();
+void Process::wake_after(Duration span) const {
+  world_.after(span, [weak = weak_from_this(), wakings = wakings_] {
+    if (const auto process = weak.lock(); process && process->wakings_ == wakings)
+      std::const_pointer_cast<Process>(process)->wake();
   });
+}
+
+void Process::sleep(Duration span) const {
+  wake_after(span);
   fiber_->yield();
 }
 
@@ -71,7 +74,7 @@ bool Process::pause(Duration span, Time deadline) {
 std::optional<Error> Process::reach(Port port, std::string_view effect, Time deadline) const {
   Dice& dice = world_.dice_;
   Fate fate = Fate::none;
-  if (fiber_ && world_.storming_) {
+  if (world_.storming_) {
     if (dice.chance(1, name_ == "helper" ? 400 : 80)) fate = static_cast<Fate>(dice.between(1, 3));
     world_.report_.effects[fmt::format("{}: {}", name_, effect)].at(static_cast<std::size_t>(fate)) += 1;
   }
@@ -88,7 +91,6 @@ std::optional<Error> Process::reach(Port port, std::string_view effect, Time dea
     fate_after_ = fate;
     return leave(deadline);
   }
-  if (port == Port::manager && time() < here().daemon.answers_at) return Error{Errc::not_connected, "no daemon"};
   if (port != Port::server) return std::nullopt;
   const auto answered = await([] { return true; }, deadline);
   return answered ? std::nullopt : std::optional(answered.error());
@@ -115,7 +117,7 @@ Result<void> Process::await(const std::function<bool()>& condition, Time deadlin
   for (const std::uint64_t life = database().life;; sleep(10ms)) {
     if (!database().alive || database().life != life) return Error{Errc::not_connected, "the server is not running"};
     if (!database().frozen && condition()) return {};
-    if (time() >= deadline || !fiber_) return Error{Errc::timeout, "the server does not answer"};
+    if (time() >= deadline) return Error{Errc::timeout, "the server does not answer"};
   }
 }
 

@@ -24,18 +24,19 @@ class Process final : public std::enable_shared_from_this<Process>,
   using GtidList = mysql::GtidList;
   using Reply = mysql::Reply;
 
-  /// `name` is that of the action, or "helper".
+  /// `name` is that of the action, or "probe", "follow" or "helper".
   Process(World& world, int n, std::string name);
 
-  /// Runs `work` from the next moment on, and then calls `ended`. Until then, all calls are answered at once.
+  /// Runs `work` from the next moment on, and then calls `ended`.
   void begin(std::function<void()> work, std::function<void()> ended);
+  /// Performs an action of the agent.
+  Reply act(const executor::RunAgent& run);
   /// The loop of the resident helper.
   void supervise();
   /// A frozen process does not continue after its present call.
   void set_frozen(bool frozen);
 
   const std::string& name() const { return name_; }
-  const mysql::Instance& ports() const { return ports_; }
   bool is_frozen() const { return frozen_; }
   bool is_in_a_call() const { return in_call_; }
   /// Whether its statement or its lock keeps clients from beginning further writes.
@@ -59,7 +60,16 @@ class Process final : public std::enable_shared_from_this<Process>,
   /// Fails if the server ends, or if the deadline comes.
   Result<void> await(const std::function<bool()>& condition, Time deadline) const;
   void sleep(Duration span) const;
+  /// Ends the present sleep after this time, unless something else does so before.
+  void wake_after(Duration span) const;
   void wake();
+  /// Sends a request to the node's daemon, as a tool does. An exit code other than 0 is no error.
+  Result<wire::ipc::Reply> ask(wire::ipc::Request request, Time deadline) const;
+  Result<void> tell(std::string_view name, wire::ipc::Request request, Time deadline) const;
+  Result<std::map<std::string, std::string>> everywhere(std::string_view name, const std::string& attribute,
+                                                        Time deadline) const;
+  Reply monitor(Time deadline);
+  void repair_replication();
   [[noreturn]] void die() const;
   Node& here() const { return world_.node(n_); }
   sim_database::Server& database() const { return here().server; }
@@ -149,9 +159,9 @@ class Process final : public std::enable_shared_from_this<Process>,
   void report_loss(const std::string& text) override { say(mysql::Say::Level::error, text); }
   void start_helper() override;
   Result<void> end_helper() override;
-  Result<void> end_following() override { return {}; }  // here it is an action, which the manager waits for
+  Result<void> end_following() override;
   Result<std::string> start_rejoin(const std::string& node, const Error& cause, Time deadline) override;
-  Result<void> end_rejoin() override { return {}; }
+  Result<void> end_rejoin() override { return end_following(); }
 
   enum class Fate { none, fails, hangs, cut_off };
   World& world_;
@@ -160,6 +170,7 @@ class Process final : public std::enable_shared_from_this<Process>,
   mysql::Instance ports_;
   std::function<void()> ended_;
   bool frozen_ = false, due_ = false, blocks_writers_ = false;
+  std::uint64_t wakings_ = 0;
   mutable bool in_call_ = false;
   mutable Fate fate_after_ = Fate::none;  // of the present call, once it has taken effect
   std::unique_ptr<Fiber> fiber_;          // last, because its stack refers to the others

@@ -11,7 +11,7 @@ namespace systole::sim_database {
 using namespace mysql;
 
 void World::storm() {
-  if (now_ >= Time{} + plan_.storm) return heal_everything();
+  if (!storming_) return;
   strike();
   after(dice_.chance(1, 2) ? ms(1, 1500) : ms(400, 6000), [this] { storm(); });
 }
@@ -30,8 +30,10 @@ void World::strike() {
     return strike_machine();
   }
   if (kind < 40) return strike_machine();
-  if (kind < 68) return strike_process();
-  if (kind < 82) return strike_database();
+  if (kind < 46 && plan_.cuts) return cluster_.disturb_daemon(victim(voters_));
+  if (kind < 48 && plan_.cuts) return cluster_.disturb_network();
+  if (kind < 70) return strike_process();
+  if (kind < 84) return strike_database();
   administer();
 }
 
@@ -46,33 +48,66 @@ void World::strike_link() {
     if (!one_way) broken.emplace_back(b, a);
   }
   // The daemon of a disconnected node restarts while writers wait there.
-  if (all && !one_way && dice_.chance(1, 3)) after(ms(900, 2600), [this, a] { restart_daemon(a); });
+  if (all && !one_way && dice_.chance(1, 3))
+    after(ms(900, 2600), [this, a] {
+      if (storming_) cluster_.restart_daemon(a, ms(5, 300));
+    });
   const int times = dice_.chance(1, 6) ? 4 : 1;  // a flapping link
   for (int i = 0; i < times; ++i)
     after(i * (for_long + 300ms), [this, broken, replication, for_long] {
-      if (!storming_) return;
-      auto& cuts = replication ? cut_replication_ : cut_;
-      for (const auto& [from, to] : broken) {
-        cuts[static_cast<std::size_t>(from)][static_cast<std::size_t>(to)] += 1;
-        say(fmt::format("cut{}: {} -> {}", replication ? " of replication" : "", node(from).name, node(to).name));
-      }
-      after(for_long, [this, broken, replication] {
-        if (!storming_) return;
-        say("healed");
-        auto& later = replication ? cut_replication_ : cut_;
-        for (const auto& [from, to] : broken) later[static_cast<std::size_t>(from)][static_cast<std::size_t>(to)] -= 1;
-      });
+      cut(broken, replication, 1);
+      after(for_long, [this, broken, replication] { cut(broken, replication, -1); });
     });
+}
+
+void World::cut(const std::vector<std::pair<int, int>>& ways, bool replication, int change) {
+  if (!storming_) return;
+  for (const auto& [from, to] : ways) {
+    (replication ? cut_replication_ : cut_)[{from, to}] += change;
+    cluster_.cut(from, to, cut_[{from, to}] > 0);
+    say(fmt::format("{}{}: {} -> {}", change > 0 ? "cut" : "repair", replication ? " of replication" : "",
+                    node(from).name, node(to).name));
+  }
 }
 
 void World::strike_machine() {
   if (dice_.chance(1, 5)) {
     count("power lost everywhere");
     for (int n = 0; n < voters_; ++n)
-      if (dice_.chance(3, 4)) power_off(n, true);
+      if (dice_.chance(3, 4)) power_off(n);
     return;
   }
-  power_off(victim(voters_), true);
+  power_off(victim(voters_));
+}
+
+/// The node may return with an empty state directory; its database stays.
+void World::power_off(int n) {
+  if (!node(n).up) return;
+  if (!plan_.loses_stores || dice_.chance(2, 3))
+    return cluster_.power_off(n, dice_.chance(1, 5) ? ms(300, 1500) : ms(1500, 12000));
+  if (!cluster_.lose_store(n)) return;
+  count("store lost");
+  node(n).own = {};
+}
+
+/// Replaces the node's disk: its database is new and empty, but the node keeps its name. This happens at most once, and
+/// only if another node has every acknowledged write.
+void World::replace_disk(int n) {
+  Node& here = node(n);
+  Record newest;
+  for (int each = 0; each < voters_; ++each)
+    for (const Record& known : {node(each).own, cluster_.record(each)}) newest = mysql::newer(known, newest);
+  const bool is_copied = newest.primary == here.name && !newest.in_sync.empty();
+  const bool has_true_one = newest.primary == here.name || newest.in_sync == here.name;
+  const bool known = !newest.primary_id.empty() && (newest.in_sync.empty() || !newest.in_sync_id.empty());
+  if (disks_ > voters_ || !newest.exists() || !known || (newest.primary == here.name && !is_copied)) return;
+  count(has_true_one ? "disk replaced of a node that the record names" : "disk replaced");
+  Server empty;
+  empty.life = here.server.life + 1;
+  here.server = empty;
+  here.server.identity = fmt::format("d{}", ++disks_);
+  if (dice_.chance(1, 2)) here.own = {};
+  say(fmt::format("{}: new disk, with database {}", here.name, here.server.identity));
 }
 
 void World::strike_process() {
@@ -80,7 +115,7 @@ void World::strike_process() {
   Node& here = node(n);
   switch (dice_.below(7)) {
     case 6:
-      return restart_daemon(n);
+      return cluster_.restart_daemon(n, ms(5, 300));
     case 0:
     case 1:
       return kill_server(n);
@@ -88,7 +123,6 @@ void World::strike_process() {
       if (!here.server.alive || here.server.frozen) return;
       say(fmt::format("{}: server frozen", here.name));
       here.server.frozen = true;
-      here.server.frozen_at = now_;
       return after(ms(200, 7000), [this, n, life = here.server.life] {
         if (node(n).server.life == life) thaw_server(n);
       });
@@ -98,7 +132,7 @@ void World::strike_process() {
     case 4:
       return freeze_helper(n, dice_.chance(1, 2) ? 0 : 500);
     default:
-      if (here.action) kill_process(n, here.action.get());
+      kill_action(n);
   }
 }
 
@@ -171,17 +205,18 @@ void World::strike_database() {
 void World::administer() {
   const int n = static_cast<int>(dice_.below(static_cast<std::uint64_t>(databases_)));
   Node& here = node(n);
-  switch (dice_.below(9)) {
+  switch (dice_.below(10)) {
     case 0:
     case 1:
-      switch_to_ = n;
-      return after(8s, [this] { switch_to_ = -1; });
+      move_to(n);
+      return after(8s, [this] { end_move(); });
     case 2:
-      here.standby = here.up;
-      return after(ms(1000, dice_.chance(1, 2) ? 9000 : 25000), [this, n] { node(n).standby = false; });
+      set_standby(n, true);
+      return after(ms(1000, dice_.chance(1, 2) ? 9000 : 25000), [this, n] { set_standby(n, false); });
     case 3:
-      here.goes_down = here.up;
-      return;
+      return cluster_.shut_down(n);
+    case 9:
+      return cluster_.ask(n, wire::ipc::Cleanup{});
     case 4:
     case 5:
       return copy_again(n);
@@ -189,22 +224,47 @@ void World::administer() {
       break;
   }
   // The operator confirms that the other node is off. This is true, and the node stays off for at least 15 s.
-  const Record record = newer(here.cib, here.own);
+  const Record record = newer(cluster_.record(n), here.own);
   const int other = index_of(other_node(record, here.name));
   if (!here.up || other < 0 || node(other).up || is_newer(node(other).own, record)) return;
   if (is_replaced(record, here.name, here.server.identity)) return;  // `systole mysql force` refuses this
-  node(other).boots_at = std::max(node(other).boots_at, now_ + 15s);
+  cluster_.keep_off(other, 15s);
+  say(fmt::format("{}: the operator confirms that {} is off", here.name, node(other).name));
   here.operator_confirmed = record;
+}
+
+void World::set_standby(int n, bool on) {
+  if (!on && !cluster_.attribute(n, "standby").contains(node(n).name)) return;
+  say(fmt::format("{}: standby {}", node(n).name, on ? "on" : "off"));
+  cluster_.ask(n, wire::ipc::SetAttribute{"standby", "", on ? std::optional("on") : std::nullopt, {}});
+}
+
+/// Without fencing, the cluster leaves an instance alone that it could not stop, until an administrator cleans up.
+void World::unblock(int n) {
+  if (node(n).is_blocked) cluster_.ask(n, wire::ipc::Cleanup{resource, node(n).name});
+}
+
+void World::move_to(int n) {
+  say(fmt::format("the primary is to move to {}", node(n).name));
+  const std::string xml = fmt::format(
+      R"(<constraints><rsc_location id="{}" rsc="{}-clone" role="Promoted" node="{}" score="INFINITY"/></constraints>)",
+      move_constraint, resource, node(n).name);
+  cluster_.ask(n, wire::ipc::ChangeCib{{.scope = "constraints", .xml = xml, .allow_create = true}});
+}
+
+void World::end_move() {
+  if (cluster_.has_constraint(move_constraint))
+    cluster_.ask(0, wire::ipc::ChangeCib{{.kind = cib::ChangeKind::erase, .xpath = "//rsc_location"}});
 }
 
 /// Gives the node a new copy of the primary's database if it needs one.
 void World::copy_again(int n) {
   Node& here = node(n);
-  const int source = index_of(here.cib.primary);
-  if (source < 0 || source == n || !here.server.needs_copy || here.action || here.server.alive == false) return;
+  const int source = index_of(cluster_.record(n).primary);
+  if (source < 0 || source == n || !here.server.needs_copy || changes_role(n) || !here.server.alive) return;
   const Node& from = node(source);
-  const bool usable = from.rsc == Rsc::promoted && from.server.alive && !from.server.frozen && member(n, source);
-  if (!usable || from.own.in_sync == here.name || from.cib.primary != from.name) return;
+  const bool usable = from.is_promoted && from.server.alive && !from.server.frozen && cluster_.is_member(n, source);
+  if (!usable || from.own.in_sync == here.name || cluster_.record(source).primary != from.name) return;
   count("new copy");
   say(fmt::format("{}: gets a new copy from {}", here.name, from.name));
   kill_server(n);
@@ -220,23 +280,18 @@ void World::copy_again(int n) {
 }
 
 void World::heal_everything() {
-  say("everything is healed");
-  storming_ = false;
-  for (auto* const cuts : {&cut_, &cut_replication_})
-    for (auto& row : *cuts) std::ranges::fill(row, 0);
-  switch_to_ = -1;
+  cluster_.heal();
+  cut_.clear();
+  cut_replication_.clear();
   for (int n = 0; n < voters_; ++n) {
     Node& here = node(n);
-    here.standby = here.goes_down = false;
     here.disk = {};
     here.server.apply_time = 1ms;
-    if (!here.up) here.boots_at = std::min(here.boots_at, now_ + 3s);
     thaw_server(n);
     if (here.helper) here.helper->set_frozen(false);
     here.server.applier_failed = false;
     if (here.server.alive && here.server.receiver.running) here.server.applier = true;
   }
-  after(plan_.settle, [this] { check_settled(); });
 }
 
 }  // namespace systole::sim_database

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <unordered_set>
 
+#include "common/base/text.hpp"
 #include "tests/sim/database/process.hpp"
 
 namespace systole::sim_database {
@@ -24,8 +25,9 @@ std::string_view to_string(Mode mode) {
 }
 
 std::string Plan::text() const {
-  return fmt::format("seed {}: mode {}, {}, {} databases, {}{}{}{}", seed, to_string(mode), to_string(durability),
-                     nodes, cuts ? "links break" : "links hold", waits_for_all ? ", waits for all" : "",
+  return fmt::format("seed {}: mode {}, {}, {} databases, {}, deadtime {}, failure-timeout {}{}{}{}", seed,
+                     to_string(mode), to_string(durability), nodes, cuts ? "links break" : "links hold",
+                     to_text(deadtime), to_text(failure_timeout), waits_for_all ? ", waits for all" : "",
                      watchdog_fencing ? ", watchdog_fencing" : "", loses_stores ? ", stores are lost" : "");
 }
 
@@ -36,35 +38,28 @@ Plan draw_plan(std::uint64_t seed, std::optional<Mode> mode) {
   plan.mode = mode.value_or(drawn < 4 ? Mode::majority : drawn < 6 ? Mode::pair : Mode::fencing);
   plan.nodes = plan.mode == Mode::majority && dice.chance(1, 2) ? 3 : 2;
   plan.cuts = plan.mode != Mode::pair || dice.chance(1, 3);
-  plan.waits_for_all = dice.chance(1, 2);
+  plan.waits_for_all = plan.mode == Mode::pair && dice.chance(1, 2);
   // A disconnected primary's lease ends either before or after its writers have waited for ack_timeout.
-  if (dice.chance(1, 2)) std::tie(plan.deadtime, plan.lease) = std::pair(3s, 2900ms);
+  if (dice.chance(1, 2)) plan.deadtime = 3s;
+  // With the usual timeout, one failed start keeps a database off for the rest of the storm.
+  if (dice.chance(7, 8)) plan.failure_timeout = std::chrono::seconds(dice.between(2, 8));
   plan.watchdog_fencing = plan.mode == Mode::majority && dice.chance(1, 4);
-  plan.loses_stores = plan.keeps_changes() && dice.chance(1, 2);
+  plan.loses_stores = plan.mode != Mode::pair && dice.chance(1, 2);
   if (plan.mode == Mode::pair)
     plan.durability = dice.chance(1, 3) ? mysql::Durability::available : mysql::Durability::crash_safe;
   return plan;
 }
 
 World::World(Plan plan, std::function<void(const std::string&)> trace)
-    : plan_(plan), trace_(std::move(trace)), dice_(plan.seed) {
+    : plan_(plan), is_traced_(trace != nullptr), cluster_(*this, plan, std::move(trace)) {
   databases_ = plan_.nodes;
-  voters_ = plan_.mode == Mode::majority ? 3 : 2;
+  voters_ = plan_.voters();
   const auto count = static_cast<std::size_t>(voters_);
   nodes_.resize(count);
   for (std::size_t n = 0; n < count; ++n) {
-    nodes_[n].name = fmt::format("n{}", n + 1);
+    nodes_[n].name = fmt::format("node{}", n + 1);
     nodes_[n].server.identity = fmt::format("d{}", ++disks_);
   }
-  cut_.assign(count, std::vector<int>(count));
-  cut_replication_ = cut_;
-  contact_.resize(count);
-  leased_.resize(count);
-  in_.resize(count);
-}
-
-void World::after(Duration delay, std::function<void()> what) {
-  events_.push({now_ + delay, ++numbers_, std::move(what)});
 }
 
 void World::every(Duration period, const std::function<void()>& what) {
@@ -74,10 +69,6 @@ void World::every(Duration period, const std::function<void()>& what) {
   });
 }
 
-void World::say(const std::string& line) {
-  if (trace_) trace_(fmt::format("{:9.4f} {}", std::chrono::duration<double>(now_.time_since_epoch()).count(), line));
-}
-
 void World::fail(const std::string& what, bool may_be_excused) {
   if (may_be_excused && !plan_.strict()) {
     count("broken promise in a pair whose links were cut");
@@ -85,10 +76,7 @@ void World::fail(const std::string& what, bool may_be_excused) {
     say("EXCUSED: " + what);
     return;
   }
-  if (report_.verdict) return;
-  report_.verdict = what;
-  report_.at = now_;
-  say("FAILED: " + what);
+  cluster_.judge_.broken(what);
 }
 
 int World::index_of(const std::string& name) const {
@@ -98,28 +86,24 @@ int World::index_of(const std::string& name) const {
 }
 
 Report World::run() {
-  const CountProbes counting(report_.rare);
-  storming_ = true;
-  for (int n = 0; n < voters_; ++n) node(n).boots_at = Time{} + ms(0, 4000);
-  every(50ms, [this] { membership_tick(); });
+  const CountProbes counting(cluster_.report_.rare);
+  say(plan_.text());
   every(20ms, [this] { replication_tick(); });
-  every(100ms, [this] { manage(); });
-  every(250ms, [this] { check_redundancy(); });
+  every(250ms, [this] { cluster_.check_leaders(); });
+  every(1s, [this] { check_redundancy(); });
   every(25ms, [this] {
     clients_write();
     clients_read();
     check_waits();
   });
-  after(dice_.chance(1, 4) ? ms(100, 5000) : ms(6000, 12000), [this] { storm(); });
-  const Time end = Time{} + plan_.storm + plan_.settle + 12s;
-  while (!events_.empty() && !report_.verdict) {
-    const Event event = events_.top();
-    events_.pop();
-    if (event.at > end) break;
-    now_ = event.at;
-    ++report_.events;
-    event.what();
-  }
+  const Duration calm = plan_.deadtime + (dice_.chance(1, 4) ? ms(100, 5000) : ms(6000, 9000));
+  after(calm, [this] { storm(); });
+  run_for(calm + plan_.storm);
+  if (!cluster_.judge_.verdict()) settle();
+  report_.verdict = cluster_.judge_.verdict();
+  report_.at = now_;
+  report_.events = cluster_.report_.steps;
+  report_.rare = cluster_.report_.rare;
   return report_;
 }
 
@@ -138,7 +122,7 @@ void World::clients_write() {
 void World::clients_read() {
   for (int n = 0; n < databases_; ++n) {
     Server& server = node(n).server;
-    if (!node(n).up || !server.alive || server.frozen || server.read_only || node(n).rsc != Rsc::promoted) continue;
+    if (!node(n).up || !server.alive || server.frozen || server.read_only || !node(n).is_promoted) continue;
     if (server.waiters.empty() || !server.source_on) server.unsure = false;
     if (server.unsure) continue;
     for (; server.read_to < server.committed; ++server.read_to) {
@@ -187,19 +171,36 @@ void World::check_history(int n, std::string_view when) {
   for (const std::uint64_t id : missing) read_.erase(id);
 }
 
+bool World::changes_role(int n) const {
+  return node(n).action && node(n).action->name() != "monitor" && node(n).action->name() != "probe";
+}
+
+/// Returns whether nothing keeps the node's helper from seeing the truth and publishing it.
+bool World::reports(int n) {
+  const Node& here = node(n);
+  return here.server.alive && !here.server.frozen && here.helper && !here.helper->is_frozen() && !changes_role(n) &&
+         here.disk == 0ns && cluster_.is_available(n);
+}
+
+/// Returns whether the status on this node shows it as the primary, and the in-sync replica as able to take over.
+bool World::promises_takeover(int n) {
+  mysql::DatabaseFacts facts{.record = cluster_.record(n)};
+  if (!node(n).is_promoted || facts.record.primary != node(n).name || facts.record.in_sync.empty()) return false;
+  for (const auto& [name, text] : cluster_.attribute(n, mysql::notice_attribute(resource)))
+    if (const auto notice = mysql::parse_notice(text)) facts.notices[name] = *notice;
+  return !obstacle_to_takeover(facts, resource, facts.record.in_sync);
+}
+
 /// Checks that commits do not wait for a replica that was stopped in an orderly way, while the primary could release
 /// it.
 void World::check_waits() {
   bool waits = false;
   for (int n = 0; n < databases_; ++n) {
     const Node& here = node(n);
-    const int other = index_of(here.cib.in_sync);
-    if (here.rsc != Rsc::promoted || here.server.waiters.empty() || other < 0 || other == n) continue;
-    const Node& replica = node(other);
-    const bool can_act = available(n) && here.server.alive && !here.server.frozen && here.helper &&
-                         !here.helper->is_frozen() && !here.action && here.disk == 0ns;
-    waits =
-        waits || (can_act && available(other) && member(n, other) && replica.rsc == Rsc::stopped && !replica.action);
+    if (!here.is_promoted || here.server.waiters.empty()) continue;
+    const int other = index_of(cluster_.record(n).in_sync);
+    waits = waits || (other >= 0 && node(other).is_stopped && reports(n) && cluster_.is_available(other) &&
+                      cluster_.is_member(n, other) && !changes_role(other));
   }
   if (!waits) waits_since_ = never;
   if (waits && waits_since_ == never) waits_since_ = now_;
@@ -211,20 +212,13 @@ void World::check_waits() {
 void World::check_redundancy() {
   std::string untrue;
   for (int n = 0; n < databases_ && !lost_something_; ++n) {
-    const Node& here = node(n);
-    const int other = index_of(here.cib.in_sync);
-    if (here.rsc != Rsc::promoted || here.cib.primary != here.name || other < 0) continue;
-    const auto reports = [&](int each) {
-      const Node& one = node(each);
-      return available(each) && member(n, each) && one.server.alive && !one.server.frozen && one.helper &&
-             !one.helper->is_frozen() && !one.action && one.disk == 0ns;
-    };
-    mysql::DatabaseFacts facts{.record = here.cib};
-    for (const auto& [each, notice] : here.notices) facts.notices[node(each).name] = notice;
-    const Node& replica = node(other);
-    if (!reports(n) || !reports(other) || obstacle_to_takeover(facts, "db", replica.name)) continue;
+    if (!promises_takeover(n)) continue;
+    const int other = index_of(cluster_.record(n).in_sync);
+    if (!reports(n) || !reports(other) || !cluster_.is_member(n, other)) continue;
     count("samples: the status promises a takeover");
-    if (replica.score <= 0) untrue = replica.name + " has no promotion score";
+    const Node& replica = node(other);
+    if (parse_int<int>(cluster_.attribute(n, score_attribute)[replica.name]).value_or(0) <= 0)
+      untrue = replica.name + " has no promotion score";
     if (replica.server.relay_damaged) untrue = replica.name + " cannot apply what it has received";
     if (!ledger_.empty() && !has_trx(other, *ledger_.rbegin(), true)) untrue = replica.name + " lacks a write";
   }
@@ -233,42 +227,81 @@ void World::check_redundancy() {
   if (!untrue.empty() && now_ - untrue_since_ > 12s) fail("the status promises a takeover, but " + untrue, false);
 }
 
-std::string World::state_of(int n) const {
+std::string World::state_of(int n) {
   const Node& here = node(n);
-  return fmt::format("{}: {}{}, rsc {}, own {}, cib {}, clients {}, waiting {}, relay {}, score {}{}{}{}, notice {}",
-                     here.name, here.server.alive ? "runs" : "down", here.server.read_only ? "" : " writable",
-                     static_cast<int>(here.rsc), to_string(here.own), to_string(here.cib), clients_of(n),
-                     here.server.waiters.size(), here.server.relay.size(), here.score,
-                     here.server.must_follow ? ", must follow" : "", here.server.needs_copy ? ", needs a copy" : "",
-                     here.helper ? "" : ", no helper", here.notice ? to_string(*here.notice) : "none");
+  return fmt::format("{}: {}{}, own {}, cib {}, clients {}, waiting {}, relay {}, score {}{}{}{}, notice {}", here.name,
+                     here.server.alive ? "runs" : "down", here.server.read_only ? "" : " writable", to_string(here.own),
+                     to_string(cluster_.record(n)), clients_of(n), here.server.waiters.size(), here.server.relay.size(),
+                     cluster_.attribute(n, score_attribute)[here.name], here.server.must_follow ? ", must follow" : "",
+                     here.server.needs_copy ? ", needs a copy" : "", here.helper ? "" : ", no helper",
+                     cluster_.attribute(n, mysql::notice_attribute(resource))[here.name]);
 }
 
-void World::check_settled() {
-  int primary = -1;
-  for (int n = 0; n < databases_; ++n) {
-    say(state_of(n));
-    const Node& each = node(n);
-    if (each.rsc != Rsc::promoted || !each.server.alive || each.server.read_only) continue;
-    if (primary >= 0) return fail("two primaries in the end", false);
-    primary = n;
+/// Returns the first node whose server accepts writes; -1: there is none.
+int World::primary() const {
+  for (int n = 0; n < databases_; ++n)
+    if (node(n).server.alive && !node(n).server.read_only) return n;
+  return -1;
+}
+
+/// Returns why the cluster does not serve clients with a replica that can take over; "": it does.
+std::string World::why_unsettled() {
+  const int n = primary();
+  if (n < 0 || !node(n).is_promoted) return "no node is promoted";
+  for (int other = n + 1; other < databases_; ++other)
+    if (node(other).server.alive && !node(other).server.read_only) return "there are two primaries";
+  if (now_ - last_ack_ > 2s) return "no write is acknowledged";
+  const Record record = cluster_.record(n);
+  if (record.primary != node(n).name) return "the record does not name the primary";
+  if (record.in_sync.empty()) return "no replica is in sync";
+  const int replica = index_of(record.in_sync);
+  if (!node(replica).server.alive || !streams(replica)) return "the replica in sync does not follow";
+  if (!promises_takeover(n)) return "the status promises no takeover";
+  return cluster_.has_constraint(move_constraint) ? "a move cannot be cleared" : "";
+}
+
+/// Ends the faults. The cluster must become redundant and stay so, while administrators only undo their own changes and
+/// provide the copies that it asks for.
+void World::settle() {
+  heal_everything();
+  const Time end = now_ + plan_.settle;
+  std::string why;
+  for (int good = 0; good < 6 && (good > 0 || now_ < end); good = why.empty() ? good + 1 : 0) {
+    end_move();
+    for (int n = 0; n < databases_; ++n) {
+      set_standby(n, false);
+      unblock(n);
+      copy_again(n);
+    }
+    run_for(1s);
+    if (cluster_.judge_.verdict()) return;
+    why = why_unsettled();
   }
+  for (int n = 0; n < databases_; ++n) say(state_of(n));
+  if (why.empty()) return check_failover();
   // That disk may have had the only record of which node had every acknowledged write.
-  if (primary < 0 && disks_ > voters_) return count("a person is needed after a disk was replaced");
+  if (primary() < 0 && disks_ > voters_) return count("a person is needed after a disk was replaced");
   // Its promotion was cut off, and it no longer knows whose successor it was. The former primary has written more.
-  const int named = index_of(node(0).cib.primary);
-  if (primary < 0 && named >= 0 && !node(named).own.exists() && node(0).cib.epoch > 1)
+  const Record record = cluster_.record(0);
+  if (const int named = index_of(record.primary);
+      primary() < 0 && named >= 0 && !node(named).own.exists() && record.epoch > 1)
     return count("a person is needed after a store was lost in a promotion");
-  if (primary < 0) return fail("no node is promoted in the end", false);
-  if (now_ - last_ack_ > 2s) return fail("no write is acknowledged in the end", false);
-  check_history(primary, "is the primary in the end");
-  const Record& record = node(primary).cib;
-  if (record.primary != node(primary).name) return fail("the record does not name the primary in the end", false);
-  bool could = false;
-  for (int n = 0; n < databases_; ++n) could = could || (n != primary && !node(n).server.needs_copy);
-  if (could && record.in_sync.empty()) return fail("no replica is in sync in the end", false);
-  const int other = index_of(record.in_sync);
-  if (other >= 0 && (!node(other).server.alive || !streams(other)))
-    fail("the replica in sync does not follow in the end", false);
+  fail("in the end, " + why, false);
+}
+
+/// All is well, so another node must take over from a primary that loses its power.
+void World::check_failover() {
+  const int n = primary();
+  check_history(n, "is the primary in the end");
+  const Node& successor = node(index_of(cluster_.record(n).in_sync));
+  const std::uint64_t life = successor.server.life;
+  cluster_.keep_off(n, 1h);
+  cluster_.power_off(n, {});
+  const Time begin = now_, end = now_ + 4 * plan_.deadtime + 5s;
+  while (last_ack_ <= begin && now_ < end && !cluster_.judge_.verdict()) run_for(100ms);
+  if (last_ack_ <= begin) fail("all was well, but no node takes over from the primary", false);
+  if (successor.server.life != life) fail("all was well, but the failover has restarted the in-sync replica", false);
+  count("failover when all was well");
 }
 
 }  // namespace systole::sim_database

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// A simulated cluster of two or three database nodes: the shipped controller, servers that behave like MariaDB, a
-// cluster manager that promotes and fences, clients with a ledger of acknowledged writes, and all kinds of faults.
-// Everything happens in one thread and in virtual time, and depends only on the seed.
+// A simulated cluster of two or three database nodes: the shipped controller under the shipped crmd, servers that
+// behave like MariaDB, clients with a ledger of acknowledged writes, and all kinds of faults. Everything happens in one
+// thread and in virtual time, and depends only on the seed.
 #pragma once
 
 #include <array>
@@ -10,45 +10,18 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <queue>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "agents/mysql/controller/operations.hpp"
-#include "common/base/dice.hpp"
-#include "common/base/probe.hpp"
+#include "tests/sim/database/cluster.hpp"
 
 namespace systole::sim_database {
 
 using mysql::Notice;
 using mysql::Outcome;
 using mysql::Record;
-
-enum class Mode {
-  majority,  // three voters and leases; lossless
-  pair,      // two nodes that know nothing about each other while they are disconnected; not lossless
-  fencing,   // two nodes; a lost node is fenced before anything else happens; lossless
-};
-std::string_view to_string(Mode mode);
-
-struct Plan {
-  std::uint64_t seed = 1;
-  Mode mode = Mode::majority;
-  int nodes = 2;                  // nodes with a database; in mode majority with two of them there is also a witness
-  bool cuts = true;               // links fail, not only machines and processes
-  bool waits_for_all = true;      // a node that has booted acts only after it has seen the other one
-  bool watchdog_fencing = false;  // mode majority: a node whose lease expires is reset
-  bool loses_stores = false;      // voters lose their state directories
-  mysql::Durability durability = mysql::Durability::lossless;
-  Duration storm = 40s, settle = 90s;
-  Duration ack_timeout = 1s, deadtime = 1s, lease = 800ms;
-  bool strict() const { return mode != Mode::pair || !cuts; }
-  /// Pacemaker, which fences at startup, may keep either copy of the record after a partition.
-  bool keeps_changes() const { return mode == Mode::majority || (mode == Mode::fencing && waits_for_all); }
-  std::string text() const;
-};
-Plan draw_plan(std::uint64_t seed, std::optional<Mode> mode);
 
 /// A transaction. Its GTID consists of `server` and `seq`; `id` is unique even if a server reuses a GTID.
 struct Trx {
@@ -85,7 +58,7 @@ struct Server {
   // The process.
   bool alive = false, frozen = false;
   std::uint64_t life = 0;
-  Time died{}, frozen_at{}, last_commit{};
+  Time last_commit{};
   bool read_only = true, source_on = false, slave_enabled = false;
   std::uint32_t id = 0;
   std::uint64_t epoch = 0;  // of the primary record when the server became writable
@@ -125,45 +98,22 @@ struct Outsider {
   int checks = 0;  // of that helper at the server, since the outsider has connected
 };
 
-enum class Rsc { stopped, started, promoted, failed };
-
-/// A node's cluster daemon, as its tools see it.
-struct Daemon {
-  std::uint64_t life = 0;               // counts its restarts
-  Time answers_at{}, knows_at{};        // after a restart: when it answers the tools, and when it knows the other nodes
-  std::optional<Record> unstored = {};  // a change that is on its disk, but that not enough nodes have stored
-};
-
 struct Node {
   std::string name;
   // On disk.
   Server server;
-  Record own, cib;
-  std::uint64_t version = 0;  // the number of the last acknowledged change that its daemon has stored
-  bool is_blank = false;      // its daemon has lost its files, and has not received a leader's yet
-  Daemon daemon;
+  Record own;
   // Until the power fails:
   bool up = false;
   std::uint64_t power = 0;  // counts boots
-  Time booted{}, boots_at = never;
-  std::shared_ptr<Process> helper, action;
+  std::shared_ptr<Process> helper, action, follower;
+  std::uint64_t call = 0;         // crmd's number for the action
   std::uint64_t helper_life = 0;  // counts its starts and ends
-  Time helper_died{};
   mysql::NodeState::Sightings sightings;
-  std::string history;  // as published before a promotion
-  Rsc rsc = Rsc::stopped;
-  bool was_promoted = false;  // the failed instance was promoted
-  Time next_start{}, next_promote{}, noticed_at = never;
-  Time aside_until{};  // the instance does not run here until then, because the in-sync replica takes over
-  std::set<int> seen, fenced;
-  std::optional<Record> operator_confirmed;  // the operator's confirmation, valid only for this record
-  std::optional<Notice> notice;              // as published
-  std::map<int, Notice> notices;             // as seen on this node
-  int score = 0;
-  Duration disk{};       // the longest delay of a write
-  bool fencing = false;  // this node has requested the fencing of the other one
-  // Set by the administrator:
-  bool standby = false, goes_down = false;
+  bool is_promoted = false, is_stopped = false;  // by the result of the last action
+  bool is_blocked = false;                       // the last action was a stop that has failed
+  std::optional<Record> operator_confirmed;      // the operator's confirmation, valid only for this record
+  Duration disk{};                               // the longest delay of a write
 };
 
 struct Report {
@@ -181,29 +131,38 @@ class World {
   Report run();
 
  private:
+  friend class Cluster;
   friend class Process;
 
   // world.cpp: time, clients, invariants
-  void after(Duration delay, std::function<void()> what);
+  void after(Duration delay, std::function<void()> what) { cluster_.at(now_ + delay, std::move(what)); }
   void every(Duration period, const std::function<void()>& what);
   Duration ms(std::int64_t low, std::int64_t high) { return std::chrono::milliseconds(dice_.between(low, high)); }
   Duration us(std::int64_t low, std::int64_t high) { return std::chrono::microseconds(dice_.between(low, high)); }
-  void say(const std::string& line);
-  void count(const std::string& what) { ++report_.rare[what]; }
+  void say(const std::string& line) { cluster_.notify(line); }
+  void count(const std::string& what) { cluster_.count(what); }
   void fail(const std::string& what, bool may_be_excused);
   void clients_write();
   void clients_read();
   void acknowledged(int n, const Trx& trx);
   void check_history(int n, std::string_view when);
-  void check_settled();
+  void run_for(Duration span) { cluster_.run_until(now_ + span); }
+  bool changes_role(int n) const;
+  bool reports(int n);
+  int primary() const;
+  bool promises_takeover(int n);
+  std::string why_unsettled();
+  void settle();
+  void check_failover();
   void check_waits();
   void check_redundancy();
-  std::string state_of(int n) const;
+  std::string state_of(int n);
   Node& node(int n) { return nodes_[static_cast<std::size_t>(n)]; }
   const Node& node(int n) const { return nodes_[static_cast<std::size_t>(n)]; }
   int index_of(const std::string& name) const;
 
   // mariadb.cpp
+  bool replicates(int a, int b);
   bool launch(int n, bool as_replica);
   void become_writable(int n);
   void kill_server(int n);
@@ -232,86 +191,45 @@ class World {
   bool has_trx(int n, std::uint64_t id, bool received) const;
   bool streams(int n) const;
 
-  // cluster.cpp
-  bool link(const std::vector<std::vector<int>>& cuts, int from, int to) const;
-  bool linked(int a, int b) const;  // for the cluster's messages, in both directions
-  bool replicates(int a, int b) const;
-  bool member(int viewer, int other) const;
-  bool quorate(int n) const;
-  bool decided(int n) const;
-  bool acts(int n) const;
-  void membership_tick();
-  void majority_tick();
-  void pair_tick();
-  void elect();
-  void store_on_followers();
-  void lapse(int n);
-  void join(int a, int b);
-  void part(int viewer, int lost);
-  void merge_cib();
-  void fence(int by);
-  void power_off(int n, bool comes_back);
-  void replace_disk(int n);
-  void lose_store(int n);
-  void boot(int n);
-  void publish(int n, const std::optional<Notice>& notice);
-
-  // daemon.cpp
-  std::optional<Record> read_cib(int n);
-  bool available(int n) const;
-  bool shows_member(int n, int other) const;
-  void restart_daemon(int n);
-  Outcome apply_write(int n, const Record& from, const Record& wanted);
-  void request(int n, const Record& from, const Record& wanted, std::function<void(Outcome)> answer);
-  struct Ask;
-  void try_request(const std::shared_ptr<Ask>& ask);
-  void hold_unstored(Ask& ask);
-
-  // manager.cpp
-  void manage();
-  void manage_partition(const std::vector<int>& members);
-  bool manage_node(int n, const std::vector<int>& members);
-  void plan_beside_start(int n, const std::vector<int>& members);
-  void choose_primary(const std::vector<int>& members);
-  void monitor(int n);
-  using Operation = std::function<mysql::Reply(const mysql::Instance&, const mysql::Request&)>;
-  mysql::Request request_for(int n) const;
-  void begin(int n, std::string name, Operation operation);
-  void end_action(int n, bool done);
-  void promote(int n);
-  void probe_stopped(int n);
+  // agent.cpp
+  void run_agent(int n, const executor::RunAgent& run);
+  void end_action(int n, const mysql::Reply& reply, cib::OpStatus status);
+  void kill_action(int n);
   void start_helper(int n);
   void kill_helper(int n);
   void kill_process(int n, const Process* process);
+  void tear_down(int n);
+  void lose_power(int n);
+  void boot(int n);
 
   // storm.cpp
   void storm();
   void strike();
   int victim(int count);
   void strike_link();
+  void cut(const std::vector<std::pair<int, int>>& ways, bool replication, int change);
   void strike_machine();
+  void power_off(int n);
+  void replace_disk(int n);
   void strike_process();
   void strike_database();
   void freeze_helper(int n, int timeout);
   void damage_relay(int n);
   void connect_outsider(int n);
   void administer();
+  void set_standby(int n, bool on);
+  void unblock(int n);
+  void move_to(int n);
+  void end_move();
   void heal_everything();
   void copy_again(int n);
-  bool calm() const;
 
   Plan plan_;
-  std::function<void(const std::string&)> trace_;
-  Dice dice_;
-  Time now_{};
-  struct Event {
-    Time at;
-    std::uint64_t number;
-    std::function<void()> what;
-    bool operator<(const Event& other) const { return std::tie(other.at, other.number) < std::tie(at, number); }
-  };
-  std::priority_queue<Event> events_;
-  std::uint64_t numbers_ = 0;
+  bool is_traced_;
+  Cluster cluster_;
+  Dice& dice_ = cluster_.dice_;
+  const Time& now_ = cluster_.now_;
+  const bool& storming_ = cluster_.storming_;
   Report report_;
 
   std::vector<Node> nodes_;  // the witness is the last one
@@ -329,23 +247,10 @@ class World {
   Time waits_since_ = never;   // commits have waited since then for a replica that was stopped
   Time untrue_since_ = never;  // the status has promised a takeover since then that would not happen
   int disks_ = 0;              // how many disks there have been
-  bool lost_something_ = false, storming_ = false;
+  bool lost_something_ = false;
 
-  std::uint64_t version_ = 0;                            // counts the acknowledged changes of the cluster's record
-  std::vector<std::vector<int>> cut_, cut_replication_;  // [from][to]: how many faults cut this direction
-  // majority
-  Record register_;
-  int leader_ = -1;
-  Time leader_lost_ = never;
-  std::vector<Time> contact_, leased_;
-  std::vector<bool> in_;
-  std::set<int> followers_;  // the voters that store the leader's changes
-  // pair, fencing
-  bool together_ = false;
-  Time linked_since_ = never, unlinked_since_{};
-  int switch_to_ = -1;
+  std::map<std::pair<int, int>, int> cut_, cut_replication_;  // (from, to): how many faults cut this direction
   int last_struck_ = 0;
-  int planned_ = -1;  // the node that a running transition promotes as soon as all starts are done; -1: none
 };
 
 }  // namespace systole::sim_database

@@ -1,0 +1,199 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The processes of the agent on a node. Each action that crmd orders runs the controller's operations, with the glue
+// that agents/ocf/mysql has around them.
+#include <fmt/format.h>
+
+#include "agents/mysql/failover/judge.hpp"
+#include "common/base/text.hpp"
+#include "tests/sim/database/process.hpp"
+
+namespace systole::sim_database {
+
+namespace operations = mysql::operations;
+
+namespace {
+
+std::string meta_of(const executor::RunAgent& run, const std::string& name) {
+  const auto found = run.environment.find("OCF_RESKEY_CRM_meta_" + name);
+  return found == run.environment.end() ? "" : found->second;
+}
+
+std::vector<std::string> notified(const executor::RunAgent& run, std::string_view what) {
+  return words(meta_of(run, fmt::format("notify_{}_uname", what)));
+}
+
+mysql::Request request_of(const executor::RunAgent& run, const std::string& self, Time deadline) {
+  mysql::Request request{.deadline = deadline, .is_notified = true};
+  const std::vector<std::string> stopped = notified(run, "stop");
+  for (const char* const what : {"active", "promoted", "unpromoted"})
+    for (const std::string& node : notified(run, what))
+      if (node != self && !has(stopped, node) && !has(request.live, node)) request.live.push_back(node);
+  for (const std::string& node : notified(run, "promoted")) {
+    if (node == self || has(notified(run, "demote"), node)) continue;
+    if (request.primary.empty()) request.primary = node;
+    if (!has(stopped, node)) request.promoted.push_back(node);
+  }
+  for (const std::string& node : notified(run, "promote"))
+    if (request.primary.empty() && node != self) request.primary = node;
+  return request;
+}
+
+void follow_or_rejoin(const mysql::Instance& it, const std::string& primary, Duration timeout) {
+  const Time deadline = it.within(it.sql_timeout);
+  if (const auto followed = operations::follow(it, primary, timeout, deadline); !followed) [[maybe_unused]]
+    const auto rejoin = it.host.start_rejoin(primary, followed.error(), deadline);
+}
+
+}  // namespace
+
+mysql::Reply Process::act(const executor::RunAgent& run) {
+  const Time deadline = time() + run.timeout - 500ms;
+  if (run.action == "monitor") return monitor(deadline);
+  const mysql::Request request = request_of(run, here().name, deadline);
+  if (run.action == "start") return operations::start(ports_, request);
+  if (run.action == "stop") return operations::stop(ports_, request);
+  if (!database().alive) {
+    if (run.action == "demote") operations::withdraw_score(ports_, deadline);
+    return {.code = run.action == "notify" ? OcfCode::ok : OcfCode::not_running};
+  }
+  if (run.action == "promote") return operations::promote(ports_, request);
+  if (run.action == "demote") {
+    if (!request.primary.empty()) world_.count(request.promoted.empty() ? "switchover" : "two promoted after a merge");
+    return operations::demote(ports_, request);
+  }
+  if (meta_of(run, "notify_operation") != "promote") return {};
+  const std::vector<std::string> promoted = notified(run, "promote");
+  if (meta_of(run, "notify_type") == "pre") {
+    operations::announce_history(ports_, request);
+  } else if (!promoted.empty() && !has(promoted, here().name)) {
+    Process& follower = *(here().follower = std::make_shared<Process>(world_, n_, "follow"));
+    follower.begin(
+        [&it = follower.ports_, primary = promoted.front()] {
+          if (const auto status = it.server.status(it.within(it.sql_timeout)); status && !status->writable)
+            follow_or_rejoin(it, primary, {});
+        },
+        [&node = here()] { node.follower.reset(); });
+  }
+  return {};
+}
+
+mysql::Reply Process::monitor(Time deadline) {
+  if (!database().alive) {
+    (name_ == "probe" ? operations::probe_stopped : operations::step_aside)(ports_, deadline);
+    return {.code = OcfCode::not_running};
+  }
+  if (!await([] { return true; }, ports_.within(3s))) return mysql::failure("the server does not answer");
+  if (database().read_only) repair_replication();
+  if (!here().helper && name_ != "probe") {
+    world_.count("helper restarted");
+    world_.start_helper(n_);
+  }
+  return {.code = database().read_only ? OcfCode::ok : OcfCode::promoted};
+}
+
+void Process::repair_replication() {
+  sim_database::Server& server = database();
+  note_reached(position_of(server));
+  if (!server.why_incomplete.empty()) server.needs_copy = true;
+  const Receiver& receiver = server.receiver;
+  const bool is_current = receiver.conn != 0 && world_.node(receiver.source).name == here().own.primary;
+  mysql::Facts facts{.alive = true, .variables = mysql::Variables{}, .replication_known = true};
+  facts.primary_host = is_current ? here().own.primary : operations::primary_to_follow(ports_, ports_.within(5s));
+  if (here().follower || !server.alive || server.frozen) return;
+  facts.why_incomplete = server.why_incomplete;
+  using enum mysql::IoThread;
+  // The rejoin of a diverged server tries to follow, like a server without replication.
+  if (receiver.source >= 0 && !receiver.diverged)
+    facts.replication = {.host = world_.node(receiver.source).name,
+                         .io = receiver.conn != 0 ? running
+                               : receiver.running ? connecting
+                                                  : stopped,
+                         .sql_running = server.applier,
+                         .sql_errno = server.applier_failed ? 1062U : 0U};
+  const mysql::Repair repair = judge(facts, {}).repair;
+  if (repair == mysql::Repair::follow) return follow_or_rejoin(ports_, facts.primary_host, 500ms);
+  if (repair != mysql::Repair::none) world_.start_replication(n_, receiver.source);
+}
+
+void World::run_agent(int n, const executor::RunAgent& run) {
+  Node& here = node(n);
+  if (here.action) return fail(fmt::format("{} runs two actions at a time", here.name), false);
+  const bool is_probe = run.action == "monitor" && parse_int<int>(meta_of(run, "interval")).value_or(0) == 0;
+  if (run.action != "monitor" && run.action != "notify") say(fmt::format("{}: {}", here.name, run.action));
+  Process& process = *(here.action = std::make_shared<Process>(*this, n, is_probe ? "probe" : run.action));
+  here.call = run.call;
+  const auto reply = std::make_shared<mysql::Reply>();
+  process.begin([&process, reply, run] { *reply = process.act(run); },
+                [this, n, reply] { end_action(n, *reply, cib::OpStatus::done); });
+  after(run.timeout, [this, n, weak = process.weak_from_this()] {
+    if (!weak.expired()) end_action(n, mysql::failure("timed out"), cib::OpStatus::timed_out);
+  });
+}
+
+void World::end_action(int n, const mysql::Reply& reply, cib::OpStatus status) {
+  Node& here = node(n);
+  const std::string name = std::exchange(here.action, nullptr)->name();
+  const bool changes_role = name != "notify" && name != "monitor" && name != "probe";
+  if (changes_role || !reply.reason.empty())
+    say(fmt::format("{}: {} ends with {} {}", here.name, name, static_cast<int>(reply.code), reply.reason));
+  if (name != "notify") here.is_promoted = reply.code == OcfCode::promoted || (name == "promote" && reply.is_ok());
+  if (name != "notify") here.is_stopped = name == "stop" ? reply.is_ok() : name == "probe" && !here.server.alive;
+  if (name != "notify") here.is_blocked = name == "stop" && !reply.is_ok();
+  if (here.is_blocked) after(ms(500, 8000), [this, n] { unblock(n); });
+  cluster_.end_agent(n, here.call, {static_cast<int>(reply.code), status, reply.reason});
+}
+
+void World::kill_action(int n) {
+  if (!node(n).action) return;
+  count("agent killed: " + node(n).action->name());
+  end_action(n, mysql::failure("killed by signal 9"), cib::OpStatus::error);
+}
+
+void World::start_helper(int n) {
+  kill_helper(n);
+  if (!node(n).server.alive) return;
+  Process& process = *(node(n).helper = std::make_shared<Process>(*this, n, "helper"));
+  node(n).helper_life += 1;
+  process.begin([&process] { process.supervise(); }, [] {});
+}
+
+void World::kill_helper(int n) {
+  Node& here = node(n);
+  if (!here.helper) return;
+  if (here.helper->is_in_a_call()) count("helper died in a call");
+  here.helper.reset();
+  here.helper_life += 1;
+}
+
+void World::kill_process(int n, const Process* process) {
+  if (process == node(n).helper.get()) return kill_helper(n);
+  if (process == node(n).action.get()) return kill_action(n);
+  node(n).follower.reset();
+}
+
+/// Kills all processes of the resource, as the guardian does when the lease has expired.
+void World::tear_down(int n) {
+  kill_server(n);
+  kill_helper(n);
+  node(n).follower.reset();
+  node(n).is_promoted = node(n).is_stopped = false;
+  kill_action(n);
+}
+
+void World::lose_power(int n) {
+  tear_down(n);
+  Node& lost = node(n);
+  lost.up = false;
+  lost.power += 1;
+  lost.operator_confirmed.reset();
+  lost.sightings.clear();
+}
+
+void World::boot(int n) {
+  if (n < databases_ && storming_ && dice_.chance(1, 8)) replace_disk(n);
+  node(n).up = true;
+  node(n).power += 1;
+  say(fmt::format("{}: booted, own {}", node(n).name, to_string(node(n).own)));
+}
+
+}  // namespace systole::sim_database

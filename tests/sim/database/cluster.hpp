@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The cluster under the databases: the shipped cores and guardians with the network, disks and fencing devices of
+// tests/sim. This class only connects them to the database's agent. Nodes are numbered from 0.
+#pragma once
+
+#include "agents/mysql/failover/record.hpp"
+#include "tests/sim/database/plan.hpp"
+#include "tests/sim/world.hpp"
+
+namespace systole::sim_database {
+
+inline constexpr const char* resource = "db";
+inline constexpr const char* score_attribute = "master-db";
+inline constexpr const char* move_constraint = "cli-prefer-db-clone";
+
+class World;
+
+class Cluster final : private sim::World {
+ public:
+  Cluster(sim_database::World& databases, const Plan& plan, std::function<void(const std::string&)> trace);
+
+  using World::at, World::count, World::notify, World::run_until;
+  using World::dice_, World::judge_, World::now_, World::report_, World::storming_;
+
+  /// Calls `answer` once, perhaps before it returns. A daemon that ends closes the connection.
+  using Answer = std::function<void(Result<wire::ipc::Reply>)>;
+  void ask(int n, wire::ipc::Request request, Answer answer = {});
+  void end_agent(int n, std::uint64_t call, executor::Outcome outcome) { feed(node(n), sim::AgentDone{call, outcome}); }
+  void end_watches(int n);
+
+  // What the invariants and administrators see.
+  /// Returns the record in the configuration of the node's daemon, or else on its disk.
+  mysql::Record record(int n) const;
+  /// Returns the values of an attribute by node, as far as the node's daemon knows them.
+  std::map<std::string, std::string> attribute(int n, const std::string& name);
+  bool is_member(int viewer, int other) const;
+  /// Returns whether the node and its leader work normally and reach each other.
+  bool is_available(int n);
+  bool has_constraint(std::string_view id) const;
+  void note_stored(int n, const mysql::Record& record);
+  void check_leaders();
+
+  // Faults.
+  void cut(int from, int to, bool is_cut) { network_.cut({node(from).id, node(to).id, 0}, is_cut); }
+  void power_off(int n, Duration span);
+  void keep_off(int n, Duration span) { off_until_.at(node(n).id.value - 1) = now_ + span; }
+  /// Returns whether the node has lost its configuration, too. That never destroys the last copy.
+  bool lose_store(int n);
+  void restart_daemon(int n, Duration after);
+  void disturb_daemon(int n);
+  void disturb_network();
+  void shut_down(int n) { feed(node(n), sim::Leave{}); }
+  void heal() { end_faults(); }
+
+ private:
+  Node& node(int n) { return nodes_.at(static_cast<std::size_t>(n)); }
+  const Node& node(int n) const { return nodes_.at(static_cast<std::size_t>(n)); }
+  static int index_of(const Node& here) { return static_cast<int>(here.id.value) - 1; }
+
+  void start(Node& here) override;
+  void crash(Node& here, bool is_power_off) override;
+  void run_agent(Node& here, const executor::RunAgent& run) override;
+  void kill_agent(Node& here, std::uint64_t call) override;
+  void begin_watch(Node& here, const executor::RunAgent& run) override;
+  bool end_by_force(Node& here, const std::string& name) override;
+  void answer_tool(sim::ToolAnswer& answer) override;
+
+  sim_database::World& databases_;
+  std::vector<Time> off_until_;
+  std::map<std::uint64_t, std::pair<int, Answer>> clients_;  // with the node that each is connected to
+  std::uint64_t last_client_ = 0;
+  mysql::Record stored_;  // the newest one whose change was acknowledged
+  Term stored_in_;
+};
+
+}  // namespace systole::sim_database

@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The properties of one simulated database cluster.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "agents/mysql/failover/promotion.hpp"
+#include "common/base/time.hpp"
+
+namespace systole::sim_database {
+
+enum class Mode {
+  majority,  // three voters; lossless
+  pair,      // two nodes that know nothing about each other while they are disconnected; not lossless
+  fencing,   // two nodes; a lost node is fenced before anything else happens; lossless
+};
+std::string_view to_string(Mode mode);
+
+struct Plan {
+  std::uint64_t seed = 1;
+  Mode mode = Mode::majority;
+  int nodes = 2;                  // nodes with a database; in mode majority with two of them there is also a witness
+  bool cuts = true;               // links fail and daemons hang, not only machines and processes
+  bool waits_for_all = true;      // mode pair: a node that has booted acts only after it has seen the other one
+  bool watchdog_fencing = false;  // mode majority: a node whose lease expires is reset
+  bool loses_stores = false;      // voters lose their state directories
+  mysql::Durability durability = mysql::Durability::lossless;
+  Duration storm = 40s, settle = 150s;
+  Duration ack_timeout = 1s, deadtime = 1s, failure_timeout = 60s;
+  bool strict() const { return mode != Mode::pair || !cuts; }
+  int voters() const { return mode == Mode::majority ? 3 : 2; }
+  std::string text() const;
+};
+Plan draw_plan(std::uint64_t seed, std::optional<Mode> mode);
+
+}  // namespace systole::sim_database
