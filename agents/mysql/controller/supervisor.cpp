@@ -8,11 +8,12 @@
 
 #include "agents/mysql/controller/records.hpp"
 #include "agents/mysql/failover/facts.hpp"
+#include "common/base/text.hpp"
 
 namespace systole::mysql {
 namespace {
 
-constexpr Duration score_again = 5min, after_failure = 1s, takeover_timeout = 3s;
+constexpr Duration score_again = 5min, after_failure = 1s, takeover_timeout = 3s, return_again = 10s;
 
 SyncRules with_identity(SyncRules rules, const std::string& identity) {
   rules.identity = identity;
@@ -35,6 +36,7 @@ Supervisor::Outcomes Supervisor::step(const SeenServer& seen) {
   feed(seen);
   if (std::exchange(has_new_confirmation_, false)) feed(OperatorConfirmation{*confirmation_});
   give_up_takeover(seen);
+  if (outcomes_.cluster && seen.answers && seen.writable) let_former_primaries_return(*outcomes_.cluster);
   return std::exchange(outcomes_, {});
 }
 
@@ -50,6 +52,15 @@ void Supervisor::give_up_takeover(const SeenServer& seen) {
   let_return_at_ = it_.within(takeover_timeout);
   done(it_.manager.set_banned(record.primary, false, soon()),
        record.primary + " may run the database again only later");
+}
+
+/// The promotion may not have reached a node that has stepped aside for it, and nothing else ends that ban for certain.
+void Supervisor::let_former_primaries_return(const SeenCluster& cluster) {
+  if (it_.host.time() < next_return_) return;
+  next_return_ = it_.within(return_again);
+  for (const auto& [node, notice] : cluster.notices)
+    if (notice.kind == Notice::Kind::down && notice.epoch < sync_.record().epoch && has(cluster.members, node))
+      done(it_.manager.set_banned(node, false, quickly()), node + " may run the database again only later");
 }
 
 /// Processes one event, and all events that result from it.

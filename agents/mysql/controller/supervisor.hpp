@@ -58,6 +58,7 @@ class Supervisor {
   Answer act(const Say& line);
   Answer done(const Result<void>& result, const std::string& what);
   void give_up_takeover(const SeenServer& seen);
+  void let_former_primaries_return(const SeenCluster& cluster);
   bool confirms(const std::string& node);
   Time quickly() const { return it_.within(it_.rules.ack_timeout); }
   Time soon() const { return it_.within(tool_timeout); }
@@ -73,6 +74,7 @@ class Supervisor {
   std::optional<Record> not_kept_;  // could not be written to this node's copy of the record
   Time next_keeping_{};
   std::optional<Time> let_return_at_;
+  Time next_return_{};
   std::optional<int> score_;  // as the cluster has it; nullopt: unknown
   Time next_score_{};
   std::string score_complaint_;
