@@ -83,6 +83,7 @@ mysql::Reply Process::monitor(Time deadline) {
     return {.code = OcfCode::not_running};
   }
   if (!await([] { return true; }, ports_.within(3s))) return mysql::failure("the server does not answer");
+  if (database().is_opened) close_opened();
   if (database().read_only) repair_replication();
   if (!here().helper && name_ != "probe") {
     world_.count("helper restarted");
@@ -109,7 +110,8 @@ void Process::repair_replication() {
                                : receiver.running ? connecting
                                                   : stopped,
                          .sql_running = server.applier,
-                         .sql_errno = server.applier_failed ? 1062U : 0U};
+                         .sql_errno = server.applier_failed ? 1062U : 0U,
+                         .delays = server.delays};
   const mysql::Repair repair = judge(facts, {}).repair;
   if (repair == mysql::Repair::follow) return follow_or_rejoin(ports_, facts.primary_host, 500ms);
   if (repair != mysql::Repair::none) world_.start_replication(n_, receiver.source);
@@ -125,7 +127,7 @@ void World::run_agent(int n, const executor::RunAgent& run) {
   const auto reply = std::make_shared<mysql::Reply>();
   process.begin([&process, reply, run] { *reply = process.act(run); },
                 [this, n, reply] { end_action(n, *reply, cib::OpStatus::done); });
-  after(run.timeout, [this, n, weak = process.weak_from_this()] {
+  cluster_.on_machine(n, run.timeout, [this, n, weak = process.weak_from_this()] {
     if (!weak.expired()) end_action(n, mysql::failure("timed out"), cib::OpStatus::timed_out);
   });
 }
@@ -163,6 +165,7 @@ void World::kill_helper(int n) {
   if (here.helper->is_in_a_call()) count("helper died in a call");
   here.helper.reset();
   here.helper_life += 1;
+  here.checks = 0;
 }
 
 void World::kill_process(int n, const Process* process) {

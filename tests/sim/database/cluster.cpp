@@ -73,6 +73,7 @@ void Cluster::start(Node& here) {
 }
 
 void Cluster::crash(Node& here, bool is_power_off) {
+  if (!is_power_off && here.frozen != Frozen::no) return;
   World::crash(here, is_power_off);
   const int n = index_of(here);
   databases_.node(n).action.reset();
@@ -95,7 +96,7 @@ void Cluster::run_agent(Node& here, const executor::RunAgent& run) {
 }
 
 void Cluster::kill_agent(Node& here, std::uint64_t call) {
-  at(now_ + some({}, 2ms), [this, &here, call, life = here.life] {
+  on_machine(index_of(here), some({}, 2ms), [this, &here, call, life = here.life] {
     if (here.life == life && databases_.node(index_of(here)).call == call) databases_.kill_action(index_of(here));
   });
 }
@@ -113,6 +114,10 @@ void Cluster::end_watches(int n) {
 bool Cluster::end_by_force(Node& here, const std::string&) {
   databases_.tear_down(index_of(here));
   return true;
+}
+
+void Cluster::on_machine(int n, Duration span, std::function<void()> what) {
+  at(now_ + span, [this, n, what = std::move(what)]() mutable { process_of(node(n), std::move(what)); });
 }
 
 void Cluster::ask(int n, wire::ipc::Request request, Answer answer) {
@@ -158,6 +163,20 @@ bool Cluster::is_available(int n) {
            way.lost_permille == 0 && way.delay < 1ms;
   };
   return works(here, leader) && works(leader, here) && leader.machine->membership().leads();
+}
+
+bool Cluster::is_at_rest() const {
+  return at_rest() &&
+         std::ranges::all_of(nodes_, [&](const Node& each) { return now_ > each.started + 2 * plan_.lost_after(); });
+}
+
+/// If the leader dies after a message to only one follower, the other one's lease may expire (ADR 11).
+bool Cluster::have_followers_heard_alike() const {
+  std::set<Time> times;
+  for (const Node& each : nodes_)
+    if (const NodeId leader = each.machine->membership().leader(); each.heard.contains(leader))
+      times.insert(each.heard.at(leader));
+  return times.empty() || *times.rbegin() - *times.begin() < 5ms;
 }
 
 bool Cluster::has_constraint(std::string_view id) const {
@@ -218,6 +237,12 @@ void Cluster::disturb_daemon(int n) {
     default:
       return restart_daemon(n, some(300ms, plan_.deadtime * 4));
   }
+}
+
+bool Cluster::freeze_machine(int n, Duration span) {
+  if (!node(n).machine || node(n).paused) return false;
+  freeze(node(n), span, Frozen::machine);
+  return true;
 }
 
 void Cluster::disturb_network() {

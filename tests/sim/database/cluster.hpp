@@ -27,6 +27,8 @@ class Cluster final : private sim::World {
   void ask(int n, wire::ipc::Request request, Answer answer = {});
   void end_agent(int n, std::uint64_t call, executor::Outcome outcome) { feed(node(n), sim::AgentDone{call, outcome}); }
   void end_watches(int n);
+  /// Does something after this time, or later if the machine is frozen then.
+  void on_machine(int n, Duration span, std::function<void()> what);
 
   // What the invariants and administrators see.
   /// Returns the record in the configuration of the node's daemon, or else on its disk.
@@ -36,6 +38,9 @@ class Cluster final : private sim::World {
   bool is_member(int viewer, int other) const;
   /// Returns whether the node and its leader work normally and reach each other.
   bool is_available(int n);
+  /// Returns whether all nodes have agreed for a while, and nothing is to do.
+  bool is_at_rest() const;
+  bool have_followers_heard_alike() const;
   bool has_constraint(std::string_view id) const;
   void note_stored(int n, const mysql::Record& record);
   void check_leaders();
@@ -49,6 +54,7 @@ class Cluster final : private sim::World {
   void restart_daemon(int n, Duration after);
   void disturb_daemon(int n);
   void disturb_network();
+  bool freeze_machine(int n, Duration span);
   void shut_down(int n) { feed(node(n), sim::Leave{}); }
   void heal() { end_faults(); }
 

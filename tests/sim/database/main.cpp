@@ -16,11 +16,12 @@ using namespace systole::sim_database;
 
 constexpr const char* usage =
     "usage: sim_database [--seeds A..B] [--mode majority|pair|fencing] [--no-rare] [--until-failure] [--counters]\n"
+    "       sim_database --sweep [--seeds A..B] [--trace]\n"
     "       sim_database --seed N [--trace] [--mode majority|pair|fencing]\n";
 
 struct Options {
   std::uint64_t first = 1, last = 2000;
-  bool trace = false, rare = true, until_failure = false, counters = false;
+  bool trace = false, rare = true, until_failure = false, counters = false, sweep = false;
   std::optional<Mode> mode;
 };
 
@@ -72,6 +73,12 @@ constexpr const char* rare_branches[] = {
     "acknowledged alone by KILL QUERY",
     "lone commits noticed",
     "outside replica noticed",
+    "by hand: RESET MASTER",
+    "by hand: SET GLOBAL read_only=0",
+    "by hand: SET GLOBAL rpl_semi_sync_master_enabled=OFF",
+    "lock of a client ended",
+    "crash with MyISAM tables",
+    "machine frozen",
     "helper died in a call",
     "receiver restarted",
     "connections of replicas ended",
@@ -114,6 +121,8 @@ std::optional<Options> parse_options(int argc, char** argv) {
       options.rare = false;
     } else if (name == "--until-failure") {
       options.until_failure = true;
+    } else if (name == "--sweep") {
+      options.sweep = true;
     } else if (name == "--counters") {
       options.counters = true;
     } else if (i + 1 >= argc || !take_value(options, name, argv[++i])) {
@@ -126,7 +135,7 @@ std::optional<Options> parse_options(int argc, char** argv) {
 
 struct Total {
   std::map<std::string, std::uint64_t> rare;
-  decltype(Report::effects) effects;
+  std::set<std::string> swept;
   std::size_t events = 0, writes = 0, acknowledged = 0, promotions = 0, failures = 0;
 };
 
@@ -145,27 +154,45 @@ void story_of(const Plan& plan, std::size_t lines) {
   for (const std::string& line : end) fmt::print("{}\n", line);
 }
 
-void run_one(const Options& options, std::uint64_t seed, Total& total) {
-  const Plan plan = draw_plan(seed, options.mode);
+Report run_one(const Options& options, const Plan& plan, Total& total) {
   std::function<void(const std::string&)> trace;
   if (options.trace)
     trace = [](const std::string& line) {
       if (!is_packet(line)) fmt::print("{}\n", line);
     };
-  const Report report = World(plan, trace).run();
+  Report report = World(plan, trace).run();
   for (const auto& [what, times] : report.rare) total.rare[what] += times;
-  for (const auto& [effect, fates] : report.effects)
-    for (std::size_t fate = 0; fate < fates.size(); ++fate) total.effects[effect].at(fate) += fates.at(fate);
   total.events += report.events;
   total.writes += report.writes;
   total.acknowledged += report.acknowledged;
   total.promotions += report.promotions;
-  if (!report.verdict) return;
+  if (!report.verdict) return report;
   if (!options.trace && total.failures == 0) story_of(plan, 60);
   ++total.failures;
-  fmt::print("FAILED at {:.4f} s: {}\n  {}\n  replay: sim_database --seed {} --trace{}\n",
-             std::chrono::duration<double>(report.at.time_since_epoch()).count(), *report.verdict, plan.text(), seed,
+  const std::string replay =
+      plan.is_sweep ? fmt::format("--sweep --seeds {0}..{0}", plan.seed) : fmt::format("--seed {} --trace", plan.seed);
+  fmt::print("FAILED at {:.4f} s: {}\n  {}{}\n  replay: sim_database {}{}\n",
+             std::chrono::duration<double>(report.at.time_since_epoch()).count(), *report.verdict, plan.text(),
+             plan.call.empty() ? "" : fmt::format("; {} {}", plan.call, plan.harm.text()), replay,
              options.mode ? fmt::format(" --mode {}", to_string(*options.mode)) : "");
+  return report;
+}
+
+/// Runs a storm in which no call of a port is harmed. For each call that no earlier storm has made, it repeats the
+/// storm with each kind of harm to only that call.
+void sweep(const Options& options, Plan plan, Total& total) {
+  using enum Harm::Kind;
+  plan.is_sweep = true;
+  for (const Report unharmed = run_one(options, plan, total); const std::string& call : unharmed.calls) {
+    if (!total.swept.insert(call).second) continue;
+    if (options.counters) fmt::print("seed {}: {}\n", plan.seed, call);
+    plan.call = call;
+    for (const Harm::Kind kind : {fails, hangs, is_cut_off})
+      for (const bool is_late : {false, true}) {
+        plan.harm = {kind, is_late};
+        run_one(options, plan, total);
+      }
+  }
 }
 
 bool all_rare_taken(const Total& total) {
@@ -181,22 +208,6 @@ bool all_rare_taken(const Total& total) {
   return all;
 }
 
-/// Checks that each call of a port has failed, hung, and been cut off, unless its process rarely makes it.
-bool all_effects_harmed(const Total& total, bool lists) {
-  std::size_t harmed = 0;
-  bool all = true;
-  for (const auto& [effect, fates] : total.effects) {
-    const bool was_harmed = std::ranges::count(fates, 0) == 0;
-    const bool is_common = fates[0] > (effect.starts_with("helper") ? 25000U : 5000U);
-    if (lists || (is_common && !was_harmed))
-      fmt::print("{:>10} {:>6} {:>6} {:>6}  {}\n", fates[0], fates[1], fates[2], fates[3], effect);
-    harmed += was_harmed;
-    all = all && (was_harmed || !is_common);
-  }
-  fmt::print("{} of {} calls of ports have failed, hung, and been cut off\n", harmed, total.effects.size());
-  return all;
-}
-
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -204,13 +215,16 @@ int main(int argc, char** argv) {
   if (!options) return 2;
   Total total;
   for (std::uint64_t seed = options->first; seed <= options->last; ++seed) {
-    run_one(*options, seed, total);
+    if (options->sweep)
+      sweep(*options, draw_plan(seed, options->mode), total);
+    else
+      run_one(*options, draw_plan(seed, options->mode), total);
     if (options->until_failure && total.failures > 0) break;
   }
   if (options->counters)
     for (const auto& [what, times] : total.rare) fmt::print("{:>10}  {}\n", times, what);
-  const bool rare =
-      !options->rare || options->mode || (all_rare_taken(total) && all_effects_harmed(total, options->counters));
+  const bool rare = !options->rare || options->mode || options->sweep || all_rare_taken(total);
+  if (options->sweep) fmt::print("{} calls of ports have failed, hung, and been cut off\n", total.swept.size());
   fmt::print("{} seeds, {} events, {} promotions, {} of {} writes acknowledged, {} failed\n",
              options->last - options->first + 1, total.events, total.promotions, total.acknowledged, total.writes,
              total.failures);

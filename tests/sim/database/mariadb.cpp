@@ -21,6 +21,13 @@ bool same_gtid(const Trx& one, const Trx& other) {
 
 }  // namespace
 
+std::optional<std::size_t> index_after(const Server& server, const Trx* last) {
+  if (last == nullptr) return server.log_begin == 0 ? std::optional<std::size_t>(0) : std::nullopt;
+  for (std::size_t next = server.log.size(); next > server.log_begin; --next)
+    if (same_gtid(server.log[next - 1], *last)) return next;
+  return std::nullopt;
+}
+
 /// Returns whether replication traffic from `a` reaches `b`.
 bool World::replicates(int a, int b) {
   return node(a).up && node(b).up && cut_[{a, b}] == 0 && cut_replication_[{a, b}] == 0;
@@ -30,7 +37,7 @@ bool World::replicates(int a, int b) {
 bool World::launch(int n, bool as_replica) {
   Server& server = node(n).server;
   const std::size_t waiting = server.log.size() - server.committed;
-  const std::size_t cut = std::min(server.loose, server.committed);
+  const std::size_t cut = std::min(server.loose, server.committed - server.log_begin);
   const auto tail = std::span(server.log).subspan(server.committed - cut);
   if (as_replica && std::ranges::count(tail, Trx::Kind::definition, &Trx::kind) > 0) {
     count("truncation: refused because of DDL");
@@ -40,6 +47,7 @@ bool World::launch(int n, bool as_replica) {
     if (waiting > 0) count("truncation: of unacknowledged transactions");
     if (cut > 0) count("truncation: of acknowledged transactions");
     server.log.resize(server.committed - cut);
+    if (!contains(position_of(server), server.replicated)) server.replicated = position_of(server);
   }
   say(fmt::format("{}: server starts as {}, {} waiting{}", node(n).name, as_replica ? "replica" : "primary", waiting,
                   as_replica ? fmt::format(", cut off with {} more", server.loose) : ""));
@@ -52,7 +60,8 @@ bool World::launch(int n, bool as_replica) {
   server.life += 1;
   server.read_only = true;
   server.source_on = server.slave_enabled = false;
-  server.alone = 0;
+  server.alone = server.lapses = 0;
+  server.has_crashed = server.is_locked = server.is_opened = server.is_unguarded = false;
   server.id = static_cast<std::uint32_t>(n) + 1;  // as configured
   server.receiver = {};
   server.applier = server.applier_failed = server.applying = false;
@@ -65,7 +74,7 @@ void World::become_writable(int n) {
   const int replica = index_of(record.in_sync);
   server.unsure = plan_.mode != Mode::majority && replica >= 0 && !server.log.empty() &&
                   !has_trx(replica, server.log.back().id, false);
-  server.read_only = false;
+  server.read_only = server.is_opened = server.is_locked = false;
   server.epoch = record.epoch;
   report_.promotions += 1;
   say(fmt::format("{}: writable, {}", node(n).name, to_string(record)));
@@ -80,6 +89,7 @@ void World::kill_server(int n) {
   const bool busy = now_ - server.last_commit < 100ms;
   server.loose = busy ? dice_.below(3) : 0;
   server.alive = server.frozen = false;
+  server.has_crashed = true;
   server.life += 1;
   cluster_.end_watches(n);
   server.waiters.clear();
@@ -96,6 +106,7 @@ void World::end_server(int n) {
   server.committed = server.log.size();
   kill_server(n);
   server.loose = 0;
+  server.has_crashed = false;
 }
 
 void World::thaw_server(int n) {
@@ -103,6 +114,7 @@ void World::thaw_server(int n) {
   if (!server.alive || !server.frozen) return;
   say(fmt::format("{}: server thawed", node(n).name));
   server.frozen = false;
+  node(n).checks = 0;
   apply_some(n);
 }
 
@@ -113,9 +125,9 @@ Trx::Kind World::draw_kind() {
 
 std::uint64_t World::append(int n, bool client) {
   Server& server = node(n).server;
-  const std::uint64_t seq = server.log.empty() ? 1 : server.log.back().seq + 1;
+  const std::uint64_t seq = server.log.size() == server.log_begin ? 1 : server.log.back().seq + 1;
   const Trx trx{.server = server.id, .seq = seq, .id = ++last_trx_, .kind = client ? draw_kind() : Trx::Kind::rows};
-  if (!gtids_.emplace(std::pair(trx.server, trx.seq), trx.id).second)
+  if (!gtids_.emplace(std::pair(trx.server, trx.seq), trx.id).second && trx.server != server.rewound_id)
     fail(fmt::format("{}: GTID {}-{} is used a second time", node(n).name, trx.server, trx.seq), false);
   server.log.push_back(trx);
   server.waiters.push_back({now_, client});
@@ -143,6 +155,7 @@ void World::set_source(int n, bool on) {
   if (server.source_on != on)
     say(fmt::format("{}: source {} ({} wait)", node(n).name, on ? "on" : "off", server.waiters.size()));
   server.source_on = on;
+  server.is_unguarded = server.is_unguarded && !on;
   if (!on) commit_up_to(n, server.log.size());
 }
 
@@ -151,7 +164,7 @@ void World::kill_query(int n) {
   Server& server = node(n).server;
   if (!server.alive || server.waiters.empty()) return;
   count("acknowledged alone by KILL QUERY");
-  excused_.insert(server.log[server.committed].id);
+  excuse(server.log[server.committed].id);
   server.alone += 1;
   commit_up_to(n, server.committed + 1);
 }
@@ -172,6 +185,14 @@ void World::start_replication(int n, int source) {
 void World::stop_receiver(int n) {
   close_by_replica(n);
   node(n).server.receiver.running = node(n).server.receiver.acks = false;
+}
+
+void World::forget_replication(int n) {
+  stop_receiver(n);
+  Server& server = node(n).server;
+  server.receiver = {};
+  server.relay.clear();
+  server.applier = server.applier_failed = server.relay_damaged = server.delays = false;
 }
 
 /// The replica's setting applies only to the connection that is made here, if any.
@@ -203,22 +224,16 @@ void World::connect(int n) {
   const Server& other = node(source).server;
   receiver.next_try = now_ + ms(50, 1000);
   if (!replicates(n, source) || !replicates(source, n) || !other.alive || other.frozen) return;
-  std::size_t next = 0;
   const Trx* const last = !server.relay.empty() ? &server.relay.back()
                           : server.log.empty()  ? nullptr
                                                 : &server.log.back();
-  if (last != nullptr) {
-    const auto found =
-        std::find_if(other.log.rbegin(), other.log.rend(), [&](const Trx& t) { return same_gtid(t, *last); });
-    if (found == other.log.rend()) {
-      receiver.diverged = true;
-      receiver.running = false;
-      say(fmt::format("{}: {} does not have its {}-{}: diverged", node(n).name, node(source).name, last->server,
-                      last->seq));
-      return;
-    }
-    next = other.log.size() - static_cast<std::size_t>(found - other.log.rbegin());
+  const auto found = index_after(other, last);
+  if (!found) {
+    receiver.diverged = true;
+    receiver.running = false;
+    return say(fmt::format("{}: {} does not have its position: diverged", node(n).name, node(source).name));
   }
+  const std::size_t next = *found;
   for (auto& [id, conn] : conns_)
     if (conn.replica == n && conn.source == source) conn.source_open = false;
   receiver.acks = server.slave_enabled;
@@ -256,7 +271,7 @@ void World::deliver(std::uint64_t id) {
   Server& replica = node(conn.replica).server;
   const bool flows = conn.source_open && conn.replica_open && source.life == conn.source_life && !source.frozen &&
                      !replica.frozen && replicates(conn.source, conn.replica);
-  if (!flows || conn.next >= source.log.size()) return;
+  if (!flows || conn.is_stuck || conn.next >= source.log.size()) return;
   for (int i = 0; i < 4 && conn.next < source.log.size(); ++i) {
     if (i > 0 && source.log[conn.next].kind == Trx::Kind::bulk) break;
     replica.relay.push_back(source.log[conn.next++]);
@@ -283,6 +298,7 @@ void World::on_ack(std::uint64_t id, std::size_t upto) {
 void World::apply_some(int n) {
   Server& server = node(n).server;
   if (!server.alive || server.frozen || !server.applier || server.applying || server.relay.empty()) return;
+  if (server.is_locked || server.delays || server.source_on) return;  // no reader would acknowledge what it applies
   server.applying = true;
   const bool bulk = server.relay.front().kind == Trx::Kind::bulk;
   after(server.apply_time + (bulk ? ms(20, 2500) : Duration::zero()), [this, n, life = server.life] {
@@ -293,6 +309,7 @@ void World::apply_some(int n) {
     later.log.push_back(later.relay.front());
     later.relay.pop_front();
     later.committed = later.log.size();
+    later.replicated = position_of(later);
     later.last_commit = now_;
     apply_some(n);
   });
@@ -302,6 +319,7 @@ void World::apply_all(int n) {
   Server& server = node(n).server;
   server.log.insert(server.log.end(), server.relay.begin(), server.relay.end());
   server.relay.clear();
+  server.replicated = position_of(server);
   server.committed = server.log.size();
   server.last_commit = now_;
 }
@@ -340,11 +358,9 @@ void World::outsider_tick() {
   const int n = outsider_.source;
   if (n < 0 || !has_outsider(n) || !outsider_.acks) return;
   const Node& here = node(n);
-  if (std::exchange(outsider_.helper_life, here.helper_life) != here.helper_life || here.server.frozen)
-    outsider_.checks = 0;
   if (here.server.frozen || !here.server.source_on) return;
   for (const Trx& trx : std::span(here.server.log).subspan(here.server.committed))
-    if (outsider_.checks < 3) excused_.insert(trx.id);
+    if (here.checks < 3) excuse(trx.id);
   commit_up_to(n, here.server.log.size());
 }
 

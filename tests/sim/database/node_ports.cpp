@@ -208,7 +208,9 @@ Result<std::string> Process::why_incomplete() const {
 }
 
 Result<void> Process::mark_incomplete(const std::string& why) const {
-  return perform(Port::disk, "mark_incomplete", never, [&] { database().why_incomplete = why; });
+  return perform(Port::disk, "mark_incomplete", never, [&] {
+    if (database().why_incomplete.empty()) database().why_incomplete = why;
+  });
 }
 
 Result<void> Process::mark_complete() const {
@@ -247,6 +249,8 @@ Result<std::string> Process::start_rejoin(const std::string&, const Error& cause
   if (cause.code != Errc::refused) return cause;
   if (has_authoritative_data(ports_, deadline)) return Error{Errc::not_connected, "it has the authoritative data"};
   if (const auto marked = require_following(); !marked) return marked.error();
+  world_.stop_receiver(n_);
+  database().receiver.diverged = true;
   if (!std::exchange(database().needs_copy, true)) world_.count("errant tail: needs a new copy");
   return std::string("it needs a copy");
 }

@@ -17,6 +17,14 @@ enum class Mode {
 };
 std::string_view to_string(Mode mode);
 
+/// What happens to one call of a port.
+struct Harm {
+  enum class Kind { none, fails, hangs, is_cut_off, is_slow };
+  Kind kind = Kind::none;
+  bool is_late = false;  // the call takes effect first
+  std::string text() const;
+};
+
 struct Plan {
   std::uint64_t seed = 1;
   Mode mode = Mode::majority;
@@ -25,9 +33,14 @@ struct Plan {
   bool waits_for_all = true;      // mode pair: a node that has booted acts only after it has seen the other one
   bool watchdog_fencing = false;  // mode majority: a node whose lease expires is reset
   bool loses_stores = false;      // voters lose their state directories
+  bool has_myisam = false;        // a crash leaves a database incomplete
   mysql::Durability durability = mysql::Durability::lossless;
   Duration storm = 40s, settle = 150s;
   Duration ack_timeout = 1s, deadtime = 1s, failure_timeout = 60s;
+  /// In a sweep, no call is harmed at random, and this one is harmed the first time that it is made.
+  bool is_sweep = false;
+  std::string call = {};
+  Harm harm = {};
   bool strict() const { return mode != Mode::pair || !cuts; }
   int voters() const { return mode == Mode::majority ? 3 : 2; }
   std::string text() const;

@@ -3,7 +3,6 @@
 
 #include <fmt/format.h>
 
-#include <array>
 #include <utility>
 
 #include "agents/mysql/controller/supervisor.hpp"
@@ -18,7 +17,8 @@ mysql::SyncRules rules_for(const Plan& plan, const std::string& self) {
           .durability = plan.durability,
           .ack_timeout = plan.ack_timeout,
           .back_off_last = 8s,
-          .instances = static_cast<unsigned>(plan.nodes)};
+          .instances = static_cast<unsigned>(plan.nodes),
+          .flushes = std::nullopt};
 }
 
 }  // namespace
@@ -47,7 +47,7 @@ void Process::set_frozen(bool frozen) {
 }
 
 void Process::wake_after(Duration span) const {
-  world_.after(span, [weak = weak_from_this(), wakings = wakings_] {
+  world_.cluster_.on_machine(n_, span, [weak = weak_from_this(), wakings = wakings_] {
     if (const auto process = weak.lock(); process && process->wakings_ == wakings)
       std::const_pointer_cast<Process>(process)->wake();
   });
@@ -71,38 +71,44 @@ bool Process::pause(Duration span, Time deadline) {
   return until < deadline;
 }
 
-std::optional<Error> Process::reach(Port port, std::string_view effect, Time deadline) const {
+Harm Process::draw_harm(std::string_view effect) const {
   Dice& dice = world_.dice_;
-  Fate fate = Fate::none;
-  if (world_.storming_) {
-    if (dice.chance(1, name_ == "helper" ? 400 : 80)) fate = static_cast<Fate>(dice.between(1, 3));
-    world_.report_.effects[fmt::format("{}: {}", name_, effect)].at(static_cast<std::size_t>(fate)) += 1;
+  Harm harm;
+  if (!world_.storming_) return harm;
+  if (const Plan& plan = world_.plan_; plan.is_sweep) {
+    // An operation makes some calls at several places. Later repetitions are those of loops.
+    const int number = name_ == "helper" ? 1 : std::min(++calls_[effect], 4);
+    const auto [call, is_new] = world_.report_.calls.insert(fmt::format("{}: {} {}", name_, effect, number));
+    if (!is_new || *call != plan.call) return harm;
+    harm = plan.harm;
+    world_.storm_end_ = std::min(world_.storm_end_, time() + 10s);
+  } else if (dice.chance(1, effect == "sample" ? 2000 : name_ == "helper" ? 300 : name_ == "monitor" ? 300 : 80)) {
+    harm = {static_cast<Harm::Kind>(dice.between(1, 4)), dice.chance(1, 2)};
   }
-  if (fate != Fate::none) {
-    constexpr std::array words{"", "fails", "hangs", "is cut off"};
-    world_.say(fmt::format("{}: {}: {} {}", here().name, name_, effect, words.at(static_cast<std::size_t>(fate))));
-  }
-  fate_after_ = fate != Fate::none && dice.chance(1, 2) ? fate : Fate::none;
+  if (harm.kind != Harm::Kind::none) world_.say(fmt::format("{}: {}: {} {}", here().name, name_, effect, harm.text()));
+  return harm;
+}
+
+std::optional<Error> Process::reach(Port port, Harm harm, Time deadline) const {
+  Dice& dice = world_.dice_;
   in_call_ = true;
   if (port == Port::manager) sleep(dice.chance(1, 30) ? world_.ms(30, 600) : world_.ms(1, 10));
   if (port == Port::server || port == Port::host) sleep(dice.chance(1, 20) ? world_.ms(1, 100) : world_.us(50, 3000));
   in_call_ = false;
-  if (fate != fate_after_) {
-    fate_after_ = fate;
-    return leave(deadline);
-  }
+  if (auto error = harm.is_late ? std::nullopt : suffer(harm.kind, deadline)) return error;
   if (port != Port::server) return std::nullopt;
   const auto answered = await([] { return true; }, deadline);
   return answered ? std::nullopt : std::optional(answered.error());
 }
 
-std::optional<Error> Process::leave(Time deadline) const {
-  const Fate fate = std::exchange(fate_after_, Fate::none);
-  if (fate == Fate::none) return std::nullopt;
-  if (fate == Fate::cut_off) die();
-  if (fate == Fate::fails) return Error{Errc::not_connected, "the call has failed"};
-  sleep(std::min(ports_.left_until(deadline), longest_hang));
-  return Error{Errc::timeout, "no answer"};
+std::optional<Error> Process::suffer(Harm::Kind harm, Time deadline) const {
+  using enum Harm::Kind;
+  if (harm == none) return std::nullopt;
+  if (harm == is_cut_off) die();
+  if (harm == fails) return Error{Errc::not_connected, "the call has failed"};
+  const Duration most = std::min(ports_.left_until(deadline), longest_hang);
+  sleep(harm == hangs ? most : world_.ms(0, to_ms(most)));
+  return harm == hangs ? std::optional(Error{Errc::timeout, "no answer"}) : std::nullopt;
 }
 
 Result<void> Process::perform(Port port, std::string_view name, Time deadline,
@@ -126,9 +132,11 @@ void Process::supervise() {
   mysql::Supervisor supervisor(ports_, database().identity, here().own);
   for (;; sleep(100ms)) {
     const bool alive = database().alive && database().life == life;
-    if (world_.has_outsider(n_)) world_.outsider_.checks += 1;
+    if (alive && database().is_opened && here().own.primary != here().name) [[maybe_unused]]
+      const auto closed = close_if_replica(ports_.within(ports_.rules.ack_timeout));
     mysql::SeenServer seen =
         alive ? sample(ports_.within(ports_.rules.ack_timeout)) : mysql::SeenServer{.alive = false};
+    if (seen.answers) here().checks += 1;
     if (!seen.writable) seen.why_incomplete = database().why_incomplete;
     supervisor.step(seen);
     supervisor.publish_score(seen.why_incomplete, false);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // A process of the agent on a simulated node: one action, or the helper. It runs the controller's shipped code, and is
-// all of its ports. A call takes time, in which the world moves on. During the storm, any call may fail, hang until its
-// deadline, or be the last thing that the process does.
+// all of its ports. A call takes time, in which the world moves on. During the storm, any call may be slow, fail, hang
+// until its deadline, or be the last thing that the process does.
 #pragma once
 
 #include <functional>
@@ -45,14 +45,14 @@ class Process final : public std::enable_shared_from_this<Process>,
  private:
   enum class Port { server, manager, disk, host };
   /// Returns the error with which the call ends instead of taking effect, if any.
-  std::optional<Error> reach(Port port, std::string_view effect, Time deadline) const;
-  /// Returns the error that hides the result of a call that has taken effect, if any.
-  std::optional<Error> leave(Time deadline) const;
+  std::optional<Error> reach(Port port, Harm harm, Time deadline) const;
+  std::optional<Error> suffer(Harm::Kind harm, Time deadline) const;
   template <class Effect>
   std::invoke_result_t<Effect> call(Port port, std::string_view name, Time deadline, Effect effect) const {
-    if (const auto error = reach(port, name, deadline)) return *error;
+    const Harm harm = draw_harm(name);
+    if (const auto error = reach(port, harm, deadline)) return *error;
     auto result = effect();
-    if (const auto error = leave(deadline)) return *error;
+    if (const auto error = harm.is_late ? suffer(harm.kind, deadline) : std::nullopt) return *error;
     return result;
   }
   /// For effects that cannot fail by themselves.
@@ -63,13 +63,16 @@ class Process final : public std::enable_shared_from_this<Process>,
   /// Ends the present sleep after this time, unless something else does so before.
   void wake_after(Duration span) const;
   void wake();
-  /// Sends a request to the node's daemon, as a tool does. An exit code other than 0 is no error.
+  /// Sends a request to the node's daemon, as a tool does. An exit code other than 0 is not an error.
   Result<wire::ipc::Reply> ask(wire::ipc::Request request, Time deadline) const;
   Result<void> tell(std::string_view name, wire::ipc::Request request, Time deadline) const;
   Result<std::map<std::string, std::string>> everywhere(std::string_view name, const std::string& attribute,
                                                         Time deadline) const;
   Reply monitor(Time deadline);
   void repair_replication();
+  bool close_opened();
+  void end_lock();
+  Harm draw_harm(std::string_view effect) const;
   [[noreturn]] void die() const;
   Node& here() const { return world_.node(n_); }
   sim_database::Server& database() const { return here().server; }
@@ -96,19 +99,19 @@ class Process final : public std::enable_shared_from_this<Process>,
   Result<GtidList> drain(Time deadline) override;
   Result<void> acknowledge(bool on, Time deadline) override;
   Result<void> revoke_acknowledgement_on_reconnect(Time deadline) override;
-  Result<void> flush_relay_log(bool, Time) override { return {}; }  // received transactions survive a power failure
+  Result<void> flush_relay_log(bool on, Time deadline) override;
   Result<void> end_replication(Time deadline) override;
   Result<void> renew_server_id(Time deadline) override;
-  Result<void> drop_lost_tables(Time) override { return {}; }
+  Result<void> drop_lost_tables(Time deadline) override;
   Result<void> begin_epoch(const Record& record, Time deadline) override;
   Result<void> set_semi_sync(bool on, Time deadline) override;
   Result<GtidList> commit_barrier(const Record& record, Time deadline) override;
   Result<void> hold_writes(bool on, Time deadline) override;
   Result<void> end_streams(Time deadline) override;
-  Result<void> repair_history(const mysql::RepairHistory&, const Record&, Time) override { return {}; }  // no rewinds
+  Result<void> repair_history(const mysql::RepairHistory& repair, const Record& record, Time deadline) override;
   Result<void> open(Time deadline) override;
   Result<void> close(Time deadline) override;
-  Result<bool> close_if_replica(Time) override { return false; }  // no administrator opens a replica
+  Result<bool> close_if_replica(Time deadline) override;
   void dismiss_clients(bool, Time) override {}
   void take_over_events(Time) override {}
   void hand_over_events(Time) override {}
@@ -163,7 +166,6 @@ class Process final : public std::enable_shared_from_this<Process>,
   Result<std::string> start_rejoin(const std::string& node, const Error& cause, Time deadline) override;
   Result<void> end_rejoin() override { return end_following(); }
 
-  enum class Fate { none, fails, hangs, cut_off };
   World& world_;
   int n_;
   std::string name_;
@@ -172,8 +174,8 @@ class Process final : public std::enable_shared_from_this<Process>,
   bool frozen_ = false, due_ = false, blocks_writers_ = false;
   std::uint64_t wakings_ = 0;
   mutable bool in_call_ = false;
-  mutable Fate fate_after_ = Fate::none;  // of the present call, once it has taken effect
-  std::unique_ptr<Fiber> fiber_;          // last, because its stack refers to the others
+  mutable std::map<std::string_view, int> calls_;  // in a sweep: how often each was made
+  std::unique_ptr<Fiber> fiber_;                   // last, because its stack refers to the others
 };
 
 }  // namespace systole::sim_database

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <ranges>
+#include <span>
 
 #include "tests/sim/database/process.hpp"
 
@@ -18,9 +19,9 @@ mysql::Gtid gtid_of(const Trx& trx) {
 }
 
 /// Returns the last transaction of each server, the newest one last.
-GtidList state_of(const std::vector<Trx>& log) {
+GtidList state_of(const Server& server) {
   GtidList state;
-  for (const Trx& trx : log) {
+  for (const Trx& trx : std::span(server.log).subspan(server.log_begin)) {
     if (state.empty() || state.back().server != trx.server) state.emplace_back();
     state.back() = gtid_of(trx);
   }
@@ -43,13 +44,20 @@ mysql::Reply Process::prepare(const Record&, Time deadline) {
 }
 
 Result<std::string> Process::check_last_exit() {
-  return call(Port::host, "check_last_exit", never, [] { return Result<std::string>(std::string{}); });
+  return call(Port::host, "check_last_exit", never, [&] {
+    sim_database::Server& server = database();
+    if (!world_.plan_.has_myisam || !server.has_crashed) return Result<std::string>(std::string{});
+    world_.count("crash with MyISAM tables");
+    if (server.why_incomplete.empty()) server.why_incomplete = "it has crashed with MyISAM tables";
+    return Result<std::string>(server.why_incomplete);
+  });
 }
 
 Result<void> Process::launch(const mysql::Launch& launch, Time deadline) {
   return call(Port::host, "launch", deadline, [&]() -> Result<void> {
     if (!world_.launch(n_, launch.cuts_tail)) return Error{Errc::io, "the server refuses to cut its tail"};
     database().slave_enabled = launch.acknowledges;
+    database().flushes = launch.flushes;
     return {};
   });
 }
@@ -87,8 +95,11 @@ Result<mysql::ServerStatus> Process::status(Time deadline) {
 }
 
 mysql::SeenServer Process::sample(Time deadline) {
-  if (!await([] { return true; }, deadline)) return {};
+  // Any harm comes first, because a sample that is taken later is the same as one that is taken less often.
+  if (suffer(draw_harm("sample").kind, deadline) || !await([] { return true; }, deadline)) return {};
   const sim_database::Server& server = database();
+  GtidList received = position_of(server);
+  if (!server.relay.empty()) received = {gtid_of(server.relay.back())};
   std::vector<mysql::Reader> readers;
   for (const auto& [id, conn] : world_.conns_)
     if (conn.source == n_ && conn.source_open && conn.source_life == server.life)
@@ -104,9 +115,16 @@ mysql::SeenServer Process::sample(Time deadline) {
           .applier_failed = server.applier_failed,
           .behind = server.apply_time * server.relay.size(),
           .acknowledges = server.receiver.acks,
+          .flushes = server.flushes,
           .will_acknowledge = server.slave_enabled,
+          .lapses = server.lapses,
           .readers = std::move(readers),
-          .holds_writes = blocks_writers_};
+          .holds_writes = blocks_writers_,
+          .logged = state_of(server),
+          .replicated = server.replicated,
+          .received = std::move(received),
+          .delays = server.delays,
+          .locked = server.is_locked};
 }
 
 Result<GtidList> Process::applied(Time deadline) {
@@ -115,7 +133,7 @@ Result<GtidList> Process::applied(Time deadline) {
 
 Result<GtidList> Process::history(Time deadline) {
   return call(Port::server, "history", deadline, [&] {
-    GtidList all = state_of(database().log);
+    GtidList all = state_of(database());
     if (!database().relay.empty()) all.push_back(gtid_of(database().relay.back()));
     return Result<GtidList>(all);
   });
@@ -146,18 +164,19 @@ Result<mysql::PeerStatus> Process::ask_peer(const std::string& node, Time deadli
     if (!other) return other.error();
     const sim_database::Server& peer = world_.node(*other).server;
     return mysql::PeerStatus{
-        .applied = position_of(peer), .acknowledges = peer.receiver.acks, .logged = state_of(peer.log)};
+        .applied = position_of(peer), .acknowledges = peer.receiver.acks, .logged = state_of(peer)};
   });
 }
 
 Result<GtidList> Process::follow(const std::string& node, bool acknowledges, Time deadline) {
   return call(Port::server, "follow", deadline, [&]() -> Result<GtidList> {
+    end_lock();
     const auto primary = connect_to(node, ports_.within(3s, deadline));
     if (!primary) return primary.error();
     sim_database::Server& server = database();
     if (!server.alive || server.frozen) return Error{Errc::not_connected, "the server does not answer"};
     if (world_.node(*primary).server.read_only) return Error{Errc::not_connected, node + " is read-only"};
-    if (!server.log.empty() && !world_.has_trx(*primary, server.log.back().id, false))
+    if (!index_after(world_.node(*primary).server, server.log.empty() ? nullptr : &server.log.back()))
       return Error{Errc::refused, "this database has a transaction that the primary never had"};
     world_.stop_receiver(n_);
     if (!server.relay.empty() && world_.has_trx(*primary, server.relay.back().id, false)) {
@@ -166,7 +185,7 @@ Result<GtidList> Process::follow(const std::string& node, bool acknowledges, Tim
       if (!server.relay.empty()) server.must_follow = true;
     }
     server.relay.clear();
-    server.relay_damaged = server.needs_copy = false;
+    server.relay_damaged = server.needs_copy = server.delays = false;
     server.slave_enabled = acknowledges;
     server.target = position_of(world_.node(*primary).server);
     world_.start_replication(n_, *primary);
@@ -183,6 +202,8 @@ Result<GtidList> Process::drain(Time deadline) {
   return call(Port::server, "drain", deadline, [&]() -> Result<GtidList> {
     sim_database::Server& server = database();
     world_.stop_receiver(n_);
+    end_lock();
+    server.delays = false;
     if (server.relay_damaged) {
       world_.count("drain impossible");
       return Error{Errc::corrupt, "received transactions are neither applied nor in the relay log"};
@@ -206,13 +227,16 @@ Result<void> Process::revoke_acknowledgement_on_reconnect(Time deadline) {
 }
 
 Result<void> Process::end_replication(Time deadline) {
-  return perform(Port::server, "end_replication", deadline, [&] {
-    world_.stop_receiver(n_);
-    sim_database::Server& server = database();
-    server.receiver = {};
-    server.relay.clear();
-    server.applier = server.applier_failed = server.relay_damaged = false;
-  });
+  return perform(Port::server, "end_replication", deadline, [&] { world_.forget_replication(n_); });
+}
+
+/// Received transactions survive a power failure in any case.
+Result<void> Process::flush_relay_log(bool on, Time deadline) {
+  return perform(Port::server, "flush_relay_log", deadline, [&] { database().flushes = on; });
+}
+
+Result<void> Process::drop_lost_tables(Time deadline) {
+  return perform(Port::server, "drop_lost_tables", deadline, [] {});
 }
 
 Result<void> Process::renew_server_id(Time deadline) {
@@ -233,6 +257,7 @@ Result<void> Process::set_semi_sync(bool on, Time deadline) {
 /// The session learns that the commit has succeeded, but not whether a replica has acknowledged it.
 Result<GtidList> Process::commit_barrier(const Record& record, Time deadline) {
   return call(Port::server, "commit_barrier", deadline, [&]() -> Result<GtidList> {
+    if (const auto free = await([&] { return !database().is_locked; }, deadline); !free) return free.error();
     world_.rows_[world_.append(n_, false)] = record;
     const GtidList gtid = position_of(database());
     const std::size_t count = database().log.size();
@@ -253,6 +278,33 @@ Result<void> Process::end_streams(Time deadline) {
   });
 }
 
+Result<void> Process::repair_history(const mysql::RepairHistory& repair, const Record& record, Time deadline) {
+  const auto set = perform(Port::server, "repair_history", deadline, [&] {
+    database().id = ++world_.last_server_id_;
+    database().replicated = repair.replicated;
+  });
+  if (!set || !repair.rewound) return set;
+  const auto begun = begin_epoch(record, deadline);
+  return begun ? end_streams(deadline) : begun;
+}
+
+/// Ends the session of a client whose lock is in the way, after a grace period.
+void Process::end_lock() {
+  if (!database().is_locked) return;
+  world_.count("lock of a client ended");
+  sleep(200ms);
+  database().is_locked = false;
+}
+
+bool Process::close_opened() {
+  if (database().receiver.source < 0 || !std::exchange(database().is_opened, false)) return false;
+  return database().read_only = true;
+}
+
+Result<bool> Process::close_if_replica(Time deadline) {
+  return call(Port::server, "close_if_replica", deadline, [&] { return Result<bool>(close_opened()); });
+}
+
 Result<void> Process::open(Time deadline) {
   return perform(Port::server, "open", deadline, [&] { world_.become_writable(n_); });
 }
@@ -260,9 +312,10 @@ Result<void> Process::open(Time deadline) {
 Result<void> Process::close(Time deadline) {
   return call(Port::server, "close", deadline, [&] {
     blocks_writers_ = true;
+    end_lock();
     auto done = await([&] { return database().waiters.empty(); }, deadline);
     blocks_writers_ = false;
-    if (done) database().read_only = true;
+    if (done) std::tie(database().read_only, database().is_opened) = std::pair(true, false);
     return done;
   });
 }

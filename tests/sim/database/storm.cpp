@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The faults, and what administrators do meanwhile.
+// The faults.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -25,15 +25,14 @@ int World::victim(int count) {
 
 void World::strike() {
   const std::uint64_t kind = dice_.below(100);
-  if (kind < 30) {
-    if (plan_.cuts) return strike_link();
-    return strike_machine();
-  }
-  if (kind < 40) return strike_machine();
-  if (kind < 46 && plan_.cuts) return cluster_.disturb_daemon(victim(voters_));
-  if (kind < 48 && plan_.cuts) return cluster_.disturb_network();
-  if (kind < 70) return strike_process();
-  if (kind < 84) return strike_database();
+  if (kind < 26 && plan_.cuts) return strike_link();
+  if (kind < 36) return strike_machine();
+  if (kind < 42 && plan_.cuts) return cluster_.disturb_daemon(victim(voters_));
+  if (kind < 44 && plan_.cuts) return cluster_.disturb_network();
+  if (kind < 46 && plan_.cuts) return freeze_machine(victim(databases_));
+  if (kind < 64) return strike_process();
+  if (kind < 75) return strike_database();
+  if (kind < 86) return meddle();
   administer();
 }
 
@@ -80,6 +79,24 @@ void World::strike_machine() {
   power_off(victim(voters_));
 }
 
+/// Suspends a virtual machine.
+void World::freeze_machine(int n) {
+  const Duration span = ms(200, 9000);
+  if (!cluster_.freeze_machine(n, span)) return;
+  count("machine frozen");
+  freeze_server(n, span);
+}
+
+void World::freeze_server(int n, Duration span) {
+  Server& server = node(n).server;
+  if (!server.alive || server.frozen) return;
+  say(fmt::format("{}: server frozen", node(n).name));
+  server.frozen = true;
+  after(span, [this, n, life = server.life] {
+    if (node(n).server.life == life) thaw_server(n);
+  });
+}
+
 /// The node may return with an empty state directory; its database stays.
 void World::power_off(int n) {
   if (!node(n).up) return;
@@ -120,12 +137,7 @@ void World::strike_process() {
     case 1:
       return kill_server(n);
     case 2:
-      if (!here.server.alive || here.server.frozen) return;
-      say(fmt::format("{}: server frozen", here.name));
-      here.server.frozen = true;
-      return after(ms(200, 7000), [this, n, life = here.server.life] {
-        if (node(n).server.life == life) thaw_server(n);
-      });
+      return freeze_server(n, ms(200, 7000));
     case 3:
       if (here.helper) say(fmt::format("{}: helper killed", here.name));
       return kill_helper(n);
@@ -157,16 +169,6 @@ void World::damage_relay(int n) {
   if (!server.alive || server.relay.empty() || !storming_) return;
   server.relay_damaged = true;
   kill_server(n);
-}
-
-void World::connect_outsider(int n) {
-  const Server& server = node(n).server;
-  if (!server.alive || server.frozen || server.read_only) return;
-  outsider_ = {.source = n, .conn = ++last_conn_, .source_life = server.life, .acks = dice_.chance(2, 3)};
-  say(fmt::format("{}: an outsider connects{}", node(n).name, outsider_.acks ? ", and acknowledges" : ""));
-  after(ms(50, 15000), [this, conn = outsider_.conn] {
-    if (outsider_.conn == conn) outsider_ = {};
-  });
 }
 
 void World::strike_database() {
@@ -202,83 +204,6 @@ void World::strike_database() {
   }
 }
 
-void World::administer() {
-  const int n = static_cast<int>(dice_.below(static_cast<std::uint64_t>(databases_)));
-  Node& here = node(n);
-  switch (dice_.below(10)) {
-    case 0:
-    case 1:
-      move_to(n);
-      return after(8s, [this] { end_move(); });
-    case 2:
-      set_standby(n, true);
-      return after(ms(1000, dice_.chance(1, 2) ? 9000 : 25000), [this, n] { set_standby(n, false); });
-    case 3:
-      return cluster_.shut_down(n);
-    case 9:
-      return cluster_.ask(n, wire::ipc::Cleanup{});
-    case 4:
-    case 5:
-      return copy_again(n);
-    default:
-      break;
-  }
-  // The operator confirms that the other node is off. This is true, and the node stays off for at least 15 s.
-  const Record record = newer(cluster_.record(n), here.own);
-  const int other = index_of(other_node(record, here.name));
-  if (!here.up || other < 0 || node(other).up || is_newer(node(other).own, record)) return;
-  if (is_replaced(record, here.name, here.server.identity)) return;  // `systole mysql force` refuses this
-  cluster_.keep_off(other, 15s);
-  say(fmt::format("{}: the operator confirms that {} is off", here.name, node(other).name));
-  here.operator_confirmed = record;
-}
-
-void World::set_standby(int n, bool on) {
-  if (!on && !cluster_.attribute(n, "standby").contains(node(n).name)) return;
-  say(fmt::format("{}: standby {}", node(n).name, on ? "on" : "off"));
-  cluster_.ask(n, wire::ipc::SetAttribute{"standby", "", on ? std::optional("on") : std::nullopt, {}});
-}
-
-/// Without fencing, the cluster leaves an instance alone that it could not stop, until an administrator cleans up.
-void World::unblock(int n) {
-  if (node(n).is_blocked) cluster_.ask(n, wire::ipc::Cleanup{resource, node(n).name});
-}
-
-void World::move_to(int n) {
-  say(fmt::format("the primary is to move to {}", node(n).name));
-  const std::string xml = fmt::format(
-      R"(<constraints><rsc_location id="{}" rsc="{}-clone" role="Promoted" node="{}" score="INFINITY"/></constraints>)",
-      move_constraint, resource, node(n).name);
-  cluster_.ask(n, wire::ipc::ChangeCib{{.scope = "constraints", .xml = xml, .allow_create = true}});
-}
-
-void World::end_move() {
-  if (cluster_.has_constraint(move_constraint))
-    cluster_.ask(0, wire::ipc::ChangeCib{{.kind = cib::ChangeKind::erase, .xpath = "//rsc_location"}});
-}
-
-/// Gives the node a new copy of the primary's database if it needs one.
-void World::copy_again(int n) {
-  Node& here = node(n);
-  const int source = index_of(cluster_.record(n).primary);
-  if (source < 0 || source == n || !here.server.needs_copy || changes_role(n) || !here.server.alive) return;
-  const Node& from = node(source);
-  const bool usable = from.is_promoted && from.server.alive && !from.server.frozen && cluster_.is_member(n, source);
-  if (!usable || from.own.in_sync == here.name || cluster_.record(source).primary != from.name) return;
-  count("new copy");
-  say(fmt::format("{}: gets a new copy from {}", here.name, from.name));
-  kill_server(n);
-  here.server.log.assign(from.server.log.begin(),
-                         from.server.log.begin() + static_cast<std::ptrdiff_t>(from.server.committed));
-  here.server.committed = here.server.log.size();
-  here.server.loose = 0;
-  here.server.relay.clear();
-  here.server.relay_damaged = here.server.needs_copy = false;
-  here.server.why_incomplete.clear();
-  here.server.must_follow = true;
-  here.server.target.reset();
-}
-
 void World::heal_everything() {
   cluster_.heal();
   cut_.clear();
@@ -289,7 +214,7 @@ void World::heal_everything() {
     here.server.apply_time = 1ms;
     thaw_server(n);
     if (here.helper) here.helper->set_frozen(false);
-    here.server.applier_failed = false;
+    here.server.applier_failed = here.server.is_locked = false;
     if (here.server.alive && here.server.receiver.running) here.server.applier = true;
   }
 }

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <unordered_set>
 
 #include "common/base/text.hpp"
@@ -24,11 +25,17 @@ std::string_view to_string(Mode mode) {
   return "";
 }
 
+std::string Harm::text() const {
+  constexpr std::array words{"is unharmed", "fails", "hangs", "is cut off", "is slow"};
+  return fmt::format("{} {} its effect", words.at(static_cast<std::size_t>(kind)), is_late ? "after" : "before");
+}
+
 std::string Plan::text() const {
-  return fmt::format("seed {}: mode {}, {}, {} databases, {}, deadtime {}, failure-timeout {}{}{}{}", seed,
+  return fmt::format("seed {}: mode {}, {}, {} databases, {}, deadtime {}, failure-timeout {}{}{}{}{}", seed,
                      to_string(mode), to_string(durability), nodes, cuts ? "links break" : "links hold",
                      to_text(deadtime), to_text(failure_timeout), waits_for_all ? ", waits for all" : "",
-                     watchdog_fencing ? ", watchdog_fencing" : "", loses_stores ? ", stores are lost" : "");
+                     watchdog_fencing ? ", watchdog_fencing" : "", loses_stores ? ", stores are lost" : "",
+                     has_myisam ? ", MyISAM" : "");
 }
 
 Plan draw_plan(std::uint64_t seed, std::optional<Mode> mode) {
@@ -47,6 +54,7 @@ Plan draw_plan(std::uint64_t seed, std::optional<Mode> mode) {
   plan.loses_stores = plan.mode != Mode::pair && dice.chance(1, 2);
   if (plan.mode == Mode::pair)
     plan.durability = dice.chance(1, 3) ? mysql::Durability::available : mysql::Durability::crash_safe;
+  plan.has_myisam = dice.chance(1, 10);
   return plan;
 }
 
@@ -98,7 +106,8 @@ Report World::run() {
   });
   const Duration calm = plan_.deadtime + (dice_.chance(1, 4) ? ms(100, 5000) : ms(6000, 9000));
   after(calm, [this] { storm(); });
-  run_for(calm + plan_.storm);
+  storm_end_ = now_ + calm + plan_.storm;
+  while (now_ < storm_end_ && !cluster_.judge_.verdict()) run_for(100ms);
   if (!cluster_.judge_.verdict()) settle();
   report_.verdict = cluster_.judge_.verdict();
   report_.at = now_;
@@ -111,6 +120,7 @@ void World::clients_write() {
   for (int n = 0; n < databases_; ++n) {
     const Server& server = node(n).server;
     if (!node(n).up || !server.alive || server.frozen || server.read_only || server.waiters.size() >= 4) continue;
+    if (server.is_locked || server.is_opened) continue;
     const auto blocks = [](const auto& process) { return process && process->blocks_writers(); };
     if (blocks(node(n).helper) || blocks(node(n).action) || (!storming_ && !dice_.chance(1, 4))) continue;
     ++report_.writes;
@@ -141,8 +151,15 @@ void World::acknowledged(int n, const Trx& trx) {
                      newest_acking_epoch_),
          true);
   newest_acking_epoch_ = std::max(newest_acking_epoch_, here.server.epoch);
-  if (excused_.contains(trx.id)) return;
-  ledger_.insert(trx.id);
+  // Nothing can make commits wait again before a helper has seen that they do not, and has acted.
+  if (here.server.is_unguarded && here.checks < 3) excuse(trx.id);
+  if (!excused_.contains(trx.id)) ledger_.insert(trx.id);
+}
+
+void World::excuse(std::uint64_t id) {
+  excused_.insert(id);
+  ledger_.erase(id);
+  read_.erase(id);
 }
 
 /// Checks that this node has every write that any primary acknowledged, or that a client has read.
@@ -257,7 +274,27 @@ std::string World::why_unsettled() {
   const int replica = index_of(record.in_sync);
   if (!node(replica).server.alive || !streams(replica)) return "the replica in sync does not follow";
   if (!promises_takeover(n)) return "the status promises no takeover";
-  return cluster_.has_constraint(move_constraint) ? "a move cannot be cleared" : "";
+  if (cluster_.has_constraint(move_constraint)) return "a move cannot be cleared";
+  return "";
+}
+
+/// Returns why the cluster rightly promotes no node without `systole mysql force`; nullptr: there is no such reason.
+const char* World::why_a_person_is_needed() const {
+  if (primary() >= 0) return nullptr;
+  // That disk may have had the only record of which node had every acknowledged write.
+  if (disks_ > voters_) return "a disk was replaced";
+  const Record record = cluster_.record(0);
+  if (!record.exists())
+    return std::ranges::all_of(nodes_.begin(), nodes_.begin() + databases_,
+                               [](const Node& each) { return each.server.needs_copy; })
+               ? "all databases have crashed before the first promotion"
+               : nullptr;
+  const Node& named = node(index_of(record.primary));
+  // Its promotion was cut off, and it no longer knows whose successor it was. The former primary has written more.
+  if (!named.own.exists() && record.epoch > 1) return "a store was lost in a promotion";
+  // It does not know that it was the primary, so its damaged tables are not the true ones.
+  if (named.own.primary != named.name && plan_.has_myisam && named.server.needs_copy) return "a crash in a promotion";
+  return nullptr;
 }
 
 /// Ends the faults. The cluster must become redundant and stay so, while administrators only undo their own changes and
@@ -266,7 +303,7 @@ void World::settle() {
   heal_everything();
   const Time end = now_ + plan_.settle;
   std::string why;
-  for (int good = 0; good < 6 && (good > 0 || now_ < end); good = why.empty() ? good + 1 : 0) {
+  for (int good = 0; (good < 6 || !cluster_.is_at_rest()) && now_ < end; good = why.empty() ? good + 1 : 0) {
     end_move();
     for (int n = 0; n < databases_; ++n) {
       set_standby(n, false);
@@ -278,19 +315,15 @@ void World::settle() {
     why = why_unsettled();
   }
   for (int n = 0; n < databases_; ++n) say(state_of(n));
-  if (why.empty()) return check_failover();
-  // That disk may have had the only record of which node had every acknowledged write.
-  if (primary() < 0 && disks_ > voters_) return count("a person is needed after a disk was replaced");
-  // Its promotion was cut off, and it no longer knows whose successor it was. The former primary has written more.
-  const Record record = cluster_.record(0);
-  if (const int named = index_of(record.primary);
-      primary() < 0 && named >= 0 && !node(named).own.exists() && record.epoch > 1)
-    return count("a person is needed after a store was lost in a promotion");
+  if (why.empty()) return now_ < end ? check_failover() : fail("in the end, the cluster is not at rest", false);
+  if (const char* const cause = why_a_person_is_needed())
+    return count(fmt::format("a person is needed after {}", cause));
   fail("in the end, " + why, false);
 }
 
 /// All is well, so another node must take over from a primary that loses its power.
 void World::check_failover() {
+  for (int tries = 0; tries < 100 && !cluster_.have_followers_heard_alike(); ++tries) run_for(30ms);
   const int n = primary();
   check_history(n, "is the primary in the end");
   const Node& successor = node(index_of(cluster_.record(n).in_sync));

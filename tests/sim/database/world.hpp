@@ -4,7 +4,6 @@
 // thread and in virtual time, and depends only on the seed.
 #pragma once
 
-#include <array>
 #include <deque>
 #include <functional>
 #include <map>
@@ -45,7 +44,11 @@ struct Receiver {
 struct Server {
   // On disk.
   std::string identity;
-  std::vector<Trx> log;       // the binary log
+  std::vector<Trx> log;          // all transactions in the database
+  std::size_t log_begin = 0;     // the binary log has those from here on
+  mysql::GtidList replicated;    // gtid_slave_pos
+  std::uint32_t rewound_id = 0;  // the server_id at the last RESET MASTER, which uses its GTIDs again
+  bool has_crashed = false;
   std::size_t committed = 0;  // transactions after these are prepared: their commits wait for an acknowledgement
   // So many of the newest committed ones are also truncated if the server starts as a replica after this crash.
   std::size_t loose = 0;
@@ -67,21 +70,28 @@ struct Server {
     bool client;
   };
   std::deque<Waiter> waiters;  // of log[committed...]
-  std::uint64_t alone = 0;
-  std::size_t read_to = 0;  // clients have read log[0...read_to)
-  bool unsure = false;      // promoted although its in-sync replica did not answer: what clients read is not guaranteed
+  std::uint64_t alone = 0, lapses = 0;
+  bool flushes = false, delays = false;  // sync_relay_log, MASTER_DELAY
+  bool is_locked = false;                // by a client
+  bool is_opened = false;                // a replica is writable, but clients do not know its address
+  bool is_unguarded = false;             // an administrator has turned the source off
+  std::size_t read_to = 0;               // clients have read log[0...read_to)
+  bool unsure = false;  // promoted although its in-sync replica did not answer: what clients read is not guaranteed
   Receiver receiver;
   bool applier = false, applier_failed = false, applying = false;
   Duration apply_time = 1ms;
 };
 
 mysql::GtidList position_of(const Server& server);
+/// Returns the index in the log after the transaction with this GTID, if the binary log has it.
+std::optional<std::size_t> index_after(const Server& server, const Trx* last);
 
 /// A replication connection. Each side may not know yet that the other one has closed it.
 struct Conn {
   int replica = 0, source = 0;
   std::uint64_t replica_life = 0, source_life = 0, replica_power = 0;
   bool acks = false, replica_open = true, source_open = true, pumping = false;
+  bool is_stuck = false;    // it waits at the end of a binary log that was deleted
   std::size_t next = 0;     // index in the source's log
   std::size_t pending = 0;  // acknowledged up to here, but a broken link delays the acknowledgement
   std::optional<Time> close_at = {};
@@ -94,8 +104,6 @@ struct Outsider {
   int source = -1;  // -1: it is not connected
   std::uint64_t conn = 0, source_life = 0;
   bool acks = false;
-  std::uint64_t helper_life = 0;
-  int checks = 0;  // of that helper at the server, since the outsider has connected
 };
 
 struct Node {
@@ -109,6 +117,7 @@ struct Node {
   std::shared_ptr<Process> helper, action, follower;
   std::uint64_t call = 0;         // crmd's number for the action
   std::uint64_t helper_life = 0;  // counts its starts and ends
+  int checks = 0;                 // samples of this helper since the last change that only it can undo
   mysql::NodeState::Sightings sightings;
   bool is_promoted = false, is_stopped = false;  // by the result of the last action
   bool is_blocked = false;                       // the last action was a stop that has failed
@@ -121,8 +130,7 @@ struct Report {
   Time at{};
   std::size_t events = 0, writes = 0, acknowledged = 0, promotions = 0;
   ProbeCounts rare;
-  /// By process and call of a port: how often it was unharmed in the storm, failed, hung, and was cut off.
-  std::map<std::string, std::array<std::uint64_t, 4>> effects;
+  std::set<std::string> calls;  // in a sweep: those that were made during the storm
 };
 
 class World {
@@ -145,6 +153,7 @@ class World {
   void clients_write();
   void clients_read();
   void acknowledged(int n, const Trx& trx);
+  void excuse(std::uint64_t id);
   void check_history(int n, std::string_view when);
   void run_for(Duration span) { cluster_.run_until(now_ + span); }
   bool changes_role(int n) const;
@@ -152,6 +161,7 @@ class World {
   int primary() const;
   bool promises_takeover(int n);
   std::string why_unsettled();
+  const char* why_a_person_is_needed() const;
   void settle();
   void check_failover();
   void check_waits();
@@ -175,6 +185,7 @@ class World {
   void kill_query(int n);
   void start_replication(int n, int source);
   void stop_receiver(int n);
+  void forget_replication(int n);
   void acknowledge_again(int n, bool on);
   void connect(int n);
   void close_by_replica(int n);
@@ -209,20 +220,29 @@ class World {
   void strike_link();
   void cut(const std::vector<std::pair<int, int>>& ways, bool replication, int change);
   void strike_machine();
+  void freeze_machine(int n);
+  void freeze_server(int n, Duration span);
   void power_off(int n);
   void replace_disk(int n);
   void strike_process();
   void strike_database();
   void freeze_helper(int n, int timeout);
   void damage_relay(int n);
-  void connect_outsider(int n);
+  void heal_everything();
+
+  // administrator.cpp
   void administer();
   void set_standby(int n, bool on);
   void unblock(int n);
   void move_to(int n);
   void end_move();
-  void heal_everything();
   void copy_again(int n);
+  void connect_outsider(int n);
+  void meddle();
+  void note_statement(int n, std::string_view statement);
+  void lock_tables(int n);
+  void meddle_with_primary(int n);
+  void meddle_with_replica(int n);
 
   Plan plan_;
   bool is_traced_;
@@ -243,7 +263,7 @@ class World {
   std::set<std::uint64_t> read_;          // what clients have read from a primary, acknowledged or not
   std::map<std::uint64_t, Record> rows_;  // by the transactions that have stored a record in the database
   std::uint64_t newest_acking_epoch_ = 0;
-  Time last_ack_{};
+  Time last_ack_{}, storm_end_{};
   Time waits_since_ = never;   // commits have waited since then for a replica that was stopped
   Time untrue_since_ = never;  // the status has promised a takeover since then that would not happen
   int disks_ = 0;              // how many disks there have been

@@ -1,0 +1,187 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// What administrators do to the cluster, and what they and clients do to a server behind the cluster's back.
+#include <fmt/format.h>
+
+#include "tests/sim/database/process.hpp"
+
+namespace systole::sim_database {
+
+void World::administer() {
+  const int n = static_cast<int>(dice_.below(static_cast<std::uint64_t>(databases_)));
+  Node& here = node(n);
+  switch (dice_.below(10)) {
+    case 0:
+    case 1:
+      move_to(n);
+      return after(8s, [this] { end_move(); });
+    case 2:
+      set_standby(n, true);
+      return after(ms(1000, dice_.chance(1, 2) ? 9000 : 25000), [this, n] { set_standby(n, false); });
+    case 3:
+      return cluster_.shut_down(n);
+    case 9:
+      return cluster_.ask(n, wire::ipc::Cleanup{});
+    case 4:
+    case 5:
+      return copy_again(n);
+    default:
+      break;
+  }
+  // The operator confirms that the other node is off. This is true, and the node stays off for at least 15 s.
+  const Record record = newer(cluster_.record(n), here.own);
+  const int other = index_of(other_node(record, here.name));
+  if (!here.up || other < 0 || node(other).up || is_newer(node(other).own, record)) return;
+  if (is_replaced(record, here.name, here.server.identity)) return;  // `systole mysql force` refuses this
+  cluster_.keep_off(other, 15s);
+  say(fmt::format("{}: the operator confirms that {} is off", here.name, node(other).name));
+  here.operator_confirmed = record;
+}
+
+void World::set_standby(int n, bool on) {
+  if (!on && !cluster_.attribute(n, "standby").contains(node(n).name)) return;
+  say(fmt::format("{}: standby {}", node(n).name, on ? "on" : "off"));
+  cluster_.ask(n, wire::ipc::SetAttribute{"standby", "", on ? std::optional("on") : std::nullopt, {}});
+}
+
+/// Without fencing, the cluster leaves an instance alone that it could not stop, until an administrator cleans up.
+void World::unblock(int n) {
+  if (node(n).is_blocked) cluster_.ask(n, wire::ipc::Cleanup{resource, node(n).name});
+}
+
+void World::move_to(int n) {
+  say(fmt::format("the primary is to move to {}", node(n).name));
+  const std::string xml = fmt::format(
+      R"(<constraints><rsc_location id="{}" rsc="{}-clone" role="Promoted" node="{}" score="INFINITY"/></constraints>)",
+      move_constraint, resource, node(n).name);
+  cluster_.ask(n, wire::ipc::ChangeCib{{.scope = "constraints", .xml = xml, .allow_create = true}});
+}
+
+void World::end_move() {
+  if (cluster_.has_constraint(move_constraint))
+    cluster_.ask(0, wire::ipc::ChangeCib{{.kind = cib::ChangeKind::erase, .xpath = "//rsc_location"}});
+}
+
+/// Gives the node a new copy of the primary's database if it needs one.
+void World::copy_again(int n) {
+  Node& here = node(n);
+  const int source = index_of(cluster_.record(n).primary);
+  if (source < 0 || source == n || !here.server.needs_copy || changes_role(n) || !here.server.alive) return;
+  const Node& from = node(source);
+  const bool usable = from.is_promoted && from.server.alive && !from.server.frozen && cluster_.is_member(n, source);
+  if (!usable || from.own.in_sync == here.name || cluster_.record(source).primary != from.name) return;
+  if (from.server.committed == from.server.log_begin && from.server.log_begin > 0) return;
+  count("new copy");
+  say(fmt::format("{}: gets a new copy from {}", here.name, from.name));
+  kill_server(n);
+  here.server.log.assign(from.server.log.begin(),
+                         from.server.log.begin() + static_cast<std::ptrdiff_t>(from.server.committed));
+  here.server.committed = here.server.log.size();
+  here.server.log_begin = from.server.log_begin;
+  here.server.replicated = position_of(here.server);
+  here.server.loose = 0;
+  here.server.relay.clear();
+  here.server.relay_damaged = here.server.needs_copy = here.server.has_crashed = false;
+  here.server.why_incomplete.clear();
+  here.server.must_follow = true;
+  here.server.target.reset();
+}
+
+void World::connect_outsider(int n) {
+  const Server& server = node(n).server;
+  if (!server.alive || server.frozen || server.read_only || server.is_opened) return;
+  outsider_ = {.source = n, .conn = ++last_conn_, .source_life = server.life, .acks = dice_.chance(2, 3)};
+  node(n).checks = 0;
+  say(fmt::format("{}: an outsider connects{}", node(n).name, outsider_.acks ? ", and acknowledges" : ""));
+  after(ms(50, 15000), [this, conn = outsider_.conn] {
+    if (outsider_.conn == conn) outsider_ = {};
+  });
+}
+
+void World::meddle() {
+  const int n = victim(databases_);
+  const Server& server = node(n).server;
+  if (!server.alive || server.frozen || server.is_opened) return;
+  if (dice_.chance(1, 5)) return lock_tables(n);
+  if (server.read_only) return meddle_with_replica(n);
+  if (!dice_.chance(1, 6)) return meddle_with_primary(n);
+  connect_outsider(n);
+}
+
+void World::note_statement(int n, std::string_view statement) {
+  say(fmt::format("{}: {}", node(n).name, statement));
+  count(fmt::format("by hand: {}", statement));
+}
+
+/// The lock of a backup keeps writers and the applier waiting.
+void World::lock_tables(int n) {
+  Server& server = node(n).server;
+  if (!server.waiters.empty()) return;
+  note_statement(n, "FLUSH TABLES WITH READ LOCK");
+  server.is_locked = true;
+  after(ms(200, 12000), [&server] { server.is_locked = false; });
+}
+
+void World::meddle_with_primary(int n) {
+  Server& server = node(n).server;
+  const std::uint64_t kind = dice_.below(6);
+  if (kind < 2 && server.source_on) {
+    note_statement(n, "SET GLOBAL rpl_semi_sync_master_enabled=OFF");
+    node(n).checks = 0;
+    server.is_unguarded = true;
+    server.lapses += 1;
+    set_source(n, false);
+    if (kind == 0)
+      after(ms(1, 200), [this, n, life = server.life] {
+        if (node(n).server.life == life && node(n).server.is_unguarded) set_source(n, true);
+      });
+  } else if (kind == 2) {
+    note_statement(n, "SET GLOBAL gtid_slave_pos");  // as a dump does
+    server.replicated = {{.server = 99, .sequence = 1 + dice_.below(3)}};
+  } else if (kind == 3 && server.waiters.empty()) {
+    note_statement(n, "SET GLOBAL read_only=1");
+    server.read_only = true;
+  } else if (kind > 3 && server.waiters.empty() && node(n).checks > 0) {
+    // Without a helper that has seen the earlier history, only the comparison of the data may notice this (ADR 44).
+    note_statement(n, "RESET MASTER");
+    server.log_begin = server.log.size();
+    server.rewound_id = server.id;
+    for (auto& [id, conn] : conns_) conn.is_stuck = conn.is_stuck || conn.source == n;
+  }
+}
+
+void World::meddle_with_replica(int n) {
+  Server& server = node(n).server;
+  if (server.receiver.source < 0) return;
+  switch (dice_.below(7)) {
+    case 0:
+      note_statement(n, "SET GLOBAL read_only=0");
+      server.read_only = false;
+      server.is_opened = true;
+      return;
+    case 1:
+      note_statement(n, "SET GLOBAL rpl_semi_sync_master_enabled=ON");
+      return set_source(n, true);
+    case 2:
+      note_statement(n, "SET GLOBAL sync_relay_log=0");
+      server.flushes = false;
+      return;
+    case 3:
+      note_statement(n, "MASTER_DELAY");
+      server.delays = true;
+      return;
+    case 4:
+      note_statement(n, "STOP SLAVE IO_THREAD");
+      return stop_receiver(n);
+    case 5:
+      note_statement(n, "STOP SLAVE");
+      server.applier = false;
+      return stop_receiver(n);
+    default:
+      // If the primary fails before the helper notices this, no node may have what is discarded here.
+      note_statement(n, "RESET SLAVE ALL");
+      for (const Trx& trx : server.relay) excuse(trx.id);
+      return forget_replication(n);
+  }
+}
+
+}  // namespace systole::sim_database
