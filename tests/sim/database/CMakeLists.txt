@@ -4,7 +4,9 @@ systole_program(sim_database simulator SOURCES ${database_sources} USES mysql_co
 
 set(sim_tests)
 if(NOT SYSTOLE_SANITIZE OR NOT product STREQUAL CMAKE_BINARY_DIR)
-  sim_seeds(sim_database ${product}/tests/sim/database/sim_database 300 2000)
+  sim_seeds(sim_database ${product}/tests/sim/database/sim_database 270 2000)
+  add_test(NAME sim_database_sweep COMMAND ${product}/tests/sim/database/sim_database --sweep --seeds 1..150)
+  set_tests_properties(sim_database_sweep PROPERTIES LABELS full TIMEOUT 3600)
   list(APPEND sim_tests sim_database)
 endif()
 if(SYSTOLE_SANITIZE)
