@@ -118,8 +118,8 @@ TEST(MysqlUpgrade, an_older_series_does_not_follow_a_newer_one) {
   ASSERT_EQ(rig.call("n2", "start").code, 0);
   ASSERT_EQ(rig.call("n1", "promote", Rig::promotion("n1", "n1 n2")).code, 0);
   ASSERT_EQ(rig.call("n2", "notify", Rig::after_promotion("n1", "n1 n2")).code, 0);
-  const Answer monitored = rig.call("n2", "monitor");
-  EXPECT_EQ(monitored.code, 190);
+  Answer monitored;  // it repairs nothing while the notification's process still tries to follow
+  EXPECT_TRUE(eventually([&] { return (monitored = rig.call("n2", "monitor")).code == 190; })) << monitored.code;
   EXPECT_NE(monitored.err.find("99.1"), std::string::npos) << monitored.err;
   EXPECT_EQ(rig.sql("n2", "SHOW SLAVE STATUS"), "");
 }
