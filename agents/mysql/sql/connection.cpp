@@ -15,6 +15,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include <openssl/pem.h>
 #include <algorithm>
 #include <array>
 #include <cerrno>
@@ -103,14 +104,15 @@ int wait_for(MYSQL* mysql, int wanted, const Waiting& waiting) {
 }
 
 /// Shuts a socket down at the deadline, unless it is destroyed first. Even the non-blocking calls of libmariadb block
-/// during a TLS handshake, for ever if the server's machine loses power then.
-class HandshakeLimit {
+/// with TLS, in the handshake and afterwards: for ever if the server's machine loses power then.
+class TlsLimit {
  public:
-  HandshakeLimit(int socket, Deadline deadline)
+  TlsLimit(int socket, Deadline deadline)
       : socket_(::fcntl(socket, F_DUPFD_CLOEXEC, 0)), timer_([this, deadline, ended = ended_.get_future()] {
-          if (ended.wait_for(deadline.left()) != std::future_status::ready) ::shutdown(socket_.get(), SHUT_RDWR);
+          if (ended.wait_for(deadline.within(24h * 365).left()) != std::future_status::ready)
+            ::shutdown(socket_.get(), SHUT_RDWR);
         }) {}
-  ~HandshakeLimit() { ended_.set_value(); }
+  ~TlsLimit() { ended_.set_value(); }
 
  private:
   Fd socket_;  // a duplicate, because the library closes its own after an error
@@ -256,6 +258,30 @@ Result<bool> expect_tls(MYSQL* mysql, Deadline deadline) {
   return Error{Errc::invalid, "the server does not offer TLS, which is required"};
 }
 
+/// Returns the certificate's SHA-1 fingerprint, which is the only kind that libmariadb 3.2 and 3.3 know.
+Result<std::string> fingerprint_of(const std::string& path) {
+  const std::unique_ptr<BIO, decltype(&BIO_free)> file(BIO_new_file(path.c_str(), "r"), &BIO_free);
+  const std::unique_ptr<X509, decltype(&X509_free)> certificate(
+      file ? PEM_read_bio_X509(file.get(), nullptr, nullptr, nullptr) : nullptr, &X509_free);
+  std::array<unsigned char, 20> digest{};
+  if (!certificate || X509_digest(certificate.get(), EVP_sha1(), digest.data(), nullptr) != 1)
+    return Error{Errc::not_found, fmt::format("'{}' has no valid certificate", path)};
+  return fmt::format("{:02x}", fmt::join(digest, ""));
+}
+
+Result<void> use_tls(MYSQL* mysql, const Tls& tls) {
+  const auto or_null = [](const std::string& text) { return text.empty() ? nullptr : text.c_str(); };
+  mysql_ssl_set(mysql, or_null(tls.key), or_null(tls.cert), or_null(tls.ca), nullptr, nullptr);
+  const my_bool on = 1;
+  mysql_options(mysql, MYSQL_OPT_SSL_ENFORCE, &on);
+  if (tls.verifies_host && !tls.is_pinned) mysql_options(mysql, MYSQL_OPT_SSL_VERIFY_SERVER_CERT, &on);
+  if (!tls.is_pinned) return {};
+  const auto fingerprint = fingerprint_of(tls.ca);
+  if (!fingerprint) return fingerprint.error();
+  if (mysql_options(mysql, MARIADB_OPT_TLS_PEER_FP, fingerprint->c_str()) == 0) return {};
+  return Error{Errc::not_found, "the client library cannot check a certificate's fingerprint"};
+}
+
 }  // namespace
 
 void leave_tls_alone() {
@@ -271,14 +297,8 @@ Result<Connection> Connection::open(const Endpoint& endpoint, const Account& acc
   const unsigned int no_files = 0;  // a server could ask for any file that this process can read
   mysql_options(mysql, MYSQL_OPT_LOCAL_INFILE, &no_files);
   limit_plugins(mysql, endpoint);
-  if (endpoint.tls.is_used()) {
-    const auto or_null = [](const std::string& text) { return text.empty() ? nullptr : text.c_str(); };
-    mysql_ssl_set(mysql, or_null(endpoint.tls.key), or_null(endpoint.tls.cert), or_null(endpoint.tls.ca), nullptr,
-                  nullptr);
-    const my_bool on = 1;
-    mysql_options(mysql, MYSQL_OPT_SSL_ENFORCE, &on);
-    if (endpoint.tls.verifies_host) mysql_options(mysql, MYSQL_OPT_SSL_VERIFY_SERVER_CERT, &on);
-  }
+  if (endpoint.tls.is_used())
+    if (const auto used = use_tls(mysql, endpoint.tls); !used) return used.error();
   const bool local = !endpoint.socket.empty();
   if (!local)  // the library resolves the name again, without a deadline, and tries all of its addresses
     if (const auto known = resolve(endpoint.host, deadline); !known) return known.error();
@@ -298,7 +318,7 @@ Result<Connection> Connection::open(const Endpoint& endpoint, const Account& acc
   const auto go_on = [&](int ready) {
     if (greeted && !*greeted) greeted = expect_tls(mysql, deadline);
     if (!greeted) return 0;
-    std::optional<HandshakeLimit> limit;
+    std::optional<TlsLimit> limit;
     if (endpoint.tls.is_used()) limit.emplace(mysql_get_socket(mysql), deadline);
     return mysql_real_connect_cont(&connected, mysql, ready);
   };
@@ -322,16 +342,23 @@ Reply Connection::query(const std::string& statement, Deadline deadline, Duratio
   MYSQL* const mysql = mysql_.get();
   const Waiting waiting{.deadline = deadline, .pause = pause, .meanwhile = meanwhile ? &meanwhile : nullptr};
   const auto late = [&] { return Error{Errc::timeout, fmt::format("'{}': no answer in time", opening(statement))}; };
+  std::optional<TlsLimit> limit;
+  if (mysql_get_ssl_cipher(mysql) != nullptr) limit.emplace(mysql_get_socket(mysql), deadline);
+  const auto was_cut = [&] { return limit && deadline.over(); };
   int failed = 0;
   int status = mysql_real_query_start(&failed, mysql, statement.c_str(), statement.size());
-  if (!drive(mysql, status, waiting, [&](int ready) { return mysql_real_query_cont(&failed, mysql, ready); }))
+  if (!drive(mysql, status, waiting, [&](int ready) { return mysql_real_query_cont(&failed, mysql, ready); }) ||
+      was_cut())
     return late();
   if (failed != 0) return error_of(mysql, fmt::format("'{}'", opening(statement)));
   MYSQL_RES* raw = nullptr;
   status = mysql_store_result_start(&raw, mysql);
   const bool done =
       drive(mysql, status, waiting, [&](int ready) { return mysql_store_result_cont(&raw, mysql, ready); });
-  if (!done) return late();
+  if (!done || was_cut()) {
+    mysql_free_result(raw);
+    return late();
+  }
   const Result_ result(raw, &mysql_free_result);
   if (result == nullptr) {
     if (mysql_field_count(mysql) != 0) return error_of(mysql, fmt::format("'{}'", opening(statement)));

@@ -60,6 +60,8 @@ struct Tls {
   /// Before anything about the account is sent, the server must present a certificate for this host that `ca` has
   /// signed.
   bool verifies_host = false;
+  /// Instead, it must present the very certificate that is in `ca`, whatever the address at which it is reached.
+  bool is_pinned = false;
   bool encrypts() const { return required || !ca.empty(); }
   bool is_used() const { return required || !ca.empty() || !key.empty(); }
 };

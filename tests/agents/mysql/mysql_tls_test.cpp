@@ -145,6 +145,27 @@ class MysqlTls : public ::testing::Test {
   mode_t umask_before = ::umask(026);  // as under Pacemaker
 };
 
+TEST_F(MysqlTls, pins_a_certificate_at_any_address_and_keeps_deadlines) {
+  start("n1");
+  start("n2");
+  ASSERT_NO_FATAL_FAILURE(promote());
+  const Environment env = rig.environment("n2", "start");
+  const Settings settings = settings_of(agents::Call(about_mysql(), env, "start", boot_time()));
+  sql::Endpoint endpoint = settings.peer(wire.host(), rig.port());
+  endpoint.tls.is_pinned = true;
+  endpoint.host = rig.address("n2");
+  EXPECT_FALSE(sql::Connection::open(endpoint, settings.replication, Deadline::in(30s))) << "it is another server";
+  endpoint.host = rig.address("n1");  // the certificate names only the listener's address
+  auto connection = sql::Connection::open(endpoint, settings.replication, Deadline::in(30s));
+  ASSERT_TRUE(connection) << connection.error().what;
+  EXPECT_TRUE(connection->query("SELECT SLEEP(0.1)", Deadline(never)));
+  const Deadline generous = Deadline::in(30s);
+  const auto late = connection->query("SELECT SLEEP(40)", Deadline::in(200ms));
+  ASSERT_FALSE(late);
+  EXPECT_EQ(late.error().code, Errc::timeout);
+  EXPECT_FALSE(generous.over());
+}
+
 TEST_F(MysqlTls, hides_rows_and_logins_between_the_servers) {
   start("n1");
   start("n2");
