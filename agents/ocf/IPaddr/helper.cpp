@@ -18,7 +18,7 @@
 namespace systole::agents::ipaddr {
 namespace {
 
-constexpr Duration kernel_timeout = 2s;
+constexpr Duration kernel_timeout = 2s, echo_round = 2s;
 constexpr std::size_t neighbours_max = 256;  // notified separately; more would flood a large network
 
 std::string helper_file(const Place& at, std::string_view kind) {
@@ -33,7 +33,10 @@ std::string helper_pid_file(const Place& at) {
 class Helper {
  public:
   Helper(const Place& at, std::vector<Duration> announcements, Time begin)
-      : at_(at), resident_(at.options, std::move(announcements), begin), state_file_(helper_file(at, "state")) {}
+      : at_(at), resident_(at.options, std::move(announcements), begin), state_file_(helper_file(at, "state")) {
+    if (at.options.check_reachable && !at.options.lvs && !manager_of(at.call.environment()).empty())
+      next_round_ = boot_time() + echo_round;
+  }
 
   int run() {
     auto changes = Changes::open(at_.options.ip.family);
@@ -52,6 +55,7 @@ class Helper {
       } else if (link_) {
         event.heard = link_->hear();
       }
+      if (boot_time() >= next_round_) event.echoes = ping_nodes();
     }
   }
 
@@ -73,6 +77,21 @@ class Helper {
     nic_ = nic;
     own_ = own;
     return event;
+  }
+
+  /// Ends the present round, and begins the next one.
+  std::optional<Echoes> ping_nodes() {
+    next_round_ = boot_time() + echo_round;
+    const auto echoes = round_ ? std::optional(round_->answers()) : std::nullopt;
+    round_.reset();
+    const auto configuration =
+        read_file(crmd_called(at_.call.environment()) ? "/etc/systole/cluster.conf" : "/etc/corosync/corosync.conf");
+    const auto seen = observe(at_.options, false, boot_time() + kernel_timeout);
+    // A packet from the address could take it away from its rightful owner.
+    if (!configuration || !seen || seen->verdict.code != OcfCode::ok || resident_.state().conflict) return echoes;
+    if (const auto there = served(at_.options, seen->facts); !there.empty())
+      round_.emplace(there.front(), seen->facts, nodes_in(*configuration));
+    return echoes;
   }
 
   ResidentEvent act(const ResidentEffects& effects) {
@@ -122,7 +141,7 @@ class Helper {
 
   void wait(const Changes& changes) {
     std::array<pollfd, 2> events{{{changes.fd(), POLLIN, 0}, {link_ ? link_->fd() : -1, POLLIN, 0}}};
-    static_cast<void>(::poll(events.data(), events.size(), poll_ms(resident_.wake_at())));
+    static_cast<void>(::poll(events.data(), events.size(), poll_ms(std::min(resident_.wake_at(), next_round_))));
   }
 
   Place at_;
@@ -131,6 +150,8 @@ class Helper {
   std::optional<LinkSocket> link_;
   Interface nic_;
   std::vector<Mac> own_;
+  std::optional<EchoRound> round_;
+  Time next_round_ = never;
   bool replaced_ = false;  // another agent manages the resource now
 };
 

@@ -100,6 +100,13 @@ const std::vector<Param> parameter_table{
      .brief = "No effect here",
      .about = "IPaddr's mask for send_arp. This agent always sends announcements to the whole link and to each known "
               "neighbour."},
+    {.name = "check_reachable",
+     .type = ParamType::boolean,
+     .fallback = "true",
+     .brief = "Check that the other nodes reach the address",
+     .about = "Every 2 seconds, the resident helper pings the other nodes in the address's network, from the address "
+              "and from the machine's own one. If they answer only the second four times in a row, the next monitor "
+              "returns 190 (degraded). The nodes are those with a numeric address in cluster.conf or corosync.conf."},
     // Other owners of the address
     {.name = "conflict_check",
      .fallback = "after",

@@ -32,7 +32,7 @@ struct Options {
   bool noprefixroute = false;
   std::uint32_t preferred_lft = forever;
   bool optimistic = false;
-  bool check_link = true;
+  bool check_link = true, check_reachable = true;
   ConflictCheck conflict_check = ConflictCheck::after;
   bool report_faults = true;
   int arp_count = 6;

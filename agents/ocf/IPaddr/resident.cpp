@@ -20,6 +20,7 @@ std::string one_line(std::string text) {
 }
 
 constexpr int answers_that_prove = 2;  // more than one, because a burst of forged IPv6 claims falls between two probes
+constexpr unsigned rounds_that_prove = 4;  // of pings
 constexpr Duration probe_gap = 50ms, last_wait = 150ms;
 
 }  // namespace
@@ -28,6 +29,7 @@ std::string to_text(const ResidentState& state) {
   std::string text = fmt::format("announced {}\nplanned {}\n", state.announced, state.planned);
   if (!state.failure.empty()) text += fmt::format("failure {}\n", one_line(state.failure));
   if (state.conflict) text += fmt::format("conflict {}\n", to_text(*state.conflict));
+  if (state.unreached) text += fmt::format("unreached {}\n", to_text(*state.unreached));
   if (state.health.code != OcfCode::ok)
     text += fmt::format("health {} {}\n", static_cast<int>(state.health.code), one_line(state.health.why));
   return text;
@@ -42,6 +44,7 @@ ResidentState parse_resident_state(std::string_view text) {
     if (key == "planned") state.planned = parse_int<int>(value).value_or(0);
     if (key == "failure") state.failure = value;
     if (key == "conflict") state.conflict = parse_mac(value);
+    if (key == "unreached") state.unreached = parse_ip(value);
     if (key != "health") continue;
     const std::size_t gap = std::min(value.find(' '), value.size());
     const auto code = parse_int<int>(value.substr(0, gap));
@@ -52,7 +55,12 @@ ResidentState parse_resident_state(std::string_view text) {
 }
 
 Verdict judge_state(const ResidentState& state, const Options& options) {
-  if (state.health.code != OcfCode::ok || !state.conflict) return state.health;
+  if (state.health.code != OcfCode::ok || (!state.conflict && !state.unreached)) return state.health;
+  if (!state.conflict)
+    return {OcfCode::degraded,
+            fmt::format("the node {} reaches this machine, but not {}, so clients probably do not either. Check that "
+                        "the network and the firewalls let this machine use the address, or set check_reachable=false",
+                        to_text(*state.unreached), to_text(options.ip))};
   return {
       OcfCode::degraded,
       fmt::format("{} has a second owner on the link: {} claims it. Find that machine and remove the address from it",
@@ -80,6 +88,11 @@ void Resident::take_in(Time now, const ResidentEvent& event) {
     if (event.there) gone_since_.reset();
     // The link may now lead to another port or to another switch.
     if (!was_well && state_.health.code == OcfCode::ok && !state_.conflict) plan_again(now);
+  }
+  if (event.echoes) {
+    unanswered_ = event.echoes->to_own && !event.echoes->to_address ? unanswered_ + 1 : 0;
+    if (event.echoes->to_address) state_.unreached.reset();
+    if (unanswered_ >= rounds_that_prove && !state_.unreached) state_.unreached = event.echoes->to_own;
   }
   if (event.announced) {
     state_.failure = *event.announced;

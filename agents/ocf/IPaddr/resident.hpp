@@ -13,6 +13,7 @@
 #include <vector>
 #include "agents/ocf/IPaddr/frames.hpp"
 #include "agents/ocf/IPaddr/plan.hpp"
+#include "agents/ocf/IPaddr/reachability.hpp"
 #include "common/base/time.hpp"
 
 namespace systole::agents::ipaddr {
@@ -76,6 +77,7 @@ struct ResidentState {
   int announced = 0, planned = 0;    // the announcements that were made, and those planned
   std::string failure = {};          // why the last announcement failed; empty: it was sent
   std::optional<Mac> conflict = {};  // another owner of the address, which has answered probes
+  std::optional<Ip> unreached = {};  // a node that reaches this machine, but not the address
   Verdict health{};                  // of the address and its link, as monitor would judge them
   bool operator==(const ResidentState&) const = default;
 };
@@ -83,7 +85,8 @@ std::string to_text(const ResidentState& state);
 /// Skips invalid lines, because a monitor must not fail because of this file.
 ResidentState parse_resident_state(std::string_view text);
 
-/// Returns the verdict. A second owner only degrades the address: neither a restart nor another node would help.
+/// Returns the verdict. A second owner only degrades the address, and so does a network that blocks it: a
+/// restart would not help, and another node may be no better.
 Verdict judge_state(const ResidentState& state, const Options& options);
 
 struct ResidentEvent {
@@ -91,6 +94,7 @@ struct ResidentEvent {
   bool there = true;                          // if `verdict` is set: the address is on this machine
   std::optional<Claim> heard = {};            // a frame of another machine about the address
   std::optional<std::string> announced = {};  // an announcement was tried; the text says why it failed
+  std::optional<Echoes> echoes = {};          // a round of pings has ended
 };
 
 struct ResidentEffects {
@@ -127,6 +131,7 @@ class Resident {
   std::optional<Time> gone_since_;             // since when the address is missing
   std::optional<Time> report_at_;              // when to report a fault
   bool fault_known_ = false;
+  unsigned unanswered_ = 0;  // rounds of pings in a row
   ResidentState state_;
 };
 
