@@ -13,6 +13,7 @@
 #include "common/base/text.hpp"
 #include "common/os/local_time.hpp"
 #include "health/failures.hpp"
+#include "health/outages.hpp"
 
 namespace systole::health {
 namespace {
@@ -20,7 +21,7 @@ namespace {
 using wire::ChronicleEntry;
 using wire::Happened;
 
-constexpr std::int64_t pause_ms = 60'000, short_pause_ms = 2'000, boot_ms = 10 * 60'000, off_ms_min = 90'000;
+constexpr std::int64_t pause_ms = 60'000, short_pause_ms = 2'000, off_ms_min = 90'000;
 
 /// Returns whether a database agent made the change for itself.
 bool is_own_record(const ChronicleEntry& change) {
@@ -41,10 +42,10 @@ std::string seconds(std::int64_t ms) {
   return minutes < 60 ? fmt::format("{} min", minutes) : fmt::format("{} h {} min", minutes / 60, minutes % 60);
 }
 
-/// Whether the machine has just booted. Otherwise it was already running when crmd was last alive, about a minute ago.
-bool has_booted(const ChronicleEntry& start) {
-  constexpr std::int64_t alive_every_ms = 60'000;
-  return start.lasted_ms < boot_ms && (start.interval_ms == 0 || start.lasted_ms <= start.interval_ms + alive_every_ms);
+/// Like seconds(), but never rounds to minutes.
+std::string exactly(std::int64_t ms) {
+  const std::int64_t rest_s = ms % 60'000 / 1000;
+  return ms < 60'000 || rest_s == 0 ? seconds(ms) : fmt::format("{} {} s", seconds(ms), rest_s);
 }
 
 std::string because(const std::string& why) {
@@ -96,6 +97,10 @@ std::string sentence(const ChronicleEntry& entry) {
       if (is_command(entry))
         return fmt::format("{} ran '{}' on {}", words(entry.why).front(), entry.operation, entry.node);
       return fmt::format("{} on {}, with {}", entry.why, entry.node, entry.operation);
+    case Happened::out_of_service:
+    case Happened::in_service:
+      if (measurement_of(entry).empty() || entry.why.empty()) return {};
+      [[fallthrough]];
     case Happened::noted:
     case Happened::warned:
       return fmt::format("{}{}{}: {}", entry.resource, entry.resource.empty() ? "" : " on ", entry.node, entry.why);
@@ -105,8 +110,6 @@ std::string sentence(const ChronicleEntry& entry) {
       return entry.why;
     case Happened::problem_over:
       return fmt::format("this is over: {}", entry.why);
-    case Happened::out_of_service:
-    case Happened::in_service:
     case Happened::reported:
       return {};
   }
@@ -220,30 +223,41 @@ std::optional<std::pair<Fact, std::string>> fact_in(const ChronicleEntry& entry)
   return std::nullopt;
 }
 
-/// Resources, and how long each was out of service.
-using Outages = std::vector<std::pair<std::string, std::int64_t>>;
+std::int64_t length_of(const Outage& over) {
+  return *over.to_ms - over.from_ms;
+}
 
-std::string outages_in_words(const Outages& outages) {
-  const std::string first = seconds(outages.front().second);
+std::string length_in_words(const Outage& over) {
+  constexpr std::int64_t negligible_ms = 1'000;
+  const std::int64_t most_ms = length_of(over);
+  if (over.unwatched_ms < negligible_ms) return exactly(most_ms);
+  return fmt::format("between {} and {}", exactly(most_ms - over.unwatched_ms), exactly(most_ms));
+}
+
+std::string outages_in_words(const std::vector<Outage>& over) {
+  const std::string first = length_in_words(over.front());
   std::vector<std::string> names, parts;
-  for (const auto& [resource, lasted_ms] : outages) {
-    names.push_back(resource);
+  for (const Outage& each : over) {
+    names.push_back(each.resource);
     parts.push_back(
-        fmt::format("{} {}for {}", resource, parts.empty() ? "was out of service " : "", seconds(lasted_ms)));
+        fmt::format("{} {}for {}", each.resource, parts.empty() ? "was out of service " : "", length_in_words(each)));
   }
-  const bool same = std::ranges::all_of(outages, [&](const auto& each) { return seconds(each.second) == first; });
-  if (!same) return join(parts, ", ");
+  if (std::ranges::any_of(over, [&](const Outage& each) { return length_in_words(each) != first; }))
+    return join(parts, ", ");
   return fmt::format("{} {} out of service for {}", in_words(names), names.size() == 1 ? "was" : "were", first);
 }
 
 /// Collects the entries of one incident, and the outages of all.
 class Narrator {
  public:
+  explicit Narrator(std::vector<Outage> outages) : outages_(std::move(outages)) {}
+
   void take(const ChronicleEntry& entry) {
     const std::int64_t quiet_ms = entry.at_ms - last_ms_;
     if (quiet_ms > pause_ms || (quiet_ms > short_pause_ms && out_.empty() && is_cause(entry))) end();
     std::string text = sentence(entry);
     notice(entry);
+    follow_outages(entry);
     if (text.empty()) return;
     last_ms_ = std::max(last_ms_, entry.at_ms);
     if (!lines_.empty() && lines_.back().text == text) return;
@@ -264,8 +278,8 @@ class Narrator {
 
  private:
   using Facts = std::vector<std::pair<Fact, std::vector<std::string>>>;  // each with what it is about
-  struct Outage {
-    std::int64_t since_ms = 0;
+  struct Begun {
+    Outage outage;
     std::size_t incident = 0;  // in which it began
   };
 
@@ -276,16 +290,26 @@ class Narrator {
       if (known == facts_.end()) known = facts_.insert(facts_.end(), {fact->first, {}});
       if (!has(known->second, fact->second)) known->second.push_back(fact->second);
     }
-    if (entry.what == Happened::out_of_service) out_[entry.resource] = {entry.at_ms, incidents_.size()};
-    if (entry.what != Happened::in_service) return;
-    if (const auto outage = out_.extract(entry.resource); !outage.empty()) {
-      const std::int64_t lasted_ms = entry.at_ms - outage.mapped().since_ms;
-      const auto before = std::ranges::find(outages_, entry.resource, &Outages::value_type::first);
-      if (before == outages_.end())
-        outages_.emplace_back(entry.resource, lasted_ms);
-      else
-        before->second = std::max(before->second, lasted_ms);
+  }
+
+  void follow_outages(const ChronicleEntry& entry) {
+    end_outage(entry);
+    for (; next_ < outages_.size() && outages_[next_].from_ms <= entry.at_ms; ++next_) {
+      if (out_.contains(outages_[next_].resource)) break;  // the entry that ends the previous one has the same time
+      out_[outages_[next_].resource] = {outages_[next_], incidents_.size()};
     }
+    end_outage(entry);
+  }
+
+  void end_outage(const ChronicleEntry& entry) {
+    const auto begun = entry.what == Happened::in_service ? out_.find(entry.resource) : out_.end();
+    if (begun == out_.end() || begun->second.outage.to_ms != entry.at_ms) return;
+    const Outage outage = out_.extract(begun).mapped().outage;
+    const auto before = std::ranges::find(over_, entry.resource, &Outage::resource);
+    if (before == over_.end())
+      over_.push_back(outage);
+    else if (length_of(outage) > length_of(*before))
+      *before = outage;
   }
 
   /// Takes the nodes out of facts_ that did not hear each other: neither was lost more than the other. Nor was a node
@@ -321,19 +345,21 @@ class Narrator {
     if (facts_.size() + parts.size() > 1)
       std::erase_if(facts_, [](const auto& each) { return each.first == Fact::joined; });
     for (const auto& [fact, about] : std::exchange(facts_, {})) parts.push_back(headline_of(fact, about));
-    if (!outages_.empty()) parts.push_back(outages_in_words(std::exchange(outages_, {})));
+    if (!over_.empty()) parts.push_back(outages_in_words(std::exchange(over_, {})));
     incident.headline = parts.empty() ? incident.lines.front().text : join(parts, "; ");
     incidents_.push_back(std::move(incident));
   }
 
   std::vector<Incident> incidents_;
   std::int64_t last_ms_ = 0;
-  std::map<std::string, Outage> out_;  // by resource
+  const std::vector<Outage> outages_;
+  std::size_t next_ = 0;              // the first of them that has not begun
+  std::map<std::string, Begun> out_;  // by resource
   // Of the present incident:
   std::vector<IncidentLine> lines_;
   Facts facts_;                                           // in the order in which they happened
   std::set<std::pair<std::string, std::string>> silent_;  // who did not hear whom
-  Outages outages_;                                       // what works again
+  std::vector<Outage> over_;                              // the longest outage of each resource that works again
 };
 
 /// The cluster retries a failed start every minute. That is one incident, so the first failure tells of the others.
@@ -410,7 +436,7 @@ std::vector<ChronicleEntry> noteworthy(const std::vector<ChronicleEntry>& entrie
 }
 
 std::vector<Incident> incidents_of(const std::vector<ChronicleEntry>& entries) {
-  Narrator narrator;
+  Narrator narrator(outages_of(entries));
   for (const ChronicleEntry& entry : noteworthy(entries)) narrator.take(entry);
   return narrator.finish();
 }

@@ -217,7 +217,9 @@ OcfCode run_call(Agent& agent, Call& call) {
     print(stderr, usage(about));
     return call.fail(OcfCode::unimplemented, "{} has no action '{}'", about.name, action);
   }
-  return action == "stop" ? stop(agent, call) : checked_verb(agent, call);
+  const OcfCode code = action == "stop" ? stop(agent, call) : checked_verb(agent, call);
+  if (action == "start" && code != OcfCode::ok && code != OcfCode::not_configured) agent.start_failed(call);
+  return code;
 }
 
 int run_agent(int argc, const char* const* argv, Agent& agent) {

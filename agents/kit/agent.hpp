@@ -84,6 +84,8 @@ class Agent {
   /// Succeeds if nothing is running. Parameters with invalid values have their fallback values here.
   virtual OcfCode stop(Call& call) = 0;
   virtual OcfCode monitor(Call& call) = 0;
+  /// Called when validate() or start() has made the action start fail.
+  virtual void start_failed(Call&) {}
   virtual OcfCode promote(Call&) { return OcfCode::unimplemented; }
   virtual OcfCode demote(Call&) { return OcfCode::unimplemented; }
   virtual OcfCode notify(Call&) { return OcfCode::unimplemented; }

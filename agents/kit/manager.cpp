@@ -53,6 +53,14 @@ int fail_count(const Attributes& attributes, const std::string& name, const std:
   return value ? parse_int<int>(*value).value_or(0) : 0;
 }
 
+bool report(Call& call, std::string_view prefix, const std::string& value) {
+  if (!crmd_called(call.environment())) return true;
+  const std::string name = std::string(prefix) + call.meta().resource();
+  const auto reported = Attributes(call.environment()).set_private(name, value, {}, boot_time() + 1s);
+  if (!reported) call.log().info("cannot report an event: {}", reported.error().what);
+  return reported.has_value();
+}
+
 }  // namespace
 
 bool pacemaker_called(const Environment& env) {
@@ -70,11 +78,14 @@ std::string_view manager_of(const Environment& env) {
 }
 
 void report_event(Call& call, const std::string& text, bool warns) {
-  if (!crmd_called(call.environment())) return;
-  const std::string name =
-      std::string(warns ? warning_attribute_prefix : event_attribute_prefix) + call.meta().resource();
-  if (const auto reported = Attributes(call.environment()).set_private(name, text, {}, boot_time() + 1s); !reported)
-    call.log().info("cannot report an event: {}", reported.error().what);
+  report(call, warns ? warning_attribute_prefix : event_attribute_prefix, text);
+}
+
+bool report_service(Call& call, const ServiceChange& change) {
+  using enum ServiceChange::Kind;
+  const char* const kind = change.kind == outage_began ? "out" : change.kind == outage_ended ? "in" : "both";
+  return report(call, service_attribute_prefix,
+                fmt::format("{} {} {} {}", change.measurement, kind, to_ms(change.ago), change.text));
 }
 
 Managed standing_of(std::string_view crm_mon_xml, const Question& question) {
@@ -87,6 +98,19 @@ Managed standing_of(std::string_view crm_mon_xml, const Question& question) {
     return managed ? Managed::managed : Managed::left_alone;
   }
   return Managed::left_alone;
+}
+
+Result<void> clean_up(Call& call) {
+  const Time deadline = boot_time() + manager_timeout;
+  const std::string resource = call.meta().resource(), node = Attributes(call.environment()).local_node(deadline);
+  const std::vector<std::string> command =
+      crmd_called(call.environment())
+          ? std::vector<std::string>{"systole", "cleanup", resource, "--node", node}
+          : std::vector<std::string>{"crm_resource", "--cleanup", "--resource", resource, "--node", node};
+  const auto ran = run_program(command, call.environment(), deadline);
+  if (!ran) return ran.error();
+  if (ran->code == 0) return {};
+  return Error{Errc::io, fmt::format("'{}' exited with code {}: {}", shown(command), ran->code, trim(ran->err))};
 }
 
 Result<Managed> report_failure(Call& call) {

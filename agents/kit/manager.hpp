@@ -18,6 +18,16 @@ std::string_view manager_of(const Environment& env);
 /// the agent. Takes a second at most; a failure is only logged.
 void report_event(Call& call, const std::string& text, bool warns);
 
+/// A change of what clients see, as the agent has measured it.
+struct ServiceChange {
+  std::string measurement;                                            // one word; each one has a state of its own
+  enum class Kind { outage_began, outage_ended, interruption } kind;  // an interruption began `ago`, and has just ended
+  Duration ago = {};
+  std::string text = {};  // a sentence for `systole events`
+};
+/// Reports it like an event. crmd ignores a state that the measurement has already. False: it should be tried again.
+bool report_service(Call& call, const ServiceChange& change);
+
 /// How Pacemaker manages a resource.
 enum class Managed {
   managed,     // runs on this node under Pacemaker's control: report failures
@@ -32,6 +42,9 @@ struct Question {
 };
 /// Finds the answer in the XML output of crm_mon.
 Managed standing_of(std::string_view crm_mon_xml, const Question& question);
+
+/// Has the manager forget the failures of the resource on this node, as an administrator does after a repair.
+Result<void> clean_up(Call& call);
 
 /// Runs `crm_resource --fail` if Pacemaker manages the resource. Without Pacemaker, the result is left_alone.
 Result<Managed> report_failure(Call& call);

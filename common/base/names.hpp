@@ -13,6 +13,8 @@ namespace systole {
 inline constexpr std::string_view event_attribute_prefix = "systole-event-";
 /// For the beginning of a problem. It starts a new incident if nothing else is going on.
 inline constexpr std::string_view warning_attribute_prefix = "systole-warning-";
+/// For an outage that the agent has measured. The value is "MEASUREMENT out|in|both AGE_MS [SENTENCE]".
+inline constexpr std::string_view service_attribute_prefix = "systole-service-";
 
 // What crmd tells agents about fencing.
 

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace systole::wire {
@@ -22,8 +23,8 @@ enum class Happened : std::uint8_t {
   expelled,        // the leader expelled `node`
   done,            // `operation` of `resource` on `node` succeeded; lasted_ms: how long it took
   failed,          // `operation` of `resource` on `node` failed
-  out_of_service,  // `resource` works on no node any more; `node`: where it worked
-  in_service,      // `resource` works again, on `node`; `why` is empty
+  out_of_service,  // `resource` works on no node any more; `node`: where it worked; `operation`: see `source`
+  in_service,      // `resource` works again, on `node`; `operation`: see `source`
   degraded,        // `resource` works on `node`, but its agent reports a problem
   recovered,       // that problem is gone; `why` is empty
   configured,      // `why` is a change_summary()
@@ -54,6 +55,23 @@ struct ChronicleEntry {
     a(life)(number)(at_ms)(by)(what)(node)(resource)(operation)(why)(lasted_ms)(rc)(status)(interval_ms);
   }
 };
+
+/// The `operation` of the entries out_of_service and in_service says how they were found out; "": by the leader, as it
+/// happened. These words are stored.
+namespace source {
+/// out_of_service: the leader has found the resource stopped, and does not know since when.
+inline constexpr std::string_view probe = "probe";
+/// in_service: the leader has just started or promoted the resource, so it did not work before.
+inline constexpr std::string_view operation = "operation";
+/// The agent on `node` has measured what clients see. This prefix is followed by the name of the measurement; `why` is
+/// a sentence, or empty.
+inline constexpr std::string_view measured = "measured ";
+}  // namespace source
+/// Returns the name of the measurement from which such an entry stems; "" if it is the leader's.
+inline std::string_view measurement_of(const ChronicleEntry& entry) {
+  const std::string_view how = entry.operation;
+  return how.starts_with(source::measured) ? how.substr(source::measured.size()) : std::string_view();
+}
 
 /// Returns the `why` of Happened::configured: "USER changed ID, ID". It is stored and read back, so do not reword it.
 std::string change_summary(const std::string& user, const std::string& ids);

@@ -28,7 +28,7 @@ constexpr std::array<State, 3> states{{{Happened::out_of_service, Happened::in_s
 
 /// Returns whether both entries are about the same resource or problem.
 bool same_subject(const ChronicleEntry& a, const ChronicleEntry& b) {
-  if (a.resource != b.resource) return false;
+  if (a.resource != b.resource || measurement_of(a) != measurement_of(b)) return false;
   if (a.what == Happened::degraded || a.what == Happened::recovered) return a.node == b.node;
   return !a.resource.empty() || a.why == b.why;
 }
@@ -41,6 +41,21 @@ void tidy(ChronicleEntry& entry) {
 
 }  // namespace
 
+std::vector<ChronicleEntry> parse_measurement(std::string_view text, std::int64_t now_ms) {
+  const std::vector<std::string> all = words(text);
+  const auto age_ms = all.size() < 3 ? std::nullopt : parse_int<std::uint32_t>(all[2]);
+  if (!age_ms) return {};
+  const auto entry = [&](Happened what, std::int64_t at_ms, std::string why) {
+    return ChronicleEntry{
+        .at_ms = at_ms, .what = what, .operation = std::string(wire::source::measured) + all[0], .why = std::move(why)};
+  };
+  const std::string why = join({all.begin() + 3, all.end()}, " ");
+  if (all[1] == "out") return {entry(Happened::out_of_service, now_ms - *age_ms, why)};
+  if (all[1] == "in") return {entry(Happened::in_service, now_ms - *age_ms, why)};
+  if (all[1] != "both") return {};
+  return {entry(Happened::out_of_service, now_ms - *age_ms, ""), entry(Happened::in_service, now_ms, why)};
+}
+
 Chronicle::Chronicle(std::uint64_t life, std::string by, const std::vector<ChronicleEntry>& kept)
     : life_(life), by_(std::move(by)) {
   add(kept);
@@ -49,7 +64,7 @@ Chronicle::Chronicle(std::uint64_t life, std::string by, const std::vector<Chron
 
 /// A new leader does not know what the previous one has told, except for services. It tells problems that are still
 /// there again, and forgets the others.
-bool Chronicle::is_news(const ChronicleEntry& entry) const {
+bool Chronicle::admit(ChronicleEntry& entry) const {
   for (const State& state : states) {
     if (entry.what != state.begins && entry.what != state.ends) continue;
     const bool survives_leader = state.begins == Happened::out_of_service;
@@ -58,14 +73,16 @@ bool Chronicle::is_news(const ChronicleEntry& entry) const {
       return (each.what == state.begins || each.what == state.ends) && same_subject(each, entry);
     });
     const bool lasts = last != entries_.rend() && last->what == state.begins;
-    return lasts == (entry.what == state.ends);
+    // An entry may be dated back, and another node's clock may be ahead.
+    if (survives_leader && last != entries_.rend() && entry.at_ms < last->at_ms) entry.at_ms = last->at_ms + 1;
+    return lasts == (entry.what == state.ends) || entry.operation == wire::source::operation;
   }
   return true;
 }
 
 void Chronicle::write(ChronicleEntry entry) {
   tidy(entry);
-  if (!is_news(entry)) return;
+  if (!admit(entry)) return;
   entry.life = life_;
   entry.by = by_;
   entry.number = ++number_;

@@ -19,13 +19,16 @@ using wire::Happened;
 
 inline constexpr std::size_t entries_max = 2'000, text_bytes_max = 500;
 
+/// Parses the value of service_attribute_prefix. The entries lack node and resource; there are none if it is invalid.
+std::vector<ChronicleEntry> parse_measurement(std::string_view text, std::int64_t now_ms);
+
 class Chronicle {
  public:
   /// life: random, new at each start of the daemon. by: name of this node. kept: what an earlier daemon has saved.
   Chronicle(std::uint64_t life, std::string by, const std::vector<ChronicleEntry>& kept);
 
   /// Adds an entry of this daemon; it sets life, number and by. Does nothing if the entry begins what has already begun
-  /// (out_of_service, degraded, problem), or ends what has not.
+  /// (out_of_service, degraded, problem), or ends what has not. The start of a service is always added.
   void write(ChronicleEntry entry);
   /// Adds entries of another node, except for those that are here already.
   void add(const std::vector<ChronicleEntry>& others);
@@ -38,7 +41,7 @@ class Chronicle {
   std::uint64_t mark() const { return std::max<std::uint64_t>(life_ + version_, 1); }
 
  private:
-  bool is_news(const ChronicleEntry& entry) const;
+  bool admit(ChronicleEntry& entry) const;
   void insert(std::vector<ChronicleEntry> news);
   void drop_surplus();
 

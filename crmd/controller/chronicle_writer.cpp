@@ -24,10 +24,11 @@ bool changes_role(const cib::OperationResult& result) {
 }  // namespace
 
 void ChronicleWriter::record_services(const std::vector<chronicle::Services::Change>& changes, const std::string& why,
-                                      std::int64_t since_ms) {
+                                      std::int64_t since_ms, std::string_view source) {
   for (const chronicle::Services::Change& change : changes) {
     wire::ChronicleEntry entry{
         .what = Happened::in_service, .node = change.node.value, .resource = change.resource.value};
+    if (change.works == (source == wire::source::operation)) entry.operation = source;
     if (!change.works) {
       entry.what = Happened::out_of_service;
       entry.at_ms = since_ms;
@@ -60,7 +61,9 @@ void ChronicleWriter::record_result(Now now, const NodeName& node, const cib::Op
   } else if (result.operation == "monitor" && !result.failed()) {
     out_.record({.what = Happened::recovered, .node = node.value, .resource = result.resource.value});
   }
-  record_services(services_.observe(state_.known.status, result.resource), why, since_ms);
+  const bool is_probe = result.operation == "monitor" && result.interval == Duration::zero();
+  const std::string_view source = changes_role(result) ? wire::source::operation : is_probe ? wire::source::probe : "";
+  record_services(services_.observe(state_.known.status, result.resource), why, since_ms, source);
 }
 
 void ChronicleWriter::record_failure(const NodeName& node, const cib::OperationResult& result) {
@@ -95,7 +98,8 @@ void ChronicleWriter::record_problems(const std::vector<std::string>& before, co
 
 void ChronicleWriter::record_join(const NodeName& node) {
   if (node != state_.self_name()) out_.record({.what = Happened::joined, .node = node.value});
-  record_services(services_.observe(state_.known.status), fmt::format("it was not active on {} any more", node.value));
+  record_services(services_.observe(state_.known.status), fmt::format("it was not active on {} any more", node.value),
+                  0, wire::source::probe);
 }
 
 }  // namespace systole::controller

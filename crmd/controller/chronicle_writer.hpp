@@ -29,7 +29,7 @@ class ChronicleWriter {
 
  private:
   void record_services(const std::vector<chronicle::Services::Change>& changes, const std::string& why,
-                       std::int64_t since_ms = 0);
+                       std::int64_t since_ms, std::string_view source = {});
 
   const LeaderState& state_;
   Outbox<LeaderEffect>& out_;

@@ -781,8 +781,19 @@ void Core::Impl::write_chronicle(Now now, std::uint64_t client, wire::ChronicleE
 
 /// Returns false for an ordinary attribute.
 bool Core::Impl::record_for_agent(Now now, std::uint64_t client, const wire::ipc::SetAttribute& wanted) {
+  if (!wanted.is_private || !wanted.value) return false;
+  if (wanted.name.starts_with(service_attribute_prefix)) {
+    const std::vector<wire::ChronicleEntry> entries = chronicle::parse_measurement(*wanted.value, now.epoch_ms);
+    for (wire::ChronicleEntry entry : entries) {
+      entry.node = self_name().value;
+      entry.resource = wanted.name.substr(service_attribute_prefix.size());
+      record(now, std::move(entry));
+    }
+    reply(client, entries.empty() ? exit_code::usage : exit_code::ok, entries.empty() ? "invalid outage" : "");
+    return true;
+  }
   const bool warns = wanted.name.starts_with(warning_attribute_prefix);
-  if (!wanted.is_private || !wanted.value || !(warns || wanted.name.starts_with(event_attribute_prefix))) return false;
+  if (!warns && !wanted.name.starts_with(event_attribute_prefix)) return false;
   const std::string_view prefix = warns ? warning_attribute_prefix : event_attribute_prefix;
   record_news(now, warns, *wanted.value, wanted.name.substr(prefix.size()));
   reply(client, exit_code::ok, "");

@@ -12,6 +12,7 @@
 #include "common/client/json.hpp"
 #include "common/os/local_time.hpp"
 #include "health/incidents.hpp"
+#include "health/outages.hpp"
 
 namespace systole::alerts {
 namespace {
@@ -64,9 +65,23 @@ std::string subject_of(const std::string& cluster, const std::string& verdict, c
   return whole.size() <= bytes_max ? whole : fmt::format("{}...", utf8_prefix(whole, bytes_max - 3));
 }
 
+/// The status is checked only every few seconds, and not at all without a leader. Returns the time at which the
+/// outage that it showed at `seen_ms` really began or ended.
+std::int64_t true_time(const std::vector<health::Outage>& outages, std::int64_t seen_ms, bool is_out) {
+  constexpr std::int64_t late_ms = 10'000;
+  std::optional<std::int64_t> found;
+  for (const health::Outage& each : outages) {
+    if (each.from_ms > seen_ms + late_ms || (each.to_ms && *each.to_ms + late_ms < seen_ms)) continue;
+    if (is_out && !found) found = each.from_ms;
+    if (!is_out) found = std::max(found, each.to_ms);
+  }
+  return found.value_or(seen_ms);
+}
+
 /// Returns the latest begins and ends of outages, as the leaders saw them in the status.
 std::string outages_text(const std::vector<wire::ChronicleEntry>& entries, const Informed& known) {
   constexpr std::size_t lines_max = 10;
+  const std::vector<health::Outage> outages = health::outages_of(entries);
   std::vector<std::string> lines;
   for (const wire::ChronicleEntry& entry : entries) {
     if (entry.what != wire::Happened::reported || entry.resource != outage_record) continue;
@@ -74,7 +89,8 @@ std::string outages_text(const std::vector<wire::ChronicleEntry>& entries, const
     if (entry.at_ms <= known.until_ms) lines.clear();
     if (entry.at_ms <= known.until_ms && !is_out) continue;
     if (lines.size() == lines_max) lines.erase(lines.begin());
-    lines.push_back(fmt::format("{}  {}\n", local_time((entry.at_ms - entry.lasted_ms) / 1000, "%a %Y-%m-%d %H:%M:%S"),
+    const std::int64_t at_ms = true_time(outages, entry.at_ms - entry.lasted_ms, is_out);
+    lines.push_back(fmt::format("{}  {}\n", local_time(at_ms / 1000, "%a %Y-%m-%d %H:%M:%S"),
                                 is_out ? "out of service: " + entry.why : "in service again"));
   }
   return lines.empty() ? "" : fmt::format("Outages\n{}\n", join(lines, ""));

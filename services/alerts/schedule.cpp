@@ -3,6 +3,7 @@
 
 #include "health/failures.hpp"
 #include "health/incidents.hpp"
+#include "health/outages.hpp"
 
 #include <algorithm>
 #include <array>
@@ -170,9 +171,9 @@ Condition condition_of(const health::StatusView& view) {
 
 bool had_outage(const AlertSchedule::Entries& entries, std::int64_t until_ms) {
   const AlertSchedule::Entries news = since(health::noteworthy(entries), until_ms);
-  const auto is_back = [](const auto& entry) { return entry.what == Happened::in_service; };
+  const auto is_back = [&](const health::Outage& outage) { return outage.to_ms > until_ms; };
   return std::ranges::any_of(news, is_recorded_outage) ||
-         (std::ranges::any_of(news, is_back) && std::ranges::any_of(news, is_alarm));
+         (std::ranges::any_of(health::outages_of(entries), is_back) && std::ranges::any_of(news, is_alarm));
 }
 
 Informed AlertSchedule::informed(const Entries& entries, const std::string& recipient) {

@@ -7,6 +7,7 @@
 #include <map>
 
 #include "health/incidents.hpp"
+#include "health/outages.hpp"
 #include "health/status.hpp"
 #include "services/control/commands.hpp"
 #include "services/control/what_if.hpp"
@@ -70,15 +71,11 @@ Json databases_json(const health::Situation& situation) {
 
 Json outages_json(const std::vector<ChronicleEntry>& entries) {
   Json all = Json::array();
-  for (auto entry = entries.begin(); entry != entries.end(); ++entry) {
-    if (entry->what != Happened::out_of_service) continue;
-    const auto end = std::find_if(entry, entries.end(), [&](const ChronicleEntry& later) {
-      return later.what == Happened::in_service && later.resource == entry->resource;
-    });
-    all.push_back({{"resource", entry->resource},
-                   {"from_ms", entry->at_ms},
-                   {"to_ms", end == entries.end() ? Json(nullptr) : Json(end->at_ms)}});
-  }
+  for (const health::Outage& each : health::outages_of(entries))
+    all.push_back({{"resource", each.resource},
+                   {"from_ms", each.from_ms},
+                   {"to_ms", each.to_ms ? Json(*each.to_ms) : Json(nullptr)},
+                   {"unwatched_ms", each.unwatched_ms}});
   return all;
 }
 

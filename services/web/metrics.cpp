@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "common/base/text.hpp"
+#include "health/outages.hpp"
 #include "health/status.hpp"
 
 namespace systole::web {
@@ -129,15 +130,15 @@ void add_links(const wire::ipc::ClusterInfo& cluster, Gauges& to) {
 
 /// How long each service was missing when it failed for the last time.
 void add_outages(const std::vector<wire::ChronicleEntry>& entries, Gauges& to) {
-  std::map<std::string, std::int64_t> began, lasted;
-  for (const wire::ChronicleEntry& entry : entries) {
-    if (entry.what == wire::Happened::out_of_service) began[entry.resource] = entry.at_ms;
-    if (entry.what != wire::Happened::in_service || !began.contains(entry.resource)) continue;
-    lasted[entry.resource] = entry.at_ms - began[entry.resource];
-  }
-  for (const auto& [resource, ms] : lasted)
+  std::map<std::string, health::Outage> last;
+  for (const health::Outage& each : health::outages_of(entries))
+    if (each.to_ms) last[each.resource] = each;
+  for (const auto& [resource, outage] : last) {
     to.set("systole_last_outage_seconds", "How long the resource was out of service when it last failed",
-           static_cast<double>(ms) / 1000, {{"resource", resource}});
+           static_cast<double>(*outage.to_ms - outage.from_ms) / 1000, {{"resource", resource}});
+    to.set("systole_last_outage_unwatched_seconds", "How much shorter that outage may have been",
+           static_cast<double>(outage.unwatched_ms) / 1000, {{"resource", resource}});
+  }
 }
 
 }  // namespace

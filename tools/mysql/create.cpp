@@ -317,7 +317,11 @@ Result<void> make_account(const Creation& it, Undo& undo) {
   if (it.server.pid) {
     const MysqlClient client(control_login(it.server));
     const auto before = client.value(known, tool_timeout);
+    const auto schema =
+        client.value("SELECT COUNT(*) FROM information_schema.SCHEMATA WHERE SCHEMA_NAME = 'systole'", tool_timeout);
     if (const auto done = client.run(statements, tool_timeout); !done) return done;
+    if (schema && *schema == "0")
+      undo.add("drop the schema 'systole'", [client] { return client.run("DROP DATABASE systole", tool_timeout); });
     if (before && *before == "0")
       undo.add(fmt::format("drop the account {}", account),
                [client, account] { return client.run("DROP USER " + account, tool_timeout); });

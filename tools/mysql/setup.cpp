@@ -167,7 +167,12 @@ std::string replication_rights(std::string_view account) {
   // SELECT is for comparing the databases; an account that reads the binary log sees all writes anyway.
   return fmt::format(
       "GRANT SELECT, PROCESS, REPLICATION SLAVE, BINLOG MONITOR ON *.* TO {0};\n"
-      "REVOKE RELOAD, LOCK TABLES, SHOW VIEW, EVENT, TRIGGER ON *.* FROM {0};\n",
+      "REVOKE RELOAD, LOCK TABLES, SHOW VIEW, EVENT, TRIGGER ON *.* FROM {0};\n"
+      "CREATE DATABASE IF NOT EXISTS systole;\n"
+      "CREATE TABLE IF NOT EXISTS systole.canary (id INT PRIMARY KEY, written DATETIME(6)) ENGINE=InnoDB "
+      "COMMENT='Systole checks with it that clients can write';\n"
+      "INSERT IGNORE INTO systole.canary (id) VALUES (1);\n"
+      "GRANT SELECT, UPDATE (written) ON systole.canary TO {0};\n",
       account);
 }
 

@@ -209,6 +209,23 @@ Result<void> check_moment(const MysqlView& view, const std::string& target, bool
   return Error{Errc::refused, fit.error().what + " (--yes skips this check)"};
 }
 
+/// Waits for the canary's first result: some networks do not let an address move.
+int check_clients(ToolContext& here, const ViewReader& read_view, const std::string& from) {
+  constexpr Duration canary_timeout = 10s;
+  std::optional<mysql::Obstacle> fault;
+  await(read_view, boot_time() + canary_timeout, [&](const MysqlView& now) {
+    const mysql::DatabaseFacts facts = facts_of(now);
+    fault = mysql::fault_by_canary(facts);
+    return fault || std::ranges::none_of(facts.notices, [](const auto& each) {
+             return each.second.canary.state == mysql::CanaryReport::State::pending;
+           });
+  });
+  if (!fault) return exit_code::ok;
+  here.err += fmt::format("{}: {}\nTo go back to {}, run 'systole mysql switch --yes'. Then {}.\n", switch_tool,
+                          fault->why, from, fault->advice);
+  return exit_code::error;
+}
+
 int switch_over(ToolContext& here, const MysqlOptions& options, MysqlView view, const ViewReader& read_view) {
   const auto refuse = [&](const Error& error) {
     here.err += fmt::format("{}: not switched, nothing was changed: {}\n", switch_tool, error.what);
@@ -272,7 +289,7 @@ int switch_over(ToolContext& here, const MysqlOptions& options, MysqlView view, 
   here.out += fmt::format("{} is the primary, {} ms after the command.\n", *target, to_ms(arrived - begin));
   if (whole) here.out += fmt::format("{} follows it and is in sync.\n", in_sync);
   if (!will_follow) here.out += fmt::format("{} will follow it when it has been upgraded.\n", from);
-  if (whole || !will_follow) return exit_code::ok;
+  if (whole || !will_follow) return check_clients(here, read_view, from);
   here.err += fmt::format("{}: no replica is in sync with it yet: see 'systole mysql status'\n", switch_tool);
   return exit_code::error;
 }

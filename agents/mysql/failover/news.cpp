@@ -82,18 +82,22 @@ std::vector<News::Event> News::step(Time now, const Seen& seen) {
     out.push_back({fmt::format("{} (after {})", each.first, in_seconds(problem.last_seen - problem.began))});
     return true;
   });
-  follow_replica(seen, out);
+  follow_replica(now, seen, out);
   return out;
 }
 
-void News::follow_replica(const Seen& seen, std::vector<Event>& out) {
-  if (seen.server.longest_wait >= noticeable_wait) {
-    waited_ = std::max(waited_, seen.server.longest_wait);
+void News::follow_replica(Time now, const Seen& seen, std::vector<Event>& out) {
+  // The server counts from the begin of the statement, which may have run for long, or waited for a lock.
+  if (seen.server.longest_wait == Duration::zero()) none_waited_at_ = now;
+  const Duration wait = std::min(seen.server.longest_wait, now - none_waited_at_);
+  if (wait >= noticeable_wait) {
+    waited_ = std::max(waited_, wait);
     return;
   }
   if (const Duration waited = std::exchange(waited_, {}); waited > Duration{})
     out.push_back(
-        {fmt::format("clients could not write for {}, because commits waited for the replica", in_seconds(waited))});
+        {fmt::format("clients could not write for {}, because commits waited for the replica", in_seconds(waited)),
+         false, waited});
   if (!seen.server.writable) return in_sync_.reset();
   if (std::exchange(in_sync_, seen.in_sync) == seen.in_sync) return;
   out.push_back({seen.in_sync.empty() ? "no replica is in sync, so new writes are stored only here"

@@ -22,7 +22,8 @@ class News {
   };
   struct Event {
     std::string text;
-    bool warns = false;  // a problem begins
+    bool warns = false;    // a problem begins
+    Duration outage = {};  // if not zero, the event is the end of an outage that has lasted so long
   };
 
   /// Call this after each look at the server.
@@ -32,11 +33,12 @@ class News {
   struct Problem {
     Time began{}, last_seen{};
   };
-  void follow_replica(const Seen& seen, std::vector<Event>& out);
+  void follow_replica(Time now, const Seen& seen, std::vector<Event>& out);
 
   std::map<std::string, Problem> problems_;  // by the sentence for their end
   std::optional<std::string> in_sync_;       // nullopt: this server was not the primary
-  Duration waited_{};                        // the longest wait of a commit that is not reported yet
+  Time none_waited_at_{};
+  Duration waited_{};  // the longest wait of a commit that is not reported yet
 };
 
 }  // namespace systole::mysql

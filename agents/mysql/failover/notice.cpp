@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <tuple>
 
 #include "agents/mysql/failover/sync_coordinator.hpp"
@@ -74,6 +75,19 @@ void take_release(Release& release, std::string_view word) {
   if (word == "old-tables") release.old_tables = true;
 }
 
+constexpr std::array<std::pair<CanaryReport::State, std::string_view>, 4> canary_keys{
+    {{CanaryReport::State::pending, "canary="},
+     {CanaryReport::State::no_connection, "no-connection="},
+     {CanaryReport::State::no_write, "no-write="},
+     {CanaryReport::State::fails_alone, "canary-fails="}}};
+
+void take_canary(CanaryReport& report, std::string_view word) {
+  for (const auto& [state, key] : canary_keys) {
+    if (word.starts_with(key)) report.state = state;
+    take_text(report.why, word, key);
+  }
+}
+
 }  // namespace
 
 std::string to_string(const Notice& notice) {
@@ -99,6 +113,8 @@ std::string to_string(const Notice& notice) {
   if (!notice.held_up_by.empty()) text += " held=" + as_word(notice.held_up_by);
   if (!notice.events_off.empty()) text += " off=" + as_word(notice.events_off);
   text += words_of(notice.release);
+  for (const auto& [state, key] : canary_keys)
+    if (notice.canary.state == state) text += fmt::format(" {}{}", key, as_word(notice.canary.why));
   if (!notice.why_incomplete.empty()) text += fmt::format("{}{}", lacks_mark, notice.why_incomplete);
   return text;
 }
@@ -141,6 +157,7 @@ std::optional<Notice> parse_notice(std::string_view text) {
     take_text(notice.held_up_by, all[i], "held=");
     take_text(notice.events_off, all[i], "off=");
     take_release(notice.release, all[i]);
+    take_canary(notice.canary, all[i]);
     if (all[i].starts_with(behind)) notice.behind_s = parse_int<unsigned>(all[i].substr(behind.size())).value_or(0);
     if (all[i].starts_with(id)) notice.identity = all[i].substr(id.size());
     if (all[i].starts_with(invites)) notice.invites = all[i].substr(invites.size());

@@ -471,6 +471,7 @@ Notice SyncCoordinator::notice() const {
   notice.locked = leads() && server_.locked;
   notice.blocked = leads() && server_.blocked;
   notice.closed_ports = server_.closed_ports;
+  notice.canary = server_.canary;
   notice.held_up_by = words_for_notice(server_.held_up_by);
   notice.events_off = words_for_notice(server_.events_off);
   notice.release = server_.release;

@@ -28,6 +28,20 @@ namespace systole::mysql {
 /// primary; `lost` ones were.
 enum class Receipts { none, errant, lost };
 
+/// What the canary of a node has found out (canary.hpp).
+struct CanaryReport {
+  enum class State {
+    quiet,    // clients can write, or another node's canary checks that
+    pending,  // it has no result yet
+    no_connection,
+    no_write,
+    fails_alone,  // it cannot write, but others do
+  };
+  State state = State::quiet;
+  std::string why = {};
+  bool operator==(const CanaryReport&) const = default;
+};
+
 /// What a helper publishes for the others, in a private node attribute. It disappears with the node.
 struct Notice {
   enum class Kind { down, replica, primary };
@@ -56,6 +70,7 @@ struct Notice {
   std::string uncovered = {};  // replica: the tables that crash recovery does not restore, with their engines
   std::optional<Durability> durability = {};  // that the helper applies now
   Release release = {};
+  CanaryReport canary = {};
   bool operator==(const Notice&) const = default;
 };
 std::string to_string(const Notice& notice);
@@ -100,6 +115,7 @@ struct SeenServer {
   Receipts receipts = Receipts::none;
   bool disk_nearly_full = false, at_max_connections = false, locked = false, blocked = false;
   std::string closed_ports = {};
+  CanaryReport canary = {};
   bool wants_copy = false;
   std::int64_t compared = 0;
   std::string omitted = {};

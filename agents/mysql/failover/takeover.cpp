@@ -53,10 +53,9 @@ Obstacle explain(const Fault& fault, std::string_view resource, const std::strin
                           primary),
               true};  // the connection is tried again every few seconds
     case Fault::Kind::disk:
-      return {fmt::format("{} cannot write to its disk: {}", node, fault.text),
-              fmt::format("on {}, make room (df -h), or repair the disk (dmesg). The cluster notices it within a "
-                          "minute, or at once after 'systole cleanup'",
-                          node)};
+      return {
+          fmt::format("{} cannot write to its disk: {}", node, fault.text),
+          fmt::format("on {}, make room (df -h), or repair the disk (dmesg). The cluster notices it by itself", node)};
     case Fault::Kind::folder:
       return {fmt::format("the database on {} cannot create files: {}", node, fault.text),
               fmt::format("on {}, correct the owner and the permissions of this folder", node)};
@@ -119,7 +118,31 @@ bool awaits_upgrade(const DatabaseFacts& facts, const Notice& replica) {
   return replica.release.old_tables || (theirs && replica.release.running->series() < theirs->series());
 }
 
+std::string how_to_let_clients_in(const std::string& primary) {
+  return fmt::format(
+      "check that the firewall on {0} lets them through, usually to TCP port 3306, and that the network lets {0} use "
+      "the "
+      "address. If only the other nodes are locked out on purpose, set the parameter canary=false",
+      primary);
+}
+
 }  // namespace
+
+std::optional<Obstacle> fault_by_canary(const DatabaseFacts& facts) {
+  const std::string& primary = facts.record.primary;
+  for (const auto& [node, notice] : facts.notices) {
+    if (notice.epoch != facts.record.epoch) continue;
+    if (notice.canary.state == CanaryReport::State::no_connection)
+      return Obstacle{fmt::format("clients can probably not connect to the database on {} (from {}: {})", primary, node,
+                                  notice.canary.why),
+                      how_to_let_clients_in(primary)};
+    if (notice.canary.state == CanaryReport::State::no_write)
+      return Obstacle{
+          fmt::format("clients cannot write to the database on {} (from {}: {})", primary, node, notice.canary.why),
+          fmt::format("on {}, 'SHOW PROCESSLIST' shows what writes wait for", primary)};
+  }
+  return std::nullopt;
+}
 
 std::string to_string(const std::optional<Fault>& fault) {
   if (!fault) return {};
@@ -321,6 +344,9 @@ std::vector<std::string> warnings_of(const DatabaseFacts& facts, std::string_vie
           fmt::format("after a failover, clients could probably not connect to {0}: check that the firewall on "
                       "{0} lets them through, usually to TCP port 3306",
                       node));
+    if (notice.canary.state == CanaryReport::State::fails_alone && notice.epoch == facts.record.epoch)
+      all.push_back(fmt::format("{} cannot write as clients do ({}), although other writes succeed: {}", node,
+                                notice.canary.why, how_to_let_clients_in(facts.record.primary)));
     if (notice.disk_nearly_full && (fault == nullptr || fault->kind != Fault::Kind::disk))
       all.push_back(fmt::format(
           "the disk with the database on {} is nearly full: make room or enlarge it before writes fail", node));
@@ -382,8 +408,8 @@ std::optional<Obstacle> fault_of_primary(const DatabaseFacts& facts) {
                     "a backup may hold it. 'SHOW PROCESSLIST' shows the connections: KILL the one with the lock"};
   if (is_closed_to_clients(facts, primary))
     return Obstacle{fmt::format("clients can probably not connect to the database on {}", primary),
-                    fmt::format("check that the firewall on {} lets them through, usually to TCP port 3306", primary)};
-  return std::nullopt;
+                    how_to_let_clients_in(primary)};
+  return reported->second.stalled ? std::nullopt : fault_by_canary(facts);
 }
 
 std::string metrics_attribute(std::string_view resource) {

@@ -109,6 +109,8 @@ std::vector<std::string> warnings_of(const DatabaseFacts& facts, std::string_vie
 std::string uncovered_tables(const DatabaseFacts& facts);
 /// Returns a sentence for each replica with tables that are not compared with the primary's.
 std::vector<std::string> uncompared_tables(const DatabaseFacts& facts);
+/// Returns why clients cannot write, if a canary has found that out.
+std::optional<Obstacle> fault_by_canary(const DatabaseFacts& facts);
 /// Returns why the primary cannot do its work now, although it runs; nullopt if it can.
 std::optional<Obstacle> fault_of_primary(const DatabaseFacts& facts);
 

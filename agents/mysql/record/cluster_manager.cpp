@@ -81,6 +81,24 @@ Outcome ClusterManager::replace_record(const Record& from, const Record& wanted,
   return Outcome::unknown;
 }
 
+Result<std::string> ClusterManager::clients_address(Time deadline) const {
+  const std::string followers = fmt::format(
+      "//rsc_colocation[@with-rsc=//primitive[@id='{}']/ancestor::*/@id][@with-rsc-role='Promoted' or "
+      "@with-rsc-role='Master'][@score='INFINITY' or @score='+INFINITY']/@rsc",
+      resource_);
+  const std::string path = fmt::format(
+      "(//primitive[@type='IPaddr' or @type='IPaddr2'][ancestor-or-self::*/@id={}][not(ancestor-or-self::*/"
+      "meta_attributes/nvpair[@name='target-role'][@value='Stopped' or @value='stopped'])][not(instance_attributes/"
+      "nvpair[@name='network_namespace'])]/instance_attributes/nvpair[@name='ip'])[1]",
+      followers);
+  const auto ran = run_program({"cibadmin", "--query", "--xpath", path}, env_, deadline);
+  if (!ran) return ran.error();
+  if (ran->code == no_such) return std::string{};
+  const auto value = ran->code == 0 ? between(ran->out, " value=\"", "\"") : std::nullopt;
+  if (!value) return Error{Errc::io, fmt::format("cibadmin exited with {}: {}", ran->code, trim(ran->err))};
+  return value->substr(0, value->find('/'));
+}
+
 Result<void> ClusterManager::remove(Time deadline) const {
   for (const std::string& name : {primary_property(resource_), events_property(resource_)})
     if (const auto gone = attributes_.delete_property(name, std::string(replication_properties), deadline); !gone)

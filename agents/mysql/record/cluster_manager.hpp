@@ -42,6 +42,8 @@ class ClusterManager : public Manager {
   Result<void> have_probed(const std::string& node, Time deadline) const override;
 
   Result<void> publish(const std::optional<Fault>& fault, Time deadline) const;
+  /// Returns the address of an IPaddr or IPaddr2 resource that must run where the database is promoted; "": none.
+  Result<std::string> clients_address(Time deadline) const;
   /// Removes the record and the properties above, when the cluster no longer has the database.
   Result<void> remove(Time deadline) const;
 

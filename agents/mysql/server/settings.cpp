@@ -187,6 +187,13 @@ std::vector<Param> durability_params() {
        .about = "Before a replica is promoted, it applies everything that it has received, which makes a failover take "
                 "longer. A replica that is further behind than this is not brought in sync, and 'systole mysql status' "
                 "reports an in-sync replica that is. 0: no limit."},
+      {.name = "canary",
+       .type = ParamType::boolean,
+       .fallback = "true",
+       .brief = "Check from the replica's node that clients can write",
+       .about = "Once a second, the replica's node logs in as replication_user through the clients' address and port, "
+                "and updates the row in systole.canary if it has the right to. The status and the times of outages "
+                "depend on the result; a failover does not. Turn it off if the nodes must not reach that port."},
       {.name = "watch_report",
        .fallback = "fail",
        .brief = "Report the server's exit to Pacemaker at once",
@@ -401,6 +408,7 @@ Settings settings_from(const agents::Values& values) {
                                       : Settings::Copies::never;
   settings.copy_port = static_cast<unsigned>(values.number("copy_port"));
   settings.report_faults = values.text("watch_report") != "none";
+  settings.canary = values.flag("canary");
   settings.apply_lag_max = values.time("apply_lag_max");
   settings.enable_creation = values.flag("enable_creation");
   settings.evict_outdated = values.flag("evict_outdated_slaves");

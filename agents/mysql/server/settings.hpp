@@ -32,6 +32,7 @@ struct Settings {
   std::optional<bool> sync_relay_log = {};    // nullopt: on if durability is lossless
   Duration ack_timeout = 1s;
   bool report_faults = true;  // to Pacemaker (parameter watch_report)
+  bool canary = true;         // see canary.hpp
   bool rejoin = true;         // undo transactions that the primary does not have
   enum class Copies { automatic, asked_for, never };
   Copies reseed = Copies::automatic;  // when a copy replaces a database that cannot follow

@@ -100,6 +100,8 @@ OcfCode MysqlAgent::start(Call& call) {
         "the parameter binary names mysqld_safe, which would restart a failed server without the cluster: starting {} "
         "instead",
         settings.binary);
+  if (const auto ended = end_background(helper_file(call, "repair.pid")); !ended)
+    call.log().warning("{}", ended.error().what);
   LocalInstance here(call, settings, program_);
   if (!settings.promotable) return answer(call, start_single(here));
   for (const std::string& overruled : overruled_options(program_.options)) call.log().warning("{}", overruled);

@@ -112,6 +112,7 @@ Result<void> check_disk_answers(const std::string& folder, std::optional<Process
     disk.step(boot_time());
   } while (!disk.has_answer() && pause_for(1ms, deadline));
   if (disk.hangs()) return Error{Errc::timeout, "the disk hangs: " + disk.fault()->text};
+  if (!disk.has_answer()) return Error{Errc::timeout, fmt::format("the disk of {} has not answered in time", folder)};
   return {};
 }
 

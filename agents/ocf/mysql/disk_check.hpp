@@ -41,6 +41,8 @@ class DiskCheck {
   const std::optional<Fault>& fault() const { return fault_; }
   /// Whether the present check takes too long.
   bool hangs() const { return hangs_; }
+  /// When the present check began.
+  Time asked_at() const { return begun_; }
   /// Whether less than 5 % and less than 10 GiB of one of the disks is free.
   bool is_scarce() const { return scarce_; }
   /// Since when the disk has refused writes, or has not answered; nullopt: it does not.
@@ -58,7 +60,7 @@ class DiskCheck {
   std::optional<Time> failing_since_;
 };
 
-/// Makes one check, and fails only if the disk hangs.
+/// Makes one check, and fails only if the disk does not answer.
 Result<void> check_disk_answers(const std::string& folder, std::optional<ProcessUser> as, Time deadline);
 
 // Finds out whether the server can continue after its disk was full. A commit that finds no space for the binary log

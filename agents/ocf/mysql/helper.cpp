@@ -23,7 +23,7 @@
 #include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/mysql/server/same_data.hpp"
 #include "agents/mysql/sql/connection.hpp"
-#include "agents/ocf/mysql/client_ports.hpp"
+#include "agents/ocf/mysql/client_view.hpp"
 #include "agents/ocf/mysql/cluster.hpp"
 #include "agents/ocf/mysql/compare_process.hpp"
 #include "agents/ocf/mysql/donor.hpp"
@@ -106,7 +106,7 @@ class Helper {
         supervisor_(here_.ports(), std::move(identity), std::move(own)),
         donor_(call, settings, cluster_.self()),
         faults_(here_.manager, settings, cluster_.self(), call.meta().resource()),
-        ports_(call, settings, cluster_.self()) {}
+        clients_(here_, unprivileged_user(settings)) {}
 
   int run() {
     const auto process = ServerProcess::find(settings_.place());
@@ -124,7 +124,9 @@ class Helper {
       seen.receipts = receipts_;
       seen.release = releases_.sample(*process, seen);
       seen.disk_nearly_full = faults_.disk_is_scarce();
-      seen.closed_ports = ports_.closed();
+      clients_.step(seen, sync_.record(), faults_.disk_fails_since());
+      seen.closed_ports = clients_.closed_ports();
+      seen.canary = clients_.report();
       lacks_ = seen.why_incomplete = seen.writable ? "" : IncompleteMark(settings_).note(seen.why_incomplete);
       undo_changes(seen.answers);
       handle_equality(seen);
@@ -155,7 +157,7 @@ class Helper {
     if (!found.undone.empty()) report_undone(found.undone);
     if (!found.cluster) return;
     members_ = found.cluster->members;
-    ports_.hear(found.cluster->notices);
+    clients_.hear(found.cluster->notices);
     for (const auto& [node, notice] : found.cluster->notices)
       if (notice.wants_copy && node != cluster_.self()) donor_.see(node);
   }
@@ -287,7 +289,6 @@ class Helper {
     const auto rejoin = rejoin_state(call_.paths(), call_.meta().resource());
     is_rejoining_ = rejoin && rejoin->running;
     wants_copy_ = is_rejoining_ && rejoin->wants_copy;
-    if (seen.alive) ports_.step(sampler_.has_clients());
     rejoin_obstacle_ = rejoin ? rejoin->obstacle : std::string{};
     if (seen.answers) handle_request(seen.writable);
     if (seen.answers && seen.longest_wait < check_interval) handle_deleted_logs();  // else it would wait, too
@@ -414,7 +415,7 @@ class Helper {
   std::string lacks_;  // from the last check
   Donor donor_;
   FaultNotice faults_;
-  ClientPorts ports_;
+  ClientView clients_;
   NodeReaders readers_{cluster_};
   Publisher publisher_{call_, sampler_};
   ReleaseWatch releases_{settings_, sampler_};
@@ -472,7 +473,7 @@ void bring_helper_back(agents::Call& call, const Settings& settings) {
 
 Result<void> end_helper(const agents::Call& call) {
   // The helper comes first, because it would launch the others again.
-  for (const char* const kind : {"pid", "compare.pid", "client-ports.pid"})
+  for (const char* const kind : {"pid", "compare.pid"})
     if (auto ended = end_background(helper_file(call, kind)); !ended) return ended;
   ::unlink(helper_file(call, "state").c_str());
   return {};

@@ -23,6 +23,8 @@ class MysqlAgent : public agents::Agent {
   agents::Fallbacks fallbacks(agents::Call& call) override;
   OcfCode validate(agents::Call& call) override;
   OcfCode start(agents::Call& call) override;
+  /// Leaves a process that has the start tried again as soon as its cause may be gone.
+  void start_failed(agents::Call& call) override;
   OcfCode stop(agents::Call& call) override;
   OcfCode monitor(agents::Call& call) override;
   OcfCode promote(agents::Call& call) override;
@@ -38,6 +40,7 @@ class MysqlAgent : public agents::Agent {
   OcfCode preflight(agents::Call& call);
   OcfCode copy(agents::Call& call);
   OcfCode upgrade(agents::Call& call);
+  static int await_repair(agents::Call& call);
 };
 
 /// Reports why ServerProcess::find() has failed: not_running only if that is certain.

@@ -16,20 +16,24 @@ constexpr Duration lasts = 500ms, pause_between = 1s;
 /// nodes share their storage, the replica needs this time to report the same fault.
 constexpr Duration full_for = 5s;
 
-std::optional<ProcessUser> user_of(const Settings& settings) {
+}  // namespace
+
+std::optional<ProcessUser> unprivileged_user(const Settings& settings) {
   if (::geteuid() != 0) return std::nullopt;
   const auto user = user_by_name(settings.user);
   return user ? std::optional(*user) : std::nullopt;
 }
 
-}  // namespace
-
 void Publisher::step(const SeenServer& seen, const Record& record, std::optional<Fault> fault) {
   constexpr Duration metrics_interval = 5s, certificate_every = 30s, timeout = 1s;
   if (!agents::crmd_called(call_.environment()) || !seen.answers) return;
   const Time now = boot_time();
-  for (const News::Event& event : news_.step(now, {seen, record.in_sync, std::move(fault)}))
-    agents::report_event(call_, event.text, event.warns);
+  for (const News::Event& event : news_.step(now, {seen, record.in_sync, std::move(fault)})) {
+    if (event.outage == Duration::zero())
+      agents::report_event(call_, event.text, event.warns);
+    else
+      agents::report_service(call_, {"commits", agents::ServiceChange::Kind::interruption, event.outage, event.text});
+  }
   if (const std::pair copies(record.primary, record.in_sync); copies != copies_) {
     copies_ = copies;
     metrics_.since_s = std::time(nullptr);
@@ -55,7 +59,7 @@ FaultNotice::FaultNotice(const ClusterManager& shared, const Settings& settings,
     : shared_(shared),
       self_(std::move(self)),
       resource_(std::move(resource)),
-      disk_(settings.datadir, user_of(settings)),
+      disk_(settings.datadir, unprivileged_user(settings)),
       next_publication_(boot_time() + pause_between) {
   if (!is_full(settings.datadir)) gives_way_ = false;  // valid until the first check ends, which takes longer
 }

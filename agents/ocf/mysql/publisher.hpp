@@ -16,6 +16,9 @@
 
 namespace systole::mysql {
 
+/// Returns the server's user, for child processes; nullopt if this process cannot change its user.
+std::optional<ProcessUser> unprivileged_user(const Settings& settings);
+
 class Publisher {
  public:
   /// Both must outlive this object.
@@ -57,8 +60,9 @@ class FaultNotice {
   std::optional<bool> gives_way() const { return gives_way_; }
   /// Returns the problem that the other nodes know about.
   std::optional<Fault> published() const { return parse_fault(reported_.value_or("")); }
-  /// Returns whether the server's disk is nearly full.
   bool disk_hangs() const { return disk_.hangs(); }
+  std::optional<Time> disk_fails_since() const { return disk_.hangs() ? disk_.asked_at() : disk_.failing_since(); }
+  /// Returns whether the server's disk is nearly full.
   bool disk_is_scarce() const { return disk_.is_scarce(); }
 
  private:

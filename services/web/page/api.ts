@@ -94,6 +94,7 @@ export interface Outage {
   resource: string;
   from_ms: number;
   to_ms: number | null;  // null: it lasts
+  unwatched_ms: number;  // it may have begun so much later
 }
 
 export interface State {

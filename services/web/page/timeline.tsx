@@ -68,6 +68,9 @@ const Row = ({name, value, children}: {name: string; value: string; children?: C
 
 const lengthOf = (axis: Axis, {from_ms, to_ms}: Outage) => (to_ms ?? axis.to) - Math.max(from_ms, axis.from);
 
+const between = (most: number, unwatched: number) =>
+  unwatched < 1000 ? duration(most) : `between ${duration(Math.max(most - unwatched, 0))} and ${duration(most)}`;
+
 /** Says whether a resource was out of service at the cursor, or how often and how long in total. */
 function outageWords(axis: Axis, outages: Outage[]): string {
   const {cursor} = axis;
@@ -75,11 +78,12 @@ function outageWords(axis: Axis, outages: Outage[]): string {
     const reach = (axis.to - axis.from) / 150;  // an outage of seconds is too narrow to be hit
     const hit = outages.find(({from_ms, to_ms}) => from_ms - reach <= cursor && cursor <= (to_ms ?? axis.to) + reach);
     if (!hit) return "in service";
-    const length = duration((hit.to_ms ?? axis.to) - hit.from_ms);
+    const length = between((hit.to_ms ?? axis.to) - hit.from_ms, hit.unwatched_ms);
     return hit.to_ms === null ? `out of service since ${timeOf(hit.from_ms)}`
       : `out of service for ${length} at ${timeOf(hit.from_ms)}`;
   }
-  const total = duration(outages.reduce((sum, outage) => sum + lengthOf(axis, outage), 0));
+  const total = between(outages.reduce((sum, outage) => sum + lengthOf(axis, outage), 0),
+    outages.reduce((sum, outage) => sum + outage.unwatched_ms, 0));
   if (outages.some(({to_ms}) => to_ms === null)) return `out of service now, ${total} in total`;
   return outages.length === 1 ? `1 outage, ${total}` : `${outages.length} outages, ${total} in total`;
 }

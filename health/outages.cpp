@@ -1,0 +1,165 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "health/outages.hpp"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+namespace systole::health {
+namespace {
+
+using wire::ChronicleEntry;
+using wire::Happened;
+
+constexpr std::int64_t alive_every_ms = 60'000;  // crmd notes so often that it runs
+/// A measurement cannot tell two outages apart that are closer than this.
+constexpr std::int64_t resolution_ms = 1'500;
+
+/// Finds out when a node's resources have ended, if no leader has seen it.
+class Departures {
+ public:
+  struct Departure {
+    std::int64_t earliest_ms = 0, latest_ms = 0;
+    bool is_certain = false;  // otherwise only crmd may have been away
+  };
+
+  void take(const ChronicleEntry& entry) {
+    Node& writer = nodes_[entry.by];
+    if (entry.what == Happened::started) {
+      writer.departures.push_back(departure_before(entry, writer));
+      last_start_ = {writer.departures.back().earliest_ms, entry.at_ms};
+    } else if (entry.what == Happened::lease_over) {
+      const std::int64_t at_ms = writer.silent_ms.value_or(entry.at_ms);
+      writer.departures.push_back({at_ms, at_ms, true});
+    }
+    writer.wrote_ms = entry.at_ms;
+    writer.silent_ms.reset();
+    if (entry.what == Happened::joined) nodes_[entry.node].silent_ms.reset();
+    if (entry.what != Happened::lost) return;
+    if (Node& lost = nodes_[entry.node]; !lost.silent_ms && lost.wrote_ms <= entry.at_ms - entry.lasted_ms)
+      lost.silent_ms = entry.at_ms - entry.lasted_ms;
+  }
+
+  /// Returns when a resource has ended that had worked on the node since that time.
+  std::optional<Departure> of(const std::string& name, std::int64_t since_ms) {
+    const Node& node = nodes_[name];
+    std::optional<Departure> found;
+    for (const Departure& each : node.departures)
+      if (each.latest_ms >= since_ms && !(found && found->is_certain)) found = each;
+    if (node.silent_ms && !(found && found->is_certain)) found = {*node.silent_ms, *node.silent_ms};
+    if (!found && last_start_.latest_ms > since_ms) found = last_start_;  // all were off, and the node is not back
+    if (found) found->earliest_ms = std::max(found->earliest_ms, since_ms);
+    return found;
+  }
+
+ private:
+  struct Node {
+    std::int64_t wrote_ms = 0;              // its last entry
+    std::optional<std::int64_t> silent_ms;  // when another node heard it last, if that is the last sign of it
+    std::vector<Departure> departures;
+  };
+
+  static Departure departure_before(const ChronicleEntry& start, const Node& node) {
+    const bool booted = has_booted(start), has_mark = start.interval_ms > 0;
+    const std::int64_t mark_ms = has_mark ? start.at_ms - start.interval_ms : 0;
+    if (node.silent_ms && *node.silent_ms + resolution_ms >= mark_ms) return {*node.silent_ms, *node.silent_ms, booted};
+    const std::int64_t alive_ms = std::max(mark_ms, node.wrote_ms),
+                       back_ms = start.at_ms - (booted ? start.lasted_ms : 0);
+    if (alive_ms == 0) return {start.at_ms, start.at_ms};  // its first start
+    return {alive_ms, std::max(alive_ms, has_mark ? std::min(alive_ms + alive_every_ms, back_ms) : back_ms), booted};
+  }
+
+  std::map<std::string, Node> nodes_;
+  Departure last_start_;
+};
+
+struct Part {
+  Outage outage;
+  bool is_measured = false;
+};
+
+/// Returns the outages by each source.
+class Collector {
+ public:
+  void take(const ChronicleEntry& entry) {
+    departures_.take(entry);
+    if (entry.what == Happened::out_of_service) begin(entry);
+    if (entry.what == Happened::in_service) end(entry);
+    if (entry.what != Happened::done || entry.operation != "stop") return;
+    // A clone continues on other nodes. The end of the leader's node is the best guess for theirs.
+    if (const auto place = places_.find(entry.resource); place != places_.end() && place->second.node == entry.node)
+      place->second.node = entry.by;
+  }
+
+  std::vector<Part> parts;
+
+ private:
+  struct Place {
+    std::string node;
+    std::int64_t since_ms = 0;
+  };
+
+  void begin(const ChronicleEntry& entry) {
+    const std::string measurement(measurement_of(entry));
+    if (!open_.try_emplace({entry.resource, measurement}, parts.size()).second) return;
+    parts.push_back({{entry.resource, entry.at_ms}, !measurement.empty()});
+    if (entry.operation == wire::source::probe) date_back(parts.back().outage, entry.node);
+  }
+
+  void end(const ChronicleEntry& entry) {
+    const std::string measurement(measurement_of(entry));
+    if (const auto open = open_.extract({entry.resource, measurement}); !open.empty()) {
+      parts[open.mapped()].outage.to_ms = entry.at_ms;
+    } else if (const auto place = places_.find(entry.resource);
+               place != places_.end() && entry.operation == wire::source::operation) {
+      if (Outage outage{entry.resource, entry.at_ms, entry.at_ms}; date_back(outage, place->second.node))
+        parts.push_back({outage});
+    }
+    if (measurement.empty()) places_[entry.resource] = {entry.node, entry.at_ms};
+  }
+
+  bool date_back(Outage& outage, const std::string& node) {
+    const auto place = places_.find(outage.resource);
+    const auto ended = departures_.of(node, place == places_.end() ? 0 : place->second.since_ms);
+    if (!ended || ended->earliest_ms >= outage.from_ms) return false;
+    outage.unwatched_ms = std::clamp(ended->latest_ms, ended->earliest_ms, outage.from_ms) - ended->earliest_ms;
+    outage.from_ms = ended->earliest_ms;
+    return true;
+  }
+
+  Departures departures_;
+  std::map<std::string, Place> places_;                              // by resource: where it worked last
+  std::map<std::pair<std::string, std::string>, std::size_t> open_;  // by resource and measurement: index of the part
+};
+
+}  // namespace
+
+bool has_booted(const ChronicleEntry& start) {
+  constexpr std::int64_t boot_ms = 10 * 60'000;
+  return start.lasted_ms < boot_ms && (start.interval_ms == 0 || start.lasted_ms <= start.interval_ms + alive_every_ms);
+}
+
+std::vector<Outage> outages_of(const std::vector<ChronicleEntry>& entries) {
+  Collector collector;
+  for (const ChronicleEntry& entry : entries) collector.take(entry);
+  std::ranges::stable_sort(collector.parts, {}, [](const Part& part) { return part.outage.from_ms; });
+  std::vector<Outage> all;
+  std::map<std::string, std::pair<std::size_t, bool>> last;  // by resource: the index, and whether it was measured
+  for (const auto& [outage, is_measured] : collector.parts) {
+    const auto [found, is_first] = last.try_emplace(outage.resource, all.size(), false);
+    auto& [index, was_measured] = found->second;
+    const std::int64_t gap_ms = is_measured || was_measured ? resolution_ms : 0;
+    if (is_first || (all[index].to_ms && *all[index].to_ms + gap_ms <= outage.from_ms)) {
+      found->second = {all.size(), is_measured};
+      all.push_back(outage);
+      continue;
+    }
+    Outage& whole = all[index];
+    whole.to_ms = whole.to_ms && outage.to_ms ? std::max(whole.to_ms, outage.to_ms) : std::nullopt;
+    whole.unwatched_ms = std::min(whole.unwatched_ms, outage.from_ms + outage.unwatched_ms - whole.from_ms);
+    was_measured = was_measured || is_measured;
+  }
+  return all;
+}
+
+}  // namespace systole::health

@@ -1,0 +1,133 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "agents/mysql/failover/canary.hpp"
+
+#include <gtest/gtest.h>
+
+#include "agents/mysql/failover/takeover.hpp"
+
+namespace systole::mysql {
+namespace {
+
+class CanaryTest : public ::testing::Test {
+ protected:
+  using Kind = VisitResult::Kind;
+  using State = CanaryReport::State;
+
+  /// Each visit ends with `kind` after `takes`.
+  void run(Duration span, Kind kind, Duration takes = 100ms) {
+    for (const Time end = now_ + span; now_ < end; now_ += 100ms) {
+      Canary::Seen seen = seen_;
+      if (visited_at_ && now_ - *visited_at_ >= takes) {
+        seen.result = VisitResult{kind, "it says why"};
+        visited_at_.reset();
+      }
+      const Canary::Effects effects = canary_.step(now_, seen);
+      changes_.insert(changes_.end(), effects.changes.begin(), effects.changes.end());
+      if (!effects.visit) continue;
+      EXPECT_FALSE(visited_at_) << "one visit at a time";
+      visited_at_ = now_;
+      visits_.push_back(*effects.visit);
+    }
+  }
+  void serve_first() {
+    run(3s, Kind::served);
+    changes_.clear();
+  }
+  State state() const { return canary_.report().state; }
+
+  Time now_ = Time{} + 1h;
+  Canary canary_{now_};
+  Canary::Seen seen_{.is_in_sync = true, .has_contact = true};
+  std::optional<Time> visited_at_;
+  std::vector<Visit> visits_;
+  std::vector<Canary::Change> changes_;
+};
+
+TEST_F(CanaryTest, writes_each_second_and_logs_in_less_often) {
+  EXPECT_EQ(state(), State::pending);
+  run(10s, Kind::served);
+  EXPECT_EQ(std::ranges::count(visits_, true, &Visit::writes), 10);
+  EXPECT_EQ(std::ranges::count(visits_, true, &Visit::logs_in), 2);
+  EXPECT_EQ(state(), State::quiet);
+  ASSERT_EQ(changes_.size(), 1U) << "it ends an outage that its predecessor has reported";
+  EXPECT_TRUE(changes_[0].works);
+}
+
+TEST_F(CanaryTest, writes_only_while_its_own_server_acknowledges) {
+  seen_.is_in_sync = false;
+  run(10s, Kind::served);
+  EXPECT_EQ(std::ranges::count(visits_, true, &Visit::writes), 0);
+}
+
+TEST_F(CanaryTest, dates_an_outage_within_a_second) {
+  for (const Kind kind : {Kind::no_connection, Kind::no_write}) {
+    serve_first();
+    const Time begin = now_;
+    run(998s, kind, 2s);
+    EXPECT_EQ(state(), kind == Kind::no_write ? State::no_write : State::no_connection);
+    const Time end = now_;
+    run(3s, Kind::served);
+    ASSERT_EQ(changes_.size(), 2U);
+    EXPECT_LE(std::chrono::abs(changes_[0].at - begin), 1s);
+    EXPECT_LE(std::chrono::abs(changes_[1].at - end), 1s);
+    EXPECT_EQ(state(), State::quiet);
+  }
+}
+
+TEST_F(CanaryTest, leaves_a_short_interruption_to_the_manager) {
+  serve_first();
+  run(1s, Kind::no_connection);
+  run(3s, Kind::served);
+  EXPECT_TRUE(changes_.empty());
+}
+
+TEST_F(CanaryTest, does_not_blame_the_primary_for_its_own_isolation) {
+  serve_first();
+  seen_.has_contact = false;
+  run(60s, Kind::no_connection, 2s);
+  EXPECT_EQ(state(), State::quiet);
+  run(1s, Kind::served);
+  EXPECT_TRUE(changes_.empty());
+}
+
+TEST_F(CanaryTest, only_warns_while_other_clients_write) {
+  serve_first();
+  seen_.writes_arrive = true;
+  run(60s, Kind::no_connection, 2s);
+  EXPECT_EQ(state(), State::fails_alone);
+  EXPECT_TRUE(changes_.empty());
+}
+
+TEST_F(CanaryTest, forgets_the_time_in_which_its_machine_stood_still) {
+  serve_first();
+  run(500ms, Kind::no_connection);
+  run(300ms, Kind::unknown);
+  now_ += 60s;
+  run(3s, Kind::served);
+  EXPECT_TRUE(changes_.empty());
+}
+
+TEST_F(CanaryTest, without_a_write_it_believes_that_commits_wait) {
+  seen_.is_in_sync = false;
+  serve_first();
+  seen_.blocked_since = now_ - 7s;
+  run(2s, Kind::served);
+  ASSERT_EQ(changes_.size(), 1U);
+  EXPECT_EQ(changes_[0].at, *seen_.blocked_since);
+  EXPECT_EQ(state(), State::no_write);
+}
+
+TEST_F(CanaryTest, its_report_counts_only_for_the_present_primary) {
+  run(10s, Kind::no_connection);
+  DatabaseFacts facts{.record = {.epoch = 2, .primary = "n1"}};
+  facts.notices["n1"] = {.kind = Notice::Kind::primary, .epoch = 2};
+  facts.notices["n2"] =
+      *parse_notice(to_string(Notice{.kind = Notice::Kind::replica, .epoch = 2, .canary = canary_.report()}));
+  ASSERT_TRUE(fault_of_primary(facts));
+  EXPECT_NE(fault_of_primary(facts)->why.find("it says why"), std::string::npos);
+  facts.notices["n2"].epoch = 1;
+  EXPECT_FALSE(fault_of_primary(facts));
+}
+
+}  // namespace
+}  // namespace systole::mysql
