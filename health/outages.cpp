@@ -12,6 +12,8 @@ using wire::ChronicleEntry;
 using wire::Happened;
 
 constexpr std::int64_t alive_every_ms = 60'000;  // crmd notes so often that it runs
+/// A resource that is found stopped later than this after a restart of crmd has survived that restart.
+constexpr std::int64_t probed_within_ms = 10 * 60'000;
 /// A measurement cannot tell two outages apart that are closer than this.
 constexpr std::int64_t resolution_ms = 1'500;
 
@@ -21,12 +23,14 @@ class Departures {
   struct Departure {
     std::int64_t earliest_ms = 0, latest_ms = 0;
     bool is_certain = false;  // otherwise only crmd may have been away
+    std::int64_t back_ms = 0;
   };
 
   void take(const ChronicleEntry& entry) {
     Node& writer = nodes_[entry.by];
     if (entry.what == Happened::started) {
       writer.departures.push_back(departure_before(entry, writer));
+      writer.departures.back().back_ms = entry.at_ms;
       last_start_ = {writer.departures.back().earliest_ms, entry.at_ms};
     } else if (entry.what == Happened::lease_over) {
       const std::int64_t at_ms = writer.silent_ms.value_or(entry.at_ms);
@@ -41,13 +45,17 @@ class Departures {
   }
 
   /// Returns when a resource has ended that had worked on the node since that time.
-  std::optional<Departure> of(const std::string& name, std::int64_t since_ms) {
+  std::optional<Departure> of(const std::string& name, std::int64_t since_ms, std::int64_t now_ms) {
     const Node& node = nodes_[name];
     std::optional<Departure> found;
-    for (const Departure& each : node.departures)
-      if (each.latest_ms >= since_ms && !(found && found->is_certain)) found = each;
+    for (const Departure& each : node.departures) {
+      const bool explains = each.is_certain || now_ms - each.back_ms < probed_within_ms;
+      if (explains && each.latest_ms >= since_ms && !(found && found->is_certain)) found = each;
+    }
     if (node.silent_ms && !(found && found->is_certain)) found = {*node.silent_ms, *node.silent_ms};
-    if (!found && last_start_.latest_ms > since_ms) found = last_start_;  // all were off, and the node is not back
+    // All nodes were off, and this one is not back.
+    if (!found && last_start_.latest_ms > since_ms && node.wrote_ms <= std::max(last_start_.earliest_ms, since_ms))
+      found = last_start_;
     if (found) found->earliest_ms = std::max(found->earliest_ms, since_ms);
     return found;
   }
@@ -120,7 +128,7 @@ class Collector {
 
   bool date_back(Outage& outage, const std::string& node) {
     const auto place = places_.find(outage.resource);
-    const auto ended = departures_.of(node, place == places_.end() ? 0 : place->second.since_ms);
+    const auto ended = departures_.of(node, place == places_.end() ? 0 : place->second.since_ms, outage.from_ms);
     if (!ended || ended->earliest_ms >= outage.from_ms) return false;
     outage.unwatched_ms = std::clamp(ended->latest_ms, ended->earliest_ms, outage.from_ms) - ended->earliest_ms;
     outage.from_ms = ended->earliest_ms;

@@ -75,6 +75,10 @@ bool Chronicle::admit(ChronicleEntry& entry) const {
     const bool lasts = last != entries_.rend() && last->what == state.begins;
     // An entry may be dated back, and another node's clock may be ahead.
     if (survives_leader && last != entries_.rend() && entry.at_ms < last->at_ms) entry.at_ms = last->at_ms + 1;
+    if (entry.what == Happened::in_service && !lasts && !measurement_of(entry).empty()) {
+      entry.why.clear();  // it only ends an outage that a node has recorded while it was cut off
+      return true;
+    }
     return lasts == (entry.what == state.ends) || entry.operation == wire::source::operation;
   }
   return true;

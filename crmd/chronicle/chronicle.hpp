@@ -28,7 +28,8 @@ class Chronicle {
   Chronicle(std::uint64_t life, std::string by, const std::vector<ChronicleEntry>& kept);
 
   /// Adds an entry of this daemon; it sets life, number and by. Does nothing if the entry begins what has already begun
-  /// (out_of_service, degraded, problem), or ends what has not. The start of a service is always added.
+  /// (out_of_service, degraded, problem), or ends what has not. The start of a service, and a
+  /// measurement that it works, are always added.
   void write(ChronicleEntry entry);
   /// Adds entries of another node, except for those that are here already.
   void add(const std::vector<ChronicleEntry>& others);

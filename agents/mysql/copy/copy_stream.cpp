@@ -270,6 +270,7 @@ Result<std::string> plugin_folder(const Settings& settings, Deadline deadline) {
   for (const std::string& option : *configured)
     if (option.starts_with("--plugin-dir=") || option.starts_with("--plugin_dir="))
       folder = option.substr(option.find('=') + 1);
+  if (folder.empty()) return Error{Errc::not_found, "the folder of the server's plugins is unknown: set plugin_dir"};
   return folder;
 }
 

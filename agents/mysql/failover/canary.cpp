@@ -62,10 +62,9 @@ void Canary::judge(Time now, Effects& out) {
   // Other clients may still get through, for example because only this node is locked out. The first transactions
   // prove little: they may have been under way, or be the primary's own after a failover.
   const Time arrived_at = std::max(failure_->since, arrived_at_.value_or(Time{}));
-  const bool is_out = now - arrived_at >= outage_after;
+  const bool is_out = arrived_at - failure_->since < finding_after && now - arrived_at >= outage_after;
   if (is_out) {
-    const bool are_early = arrived_at - failure_->since < finding_after;
-    note({.works = false, .at = are_early ? failure_->since : arrived_at, .why = failure_->last.why}, out);
+    note({.works = false, .at = failure_->since, .why = failure_->last.why}, out);
   } else if (works_ == false) {
     note({.works = true, .at = arrived_at}, out);
   }

@@ -326,13 +326,16 @@ Result<Connection> Connection::open(const Endpoint& endpoint, const Account& acc
     return Error{Errc::timeout, fmt::format("connecting to {}: no answer in time", place(endpoint))};
   if (!greeted) {
     abandon(mysql);
-    return Error{greeted.error().code, fmt::format("connecting to {}: {}", place(endpoint), greeted.error().what)};
+    return Error{endpoint.tls.is_pinned ? Errc::not_connected : greeted.error().code,
+                 fmt::format("connecting to {}: {}", place(endpoint), greeted.error().what)};
   }
   if (connected != nullptr) {
     if (const auto set = made.query(std::string(session_settings), deadline); !set) return set.error();
     return made;
   }
   Error error = error_of(mysql, fmt::format("connecting to {} as '{}'", place(endpoint), account.user));
+  constexpr unsigned tls_failed = 2026;
+  if (endpoint.tls.is_pinned && mysql_errno(mysql) == tls_failed) error.code = Errc::not_connected;
   if (local && error.code == Errc::not_connected && has_full_backlog(endpoint.socket)) error.code = Errc::timeout;
   return error;
 }

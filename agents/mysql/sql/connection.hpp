@@ -61,6 +61,7 @@ struct Tls {
   /// signed.
   bool verifies_host = false;
   /// Instead, it must present the very certificate that is in `ca`, whatever the address at which it is reached.
+  /// Any other server counts as Errc::not_connected.
   bool is_pinned = false;
   bool encrypts() const { return required || !ca.empty(); }
   bool is_used() const { return required || !ca.empty() || !key.empty(); }

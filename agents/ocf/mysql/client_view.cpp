@@ -24,7 +24,11 @@ ClientView::ClientView(LocalInstance& here, std::optional<ProcessUser> user)
     : here_(here),
       visitor_(std::move(user)),
       own_mark_(helper_file(here.call, "port-closed")),
-      own_is_closed_(here.settings.canary && ::access(own_mark_.c_str(), F_OK) == 0) {}
+      own_is_closed_(here.settings.canary && ::access(own_mark_.c_str(), F_OK) == 0) {
+  if (here.settings.canary) return;
+  unreported_.push_back({.works = true, .at = boot_time()});  // it may have been turned off because it failed
+  next_report_ = boot_time() + 1s;
+}
 
 void ClientView::hear(std::map<std::string, Notice> notices) {
   notices.erase(here_.cluster.self());
@@ -35,7 +39,7 @@ void ClientView::hear(std::map<std::string, Notice> notices) {
 }
 
 void ClientView::step(const SeenServer& seen, const Record& record, std::optional<Time> disk_fails_since) {
-  if (!here_.settings.canary || !has_heard_ || !record.exists()) return;
+  if (!here_.settings.canary || !has_heard_ || !record.exists()) return report_changes();
   if (here_.server.sampler().has_clients()) note_own(false);
   const bool leads = record.primary == here_.cluster.self();
   // Two canaries could contradict each other.
@@ -79,6 +83,7 @@ Canary::Seen ClientView::evidence(const SeenServer& seen, const Record& record, 
   Canary::Seen known{.result = visitor_.is_busy() ? visitor_.result() : VisitResult{}};
   if (record.primary == here_.cluster.self()) {
     known.has_contact = true;
+    if (seen.answers) known.writes_arrive = std::exchange(received_, seen.logged) != seen.logged;
     known.blocked_since = disk_fails_since;
     if (seen.locked || seen.longest_wait >= here_.settings.ack_timeout)
       known.blocked_since = std::min(disk_fails_since.value_or(now), now - seen.longest_wait);
@@ -94,11 +99,13 @@ Canary::Seen ClientView::evidence(const SeenServer& seen, const Record& record, 
   return known;
 }
 
-/// No login is sent before the server has shown the node's certificate, whichever machine has the address.
+/// The server at the address must prove its identity as it does for replication.
 void ClientView::begin_visit(const Visit& visit, const std::string& node, const std::string& address) {
   const Settings& settings = here_.settings;
-  const std::string& host = hosts_.contains(node) ? hosts_[node] : hosts_[node] = here_.cluster.address_of(node);
-  if (!settings.peers.knows(host) && !here_.cluster.learn_tls(host)) return;
+  const auto [known, is_new] = hosts_.try_emplace(node);
+  std::string& host = known->second;
+  if (is_new) host = here_.cluster.address_of(node);
+  if ((is_new || !settings.peers.knows(host)) && !here_.cluster.learn_tls(host)) return;
   sql::Endpoint endpoint = settings.peer(host, settings.replication_port);
   if (!address.empty()) endpoint.host = address;
   endpoint.tls.is_pinned = !address.empty() && !settings.tls.is_used() && endpoint.tls.verifies_host;

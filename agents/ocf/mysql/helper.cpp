@@ -124,7 +124,6 @@ class Helper {
       seen.receipts = receipts_;
       seen.release = releases_.sample(*process, seen);
       seen.disk_nearly_full = faults_.disk_is_scarce();
-      clients_.step(seen, sync_.record(), faults_.disk_fails_since());
       seen.closed_ports = clients_.closed_ports();
       seen.canary = clients_.report();
       lacks_ = seen.why_incomplete = seen.writable ? "" : IncompleteMark(settings_).note(seen.why_incomplete);
@@ -137,6 +136,7 @@ class Helper {
       notify();
       sessions_.handle_full_disk(*process);
       handle_address();
+      clients_.step(seen, sync_.record(), faults_.disk_fails_since());
       ask_primary(seen);
       if (alive) handle_faults();
       publisher_.step(seen, sync_.record(), faults_.published());

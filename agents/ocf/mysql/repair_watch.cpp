@@ -63,10 +63,8 @@ int MysqlAgent::await_repair(agents::Call& call) {
     if (!first) first = now;
     if (!now.improve_on(*first)) continue;
     call.log().notice("the cause of the failed start may be gone: having the cluster try again");
-    const auto cleaned = agents::clean_up(call);
-    if (cleaned) return 0;
-    call.log().warning("{}", cleaned.error().what);
-    pause_for(tool_timeout, end);
+    if (const auto cleaned = agents::clean_up(call); !cleaned) call.log().warning("{}", cleaned.error().what);
+    break;
   } while (pause_for(repair_checked_every, end));
   return 0;
 }

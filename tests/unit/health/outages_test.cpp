@@ -103,6 +103,24 @@ TEST_F(Outages, that_the_leader_has_seen_are_not_dated_back) {
   expect_one(900, 901);
 }
 
+TEST_F(Outages, do_not_begin_with_a_restart_long_ago) {
+  booted(100, "n2", 50);
+  add(101, Happened::joined, "n1", "n2");
+  add(200, Happened::started, "n1", "n1").lasted_ms = ms(0);
+  service(90'000, Happened::out_of_service, "n1", wire::source::probe);
+  promoted(90'001, "n1");
+  expect_one(90'000, 90'001);
+}
+
+TEST_F(Outages, that_an_isolated_node_has_measured_end_too) {
+  chronicle::Chronicle isolated(1, "n1", {}), other(2, "n2", {});
+  isolated.write(chronicle::parse_measurement("canary out 0 why", ms(100)).at(0));
+  other.write(chronicle::parse_measurement("canary in 0 why", ms(103)).at(0));
+  other.add(isolated.entries());
+  entries_ = other.entries();
+  expect_one(100, 103);
+}
+
 TEST_F(Outages, last_while_any_source_says_so) {
   measured(103, "canary out 3000 clients cannot write");
   EXPECT_FALSE(outages_of(entries_).at(0).to_ms);

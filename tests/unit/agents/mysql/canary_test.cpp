@@ -94,6 +94,8 @@ TEST_F(CanaryTest, only_warns_while_other_clients_write) {
   serve_first();
   seen_.writes_arrive = true;
   run(60s, Kind::no_connection, 2s);
+  seen_.writes_arrive = false;  // and they may pause
+  run(60s, Kind::no_connection, 2s);
   EXPECT_EQ(state(), State::fails_alone);
   EXPECT_TRUE(changes_.empty());
 }
