@@ -160,8 +160,10 @@ Reply Mariadb::prepare(const Record& record, Time deadline) {
   // A start that hangs until its timeout would hold up the promotion of another node.
   const bool is_only_copy = record.primary == cluster_.self() && record.in_sync.empty();
   if (const auto user = Owner(settings_).user(); user && record.exists() && !is_only_copy)
-    if (const auto answers = check_disk_answers(settings_.datadir, *user, deadline); !answers)
+    if (const auto answers = check_disk_answers(settings_.datadir, *user, deadline); !answers) {
+      disk_hung_ = true;
       return failure(answers.error().what);
+    }
   const auto adopted = CopyPlaces(settings_).adopt();
   if (!adopted) return failure(adopted.error().what);
   if (*adopted)

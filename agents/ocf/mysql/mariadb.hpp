@@ -39,6 +39,8 @@ class Mariadb : public Server {
       : call_(call), settings_(settings), cluster_(cluster), program_(std::move(program)) {}
 
   Sampler& sampler() { return sampler_; }
+  /// Whether prepare() has failed because the disk did not answer.
+  bool has_disk_hung() const { return disk_hung_; }
   /// Returns the connection, which is opened if necessary.
   Result<LocalServer*> connection(Time deadline) { return sampler_.connect(Deadline(deadline)); }
   /// From now on, no session can hold up a statement or the applier for longer than `grace`.
@@ -105,8 +107,9 @@ class Mariadb : public Server {
   std::optional<SessionGuard> guard_;
   std::optional<Precedence> precedence_;
   std::map<std::string, Result<std::string>> hosts_;  // by node, since locate()
-  bool was_refused_ = false;                          // by a peer, which may have a new certificate
-  std::optional<Version> old_tables_;                 // the system tables that the launched server must upgrade
+  bool disk_hung_ = false;
+  bool was_refused_ = false;           // by a peer, which may have a new certificate
+  std::optional<Version> old_tables_;  // the system tables that the launched server must upgrade
 };
 
 }  // namespace systole::mysql

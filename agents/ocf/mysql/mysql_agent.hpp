@@ -40,7 +40,9 @@ class MysqlAgent : public agents::Agent {
   OcfCode preflight(agents::Call& call);
   OcfCode copy(agents::Call& call);
   OcfCode upgrade(agents::Call& call);
-  static int await_repair(agents::Call& call);
+  static int await_repair(agents::Call& call, bool disk_hung);
+
+  bool disk_hung_ = false;  // that is why the start has failed
 };
 
 /// Reports why ServerProcess::find() has failed: not_running only if that is certain.

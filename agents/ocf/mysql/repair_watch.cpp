@@ -11,6 +11,7 @@
 #include "agents/ocf/mysql/mysql_agent.hpp"
 #include "agents/ocf/mysql/publisher.hpp"
 #include "common/os/files.hpp"
+#include "common/os/process.hpp"
 
 namespace systole::mysql {
 namespace {
@@ -46,8 +47,9 @@ bool can_write(std::optional<DiskCheck>& disk, const Settings& settings) {
 
 }  // namespace
 
-int MysqlAgent::await_repair(agents::Call& call) {
+int MysqlAgent::await_repair(agents::Call& call, bool disk_hung) {
   std::optional<Preconditions> first;
+  if (disk_hung) first.emplace();  // it may answer again before the first check
   std::optional<DiskCheck> disk;
   const Time end = boot_time() + repair_awaited_for;
   do {
@@ -70,11 +72,12 @@ int MysqlAgent::await_repair(agents::Call& call) {
 }
 
 void MysqlAgent::start_failed(agents::Call& call) {
-  if (agents::manager_of(call.environment()).empty()) return;
+  if (agents::manager_of(call.environment()).empty() || !check_kernel()) return;
   const std::string pid_file = helper_file(call, "repair.pid");
   auto ready = make_folder(call.paths().state);
   if (ready) ready = end_background(pid_file);
-  const auto child = ready ? agents::launch_resident(call, "repair", pid_file, await_repair) : ready.error();
+  const auto work = [&](agents::Call& own) { return await_repair(own, disk_hung_); };
+  const auto child = ready ? agents::launch_resident(call, "repair", pid_file, work) : ready.error();
   if (!child) call.log().warning("a repair will not be noticed: {}", child.error().what);
 }
 

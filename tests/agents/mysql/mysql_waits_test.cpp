@@ -41,6 +41,7 @@ class Pair : public testing::Test {
   }
 
   void expect_to_apply_a_torn_relay_log(bool is_encrypted) {
+    for (const char* const node : {"n1", "n2"}) rig.end_background(node);  // n2 stays in sync, however slow it is
     ASSERT_EQ(rig.sql("n2", "STOP SLAVE SQL_THREAD"), "");
     ASSERT_NO_FATAL_FAILURE(run_each(rig, "n1",
                                      {"BEGIN NOT ATOMIC FOR i IN 100..399 DO INSERT INTO d.t VALUES (i); END FOR; END",

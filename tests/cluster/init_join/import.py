@@ -40,6 +40,11 @@ BUILD = build_folder()
 class FromHeartbeat(MachineTest):
     build, prefix = BUILD, "fh"
 
+    def setUp(self):
+        super().setUp()
+        for node in self.rig.nodes():  # the previous test has ended the daemons without waiting for their resources
+            self.run_at(node, "ip", "address", "del", "10.77.0.100/24", "dev", "eth0")
+
     def import_files(self, node, haresources, *more):
         (self.rig.disk(node, FOLDER) / "haresources").write_text(haresources + "\n")
         return self.run_at(node, "systole", "import", "/" + FOLDER, *more)

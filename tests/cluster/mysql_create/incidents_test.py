@@ -207,8 +207,8 @@ class Shop(DebianPair):
     def until_started(self, node):
         """The cause of a failed start has just been removed."""
         since = time.monotonic()
-        wait_until(lambda: self.server(node) is not None, PATIENCE, "a server", 0.1, lambda: self.said(node)[1])
-        if not self.busy and time.monotonic() - since > 5:
+        wait_until(lambda: self.sql(node, "SELECT 1"), PATIENCE, "a server", 0.1, lambda: self.said(node)[1])
+        if not self.busy and time.monotonic() - since > 5 + 2:  # the start takes a moment, too
             raise Failure(f"the repair was noticed only after {time.monotonic() - since:.0f} s")
 
     def until_alone(self):

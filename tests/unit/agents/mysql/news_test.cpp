@@ -36,9 +36,10 @@ TEST_F(NewsTest, tells_how_long_commits_waited_when_it_is_over) {
   seen.server.writable = true;
   seen.in_sync = "n2";
   EXPECT_TRUE(tests::each_has_facts(during(1s), {{"n2"}}));
-  seen.server.longest_wait = 1300ms;
+  seen.server.longest_wait = 1min;  // most of that time, the statement has worked
+  EXPECT_TRUE(during(500ms).empty());
   seen.in_sync = "";
-  EXPECT_TRUE(during(1s).empty());
+  EXPECT_TRUE(during(800ms).empty());
   seen.server.longest_wait = {};
   EXPECT_TRUE(tests::each_has_facts(during(1s), {{"1.3 s"}, {"no replica"}}));
 }

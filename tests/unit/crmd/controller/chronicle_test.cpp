@@ -51,12 +51,12 @@ TEST_F(ChronicleOfCores, records_a_lost_node_and_the_outage_of_its_service) {
   EXPECT_EQ(lost[0].node, fmt::format("n{}", victim));
   EXPECT_GE(lost[0].lasted_ms, 900);
   ASSERT_EQ(out.size(), 1U);
-  ASSERT_EQ(in.size(), 1U);
+  ASSERT_EQ(in.size(), 2U) << "its first start, and its return";
   EXPECT_EQ(out[0].resource, "vip");
   EXPECT_LE(out[0].at_ms, killed_ms + 2) << "since the last packet";
   EXPECT_GE(out[0].at_ms, killed_ms - 300);
-  EXPECT_EQ(in[0].node, fmt::format("n{}", other));
-  EXPECT_GT(in[0].at_ms, killed_ms);
+  EXPECT_EQ(in[1].node, fmt::format("n{}", other));
+  EXPECT_GT(in[1].at_ms, killed_ms);
 }
 
 TEST_F(ChronicleOfCores, a_node_learns_what_happened_while_it_was_away) {
@@ -67,7 +67,7 @@ TEST_F(ChronicleOfCores, a_node_learns_what_happened_while_it_was_away) {
   cluster_.start(victim);
   cluster_.run(5s);
   EXPECT_EQ(cluster_.core(victim).chronicle().entries(), cluster_.core(other).chronicle().entries());
-  EXPECT_EQ(reported_by(victim, Happened::in_service).size(), 1U);
+  EXPECT_EQ(reported_by(victim, Happened::in_service).size(), 2U);
 }
 
 /// Values in a change may be secret.
