@@ -12,7 +12,7 @@ namespace systole::sim_database {
 
 enum class Mode {
   majority,  // three voters; lossless
-  pair,      // two nodes that know nothing about each other while they are disconnected; not lossless
+  pair,      // two nodes that know nothing about each other while they are disconnected; any durability
   fencing,   // two nodes; a lost node is fenced before anything else happens; lossless
 };
 std::string_view to_string(Mode mode);
@@ -41,7 +41,7 @@ struct Plan {
   bool is_sweep = false;
   std::string call = {};
   Harm harm = {};
-  bool strict() const { return mode != Mode::pair || !cuts; }
+  bool strict() const { return durability == mysql::Durability::lossless || !cuts; }
   int voters() const { return mode == Mode::majority ? 3 : 2; }
   std::string text() const;
 };

@@ -55,6 +55,9 @@ Plan draw_plan(std::uint64_t seed, std::optional<Mode> mode) {
   if (plan.mode == Mode::pair)
     plan.durability = dice.chance(1, 3) ? mysql::Durability::available : mysql::Durability::crash_safe;
   plan.has_myisam = dice.chance(1, 10);
+  // Here no majority and no fencing stands behind the protocol, so each of its rules matters.
+  if (plan.mode == Mode::pair && dice.chance(1, 2))
+    std::tie(plan.durability, plan.cuts) = std::pair(mysql::Durability::lossless, true);
   return plan;
 }
 
@@ -326,7 +329,10 @@ void World::check_failover() {
   for (int tries = 0; tries < 100 && !cluster_.have_followers_heard_alike(); ++tries) run_for(30ms);
   const int n = primary();
   check_history(n, "is the primary in the end");
-  const Node& successor = node(index_of(cluster_.record(n).in_sync));
+  Node& successor = node(index_of(cluster_.record(n).in_sync));
+  // Without any safeguard, a lossless pair needs `systole mysql force`.
+  if (plan_.mode == Mode::pair && plan_.durability == mysql::Durability::lossless)
+    successor.operator_confirmed = cluster_.record(n);
   const std::uint64_t life = successor.server.life;
   cluster_.keep_off(n, 1h);
   cluster_.power_off(n, {});
