@@ -122,6 +122,11 @@
 <shortdesc lang="en">No effect here</shortdesc>
 <content type="string"/>
 </parameter>
+<parameter name="check_reachable" unique="0" required="0" reloadable="0">
+<longdesc lang="en">Every 2 seconds, the resident helper pings the other nodes in the address's network, from the address and from the machine's own one. If they answer only the second four times in a row, the next monitor returns 190 (degraded). The nodes are those with a numeric address in cluster.conf or corosync.conf.</longdesc>
+<shortdesc lang="en">Check that the other nodes reach the address</shortdesc>
+<content type="boolean" default="true"/>
+</parameter>
 <parameter name="conflict_check" unique="0" required="0" reloadable="0">
 <longdesc lang="en">after: the agent adds and announces the address at once. Then it asks with three probes, 50 ms apart, whether another machine has the address, and listens for claims of other machines while the address is active. A machine that claims the address and answers probes is a second owner: the next monitor returns 190 (degraded) and names it, and the address stays. If the machine does not answer probes, the address is announced again. before: the agent asks first, for a quarter of a second, and does not add an address that another machine has. off: neither. The packets are those of RFC 5227 and RFC 4862, but the times are shorter, so a machine that needs more than 250 ms to answer is found only when it claims the address itself later.</longdesc>
 <shortdesc lang="en">When to check for a second owner of the address</shortdesc>

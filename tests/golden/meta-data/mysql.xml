@@ -165,6 +165,11 @@
 <shortdesc lang="en">How much a replica may still have to apply</shortdesc>
 <content type="time" default="10s"/>
 </parameter>
+<parameter name="canary" unique="0" required="0" reloadable="0">
+<longdesc lang="en">Once a second, the replica's node logs in as replication_user through the clients' address and port, and updates the row in systole.canary if it has the right to. The status and the times of outages depend on the result; a failover does not. Turn it off if the nodes must not reach that port.</longdesc>
+<shortdesc lang="en">Check from the replica's node that clients can write</shortdesc>
+<content type="boolean" default="true"/>
+</parameter>
 <parameter name="watch_report" unique="0" required="0" reloadable="0">
 <longdesc lang="en">fail: if the server exits by itself, the resident helper runs crm_resource --fail once, unless the resource is unmanaged or in maintenance, so that recovery starts at once instead of at the next monitor. none: it does not. Systole's own cluster manager does not need this.</longdesc>
 <shortdesc lang="en">Report the server's exit to Pacemaker at once</shortdesc>
