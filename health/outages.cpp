@@ -157,9 +157,10 @@ std::vector<Outage> outages_of(const std::vector<ChronicleEntry>& entries) {
     const auto [found, is_first] = last.try_emplace(outage.resource, all.size(), false);
     auto& [index, was_measured] = found->second;
     const std::int64_t gap_ms = is_measured || was_measured ? resolution_ms : 0;
-    if (is_first || (all[index].to_ms && *all[index].to_ms + gap_ms <= outage.from_ms)) {
+    if (is_first || (all[index].to_ms && *all[index].to_ms + gap_ms <= outage.from_ms + outage.unwatched_ms)) {
+      const std::int64_t overlap_ms = is_first ? 0 : std::max<std::int64_t>(*all[index].to_ms - outage.from_ms, 0);
       found->second = {all.size(), is_measured};
-      all.push_back(outage);
+      all.push_back({outage.resource, outage.from_ms + overlap_ms, outage.to_ms, outage.unwatched_ms - overlap_ms});
       continue;
     }
     Outage& whole = all[index];

@@ -90,6 +90,8 @@ void Resident::take_in(Time now, const ResidentEvent& event) {
     if (!was_well && state_.health.code == OcfCode::ok && !state_.conflict) plan_again(now);
   }
   if (event.echoes) {
+    // The network may have dropped the announcements, too.
+    if (event.echoes->to_address && unanswered_ > 0 && !state_.conflict) plan_again(now);
     unanswered_ = event.echoes->to_own && !event.echoes->to_address ? unanswered_ + 1 : 0;
     if (event.echoes->to_address) state_.unreached.reset();
     if (unanswered_ >= rounds_that_prove && !state_.unreached) state_.unreached = event.echoes->to_own;

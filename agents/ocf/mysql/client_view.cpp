@@ -52,6 +52,7 @@ void ClientView::step(const SeenServer& seen, const Record& record, std::optiona
     visitor_.end();
     canary_.reset();
     failures_.clear();
+    is_control_ = false;
     epoch_ = record.epoch;
     next_check_ = boot_time() + 1s;
     if (observes) canary_.emplace(boot_time());
@@ -106,7 +107,7 @@ void ClientView::begin_visit(const Visit& visit, const std::string& node, const 
   std::string& host = known->second;
   if (is_new) host = here_.cluster.address_of(node);
   if ((is_new || !settings.peers.knows(host)) && !here_.cluster.learn_tls(host)) return;
-  sql::Endpoint endpoint = settings.peer(host, settings.replication_port);
+  sql::Endpoint endpoint = settings.peer(host, is_control_ ? settings.peer_port() : settings.replication_port);
   if (!address.empty()) endpoint.host = address;
   endpoint.tls.is_pinned = !address.empty() && !settings.tls.is_used() && endpoint.tls.verifies_host;
   visitor_.begin(visit, endpoint, settings.replication, canary_.has_value());
@@ -127,20 +128,28 @@ void ClientView::report_changes() {
   }
 }
 
-/// Only a replica that receives is visited: if it does not, the server or the network has another problem.
+/// After a failure, the port for replication is visited. If that fails, too, the server or the network has another
+/// problem.
 void ClientView::check_replicas() {
-  const auto receives = [](const auto& reported) { return is_replica(reported) && reported.second.streams; };
-  if (const auto result = visitor_.result(); result && result->kind != VisitResult::Kind::unknown)
-    failures_[visited_] = result->kind == VisitResult::Kind::served ? 0 : failures_[visited_] + 1;
-  if (failures_.contains(visited_) && failures_[visited_] > 0) hosts_.clear();
+  using enum VisitResult::Kind;
+  if (const auto result = visitor_.result()) {
+    const bool was_control = std::exchange(is_control_, false);
+    if (result->kind == no_connection && !was_control) {
+      is_control_ = true;
+      return begin_visit({}, visited_, "");
+    }
+    failures_[visited_] = was_control && result->kind == served ? failures_[visited_] + 1 : 0;
+    if (was_control) hosts_.clear();
+  }
   std::erase_if(failures_, [&](const auto& each) {
     const auto reported = others_.find(each.first);
     return reported == others_.end() || !is_replica(*reported);
   });
   if (visitor_.is_busy() || boot_time() < next_check_) return;
   next_check_ = boot_time() + replica_checked_every;
-  auto next = std::find_if(others_.upper_bound(visited_), others_.end(), receives);
-  if (next == others_.end()) next = std::ranges::find_if(others_, receives);
+  auto next = std::find_if(others_.upper_bound(visited_), others_.end(), is_replica);
+  if (next == others_.end()) next = std::ranges::find_if(others_, is_replica);
+  is_control_ = false;
   if (next != others_.end()) begin_visit({}, visited_ = next->first, "");
 }
 

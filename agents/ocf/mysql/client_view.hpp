@@ -51,6 +51,7 @@ class ClientView {
 
   std::string visited_;                       // the replica that was visited last
   std::map<std::string, unsigned> failures_;  // by replica: visits in a row that have failed
+  bool is_control_ = false;                   // the visit is to its port for replication
   Time next_check_{};
   // Only other nodes can test this node's port. Their last result stays valid when they fail and this node takes over.
   const std::string own_mark_;  // the file exists while it is closed

@@ -229,6 +229,7 @@ def address_does_not_move(shop):
         if not shop.busy and (code == 0 or "can probably not connect" not in text):
             raise Failure(f"the switchover does not notice it: {text}")
         shop.until(shop.r, 2, "can probably not connect")
+    shop.at("cl", "ip", "neighbour", "flush", "all")  # no node can see a client's stale entry
 
 
 @incident

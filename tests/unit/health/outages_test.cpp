@@ -83,6 +83,15 @@ TEST_F(Outages, have_a_range_if_all_machines_were_off) {
   EXPECT_TRUE(headline().ends_with("for between 14 min 10 s and 15 min 10 s")) << headline();
 }
 
+TEST_F(Outages, with_a_range_do_not_continue_an_earlier_one) {
+  measured(100, "commits both 5000");
+  booted(1000, "n1", 99);
+  promoted(1010, "n1");
+  const auto all = outages_of(entries_);
+  ASSERT_EQ(all.size(), 2U);
+  EXPECT_EQ(all[1], (Outage{"db", ms(100), ms(1010), 59'000}));
+}
+
 TEST_F(Outages, have_a_wide_range_if_the_primary_never_returns) {
   booted(1000, "n2", 110);
   promoted(1010, "n2");
