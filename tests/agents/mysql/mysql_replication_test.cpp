@@ -5,10 +5,12 @@
 #include <netinet/in.h>
 #include <sys/socket.h>
 
+#include <algorithm>
 #include <fstream>
 #include <thread>
 
 #include "agents/mysql/replication/server.hpp"
+#include "common/base/text.hpp"
 #include "common/os/clock.hpp"
 #include "tests/agents/mysql/rig.hpp"
 #include "tests/golden/facts.hpp"
@@ -114,12 +116,9 @@ TEST(MysqlReplication, is_repaired_by_the_monitor) {
   for (const char* const damage :
        {"STOP SLAVE IO_THREAD", "STOP SLAVE SQL_THREAD", "STOP SLAVE", "STOP SLAVE; RESET SLAVE ALL",
         "STOP SLAVE; CHANGE MASTER TO MASTER_HOST='127.0.250.250'; START SLAVE"}) {
-    std::string rest = damage;
-    while (!rest.empty()) {
-      const std::size_t end = rest.find("; ");
-      ASSERT_EQ(rig.sql("n2", rest.substr(0, end)), "") << damage;
-      rest = end == std::string::npos ? "" : rest.substr(end + 2);
-    }
+    const auto runs = [&](const std::string& statement) { return rig.sql("n2", statement).empty(); };
+    // The helper may be restarting the receiver, so that it acknowledges again.
+    ASSERT_TRUE(eventually([&] { return std::ranges::all_of(split(damage, ';'), runs); })) << damage;
     ASSERT_EQ(rig.sql("n1", fmt::format("INSERT INTO d.t VALUES ({})", ++rows)), "");
     EXPECT_EQ(rig.call("n2", "monitor").code, 0) << damage;
     EXPECT_TRUE(has_all(rig, "n2", std::to_string(rows))) << damage;
