@@ -44,6 +44,7 @@ nav:
       - Benchmarks: benchmarks.md
   - For developers:
       - Architecture: ARCHITECTURE.md
+      - The database controller: database-controller.md
       - Building and packaging: building.md
       - Results of all tests: full-tests.md
       - Releasing: releasing.md

@@ -15,7 +15,7 @@
 #include <string>
 #include <string_view>
 #include "agents/mysql/failover/facts.hpp"
-#include "agents/mysql/record/helper_state.hpp"
+#include "agents/mysql/record/state_file.hpp"
 #include "common/base/result.hpp"
 #include "common/base/time.hpp"
 

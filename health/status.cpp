@@ -192,8 +192,8 @@ void count_copies(const Situation& situation, const std::vector<Ending>& endings
     if (has_second) database.copies.push_back(in_sync);
     // since_s is when the record last changed. That is not the time to show if its replica has failed since then.
     const bool record_is_current = has_second || in_sync.empty();
-    if (const auto metrics = facts.metrics.find(primary); metrics != facts.metrics.end() && record_is_current)
-      database.since_s = metrics->second.since_s;
+    if (const auto notice = facts.notices.find(primary); notice != facts.notices.end() && record_is_current)
+      database.since_s = notice->second.metrics.since_s;
     database.summary = fmt::format("{} ({}){}", has_second ? "2 usable copies" : "only 1 usable copy",
                                    join(database.copies, ", "), since_words(database.since_s, situation.now_s));
     const bool stops = !resource->managed || cannot_be_fenced(situation, primary) ||
@@ -587,7 +587,7 @@ std::string unread_nodes(const config::ClusterConf& file, const ipc::ClusterInfo
 std::vector<CertificateView> certificates_in(const Situation& now) {
   std::vector<CertificateView> all;
   for (const auto& [resource, facts] : now.databases)
-    for (const auto& [node, metrics] : facts.metrics) all.push_back({node, resource, metrics.expires_s});
+    for (const auto& [node, notice] : facts.notices) all.push_back({node, resource, notice.metrics.expires_s});
   for (const auto& [node, value] : now.web) all.push_back({node, "", parse_int<std::int64_t>(value).value_or(0)});
   std::erase_if(all, [](const CertificateView& each) { return each.expires_s <= 0; });
   return all;

@@ -1,3 +1,4 @@
 systole_library(kit KIND outer
-  SOURCES agent.cpp attributes.cpp logging.cpp manager.cpp rehearsal.cpp resident.cpp rights.cpp table.cpp values.cpp
+  SOURCES agent.cpp attributes.cpp logging.cpp manager.cpp rehearsal.cpp requests.cpp resident.cpp rights.cpp
+          shared_file.cpp table.cpp values.cpp
   USES os log base)

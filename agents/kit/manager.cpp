@@ -100,14 +100,11 @@ Managed standing_of(std::string_view crm_mon_xml, const Question& question) {
   return Managed::left_alone;
 }
 
-Result<void> clean_up(Call& call) {
-  const Time deadline = boot_time() + manager_timeout;
-  const std::string resource = call.meta().resource(), node = Attributes(call.environment()).local_node(deadline);
+Result<void> refresh(const Environment& env, const std::string& resource, const std::string& node, Time deadline) {
   const std::vector<std::string> command =
-      crmd_called(call.environment())
-          ? std::vector<std::string>{"systole", "cleanup", resource, "--node", node}
-          : std::vector<std::string>{"crm_resource", "--cleanup", "--resource", resource, "--node", node};
-  const auto ran = run_program(command, call.environment(), deadline);
+      crmd_called(env) ? std::vector<std::string>{"systole", "cleanup", resource, "--node", node}
+                       : std::vector<std::string>{"crm_resource", "--refresh", "--resource", resource, "--node", node};
+  const auto ran = run_program(command, env, deadline);
   if (!ran) return ran.error();
   if (ran->code == 0) return {};
   return Error{Errc::io, fmt::format("'{}' exited with code {}: {}", shown(command), ran->code, trim(ran->err))};

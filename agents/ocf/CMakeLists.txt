@@ -12,10 +12,12 @@ set(agents Dummy IPaddr Stateful mysql-endpoint ping)
 set(database_agents mysql mysql-replication)
 list(TRANSFORM agents PREPEND agent_ OUTPUT_VARIABLE agent_libraries)
 list(TRANSFORM database_agents PREPEND agent_ OUTPUT_VARIABLE database_agent_libraries)
-systole_multicall(systole_agents static agents.cpp FILE lib/systole/systole-agents FOLDER ${agents_folder} PREFIX ocf_ NAMES ${agents}
+# The name mysql leads to the static program, which executes the other one (agents/kit/requests.hpp).
+systole_multicall(systole_agents static agents.cpp FILE lib/systole/systole-agents FOLDER ${agents_folder} PREFIX ocf_ NAMES ${agents} mysql
   USES ${agent_libraries})
 systole_multicall(systole_database_agents dynamic database_agents.cpp FILE lib/systole/systole-database-agents FOLDER ${agents_folder}
-  PREFIX ocf_ NAMES ${database_agents} USES ${database_agent_libraries})
+  PREFIX ocf_ NAMES mysql-replication USES ${database_agent_libraries})
+add_dependencies(ocf_mysql systole_database_agents)
 
 # The meta-data name this path.
 install(FILES ../kit/resource-agent.dtd DESTINATION share/systole)
@@ -26,7 +28,7 @@ function(manual_pages program)
   foreach(name ${ARGN})
     set(page ${CMAKE_BINARY_DIR}/man/ocf_systole_${name}.7)
     add_custom_command(TARGET ${program} POST_BUILD
-      COMMAND ${CMAKE_CROSSCOMPILING_EMULATOR} ${CMAKE_BINARY_DIR}/${agents_folder}/${name} man > ${page} VERBATIM)
+      COMMAND ${CMAKE_CROSSCOMPILING_EMULATOR} $<TARGET_FILE:${program}> ${name} man > ${page} VERBATIM)
     install(FILES ${page} DESTINATION ${CMAKE_INSTALL_MANDIR}/man7)
   endforeach()
 endfunction()

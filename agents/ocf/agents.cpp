@@ -3,6 +3,7 @@
 #include <array>
 
 #include "agents/kit/agent.hpp"
+#include "agents/kit/requests.hpp"
 #include "agents/ocf/Dummy/dummy.hpp"
 #include "agents/ocf/IPaddr/ipaddr.hpp"
 #include "agents/ocf/Stateful/stateful.hpp"
@@ -13,10 +14,14 @@
 int main(int argc, char** argv) {
   using namespace systole;
   using agents::run_as;
-  constexpr std::array<Applet, 5> applets{{
+  constexpr std::array<Applet, 6> applets{{
       {"Dummy", run_as<agents::dummy::Dummy>},
       {"IPaddr", run_as<agents::ipaddr::IPaddr>},
       {"Stateful", run_as<agents::stateful::Stateful>},
+      {"mysql",
+       [](int count, char** words) {
+         return agents::run_through_resident(count, words, "mysql", "systole-database-agents");
+       }},
       {"mysql-endpoint", run_as<agents::endpoint::MysqlEndpoint>},
       {"ping", run_as<agents::ping::Ping>},
   }};

@@ -9,11 +9,12 @@
 #include <sys/mman.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 #include <cstdint>
 #include <cstring>
 #include <string>
+
+#include "common/os/capabilities.hpp"
 
 namespace systole::io {
 namespace {
@@ -72,19 +73,8 @@ bool ask_for_privileges(Log& log) {
 }
 
 void drop_capabilities(Log& log) {
-  __user_cap_header_struct header{_LINUX_CAPABILITY_VERSION_3, 0};
-  __user_cap_data_struct now[2]{};
-  if (::syscall(SYS_capget, &header, now) != 0) return log.warning("capabilities: {}", std::strerror(errno));
-  for (auto& half : now) half.inheritable = 0;
-  for (int index = 0; index < 2; ++index) {
-    std::uint32_t keep = 0;
-    for (const int capability : capabilities_needed)
-      if (capability / 32 == index) keep |= std::uint32_t{1} << (capability % 32);
-    now[index].permitted &= keep;
-    now[index].effective = now[index].permitted;
-  }
-  if (::syscall(SYS_capset, &header, now) != 0)
-    log.warning("cannot drop the capabilities that crmd does not need: {}", std::strerror(errno));
+  if (const auto dropped = keep_capabilities(capabilities_needed, false); !dropped)
+    log.warning("{}", dropped.error().what);
 }
 
 void restore_limits_for_child() {

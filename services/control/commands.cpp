@@ -423,16 +423,9 @@ Result<health::Situation> gather_situation(DaemonLink& daemon) {
   situation.databases = health::recorded_databases(situation.configuration);
   for (auto& [resource, facts] : situation.databases) {
     const auto notices = reported(daemon, mysql::notice_attribute(resource));
-    const auto findings = reported(daemon, mysql::fault_attribute(resource));
-    const auto metrics = reported(daemon, mysql::metrics_attribute(resource));
-    if (!metrics) return metrics.error();
-    for (const auto& [node, text] : *metrics) facts.metrics[node] = mysql::parse_metrics(text);
     if (!notices) return notices.error();
-    if (!findings) return findings.error();
     for (const auto& [node, text] : *notices)
       if (const auto notice = mysql::parse_notice(text)) facts.notices[node] = *notice;
-    for (const auto& [node, text] : *findings)
-      if (const auto finding = mysql::parse_fault(text)) facts.faults[node] = *finding;
   }
   if (std::ranges::count(situation.configuration.cluster_properties, web_properties, &cib::AttributeSet::id) > 0)
     if (auto web = reported(daemon, web_attribute)) situation.web = std::move(*web);

@@ -40,7 +40,7 @@ std::string words_of(const Error& error, const mysql::Settings& settings, Durati
 }
 
 void read_record(const Parameters& parameters, const agents::Paths& paths, Seen& seen) {
-  seen.helper = mysql::read_helper_state(paths, parameters.resource);
+  seen.helper = mysql::StateFile(paths, parameters.resource).helper();
   if (const auto own = mysql::OwnCopy(paths, parameters.resource).read()) seen.record = *own;
   if (seen.helper) seen.record = mysql::newer(seen.record, seen.helper->record);
 }
@@ -149,19 +149,16 @@ Result<void> NodeSampler::ask(const mysql::Settings& settings, Seen& seen, Deadl
     server_.emplace(std::move(*opened));
   }
   const auto answer = server_->ask(
-      "SELECT @@global.read_only AS ro, @@global.gtid_slave_pos AS replicated, @@global.gtid_binlog_pos AS written, "
-      "@@global.max_connections AS places, (SELECT VARIABLE_VALUE FROM information_schema.GLOBAL_STATUS WHERE "
-      "VARIABLE_NAME = 'THREADS_CONNECTED') AS taken",
+      "SELECT " + mysql::variable_columns(server_->dialect()) +
+          ", @@global.max_connections AS places, (SELECT VARIABLE_VALUE FROM information_schema.GLOBAL_STATUS WHERE "
+          "VARIABLE_NAME = 'THREADS_CONNECTED') AS taken",
       deadline);
   if (!answer) return answer.error();
   const auto number = [&](std::string_view column) { return parse_int<std::uint64_t>(answer->text(0, column)); };
-  const auto list = [&](std::string_view column) {
-    return mysql::parse_gtids(answer->text(0, column)).value_or(mysql::GtidList{});
-  };
-  const auto read_only = number("ro");
-  if (!read_only) return Error{Errc::invalid, "the server did not say whether it is read-only"};
-  seen.writable = *read_only == 0;
-  seen.applied = mysql::merged(list("replicated"), list("written"));
+  const auto variables = mysql::variables_in(*answer);
+  if (!variables) return variables.error();
+  seen.writable = !variables->read_only;
+  seen.applied = variables->applied();
   if (!seen.writable)
     if (const auto reported = ask_stream(seen, deadline); !reported) return reported;
   // If the server is full, close the connection: it may be the extra one that is reserved for administrators.
@@ -170,34 +167,16 @@ Result<void> NodeSampler::ask(const mysql::Settings& settings, Seen& seen, Deadl
 }
 
 Result<void> NodeSampler::ask_stream(Seen& seen, Deadline deadline) {
-  const auto status = server_->replication(deadline);
+  const auto answer = server_->ask(std::string(server_->dialect()[mysql::Phrase::show_connections]), deadline);
+  const auto status = answer ? mysql::replication_in(*answer, server_->dialect()) : answer.error();
   if (!status) return status.error();
-  if (!*status) return {};
-  const auto beats = server_->ask(
-      "SHOW GLOBAL STATUS WHERE Variable_name IN ('Slave_received_heartbeats', 'Slave_heartbeat_period')", deadline);
-  if (!beats) return beats.error();
-  std::string received;
-  double period_s = 0;
-  for (std::size_t row = 0; row < beats->rows.size(); ++row) {
-    const std::string value = beats->text(row, "Value");
-    if (lower(beats->text(row, "Variable_name")) == "slave_received_heartbeats")
-      received = value;
-    else
-      period_s = std::strtod(value.c_str(), nullptr);
-  }
+  if (!*status || !(*status)->name.empty()) return {};
   Stream stream{.status = **status, .applied = seen.applied};
-  const Time now = boot_time();
-  const std::string progress =
-      fmt::format("{}:{} {} {} {}", stream.status.host, stream.status.port, received,
-                  mysql::to_string(stream.status.received), static_cast<int>(stream.status.io));
-  if (progress != progress_) {
-    progress_ = progress;
-    progressed_ = now;
-  }
-  stream.silent = now - progressed_;
-  if (period_s > 0 && period_s < 3600)
-    stream.silence_max = std::max<Duration>(
-        silence_least, std::chrono::milliseconds(static_cast<long>(period_s * 1000 * silent_heartbeats_max)));
+  const std::string progress = fmt::format("{} {}", stream.status.progress(), static_cast<int>(stream.status.io));
+  if (std::exchange(progress_, progress) != progress) progressed_ = boot_time();
+  stream.silent = boot_time() - progressed_;
+  if (const Duration period = stream.status.heartbeat_period; period > Duration::zero())
+    stream.silence_max = std::max(silence_least, period * silent_heartbeats_max);
   ask_beat(stream, deadline);
   seen.stream = std::move(stream);
   return {};

@@ -150,7 +150,7 @@ void fuzz_one(Dice& dice) {
   check_options(text);
   check_parameters(text);
   check_watcher(text);
-  static_cast<void>(to_text(parse_memo(text)));
+  static_cast<void>(to_text(parse_state(text)));
   static const fuzz::Format breaker(
       logs(), {"\n", "'", "BINLOG '", "SET @binlog_fragment", std::string(4, '\0'), "\xff", std::string(1, '\xa2')});
   check_logs(breaker.input(dice));

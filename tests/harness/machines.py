@@ -35,6 +35,8 @@ class Machines:
             for name in names:
                 need_programs(where, name)
                 shutil.copy2(find_program(where, name), self.stage / folder / name)
+        if "mysql" in self.agents:  # that program executes this one
+            shutil.copy2(self.build / "lib/systole/systole-database-agents", self.stage / "agents")
         for agent, script in self.wrappers.items():
             (self.stage / "agents" / agent).rename(self.stage / "agents" / f"{agent}-real")
             (self.stage / "agents" / agent).write_text(script)

@@ -22,7 +22,7 @@ PURE = ("common/base", "common/bzip2", "common/pattern", "common/wire", "cib/mod
         "agents/mysql/data_comparison", "agents/mysql/failover", "health", "compat/pacemaker/protocol")
 # Headers of other folders from which `health` takes only types and formatting.
 VALUE_HEADERS = ("common/client/json.hpp", "common/os/local_time.hpp", "common/config/cluster_conf.hpp",
-                 "agents/mysql/record/helper_state.hpp")
+                 "agents/mysql/record/state_file.hpp")
 LIBRARIES = {  # first part of an <include> → the folders that may use it, besides tests
     "boost/asio": ("common/os", "crmd/io", "crmd/main", "services", "compat", "tools"),
     "boost/beast": ("services/web",),

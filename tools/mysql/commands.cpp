@@ -14,8 +14,9 @@
 #include "agents/mysql/controller/records.hpp"
 #include "agents/mysql/failover/facts.hpp"
 #include "agents/mysql/record/cluster_manager.hpp"
-#include "agents/mysql/record/helper_state.hpp"
 #include "agents/mysql/record/own_copy.hpp"
+#include "agents/mysql/record/receipts.hpp"
+#include "agents/mysql/record/state_file.hpp"
 #include "cib/xml/cib_xml.hpp"
 #include "common/base/result.hpp"
 #include "common/base/text.hpp"
@@ -339,29 +340,27 @@ MysqlView check_database(const std::string& resource, const Environment& env, Lo
   if (copy) view.own = *copy;
   if (!copy) view.unknown = copy.error();
   view.record = view.shared ? mysql::newer(*view.shared, view.own) : view.own;
-  if (const auto facts = mysql::facts_with(shared, view.record, deadline)) {
-    view.notices = facts->notices;
-    view.faults = facts->faults;
-  } else {
-    view.unknown = facts.error();
-  }
+  const auto notices = shared.notices(deadline);
+  if (notices) view.notices = *notices;
+  if (!notices) view.unknown = notices.error();
   if (!record) view.unknown = record.error();
   if (!is_primary(view)) {
     const auto maintenance = is_in_maintenance(env, deadline);
     if (maintenance) view.maintenance = *maintenance;
     if (!maintenance && !view.unknown) view.unknown = maintenance.error();
   }
-  view.helper = mysql::read_helper_state(paths, resource);
-  view.rejoin = mysql::rejoin_state(paths, resource);
-  if (view.helper && view.record.primary != view.self)
-    if (const auto kept = read_file(mysql::helper_file(paths, resource, "compared")))
-      view.comparison = mysql::parse_comparison(*kept);
+  const mysql::StateFile state(paths, resource);
+  view.helper = state.helper();
+  view.rejoin = state.rejoin();
+  if (const std::string kept = state.read_or_empty().comparison;
+      view.helper && view.record.primary != view.self && !kept.empty())
+    view.comparison = mysql::parse_comparison(kept);
   view.receipts = mysql::receipts_in(mysql::receipts_folder(paths), resource);
   return view;
 }
 
 mysql::DatabaseFacts facts_of(const MysqlView& view) {
-  return {.record = view.record, .notices = view.notices, .faults = view.faults};
+  return {.record = view.record, .notices = view.notices};
 }
 
 bool is_primary(const MysqlView& view) {

@@ -12,7 +12,7 @@
 #include <functional>
 #include "agents/mysql/data_comparison/comparison.hpp"
 #include "agents/mysql/failover/takeover.hpp"
-#include "agents/mysql/record/helper_state.hpp"
+#include "agents/mysql/record/state_file.hpp"
 #include "common/client/tool.hpp"
 #include "common/log/log.hpp"
 #include "common/os/process.hpp"
@@ -62,7 +62,6 @@ struct MysqlView {
   std::optional<mysql::Record> shared = {};  // the cluster's copy; nullopt if the cluster did not answer
   mysql::Record own = {};
   std::map<std::string, mysql::Notice> notices = {};
-  std::map<std::string, mysql::Fault> faults = {};
   mysql::SeenCluster cluster = {};    // as the agent sees it; set by `status` and `force` if no primary serves
   std::optional<Error> unknown = {};  // why `shared`, `own`, the notices or `maintenance` are missing
   std::optional<mysql::HelperState> helper = {};          // of this node

@@ -8,7 +8,7 @@
 #include "agents/kit/logging.hpp"
 #include "agents/kit/values.hpp"
 #include "agents/mysql/record/cluster_manager.hpp"
-#include "agents/mysql/record/helper_state.hpp"
+#include "agents/mysql/record/receipts.hpp"
 #include "agents/mysql/server/options.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/base/text.hpp"

@@ -2,7 +2,7 @@
 // `systole mysql reseed`: its checks, and the request to the agent's helper.
 #include <fmt/format.h>
 
-#include "agents/mysql/record/helper_state.hpp"
+#include "agents/mysql/record/state_file.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
@@ -19,19 +19,17 @@ constexpr Duration answer_timeout = 3s;
 
 /// Whether the agent has found that this database cannot follow the primary.
 bool needs_copy(const MysqlView& view) {
-  const auto fault = view.faults.find(view.self);
-  const bool cannot_apply = fault != view.faults.end() && fault->second.kind == mysql::Fault::Kind::applier;
+  const auto fault = view.notice_of(view.self).fault;
+  const bool cannot_apply = fault && fault->kind == mysql::Fault::Kind::applier;
   return cannot_apply || (view.rejoin && view.rejoin->needs_copy);
 }
 
 /// The helper withdraws a request that it refuses, and leaves the reason in its state.
-std::optional<Error> why_refused(const MysqlView& view, const Environment& env) {
-  const agents::Paths paths = agents::paths_from(env);
+std::optional<Error> why_refused(const mysql::StateFile& state) {
   const Time end = boot_time() + answer_timeout;
-  while (mysql::copy_is_asked_for(paths, view.resource)) {
-    if (mysql::rejoin_state(paths, view.resource) || !pause_for(100ms, end)) return std::nullopt;
-  }
-  const auto helper = mysql::read_helper_state(paths, view.resource);
+  while (state.read_or_empty().reseed.is_open)
+    if (state.rejoin() || !pause_for(100ms, end)) return std::nullopt;
+  const auto helper = state.helper();
   const std::string reported = helper ? helper->undone : std::string{};
   const std::size_t after_time = reported.find(": ");
   if (after_time == std::string::npos) return Error{Errc::refused, "it was refused; see the log of the database"};
@@ -85,9 +83,10 @@ int reseed(ToolContext& here, const MysqlView& view, const MysqlOptions& options
     }
     reason = fmt::format("a new copy was requested on {}", view.self);
   }
-  const auto asked = write_file(mysql::rejoin_file(agents::paths_from(env), view.resource, "asked"), reason);
+  const mysql::StateFile file(agents::paths_from(env), view.resource);
+  const auto asked = file.change([&](mysql::State& state) { state.reseed = {.is_open = true, .reason = reason}; });
   if (!asked) return fail(here, reseed_tool, asked.error());
-  if (const auto refused = why_refused(view, env)) return fail(here, reseed_tool, *refused);
+  if (const auto refused = why_refused(file)) return fail(here, reseed_tool, *refused);
   here.out += fmt::format("{} gets a new copy now; 'systole mysql status' shows the progress.\n", view.self);
   return exit_code::ok;
 }

@@ -12,7 +12,7 @@
 #include "agents/kit/attributes.hpp"
 #include "agents/kit/values.hpp"
 #include "agents/mysql/record/cluster_manager.hpp"
-#include "agents/mysql/record/helper_state.hpp"
+#include "agents/mysql/record/state_file.hpp"
 #include "agents/mysql/server/credentials.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/mysql/server/options.hpp"
@@ -184,8 +184,7 @@ Result<void> forget_in_cluster(const std::string& resource, const std::string& n
   const auto notices = shared.notices(deadline);
   if (!notices) return notices.error();
   for (const auto& [each, notice] : *notices)
-    for (const std::string& name :
-         {mysql::notice_attribute(resource), mysql::fault_attribute(resource), "master-" + resource})
+    for (const std::string& name : {mysql::notice_attribute(resource), "master-" + resource})
       if (const auto gone = attributes.delete_transient(name, each, deadline); !gone) return gone;
   const auto record = shared.record(deadline);
   if (!record) return record.error();
@@ -390,8 +389,6 @@ Result<void> forget_records(const SetupNames& names, const mysql::Settings& sett
   // While the database runs elsewhere, its primary needs what this node has published.
   if (ended)
     if (const auto gone = forget_in_cluster(names.resource, node); !gone) return gone;
-  for (const std::string_view kind : {"state", "asked"})
-    if (const auto gone = remove_file(mysql::rejoin_file(paths, names.resource, kind)); !gone) return gone;
   if (const auto gone = mysql::OwnCopy(paths, names.resource).remove(); !gone) return gone;
   return mysql::remove_marks(settings);
 }

@@ -154,6 +154,8 @@ class ErrantScanner {
       case event_write_rows:
       case event_update_rows:
       case event_delete_rows:
+        transaction.maintenance = event.type == event_update_rows && errant_.obstacle.empty() &&
+                                  transaction.tables == std::set{TableName{"systole", "canary"}};
         return check_rows(event);
       case event_query:
         return check_statement(event, transaction);

@@ -35,7 +35,7 @@ struct ErrantTransaction {
   std::uint32_t thread = 0;        // the client's connection; 0: unknown (the log has it only for statements)
   std::set<TableName> tables{};    // whose rows it changes
   std::vector<std::string> sql{};  // the client's statements, as far as the log has them
-  bool maintenance = false;        // see is_maintenance()
+  bool maintenance = false;        // see is_maintenance(); or it is a write of the canary
 };
 
 struct ErrantTransactions {
@@ -47,7 +47,7 @@ struct ErrantTransactions {
   /// the log does not say. MariaDB 11.8 leaves out generated columns even if binlog_row_image is FULL.
   std::map<TableName, std::set<std::size_t>> unlogged_columns = {};
   std::set<TableName> tables() const;
-  /// Whether there is a tail, and it has not changed any data.
+  /// Whether there is a tail, and it has not changed any data of users.
   bool is_only_maintenance() const;
 };
 

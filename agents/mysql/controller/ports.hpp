@@ -161,7 +161,6 @@ class Manager {
 
   // What the nodes publish, by node.
   virtual Result<std::map<std::string, Notice>> notices(Time deadline) const = 0;
-  virtual Result<std::map<std::string, Fault>> faults(Time deadline) const = 0;
   virtual Result<std::map<std::string, std::string>> histories(Time deadline) const = 0;
   virtual Result<void> publish(const Notice& notice, Time deadline) const = 0;
   virtual Result<void> withdraw_notice(Time deadline) const = 0;

@@ -83,9 +83,7 @@ SeenCluster check_cluster(const Manager& manager, const NodeState& state, Time d
 Result<DatabaseFacts> facts_with(const Manager& manager, const Record& record, Time deadline) {
   const auto notices = manager.notices(deadline);
   if (!notices) return notices.error();
-  const auto faults = manager.faults(deadline);
-  if (!faults) return faults.error();
-  return DatabaseFacts{.record = record, .notices = *notices, .faults = *faults};
+  return DatabaseFacts{.record = record, .notices = *notices};
 }
 
 Durability durability_of(const Instance& it, Time deadline) {

@@ -14,7 +14,7 @@ enum class Asker { agent, command };
 /// Returns the state of the cluster. What could not be read is absent.
 SeenCluster check_cluster(const Manager& manager, const NodeState& state, Time deadline, Asker asker = Asker::agent);
 
-/// Returns the record with the notices and faults of all nodes.
+/// Returns the record with the notices of all nodes.
 Result<DatabaseFacts> facts_with(const Manager& manager, const Record& record, Time deadline);
 
 /// Asks the manager if necessary, see durability_in_force().

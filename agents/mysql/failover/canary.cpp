@@ -8,7 +8,7 @@ namespace systole::mysql {
 namespace {
 
 constexpr Duration first_visit_after = 500ms, visit_every = 1s, retry_after = 200ms, login_every = 5s;
-constexpr Duration outage_after = 2s, finding_after = 5s;
+constexpr Duration outage_after = 2s, finding_after = 5s, blind_after = 8s;
 constexpr Duration sample_age = 500ms;  // a sign of contact may be so old
 
 }  // namespace
@@ -39,10 +39,14 @@ void Canary::take(Time now, VisitResult result, const Seen& seen, Effects& out) 
   next_visit_ = result.kind == no_connection ? now + retry_after : visited_at_ + visit_every;
   if (result.kind == unknown) {
     if (works_ != false) failure_.reset();
-    if (!failure_) report_ = {};
+    if (!unknown_since_) unknown_since_ = now;
+    const bool is_blind = now - *unknown_since_ >= blind_after;
+    if (!failure_)
+      report_ = is_blind ? CanaryReport{CanaryReport::State::blind, words_for_notice(result.why)} : CanaryReport{};
     doubtful_since_ = next_visit_;
     return;
   }
+  if (std::exchange(unknown_since_, std::nullopt) && !failure_) report_ = {};
   if (result.kind != served) {
     if (!failure_) failure_ = Failure{.since = since, .known_at = now, .last = {}};
     failure_->is_confirmed = failure_->is_confirmed || result.kind == no_write;
@@ -76,6 +80,18 @@ void Canary::judge(Time now, Effects& out) {
 
 void Canary::note(Change change, Effects& out) {
   if (std::exchange(works_, change.works) != change.works) out.changes.push_back(std::move(change));
+}
+
+Duration LagMeter::step(Time now, const GtidList& received, const GtidList& applied) {
+  // What is no longer among the received transactions was discarded with the relay log.
+  std::erase_if(waiting_,
+                [&](const auto& each) { return contains(applied, each.second) || !contains(received, each.second); });
+  const Duration lag = waiting_.empty() ? Duration::zero() : now - waiting_.front().first;
+  // The steps grow with the lag, so that the list stays short.
+  const bool is_new =
+      waiting_.empty() || (received != waiting_.back().second && now - waiting_.back().first >= lag / 20);
+  if (is_new && !contains(applied, received)) waiting_.emplace_back(now, received);
+  return lag;
 }
 
 }  // namespace systole::mysql

@@ -3,6 +3,7 @@
 // class decides when to try, and what the results mean. It never causes a failover. Pure.
 #pragma once
 
+#include <deque>
 #include <optional>
 #include <string>
 #include <vector>
@@ -73,9 +74,20 @@ class Canary {
   std::optional<Visit> visit_;  // under way
   Time next_visit_, visited_at_{}, next_login_{};
   Time doubtful_since_;  // a failure of the next visit counts from then on
-  std::optional<Time> arrived_at_;
+  std::optional<Time> arrived_at_, unknown_since_;
   std::optional<Failure> failure_;
   std::optional<bool> works_;  // as last reported
+};
+
+/// Measures a replica's lag as the age of the oldest transaction that it has received but not applied. The canary sends
+/// one every second. Unlike Seconds_Behind_Master, this needs no clock of the primary, and also grows while the applier
+/// is stopped or a parallel one waits.
+class LagMeter {
+ public:
+  Duration step(Time now, const GtidList& received, const GtidList& applied);
+
+ private:
+  std::deque<std::pair<Time, GtidList>> waiting_;  // oldest first
 };
 
 }  // namespace systole::mysql

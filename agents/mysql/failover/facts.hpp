@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// What the agent knows about its server at one moment. It is read once per operation and then judged by pure functions,
-// so that no decision depends on a later answer. Values that could not be read are absent.
+// A sample of a server: its Variables and its Replication at one moment. The actions, the resident helper, the agent
+// mysql-replication and the health checks all read it with the same code (replication/server.hpp). It is then judged
+// by pure functions, so that no decision depends on a later answer. Values that could not be read are absent.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -22,6 +24,7 @@ enum class IoThread { stopped, connecting, running };
 
 /// One row of SHOW SLAVE STATUS, or SHOW REPLICA STATUS.
 struct Replication {
+  std::string name = {};  // "" for the default connection
   std::string host = {};
   unsigned port = 0;
   IoThread io = IoThread::stopped;
@@ -36,7 +39,20 @@ struct Replication {
   Coordinates received_to = {}, applied_to = {};
   std::string gap = {};          // see gap_in()
   std::uint32_t primary_id = 0;  // the server_id at the last connection; 0: there was none
-  bool delays = false;           // MASTER_DELAY is set
+  std::int64_t delay_s = 0;      // MASTER_DELAY
+  bool all_read = false;         // the applier waits for more
+  // Only in SHOW ALL SLAVES STATUS.
+  GtidList replicated = {};  // gtid_slave_pos
+  std::uint64_t heartbeats = 0;
+  std::chrono::milliseconds heartbeat_period = {};  // zero: the primary sends none
+
+  /// Returns whether a drain of the relay log was interrupted, or did not finish in time.
+  bool drain_interrupted() const { return !by_gtid && received_to.file == "none.000001"; }
+  /// Returns a value that changes whenever something arrives from the primary, also a heartbeat.
+  std::string progress() const {
+    return host + " " + received_to.file + " " + std::to_string(received_to.position) + " " +
+           std::to_string(heartbeats);
+  }
 };
 
 /// The variables that are read with one statement.
@@ -45,10 +61,9 @@ struct Variables {
   bool log_bin = false;
   std::uint32_t server_id = 0;
   GtidList binlog_position = {}, binlog_state = {},
-           replicated = {};   // gtid_binlog_pos, gtid_binlog_state, gtid_slave_pos
-  bool logs_updates = true;   // log_slave_updates; MariaDB only
-  unsigned dump_threads = 0;  // connected replicas
-  bool events = false;        // event_scheduler; MariaDB only
+           replicated = {};  // gtid_binlog_pos, gtid_binlog_state, gtid_slave_pos
+  bool logs_updates = true;  // log_slave_updates; MariaDB only
+  bool events = false;       // event_scheduler; MariaDB only
   std::string relay_log_index = {};
   GtidSet executed = {};  // gtid_executed; MySQL only
 

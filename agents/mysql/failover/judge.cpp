@@ -22,7 +22,7 @@ Repair repair_of(const Facts& facts, const Replication& replication) {
   if (wrong_primary(facts, replication)) return Repair::follow;
   // The password of the replication account was changed, but the receiver still uses the old one.
   const bool denied = replication.io != IoThread::running && replication.io_errno == er_access_denied;
-  if ((denied || replication.delays) && !facts.primary_host.empty()) return Repair::follow;
+  if ((denied || replication.delay_s > 0) && !facts.primary_host.empty()) return Repair::follow;
   const bool io_stopped = replication.io == IoThread::stopped;
   // Replication must be set up again if it does not use GTIDs, or if both threads are
   // stopped: a plain start would continue at a wrong position, or delete what was received.

@@ -82,14 +82,12 @@ std::vector<News::Event> News::step(Time now, const Seen& seen) {
     out.push_back({fmt::format("{} (after {})", each.first, in_seconds(problem.last_seen - problem.began))});
     return true;
   });
-  follow_replica(now, seen, out);
+  follow_replica(seen, out);
   return out;
 }
 
-void News::follow_replica(Time now, const Seen& seen, std::vector<Event>& out) {
-  // The server counts from the begin of the statement, which may have run for long, or waited for a lock.
-  if (seen.server.longest_wait == Duration::zero()) none_waited_at_ = now;
-  const Duration wait = std::min(seen.server.longest_wait, now - none_waited_at_);
+void News::follow_replica(const Seen& seen, std::vector<Event>& out) {
+  const Duration wait = seen.server.longest_wait;
   if (wait >= noticeable_wait) {
     waited_ = std::max(waited_, wait);
     return;

@@ -33,12 +33,11 @@ class News {
   struct Problem {
     Time began{}, last_seen{};
   };
-  void follow_replica(Time now, const Seen& seen, std::vector<Event>& out);
+  void follow_replica(const Seen& seen, std::vector<Event>& out);
 
   std::map<std::string, Problem> problems_;  // by the sentence for their end
   std::optional<std::string> in_sync_;       // nullopt: this server was not the primary
-  Time none_waited_at_{};
-  Duration waited_{};  // the longest wait of a commit that is not reported yet
+  Duration waited_{};                        // the longest wait of a commit that is not reported yet
 };
 
 }  // namespace systole::mysql

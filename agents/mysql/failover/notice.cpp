@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <charconv>
 #include <tuple>
 
 #include "agents/mysql/failover/sync_coordinator.hpp"
@@ -14,39 +15,74 @@ namespace systole::mysql {
 namespace {
 
 constexpr std::string_view lacks_mark = " lacks: ";  // must come last: the rest of the text belongs to it
-constexpr std::size_t lacks_bytes_max = 256;
+constexpr std::size_t lacks_bytes_max = 256, fault_bytes_max = 200;
 constexpr char blank = '~';  // stands for ' ' in a text that must be one word
+
+// In the order of the enumerations.
+constexpr std::array<std::string_view, 3> notice_kinds{"down", "replica", "primary"};
+constexpr std::array<std::string_view, 9> fault_kinds{"other", "applier", "login",   "unjoined", "network",
+                                                      "disk",  "folder",  "stalled", "rejoin"};
+
+/// Calls `field` with the word and the value of each field that is a flag, a number or a text.
+template <class AnyNotice, class Field>
+void for_plain_fields(AnyNotice& notice, Field field) {
+  field("streams", notice.streams);
+  field("behind", notice.behind_s);
+  field("stalled", notice.stalled);
+  field("doubts", notice.doubts);
+  field("outsiders", notice.outsiders);
+  field("invites", notice.invites);
+  field("copy", notice.wants_copy);
+  field("scarce", notice.disk_nearly_full);
+  field("refuses", notice.at_max_connections);
+  field("locked", notice.locked);
+  field("blocked", notice.blocked);
+  field("shut", notice.closed_ports);
+  field("id", notice.identity);
+  field("compared", notice.compared);
+  field("omits", notice.omitted);
+  field("uncovered", notice.uncovered);
+  field("held", notice.held_up_by);
+  field("off", notice.events_off);
+  field("replaced", notice.release.replaced);
+  field("old-tables", notice.release.old_tables);
+  field("since", notice.metrics.since_s);
+  field("lag", notice.metrics.lag_s);
+  field("expires", notice.metrics.expires_s);
+}
 
 std::string as_word(std::string text) {
   std::ranges::replace(text, ' ', blank);
   return text;
 }
 
-void take_text(std::string& text, std::string_view word, std::string_view key) {
-  if (!word.starts_with(key)) return;
-  text = word.substr(key.size());
+std::string from_word(std::string_view word) {
+  std::string text(word);
   std::ranges::replace(text, blank, ' ');
+  return text;
 }
 
-std::string_view word_of(Notice::Kind kind) {
-  switch (kind) {
-    case Notice::Kind::down:
-      return "down";
-    case Notice::Kind::replica:
-      return "replica";
-    case Notice::Kind::primary:
-      return "primary";
+/// A server's message can quote any bytes of a row, and must not keep the cluster from taking the notice.
+std::string percent_encoded(std::string_view text) {
+  std::string word;
+  for (const char c : text) {
+    const auto byte = static_cast<unsigned char>(c);
+    const bool is_plain = byte >= ' ' && byte < blank && std::string_view("%\"<>&\\").find(c) == std::string_view::npos;
+    word += is_plain ? std::string(1, c) : fmt::format("%{:02X}", byte);
   }
-  return "";
+  return word;
 }
 
-bool take_kind(Notice& notice, std::string_view word) {
-  for (const Notice::Kind each : {Notice::Kind::down, Notice::Kind::replica, Notice::Kind::primary})
-    if (word == word_of(each)) {
-      notice.kind = each;
-      return true;
-    }
-  return false;
+std::string percent_decoded(std::string_view word) {
+  std::string text;
+  while (!word.empty()) {
+    unsigned char byte = 0;
+    const bool is_code =
+        word.size() >= 3 && word[0] == '%' && std::from_chars(&word[1], &word[1] + 2, byte, 16).ptr == &word[1] + 2;
+    text += is_code ? static_cast<char>(byte) : word[0];
+    word.remove_prefix(is_code ? 3 : 1);
+  }
+  return text;
 }
 
 bool take_version(Notice& notice, std::string_view word) {
@@ -59,62 +95,77 @@ bool take_version(Notice& notice, std::string_view word) {
   return epoch && sequence;
 }
 
-std::string words_of(const Release& release) {
-  std::string text;
-  if (release.running) text += " runs=" + to_string(*release.running);
-  if (release.replaced) text += " replaced";
-  if (release.installed) text += " installed=" + to_string(*release.installed);
-  return release.old_tables ? text + " old-tables" : text;
-}
+constexpr std::array<std::pair<CanaryReport::State, std::string_view>, 5> canary_keys{
+    {{CanaryReport::State::pending, "canary"},
+     {CanaryReport::State::no_connection, "no-connection"},
+     {CanaryReport::State::no_write, "no-write"},
+     {CanaryReport::State::fails_alone, "canary-fails"},
+     {CanaryReport::State::blind, "canary-blind"}}};
 
-void take_release(Release& release, std::string_view word) {
-  const std::string_view value = word.substr(word.find('=') + 1);
-  if (word.starts_with("runs=")) release.running = parse_version(value);
-  if (word == "replaced") release.replaced = true;
-  if (word.starts_with("installed=")) release.installed = parse_version(value);
-  if (word == "old-tables") release.old_tables = true;
-}
-
-constexpr std::array<std::pair<CanaryReport::State, std::string_view>, 4> canary_keys{
-    {{CanaryReport::State::pending, "canary="},
-     {CanaryReport::State::no_connection, "no-connection="},
-     {CanaryReport::State::no_write, "no-write="},
-     {CanaryReport::State::fails_alone, "canary-fails="}}};
-
-void take_canary(CanaryReport& report, std::string_view word) {
-  for (const auto& [state, key] : canary_keys) {
-    if (word.starts_with(key)) report.state = state;
-    take_text(report.why, word, key);
-  }
+void take_word(Notice& notice, std::string_view key, const std::string& value) {
+  for_plain_fields(notice, [&]<class T>(std::string_view name, T& field) {
+    if (name != key) return;
+    if constexpr (std::is_same_v<T, bool>)
+      field = true;
+    else if constexpr (std::is_same_v<T, std::string>)
+      field = value;
+    else
+      field = std::max(parse_int<T>(value).value_or(0), T{0});
+  });
+  if (key == "receipts") notice.receipts = value == "lost" ? Receipts::lost : Receipts::errant;
+  if (const auto durability = parse_durability(key)) notice.durability = durability;
+  if (key == "runs") notice.release.running = parse_version(value);
+  if (key == "installed") notice.release.installed = parse_version(value);
+  if (key == "fault") notice.fault = parse_fault(percent_decoded(value));
+  for (const auto& [state, name] : canary_keys)
+    if (name == key) notice.canary = {state, value};
 }
 
 }  // namespace
 
+std::string words_for_fault(std::string_view text) {
+  std::string line(text);
+  std::ranges::replace_if(
+      line, [](char c) { return static_cast<unsigned char>(c) < ' '; }, ' ');
+  std::ranges::replace(line, '"', '\'');
+  const std::string_view rest = trim(line), cut = "…";
+  if (rest.size() <= fault_bytes_max + cut.size()) return std::string(rest);
+  return fmt::format("{}{}", utf8_prefix(rest, fault_bytes_max), cut);
+}
+
+std::string to_string(const Fault& fault) {
+  return fmt::format("{} {}", fault_kinds.at(static_cast<std::size_t>(fault.kind)), words_for_fault(fault.text));
+}
+
+std::optional<Fault> parse_fault(std::string_view text) {
+  const std::size_t end = text.find(' ');
+  if (end == std::string_view::npos) return std::nullopt;
+  const auto* const kind = std::ranges::find(fault_kinds, text.substr(0, end));
+  return Fault{
+      .kind = kind == fault_kinds.end() ? Fault::Kind::other : static_cast<Fault::Kind>(kind - fault_kinds.begin()),
+      .text = words_for_fault(text.substr(end))};
+}
+
+std::string notice_attribute(std::string_view resource) {
+  return fmt::format("{}-lineage", resource);
+}
+
 std::string to_string(const Notice& notice) {
-  std::string text = fmt::format("{} {}.{}", word_of(notice.kind), notice.epoch, notice.sequence);
-  if (notice.streams) text += " streams";
-  if (notice.behind_s > 0) text += fmt::format(" behind={}", notice.behind_s);
-  if (notice.stalled) text += " stalled";
-  if (notice.doubts) text += " doubts";
-  if (!notice.outsiders.empty()) text += " outsiders=" + as_word(notice.outsiders);
-  if (!notice.invites.empty()) text += " invites=" + notice.invites;
-  if (notice.wants_copy) text += " copy";
+  std::string text =
+      fmt::format("{} {}.{}", notice_kinds.at(static_cast<std::size_t>(notice.kind)), notice.epoch, notice.sequence);
+  const auto add = [&]<class T>(std::string_view key, const T& value) {
+    if (value == T{}) return;
+    text += fmt::format(" {}", key);
+    if constexpr (!std::is_same_v<T, bool>) text += "=" + as_word(fmt::to_string(value));
+  };
+  for_plain_fields(notice, add);
   if (notice.receipts != Receipts::none) text += notice.receipts == Receipts::lost ? " receipts=lost" : " receipts";
-  if (notice.durability) text += fmt::format(" {}", to_string(*notice.durability));
-  if (notice.disk_nearly_full) text += " scarce";
-  if (notice.at_max_connections) text += " refuses";
-  if (notice.locked) text += " locked";
-  if (notice.blocked) text += " blocked";
-  if (!notice.closed_ports.empty()) text += " shut=" + notice.closed_ports;
-  if (!notice.identity.empty()) text += " id=" + notice.identity;
-  if (notice.compared > 0) text += fmt::format(" compared={}", notice.compared);
-  if (!notice.omitted.empty()) text += " omits=" + as_word(notice.omitted);
-  if (!notice.uncovered.empty()) text += " uncovered=" + as_word(notice.uncovered);
-  if (!notice.held_up_by.empty()) text += " held=" + as_word(notice.held_up_by);
-  if (!notice.events_off.empty()) text += " off=" + as_word(notice.events_off);
-  text += words_of(notice.release);
+  if (notice.durability) add(to_string(*notice.durability), true);
+  if (notice.release.running) add("runs", to_string(*notice.release.running));
+  if (notice.release.installed) add("installed", to_string(*notice.release.installed));
+  if (notice.fault) add("fault", percent_encoded(to_string(*notice.fault)));
   for (const auto& [state, key] : canary_keys)
-    if (notice.canary.state == state) text += fmt::format(" {}{}", key, as_word(notice.canary.why));
+    if (notice.canary.state == state) text += fmt::format(" {}={}", key, as_word(notice.canary.why));
   if (!notice.why_incomplete.empty()) text += fmt::format("{}{}", lacks_mark, notice.why_incomplete);
   return text;
 }
@@ -133,34 +184,14 @@ std::optional<Notice> parse_notice(std::string_view text) {
     text = text.substr(0, at);
   }
   const std::vector<std::string> all = words(text);
-  if (all.size() < 2 || !take_kind(notice, all[0]) || !take_version(notice, all[1])) return std::nullopt;
-  static constexpr std::string_view invites = "invites=", behind = "behind=", compared = "compared=", id = "id=",
-                                    shut = "shut=";
+  if (all.size() < 2 || !take_version(notice, all[1])) return std::nullopt;
+  const auto* const kind = std::ranges::find(notice_kinds, all[0]);
+  if (kind == notice_kinds.end()) return std::nullopt;
+  notice.kind = static_cast<Notice::Kind>(kind - notice_kinds.begin());
   for (std::size_t i = 2; i < all.size(); ++i) {
-    if (all[i] == "streams") notice.streams = true;
-    if (all[i] == "stalled") notice.stalled = true;
-    if (all[i] == "doubts") notice.doubts = true;
-    if (all[i] == "copy") notice.wants_copy = true;
-    if (all[i] == "receipts") notice.receipts = Receipts::errant;
-    if (all[i] == "receipts=lost") notice.receipts = Receipts::lost;
-    if (const auto durability = parse_durability(all[i])) notice.durability = durability;
-    if (all[i] == "scarce") notice.disk_nearly_full = true;
-    if (all[i] == "refuses") notice.at_max_connections = true;
-    if (all[i] == "locked") notice.locked = true;
-    if (all[i] == "blocked") notice.blocked = true;
-    if (all[i].starts_with(shut)) notice.closed_ports = all[i].substr(shut.size());
-    if (all[i].starts_with(compared))
-      notice.compared = parse_int<std::int64_t>(all[i].substr(compared.size())).value_or(0);
-    take_text(notice.omitted, all[i], "omits=");
-    take_text(notice.uncovered, all[i], "uncovered=");
-    take_text(notice.outsiders, all[i], "outsiders=");
-    take_text(notice.held_up_by, all[i], "held=");
-    take_text(notice.events_off, all[i], "off=");
-    take_release(notice.release, all[i]);
-    take_canary(notice.canary, all[i]);
-    if (all[i].starts_with(behind)) notice.behind_s = parse_int<unsigned>(all[i].substr(behind.size())).value_or(0);
-    if (all[i].starts_with(id)) notice.identity = all[i].substr(id.size());
-    if (all[i].starts_with(invites)) notice.invites = all[i].substr(invites.size());
+    const std::string_view word = all[i], key = word.substr(0, word.find('='));
+    if (key == "v" && word != "v=1") return std::nullopt;
+    take_word(notice, key, from_word(word.substr(std::min(key.size() + 1, word.size()))));
   }
   return notice;
 }

@@ -17,75 +17,10 @@
 
 #include "agents/mysql/binlog/gtid.hpp"
 #include "agents/mysql/failover/acknowledgers.hpp"
-#include "agents/mysql/failover/promotion.hpp"
-#include "agents/mysql/failover/record.hpp"
-#include "agents/mysql/failover/release.hpp"
+#include "agents/mysql/failover/notice.hpp"
 #include "common/base/time.hpp"
 
 namespace systole::mysql {
-
-/// Writes that were removed from a node and have not been reviewed yet. `errant` ones were never acknowledged by a
-/// primary; `lost` ones were.
-enum class Receipts { none, errant, lost };
-
-/// What the canary of a node has found out (canary.hpp).
-struct CanaryReport {
-  enum class State {
-    quiet,    // clients can write, or another node's canary checks that
-    pending,  // it has no result yet
-    no_connection,
-    no_write,
-    fails_alone,  // it cannot write, but others do
-  };
-  State state = State::quiet;
-  std::string why = {};
-  bool operator==(const CanaryReport&) const = default;
-};
-
-/// What a helper publishes for the others, in a private node attribute. It disappears with the node.
-struct Notice {
-  enum class Kind { down, replica, primary };
-  Kind kind = Kind::down;
-  bool streams = false;             // replica: it receives, and applies without errors
-  unsigned behind_s = 0;            // replica: how far it is behind, in coarse steps; 0: not noticeably
-  bool stalled = false;             // primary: writers wait, and the in-sync replica should give up its place
-  std::string invites = {};         // primary: the replica that should acknowledge; "": none
-  bool wants_copy = false;          // replica: it waits for a copy of the database (copy_request.hpp)
-  std::string why_incomplete = {};  // replica: why it is not a complete copy of its primary; "": it is
-  std::int64_t compared = 0;        // replica: when it was last equal to its primary, in seconds since 1970; 0: unknown
-  std::string omitted = {};         // replica: the tables that were not compared, with reasons
-  Receipts receipts = Receipts::none;
-  bool disk_nearly_full = false;    // the disk with the database is nearly full
-  bool at_max_connections = false;  // primary: it refuses clients, because max_connections are open
-  bool locked = false;              // primary: writers wait for a lock of all tables, such as that of a backup
-  bool blocked = false;             // primary: statements wait for a table that another one has locked
-  std::string closed_ports = {};    // the nodes, separated by commas, whose port for clients is closed; also its own
-  std::string held_up_by = {};      // replica: the session that keeps it from applying transactions
-  std::string events_off = {};      // primary: the events whose state on the former primary is unknown
-  std::uint64_t epoch = 0, sequence = 0;  // of the record that the node uses
-  std::string identity = {};              // of its database; "": unknown, because the helper has an earlier version
-  bool doubts =
-      false;  // primary: it may have acknowledged writes without the in-sync replica, which must not take over
-  std::string outsiders = {};  // primary: the hosts of readers outside the cluster, of which at least one acknowledges
-  std::string uncovered = {};  // replica: the tables that crash recovery does not restore, with their engines
-  std::optional<Durability> durability = {};  // that the helper applies now
-  Release release = {};
-  CanaryReport canary = {};
-  bool operator==(const Notice&) const = default;
-};
-std::string to_string(const Notice& notice);
-std::optional<Notice> parse_notice(std::string_view text);
-/// Returns as much of a text as a notice can contain.
-std::string words_for_notice(std::string_view text);
-/// Returns the notice of a node on which no server runs.
-Notice down_notice(const Record& own, const std::string& identity);
-/// Returns whether the notice doubts the in-sync replica of this version of the record.
-bool casts_doubt(const Notice& notice, const Record& record);
-/// Returns whether a node with this copy of the record must repeat the doubt of its own last notice. The notice can be
-/// ahead of the copy, which names a replica until its release is certain.
-bool inherits_doubt(const Notice& last, const Record& own);
-/// Returns the value of OtherNode::agrees.
-bool agrees_with(const Notice& notice, const Record& record);
 
 /// The state of the server at one look. Unknown values are set to the worst case.
 struct SeenServer {
@@ -121,6 +56,8 @@ struct SeenServer {
   std::string omitted = {};
   std::string held_up_by = {}, events_off = {};
   Release release = {};
+  std::optional<Fault> fault = {};
+  Metrics metrics = {};
 };
 
 /// The state of the cluster when it was last read.
@@ -205,8 +142,8 @@ struct Acknowledge {
 /// Closes the connections of all replicas. The server counts a dead connection for a minute or longer, while it or the
 /// kernel tries to reach the other end. Live replicas reconnect immediately, without permission to acknowledge.
 struct EndStreams {};
-/// Sets sync_relay_log, so that acknowledged transactions are on the disk. This is done only for the in-sync replica:
-/// one that must catch up may never do so if it flushes each event.
+/// Sets sync_relay_log, so that acknowledged transactions are on the disk. This is done only for the replica that is in
+/// sync or invited: one that must catch up may never do so if it flushes each event.
 struct Flush {
   bool on;
 };

@@ -3,35 +3,10 @@
 #include <fmt/format.h>
 #include <algorithm>
 #include <array>
-#include "agents/mysql/failover/exit_reasons.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::mysql {
 namespace {
-
-constexpr std::size_t text_bytes_max = 200;
-
-// Nodes of different versions exchange these words. awaits_join has none of its own: its text begins with not_joined.
-constexpr std::array<std::pair<Fault::Kind, std::string_view>, 9> kinds{{{Fault::Kind::other, "other"},
-                                                                         {Fault::Kind::applier, "applier"},
-                                                                         {Fault::Kind::login, "login"},
-                                                                         {Fault::Kind::awaits_join, "login"},
-                                                                         {Fault::Kind::network, "network"},
-                                                                         {Fault::Kind::disk, "disk"},
-                                                                         {Fault::Kind::folder, "folder"},
-                                                                         {Fault::Kind::stalled, "stalled"},
-                                                                         {Fault::Kind::rejoin, "rejoin"}}};
-
-/// Makes the text fit into one line and an attribute's value. Never cuts a character in two.
-std::string clean(std::string_view text) {
-  std::string line;
-  for (const char c : trim(text)) {
-    const bool control = static_cast<unsigned char>(c) < ' ';
-    line.push_back(control ? ' ' : c == '"' ? '\'' : c);
-  }
-  if (line.size() <= text_bytes_max) return line;
-  return std::string(utf8_prefix(line, text_bytes_max)) + "…";
-}
 
 Obstacle explain(const Fault& fault, std::string_view resource, const std::string& node, const std::string& primary) {
   switch (fault.kind) {
@@ -80,8 +55,8 @@ bool concerns_connection(const Fault& fault) {
 }
 
 const Fault* find(const DatabaseFacts& facts, const std::string& node) {
-  const auto found = facts.faults.find(node);
-  return found == facts.faults.end() ? nullptr : &found->second;
+  const auto found = facts.notices.find(node);
+  return found == facts.notices.end() || !found->second.fault ? nullptr : &*found->second.fault;
 }
 
 /// Returns why the primary relies on no replica now, whatever the replicas say.
@@ -144,29 +119,6 @@ std::optional<Obstacle> fault_by_canary(const DatabaseFacts& facts) {
   return std::nullopt;
 }
 
-std::string to_string(const std::optional<Fault>& fault) {
-  if (!fault) return {};
-  const auto* const kind = std::ranges::find(kinds, fault->kind, &decltype(kinds)::value_type::first);
-  return fmt::format("{} {}", kind->second, clean(fault->text));
-}
-
-std::optional<Fault> parse_fault(std::string_view text) {
-  const std::size_t end = text.find(' ');
-  const auto* const kind = std::ranges::find(kinds, text.substr(0, end), &decltype(kinds)::value_type::second);
-  if (end == std::string_view::npos) return std::nullopt;
-  Fault fault{.kind = kind == kinds.end() ? Fault::Kind::other : kind->first, .text = clean(text.substr(end))};
-  if (fault.kind == Fault::Kind::login && fault.text.starts_with(not_joined)) fault.kind = Fault::Kind::awaits_join;
-  return fault;
-}
-
-std::string notice_attribute(std::string_view resource) {
-  return fmt::format("{}-lineage", resource);
-}
-
-std::string fault_attribute(std::string_view resource) {
-  return fmt::format("{}-trouble", resource);
-}
-
 Fault fault_of_connection(unsigned error, std::string_view message) {
   // ER_HOST_NOT_PRIVILEGED, ER_ACCESS_DENIED_ERROR, ER_ACCESS_DENIED_NO_PASSWORD_ERROR, ER_ACCOUNT_HAS_BEEN_LOCKED
   static constexpr std::array<unsigned, 4> refusals{1130, 1045, 1698, 4151};
@@ -181,7 +133,7 @@ Fault fault_of_connection(unsigned error, std::string_view message) {
   return {.kind = refused       ? Fault::Kind::login
                   : unreachable ? Fault::Kind::network
                                 : Fault::Kind::other,
-          .text = clean(text)};
+          .text = words_for_fault(text)};
 }
 
 Fault fault_of_connection(const Error& error) {
@@ -189,21 +141,18 @@ Fault fault_of_connection(const Error& error) {
   return {.kind = error.code == Errc::permission ? Fault::Kind::login
                   : unreachable                  ? Fault::Kind::network
                                                  : Fault::Kind::other,
-          .text = clean(error.what)};
+          .text = words_for_fault(error.what)};
 }
 
-std::optional<Fault> fault_of_replication(bool receives, const ReplicationError& receiver,
-                                          const ReplicationError& applier) {
-  const auto number = [](const ReplicationError& error) { return parse_int<unsigned>(error.number).value_or(0); };
-  if (number(applier) != 0)
-    return Fault{.kind = Fault::Kind::applier,
-                 .text = clean(fmt::format("error {}: {}", applier.number, applier.message))};
-  if (receives || number(receiver) == 0) return std::nullopt;
+std::optional<Fault> fault_of_replication(const Replication& status) {
+  const auto of_applier = [](unsigned number, const std::string& message) {
+    return Fault{.kind = Fault::Kind::applier, .text = words_for_fault(fmt::format("error {}: {}", number, message))};
+  };
+  if (status.sql_errno != 0) return of_applier(status.sql_errno, status.sql_error);
+  if (status.io == IoThread::running || status.io_errno == 0) return std::nullopt;
   constexpr unsigned fatal_reading_log = 1236;  // the primary no longer has what this replica needs
-  if (number(receiver) == fatal_reading_log)
-    return Fault{.kind = Fault::Kind::applier,
-                 .text = clean(fmt::format("error {}: {}", receiver.number, receiver.message))};
-  return fault_of_connection(number(receiver), receiver.message);
+  if (status.io_errno == fatal_reading_log) return of_applier(status.io_errno, status.io_error);
+  return fault_of_connection(status.io_errno, status.io_error);
 }
 
 std::string identity_of(const DatabaseFacts& facts, const std::string& node) {
@@ -212,8 +161,8 @@ std::string identity_of(const DatabaseFacts& facts, const std::string& node) {
 }
 
 std::int64_t lag_of(const DatabaseFacts& facts, const std::string& node) {
-  const auto metrics = facts.metrics.find(node);
-  return metrics == facts.metrics.end() ? 0 : metrics->second.lag_s;
+  const auto reported = facts.notices.find(node);
+  return reported == facts.notices.end() ? 0 : reported->second.metrics.lag_s;
 }
 
 Releases releases_of(const DatabaseFacts& facts) {
@@ -347,6 +296,9 @@ std::vector<std::string> warnings_of(const DatabaseFacts& facts, std::string_vie
     if (notice.canary.state == CanaryReport::State::fails_alone && notice.epoch == facts.record.epoch)
       all.push_back(fmt::format("{} cannot write as clients do ({}), although other writes succeed: {}", node,
                                 notice.canary.why, how_to_let_clients_in(facts.record.primary)));
+    if (notice.canary.state == CanaryReport::State::blind && notice.epoch == facts.record.epoch)
+      all.push_back(
+          fmt::format("{0} cannot check whether clients can write ({1}): see the log on {0}", node, notice.canary.why));
     if (notice.disk_nearly_full && (fault == nullptr || fault->kind != Fault::Kind::disk))
       all.push_back(fmt::format(
           "the disk with the database on {} is nearly full: make room or enlarge it before writes fail", node));
@@ -410,22 +362,6 @@ std::optional<Obstacle> fault_of_primary(const DatabaseFacts& facts) {
     return Obstacle{fmt::format("clients can probably not connect to the database on {}", primary),
                     how_to_let_clients_in(primary)};
   return reported->second.stalled ? std::nullopt : fault_by_canary(facts);
-}
-
-std::string metrics_attribute(std::string_view resource) {
-  return fmt::format("{}-figures", resource);
-}
-
-std::string to_string(const Metrics& metrics) {
-  return fmt::format("since={} lag={} expires={}", metrics.since_s, metrics.lag_s, metrics.expires_s);
-}
-
-Metrics parse_metrics(std::string_view text) {
-  const auto value = [padded = fmt::format(" {} ", text)](std::string_view name) {
-    const auto number = parse_int<std::int64_t>(between(padded, fmt::format(" {}=", name), " ").value_or(""));
-    return std::max<std::int64_t>(number.value_or(0), 0);
-  };
-  return {.since_s = value("since"), .lag_s = value("lag"), .expires_s = value("expires")};
 }
 
 }  // namespace systole::mysql

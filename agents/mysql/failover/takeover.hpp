@@ -9,68 +9,22 @@
 #include <string>
 #include <string_view>
 #include <vector>
+#include "agents/mysql/failover/facts.hpp"
 #include "agents/mysql/failover/sync_coordinator.hpp"
 #include "common/base/result.hpp"
 
 namespace systole::mysql {
 
-// Values that a resident helper publishes for status displays and metrics. No decision depends on them.
-
-/// Times are in seconds since 1970; 0 means unknown.
-struct Metrics {
-  std::int64_t since_s = 0;    // when the helper first saw the present primary and in-sync replica
-  std::int64_t lag_s = 0;      // Seconds_Behind_Master of a replica
-  std::int64_t expires_s = 0;  // the end of the server's TLS certificate
-  bool operator==(const Metrics&) const = default;
-};
-
-/// Returns the name of the private node attribute.
-std::string metrics_attribute(std::string_view resource);
-std::string to_string(const Metrics& metrics);
-/// Ignores unknown and invalid words.
-Metrics parse_metrics(std::string_view text);
-
-/// A server's problem, in its own words. It is published in a private node attribute, so it must be short.
-struct Fault {
-  enum class Kind {
-    other,
-    applier,      // received transactions cannot be applied
-    login,        // the other server refuses the account
-    awaits_join,  // there is no account yet, because `systole mysql join` has not been run on this node
-    network,      // the other server cannot be reached
-    disk,         // the disk cannot be written
-    folder,       // the server has no right to create files in its folder; it can still write to those that exist
-    stalled,      // the primary answers, but replication does not start, and the server reports no error
-    rejoin,       // the database cannot follow the primary, and its repair or replacement fails
-  };
-  Kind kind = Kind::other;
-  std::string text = {};
-  bool operator==(const Fault&) const = default;
-};
-/// Returns one line of limited length; "" for none.
-std::string to_string(const std::optional<Fault>& fault);
-/// A kind that only another version knows becomes Kind::other.
-std::optional<Fault> parse_fault(std::string_view text);
-/// Return the names of the private node attributes in which each helper publishes the state of its server.
-std::string notice_attribute(std::string_view resource);
-std::string fault_attribute(std::string_view resource);
 /// Classifies a failed connection to another server by the error number and message of the client or the server.
 Fault fault_of_connection(unsigned error, std::string_view message);
 /// The same for an error of our own client.
 Fault fault_of_connection(const Error& error);
-/// An error as in SHOW SLAVE STATUS. The number is 0 if there is none.
-struct ReplicationError {
-  std::string number, message;
-};
-std::optional<Fault> fault_of_replication(bool receives, const ReplicationError& receiver,
-                                          const ReplicationError& applier);
+std::optional<Fault> fault_of_replication(const Replication& status);
 
-/// What is known about the servers of a resource. The maps are by node.
+/// What is known about the servers of a resource. The notices are by node.
 struct DatabaseFacts {
   Record record = {};
   std::map<std::string, Notice> notices = {};
-  std::map<std::string, Fault> faults = {};
-  std::map<std::string, Metrics> metrics = {};
 };
 
 /// Returns what the node reports about its database; "" if unknown.

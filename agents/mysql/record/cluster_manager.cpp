@@ -37,18 +37,6 @@ Result<Safeguards> safeguards_of_mode(std::string_view mode) {
   return Error{Errc::invalid, "the cluster manager did not say in which mode it runs"};
 }
 
-/// Returns the valid values of an attribute, by node.
-template <class T>
-Result<std::map<std::string, T>> parsed(const Result<std::map<std::string, std::string>>& reported,
-                                        std::optional<T> (*parse)(std::string_view)) {
-  std::map<std::string, T> all;
-  if (!reported && reported.error().code != Errc::not_found) return reported.error();
-  if (reported)
-    for (const auto& [node, text] : *reported)
-      if (auto value = parse(text)) all[node] = std::move(*value);
-  return all;
-}
-
 }  // namespace
 
 std::string primary_property(std::string_view resource) {
@@ -113,7 +101,9 @@ Outcome ClusterManager::create(const Record& wanted, Time deadline) const {
   auto ran = run_program({"cibadmin", "--create", "--scope", "crm_config", "--xml-text", whole}, env_, deadline);
   if (ran && ran->code == 0) return Outcome::done;
   if (ran && ran->code == exists) {
-    if (const auto present = record(deadline); present && present->exists()) return Outcome::refused;
+    const auto present = record(deadline);
+    if (present && present->exists()) return Outcome::refused;
+    if (!present && present.error().code != Errc::invalid) return Outcome::unknown;  // a damaged one is replaced
     ran = run_program({"cibadmin", "--modify", "--allow-create", "--scope", "crm_config", "--xml-text", whole}, env_,
                       deadline);
     if (ran && ran->code == 0) return Outcome::done;
@@ -132,24 +122,17 @@ Result<std::vector<std::string>> ClusterManager::members(Time deadline) const {
 }
 
 Result<std::map<std::string, Notice>> ClusterManager::notices(Time deadline) const {
-  return parsed(attributes_.everywhere(notice_name(), deadline), parse_notice);
+  std::map<std::string, Notice> all;
+  const auto reported = attributes_.everywhere(notice_name(), deadline);
+  if (!reported && reported.error().code == Errc::not_found) return all;
+  if (!reported) return reported.error();
+  for (const auto& [node, text] : *reported)
+    if (auto notice = parse_notice(text)) all[node] = std::move(*notice);
+  return all;
 }
 
 Result<void> ClusterManager::have_probed(const std::string& node, Time deadline) const {
-  const std::string history = fmt::format("//node_state[@uname='{}']//lrm_resource[@id='{}']", node, resource_);
-  // Pacemaker 3.0 restores a history that cibadmin has deleted, and does not probe.
-  const std::vector<std::string> command =
-      agents::pacemaker_called(env_)
-          ? std::vector<std::string>{"crm_resource", "--refresh", "--resource", resource_, "--node", node}
-          : std::vector<std::string>{"cibadmin", "--delete", "--xpath", history};
-  const auto ran = run_program(command, env_, deadline);
-  if (!ran) return ran.error();
-  if (ran->code == 0) return {};
-  return Error{Errc::io, fmt::format("{} exited with {}: {}", command.front(), ran->code, trim(ran->err))};
-}
-
-Result<void> ClusterManager::publish(const std::optional<Fault>& fault, Time deadline) const {
-  return attributes_.set_private(fault_attribute(resource_), to_string(fault), {}, deadline);
+  return agents::refresh(env_, resource_, node, deadline);
 }
 
 Result<void> ClusterManager::publish(const Notice& notice, Time deadline) const {
@@ -208,10 +191,6 @@ Result<bool> ClusterManager::fenced(const std::string& node, std::int64_t last_s
 
 std::int64_t ClusterManager::wall_seconds() const {
   return std::time(nullptr);
-}
-
-Result<std::map<std::string, Fault>> ClusterManager::faults(Time deadline) const {
-  return parsed(attributes_.everywhere(fault_attribute(resource_), deadline), parse_fault);
 }
 
 Result<std::map<std::string, std::string>> ClusterManager::histories(Time deadline) const {

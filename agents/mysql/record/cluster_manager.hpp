@@ -31,7 +31,6 @@ class ClusterManager : public Manager {
   std::int64_t wall_seconds() const override;
   Result<bool> fenced(const std::string& node, std::int64_t last_seen_s, Time deadline) const override;
   Result<std::map<std::string, Notice>> notices(Time deadline) const override;
-  Result<std::map<std::string, Fault>> faults(Time deadline) const override;
   Result<std::map<std::string, std::string>> histories(Time deadline) const override;
   Result<void> publish(const Notice& notice, Time deadline) const override;
   Result<void> withdraw_notice(Time deadline) const override;
@@ -41,7 +40,6 @@ class ClusterManager : public Manager {
   Result<void> set_banned(const std::string& node, bool banned, Time deadline) const override;
   Result<void> have_probed(const std::string& node, Time deadline) const override;
 
-  Result<void> publish(const std::optional<Fault>& fault, Time deadline) const;
   /// Returns the address of an IPaddr or IPaddr2 resource that must run where the database is promoted; "": none.
   Result<std::string> clients_address(Time deadline) const;
   /// Removes the record and the properties above, when the cluster no longer has the database.

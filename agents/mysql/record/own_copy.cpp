@@ -16,7 +16,7 @@ namespace systole::mysql {
 OwnCopy::OwnCopy(const agents::Paths& paths, const std::string& resource)
     : path_(fmt::format("{}/lineage/{}", paths.kept, resource)),
       override_path_(path_ + ".forced"),
-      seen_path_(fmt::format("{}/systole-mysql-{}.seen", paths.state, resource)) {}
+      state_(paths, resource) {}
 
 Result<OwnCopy::Contents> OwnCopy::contents() const {
   const auto text = read_file(path_);
@@ -51,9 +51,9 @@ Result<void> OwnCopy::keep(const Record& record) const {
 }
 
 Result<void> OwnCopy::remove() const {
-  for (const std::string& path : {path_, override_path_, seen_path_})
+  for (const std::string& path : {path_, override_path_})
     if (::unlink(path.c_str()) != 0 && errno != ENOENT) return errno_error(fmt::format("cannot remove '{}'", path));
-  return {};
+  return state_.remove();
 }
 
 std::optional<Record> OwnCopy::operator_confirmed(const std::string& identity) const {
@@ -74,23 +74,12 @@ void OwnCopy::clear_override() const {
 }
 
 Result<OwnCopy::Sightings> OwnCopy::seen_members() const {
-  Sightings seen;
-  const auto text = read_file(seen_path_);
-  if (!text) return text.error().code == Errc::not_found ? Result<Sightings>(seen) : text.error();
-  for (const std::string& line : split(*text, '\n')) {
-    const auto parts = words(line);
-    if (parts.size() < 2) continue;
-    if (const auto time = parse_int<std::int64_t>(parts[1])) seen[parts[0]] = {*time, parts.back() == "fenced"};
-  }
-  return seen;
+  const auto state = state_.read();
+  return state ? Result<Sightings>(state->members) : state.error();
 }
 
 void OwnCopy::keep_members(const Sightings& all) const {
-  std::string text;
-  for (const auto& [node, seen] : all)
-    text += fmt::format("{} {}{}\n", node, seen.member_s, seen.fenced ? " fenced" : "");
-  if (make_folder(folder_of(seen_path_))) [[maybe_unused]]
-    const auto kept = write_file(seen_path_, text);
+  [[maybe_unused]] const auto kept = state_.change([&](State& state) { state.members = all; });
 }
 
 }  // namespace systole::mysql

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// This node's copy of the record, on its disk: all that a node knows if it starts alone. Two small files lie beside it:
-// the operator's confirmation that the other node is out, and the nodes that were members since the last boot (on /run,
-// so that a boot deletes it).
+// This node's copy of the record, on its disk: all that a node knows if it starts alone. Beside it lies the operator's
+// confirmation of one version of it. The nodes that were members since the last boot are in the state file.
 #pragma once
 
 #include <optional>
@@ -9,6 +8,7 @@
 
 #include "agents/kit/values.hpp"
 #include "agents/mysql/controller/ports.hpp"
+#include "agents/mysql/record/state_file.hpp"
 
 namespace systole::mysql {
 
@@ -28,7 +28,7 @@ class OwnCopy : public NodeState {
   /// were acknowledged then, so those that a successor lacks are lost writes. True if the copy cannot be read.
   bool was_primary_alone(const std::string& node) const;
   Result<void> set_override(const Record& record, const std::string& identity) const;
-  /// Removes all files of this class, when this node no longer has the database. Succeeds if there are none.
+  /// Removes these files and the state file, when this node no longer has the database. Succeeds if there are none.
   Result<void> remove() const;
 
  private:
@@ -38,7 +38,8 @@ class OwnCopy : public NodeState {
   };
   Result<Contents> contents() const;
 
-  std::string path_, override_path_, seen_path_;
+  std::string path_, override_path_;
+  StateFile state_;
 };
 
 }  // namespace systole::mysql

@@ -10,8 +10,8 @@
 #include <fstream>
 
 #include "agents/kit/attributes.hpp"
-#include "agents/mysql/record/helper_state.hpp"
 #include "agents/mysql/record/own_copy.hpp"
+#include "agents/mysql/record/receipts.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "common/base/handles.hpp"
 #include "common/base/text.hpp"

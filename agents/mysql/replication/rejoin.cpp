@@ -9,7 +9,7 @@
 #include <fstream>
 
 #include "agents/mysql/binlog/receipt.hpp"
-#include "agents/mysql/record/helper_state.hpp"
+#include "agents/mysql/record/receipts.hpp"
 #include "agents/mysql/replication/replication.hpp"
 #include "agents/mysql/replication/sessions.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
@@ -199,8 +199,9 @@ Result<RejoinOutcome> Rejoin::roll_back_errant(LocalServer& server, const Primar
   const Undone undone{.state = state_up_to(errant->base, peer.state), .seen = with_tail(*before, *errant)};
   if (errant->is_only_maintenance()) {
     const ErrantTransaction& first = errant->transactions.front();
-    log_.warning("session {} ran '{}' on this replica: removing it from the binary log, because it changed no data",
-                 first.thread, first.sql.back());
+    if (first.tables.empty() && !first.sql.empty())
+      log_.warning("session {} ran '{}' on this replica: removing it from the binary log, because it changed no data",
+                   first.thread, first.sql.back());
     if (const auto marked = RejoinMark(settings_).set(); !marked) return marked.error();
     return apply_undo(server, {}, undone, deadline);
   }

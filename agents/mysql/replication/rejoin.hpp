@@ -3,7 +3,7 @@
 // undoes them row by row in one transaction, sets the server's positions to the last common one, and removes what keeps
 // the server from following. Each step can be interrupted, and the whole can be repeated:
 //
-//   mark        datadir/systole_rejoin: while it exists, this server follows no primary and is not promoted
+//   mark        "rejoin" in the manifest: while it is set, this server follows no primary and is not promoted
 //   save        into a folder that gets its name only when it is complete
 //   undo        together with the row in systole.rejoin, so that the database itself says whether it was done
 //   positions   RESET MASTER, gtid_binlog_state, gtid_slave_pos: can be repeated while the row exists

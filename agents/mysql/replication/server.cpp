@@ -7,6 +7,7 @@
 #include <sys/socket.h>
 #include <sys/syscall.h>
 #include <unistd.h>
+#include <cmath>
 #include <filesystem>
 #include "agents/kit/agent.hpp"
 #include "agents/mysql/server/danger_words.hpp"
@@ -212,43 +213,25 @@ Result<void> LocalServer::run(const std::string& statement, Deadline deadline) {
   return {};
 }
 
-Result<Variables> LocalServer::variables_of_mysql(Deadline deadline) {
-  const auto answer = ask(
-      "SELECT @@global.read_only AS ro, @@global.log_bin AS log_bin, @@global.server_id AS id, @@global.gtid_executed "
-      "AS executed, (SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE COMMAND LIKE 'Binlog Dump%') AS dumps",
-      deadline);
-  if (!answer) return answer.error();
-  const auto number = [&](std::string_view column) { return parse_int<std::uint32_t>(answer->text(0, column)); };
-  const auto read_only = number("ro");
-  if (!read_only) return Error{Errc::invalid, "the server did not say whether it is read-only"};
-  Variables all;
-  all.read_only = *read_only != 0;
-  all.log_bin = number("log_bin").value_or(0) != 0;
-  all.server_id = number("id").value_or(0);
-  all.dump_threads = number("dumps").value_or(0);
-  // A set that cannot be parsed must not count as empty.
-  const auto executed = GtidSet::parse(answer->text(0, "executed"));
-  if (!executed)
-    return Error{Errc::invalid,
-                 fmt::format("gtid_executed is not a valid set of GTIDs: '{}'", answer->text(0, "executed"))};
-  all.executed = *executed;
-  return all;
+std::string variable_columns(const Dialect& dialect) {
+  return std::string("@@global.read_only AS ro, @@global.log_bin AS log_bin, @@global.server_id AS id, ") +
+         (dialect.is_mysql()
+              ? "@@global.gtid_executed AS executed"
+              : "@@global.gtid_slave_pos AS slave_pos, @@global.gtid_binlog_pos AS pos, @@global.gtid_binlog_state AS "
+                "state, @@global.log_slave_updates AS updates, @@global.relay_log_index AS relay, "
+                "@@global.event_scheduler AS events");
 }
 
-Result<Variables> LocalServer::variables(Deadline deadline) {
-  if (dialect_.is_mysql()) return variables_of_mysql(deadline);
-  const auto answer =
-      ask("SELECT @@global.read_only AS ro, @@global.log_bin AS log_bin, @@global.server_id AS id, "
-          "@@global.gtid_binlog_pos AS pos, @@global.gtid_binlog_state AS state, @@global.gtid_slave_pos AS slave_pos, "
-          "@@global.log_slave_updates AS updates, @@global.relay_log_index AS relay, @@global.event_scheduler AS "
-          "events, (SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE COMMAND = 'Binlog Dump') AS dumps",
-          deadline);
-  if (!answer) return answer.error();
-  const auto number = [&](std::string_view column) { return parse_int<std::uint32_t>(answer->text(0, column)); };
+Result<Variables> variables_in(const sql::Table& answer) {
+  const auto number = [&](std::string_view column) { return parse_int<std::uint32_t>(answer.text(0, column)); };
   const auto read_only = number("ro");
   if (!read_only) return Error{Errc::invalid, "the server did not say whether it is read-only"};
-  const auto lists = gtid_lists_in(*answer, {"pos", "state", "slave_pos"});
+  const auto lists = gtid_lists_in(answer, {"pos", "state", "slave_pos"});
   if (!lists) return lists.error();
+  const auto executed = GtidSet::parse(answer.text(0, "executed"));
+  if (!executed)
+    return Error{Errc::invalid,
+                 fmt::format("gtid_executed is not a valid set of GTIDs: '{}'", answer.text(0, "executed"))};
   const auto& [position, state, replicated] = *lists;
   return Variables{.read_only = *read_only != 0,
                    .log_bin = number("log_bin").value_or(0) != 0,
@@ -257,9 +240,14 @@ Result<Variables> LocalServer::variables(Deadline deadline) {
                    .binlog_state = state,
                    .replicated = replicated,
                    .logs_updates = number("updates") != 0U,
-                   .dump_threads = number("dumps").value_or(0),
-                   .events = answer->text(0, "events") == "ON",
-                   .relay_log_index = answer->text(0, "relay")};
+                   .events = answer.text(0, "events") == "ON",
+                   .relay_log_index = answer.text(0, "relay"),
+                   .executed = *executed};
+}
+
+Result<Variables> LocalServer::variables(Deadline deadline) {
+  const auto answer = ask("SELECT " + variable_columns(dialect_), deadline);
+  return answer ? variables_in(*answer) : answer.error();
 }
 
 Result<std::optional<Replication>> LocalServer::replication(Deadline deadline) {
@@ -268,8 +256,12 @@ Result<std::optional<Replication>> LocalServer::replication(Deadline deadline) {
   return replication_in(*answer, dialect_);
 }
 
-Result<std::optional<Replication>> replication_in(const sql::Table& answer, const Dialect& dialect) {
-  if (answer.rows.empty()) return std::optional<Replication>{};
+Result<std::optional<Replication>> replication_in(const sql::Table& all, const Dialect& dialect) {
+  if (all.rows.empty()) return std::optional<Replication>{};
+  const std::string_view name = dialect.is_mysql() ? "Channel_Name" : "Connection_name";
+  std::size_t row = all.rows.size() - 1;
+  while (row > 0 && !all.text(row, name).empty()) --row;
+  const sql::Table answer{.columns = all.columns, .rows = {all.rows[row]}};
   const auto text = [&](std::string_view column) { return answer.text(0, column); };
   const auto said = [&](Phrase column) { return answer.text(0, dialect[column]); };
   const auto number = [](const std::string& word) { return parse_int<unsigned>(word).value_or(0); };
@@ -280,7 +272,11 @@ Result<std::optional<Replication>> replication_in(const sql::Table& answer, cons
   if (!received_to) return received_to.error();
   const auto applied_to = coordinates_in(answer, dialect, Phrase::applied_log, Phrase::applied_to);
   if (!applied_to) return applied_to.error();
+  const auto replicated = gtids_in(answer, "Gtid_Slave_Pos");
+  if (!replicated) return replicated.error();
+  const double period_s = std::strtod(text("Slave_heartbeat_period").c_str(), nullptr);
   return std::optional(Replication{
+      .name = text(name),
       .host = said(Phrase::host),
       .port = number(said(Phrase::port)),
       .io = io_state(said(Phrase::receiver_runs)),
@@ -297,7 +293,11 @@ Result<std::optional<Replication>> replication_in(const sql::Table& answer, cons
       .applied_to = *applied_to,
       .gap = gap_in(text),
       .primary_id = number(said(Phrase::primary_id)),
-      .delays = number(text("SQL_Delay")) > 0,
+      .delay_s = number(text("SQL_Delay")),
+      .all_read = said(Phrase::applier_state).find("has read all relay log") != std::string::npos,
+      .replicated = *replicated,
+      .heartbeats = parse_int<std::uint64_t>(text("Slave_received_heartbeats")).value_or(0),
+      .heartbeat_period = std::chrono::milliseconds(period_s > 0 && period_s < 3600 ? std::lround(period_s * 1000) : 0),
   });
 }
 

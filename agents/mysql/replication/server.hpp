@@ -66,7 +66,6 @@ class LocalServer {
 
  private:
   LocalServer(sql::Connection connection, Dialect dialect) : connection_(std::move(connection)), dialect_(dialect) {}
-  Result<Variables> variables_of_mysql(Deadline deadline);
   sql::Connection connection_;
   Dialect dialect_;
   std::string refusal_;
@@ -89,8 +88,13 @@ Result<std::array<GtidList, N>> gtid_lists_in(const sql::Table& answer, const ch
   return lists;
 }
 
-/// Returns the first row of an answer to show_replication; nullopt if there is none. Fails if a position is invalid.
-Result<std::optional<Replication>> replication_in(const sql::Table& answer, const Dialect& dialect);
+/// Returns the columns for variables_in(). A caller that needs more adds its own, so that one statement reads all.
+std::string variable_columns(const Dialect& dialect);
+/// Fails if a value that decisions depend on is invalid.
+Result<Variables> variables_in(const sql::Table& answer);
+/// Returns the default connection in an answer to show_replication or show_connections, or else the first one; nullopt
+/// if there is none. Fails if a position is invalid.
+Result<std::optional<Replication>> replication_in(const sql::Table& all, const Dialect& dialect);
 
 /// Reads all facts for the decisions. The caller says whether the server's process exists. A statement that fails is
 /// tried again on a new connection, because an administrator or a tool may have killed just the connection.

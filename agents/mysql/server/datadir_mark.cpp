@@ -7,7 +7,11 @@
 #include <cerrno>
 #include <cstdint>
 #include <filesystem>
+#include <map>
+#include <nlohmann/json.hpp>
+#include "agents/kit/shared_file.hpp"
 #include "common/base/text.hpp"
+#include "common/os/clock.hpp"
 #include "common/os/files.hpp"
 
 namespace systole::mysql {
@@ -15,7 +19,34 @@ namespace {
 
 constexpr std::string_view mark_prefix = "systole_";
 
-/// Stands for an empty state. An empty file means that a write was interrupted.
+constexpr int manifest_version = 1;
+constexpr Duration other_writer_timeout = 5s;
+
+using Marks = std::map<std::string, std::string>;
+
+/// A manifest of a later version may have a mark that forbids something, so it is never read in part.
+Result<Marks> marks_in(const std::string& text, const std::string& path) {
+  auto manifest = nlohmann::json::parse(text, nullptr, false);
+  const auto is_text = [](const nlohmann::json& mark) { return mark.is_string(); };
+  if (manifest.is_object() && manifest["version"] == manifest_version && manifest["marks"].is_object() &&
+      std::all_of(manifest["marks"].begin(), manifest["marks"].end(), is_text))
+    return manifest["marks"].get<Marks>();
+  return Error{
+      Errc::corrupt,
+      fmt::format(
+          "'{}' is damaged, or was written by a later version of Systole: see recovery.md, 'A damaged manifest'",
+          path)};
+}
+
+bool describes_directory(std::string_view mark) {
+  return mark == "unfinished" || mark == "seeded" || mark == "exchange";
+}
+
+bool may_exist(const std::string& path) {
+  return ::access(path.c_str(), F_OK) == 0 || (errno != ENOENT && errno != ENOTDIR);
+}
+
+/// Stands for an empty state.
 constexpr std::string_view nothing = "nothing";
 
 DatadirMark mark_of_copy(const Settings& settings, const std::string& folder) {
@@ -35,24 +66,51 @@ bool is_word(const std::string& text) {
 }  // namespace
 
 DatadirMark::DatadirMark(const Settings& settings, const std::string& folder, std::string_view name)
-    : owner_(settings), path_(fmt::format("{}/{}{}", folder, mark_prefix, name)) {}
+    : owner_(settings),
+      name_(name),
+      path_(fmt::format("{}/{}{}", folder, mark_prefix, name)),
+      manifest_(fmt::format("{}/{}manifest", folder, mark_prefix)) {}
 
 bool DatadirMark::is_set() const {
-  return ::access(path_.c_str(), F_OK) == 0;
+  return ::access(path_.c_str(), F_OK) == 0 || whole_text();
 }
 
 bool DatadirMark::may_be_set() const {
-  return is_set() || (errno != ENOENT && errno != ENOTDIR);
+  const auto text = whole_text();
+  return text || text.error().code != Errc::not_found;
+}
+
+Result<void> DatadirMark::enter(const std::optional<std::string>& text) const {
+  const auto change = [&](std::optional<std::string> before) -> Result<std::optional<std::string>> {
+    auto marks = before ? marks_in(*before, manifest_) : Marks{};
+    if (!marks) return marks.error();
+    marks->erase(name_);
+    if (text) marks->emplace(name_, *text);
+    if (marks->empty()) return std::optional<std::string>();
+    const nlohmann::json manifest{{"version", manifest_version}, {"marks", *marks}};
+    return std::optional(manifest.dump(1, ' ', false, nlohmann::json::error_handler_t::replace) + "\n");
+  };
+  return agents::change_file(manifest_, true, boot_time() + other_writer_timeout, change);
 }
 
 Result<void> DatadirMark::set(const std::string& text) const {
   const auto rights = owner_.rights();
-  return rights ? write_file(path_, text, true) : rights.error();
+  if (!rights) return rights.error();
+  return describes_directory(name_) || may_exist(path_) ? write_file(path_, text, true) : enter(text);
 }
 
 Result<std::string> DatadirMark::whole_text() const {
-  if (!may_be_set()) return Error{Errc::not_found, fmt::format("file '{}' does not exist", path_)};
-  return owner_.read_file(path_);
+  const auto read = [&](const std::string& path) -> Result<std::string> {
+    const auto rights = owner_.rights();
+    return rights ? read_file(path) : Error{Errc::io, rights.error().what};
+  };
+  const Error unset{Errc::not_found, fmt::format("the database has no mark '{}'", name_)};
+  if (may_exist(path_)) return read(path_);
+  if (describes_directory(name_) || !may_exist(manifest_)) return unset;
+  const auto text = read(manifest_);
+  const auto marks = text ? marks_in(*text, manifest_) : text.error();
+  if (!marks) return marks.error();
+  return marks->contains(name_) ? Result<std::string>(marks->at(name_)) : unset;
 }
 
 Result<std::string> DatadirMark::text() const {
@@ -64,8 +122,8 @@ Result<void> DatadirMark::remove() const {
   if (!may_be_set()) return {};
   const auto rights = owner_.rights();
   if (!rights) return rights.error();
-  if (::unlink(path_.c_str()) == 0 || errno == ENOENT) return {};
-  return errno_error(fmt::format("removing '{}'", path_));
+  if (::unlink(path_.c_str()) != 0 && errno != ENOENT) return errno_error(fmt::format("removing '{}'", path_));
+  return may_be_set() ? enter(std::nullopt) : Result<void>();
 }
 
 Result<void> remove_marks(const Settings& settings) {
@@ -73,9 +131,8 @@ Result<void> remove_marks(const Settings& settings) {
   for (const auto& entry : std::filesystem::directory_iterator(settings.datadir, none)) {
     const std::string name = entry.path().filename();
     if (!name.starts_with(mark_prefix) || !entry.is_regular_file(none)) continue;  // a directory is a database
-    const std::string mark = name.substr(mark_prefix.size());
-    if (mark == "unfinished") continue;
-    if (const auto gone = DatadirMark(settings, mark).remove(); !gone) return gone;
+    if (name.ends_with("unfinished")) continue;
+    if (const auto gone = Owner(settings).remove_file(entry.path()); !gone) return gone;
   }
   return {};
 }
@@ -93,7 +150,8 @@ Result<std::optional<GtidList>> copied_at(const Settings& settings) {
   const auto position = parse_gtids(*text);
   if (position && !position->empty()) return position;
   return Error{Errc::corrupt,
-               fmt::format("'{}' does not say at which position this copy continues: make a new copy", mark.path())};
+               fmt::format("'{}' is a copy, but it is unknown at which position it continues: make a new copy",
+                           settings.datadir)};
 }
 
 Result<void> forget_copied(const Settings& settings) {

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// A mark on a database: a file in its datadir, so that it stays with the data. set() returns when the mark is safely on
-// the disk.
+// The manifest: what is known about a database. It is the file systole_manifest in its datadir, so that it stays with
+// the data, and it is one of the four stores (docs/database-controller.md). Each of its entries is a mark with a text.
+//
+// Three marks describe the directory while its contents are replaced, manifest and all. Each of them is a file of its
+// own, systole_NAME: unfinished, seeded and exchange. Such a file also counts for any other mark, because earlier
+// versions had no manifest.
 #pragma once
 
 #include <optional>
@@ -15,14 +19,14 @@ namespace systole::mysql {
 
 class DatadirMark {
  public:
-  /// The file is named systole_NAME.
   DatadirMark(const Settings& settings, std::string_view name) : DatadirMark(settings, settings.datadir, name) {}
   /// Marks the database in `folder`, which belongs to the same server's user.
   DatadirMark(const Settings& settings, const std::string& folder, std::string_view name);
-  /// If the disk does not answer, is_set() is false and may_be_set() is true. A mark that forbids something is tested
-  /// with may_be_set(), and one that makes the agent replace or delete data with is_set().
+  /// If the manifest cannot be read, is_set() is false and may_be_set() is true. A mark that forbids something is
+  /// tested with may_be_set(), and one that makes the agent replace or delete data with is_set().
   bool is_set() const;
   bool may_be_set() const;
+  /// Returns when the mark is safely on the disk.
   Result<void> set(const std::string& text = {}) const;
   /// Returns the text without surrounding white space. Errc::not_found: the mark is not set.
   Result<std::string> text() const;
@@ -30,15 +34,17 @@ class DatadirMark {
   Result<std::string> whole_text() const;
   /// Removing a mark that is not set succeeds.
   Result<void> remove() const;
+  /// The name of the file that is the mark, if it has one of its own.
   const std::string& path() const { return path_; }
 
  private:
+  Result<void> enter(const std::optional<std::string>& text) const;
+
   Owner owner_;
-  std::string path_;
+  std::string name_, path_, manifest_;
 };
 
-/// Removes all marks from the datadir, when its server leaves the cluster. Only the mark of an incomplete database
-/// stays.
+/// Removes all marks from the datadir, when its server leaves the cluster. Only the mark "unfinished" stays.
 Result<void> remove_marks(const Settings& settings);
 
 // Marks a database that was copied from another server and has not been started since. The mark contains the position

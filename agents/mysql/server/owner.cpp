@@ -9,6 +9,7 @@
 #include <array>
 #include <cerrno>
 #include <filesystem>
+#include <map>
 #include "agents/kit/rights.hpp"
 #include "common/base/handles.hpp"
 #include "common/base/text.hpp"
@@ -71,10 +72,15 @@ Result<void> try_to_copy_label(const std::string& model, const std::string& fold
 }  // namespace
 
 Result<ProcessUser> Owner::user() const {
+  // The helper asks ten times a second, and the answer may come from a directory server.
+  thread_local std::map<std::pair<std::string, std::string>, std::pair<ProcessUser, Time>> known;
+  auto& [last, valid_until] = known[{user_, group_}];
+  if (boot_time() < valid_until) return last;
   auto user = user_by_name(user_);
   if (!user) return user;
   if (const group* const wanted = ::getgrnam(group_.c_str())) user->group = wanted->gr_gid;
-  return user;
+  valid_until = boot_time() + 1min;
+  return last = *user;
 }
 
 Result<agents::Rights> Owner::rights() const {

@@ -12,6 +12,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <array>
 #include <cerrno>
 #include <cstdlib>
 #include <filesystem>
@@ -175,16 +176,16 @@ bool ServerProcess::reap() const {
   return true;
 }
 
-bool ServerProcess::ended_by(Deadline deadline) const {
+bool ServerProcess::ended_by(Deadline deadline, int wakes) const {
   for (;;) {
     if (reap() || is_zombie(pid_)) return true;
-    pollfd descriptor{.fd = pidfd_.get(), .events = POLLIN, .revents = 0};
-    const int ready = ::poll(&descriptor, 1, deadline.left_ms());
-    if (ready > 0) {
+    std::array<pollfd, 2> both{{{pidfd_.get(), POLLIN, 0}, {wakes, POLLIN, 0}}};
+    const int ready = ::poll(both.data(), both.size(), deadline.left_ms());
+    if (both[0].revents != 0) {
       reap();
       return true;
     }
-    if (ready == 0 || errno != EINTR) return false;
+    if (ready >= 0 || errno != EINTR) return false;
   }
 }
 

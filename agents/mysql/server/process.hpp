@@ -34,8 +34,9 @@ class ServerProcess {
   static Result<ServerProcess> spawn(const std::vector<std::string>& argv, const Fd& log, const ProcessUser& user);
 
   pid_t pid() const { return pid_; }
-  /// Waits until the process has ended, and reaps it if it is a child. Returns false if the deadline passes.
-  bool ended_by(Deadline deadline) const;
+  /// Waits until the process has ended, and reaps it if it is a child. Returns false if the deadline passes, or if
+  /// the descriptor `wakes` becomes readable.
+  bool ended_by(Deadline deadline, int wakes = -1) const;
   /// Returns whether SIGKILL ended the child. Valid once ended_by() has returned true.
   bool was_killed() const { return killed_; }
   Result<void> signal(int number) const;

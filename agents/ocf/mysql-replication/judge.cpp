@@ -101,7 +101,7 @@ Repair start_of(const Channel& channel) {
 }
 
 Repair repair_of(const Channel& channel, ErrorClass receiver, ErrorClass applier, const Settings& settings) {
-  if (channel.drain_interrupted) return channel.sql_running && !channel.all_read ? Repair::none : Repair::start_both;
+  if (channel.drain_interrupted()) return channel.sql_running && !channel.all_read ? Repair::none : Repair::start_both;
   if (!data_is_right(Thread::applier, applier) || !data_is_right(Thread::receiver, receiver)) return Repair::none;
   const bool can_ask_primary = settings.has_account && channel.by_gtid;
   // The applier's error decides first: starting the receiver would repair nothing, and may delete what was received.
@@ -146,7 +146,8 @@ std::optional<Verdict> judge_doubt(const Channel& channel, ErrorClass receiver, 
                   .readers = ReaderVerdict::leave,
                   .writable = false,
                   .score = score(score_never)};
-  const std::string position = facts.on_mysql ? to_string(facts.applied_set) : mysql::to_string(facts.applied);
+  const std::string position =
+      facts.on_mysql ? to_string(facts.variables.executed) : mysql::to_string(facts.variables.applied());
   if (!data_is_right(Thread::applier, applier)) {
     verdict.reason =
         fmt::format("after {}: {}", position, words_of(Thread::applier, applier, channel.sql_errno, channel.sql_error));
@@ -239,7 +240,7 @@ void note_flow(const Channel& channel, Memory& memory, std::int64_t now_ms) {
 bool may_start_thread(const Channel& channel, ErrorClass receiver, ErrorClass applier, Memory& memory,
                       const Settings& settings, std::int64_t now_ms) {
   const bool stopped = channel.io == IoThread::stopped || !channel.sql_running;
-  const bool has_reason = receiver != ErrorClass::none || applier != ErrorClass::none || channel.drain_interrupted;
+  const bool has_reason = receiver != ErrorClass::none || applier != ErrorClass::none || channel.drain_interrupted();
   if (!stopped || has_reason) {
     memory.stands_since_ms = -1;
     return stopped;
@@ -270,7 +271,7 @@ Verdict judge_replica(const Facts& facts, Memory& memory, const Settings& settin
   if (memory.flips >= flips_reported)
     verdict.reason += fmt::format(
         "{}the receiver keeps losing its connection without an error: another replica may have the server_id {}",
-        verdict.reason.empty() ? "" : "; ", facts.server_id);
+        verdict.reason.empty() ? "" : "; ", facts.variables.server_id);
   const bool may_start = may_start_thread(channel, receiver, applier, memory, settings, now_ms);
   if (settings.repair == RepairMode::none || !channel.name.empty()) return verdict;
   Repair wanted = repair_of(channel, receiver, applier, settings);
@@ -314,14 +315,14 @@ Verdict judge_answer(const Facts& facts, Memory& memory, const Settings& setting
   if (settings.type == ClusterType::galera) {
     Verdict verdict{.condition = facts.synced ? Condition::primary : Condition::quarantined,
                     .readers = facts.synced ? ReaderVerdict::read : ReaderVerdict::leave,
-                    .writable = facts.synced && !facts.read_only,
+                    .writable = facts.synced && !facts.variables.read_only,
                     .score = facts.synced ? score(score_primary) : Score{}};
     if (facts.synced) return verdict;
     verdict.reason = "its group does not consider this node synced (wsrep_local_state is not 4, or wsrep_ready is off)";
     verdict.code = settings.fault_code;
     return verdict;
   }
-  if (!facts.read_only && !replicates(facts)) {
+  if (!facts.variables.read_only && !replicates(facts)) {
     memory.errant.clear();  // what a primary writes is not errant
     // If two servers are writable, the one that was the primary so far remains it.
     const bool is_new = memory.reported_writable != "1";
@@ -330,11 +331,11 @@ Verdict judge_answer(const Facts& facts, Memory& memory, const Settings& setting
     return judge_second_writer(*facts.channel, settings);
   }
   if (settings.type == ClusterType::read_only)
-    return {.condition = facts.read_only ? Condition::replicating : Condition::primary,
+    return {.condition = facts.variables.read_only ? Condition::replicating : Condition::primary,
             .readers = ReaderVerdict::read,
-            .writable = !facts.read_only,
+            .writable = !facts.variables.read_only,
             .score = {.kind = Score::Kind::as_it_was}};
-  if (facts.read_only) return judge_read_only(facts, memory, settings, partner_elsewhere, now_ms);
+  if (facts.variables.read_only) return judge_read_only(facts, memory, settings, partner_elsewhere, now_ms);
   // The server replicates and is writable: clients that write here would make the databases differ.
   Verdict verdict = judge_replica(facts, memory, settings, false, now_ms);
   if (verdict.condition == Condition::quarantined || verdict.condition == Condition::outdated) return verdict;
@@ -353,10 +354,10 @@ std::optional<std::int64_t> lag_of(const Facts& facts, const Memory& memory, boo
   const Channel& channel = *facts.channel;
   const bool flows = channel.io == IoThread::running && channel.sql_running;
   const auto holds = [&](const Peer& peer) {
-    if (facts.on_mysql) return !peer.executed.empty() && facts.applied_set.contains(peer.executed);
-    return mysql::contains(mysql::merged(channel.received, facts.applied), peer.position);
+    if (facts.on_mysql) return !peer.executed.empty() && facts.variables.executed.contains(peer.executed);
+    return mysql::contains(mysql::merged(channel.received, facts.variables.applied()), peer.position);
   };
-  const bool has_all = flows && facts.peer && channel.all_applied && holds(*facts.peer);
+  const bool has_all = flows && facts.peer && facts.all_applied && holds(*facts.peer);
   if (heartbeat && facts.beat_us) {
     const std::int64_t age = (facts.wall_us + memory.offset_us - *facts.beat_us) / 1000;
     // The row is old although this server has everything that the primary has: the heartbeat is not written.

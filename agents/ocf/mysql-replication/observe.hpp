@@ -22,10 +22,6 @@ struct Observation {
 /// Updates `memory` when the primary was asked.
 Observation observe(const Settings& settings, Memory& memory, Deadline deadline);
 
-/// Returns the replication connection without a name, or else the first one; nullopt if there is none. Of `facts`, only
-/// what is applied is used.
-Result<std::optional<Channel>> channel_in(const sql::Table& answer, const mysql::Dialect& dialect, const Facts& facts);
-
 /// Asks the primary, as replication_user, for its history, the transactions here that it never had, and the offset of
 /// its clock. The clocks are compared several times; the answer with the shortest round trip counts, and is accurate to
 /// half of it. Of `facts`, the channel and what is applied here are used.

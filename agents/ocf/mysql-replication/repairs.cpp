@@ -60,7 +60,10 @@ Result<void> back_to_gtids(LocalServer& server, Deadline deadline) {
 
 /// Empties the binary log: transactions that are fetched again must not be in it twice.
 Result<void> forget_in_log(LocalServer& server, const mysql::Variables& variables, Deadline deadline) {
-  if (variables.dump_threads > 0)
+  const auto readers =
+      server.ask("SELECT ID FROM information_schema.PROCESSLIST WHERE COMMAND = 'Binlog Dump'", deadline);
+  if (!readers) return readers.error();
+  if (!readers->rows.empty())
     return Error{Errc::refused, "other replicas read this server's binary log, which would have to go: they first"};
   if (const auto emptied = server.run("RESET MASTER", deadline); !emptied) return emptied;
   const std::string held = server.quoted(to_string(variables.replicated));
@@ -256,7 +259,7 @@ Result<void> run_repair(Repair repair, LocalServer& server, const Settings& sett
     case Repair::start_applier:
       return start_applier(server, deadline);
     case Repair::start_both:
-      return start_both(server, settings, followed, channel->drain_interrupted, deadline, log);
+      return start_both(server, settings, followed, channel->drain_interrupted(), deadline, log);
     case Repair::account:
       return set_account(server, settings, followed, deadline);
     case Repair::fetch_again:

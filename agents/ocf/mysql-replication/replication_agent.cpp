@@ -29,7 +29,8 @@ bool is_running(const Settings& settings) {
 
 /// Returns the primary that this server should follow instead; "" if there is none.
 std::string partner_elsewhere(Call& call, const Settings& settings, const Facts& facts, const Memory& memory) {
-  if (settings.repair != RepairMode::setup || facts.contact != Contact::answers || !facts.read_only) return {};
+  if (settings.repair != RepairMode::setup || facts.contact != Contact::answers || !facts.variables.read_only)
+    return {};
   if (!facts.status_known || memory.next_try_ms > boot_ms()) return {};
   const bool followed = facts.channel && facts.channel->io == mysql::IoThread::running;
   if (followed && (!facts.peer || facts.peer->writable)) return {};

@@ -5,7 +5,7 @@
 #include <unistd.h>
 
 #include "agents/kit/resident.hpp"
-#include "agents/mysql/record/helper_state.hpp"
+#include "agents/mysql/record/state_file.hpp"
 #include "agents/mysql/replication/lost_tables.hpp"
 #include "agents/mysql/server/same_data.hpp"
 #include "agents/ocf/mysql/helper.hpp"
@@ -100,7 +100,7 @@ OcfCode MysqlAgent::start(Call& call) {
         "the parameter binary names mysqld_safe, which would restart a failed server without the cluster: starting {} "
         "instead",
         settings.binary);
-  if (const auto ended = end_background(helper_file(call, "repair.pid")); !ended)
+  if (const auto ended = end_background(pid_file_of(call, "helper.repair")); !ended)
     call.log().warning("{}", ended.error().what);
   LocalInstance here(call, settings, program_);
   if (!settings.promotable) return answer(call, start_single(here));
@@ -147,7 +147,7 @@ OcfCode MysqlAgent::demote(Call& call) {
     return without_server(call, process);
   }
   // A server whose disk hangs can neither be made read-only nor be shut down. The replica takes over as after a crash.
-  if (const auto helper = read_helper_state(call.paths(), call.meta().resource()); helper && helper->disk_hangs) {
+  if (const auto helper = state_file(call).helper(); helper && helper->disk_hangs) {
     operations::step_aside(here.ports(), call.deadline());
     const auto killed = here.server.kill();
     return call.fail(OcfCode::error, "its disk hangs: {}", killed ? "killed the server" : killed.error().what);

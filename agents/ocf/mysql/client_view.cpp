@@ -4,27 +4,33 @@
 #include <unistd.h>
 
 #include "agents/kit/manager.hpp"
+#include "agents/mysql/server/owner.hpp"
 #include "agents/ocf/mysql/helper.hpp"
 #include "common/base/text.hpp"
-#include "common/os/files.hpp"
 
 namespace systole::mysql {
 namespace {
 
 constexpr Duration address_valid = 60s, address_valid_in_doubt = 2s, replica_checked_every = 3s;
-constexpr unsigned failures_of_closed_port = 2;
+constexpr unsigned failures_of_closed_port = 2, overflow_id = 65534;
+constexpr std::size_t unreported_max = 100;
 
 bool is_replica(const std::pair<const std::string, Notice>& reported) {
   return reported.second.kind == Notice::Kind::replica;
 }
 
+std::optional<ProcessUser> visiting_user(const Settings& settings) {
+  if (::geteuid() != 0) return std::nullopt;
+  const auto user = Owner(settings).user();
+  return user ? *user : ProcessUser{.user = overflow_id, .group = overflow_id, .groups = {}};
+}
+
 }  // namespace
 
-ClientView::ClientView(LocalInstance& here, std::optional<ProcessUser> user)
+ClientView::ClientView(LocalInstance& here)
     : here_(here),
-      visitor_(std::move(user)),
-      own_mark_(helper_file(here.call, "port-closed")),
-      own_is_closed_(here.settings.canary && ::access(own_mark_.c_str(), F_OK) == 0) {
+      visitor_(visiting_user(here.settings)),
+      own_is_closed_(here.settings.canary && state_file(here.call).read_or_empty().port_is_closed) {
   if (here.settings.canary) return;
   unreported_.push_back({.works = true, .at = boot_time()});  // it may have been turned off because it failed
   next_report_ = boot_time() + 1s;
@@ -69,6 +75,8 @@ void ClientView::run_canary(const SeenServer& seen, const Record& record, std::o
   if (fails) next_address_ = std::min(next_address_, now + address_valid_in_doubt);
   Canary::Effects effects = canary_->step(now, known);
   unreported_.insert(unreported_.end(), effects.changes.begin(), effects.changes.end());
+  // Beginnings and ends alternate, so this joins two outages.
+  if (unreported_.size() > unreported_max) unreported_.erase(unreported_.begin() + 1, unreported_.begin() + 3);
   if (!effects.visit) return;
   if (now >= next_address_) {
     hosts_.clear();
@@ -81,7 +89,9 @@ void ClientView::run_canary(const SeenServer& seen, const Record& record, std::o
 
 Canary::Seen ClientView::evidence(const SeenServer& seen, const Record& record, std::optional<Time> disk_fails_since) {
   const Time now = boot_time();
-  Canary::Seen known{.result = visitor_.is_busy() ? visitor_.result() : VisitResult{}};
+  Canary::Seen known{.result = visitor_.is_busy()
+                                   ? visitor_.result()
+                                   : VisitResult{.why = "the address or the certificate of the primary is unknown"}};
   if (record.primary == here_.cluster.self()) {
     known.has_contact = true;
     if (seen.answers) known.writes_arrive = std::exchange(received_, seen.logged) != seen.logged;
@@ -154,11 +164,8 @@ void ClientView::check_replicas() {
 }
 
 void ClientView::note_own(bool closed) {
-  if (std::exchange(own_is_closed_, closed) == closed) return;
-  if (!closed)
-    ::unlink(own_mark_.c_str());
-  else if (const auto noted = write_file(own_mark_, ""); !noted)
-    here_.call.log().info("{}", noted.error().what);
+  if (std::exchange(own_is_closed_, closed) != closed)
+    change_state(here_.call, [&](State& state) { state.port_is_closed = closed; });
 }
 
 std::string ClientView::closed_ports() const {

@@ -16,8 +16,8 @@ namespace systole::mysql {
 
 class ClientView {
  public:
-  /// `here` must outlive this object. The visits are made as `user`.
-  ClientView(LocalInstance& here, std::optional<ProcessUser> user);
+  /// `here` must outlive this object.
+  explicit ClientView(LocalInstance& here);
 
   /// Takes what the nodes publish.
   void hear(std::map<std::string, Notice> notices);
@@ -54,7 +54,6 @@ class ClientView {
   bool is_control_ = false;                   // the visit is to its port for replication
   Time next_check_{};
   // Only other nodes can test this node's port. Their last result stays valid when they fail and this node takes over.
-  const std::string own_mark_;  // the file exists while it is closed
   bool own_is_closed_;
 };
 

@@ -2,14 +2,13 @@
 // If a tool of the cluster fails, this is usually only logged, and the next monitor tries again: the operation of a
 // healthy server must not fail because an attribute could not be set.
 #include "agents/ocf/mysql/cluster.hpp"
-#include <fcntl.h>
 #include <fmt/format.h>
-#include <sys/file.h>
 #include <cerrno>
 #include <string>
 #include "agents/kit/attributes.hpp"
 #include "agents/mysql/record/cluster_manager.hpp"
 #include "agents/mysql/record/own_copy.hpp"
+#include "agents/ocf/mysql/helper.hpp"
 #include "common/base/handles.hpp"
 #include "common/base/text.hpp"
 #include "common/net/tcp.hpp"
@@ -51,7 +50,6 @@ std::string address_towards(const std::string& peer) {
 }
 
 constexpr std::int64_t memo_is_old_s = 300;
-constexpr Duration lock_timeout = 500ms;
 
 }  // namespace
 
@@ -59,53 +57,19 @@ std::int64_t boot_seconds() {
   return std::chrono::duration_cast<std::chrono::seconds>(boot_time().time_since_epoch()).count();
 }
 
-std::string to_text(const Memo& memo) {
-  return fmt::format(
-      "readable={}\npublished={}\nsent={}\nprimary={}\nprimary_host={}\nwritable={}\nevents={}\ncopies={}\ncopied={}\n"
-      "copied_epoch={}\n",
-      memo.readable, memo.published, memo.sent_s, memo.primary, memo.primary_host, memo.writable, memo.events,
-      memo.copies.count, memo.copies.last_s, memo.copies.epoch);
-}
-
-Memo parse_memo(std::string_view text) {
-  Memo memo;
-  for (const std::string& line : split(text, '\n')) {
-    const std::size_t equals = line.find('=');
-    if (equals == std::string::npos) continue;
-    const std::string key = line.substr(0, equals), value = line.substr(equals + 1);
-    if (key == "readable") memo.readable = value;
-    if (key == "published") memo.published = value;
-    if (key == "sent") memo.sent_s = parse_int<std::int64_t>(value).value_or(0);
-    if (key == "primary_host") memo.primary_host = value;
-    if (key == "primary") memo.primary = value;
-    if (key == "writable") memo.writable = value;
-    if (key == "events") memo.events = value;
-    if (key == "copies") memo.copies.count = parse_int<unsigned>(value).value_or(0);
-    if (key == "copied") memo.copies.last_s = parse_int<std::int64_t>(value).value_or(0);
-    if (key == "copied_epoch") memo.copies.epoch = parse_int<std::uint64_t>(value).value_or(0);
-  }
-  return memo;
-}
-
 Cluster::Cluster(agents::Call& call, const Settings& settings)
     : call_(call),
       settings_(settings),
       attributes_(call.environment()),
       resource_(call.meta().resource()),
-      memo_path_(fmt::format("{}/systole-mysql-{}.memo", call.paths().state, resource_)) {
-  if (const auto text = read_file(memo_path_)) memo_ = parse_memo(*text);
-}
+      memo_(state_file(call).read_or_empty().memo) {}
 
 void Cluster::remember(const std::function<void(Memo&)>& change) {
-  const Result<void> folder = make_folder(call_.paths().state);
-  // A process that is frozen while it has the lock must not block the operations, so they continue without it.
-  const Fd lock(::open(call_.paths().state.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  const Time end = boot_time() + lock_timeout;
-  while (lock && ::flock(lock.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK && pause_for(1ms, end)) continue;
-  if (const auto text = read_file(memo_path_)) memo_ = parse_memo(*text);
-  change(memo_);
-  const Result<void> saved = folder ? write_file(memo_path_, to_text(memo_)) : folder;
-  if (!saved) call_.log().warning("the memo could not be kept: {}", saved.error().what);
+  change(memo_);  // for this process, even if it cannot be saved
+  change_state(call_, [&](State& state) {
+    change(state.memo);
+    memo_ = state.memo;
+  });
 }
 
 namespace {
@@ -118,9 +82,9 @@ std::string identity_of(const ServerProcess& process) {
 }  // namespace
 
 void Cluster::note_role(const ServerProcess& process, bool promoted) {
-  std::string writable = promoted ? identity_of(process) : std::string{};
+  const std::string writable = promoted ? identity_of(process) : std::string{};
   if (writable == memo_.writable) return;
-  remember([&](Memo& memo) { memo.writable = std::move(writable); });
+  remember([&](Memo& memo) { memo.writable = writable; });
 }
 
 bool Cluster::was_promoted(const ServerProcess& process) const {
@@ -169,9 +133,7 @@ void Cluster::publish_primary() {
 
 void Cluster::withdraw() {
   if (memo_.readable == "1") publish_readable(false);
-  Memo rest{};
-  rest.copies = memo_.copies;  // each copy stops the server
-  if (to_text(memo_) != to_text(rest)) remember([&](Memo& memo) { memo = rest; });
+  remember([](Memo& memo) { memo = {.copies = memo.copies}; });  // each copy stops the server
 }
 
 Result<void> Cluster::publish_tls(const TlsOffer& offer) {

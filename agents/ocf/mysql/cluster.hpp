@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // What the agent exchanges with the cluster beside the protocol: reader attribute, addresses, certificates, and the
-// state of scheduled events. Each call runs a program, so the values sent last are kept in a memo in /run. A value is
+// state of scheduled events. Each call runs a program, so the values sent last are kept in the state file. A value is
 // sent again only when it changed, when it is old (the cluster may have lost it), or when the caller sets `insist` (in
 // a probe, because this node has just joined).
 #pragma once
@@ -13,27 +13,14 @@
 #include <vector>
 #include "agents/kit/agent.hpp"
 #include "agents/kit/attributes.hpp"
-#include "agents/mysql/failover/copy_limits.hpp"
 #include "agents/mysql/failover/judge.hpp"
 #include "agents/mysql/failover/record.hpp"
+#include "agents/mysql/record/state_file.hpp"
 #include "agents/mysql/replication/receipt_folder.hpp"
 #include "agents/mysql/server/settings.hpp"
 
 namespace systole::mysql {
 
-/// The values that were sent last, and the address of the primary.
-struct Memo {
-  std::string readable = {};
-  std::string published = {};                   // this node's address, as sent in primary_property()
-  std::int64_t sent_s = 0;                      // when all values were last sent, in seconds since boot
-  std::string primary = {}, primary_host = {};  // the node that this server was last told to follow, and its address
-  std::string writable = {};                    // identity of the server process last seen as writable; "": none
-  std::string events = {};                      // kept_events() since the promotion: "on", "off", or "" if unknown
-  CopySeries copies = {};
-};
-
-std::string to_text(const Memo& memo);
-Memo parse_memo(std::string_view text);
 /// Returns the present time as the memo stores it.
 std::int64_t boot_seconds();
 
@@ -100,7 +87,7 @@ class Cluster {
   agents::Call& call_;
   const Settings& settings_;
   agents::Attributes attributes_;
-  std::string resource_, memo_path_, self_;
+  std::string resource_, self_;
   Memo memo_;
   std::map<std::string, std::string> addresses_;  // by node, as last reported by the cluster; "": not set
 };

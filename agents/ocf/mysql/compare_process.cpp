@@ -13,7 +13,6 @@
 
 #include "agents/kit/resident.hpp"
 #include "agents/mysql/failover/takeover.hpp"
-#include "agents/mysql/record/helper_state.hpp"
 #include "agents/mysql/record/own_copy.hpp"
 #include "agents/mysql/replication/server.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
@@ -36,7 +35,7 @@ class Comparer {
 
   int run() {
     ::setpriority(PRIO_PROCESS, 0, 19);
-    while (agents::may_be_running(helper_file(call_, "pid"))) {  // while the helper runs
+    while (agents::may_be_running(pid_file_of(call_, "helper"))) {  // while the helper runs
       const auto done = take_step();
       if (!done) {
         here_.reset();
@@ -69,7 +68,7 @@ class Comparer {
         if (const auto set = IncompleteMark(settings_).set_once(difference); !set) marked = set.error();
       if (marked) return 0;
       if (!reported) call_.log().error("{}; retrying", marked.error().what);
-      if (!agents::may_be_running(helper_file(call_, "pid"))) return 1;
+      if (!agents::may_be_running(pid_file_of(call_, "helper"))) return 1;
       pause_for(nap, never);
     }
   }
@@ -81,7 +80,7 @@ class Comparer {
       there_.reset();
     }
     const Time end = boot_time() + (idle ? nap * 10 : comparison_.pause());
-    while (agents::may_be_running(helper_file(call_, "pid")) && pause_for(nap, end)) continue;
+    while (agents::may_be_running(pid_file_of(call_, "helper")) && pause_for(nap, end)) continue;
   }
 
   void keep() {
@@ -91,8 +90,8 @@ class Comparer {
     kept_ = state;
     kept_at_ = now();
     const std::string text = to_text(state);
-    for (const auto& written : {mark_.set(text), write_file(helper_file(call_, "compared"), text)})
-      if (!written) call_.log().info("{}", written.error().what);
+    if (const auto written = mark_.set(text); !written) call_.log().info("{}", written.error().what);
+    change_state(call_, [&](State& all) { all.comparison = text; });
   }
 
   Result<void> take_step() {
@@ -329,7 +328,7 @@ ComparisonState ComparedMark::state() const {
 }
 
 Result<void> handle_comparison(agents::Call& call, const Settings& settings) {
-  const std::string pid_file = helper_file(call, "compare.pid");
+  const std::string pid_file = pid_file_of(call, "helper.compare");
   if (agents::may_be_running(pid_file)) return {};
   const auto child = agents::launch_resident(call, "compare", pid_file,
                                              [&](agents::Call& own) { return Comparer(own, settings).run(); });

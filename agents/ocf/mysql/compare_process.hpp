@@ -11,7 +11,7 @@
 namespace systole::mysql {
 
 /// The state of the comparison. It is kept in the datadir, so that a new copy of the database is compared from the
-/// beginning. `systole mysql status` reads it from the helper's file "compared".
+/// beginning. `systole mysql status` reads it from the state file.
 class ComparedMark : public DatadirMark {
  public:
   explicit ComparedMark(const Settings& settings) : DatadirMark(settings, "compared") {}

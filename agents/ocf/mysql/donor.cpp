@@ -35,7 +35,7 @@ int send_copy(agents::Call& own, const Settings& settings, const std::string& no
 }  // namespace
 
 bool Donor::is_sending() const {
-  return agents::may_be_running(helper_file(call_, "giver.pid"));
+  return agents::may_be_running(pid_file_of(call_, "helper.donor"));
 }
 
 void Donor::see(const std::string& node) {
@@ -49,7 +49,7 @@ void Donor::consider(const std::string& node, std::string_view text) {
   const auto request = parse_copy_request(text);
   if (!request || request->donor != self_ || request->half == answered_) return;
   answered_ = request->half;
-  const auto child = agents::launch_resident(call_, "copy", helper_file(call_, "giver.pid"), [&](agents::Call& own) {
+  const auto child = agents::launch_resident(call_, "copy", pid_file_of(call_, "helper.donor"), [&](agents::Call& own) {
     return send_copy(own, settings_, node, *request);
   });
   if (!child) call_.log().warning("{} requests a copy, but: {}", node, child.error().what);

@@ -10,7 +10,7 @@
 #include "agents/mysql/copy/copy_taker.hpp"
 #include "agents/mysql/record/cluster_manager.hpp"
 #include "agents/mysql/record/copy_request.hpp"
-#include "agents/mysql/record/helper_state.hpp"
+#include "agents/mysql/record/state_file.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/mysql/server/private_server.hpp"
 #include "agents/mysql/server/server_config.hpp"
@@ -107,7 +107,7 @@ Result<void> take_first_copy(Call& call, const Settings& settings, const std::st
   const auto peer = ask_with_retries(settings, primary, peer_timeout);
   if (!peer) return peer.error();
   source.notify("starting a server with the copy, to test it");
-  if (auto good = try_copy(settings, rejoin_file(call.paths(), call.meta().resource(), "server")); !good) return good;
+  if (auto good = try_copy(settings, state_file(call).beside("rejoin.server")); !good) return good;
   if (auto marked = mark_copy(settings, settings.datadir, copied->position, peer->state); !marked) return marked;
   ::sync();  // before the mark says that the copy is complete
   const std::string note = fmt::format("{} from {}, as of GTID {}\n", size_in_words(copied->bytes), node,

@@ -3,11 +3,14 @@
 // Each of these has a time limit, so that the next check follows within seconds even if something hangs.
 #include "agents/ocf/mysql/helper.hpp"
 #include <fmt/format.h>
+#include <linux/capability.h>
 #include <unistd.h>
 #include <algorithm>
+#include <array>
 #include <map>
 #include "agents/kit/agent.hpp"
 #include "agents/kit/manager.hpp"
+#include "agents/kit/requests.hpp"
 #include "agents/kit/resident.hpp"
 #include "agents/mysql/controller/supervisor.hpp"
 #include "agents/mysql/copy/copy_places.hpp"
@@ -16,8 +19,9 @@
 #include "agents/mysql/failover/acknowledgers.hpp"
 #include "agents/mysql/failover/exit_reasons.hpp"
 #include "agents/mysql/record/copy_request.hpp"
-#include "agents/mysql/record/helper_state.hpp"
 #include "agents/mysql/record/own_copy.hpp"
+#include "agents/mysql/record/receipts.hpp"
+#include "agents/mysql/record/state_file.hpp"
 #include "agents/mysql/replication/replication.hpp"
 #include "agents/mysql/server/danger_words.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
@@ -28,6 +32,7 @@
 #include "agents/ocf/mysql/compare_process.hpp"
 #include "agents/ocf/mysql/donor.hpp"
 #include "agents/ocf/mysql/instance.hpp"
+#include "agents/ocf/mysql/mysql_agent.hpp"
 #include "agents/ocf/mysql/publisher.hpp"
 #include "agents/ocf/mysql/rejoin_process.hpp"
 #include "agents/ocf/mysql/sampler.hpp"
@@ -35,6 +40,7 @@
 #include "agents/ocf/mysql/session_watch.hpp"
 #include "agents/ocf/mysql/upgrade.hpp"
 #include "common/base/text.hpp"
+#include "common/os/capabilities.hpp"
 #include "common/os/child.hpp"
 #include "common/os/clock.hpp"
 
@@ -54,6 +60,20 @@ constexpr Duration address_check_interval = 5s, address_timeout = 30s;
 // How long the helper stays after its server has ended. Then there is nothing left to report, and a start launches a
 // new helper.
 constexpr Duration dead_server_timeout = 5min;
+
+/// All that the helper and the jobs that it starts can do beyond an ordinary user.
+constexpr std::array helper_capabilities{
+    CAP_KILL,  // end the server
+    CAP_SETUID,
+    CAP_SETGID,  // use its files, and run its tools, as its user
+    CAP_CHOWN,
+    CAP_FOWNER,
+    CAP_FSETID,
+    CAP_DAC_OVERRIDE,
+    CAP_DAC_READ_SEARCH,   // make the directory for a copy
+    CAP_SYS_PTRACE,        // recognize its process, and end the connection of a receiver that hangs
+    CAP_NET_BIND_SERVICE,  // copy_port may be any port
+};
 
 /// Distinguishes the cluster's own replicas from other readers of the primary's binary log, by their addresses. If it
 /// takes a replica for an outsider, that one only has to be brought in sync again after each reconnect.
@@ -106,15 +126,16 @@ class Helper {
         supervisor_(here_.ports(), std::move(identity), std::move(own)),
         donor_(call, settings, cluster_.self()),
         faults_(here_.manager, settings, cluster_.self(), call.meta().resource()),
-        clients_(here_, unprivileged_user(settings)) {}
+        clients_(here_) {}
 
   int run() {
     const auto process = ServerProcess::find(settings_.place());
     if (!process) return 0;
+    if (!monitors_) call_.log().info("the helper answers no monitors: {}", monitors_.error().what);
     std::optional<Time> died;
     for (;;) {
       agents::end_process_after(longest_check + 20 * settings_.ack_timeout, "", 1);
-      const bool alive = !process->ended_by(Deadline::in(check_interval));
+      const bool alive = wait_for_next_check(*process);
       SeenServer seen = sampler_.at(alive, settings_.ack_timeout);
       if (close_if_opened(seen)) seen = sampler_.at(alive, settings_.ack_timeout);
       readers_.check(seen.readers, members_, sync_.record().in_sync);
@@ -126,6 +147,9 @@ class Helper {
       seen.disk_nearly_full = faults_.disk_is_scarce();
       seen.closed_ports = clients_.closed_ports();
       seen.canary = clients_.report();
+      seen.fault = faults_.shown();
+      seen.metrics = publisher_.metrics();
+      may_answer_ = seen.answers && seen.longest_wait < check_interval;
       lacks_ = seen.why_incomplete = seen.writable ? "" : IncompleteMark(settings_).note(seen.why_incomplete);
       undo_changes(seen.answers);
       handle_equality(seen);
@@ -139,7 +163,7 @@ class Helper {
       clients_.step(seen, sync_.record(), faults_.disk_fails_since());
       ask_primary(seen);
       if (alive) handle_faults();
-      publisher_.step(seen, sync_.record(), faults_.published());
+      publisher_.step(seen, sync_.record(), faults_.shown());
       if (alive) continue;
       if (!died) {
         died = boot_time();
@@ -151,6 +175,16 @@ class Helper {
   }
 
  private:
+  /// Answers monitors meanwhile. Returns false as soon as the server has ended.
+  bool wait_for_next_check(const ServerProcess& process) const {
+    const Deadline next = Deadline::in(check_interval);
+    while (!process.ended_by(next, monitors_ ? monitors_->fd() : -1)) {
+      if (next.over() || !monitors_) return true;
+      monitors_->answer([&](Environment env) { return may_answer_ ? routine_monitor(std::move(env)) : std::nullopt; });
+    }
+    return false;
+  }
+
   void supervise(const SeenServer& seen) {
     const Supervisor::Outcomes found = supervisor_.step(seen);
     if (!found.complaint.empty()) state_.complaint = found.complaint;
@@ -178,12 +212,9 @@ class Helper {
   /// Finds a replaced database that an administrator should look at. One whose errant transactions are all archived is
   /// deleted automatically.
   void check_for_replaced() {
-    std::string left;
+    state_.replaced.clear();
     for (const CopyPlaces::Replaced& each : CopyPlaces(settings_).replaced())
-      if (!each.kept) left = each.path;
-    if (left == state_.replaced) return;
-    state_.replaced = std::move(left);
-    written_ = false;
+      if (!each.kept) state_.replaced = each.path;
   }
 
   void handle_divergence(const SeenServer& seen) {
@@ -234,7 +265,6 @@ class Helper {
     say(Level::warning, text);
     agents::report_event(call_, text, true);
     state_.undone = fmt::format("{}: {}", local_timestamp(), text);
-    written_ = false;
   }
 
   /// Sets changed settings back. Failures are logged only now and then, because every check tries again. A setting that
@@ -286,7 +316,7 @@ class Helper {
     if (now - files_seen_at_ < 1s) return;
     files_seen_at_ = now;
     refresh_accounts(settings_, call_.params());
-    const auto rejoin = rejoin_state(call_.paths(), call_.meta().resource());
+    const auto rejoin = state_file(call_).rejoin();
     is_rejoining_ = rejoin && rejoin->running;
     wants_copy_ = is_rejoining_ && rejoin->wants_copy;
     rejoin_obstacle_ = rejoin ? rejoin->obstacle : std::string{};
@@ -314,18 +344,20 @@ class Helper {
   /// If an administrator wants a new copy of a replica, it counts as incomplete from now on. On a primary the request
   /// is void.
   void handle_request(bool writable) {
-    if (writable) return forget_request(call_.paths(), call_.meta().resource());
-    const std::string why = requested_replacement(call_.paths(), call_.meta().resource());
-    if (why.empty() || IncompleteMark(settings_).is_set()) return;
-    // It is as large as the primary's. Without room for both, a good replica would be lost for nothing.
-    if (const auto room = check_room(size_of_database(settings_), settings_.datadir); !room) {
-      report_undone(fmt::format("{}, which was refused: {}", why, room.error().what));
-      return forget_request(call_.paths(), call_.meta().resource());
+    const ReseedRequest request = state_file(call_).read_or_empty().reseed;
+    if (!request.is_open) return;
+    if (!writable) {
+      if (request.reason.empty() || IncompleteMark(settings_).is_set()) return;
+      // It is as large as the primary's. Without room for both, a good replica would be lost for nothing.
+      auto taken = check_room(size_of_database(settings_), settings_.datadir);
+      if (taken) taken = IncompleteMark(settings_).set_once(request.reason);
+      if (taken) return;
+      report_undone(fmt::format("{}, which was refused: {}", request.reason, taken.error().what));
     }
-    if (const auto marked = IncompleteMark(settings_).set_once(why); !marked) {
-      report_undone(fmt::format("{}, which was refused: {}", why, marked.error().what));
-      forget_request(call_.paths(), call_.meta().resource());
-    }
+    change_state(call_, [&](State& state) {
+      state.reseed = {};
+      state.helper.undone = state_.undone;  // the command that has asked reads the reason there
+    });
   }
 
   /// Logs in to the primary as the receiver does. If this replica receives nothing, that shows why: its server reports
@@ -378,7 +410,7 @@ class Helper {
                   .log_folder = sampler_.log_folder(),
                   .record = sync_.record(),
                   .leads = leads});
-    if (std::exchange(state_.disk_hangs, faults_.disk_hangs()) != faults_.disk_hangs()) written_ = false;
+    state_.disk_hangs = faults_.disk_hangs();
   }
 
   /// Logs that the server does not answer: its helper cannot release waiting writers then.
@@ -396,13 +428,13 @@ class Helper {
     const PromotionFacts promotion_facts = sync_.promotion_facts();
     if (!promotion_facts.shared) return;  // the cluster's record is not known yet
     if (const auto gives_way = faults_.gives_way()) supervisor_.publish_score(lacks_, *gives_way);
-    if (std::exchange(state_.durability, promotion_facts.durability) != promotion_facts.durability) written_ = false;
-    if (written_ && state_.state == sync_.state() && state_.record == sync_.record()) return;
+    state_.durability = promotion_facts.durability;
     if (state_.state != sync_.state()) state_.complaint.clear();
+    if (state_.state != sync_.state() || state_.record != sync_.record() || state_.since.empty())
+      state_.since = local_timestamp();
     state_.state = sync_.state();
     state_.record = sync_.record();
-    state_.since = local_timestamp();
-    written_ = write_file(helper_file(call_, "state"), to_text(state_)).has_value();
+    if (written_ != state_ && state_file(call_).change([&](State& state) { state.helper = state_; })) written_ = state_;
   }
 
   agents::Call& call_;
@@ -438,16 +470,17 @@ class Helper {
   Receipts receipts_ = Receipts::none;
   std::string rejoin_obstacle_;
   bool settings_seen_right_ = false;  // at an earlier check
-  HelperState state_;
-  bool written_ = false;
+  HelperState state_{.version = helper_version}, written_;
+  Result<agents::MonitorRequests> monitors_ = agents::MonitorRequests::open(call_.agent_name(), call_.environment());
+  bool may_answer_ = false;  // nothing urgent is to be done
 };
 
 }  // namespace
 
 // Launches and ends the process of the resident helper; see helper.hpp.
 
-std::string helper_file(const agents::Call& call, std::string_view kind) {
-  return helper_file(call.paths(), call.meta().resource(), kind);
+void change_state(agents::Call& call, const std::function<void(State&)>& change) {
+  if (const auto changed = state_file(call).change(change); !changed) call.log().warning("{}", changed.error().what);
 }
 
 Result<void> launch_helper(agents::Call& call, const Settings& settings) {
@@ -458,7 +491,10 @@ Result<void> launch_helper(agents::Call& call, const Settings& settings) {
   if (!identity) return identity.error();
   const auto record = OwnCopy(call.paths(), call.meta().resource()).read();
   if (!record) return record.error();
-  const auto child = agents::launch_resident(call, "helper", helper_file(call, "pid"), [&](agents::Call& own) {
+  change_state(call, [](State& state) { state.helper = {.version = helper_version}; });
+  const auto child = agents::launch_resident(call, "helper", pid_file_of(call, "helper"), [&](agents::Call& own) {
+    if (const auto dropped = keep_capabilities(helper_capabilities, true); !dropped)
+      own.log().warning("{}", dropped.error().what);
     Settings changeable = settings;
     return Helper(own, changeable, *identity, *record).run();
   });
@@ -473,9 +509,8 @@ void bring_helper_back(agents::Call& call, const Settings& settings) {
 
 Result<void> end_helper(const agents::Call& call) {
   // The helper comes first, because it would launch the others again.
-  for (const char* const kind : {"pid", "compare.pid"})
-    if (auto ended = end_background(helper_file(call, kind)); !ended) return ended;
-  ::unlink(helper_file(call, "state").c_str());
+  for (const char* const process : {"helper", "helper.compare"})
+    if (auto ended = end_background(pid_file_of(call, process)); !ended) return ended;
   return {};
 }
 

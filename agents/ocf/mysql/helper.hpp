@@ -10,13 +10,20 @@
 #include <string_view>
 #include "agents/kit/agent.hpp"
 #include "agents/mysql/controller/ports.hpp"
-#include "agents/mysql/record/helper_state.hpp"
+#include "agents/mysql/record/state_file.hpp"
 #include "agents/mysql/server/settings.hpp"
 
 namespace systole::mysql {
 
-/// `kind` is the end of the file's name, such as "pid" or "state".
-std::string helper_file(const agents::Call& call, std::string_view kind);
+inline StateFile state_file(const agents::Call& call) {
+  return {call.paths(), call.meta().resource()};
+}
+/// Returns the pid file of a background process, such as "helper" or "rejoin".
+inline std::string pid_file_of(const agents::Call& call, const std::string& process) {
+  return state_file(call).beside(process + ".pid");
+}
+/// Changes the state file, and only logs an error.
+void change_state(agents::Call& call, const std::function<void(State&)>& change);
 
 Result<void> launch_helper(agents::Call& call, const Settings& settings);
 /// Like launch_helper(), but only logs an error, because the monitor launches the helper again.

@@ -124,10 +124,14 @@ bool ends_by_itself(Call& call, const Settings& settings, const ServerProcess& p
     const bool full = is_full(settings.datadir);
     if (deadline.over() || (was_full && !full)) return false;
     if (full && !was_full && settings.promotable) {
-      const Fault fault{.kind = Fault::Kind::disk, .text = settings.datadir + ": No space left on device"};
       const ClusterManager shared(call.environment(), call.log(), call.meta().resource());
-      if (const auto reported = shared.publish(fault, deadline.within(1s).at()); !reported)
-        call.log().info("{}", reported.error().what);
+      auto notices = shared.notices(deadline.within(1s).at());
+      const std::string self = agents::Attributes(call.environment()).local_node(deadline.within(1s).at());
+      if (notices && notices->contains(self)) {
+        notices->at(self).fault = {Fault::Kind::disk, settings.datadir + ": No space left on device"};
+        if (const auto reported = shared.publish(notices->at(self), deadline.within(1s).at()); !reported)
+          call.log().info("{}", reported.error().what);
+      }
     }
     was_full = full;
   }

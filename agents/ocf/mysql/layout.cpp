@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Finds the server's files if no parameter says where they are, from the server's own configuration. The server itself
 // is asked (--print-defaults), because only it knows which files and sections it reads. This runs a program and takes
-// about 20 ms, so `start` stores the answer in /run for the monitor, which must be cheap. `stop` needs the stored
-// answer, too: it names the files that the server was started with, even if the configuration has changed since.
+// about 20 ms, so `start` stores the answer in the state file for the monitor, which must be cheap. `stop` needs the
+// stored answer, too: it names the files that the server was started with, even if the configuration has changed since.
 //
 //   start, copy, validate-all  ask
 //   a probe                    asks, unless a server runs where the stored answer says
@@ -25,34 +25,6 @@ namespace systole::mysql {
 namespace {
 
 using agents::Call;
-
-/// The last answer for the same binary and configuration file.
-class Memory {
- public:
-  Memory(const Call& call, const Settings& settings)
-      : folder_(call.paths().state), question_(settings.binary + "\t" + settings.config) {
-    path_ = fmt::format("{}/systole-mysql-{}.layout", folder_, call.meta().resource());
-  }
-
-  std::optional<std::vector<std::string>> recall() const {
-    const auto text = read_file(path_);
-    if (!text) return std::nullopt;
-    std::vector<std::string> lines = split(*text, '\n');
-    if (lines.front() != question_) return std::nullopt;
-    lines.erase(lines.begin());
-    std::erase(lines, "");
-    return lines;
-  }
-
-  Result<void> keep(const std::vector<std::string>& options) const {
-    if (recall() == options) return {};
-    if (const auto folder = make_folder(folder_); !folder) return folder;
-    return write_file(path_, question_ + "\n" + join(options, "\n") + "\n");
-  }
-
- private:
-  std::string folder_, path_, question_;
-};
 
 /// Selects the locations, and whether events run. The other options may contain secrets, and are not needed later.
 std::vector<std::string> layout_of(const std::vector<std::string>& options, bool events) {
@@ -79,8 +51,9 @@ bool lives_at(const std::vector<std::string>& layout, Call& call, const Settings
 
 agents::Fallbacks MysqlAgent::fallbacks(Call& call) {
   const Settings settings = settings_of(call);
-  const Memory memory(call, settings);
-  const auto recalled = memory.recall();
+  const std::string source = settings.binary + " " + settings.config;
+  const Layout last = state_file(call).read_or_empty().layout;
+  const auto recalled = last.source == source ? std::optional(last.options) : std::nullopt;
   const bool starts = prepares_server(call.action());
   const auto given = [&](const char* name) { return call.params().given(name); };
   const bool place_given = given("datadir") && given("pid") && given("socket");
@@ -97,11 +70,8 @@ agents::Fallbacks MysqlAgent::fallbacks(Call& call) {
       program_.knows_datadir = true;
       program_.options.insert(program_.options.begin(), asked->begin(), asked->end());
       if (!lives) layout = layout_of(*asked, wants_events(program_.options));
-      if (call.action() != "validate-all")
-        if (const auto kept = memory.keep(layout); !kept)
-          call.log().warning(
-              "cannot save where the server keeps its files, so that each monitor must look for them again: {}",
-              kept.error().what);
+      if (call.action() != "validate-all" && recalled != layout)
+        change_state(call, [&](State& state) { state.layout = {source, layout}; });
     }
   }
   program_.wants_events = wants_events(layout);

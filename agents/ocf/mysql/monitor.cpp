@@ -6,7 +6,7 @@
 #include "agents/kit/resident.hpp"
 #include "agents/mysql/copy/copy_places.hpp"
 #include "agents/mysql/failover/exit_reasons.hpp"
-#include "agents/mysql/record/helper_state.hpp"
+#include "agents/mysql/record/state_file.hpp"
 #include "agents/mysql/replication/events.hpp"
 #include "agents/mysql/replication/replication.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
@@ -25,6 +25,12 @@ namespace systole::mysql {
 using agents::Call;
 
 namespace {
+
+Limits limits_of(const Call& call, const Settings& settings) {
+  return {.max_slave_lag_s = settings.max_slave_lag_s,
+          .evict_outdated = settings.evict_outdated,
+          .may_restart = !call.is_probe()};
+}
 
 /// Finds the primary of a read-only server. The cluster is asked only if the record on this node names another one than
 /// the server was told to follow, or if replication cannot connect: the primary's node may have a new address.
@@ -62,7 +68,7 @@ Result<void> repair_replication(LocalInstance& here, LocalServer& server, const 
       log.notice("the applier was stopped: started it");
       return server.run(Phrase::start_applier, deadline);
     case Repair::follow:
-      if (facts.replication && facts.replication->delays)
+      if (facts.replication && facts.replication->delay_s > 0)
         log.warning("MASTER_DELAY is set, and would delay a failover: removing it");
       return operations::follow(here.ports(), facts.primary, 500ms, deadline.at());
   }
@@ -80,13 +86,13 @@ void take_from_other_manager(Call& call, const ServerProcess& process) {
 /// Restarts the resident helper if it was killed or is outdated, and repeats its last error, because operators rarely
 /// read old log lines.
 void handle_helper(Call& call, const Settings& settings) {
-  const std::string pid_file = helper_file(call, "pid");
+  const std::string pid_file = pid_file_of(call, "helper");
   const bool moved = find_background(pid_file) && agents::has_other_manager(call, pid_file);
   if (call.is_probe() && !moved) return;
-  const auto state = read_helper_state(call.paths(), call.meta().resource());
-  if (state && (state->outdated || moved)) {
+  const auto state = state_file(call).helper();
+  if (state && (state->version != helper_version || moved)) {
     call.log().notice("the resident helper belongs to {}: restarting it",
-                      state->outdated ? "an earlier version" : "another cluster manager");
+                      moved ? "another cluster manager" : "another version");
     return bring_helper_back(call, settings);
   }
   if (state && !state->complaint.empty()) return call.log().error("since {}: {}", state->since, state->complaint);
@@ -121,10 +127,10 @@ void handle_rejoin(LocalInstance& here, LocalServer& server, const Facts& facts,
 
 /// Returns nullopt if no rejoin is under way. Deletes the state of a finished rejoin once replication works.
 std::optional<Verdict> while_rejoining(Call& call, const Verdict& verdict) {
-  const auto state = rejoin_state(call.paths(), call.meta().resource());
+  const auto state = state_file(call).rejoin();
   if (!state) return std::nullopt;
   if (!state->running && verdict.readable && end_rejoin(call)) return std::nullopt;
-  const bool asked = copy_is_asked_for(call.paths(), call.meta().resource());
+  const bool asked = state_file(call).read_or_empty().reseed.is_open;
   if (!state->running && (!state->needs_copy || asked)) return std::nullopt;  // the caller starts it again
   return Verdict{.code = static_cast<int>(OcfCode::degraded),
                  .reason = fmt::format("{}: {} (since {})",
@@ -264,7 +270,65 @@ OcfCode no_server(LocalInstance& here) {
   return OcfCode::not_running;
 }
 
+/// Returns the result of a monitor that has nothing to repair, to publish or to log, and otherwise nullopt. It changes
+/// nothing and runs no program, so the resident helper can do it.
+std::optional<OcfCode> routine_result(LocalInstance& here, const ServerProcess& process, const LocalServer& server,
+                                      Facts facts) {
+  const Call& call = here.call;
+  const Settings& settings = here.settings;
+  if (!settings.promotable || call.is_probe() || call.meta().check_level() >= 10 || settings.awaits_join)
+    return std::nullopt;
+  if (!facts.variables || !server.refusal().empty() || (facts.replication && !facts.replication->gap.empty()))
+    return std::nullopt;
+
+  const Memo& memo = here.cluster.memo();
+  facts.primary_host = memo.primary_host;
+  facts.primary_port = settings.peer_port();
+  const Verdict verdict = judge(facts, limits_of(call, settings));
+  if (!verdict.readable || !verdict.reason.empty() || verdict.repair != Repair::none || verdict.may_have_diverged)
+    return std::nullopt;
+
+  const bool events = facts.variables->events;
+  const auto own = here.cluster.own_copy();
+  const bool is_published =
+      facts.variables->read_only
+          ? memo.writable.empty() && !events && own && own->exists() && own->primary == memo.primary
+          : here.cluster.was_promoted(process) && !memo.published.empty() && memo.events == (events ? "on" : "off");
+  if (!is_published || memo.readable != "1" || here.cluster.is_time_to_repeat()) return std::nullopt;
+
+  const auto helper = state_file(call).helper();
+  if (!helper || helper->version != helper_version || !helper->complaint.empty() ||
+      agents::has_other_manager(call, pid_file_of(call, "helper")))
+    return std::nullopt;
+  if (MustFollow(settings).may_be_set() || IncompleteMark(settings).may_be_set() || state_file(call).rejoin() ||
+      CopyPlaces(settings).can_remove_replaced())
+    return std::nullopt;
+  return static_cast<OcfCode>(verdict.code);
+}
+
+class RoutineMonitor : public MysqlAgent {
+ public:
+  OcfCode monitor(Call& call) override {
+    const Settings settings = settings_of(call);
+    const auto process = find_server(settings, program_);
+    std::optional<LocalServer> server;
+    Facts facts = gather(settings, Deadline(call.deadline()), process.has_value(), &server);
+    LocalInstance here(call, settings, program_);
+    if (server) result = routine_result(here, *process, *server, std::move(facts));
+    return OcfCode::ok;
+  }
+  std::optional<OcfCode> result;
+};
+
 }  // namespace
+
+std::optional<OcfCode> routine_monitor(Environment env) {
+  env["OCF_RESKEY_CRM_meta_timeout"] = "200";  // half of it is the deadline
+  RoutineMonitor agent;
+  Call call(agent.about(), env, "monitor", boot_time());  // it has no log
+  agents::run_call(agent, call);
+  return agent.result;
+}
 
 OcfCode MysqlAgent::monitor(Call& call) {
   const Settings settings = settings_of(call);
@@ -286,14 +350,13 @@ OcfCode MysqlAgent::monitor(Call& call) {
     return with_refusal(call, settings, *server,
                         deep ? deep_check(*server, settings, call, deadline, OcfCode::ok) : OcfCode::ok);
   }
+  if (const auto code = server ? routine_result(here, *process, *server, facts) : std::nullopt) return *code;
   handle_opened(call, settings, cluster, *process, server, facts, deadline);
   const MustFollow mark(settings);
   if (facts.variables && mark.is_set()) mark.clear_when_reached(facts.variables->applied());
   facts.why_incomplete = IncompleteMark(settings).note(facts.replication ? facts.replication->gap : "");
   find_primary(facts, here);
-  Verdict verdict = judge(facts, {.max_slave_lag_s = settings.max_slave_lag_s,
-                                  .evict_outdated = settings.evict_outdated,
-                                  .may_restart = !call.is_probe()});
+  Verdict verdict = judge(facts, limits_of(call, settings));
   if (server) repair(here, *server, facts, verdict, deadline);
   if (verdict.readable && !mark.may_be_set() && !call.is_probe()) handle_replaced(call, settings);
   const OcfCode code = static_cast<OcfCode>(verdict.code);

@@ -45,6 +45,10 @@ class MysqlAgent : public agents::Agent {
   bool disk_hung_ = false;  // that is why the start has failed
 };
 
+/// Does a monitor with this environment within 100 ms, if it has nothing to repair, to publish or to log. Otherwise it
+/// returns nullopt. It changes nothing.
+std::optional<OcfCode> routine_monitor(Environment env);
+
 /// Reports why ServerProcess::find() has failed: not_running only if that is certain.
 OcfCode without_server(agents::Call& call, const Result<ServerProcess>& found);
 

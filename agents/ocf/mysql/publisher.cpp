@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "agents/ocf/mysql/publisher.hpp"
 #include <ctime>
-#include "agents/kit/attributes.hpp"
 #include "agents/kit/manager.hpp"
 #include "agents/mysql/controller/records.hpp"
 #include "agents/ocf/mysql/helper.hpp"
@@ -41,16 +40,11 @@ void Publisher::step(const SeenServer& seen, const Record& record, std::optional
   }
   if (now < next_metrics_) return;
   next_metrics_ = now + metrics_interval;
-  metrics_.lag_s = to_ms(seen.behind) / 1000;
+  metrics_.lag_s = to_ms(sampler_.lag()) / 1000;
   if (now >= next_certificate_) {
     next_certificate_ = now + certificate_every;
     if (const auto end = sampler_.certificate_end(timeout)) metrics_.expires_s = *end;
   }
-  if (published_ == metrics_) return;
-  const agents::Attributes attributes(call_.environment());
-  if (attributes.set_private(metrics_attribute(call_.meta().resource()), to_string(metrics_), {},
-                             boot_time() + timeout))
-    published_ = metrics_;
 }
 
 // Each change is a message to all nodes, so a problem that ends within a moment is not published.
@@ -59,8 +53,7 @@ FaultNotice::FaultNotice(const ClusterManager& shared, const Settings& settings,
     : shared_(shared),
       self_(std::move(self)),
       resource_(std::move(resource)),
-      disk_(settings.datadir, unprivileged_user(settings)),
-      next_publication_(boot_time() + pause_between) {
+      disk_(settings.datadir, unprivileged_user(settings)) {
   if (!is_full(settings.datadir)) gives_way_ = false;  // valid until the first check ends, which takes longer
 }
 
@@ -82,15 +75,11 @@ void FaultNotice::step(const Seen& seen) {
 }
 
 void FaultNotice::notify(const std::optional<Fault>& fault, Time now) {
-  std::string text = to_string(fault);
-  if (text != present_) {
-    present_ = std::move(text);
-    since_ = now;
-  }
-  const bool may_pass = !present_.empty() && !disk_.fault();  // a full disk was confirmed by a test
-  if (reported_ == present_ || now < next_publication_ || (may_pass && now - since_ < lasts)) return;
-  next_publication_ = now + pause_between;
-  if (shared_.publish(fault, now + tool_timeout)) reported_ = present_;
+  if (std::exchange(present_, fault) != fault) since_ = now;
+  const bool may_pass = fault && !disk_.fault();  // a full disk was confirmed by a test
+  if (shown_ == fault || now < next_change_ || (may_pass && now - since_ < lasts)) return;
+  next_change_ = now + pause_between;
+  shown_ = fault;
 }
 
 /// Only a server that has every acknowledged write may take over, and only if it has no fault itself. If it is

@@ -26,6 +26,7 @@ class Publisher {
 
   /// Call this after each check of the server, when everything urgent is done.
   void step(const SeenServer& seen, const Record& record, std::optional<Fault> fault);
+  const Metrics& metrics() const { return metrics_; }
 
  private:
   agents::Call& call_;
@@ -33,11 +34,10 @@ class Publisher {
   News news_;
   std::pair<std::string, std::string> copies_;  // the primary and the in-sync replica
   Metrics metrics_;
-  std::optional<Metrics> published_;
   Time next_metrics_{}, next_certificate_{};
 };
 
-// Publishes the problems of the resident helper's server, and decides whether a disk that cannot be written requires
+// Selects the problem of the resident helper's server, and decides whether a disk that cannot be written requires
 // another primary.
 
 class FaultNotice {
@@ -58,8 +58,8 @@ class FaultNotice {
   /// nullopt: not known yet; what was published before stays valid, because a demotion for lack of space restarts the
   /// helper.
   std::optional<bool> gives_way() const { return gives_way_; }
-  /// Returns the problem that the other nodes know about.
-  std::optional<Fault> published() const { return parse_fault(reported_.value_or("")); }
+  /// Returns the problem for the notice.
+  const std::optional<Fault>& shown() const { return shown_; }
   bool disk_hangs() const { return disk_.hangs(); }
   std::optional<Time> disk_fails_since() const { return disk_.hangs() ? disk_.asked_at() : disk_.failing_since(); }
   /// Returns whether the server's disk is nearly full.
@@ -73,10 +73,7 @@ class FaultNotice {
   std::string self_, resource_;
   DiskCheck disk_;
   std::optional<bool> gives_way_;
-  std::string present_;  // the present problem, as text
-  std::optional<std::string>
-      reported_;  // what was published last; nullopt: unknown, an earlier helper may have done so
-  Time since_{}, next_publication_{}, next_question_{};
+  std::optional<Fault> present_, shown_;
+  Time since_{}, next_change_{}, next_question_{};
 };
-
-}  // namespace systole::mysql
+};  // namespace systole::mysql

@@ -3,7 +3,6 @@
 
 #include <fmt/format.h>
 #include <signal.h>
-#include <unistd.h>
 
 #include <algorithm>
 
@@ -36,7 +35,7 @@ class Worker {
   int run() {
     const auto process = ServerProcess::find(settings_.place());
     if (!process) return 0;
-    if (const auto before = rejoin_state(call_.paths(), call_.meta().resource())) obstacle_ = before->obstacle;
+    if (const auto before = state_file(call_).rejoin()) obstacle_ = before->obstacle;
     if (const std::string why = why_a_copy_is_needed(settings_); !why.empty()) return replace(*process, why);
     if (const std::string gap = IncompleteMark(settings_).note(""); !gap.empty()) return replace(*process, gap);
     if (is_asked_for_copy()) return replace(*process, std::string(requested));
@@ -45,7 +44,7 @@ class Worker {
       const auto done = attempt();
       if (done && !done->needs_copy.empty()) return replace(*process, done->needs_copy);
       if (done) {
-        ::unlink(state_file().c_str());
+        change_state(call_, [](State& state) { state.rejoin = {}; });
         return 0;
       }
       if (is_asked_for_copy()) return replace(*process, std::string(requested));
@@ -100,7 +99,7 @@ class Worker {
     pause = std::min<Duration>(pause * 2, last_pause);
   }
 
-  bool is_asked_for_copy() { return copy_is_asked_for(call_.paths(), call_.meta().resource()); }
+  bool is_asked_for_copy() { return state_file(call_).read_or_empty().reseed.is_open; }
 
   std::string obstacle_to_copy() {
     if (settings_.reseed == Settings::Copies::never) return "reseed=never";
@@ -148,7 +147,7 @@ class Worker {
 
   /// Ends the server, so that the manager starts it again: only the start action launches servers.
   int start_from_copy(const ServerProcess& process) {
-    forget_request(call_.paths(), call_.meta().resource());
+    change_state(call_, [](State& state) { state.reseed = {}; });
     call_.log().notice("the copy is ready: stopping the server, which will be restarted with it");
     note({.needs_copy = true, .text = "the copy is ready; the server will be started with it"});
     if (const auto reported = process.signal(SIGTERM); !reported) call_.log().warning("{}", reported.error().what);
@@ -179,12 +178,10 @@ class Worker {
     return primary;
   }
 
-  std::string state_file() { return rejoin_file(call_.paths(), call_.meta().resource(), "state"); }
-
-  void note(RejoinState state) {
-    state.since = local_timestamp();
-    state.obstacle = obstacle_;
-    [[maybe_unused]] const auto written = write_file(state_file(), to_text(state));
+  void note(RejoinState rejoin) {
+    rejoin.since = local_timestamp();
+    rejoin.obstacle = obstacle_;
+    change_state(call_, [&](State& state) { state.rejoin = rejoin; });
   }
 
   agents::Call& call_;
@@ -209,8 +206,8 @@ bool is_refused_again(LocalServer& server, const Replication& before, Deadline d
 
 Result<void> launch_rejoin(agents::Call& call, const Settings& settings) {
   if (auto made = make_folder(call.paths().state); !made) return made;
-  if (const auto state = rejoin_state(call.paths(), call.meta().resource()); state && state->running) return {};
-  const auto child = agents::launch_resident(call, "rejoin", rejoin_file(call.paths(), call.meta().resource(), "pid"),
+  if (const auto state = state_file(call).rejoin(); state && state->running) return {};
+  const auto child = agents::launch_resident(call, "rejoin", pid_file_of(call, "rejoin"),
                                              [&](agents::Call& own) { return Worker(own, settings).run(); });
   if (!child) return child.error();
   return {};
@@ -225,8 +222,8 @@ Result<std::string> rejoin_instead(LocalInstance& here, LocalServer& server, con
   const Settings& settings = here.settings;
   if (has_authoritative_data(here.ports(), deadline.within(3s).at()))
     return Error{Errc::not_connected, "this node has the authoritative data and is waiting to be promoted again"};
-  const auto before = rejoin_state(call.paths(), call.meta().resource());
-  const bool asked = copy_is_asked_for(call.paths(), call.meta().resource());
+  const auto before = state_file(call).rejoin();
+  const bool asked = state_file(call).read_or_empty().reseed.is_open;
   if (before && before->running) return fmt::format("rejoining since {}: {}", before->since, before->text);
   if (before && before->needs_copy && !asked)
     return fmt::format("this node needs a new copy of the primary: {}", before->text);
@@ -257,7 +254,7 @@ Result<std::string> rejoin_instead(LocalInstance& here, LocalServer& server, con
 }
 
 void check_for_divergence(agents::Call& call, const Settings& settings, bool written_to) {
-  const std::string pid_file = rejoin_file(call.paths(), call.meta().resource(), "look.pid");
+  const std::string pid_file = pid_file_of(call, "rejoin.look");
   if (!settings.rejoin || agents::may_be_running(pid_file)) return;
   const auto child = agents::launch_resident(call, "rejoin", pid_file, [&](agents::Call& own) {
     const Deadline deadline = Deadline::in(settings.sql_timeout);
@@ -277,7 +274,7 @@ void check_for_divergence(agents::Call& call, const Settings& settings, bool wri
 }
 
 void handle_replaced(agents::Call& call, const Settings& settings) {
-  const std::string pid_file = rejoin_file(call.paths(), call.meta().resource(), "removal.pid");
+  const std::string pid_file = pid_file_of(call, "rejoin.removal");
   if (!CopyPlaces(settings).can_remove_replaced() || agents::may_be_running(pid_file)) return;
   call.log().notice("removed the old database, because the copy that replaced it follows the primary");
   const auto child = agents::launch_resident(call, "removal", pid_file, [&](agents::Call& own) {
@@ -289,13 +286,13 @@ void handle_replaced(agents::Call& call, const Settings& settings) {
 }
 
 std::string follow_pid_file(const agents::Call& call) {
-  return rejoin_file(call.paths(), call.meta().resource(), "follow.pid");
+  return pid_file_of(call, "rejoin.follow");
 }
 
-Result<void> end_rejoin(const agents::Call& call) {
-  for (const char* const kind : {"follow.pid", "look.pid", "removal.pid", "pid"})
-    if (auto ended = end_background(rejoin_file(call.paths(), call.meta().resource(), kind)); !ended) return ended;
-  ::unlink(rejoin_file(call.paths(), call.meta().resource(), "state").c_str());
+Result<void> end_rejoin(agents::Call& call) {
+  for (const char* const process : {"rejoin.follow", "rejoin.look", "rejoin.removal", "rejoin"})
+    if (auto ended = end_background(pid_file_of(call, process)); !ended) return ended;
+  if (state_file(call).rejoin()) change_state(call, [](State& state) { state.rejoin = {}; });
   return {};
 }
 

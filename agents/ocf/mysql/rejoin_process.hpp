@@ -24,7 +24,7 @@ void check_for_divergence(agents::Call& call, const Settings& settings, bool wri
 /// The pid file of the process that makes this server a replica of a new primary.
 std::string follow_pid_file(const agents::Call& call);
 /// Ends all of these processes.
-Result<void> end_rejoin(const agents::Call& call);
+Result<void> end_rejoin(agents::Call& call);
 /// Deletes the databases that copies have replaced, in a process of its own. Call it once this server follows its
 /// primary.
 void handle_replaced(agents::Call& call, const Settings& settings);

@@ -65,7 +65,10 @@ int MysqlAgent::await_repair(agents::Call& call, bool disk_hung) {
     if (!first) first = now;
     if (!now.improve_on(*first)) continue;
     call.log().notice("the cause of the failed start may be gone: having the cluster try again");
-    if (const auto cleaned = agents::clean_up(call); !cleaned) call.log().warning("{}", cleaned.error().what);
+    const Time deadline = boot_time() + 20s;
+    const std::string self = agents::Attributes(call.environment()).local_node(deadline);
+    if (const auto cleaned = agents::refresh(call.environment(), call.meta().resource(), self, deadline); !cleaned)
+      call.log().warning("{}", cleaned.error().what);
     break;
   } while (pause_for(repair_checked_every, end));
   return 0;
@@ -73,7 +76,7 @@ int MysqlAgent::await_repair(agents::Call& call, bool disk_hung) {
 
 void MysqlAgent::start_failed(agents::Call& call) {
   if (agents::manager_of(call.environment()).empty() || !check_kernel()) return;
-  const std::string pid_file = helper_file(call, "repair.pid");
+  const std::string pid_file = pid_file_of(call, "helper.repair");
   auto ready = make_folder(call.paths().state);
   if (ready) ready = end_background(pid_file);
   const auto work = [&](agents::Call& own) { return await_repair(own, disk_hung_); };

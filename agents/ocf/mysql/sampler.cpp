@@ -24,21 +24,13 @@ constexpr Duration connecting_pause = 5ms, connecting_timeout = 1s;
 constexpr Duration barrier_grace = 1500ms;  // of several attempts together; a backup needs its lock for less
 constexpr int row_timeout_s = 2;            // longer than any grace, so that a session with the lock is ended first
 
-std::string table_cells(const sql::Table& table, const std::vector<std::string_view>& columns) {
-  std::string all;
-  for (const std::string_view column : columns) all += table.text(0, column) + "/";
-  return all;
-}
-
 /// Returns the query for everything that source_facts() reads. It runs ten times a second, and each mention of
 /// GLOBAL_STATUS or PROCESSLIST visits every connection, so each is mentioned once.
-std::string source_query(unsigned long holder) {
-  return "SELECT @@global.read_only AS ro, @@global.log_bin_basename AS logs, @@global.log_bin_index AS log_index, "
-         "@@global.log_slave_updates AS logs_updates, "
-         "@@global.rpl_semi_sync_master_enabled AS "
-         "source, @@global.rpl_semi_sync_slave_enabled AS may, @@global.sync_relay_log AS flush, "
-         "@@global.gtid_slave_pos AS replicated, @@global.gtid_binlog_state AS logged, @@global.server_id AS id, "
-         "@@global.max_connections AS connections_max, counted.*, threads.*, " +
+std::string source_query(const Dialect& dialect, unsigned long holder) {
+  return "SELECT " + variable_columns(dialect) +
+         ", @@global.log_bin_basename AS logs, @@global.log_bin_index AS log_index, "
+         "@@global.rpl_semi_sync_master_enabled AS source, @@global.rpl_semi_sync_slave_enabled AS may, "
+         "@@global.sync_relay_log AS flush, @@global.max_connections AS connections_max, counted.*, threads.*, " +
          kept_columns() +
          " FROM (SELECT MAX(IF(VARIABLE_NAME = 'RPL_SEMI_SYNC_SLAVE_STATUS', VARIABLE_VALUE, NULL)) AS acks, "
          "MAX(IF(VARIABLE_NAME = 'CONNECTION_ERRORS_MAX_CONNECTIONS', VARIABLE_VALUE, NULL)) AS refused, "
@@ -116,6 +108,7 @@ SeenServer Sampler::at(bool alive, Duration timeout) {
   LocalServer* const own = server(deadline);
   if (own == nullptr) return seen;
   fault_.reset();
+  lag_ = {};
   auto reported = source_facts(*own, seen, deadline);
   if (reported && !seen.writable) reported = replica_facts(*own, seen, deadline);
   if (!reported) {
@@ -123,7 +116,10 @@ SeenServer Sampler::at(bool alive, Duration timeout) {
     server_.reset();
     return {.alive = alive};
   }
-  if (seen.writable) skips_ = {};
+  if (seen.writable) {
+    skips_ = {};
+    lag_meter_ = {};
+  }
   seen.answers = true;
   return seen;
 }
@@ -147,12 +143,13 @@ const std::string& Sampler::uncovered_tables(Duration timeout) {
 }
 
 Result<void> Sampler::source_facts(LocalServer& server, SeenServer& seen, Deadline deadline) {
-  const auto answer = server.ask(source_query(holder_ ? holder_->connection().thread_id() : 0), deadline);
+  const auto answer =
+      server.ask(source_query(server.dialect(), holder_ ? holder_->connection().thread_id() : 0), deadline);
   if (!answer) return answer.error();
   const auto number = [&](std::string_view column) { return parse_int<std::uint64_t>(answer->text(0, column)); };
-  const auto read_only = number("ro");
-  if (!read_only) return Error{Errc::invalid, "the server did not say whether it is read-only"};
-  seen.writable = *read_only == 0;
+  const auto variables = variables_in(*answer);
+  if (!variables) return variables.error();
+  seen.writable = !variables->read_only;
   const std::string logs = answer->text(0, "logs");
   log_folder_ = logs.substr(0, logs.rfind('/') == std::string::npos ? 0 : logs.rfind('/'));
   seen.source_on = number("source").value_or(0) != 0;
@@ -168,22 +165,22 @@ Result<void> Sampler::source_facts(LocalServer& server, SeenServer& seen, Deadli
   seen.readers = readers_in(answer->text(0, "readers"), settings_.replication.user);
   if (number("holds") != 1U) holder_.reset();
   seen.holds_writes = holder_.has_value();
-  const auto logged = parse_gtids(answer->text(0, "logged")), replicated = parse_gtids(answer->text(0, "replicated"));
-  if (!logged || !replicated) return Error{Errc::invalid, "the server's GTID position is not valid"};
-  seen.logged = *logged;
-  seen.replicated = *replicated;
-  const bool log_grew = *logged != applier_.logged;
+  seen.logged = variables->binlog_state;
+  seen.replicated = variables->replicated;
+  const bool log_grew = seen.logged != applier_.logged;
   applier_ = {.applier = number("applier").value_or(0),
-              .server_id = static_cast<std::uint32_t>(number("id").value_or(0)),
+              .server_id = variables->server_id,
               .end = {.file = answer->text(0, "file"), .position = number("size").value_or(0)},
-              .replicated = *replicated,
-              .logged = *logged,
-              .is_traceable = number("logs_updates") != 0U};
+              .replicated = seen.replicated,
+              .logged = seen.logged,
+              .is_traceable = variables->logs_updates};
   const auto closed = log_grew || logs.empty() ? Result<bool>(false) : is_log_closed(server, deadline);
   if (!closed) return closed.error();
   seen.log_closed = *closed;
-  seen.longest_wait = std::chrono::milliseconds(number("wait").value_or(0));
   const Time now = boot_time();
+  // The server counts from the beginning of the statement, which may have run for long, or waited for a lock.
+  seen.longest_wait = std::min<Duration>(std::chrono::milliseconds(number("wait").value_or(0)), now - none_waited_at_);
+  if (!number("wait")) none_waited_at_ = now;
   if (const std::uint64_t refused = number("refused").value_or(0); refused != refused_) {
     if (refused_) refused_at_ = now;
     refused_ = refused;
@@ -215,35 +212,30 @@ Result<void> Sampler::source_facts(LocalServer& server, SeenServer& seen, Deadli
 Result<void> Sampler::replica_facts(LocalServer& server, SeenServer& seen, Deadline deadline) {
   const auto answer = server.ask("SHOW ALL SLAVES STATUS", deadline);
   if (!answer) return answer.error();
-  const auto text = [&](std::string_view column) { return answer->text(0, column); };
+  const auto found = replication_in(*answer, server.dialect());
+  if (!found) return found.error();
   seen.received = merged(seen.replicated, seen.logged);
-  if (answer->rows.empty()) return {};
-  const auto positions = gtid_lists_in(*answer, {"Gtid_IO_Pos", "Gtid_Slave_Pos"});
-  if (!positions) return positions.error();
-  for (const GtidList& position : *positions) seen.received = merged(seen.received, position);
-  seen.delays = parse_int<unsigned>(text("SQL_Delay")).value_or(0) > 0;
-  fault_ = fault_of_replication(text("Slave_IO_Running") == "Yes", {text("Last_IO_Errno"), text("Last_IO_Error")},
-                                {text("Last_SQL_Errno"), text("Last_SQL_Error")});
-  seen.applier_failed = parse_int<unsigned>(text("Last_SQL_Errno")).value_or(0) != 0;
-  seen.behind = std::chrono::seconds(parse_int<std::uint32_t>(text("Seconds_Behind_Master")).value_or(0));
+  if (!*found) return {};
+  const Replication& status = **found;
+  const Time now = boot_time();
+  seen.received = merged(merged(seen.received, status.received), status.replicated);
+  seen.delays = status.delay_s > 0;
+  fault_ = fault_of_replication(status);
+  seen.applier_failed = status.sql_errno != 0;
+  seen.behind = std::chrono::seconds(std::clamp<long>(status.behind_s.value_or(0), 0, INT32_MAX));
+  lag_ = std::max(seen.behind, lag_meter_.step(now, status.received, merged(seen.logged, status.replicated)));
   for (std::size_t row = 0; row < answer->rows.size() && seen.why_incomplete.empty(); ++row)
     seen.why_incomplete = gap_in([&](std::string_view column) { return answer->text(row, column); });
   if (seen.delays && !fault_) fault_ = Fault{.text = "MASTER_DELAY is set; the next monitor removes it"};
-  if (text("Using_Gtid") == "No") applier_.is_traceable = false;
+  if (!status.by_gtid) applier_.is_traceable = false;
   const auto skipped = skips_.check(server, applier_, deadline);
   if (!skipped) return skipped.error();
   if (seen.why_incomplete.empty()) seen.why_incomplete = *skipped;
-  const std::string progress =
-      table_cells(*answer, {"Master_Log_File", "Read_Master_Log_Pos", "Slave_received_heartbeats", "Master_Host"});
-  const Time now = boot_time();
-  if (progress != progress_) {
-    progress_ = progress;
-    progressed_ = now;
-  }
-  has_just_heard_ = progressed_ == now;
+  has_just_heard_ = std::exchange(progress_, status.progress()) != status.progress();
+  if (has_just_heard_) progressed_ = now;
   // A replica that follows by file and position cannot be in sync before the monitor has converted it.
-  seen.streams = text("Using_Gtid") != "No" && text("Slave_IO_Running") == "Yes" &&
-                 text("Slave_SQL_Running") == "Yes" && now - progressed_ < receiver_silence_max;
+  seen.streams = status.by_gtid && status.io == IoThread::running && status.sql_running &&
+                 now - progressed_ < receiver_silence_max;
   return {};
 }
 
@@ -464,14 +456,16 @@ Result<std::string> SkipFinder::check(LocalServer& server, const Sample& now, De
   if (!last_ || is_steady || !skipped->empty()) {
     applier_ = now.applier;
     position_ = merged(now.replicated, now.logged);
+    logged_since_.clear();
     from_ = last_ ? last_->end : now.applier == 0 ? now.end : Coordinates{};
   }
+  logged_since_ = merged(logged_since_, now.logged);
   last_ = now;
   return skipped;
 }
 
 Result<std::string> SkipFinder::find_skip(LocalServer& server, const Sample& now, Deadline deadline) const {
-  const GtidList applied = merged(position_, now.logged);
+  const GtidList applied = merged(merged(position_, logged_since_), now.logged);
   for (const Gtid& gtid : now.replicated)
     if (gtid.server == now.server_id && !contains(applied, {gtid}))
       return fmt::format("transaction {} was ignored, because the primary has the same server_id", to_string(gtid));

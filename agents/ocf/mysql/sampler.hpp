@@ -8,6 +8,7 @@
 #include <string>
 #include <type_traits>
 #include "agents/mysql/controller/ports.hpp"
+#include "agents/mysql/failover/canary.hpp"
 #include "agents/mysql/failover/sync_coordinator.hpp"
 #include "agents/mysql/failover/takeover.hpp"
 #include "agents/mysql/replication/server.hpp"
@@ -43,6 +44,7 @@ class SkipFinder {
   std::uint64_t applier_ = 0;
   GtidList position_;
   Coordinates from_;
+  GtidList logged_since_;  // a rejoin empties the log for a moment
 };
 
 /// Binary logs that were deleted behind the server's back, as people do when a disk is full. A replica that asks for
@@ -69,6 +71,8 @@ class Sampler {
   const std::string& why_not() const { return why_not_; }
   /// Why replication did not work at the last sample; nullopt: no reason was found.
   const std::optional<Fault>& fault() const { return fault_; }
+  /// How far a replica was behind at the last sample, see LagMeter.
+  Duration lag() const { return lag_; }
   /// The folder of the server's binary logs; "": not known yet.
   const std::string& log_folder() const { return log_folder_; }
 
@@ -127,10 +131,12 @@ class Sampler {
   std::optional<Time> locked_since_;  // when writers began to wait for a lock of all tables
   Time locked_at_{};                  // when one of them was last seen
   std::string progress_;              // of the receiver, by the server's counters
-  Time progressed_{};
+  Time progressed_{}, none_waited_at_{};
   bool has_clients_ = false, has_just_heard_ = false;
   std::optional<LocalServer> holder_;  // has or awaits the lock of HoldWrites
   Time next_hold_{};
+  LagMeter lag_meter_;
+  Duration lag_{};
   SkipFinder skips_;
   SkipFinder::Sample applier_;  // of the last sample
   std::string uncovered_;

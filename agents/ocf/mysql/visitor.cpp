@@ -150,11 +150,13 @@ std::optional<VisitResult> Visitor::result() {
   if (answer && answer->kind <= static_cast<std::uint8_t>(VisitResult::Kind::no_write))
     return VisitResult{static_cast<VisitResult::Kind>(answer->kind), words_for_notice(answer->why)};
   end();
-  return VisitResult{};
+  return VisitResult{.why = "its process has failed"};
 }
 
 void Visitor::end() {
-  if (child_ > 0 && ::kill(child_, SIGKILL) == 0) ::waitpid(child_, nullptr, 0);
+  const Time end = boot_time() + 200ms;  // it may hang in the kernel
+  if (child_ > 0 && ::kill(child_, SIGKILL) == 0)
+    while (::waitpid(child_, nullptr, WNOHANG) == 0 && pause_for(1ms, end)) continue;
   child_ = 0;
   socket_.reset();
   deadline_.reset();

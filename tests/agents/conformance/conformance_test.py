@@ -94,7 +94,7 @@ class Conformance(unittest.TestCase):
         """Runs the script with $a as each agent's name in turn, while the agents are in the folder where managers look
         for them."""
         around = "mount -t tmpfs none /usr/lib/ocf/resource.d && mkdir /usr/lib/ocf/resource.d/systole && " \
-                 "cp \"$1\"/* /usr/lib/ocf/resource.d/systole && cd \"$2\" && export HOME=\"$2\" && " \
+                 "ln -s \"$1\"/* /usr/lib/ocf/resource.d/systole && cd \"$2\" && export HOME=\"$2\" && " \
                  f"for a in \"$1\"/*; do a=${{a##*/}}; {script} || exit 1; done"
         shown = run("unshare", "-m", "sh", "-c", around, "sh", FOLDER, self.folder)
         if "mount" in shown.stderr:

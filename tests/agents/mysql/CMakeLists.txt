@@ -18,6 +18,7 @@ mysql_agent_test(mysql_dialects_test)
 mysql_agent_test(mysql_errors_test)
 mysql_agent_test(mysql_upgrade_test)
 mysql_agent_test(mysql_waits_test)
+mysql_agent_test(mysql_requests_test)
 
 # Replaces MySQL's server, which Debian does not have.
 systole_program(fake_mysqld outer SOURCES fake_mysqld.cpp USES base Threads::Threads)

@@ -256,7 +256,7 @@ TEST(MysqlCreation, creates_a_database_that_cannot_replace_an_earlier_primary) {
   const Answer started = rig.call("n1", "start", fresh);
   ASSERT_EQ(started.code, 0) << started.err;
   EXPECT_EQ(rig.sql("n1", "SELECT @@datadir"), datadir + "/");
-  EXPECT_TRUE(fs::exists(datadir + "/systole_must_follow"));
+  EXPECT_TRUE(read_file(datadir + "/systole_manifest").value().find("must_follow") != std::string::npos);
   EXPECT_FALSE(fs::exists(datadir + "/systole_unfinished"));
   EXPECT_TRUE(rig.gets_score("n1", "")) << "an empty database must not be promoted over a lost one";
   EXPECT_EQ(rig.call("n1", "stop", fresh).code, 0);

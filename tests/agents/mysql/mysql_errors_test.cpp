@@ -14,7 +14,7 @@
 #include <filesystem>
 
 #include <cstdlib>
-#include "agents/mysql/record/helper_state.hpp"
+#include "agents/mysql/record/state_file.hpp"
 #include "agents/mysql/replication/rejoin.hpp"
 #include "agents/mysql/sql/connection.hpp"
 #include "common/base/handles.hpp"
@@ -154,7 +154,8 @@ TEST(MysqlErrors, too_many_connections_neither_fail_nor_replace_a_replica) {
   // The rejoin begins, waits for the primary, and then finds its own server full.
   ASSERT_TRUE(write_file(rig.folder("n2") + "/data/systole_rejoin", ""));
   ASSERT_EQ(rig.call("n2", "monitor", {{"sql_timeout", "2s"}}).code, 190);
-  const auto helper = find_background(helper_file(agents::paths_from(rig.environment("n2", "")), "db", "pid"));
+  const auto helper =
+      find_background(StateFile(agents::paths_from(rig.environment("n2", "")), "db").beside("helper.pid"));
   ASSERT_TRUE(helper);
   ::kill(helper->pid, SIGSTOP);  // it would end one of the sessions, and so make room
   auto own_clients = fill(rig, "n2");

@@ -5,7 +5,7 @@
 
 #include <thread>
 
-#include "agents/mysql/record/helper_state.hpp"
+#include "agents/mysql/record/state_file.hpp"
 #include "common/os/child.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"
@@ -123,7 +123,7 @@ TEST(MysqlRejoin, by_a_requested_copy_clears_an_applier_error) {
   ASSERT_TRUE(eventually([&] { return rig.slave("n2", "Slave_SQL_Running") == "No"; }));
   EXPECT_EQ(rig.call("n2", "monitor").code, 0);
   const Environment env = rig.environment("n2", "monitor");
-  ASSERT_TRUE(write_file(rejoin_file(agents::paths_from(env), "db", "asked"), ""));
+  ASSERT_TRUE(StateFile(agents::paths_from(env), "db").change([](State& state) { state.reseed.is_open = true; }));
   EXPECT_EQ(rig.call("n2", "monitor").code, 190);
   ASSERT_TRUE(eventually([&] { return rig.call("n1", "monitor").code == 8 && !rig.server("n2"); }));
   ASSERT_EQ(rig.call("n2", "start", joining("n1")).code, 0);

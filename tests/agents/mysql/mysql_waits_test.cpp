@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <fstream>
 
+#include "agents/mysql/failover/notice.hpp"
 #include "tests/agents/mysql/rejoin_rig.hpp"
 
 namespace systole::mysql {
@@ -62,7 +63,10 @@ class Pair : public testing::Test {
     EXPECT_NE(rig.sql("n2", "SELECT @@slave_parallel_threads"), "0");
   }
 
-  std::string fault() { return rig.attribute("n2", "db-trouble"); }
+  std::string fault() {
+    const auto notice = parse_notice(rig.attribute("n2", "db-lineage"));
+    return notice && notice->fault ? to_string(*notice->fault) : "";
+  }
 
   Rig rig{{"n1", "n2"}};
 };

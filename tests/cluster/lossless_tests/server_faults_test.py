@@ -161,8 +161,8 @@ class ServerFaults(unittest.TestCase):
         self.pair.sql(self.replica, "STOP SLAVE; START SLAVE", PATIENCE)
         self.pair.at(self.replica, "kill", "-CONT", *promotion)
         self.wait(lambda: self.pair.primary() or "not promoted" in self.pair.log_of(self.replica), "a decision")
-        self.wait(lambda: self.pair.primary() or self.pair.file(self.replica, "var/lib/mysql/systole_incomplete"),
-                  "the mark")
+        self.wait(lambda: self.pair.primary()
+                  or '"incomplete"' in self.pair.file(self.replica, "var/lib/mysql/systole_manifest"), "the mark")
         self.pair.rig.poweron(self.primary)
         self.assert_both_have_everything()
 

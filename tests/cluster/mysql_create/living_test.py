@@ -83,7 +83,7 @@ class Living(PairTest):
 
     def compare_now(self):
         """Ends the pause between two comparisons, which is longer on a busy machine."""
-        self.pair.at("n1", "sh", "-c", f"""sed -i "s/^rest_until=.*/rest_until=0/" /{DATADIR}/systole_compared
+        self.pair.at("n1", "sh", "-c", f"""sed -i "s/rest_until=[0-9]*/rest_until=0/" /{DATADIR}/systole_manifest
             kill -9 $(cut -d ' ' -f 1 /run/resource-agents/systole-mysql-db.helper.compare.pid)""")
 
     def test_c_the_comparison_finds_an_unlogged_row_change(self):
@@ -259,7 +259,8 @@ class Living(PairTest):
         self.pair.at("n1", "sh", "-c", f"cat /dev/zero >/{DATADIR}/big", check=False)
         wait_until(lambda: self.pair.role("n2") == "primary", 30, "the replica to take over")
         self.wait_for_cluster(1, "REDUNDANCY IS GONE")  # n1's server may have stopped or not
-        self.pair.at("n1", "rm", f"/{DATADIR}/big")
+        # The full disk may have cut a write of the canary in two. Then n1 needs a new copy, and room for it.
+        self.pair.at("n1", "sh", "-c", f"rm /{DATADIR}/big; mount -o remount,size=1g /{DATADIR}")
         self.wait_for_cluster(0, "All is well.", 180)  # the failure expires after 60 s
 
     def test_n_a_replica_with_a_new_address_can_take_over(self):

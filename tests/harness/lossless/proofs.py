@@ -122,7 +122,8 @@ def semi_sync_times_out(trial):
 def is_copied(trial, node, cause):
     """Runs `cause`, and waits until the node has another database and is in sync."""
     def identity():
-        return trial.cluster.at(node, "cat", "/var/lib/mysql/systole_identity", check=False).stdout
+        return trial.cluster.at(node, "grep", "-o", '"identity": "[0-9a-f]*', "/var/lib/mysql/systole_manifest",
+                                check=False).stdout
     before = identity()
     cause()
     wait_until(lambda: identity() not in ("", before), REDUNDANCY_LIMIT, f"a new copy on {node}", 0.5)

@@ -111,7 +111,7 @@ void Process::repair_replication() {
                                                   : stopped,
                          .sql_running = server.applier,
                          .sql_errno = server.applier_failed ? 1062U : 0U,
-                         .delays = server.delays};
+                         .delay_s = server.delays ? 60 : 0};
   const mysql::Repair repair = judge(facts, {}).repair;
   if (repair == mysql::Repair::follow) return follow_or_rejoin(ports_, facts.primary_host, 500ms);
   if (repair != mysql::Repair::none) world_.start_replication(n_, receiver.source);

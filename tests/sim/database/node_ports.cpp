@@ -139,10 +139,6 @@ Result<std::map<std::string, Notice>> Process::notices(Time deadline) const {
   return parsed(everywhere("notices", mysql::notice_attribute(resource), deadline), mysql::parse_notice);
 }
 
-Result<std::map<std::string, mysql::Fault>> Process::faults(Time deadline) const {
-  return parsed(everywhere("faults", mysql::fault_attribute(resource), deadline), mysql::parse_fault);
-}
-
 Result<std::map<std::string, std::string>> Process::histories(Time deadline) const {
   return everywhere("histories", "db-history", deadline);
 }
@@ -175,8 +171,10 @@ Result<void> Process::set_banned(const std::string& node, bool banned, Time dead
 }
 
 Result<void> Process::have_probed(const std::string& node, Time deadline) const {
-  const std::string history = fmt::format("//node_state[@uname='{}']//lrm_resource[@id='{}']", node, resource);
-  return tell("have_probed", ipc::ChangeCib{{.kind = cib::ChangeKind::erase, .xpath = history}}, deadline);
+  ipc::Cleanup cleanup;
+  cleanup.resource = resource;
+  cleanup.node = node;
+  return tell("have_probed", cleanup, deadline);
 }
 
 Result<Record> Process::read() const {

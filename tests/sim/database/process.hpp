@@ -124,7 +124,6 @@ class Process final : public std::enable_shared_from_this<Process>,
   std::int64_t wall_seconds() const override { return to_ms(time().time_since_epoch()) / 1000; }
   Result<bool> fenced(const std::string& node, std::int64_t last_seen_s, Time deadline) const override;
   Result<std::map<std::string, Notice>> notices(Time deadline) const override;
-  Result<std::map<std::string, mysql::Fault>> faults(Time deadline) const override;
   Result<std::map<std::string, std::string>> histories(Time deadline) const override;
   Result<void> publish(const Notice& notice, Time deadline) const override;
   Result<void> withdraw_notice(Time deadline) const override;

@@ -49,7 +49,7 @@ struct EndingTest : testing::Test, Shop {
 
 TEST_F(EndingTest, standby_of_the_primary_is_refused_without_a_successor) {
   record("-");
-  notify("n2", "lineage", "replica 3.7 streams behind=20");
+  notify("n2", "replica 3.7 streams behind=20");
   const std::string before = daemon.document;
   EXPECT_EQ(to_standby("n1"), 107);
   EXPECT_TRUE(has_facts(here.err, {"db", "n2", "20 s"}));
@@ -92,7 +92,7 @@ TEST_F(EndingTest, waiting_continues_while_a_replica_is_on_its_way) {
   EXPECT_EQ(wait_until_ready(here, 10s, then_in_sync), 0) << here.err;
   EXPECT_GE(checks, 20);
   record("-");
-  notify("n2", "trouble", "applier error 1062");
+  report_fault("n2", "applier error 1062");
   EXPECT_EQ(wait_until_ready(here, 10s, [](Duration) {}), 1) << "a person is needed";
   EXPECT_NE(here.err.find("systole mysql reseed db"), std::string::npos) << here.err;
 }
@@ -138,7 +138,7 @@ TEST_F(EndingTest, the_last_quorum_is_not_redundancy) {
 
 TEST_F(EndingTest, a_missing_witness_does_not_hide_missing_redundancy) {
   record("-");
-  notify("n2", "trouble", "login Access denied for user 'systole_replication'");
+  report_fault("n2", "login Access denied for user 'systole_replication'");
   daemon.cluster.mode = "witness";
   daemon.cluster.nodes.push_back({3, "mon", false, false, true, {}});
   const std::string verdict = verdict_text(view());

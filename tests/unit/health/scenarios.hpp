@@ -36,7 +36,7 @@ inline void kill_primary(Shop& shop) {
   shop.record("n2");
   shop.forgets_failures();
   shop.fails("n1", "db", "the database server is not running");
-  shop.notify("n1", "lineage", "down 3.7");
+  shop.notify("n1", "down 3.7");
   shop.daemon.cluster.settled = false;
 }
 
@@ -56,46 +56,45 @@ inline const std::vector<Scenario>& scenarios_of_replication() {
       {"the replica stopped with an SQL error", 1,
        [](Shop& shop) {
          shop.record("-");
-         shop.notify("n2", "lineage", "replica 3.7");
-         shop.notify("n2", "trouble", "applier error 1062: Duplicate entry '7' for key 'PRIMARY'");
+         shop.notify("n2", "replica 3.7");
+         shop.report_fault("n2", "applier error 1062: Duplicate entry '7' for key 'PRIMARY'");
        }},
       {"the databases differ, and either one may be right", 1,
        [](Shop& shop) {
          shop.record("-");
          shop.notify(
-             "n2", "lineage",
-             "replica 3.7 lacks: either one may be right, because the primary has changed since they were equal");
+             "n2", "replica 3.7 lacks: either one may be right, because the primary has changed since they were equal");
          reported_earlier(shop, "rejoining, which repairs this automatically: the databases differ");
        }},
       {"the other machine was replaced, and has not joined the database", 1, [](Shop& shop) { replace_machine(shop); }},
       {"the replica had writes that the primary never had, and the primary's disk is nearly full", 0,
        [](Shop& shop) {
          shop.record("n2");
-         shop.notify("n1", "lineage", "primary 3.7 scarce");
-         shop.notify("n2", "lineage", "replica 3.7 streams receipts");
+         shop.notify("n1", "primary 3.7 scarce");
+         shop.notify("n2", "replica 3.7 streams receipts");
        }},
       {"the replica is catching up", 1,
        [](Shop& shop) {
          shop.record("-");
-         shop.notify("n2", "lineage", "replica 3.7 streams behind=20");
+         shop.notify("n2", "replica 3.7 streams behind=20");
        }},
       {"the replica is being brought in sync", 1, [](Shop& shop) { shop.record("-"); }},
       {"the replica's login is refused", 1,
        [](Shop& shop) {
          shop.record("-");
-         shop.notify("n2", "lineage", "replica 3.7");
-         shop.notify("n2", "trouble", "login 192.0.2.1:3307: Access denied for user 'systole_replication'@'n2'");
+         shop.notify("n2", "replica 3.7");
+         shop.report_fault("n2", "login 192.0.2.1:3307: Access denied for user 'systole_replication'@'n2'");
        }},
       {"the firewall closes port 3307", 1,
        [](Shop& shop) {
          shop.record("-");
-         shop.notify("n2", "lineage", "replica 3.7");
-         shop.notify("n2", "trouble", "network 192.0.2.1:3307: Can't connect to server on '192.0.2.1' (110)");
+         shop.notify("n2", "replica 3.7");
+         shop.report_fault("n2", "network 192.0.2.1:3307: Can't connect to server on '192.0.2.1' (110)");
        }},
       {"the primary looks for the replica at an old address", 1,
        [](Shop& shop) {
          shop.record("-");
-         shop.notify("n1", "trouble", "network connecting to 192.0.2.99:3307: no answer in time");
+         shop.report_fault("n1", "network connecting to 192.0.2.99:3307: no answer in time");
        }},
       {"a server refuses the agent's login", 0,
        [](Shop& shop) {
@@ -105,7 +104,7 @@ inline const std::vector<Scenario>& scenarios_of_replication() {
       {"the primary's disk is full", 2,
        [](Shop& shop) {
          shop.record("n2");
-         shop.notify("n1", "trouble", "disk /var/lib/mysql: No space left on device");
+         shop.report_fault("n1", "disk /var/lib/mysql: No space left on device");
        }},
   };
   return all;
@@ -117,17 +116,17 @@ inline const std::vector<Scenario>& scenarios_of_connections() {
       {"all connections of the primary are in use", 2,
        [](Shop& shop) {
          shop.record("n2");
-         shop.notify("n1", "lineage", "primary 3.7 refuses");
+         shop.notify("n1", "primary 3.7 refuses");
        }},
       {"the in-sync replica has lost its connection, and nothing was written since", 0,
        [](Shop& shop) {
          shop.record("n2");
-         shop.notify("n2", "lineage", "replica 3.7");
-         shop.notify("n2", "trouble", "network connecting to 192.0.2.1:3307: no answer in time");
+         shop.notify("n2", "replica 3.7");
+         shop.report_fault("n2", "network connecting to 192.0.2.1:3307: no answer in time");
        }},
       {"writers wait for the replica", 2, [](Shop& shop) {
          shop.record("n2");
-         shop.notify("n1", "lineage", "primary 3.7 stalled");
+         shop.notify("n1", "primary 3.7 stalled");
        }}};
   return all;
 }
@@ -149,7 +148,7 @@ inline const std::vector<Scenario>& scenarios_of_recovery() {
          shop.forgets_failures();
          shop.fails("n2", "db", "the database server is not running");
          shop.done("n2", "db", "stop");
-         shop.notify("n2", "lineage", "down 3.7");
+         shop.notify("n2", "down 3.7");
          shop.daemon.cluster.settled = false;
        }},
       {"the primary's server was killed, and is being restarted", 2, [](Shop& shop) { kill_primary(shop); }},
@@ -159,7 +158,7 @@ inline const std::vector<Scenario>& scenarios_of_recovery() {
          shop.forgets_failures();
          shop.cannot_start("n2", "db", "No space left on device");
          shop.count("n2", "db", "start", "3");
-         shop.notify("n2", "lineage", "down 3.7");
+         shop.notify("n2", "down 3.7");
        }},
       {"the replica's database is damaged", 1,
        [](Shop& shop) {
@@ -168,14 +167,14 @@ inline const std::vector<Scenario>& scenarios_of_recovery() {
          shop.cannot_start("n2", "db",
                            fmt::format("{}: Unknown/unsupported storage engine: InnoDB", mysql::ended_by_damage));
          shop.count("n2", "db", "start", "3");
-         shop.notify("n2", "lineage", "down 3.7");
+         shop.notify("n2", "down 3.7");
        }},
       {"the replica's database is damaged, and failures are not forgotten", 1,
        [](Shop& shop) {
          shop.record("-");
          shop.cannot_start("n2", "db",
                            fmt::format("{}: Unknown/unsupported storage engine: InnoDB", mysql::ended_by_damage));
-         shop.notify("n2", "lineage", "down 3.7");
+         shop.notify("n2", "down 3.7");
        }},
       {"the other node is off, and only it has every acknowledged write", 2,
        [](Shop& shop) {
@@ -196,7 +195,7 @@ inline const std::vector<Scenario>& scenarios_of_resources() {
        [](Shop& shop) {
          shop.record("-");
          shop.cannot_start("n2", "db", "access denied for root");
-         shop.notify("n2", "lineage", "down 3.7");
+         shop.notify("n2", "down 3.7");
        }},
       {"the other node is off", 1,
        [](Shop& shop) {
@@ -285,13 +284,13 @@ inline const std::vector<Scenario>& scenarios_of_membership() {
       {"the replica's acknowledged writes are lost, and the durability is crash-safe", 0,
        [](Shop& shop) {
          shop.record("n2");
-         shop.notify("n1", "lineage", "primary 3.7 crash-safe");
-         shop.notify("n2", "lineage", "replica 3.7 streams receipts=lost lossless");
+         shop.notify("n1", "primary 3.7 crash-safe");
+         shop.notify("n2", "replica 3.7 streams receipts=lost lossless");
        }},
       {"the cluster has an older record than the primary", 1,
        [](Shop& shop) {
          shop.record("n2");
-         shop.notify("n1", "lineage", "primary 3.8 lossless");
+         shop.notify("n1", "primary 3.8 lossless");
        }},
       {"this node has lost its files, and waits for the other one", 2,
        [](Shop& shop) {
@@ -321,7 +320,7 @@ inline const std::vector<Scenario>& scenarios_of_membership() {
       {"the primary's server ended during maintenance", 2,
        [](Shop& shop) {
          shop.begin_maintenance();
-         shop.notify("n1", "lineage", "down 3.7");
+         shop.notify("n1", "down 3.7");
        }},
   };
   return all;

@@ -111,16 +111,16 @@ struct Shop {
     set_properties(fmt::format(R"(<cluster_property_set id="systole-lineage"><nvpair id="l" name="db" )"
                                R"(value="e=3 q=7 p=n1 s={}"/></cluster_property_set>)",
                                in_sync));
-    notify("n1", "lineage", "primary 3.7");
-    notify("n2", "lineage", "replica 3.7 streams");
+    notify("n1", "primary 3.7");
+    notify("n2", "replica 3.7 streams");
     score("n2") = in_sync == "n2" ? "100" : "-INFINITY";
   }
   void begin_maintenance() {
     set_properties(R"(<cluster_property_set id="systole-lineage"><nvpair id="l" name="db" value="e=3 q=7 p=n1 s=n2"/>)"
                    R"(</cluster_property_set><cluster_property_set id="mm"><nvpair id="mm-on" name="maintenance-mode" )"
                    R"(value="true"/></cluster_property_set>)");
-    notify("n1", "lineage", "primary 3.7");
-    notify("n2", "lineage", "replica 3.7 streams");
+    notify("n1", "primary 3.7");
+    notify("n2", "replica 3.7 streams");
   }
   void set_properties(const std::string& more) {
     daemon.change(R"(<crm_config><cluster_property_set id="b"><nvpair id="s" name="stonith-enabled" value="false"/>)"
@@ -128,8 +128,14 @@ struct Shop {
                       more + "</crm_config>",
                   "crm_config");
   }
-  void notify(const std::string& node, const std::string& what, const std::string& value) {
-    daemon.attributes[{node, "db-" + what}] = value;
+  void notify(const std::string& node, const std::string& notice) { daemon.attributes[{node, "db-lineage"}] = notice; }
+  void add_to_notice(const std::string& node, const std::string& word) {
+    daemon.attributes[{node, "db-lineage"}] += " " + word;
+  }
+  /// `fault` is its kind and its text, which must have no character that a notice encodes.
+  void report_fault(const std::string& node, std::string fault) {
+    std::ranges::replace(fault, ' ', '~');
+    add_to_notice(node, "fault=" + fault);
   }
 
   StatusView view() {

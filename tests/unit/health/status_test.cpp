@@ -266,9 +266,9 @@ TEST_F(StatusTest, maintenance_is_a_property_of_the_cluster_and_goes_again) {
 
 TEST_F(StatusTest, counts_only_usable_copies) {
   record("n2");
-  notify("n1", "figures", fmt::format("since={}", noon_s));
+  add_to_notice("n1", fmt::format("since={}", noon_s));
   EXPECT_TRUE(tests::has_facts(view().databases.at(0).summary, {"n1, n2", "12:00:00"}));
-  notify("n2", "trouble", "applier error 1062");
+  report_fault("n2", "applier error 1062");
   EXPECT_EQ(view().databases.at(0).copies, std::vector<std::string>{"n1"});
   lose("n1");
   EXPECT_TRUE(view().databases.empty());
@@ -276,9 +276,9 @@ TEST_F(StatusTest, counts_only_usable_copies) {
 
 TEST_F(StatusTest, names_a_certificate_two_weeks_before_its_end) {
   record("n2");
-  notify("n2", "figures", fmt::format("expires={}", noon_s + 15 * 86'400));
+  add_to_notice("n2", fmt::format("expires={}", noon_s + 15 * 86'400));
   EXPECT_EQ(view().health(), Health::well);
-  notify("n2", "figures", fmt::format("expires={}", noon_s + 13 * 86'400));
+  add_to_notice("n2", fmt::format("expires={}", noon_s + 13 * 86'400));
   EXPECT_TRUE(tests::each_has_facts(view().findings.texts(Health::problems), {{"db on n2", "2026-01-14", "ssl_cert"}}));
   EXPECT_EQ(view().exit_code(), 0);
 }
@@ -292,7 +292,7 @@ TEST_F(StatusTest, advises_no_new_copy_for_a_full_disk) {
 TEST(Status, is_not_well_until_the_promoted_database_has_reported) {
   test::Shop shop;
   shop.record("n2");
-  shop.notify("n1", "lineage", "replica 3.7");  // as the promotion leaves it
+  shop.notify("n1", "replica 3.7");  // as the promotion leaves it
   EXPECT_EQ(shop.view().exit_code(), 2);
   EXPECT_TRUE(shop.view().findings.healing());
   shop.daemon.attributes.erase({"n1", "db-lineage"});

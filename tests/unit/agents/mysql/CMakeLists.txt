@@ -5,5 +5,5 @@ systole_test(mysql_rules_test
   USES mysql_comparison mysql_server mysql_failover mysql_binlog)
 systole_test(mysql_settings_test SOURCES settings_test.cpp tls_test.cpp same_data_test.cpp credentials_test.cpp copy_test.cpp
   labels_test.cpp USES agent_mysql)
-systole_test(mysql_record_test SOURCES connection_test.cpp cluster_manager_test.cpp USES mysql_record mysql_server mysql_sql)
+systole_test(mysql_record_test SOURCES connection_test.cpp cluster_manager_test.cpp stores_test.cpp USES mysql_record mysql_server mysql_sql)
 systole_test(mysql_durability_test SOURCES durability_test.cpp disk_check_test.cpp USES agent_mysql mysql_record)

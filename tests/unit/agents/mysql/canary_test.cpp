@@ -53,6 +53,31 @@ TEST_F(CanaryTest, writes_each_second_and_logs_in_less_often) {
   EXPECT_TRUE(changes_[0].works);
 }
 
+TEST_F(CanaryTest, that_cannot_run_says_so) {
+  serve_first();
+  run(5s, Kind::unknown);
+  EXPECT_EQ(state(), State::quiet) << "the machine may have stood still";
+  run(5s, Kind::unknown);
+  const Notice notice = *parse_notice(to_string(Notice{.canary = canary_.report()}));
+  EXPECT_EQ(warnings_of({.notices = {{"n2", notice}}}, "db").size(), 1U);
+  EXPECT_TRUE(changes_.empty()) << "it is not an outage";
+  run(2s, Kind::served);
+  EXPECT_EQ(state(), State::quiet);
+}
+
+TEST(LagMeter, gives_the_age_of_the_oldest_unapplied_transaction) {
+  LagMeter meter;
+  const auto lag = [&](Duration at, std::uint64_t received, std::uint64_t applied) {
+    return meter.step(Time{} + at, {{0, 1, received}}, {{0, 1, applied}});
+  };
+  EXPECT_EQ(lag(0s, 1, 1), 0s);
+  EXPECT_EQ(lag(60s, 2, 1), 0s) << "the primary was idle";
+  EXPECT_EQ(lag(61s, 3, 1), 1s);
+  EXPECT_EQ(lag(70s, 3, 1), 10s);
+  EXPECT_EQ(lag(71s, 3, 2), 10s);
+  EXPECT_EQ(lag(72s, 2, 2), 0s) << "the relay log was discarded";
+}
+
 TEST_F(CanaryTest, writes_only_while_its_own_server_acknowledges) {
   seen_.is_in_sync = false;
   run(10s, Kind::served);

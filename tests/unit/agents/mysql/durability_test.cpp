@@ -170,7 +170,7 @@ TEST_F(Action, start_keeps_everything_that_a_lone_primary_has_written) {
   keep("e=3 q=8 p=n1 s=-");
   cluster_says("e=4 q=0 p=n2 s=-");
   EXPECT_FALSE(plan().value().cuts_tail);
-  EXPECT_TRUE(std::filesystem::exists(folder_ + "/systole_must_follow"));
+  EXPECT_TRUE(MustFollow(settings_of(call())).is_set());
 }
 
 TEST_F(Action, start_flushes_the_relay_log_only_in_sync_and_lossless) {
@@ -296,13 +296,10 @@ TEST_F(Action, repeats_the_doubt_of_a_stopped_primary) {
 
 class EndedPrimary : public Action {
  protected:
-  /// Returns whether n1, whose server has ended, leaves the primary's role to n2, which published these attributes.
-  bool steps_aside(const std::string& notice, const std::string& trouble = "") {
-    const auto published = [](const std::string& name, const std::string& value) {
-      return value.empty() ? "exit 105" : fmt::format(R"(echo 'name="{}" host="n2" value="{}"')", name, value);
-    };
-    fake("attrd_updater", fmt::format("case $* in *db-lineage*) {};; *db-trouble*) {};; esac",
-                                      published("db-lineage", notice), published("db-trouble", trouble)));
+  /// Returns whether n1, whose server has ended, leaves the primary's role to n2, which published this notice.
+  bool steps_aside(const std::string& notice) {
+    fake("attrd_updater",
+         notice.empty() ? "exit 105" : fmt::format(R"(echo 'name="db-lineage" host="n2" value="{}"')", notice));
     std::filesystem::remove(folder_ + "/calls");
     with_ports([](const Instance& it, const Request&) { operations::step_aside(it, soon()); });
     const auto called = read_file(folder_ + "/calls");
@@ -314,9 +311,9 @@ TEST_F(EndedPrimary, yields_only_if_the_replica_can_take_over_immediately) {
   keep("e=3 q=7 p=n1 s=n2");
   EXPECT_TRUE(steps_aside("replica 3.7 streams"));
   EXPECT_TRUE(steps_aside("replica 3.7")) << "it has lost its primary";
-  EXPECT_TRUE(steps_aside("replica 3.7", "network n1 does not answer"));
+  EXPECT_TRUE(steps_aside("replica 3.7 fault=network~n1~does~not~answer"));
   EXPECT_FALSE(steps_aside("down 3.7"));
-  EXPECT_FALSE(steps_aside("replica 3.7", "disk No space left on device"));
+  EXPECT_FALSE(steps_aside("replica 3.7 fault=disk~No~space~left~on~device"));
   EXPECT_FALSE(steps_aside("")) << "n2 is not in the cluster";
 }
 

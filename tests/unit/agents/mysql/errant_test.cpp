@@ -39,6 +39,19 @@ TEST(ErrantTransactions, begin_with_the_first_transaction_that_the_primary_lacks
   EXPECT_EQ(found.obstacle, "");
 }
 
+TEST(ErrantTransactions, of_the_canary_alone_are_not_worth_a_receipt) {
+  LogMaker log;
+  log.before(list("")).gtid(7, 1, false).table("systole", "canary").rows(24, 3, whole + whole).xid();
+  EXPECT_TRUE(errant({log.file("b")}, "0-8-1").is_only_maintenance());
+  log.gtid(7, 2, false)
+      .table("d", "t")
+      .rows(24, 3, whole + whole)
+      .table("systole", "canary")
+      .rows(24, 3, whole + whole)
+      .xid();
+  EXPECT_FALSE(errant({log.file("b")}, "0-8-1").is_only_maintenance());
+}
+
 TEST(ErrantTransactions, are_found_in_a_relay_log) {
   LogMaker first, second;
   change(change(first, 7, 1), 7, 2);

@@ -36,18 +36,13 @@ TEST_F(NewsTest, tells_how_long_commits_waited_when_it_is_over) {
   seen.server.writable = true;
   seen.in_sync = "n2";
   EXPECT_TRUE(tests::each_has_facts(during(1s), {{"n2"}}));
-  seen.server.longest_wait = 1min;  // most of that time, the statement has worked
+  seen.server.longest_wait = 500ms;
   EXPECT_TRUE(during(500ms).empty());
   seen.in_sync = "";
+  seen.server.longest_wait = 1300ms;
   EXPECT_TRUE(during(800ms).empty());
   seen.server.longest_wait = {};
   EXPECT_TRUE(tests::each_has_facts(during(1s), {{"1.3 s"}, {"no replica"}}));
-}
-
-TEST(Metrics, survive_their_text_and_ignore_nonsense) {
-  const Metrics figures{1, 2, 3};
-  EXPECT_EQ(parse_metrics(to_string(figures) + " new=4"), figures);
-  EXPECT_EQ(parse_metrics("lag=-1 since=x expires"), Metrics{});
 }
 
 }  // namespace

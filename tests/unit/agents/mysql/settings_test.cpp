@@ -111,19 +111,5 @@ TEST(MysqlMetaData, describes_each_parameter_once) {
   }
 }
 
-TEST(Memo, comes_back_as_it_was_written) {
-  const Memo memo{.readable = "1",
-                  .published = "10.0.0.1",
-                  .sent_s = 77,
-                  .primary = "n1",
-                  .primary_host = "10.0.0.2",
-                  .writable = "12 345"};
-  EXPECT_EQ(to_text(parse_memo(to_text(memo))), to_text(memo));
-}
-
-TEST(Memo, that_is_damaged_is_as_good_as_none) {
-  EXPECT_EQ(to_text(parse_memo("sco\1re\nsent=x\nprimary_port=-1\n=\n")), to_text(Memo{}));
-}
-
 }  // namespace
 }  // namespace systole::mysql

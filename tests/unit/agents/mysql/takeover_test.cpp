@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "agents/mysql/failover/exit_reasons.hpp"
+#include "common/base/text.hpp"
 #include "tests/golden/facts.hpp"
 
 namespace systole::mysql {
@@ -16,8 +17,7 @@ using Kind = Fault::Kind;
 
 DatabaseFacts facts(const std::string& in_sync, const char* replica = "replica 3.7 streams") {
   return {.record = {.epoch = 3, .sequence = 7, .primary = "n1", .in_sync = in_sync},
-          .notices = {{"n1", *parse_notice("primary 3.7")}, {"n2", *parse_notice(replica)}},
-          .faults = {}};
+          .notices = {{"n1", *parse_notice("primary 3.7")}, {"n2", *parse_notice(replica)}}};
 }
 
 std::string why(const DatabaseFacts& known, const std::string& node = "n2") {
@@ -36,7 +36,7 @@ TEST(Takeover, is_for_the_replica_in_sync) {
 TEST(Takeover, is_no_longer_awaited_once_the_replica_is_stalled) {
   DatabaseFacts known = facts("", "replica 3.7");
   EXPECT_TRUE(obstacle_to_takeover(known, "db", "n2")->heals);
-  known.faults["n2"] = *parse_fault(to_string(Fault{.kind = Kind::stalled, .text = "nothing arrives"}));
+  known.notices["n2"].fault = *parse_fault(to_string(Fault{.kind = Kind::stalled, .text = "nothing arrives"}));
   EXPECT_FALSE(obstacle_to_takeover(known, "db", "n2")->heals);
   EXPECT_TRUE(has_facts(obstacle_to_takeover(known, "db", "n2")->advice, {"n2", "systole mysql reseed db"}));
   known.record.in_sync = "n2";
@@ -46,21 +46,21 @@ TEST(Takeover, is_no_longer_awaited_once_the_replica_is_stalled) {
 
 TEST(Takeover, is_not_for_a_server_with_applier_or_disk_errors) {
   DatabaseFacts known = facts("n2");
-  known.faults["n2"] = {.kind = Kind::network, .text = "the primary is gone"};
+  known.notices["n2"].fault = Fault{.kind = Kind::network, .text = "the primary is gone"};
   EXPECT_EQ(why(known), "");
-  known.faults["n2"] = {.kind = Kind::applier, .text = "error 1062: Duplicate entry"};
+  known.notices["n2"].fault = Fault{.kind = Kind::applier, .text = "error 1062: Duplicate entry"};
   EXPECT_TRUE(has_facts(why(known), {"n2", "error 1062"}));
-  known.faults["n2"] = {.kind = Kind::disk, .text = "/var/lib/mysql: No space left on device"};
+  known.notices["n2"].fault = Fault{.kind = Kind::disk, .text = "/var/lib/mysql: No space left on device"};
   EXPECT_NE(why(known), "");
 }
 
 TEST(Takeover, does_not_follow_from_a_folder_without_permissions) {
   DatabaseFacts known = facts("n2");
-  known.faults["n1"] = {.kind = Kind::folder, .text = "/var/lib/mysql: Permission denied"};
+  known.notices["n1"].fault = Fault{.kind = Kind::folder, .text = "/var/lib/mysql: Permission denied"};
   EXPECT_FALSE(fault_of_primary(known)) << "it can still write to its tables";
   ASSERT_EQ(warnings_of(known, "db").size(), 1U);
   EXPECT_TRUE(has_facts(warnings_of(known, "db").front(), {"n1", "/var/lib/mysql: Permission denied"}));
-  known.faults["n2"] = known.faults["n1"];
+  known.notices["n2"].fault = known.notices["n1"].fault;
   EXPECT_TRUE(has_facts(why(known), {"n2", "Permission denied"}));
 }
 
@@ -86,7 +86,7 @@ TEST(Takeover, by_an_older_series_needs_its_upgrade) {
 
 TEST(Takeover, by_a_replaced_machine_needs_a_join) {
   DatabaseFacts known = facts("");
-  known.faults["n2"] = {.kind = Kind::awaits_join, .text = std::string(not_joined)};
+  known.notices["n2"].fault = Fault{.kind = Kind::awaits_join, .text = std::string(not_joined)};
   const auto obstacle = obstacle_to_takeover(known, "db", "n2");
   ASSERT_TRUE(obstacle);
   EXPECT_TRUE(has_facts(obstacle->why, {"n2", "copy of db"}));
@@ -107,9 +107,9 @@ TEST(Takeover, leaves_tables_behind_that_no_comparison_covers) {
 TEST(Takeover, of_a_primary_that_cannot_write_is_asked_for) {
   DatabaseFacts known = facts("n2");
   EXPECT_FALSE(fault_of_primary(known));
-  known.faults["n1"] = {.kind = Kind::login, .text = "n2 refuses us"};
+  known.notices["n1"].fault = Fault{.kind = Kind::login, .text = "n2 refuses us"};
   EXPECT_FALSE(fault_of_primary(known));
-  known.faults["n1"] = {.kind = Kind::disk, .text = "/var/lib/mysql: No space left on device"};
+  known.notices["n1"].fault = Fault{.kind = Kind::disk, .text = "/var/lib/mysql: No space left on device"};
   ASSERT_TRUE(fault_of_primary(known));
 }
 
@@ -156,23 +156,35 @@ TEST(Takeover, that_waits_for_a_long_statement_is_announced) {
 TEST(Takeover, by_a_replica_that_cannot_rejoin_names_the_cause) {
   DatabaseFacts known = facts("");
   known.notices["n2"].wants_copy = true;  // it asks again and again
-  known.faults["n2"] = {.kind = Kind::rejoin, .text = "the copy needs 1.6 GB, but only 577.7 MB are free"};
-  known.faults["n2"] = *parse_fault(to_string(known.faults["n2"]));
+  known.notices["n2"].fault = Fault{.kind = Kind::rejoin, .text = "the copy needs 1.6 GB, but only 577.7 MB are free"};
+  known.notices["n2"] = *parse_notice(to_string(known.notices["n2"]));
   const auto obstacle = obstacle_to_takeover(known, "db", "n2");
   ASSERT_TRUE(obstacle);
   EXPECT_TRUE(has_facts(obstacle->why, {"n2 cannot rejoin n1", "1.6 GB"}));
   EXPECT_FALSE(obstacle->heals);
 }
 
+/// A helper publishes its notice again whenever it reads another one back.
+TEST(Fault, of_any_bytes_survives_in_a_notice) {
+  for (const std::string& text :
+       {std::string("'a~b%41' lacks: <ü> \xff\x7f\\ v=2\1"), std::string(300, '\xe2'), std::string()}) {
+    const Notice notice{.fault = Fault{Kind::awaits_join, words_for_fault(text)}, .metrics = {1, 2, 3}};
+    const std::string value = to_string(notice);
+    EXPECT_EQ(parse_notice(value), notice) << value;
+    EXPECT_TRUE(std::ranges::all_of(value, [](char c) { return c >= ' ' && c <= '~' && c != '"'; })) << value;
+  }
+}
+
+TEST(Notice, of_a_later_version_counts_only_if_it_is_compatible) {
+  EXPECT_EQ(parse_notice("down 0.0 v=1 new=4 lag=-1 since=x expires"), Notice{});
+  EXPECT_EQ(parse_notice("down 0.0 v=2"), std::nullopt);
+}
+
 TEST(Fault, travels_as_one_bounded_line) {
   const Fault fault{.kind = Kind::applier, .text = "a \"quoted\"\nerror"};
   EXPECT_EQ(to_string(fault), "applier a 'quoted' error");
   EXPECT_EQ(parse_fault(to_string(fault)), (Fault{.kind = Kind::applier, .text = "a 'quoted' error"}));
-  EXPECT_EQ(to_string(std::nullopt), "");
   for (const char* const none : {"", "applier"}) EXPECT_FALSE(parse_fault(none)) << none;
-  const Fault unjoined{.kind = Kind::awaits_join, .text = std::string(not_joined)};
-  EXPECT_EQ(to_string(unjoined), "login " + unjoined.text) << "as earlier versions write and read it";
-  EXPECT_EQ(parse_fault(to_string(unjoined)), unjoined);
   EXPECT_EQ(parse_fault("future kind"), (Fault{.kind = Kind::other, .text = "kind"}));
   std::string umlauts;
   for (int i = 0; i < 200; ++i) umlauts += "ü";
@@ -183,7 +195,7 @@ TEST(Fault, travels_as_one_bounded_line) {
 
 TEST(Fault, is_told_apart_by_the_servers_error_numbers) {
   const auto of = [](const char* number, const char* message) {
-    return fault_of_replication(false, {number, message}, {"0", ""}).value_or(Fault{});
+    return fault_of_replication({.io_errno = *parse_int<unsigned>(number), .io_error = message}).value_or(Fault{});
   };
   const Fault refused = of("1045",
                            "error connecting to master 'systole_replication@192.0.2.1:3307' - retry-time: 1  "
@@ -193,8 +205,9 @@ TEST(Fault, is_told_apart_by_the_servers_error_numbers) {
   EXPECT_EQ(of("2003", "Can't connect").kind, Kind::network);
   EXPECT_EQ(of("2005", "Unknown MySQL server host 'n1' (-3)").kind, Kind::network);
   EXPECT_EQ(of("1236", "Could not find first log").kind, Kind::applier) << "it needs a new copy";
-  EXPECT_FALSE(fault_of_replication(true, {"2003", "of an earlier connection"}, {"0", ""}));
-  EXPECT_EQ(fault_of_replication(true, {"0", ""}, {"1062", "Duplicate entry"})->kind, Kind::applier);
+  EXPECT_FALSE(
+      fault_of_replication({.io = IoThread::running, .io_errno = 2003, .io_error = "of an earlier connection"}));
+  EXPECT_EQ(fault_of_replication({.io = IoThread::running, .sql_errno = 1062})->kind, Kind::applier);
   EXPECT_EQ(fault_of_connection(Error{Errc::permission, "x"}).kind, Kind::login);
   EXPECT_EQ(fault_of_connection(Error{Errc::timeout, "x"}).kind, Kind::network);
 }

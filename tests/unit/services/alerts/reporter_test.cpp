@@ -140,7 +140,7 @@ TEST_F(ReporterTest, reports_an_outage_in_maintenance_mode) {
   run(5);
   shop_.daemon.attributes.erase({"n1", "db-lineage"});
   run(20);
-  shop_.notify("n1", "lineage", "primary 3.7");
+  shop_.notify("n1", "primary 3.7");
   run(20);
   EXPECT_EQ(verdicts(), (Verdicts{out, back + ", NO REDUNDANCY"}));
 }

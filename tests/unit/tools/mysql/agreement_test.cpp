@@ -60,7 +60,6 @@ MysqlView mysql_view(const Shop& shop, const Situation& situation) {
     view.record = view.own = found->second.record;
     view.shared = view.record;
     view.notices = found->second.notices;
-    view.faults = found->second.faults;
   }
   return view;
 }

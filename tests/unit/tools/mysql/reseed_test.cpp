@@ -49,7 +49,7 @@ TEST(MysqlReseed, needs_another_database_with_every_write) {
   view.notices["n1"].identity = "cc";
   EXPECT_NE(refusal(view), "") << "n1 got a new disk";
   view = healthy_pair();
-  view.faults["n1"] = {.kind = mysql::Fault::Kind::disk, .text = "No space left on device"};
+  view.notices["n1"].fault = mysql::Fault{.kind = mysql::Fault::Kind::disk, .text = "No space left on device"};
   EXPECT_NE(refusal(view), "") << "n2 is about to take over";
   view = healthy_pair();
   view.cut_off = true;

@@ -85,7 +85,7 @@ TEST(MysqlUpgrade, keeps_the_replica_while_the_primary_does_not_work) {
   facts.view.notices.erase("n1");
   EXPECT_NE(refusal_for(facts), "");
   facts = with_begin(pair_on("n2", v10, v10));
-  facts.view.faults["n1"] = {.kind = mysql::Fault::Kind::disk, .text = "No space left on device"};
+  facts.view.notices["n1"].fault = mysql::Fault{.kind = mysql::Fault::Kind::disk, .text = "No space left on device"};
   EXPECT_NE(refusal_for(facts), "");
 }
 

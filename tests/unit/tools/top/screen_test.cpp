@@ -49,7 +49,7 @@ TEST_F(Top, refuses_a_standby_that_would_end_the_service) {
 
 TEST_F(Top, predicts_a_loss_with_the_agents_knowledge) {
   EXPECT_TRUE(has_facts(after("w"), {"promote db on n2", "start vip on n2"}));
-  notify("n2", "trouble", "applier error 1062");  // its promotion score is still the same
+  report_fault("n2", "applier error 1062");  // its promotion score is still the same
   EXPECT_TRUE(has_facts(after("qw"), {"db stops", "1062"}));
 }
 

@@ -23,18 +23,22 @@ Settings settings() {
 }
 
 Facts replica() {
-  Facts facts{.contact = Contact::answers, .read_only = true, .server_id = 2, .status_known = true};
-  facts.applied = *mysql::parse_gtids("0-1-9");
-  facts.channel =
-      Channel{.host = "n1", .port = 3306, .io = IoThread::running, .sql_running = true, .all_applied = true};
+  Facts facts{.contact = Contact::answers, .variables = {.server_id = 2}, .status_known = true, .all_applied = true};
+  facts.variables.replicated = *mysql::parse_gtids("0-1-9");
+  facts.channel = Channel{.host = "n1", .port = 3306, .io = IoThread::running, .sql_running = true};
   facts.channel->behind_s = 0;
-  facts.channel->received = facts.applied;
+  facts.channel->received = facts.variables.applied();
   return facts;
 }
 
 Facts changed(Facts facts, const std::function<void(Facts&)>& change) {
   change(facts);
   return facts;
+}
+
+void interrupt_drain(Facts& facts) {
+  facts.channel->by_gtid = false;
+  facts.channel->received_to.file = "none.000001";
 }
 
 Facts stopped(unsigned io_errno, const char* text, IoThread io = IoThread::stopped) {
@@ -99,21 +103,21 @@ TEST(Judge, recognizes_the_servers_role) {
          {"a primary",
           changed(replica(),
                   [](Facts& f) {
-                    f.read_only = false;
+                    f.variables.read_only = false;
                     f.channel.reset();
                   }),
           primary, OcfCode::ok, ReaderVerdict::read, 1000, Repair::none},
          {"a primary whose former replication was left in place",
-          changed(broken(0, IoThread::stopped), [](Facts& f) { f.read_only = false; }), primary, OcfCode::ok,
+          changed(broken(0, IoThread::stopped), [](Facts& f) { f.variables.read_only = false; }), primary, OcfCode::ok,
           ReaderVerdict::read, 1000, Repair::none},
-         {"a replica that is writable", changed(replica(), [](Facts& f) { f.read_only = false; }), writable_replica,
-          OcfCode::degraded, ReaderVerdict::read, 100, Repair::none},
+         {"a replica that is writable", changed(replica(), [](Facts& f) { f.variables.read_only = false; }),
+          writable_replica, OcfCode::degraded, ReaderVerdict::read, 100, Repair::none},
          {"read-only, and follows no primary", changed(replica(), [](Facts& f) { f.channel.reset(); }), unconfigured,
           OcfCode::degraded, ReaderVerdict::leave, 10, Repair::none},
          {"a primary whose disk is full",
           changed(replica(),
                   [](Facts& f) {
-                    f.read_only = false;
+                    f.variables.read_only = false;
                     f.channel.reset();
                     f.waits_for_space = true;
                   }),
@@ -122,7 +126,7 @@ TEST(Judge, recognizes_the_servers_role) {
 }
 
 TEST(Judge, of_two_writable_servers_accepts_only_the_former_primary) {
-  const Facts facts = changed(broken(0, IoThread::stopped), [](Facts& f) { f.read_only = false; });
+  const Facts facts = changed(broken(0, IoThread::stopped), [](Facts& f) { f.variables.read_only = false; });
   Memory memory;
   memory.other_writes = true;
   EXPECT_EQ(judge(facts, memory, settings(), false, judged_at).verdict.condition, Condition::writable_replica);
@@ -136,10 +140,10 @@ TEST(Judge, of_two_writable_servers_accepts_only_the_former_primary) {
 
 TEST(Judge, calls_only_a_server_writable_that_said_so) {
   for (const Contact contact : {Contact::down, Contact::hung, Contact::overloaded, Contact::refused}) {
-    const Facts facts{.contact = contact, .silence = "words", .read_only = false};
+    const Facts facts{.contact = contact, .silence = "words", .variables = {.read_only = false}};
     EXPECT_NE(judge(facts, {}, settings(), false, judged_at).verdict.writable, std::optional(true));
   }
-  EXPECT_EQ(judge(changed(replica(), [](Facts& f) { f.read_only = false; }), {}, settings(), false, judged_at)
+  EXPECT_EQ(judge(changed(replica(), [](Facts& f) { f.variables.read_only = false; }), {}, settings(), false, judged_at)
                 .verdict.writable,
             std::optional(false));
 }
@@ -193,13 +197,13 @@ TEST(Judge, starts_what_stands_still_in_the_order_that_loses_nothing) {
        {"a damaged relay log", broken(1594), applier_stopped, OcfCode::degraded, ReaderVerdict::read, 5,
         Repair::fetch_again},
        {"applying the relay log from its files was interrupted",
-        changed(broken(0, IoThread::stopped), [](Facts& f) { f.channel->drain_interrupted = true; }), applier_stopped,
-        OcfCode::ok, ReaderVerdict::read, 5, Repair::start_both},
+        changed(broken(0, IoThread::stopped), [](Facts& f) { interrupt_drain(f); }), applier_stopped, OcfCode::ok,
+        ReaderVerdict::read, 5, Repair::start_both},
        {"the relay log is still being applied from its files",
         changed(stopped(0, ""),
                 [](Facts& f) {
                   f.channel->by_gtid = false;
-                  f.channel->drain_interrupted = true;
+                  interrupt_drain(f);
                 }),
         disconnected, OcfCode::ok, ReaderVerdict::read, 100, Repair::none}},
       settings());
@@ -275,7 +279,7 @@ TEST(Judge, measures_lag_by_the_heartbeat_in_the_primarys_clock) {
   EXPECT_EQ(lag_of(facts, memory, true, judged_at), 0);
   facts.beat_us = 40'000'000;
   EXPECT_EQ(lag_of(facts, memory, true, judged_at), 63'000);
-  facts.peer = Peer{.writable = true, .position = facts.applied, .errant = {}};
+  facts.peer = Peer{.writable = true, .position = facts.variables.applied(), .errant = {}};
   EXPECT_EQ(lag_of(facts, memory, true, judged_at),
             0);  // the primary writes no heartbeat, but has nothing newer either
   facts.peer->position = *mysql::parse_gtids("0-1-10");
@@ -371,7 +375,7 @@ TEST(Judge, knows_the_types_of_clusters) {
   const Verdict synced = judge(changed(replica(),
                                        [](Facts& f) {
                                          f.synced = true;
-                                         f.read_only = false;
+                                         f.variables.read_only = false;
                                        }),
                                {}, with, false, judged_at)
                              .verdict;

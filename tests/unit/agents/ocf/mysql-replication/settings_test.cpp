@@ -101,15 +101,15 @@ TEST(Status, is_that_of_the_connection_without_a_name) {
   sql::Table table{.columns = {"Connection_name", "Master_Host", "Slave_IO_Running", "Slave_SQL_Running", "Using_Gtid"},
                    .rows = {{"other", "n9", "Yes", "Yes", "No"}, {"", "n1", "Connecting", "No", "Slave_Pos"}}};
   const mysql::Dialect dialect = mysql::Dialect::usual();
-  const auto channel = *channel_in(table, dialect, {});
+  const auto channel = *mysql::replication_in(table, dialect);
   ASSERT_TRUE(channel);
   EXPECT_EQ(channel->host, "n1");
   EXPECT_EQ(channel->io, mysql::IoThread::connecting);
   EXPECT_TRUE(channel->by_gtid);
   table.rows.pop_back();
-  EXPECT_EQ((*channel_in(table, dialect, {}))->name, "other");
+  EXPECT_EQ((*mysql::replication_in(table, dialect))->name, "other");
   table.rows.clear();
-  EXPECT_FALSE(*channel_in(table, dialect, {}));
+  EXPECT_FALSE(*mysql::replication_in(table, dialect));
 }
 
 TEST(Status, with_an_invalid_position_is_an_error) {
@@ -120,7 +120,7 @@ TEST(Status, with_an_invalid_position_is_an_error) {
       table.columns.emplace_back(dialect[other]);
       table.rows[0].emplace_back("4");
     }
-    return channel_in(table, dialect, {}).has_value();
+    return mysql::replication_in(table, dialect).has_value();
   };
   const mysql::Dialect mariadb = mysql::Dialect::usual(),
                        oracle = *mysql::Dialect::of("8.4.0", "MySQL Community LocalServer");

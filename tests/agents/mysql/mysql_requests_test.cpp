@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Monitors that the resident helper answers.
+#include <fmt/format.h>
+#include <gtest/gtest.h>
+#include <linux/capability.h>
+#include <signal.h>
+
+#include "agents/kit/requests.hpp"
+#include "agents/mysql/record/state_file.hpp"
+#include "common/base/text.hpp"
+#include "common/os/child.hpp"
+#include "common/os/files.hpp"
+#include "tests/agents/mysql/rig.hpp"
+
+namespace systole::mysql {
+namespace {
+
+class Requests : public testing::Test {
+ protected:
+  std::optional<OcfCode> request(const std::string& node, Environment changed = {}) const {
+    changed.merge(rig.environment(node, "monitor"));
+    return agents::request_monitor("mysql", changed, boot_time() + 30s);
+  }
+  /// The agent has to publish the role first.
+  bool is_answered(const std::string& node, OcfCode code) {
+    return eventually(
+        [&] { return rig.call(node, "monitor").code == static_cast<int>(code) && request(node) == code; });
+  }
+  pid_t helper(const std::string& node) const {
+    const StateFile file(agents::paths_from(rig.environment(node, "")), "db");
+    return find_background(file.beside("helper.pid")).value().pid;
+  }
+
+  Rig rig{{"n1", "n2"}};
+};
+
+TEST_F(Requests, are_answered_only_while_nothing_is_to_be_done) {
+  ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
+  ASSERT_TRUE(is_answered("n1", OcfCode::promoted));
+  ASSERT_TRUE(is_answered("n2", OcfCode::ok));
+  for (const auto& changed : Environment{{"OCF_RESKEY_CRM_meta_interval", "0"},
+                                         {"OCF_CHECK_LEVEL", "10"},
+                                         {"OCF_RESKEY_test_user", "stranger"},
+                                         {"OCF_RESKEY_config", "/no/such.cnf"},
+                                         {"PCMK_cluster_type", "corosync"}})
+    EXPECT_EQ(request("n1", {changed}), std::nullopt) << changed.first;
+
+  for (const auto& [node, change] : {std::pair{"n2", "STOP SLAVE IO_THREAD"},
+                                     {"n2", "SET GLOBAL event_scheduler=ON"},
+                                     {"n1", "SET GLOBAL event_scheduler=ON"}}) {
+    ASSERT_EQ(rig.sql(node, change), "");
+    EXPECT_EQ(request(node), std::nullopt) << change;
+    EXPECT_TRUE(is_answered(node, node == std::string("n1") ? OcfCode::promoted : OcfCode::ok)) << change;
+  }
+
+  const pid_t frozen = helper("n1");
+  ::kill(frozen, SIGSTOP);
+  EXPECT_EQ(rig.call("n1", "monitor").code, 8);
+  EXPECT_NE(helper("n1"), frozen);
+  ASSERT_TRUE(is_answered("n1", OcfCode::promoted));
+
+  const std::string status = read_file(fmt::format("/proc/{}/status", helper("n1"))).value();
+  for (const char* const set : {"CapEff:\t", "CapBnd:\t"})
+    EXPECT_EQ(std::stoull(std::string(between(status, set, "\n").value()), nullptr, 16) >> CAP_NET_ADMIN & 1, 0U)
+        << set;
+
+  rig.kill_server("n1");
+  EXPECT_EQ(rig.call("n1", "monitor").code, 7);
+}
+
+}  // namespace
+}  // namespace systole::mysql
