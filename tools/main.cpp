@@ -377,6 +377,9 @@ void describe(CLI::App& app, Command& command) {
   auto* const cleanup = app.add_subcommand("cleanup", "forget failures, so that the cluster tries again");
   cleanup->add_option("resource", command.resource, "forget only failures of this resource (default: all)");
   cleanup->add_option("--node", command.node, "forget only failures on this node (default: all)");
+  auto* const probe = app.add_subcommand("probe", "check again whether a resource runs on a node");
+  probe->add_option("resource", command.resource, "the resource")->required();
+  probe->add_option("node", command.node, "the node")->required();
   app.add_subcommand("reload", "make crmd on this node read cluster.conf and the keys again, without a restart");
   auto* const keygen = app.add_subcommand("keygen", "create or change the cluster's key");
   keygen->add_option("file", command.key_file, "the key file")->capture_default_str();
@@ -470,6 +473,7 @@ int perform(const CLI::App& app, Command& command, ToolContext& here) {
   }
   if (verb == "remove") return remove_resource(here, command.resource, timeout, pause);
   if (verb == "cleanup") return control::cleanup(here, command.resource, command.node);
+  if (verb == "probe") return control::probe_again(here, command.resource, command.node);
   if (verb == "keygen") return keygen(here, command.key_file, key_step(command));
   return control::wait_until_ready(here, timeout, pause, [](const std::string& line) { print(stderr, line); });
 }

@@ -61,6 +61,13 @@ bool report(Call& call, std::string_view prefix, const std::string& value) {
   return reported.has_value();
 }
 
+Result<void> run_tool(const std::vector<std::string>& command, const Environment& env, Time deadline) {
+  const auto ran = run_program(command, env, deadline);
+  if (!ran) return ran.error();
+  if (ran->code == 0) return {};
+  return Error{Errc::io, fmt::format("'{}' exited with code {}: {}", shown(command), ran->code, trim(ran->err))};
+}
+
 }  // namespace
 
 bool pacemaker_called(const Environment& env) {
@@ -100,14 +107,14 @@ Managed standing_of(std::string_view crm_mon_xml, const Question& question) {
   return Managed::left_alone;
 }
 
-Result<void> refresh(const Environment& env, const std::string& resource, const std::string& node, Time deadline) {
-  const std::vector<std::string> command =
-      crmd_called(env) ? std::vector<std::string>{"systole", "cleanup", resource, "--node", node}
-                       : std::vector<std::string>{"crm_resource", "--refresh", "--resource", resource, "--node", node};
-  const auto ran = run_program(command, env, deadline);
-  if (!ran) return ran.error();
-  if (ran->code == 0) return {};
-  return Error{Errc::io, fmt::format("'{}' exited with code {}: {}", shown(command), ran->code, trim(ran->err))};
+Result<void> clean_up(const Environment& env, const std::string& resource, const std::string& node, Time deadline) {
+  if (crmd_called(env)) return run_tool({"systole", "cleanup", resource, "--node", node}, env, deadline);
+  return run_tool({"crm_resource", "--cleanup", "--resource", resource, "--node", node}, env, deadline);
+}
+
+Result<void> probe_again(const Environment& env, const std::string& resource, const std::string& node, Time deadline) {
+  if (crmd_called(env)) return run_tool({"systole", "probe", resource, node}, env, deadline);
+  return run_tool({"crm_resource", "--refresh", "--resource", resource, "--node", node}, env, deadline);
 }
 
 Result<Managed> report_failure(Call& call) {
@@ -125,11 +132,7 @@ Result<Managed> report_failure(Call& call) {
   const std::string name = fmt::format("fail-count-{}#asyncmon_0", question.resource);
   const Time count_deadline = std::min(deadline, boot_time() + count_timeout);
   const int before = fail_count(attributes, name, question.node, count_deadline);
-  const auto reported = run_program(command, call.environment(), deadline);
-  if (!reported) return reported.error();
-  if (reported->code != 0)
-    return Error{Errc::io, fmt::format("crm_resource --fail -r {} exited with code {}: {}", question.resource,
-                                       reported->code, reported->err)};
+  if (const auto reported = run_tool(command, call.environment(), deadline); !reported) return reported.error();
   // Pacemaker 2.1 counts a reported failure twice. The next monitor often finds the same failure, so that one crash
   // would reach migration-threshold=3, and the resource could not restart on its node. This makes it one.
   while (fail_count(attributes, name, question.node, count_deadline) < before + 2)

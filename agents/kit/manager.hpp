@@ -43,9 +43,11 @@ struct Question {
 /// Finds the answer in the XML output of crm_mon.
 Managed standing_of(std::string_view crm_mon_xml, const Question& question);
 
-/// Has the manager forget the failures of the resource on the node and probe it there, by the command that an
-/// administrator uses after a repair.
-Result<void> refresh(const Environment& env, const std::string& resource, const std::string& node, Time deadline);
+// These run the commands that an administrator would.
+/// Has the manager forget the failures of the resource on the node.
+Result<void> clean_up(const Environment& env, const std::string& resource, const std::string& node, Time deadline);
+/// Has the manager probe the resource on the node.
+Result<void> probe_again(const Environment& env, const std::string& resource, const std::string& node, Time deadline);
 
 /// Runs `crm_resource --fail` if Pacemaker manages the resource. Without Pacemaker, the result is left_alone.
 Result<Managed> report_failure(Call& call);

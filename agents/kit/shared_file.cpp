@@ -40,7 +40,7 @@ Result<void> fill(const Fd& file, const std::string& name, std::string_view text
     done = size > 0 || errno == EINTR;
     if (size > 0) text.remove_prefix(static_cast<std::size_t>(size));
   }
-  done = done && ::fchmod(file.get(), 0644) == 0 && (!durable || ::fsync(file.get()) == 0);
+  done = done && (!durable || ::fsync(file.get()) == 0);
   return done ? Result<void>() : errno_error(fmt::format("writing '{}'", name));
 }
 
@@ -63,6 +63,7 @@ Result<void> change_file(const std::string& path, bool durable, Time deadline, c
   if (*after) {
     if (const auto filled = fill(*file, next, **after, durable); !filled) return give_up(filled);
     if (::rename(next.c_str(), path.c_str()) != 0) return give_up(errno_error(fmt::format("replacing '{}'", path)));
+    ::fchmod(file->get(), 0644);  // not earlier: whoever can open the next version can lock it
   } else {
     if (::unlink(path.c_str()) != 0) return give_up(errno_error(fmt::format("removing '{}'", path)));
     ::unlink(next.c_str());

@@ -309,6 +309,11 @@ configuration while it could not be stopped, the cluster tries to stop it again.
 *--node* _NODE_
 	Forget only failures on this node.
 
+## systole probe RESOURCE NODE
+
+Makes the cluster check again whether _RESOURCE_ runs on _NODE_, for example after it was started there by hand. The cluster monitors a
+resource only where it has started it. Fail counts stay as they are.
+
 ## systole confirm-lost NODE
 
 Confirms that _NODE_ is powered off, so that this node stops waiting for it. *Make sure that this is true.* Otherwise, both nodes may use

@@ -327,6 +327,22 @@ int cleanup(ToolContext& here, const std::string& resource, const std::string& n
   return code;
 }
 
+int probe_again(ToolContext& here, const std::string& resource, const std::string& node) {
+  const auto situation = gather_situation(*here.daemon);
+  const auto target = situation ? find_target(*situation, resource, node) : situation.error();
+  if (!target) return fail(here, systole_tool, target.error());
+  const auto primitives = cib::primitives_of(situation->configuration);
+  if (std::ranges::none_of(primitives, [&](const cib::Primitive* each) { return each->id.value == resource; }))
+    return fail(here, systole_tool,
+                {Errc::invalid, fmt::format("'{}' is a group or clone: name a resource in it", resource)});
+  const auto reply = change(*here.daemon, "systole probe " + resource, cib::ChangeKind::erase,
+                            fmt::format("//node_state[@uname='{}']//lrm_resource[@id='{}']", node, resource), "");
+  if (!reply || reply->exit_code != exit_code::no_such)  // otherwise a probe is due already
+    if (const int code = answer(here, reply); code != 0) return code;
+  here.out += fmt::format("The cluster checks whether {} runs on {}.\n", resource, node);
+  return 0;
+}
+
 int confirm_lost(ToolContext& here, const std::string& node) {
   const auto reply = here.daemon->ask(ipc::ConfirmLost{node});
   const int code = answer(here, reply);

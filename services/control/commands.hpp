@@ -40,6 +40,8 @@ int standby(ToolContext& here, const StandbyOptions& options, const Pause& pause
 int maintenance(ToolContext& here, bool off);
 
 int cleanup(ToolContext& here, const std::string& resource, const std::string& node);
+/// Makes the cluster check again whether the primitive runs on the node.
+int probe_again(ToolContext& here, const std::string& resource, const std::string& node);
 int confirm_lost(ToolContext& here, const std::string& node);
 /// Waits up to 10 s until the new crmd answers.
 int reexec(ToolContext& here, const Pause& pause);

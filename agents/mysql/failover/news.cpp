@@ -32,6 +32,8 @@ Sentences sentences_for(const Fault& fault) {
     case Fault::Kind::disk:
     case Fault::Kind::folder:
       return {"cannot write to its disk: " + fault.text, "it can write to its disk again"};
+    case Fault::Kind::manifest:
+      return {"cannot read its manifest: " + fault.text, "it can read its manifest again"};
     case Fault::Kind::stalled:
     case Fault::Kind::rejoin:
     case Fault::Kind::other:

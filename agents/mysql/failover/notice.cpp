@@ -20,8 +20,8 @@ constexpr char blank = '~';  // stands for ' ' in a text that must be one word
 
 // In the order of the enumerations.
 constexpr std::array<std::string_view, 3> notice_kinds{"down", "replica", "primary"};
-constexpr std::array<std::string_view, 9> fault_kinds{"other", "applier", "login",   "unjoined", "network",
-                                                      "disk",  "folder",  "stalled", "rejoin"};
+constexpr std::array<std::string_view, 10> fault_kinds{"other", "applier", "login",   "unjoined", "network",
+                                                       "disk",  "folder",  "stalled", "rejoin",   "manifest"};
 
 /// Calls `field` with the word and the value of each field that is a flag, a number or a text.
 template <class AnyNotice, class Field>

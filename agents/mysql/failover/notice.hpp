@@ -45,6 +45,7 @@ struct Fault {
     folder,       // the server has no right to create files in its folder; it can still write to those that exist
     stalled,      // the primary answers, but replication does not start, and the server reports no error
     rejoin,       // the database cannot follow the primary, and its repair or replacement fails
+    manifest,     // it cannot be read, so the database can neither be started nor promoted
   };
   Kind kind = Kind::other;
   std::string text = {};

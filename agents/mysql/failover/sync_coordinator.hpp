@@ -197,6 +197,8 @@ class SyncCoordinator {
   std::vector<SyncEffect> step(Time now, const SyncEvent& event);
 
   SyncState state() const;
+  /// Returns whether the server is writable.
+  bool leads() const { return led_since_.has_value(); }
   const Record& record() const;
   /// When the present state began, for display.
   Time since() const { return since_; }
@@ -256,7 +258,6 @@ class SyncCoordinator {
   const Notice* notice_of(const std::string& node) const;
   std::string identity_of(const std::string& node) const;
   bool is_member(const std::string& node) const;
-  bool leads() const { return led_since_.has_value(); }
   bool is_fit(const std::string& node) const;
   std::string candidate(Time now) const;
 

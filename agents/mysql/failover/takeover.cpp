@@ -43,10 +43,18 @@ Obstacle explain(const Fault& fault, std::string_view resource, const std::strin
           fmt::format("on {0}, the journal and the database's log say why. If that cannot be repaired, run 'systole "
                       "mysql reseed {1}' on {0}",
                       node, resource)};
+    case Fault::Kind::manifest:
+      return {fmt::format("the database on {} can neither be restarted nor promoted: {}", node, fault.text),
+              "see recovery.md, 'A damaged manifest'"};
     case Fault::Kind::other:
       break;
   }
   return {fmt::format("{}: {}", node, fault.text), fmt::format("see the log of the database on {}", node)};
+}
+
+/// Returns whether a primary with this fault still does all of its work.
+bool spares_primary(const Fault& fault) {
+  return fault.kind == Fault::Kind::folder || fault.kind == Fault::Kind::manifest;
 }
 
 bool concerns_connection(const Fault& fault) {
@@ -236,8 +244,7 @@ std::optional<Obstacle> obstacle_to_takeover(const DatabaseFacts& facts, std::st
     return Obstacle{fmt::format("the cluster is ending {}, which holds up {}", notice.held_up_by, node), "", true};
   if (notice.behind_s > 0)
     return Obstacle{fmt::format("{} is catching up: {} s or more behind", node, notice.behind_s), "", true};
-  if (const Fault* const primary = find(facts, record.primary);
-      primary != nullptr && primary->kind != Fault::Kind::folder)
+  if (const Fault* const primary = find(facts, record.primary); primary != nullptr && !spares_primary(*primary))
     return explain(*primary, resource, record.primary, node);
   if (own != nullptr) return explain(*own, resource, node, record.primary);
   if (!notice.streams) return Obstacle{fmt::format("{} is reconnecting to {}", node, record.primary), "", true};
@@ -267,7 +274,7 @@ std::vector<std::string> warnings_of(const DatabaseFacts& facts, std::string_vie
         fmt::format("{} has every write, but still has to apply {} s or more of them, such as a long ALTER TABLE: a "
                     "failover takes that much longer now",
                     replica->first, replica->second.behind_s));
-  if (const Fault* const own = find(facts, facts.record.primary); own != nullptr && own->kind == Fault::Kind::folder) {
+  if (const Fault* const own = find(facts, facts.record.primary); own != nullptr && spares_primary(*own)) {
     const Obstacle obstacle = explain(*own, resource, facts.record.primary, "");
     all.push_back(fmt::format("{}: {}", obstacle.why, obstacle.advice));
   }

@@ -132,7 +132,7 @@ Result<std::map<std::string, Notice>> ClusterManager::notices(Time deadline) con
 }
 
 Result<void> ClusterManager::have_probed(const std::string& node, Time deadline) const {
-  return agents::refresh(env_, resource_, node, deadline);
+  return agents::probe_again(env_, resource_, node, deadline);
 }
 
 Result<void> ClusterManager::publish(const Notice& notice, Time deadline) const {

@@ -77,7 +77,7 @@ Result<ProcessUser> Owner::user() const {
   auto& [last, valid_until] = known[{user_, group_}];
   if (boot_time() < valid_until) return last;
   auto user = user_by_name(user_);
-  if (!user) return user;
+  if (!user) return valid_until == Time{} ? user : last;
   if (const group* const wanted = ::getgrnam(group_.c_str())) user->group = wanted->gr_gid;
   valid_until = boot_time() + 1min;
   return last = *user;
@@ -165,6 +165,12 @@ Result<void> restore_label(const std::string& path) {
   if (ran ? ran->code == 0 : ran.error().code == Errc::not_found) return {};
   return Error{Errc::io, fmt::format("cannot restore the SELinux label of '{}': {}", path,
                                      ran ? trim(ran->err) : std::string_view(ran.error().what))};
+}
+
+bool labels_need_admin(const std::string& folder) {
+  const auto label = label_of(folder);
+  const auto known = read_file("/proc/filesystems");
+  return label && !label->empty() && !(known && known->find("selinuxfs") != std::string::npos);
 }
 
 Result<void> copy_label(const std::string& model, const std::string& folder) {

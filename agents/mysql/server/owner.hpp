@@ -28,6 +28,9 @@ Result<void> restore_label(const std::string& path);
 /// that do not belong to the folder's owner are skipped, because the owner can link to them.
 Result<void> copy_label(const std::string& model, const std::string& folder);
 
+/// Returns whether copying the folder's label takes CAP_SYS_ADMIN, because SELinux is disabled for the time being.
+bool labels_need_admin(const std::string& folder);
+
 class Owner {
  public:
   explicit Owner(const Settings& settings) : user_(settings.user), group_(settings.group) {}

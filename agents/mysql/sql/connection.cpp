@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include <openssl/pem.h>
+#include <strings.h>
 #include <algorithm>
 #include <array>
 #include <cerrno>
@@ -195,8 +196,9 @@ Result<std::vector<std::string>> resolve(const std::string& host, Deadline deadl
 
 std::string Table::text(std::size_t row, std::string_view column) const {
   if (row >= rows.size()) return {};
-  const auto found =
-      std::ranges::find_if(columns, [&](const std::string& name) { return lower(name) == lower(column); });
+  const auto found = std::ranges::find_if(columns, [&](const std::string& name) {
+    return name.size() == column.size() && ::strncasecmp(name.data(), column.data(), name.size()) == 0;
+  });
   if (found == columns.end()) return {};
   return rows[row][static_cast<std::size_t>(found - columns.begin())].value_or("");
 }

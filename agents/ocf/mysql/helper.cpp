@@ -6,7 +6,6 @@
 #include <linux/capability.h>
 #include <unistd.h>
 #include <algorithm>
-#include <array>
 #include <map>
 #include "agents/kit/agent.hpp"
 #include "agents/kit/manager.hpp"
@@ -61,19 +60,16 @@ constexpr Duration address_check_interval = 5s, address_timeout = 30s;
 // new helper.
 constexpr Duration dead_server_timeout = 5min;
 
-/// All that the helper and the jobs that it starts can do beyond an ordinary user.
-constexpr std::array helper_capabilities{
-    CAP_KILL,  // end the server
-    CAP_SETUID,
-    CAP_SETGID,  // use its files, and run its tools, as its user
-    CAP_CHOWN,
-    CAP_FOWNER,
-    CAP_FSETID,
-    CAP_DAC_OVERRIDE,
-    CAP_DAC_READ_SEARCH,   // make the directory for a copy
-    CAP_SYS_PTRACE,        // recognize its process, and end the connection of a receiver that hangs
-    CAP_NET_BIND_SERVICE,  // copy_port may be any port
-};
+/// Returns all that the helper and the jobs that it starts can do beyond an ordinary user.
+std::vector<int> helper_capabilities(const Settings& settings) {
+  // They end the server, use its files and run its tools as its user, and make the directory for a copy.
+  std::vector<int> all{CAP_KILL,   CAP_SETUID, CAP_SETGID,       CAP_CHOWN,
+                       CAP_FOWNER, CAP_FSETID, CAP_DAC_OVERRIDE, CAP_DAC_READ_SEARCH};
+  all.push_back(CAP_SYS_PTRACE);        // to recognize its process, and to end the connection of a receiver that hangs
+  all.push_back(CAP_NET_BIND_SERVICE);  // copy_port may be any port
+  if (labels_need_admin(settings.datadir)) all.push_back(CAP_SYS_ADMIN);
+  return all;
+}
 
 /// Distinguishes the cluster's own replicas from other readers of the primary's binary log, by their addresses. If it
 /// takes a replica for an outsider, that one only has to be brought in sync again after each reconnect.
@@ -316,6 +312,8 @@ class Helper {
     if (now - files_seen_at_ < 1s) return;
     files_seen_at_ = now;
     refresh_accounts(settings_, call_.params());
+    const auto mark = IncompleteMark(settings_).text();
+    manifest_error_ = mark || mark.error().code == Errc::not_found ? std::string{} : mark.error().what;
     const auto rejoin = state_file(call_).rejoin();
     is_rejoining_ = rejoin && rejoin->running;
     wants_copy_ = is_rejoining_ && rejoin->wants_copy;
@@ -370,7 +368,7 @@ class Helper {
       unheard_since_.reset();
       stalled_since_.reset();
     }
-    if (leads()) return;
+    if (sync_.leads()) return;
     if (!follows) return supervisor_.forget_question();
     const Time now = boot_time();
     if (seen.streams) {
@@ -392,10 +390,8 @@ class Helper {
     next_question_ = boot_time() + question_again;
   }
 
-  bool leads() const { return sync_.state() != SyncState::replica && sync_.state() != SyncState::in_sync; }
-
   void handle_faults() {
-    const bool leads = this->leads();
+    const bool leads = sync_.leads();
     if (sync_.state() == SyncState::sync) supervisor_.forget_question();
     std::optional<Fault> fault = leads || !sampler_.fault() ? supervisor_.not_asked() : sampler_.fault();
     if (!leads && !fault && settings_.credentials_fault)
@@ -406,6 +402,7 @@ class Helper {
       fault = Fault{.kind = Fault::Kind::rejoin, .text = rejoin_obstacle_};
     if (!leads && !fault && stalled_since_ && boot_time() - *stalled_since_ >= reconnect_timeout)
       fault = Fault{.kind = Fault::Kind::stalled, .text = "the primary answers, but nothing arrives from it"};
+    if (!manifest_error_.empty()) fault = Fault{.kind = Fault::Kind::manifest, .text = manifest_error_};
     faults_.step({.replication = std::move(fault),
                   .log_folder = sampler_.log_folder(),
                   .record = sync_.record(),
@@ -468,7 +465,7 @@ class Helper {
   Time files_seen_at_{}, next_receipts_check_{};
   bool is_rejoining_ = false, wants_copy_ = false;
   Receipts receipts_ = Receipts::none;
-  std::string rejoin_obstacle_;
+  std::string rejoin_obstacle_, manifest_error_;
   bool settings_seen_right_ = false;  // at an earlier check
   HelperState state_{.version = helper_version}, written_;
   Result<agents::MonitorRequests> monitors_ = agents::MonitorRequests::open(call_.agent_name(), call_.environment());
@@ -493,7 +490,7 @@ Result<void> launch_helper(agents::Call& call, const Settings& settings) {
   if (!record) return record.error();
   change_state(call, [](State& state) { state.helper = {.version = helper_version}; });
   const auto child = agents::launch_resident(call, "helper", pid_file_of(call, "helper"), [&](agents::Call& own) {
-    if (const auto dropped = keep_capabilities(helper_capabilities, true); !dropped)
+    if (const auto dropped = keep_capabilities(helper_capabilities(settings), true); !dropped)
       own.log().warning("{}", dropped.error().what);
     Settings changeable = settings;
     return Helper(own, changeable, *identity, *record).run();

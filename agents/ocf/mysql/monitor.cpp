@@ -93,6 +93,9 @@ void handle_helper(Call& call, const Settings& settings) {
   if (state && (state->version != helper_version || moved)) {
     call.log().notice("the resident helper belongs to {}: restarting it",
                       moved ? "another cluster manager" : "another version");
+    // A rejoin of that version may keep its state elsewhere. It is begun again.
+    if (const auto ended = moved ? Result<void>() : end_rejoin(call); !ended)
+      call.log().warning("{}", ended.error().what);
     return bring_helper_back(call, settings);
   }
   if (state && !state->complaint.empty()) return call.log().error("since {}: {}", state->since, state->complaint);

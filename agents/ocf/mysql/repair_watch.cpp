@@ -67,7 +67,7 @@ int MysqlAgent::await_repair(agents::Call& call, bool disk_hung) {
     call.log().notice("the cause of the failed start may be gone: having the cluster try again");
     const Time deadline = boot_time() + 20s;
     const std::string self = agents::Attributes(call.environment()).local_node(deadline);
-    if (const auto cleaned = agents::refresh(call.environment(), call.meta().resource(), self, deadline); !cleaned)
+    if (const auto cleaned = agents::clean_up(call.environment(), call.meta().resource(), self, deadline); !cleaned)
       call.log().warning("{}", cleaned.error().what);
     break;
   } while (pause_for(repair_checked_every, end));

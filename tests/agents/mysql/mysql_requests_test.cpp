@@ -68,5 +68,22 @@ TEST_F(Requests, are_answered_only_while_nothing_is_to_be_done) {
   EXPECT_EQ(rig.call("n1", "monitor").code, 7);
 }
 
+TEST_F(Requests, a_damaged_manifest_is_reported_and_demotes_no_primary) {
+  ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
+  for (const char* const node : {"n1", "n2"}) {
+    ASSERT_TRUE(write_file(rig.folder(node) + "/data/systole_manifest", "{"));
+    EXPECT_TRUE(
+        eventually([&] { return rig.attribute(node, "db-lineage").find(" fault=manifest") != std::string::npos; }));
+  }
+  EXPECT_TRUE(rig.gets_score("n2", ""));
+  EXPECT_TRUE(rig.gets_score("n1", "1000"));
+  EXPECT_EQ(rig.call("n1", "monitor").code, 8);
+  rig.kill_server("n1");
+  EXPECT_EQ(rig.call("n2", "promote", Rig::promotion("n2", "n2")).code, 1);
+  const Answer started = rig.call("n1", "start");
+  EXPECT_EQ(started.code, 1);
+  EXPECT_NE(started.err.find("systole_manifest"), std::string::npos) << started.err;
+}
+
 }  // namespace
 }  // namespace systole::mysql

@@ -40,6 +40,7 @@ class Pair(fencing.Fenced, Cluster):
     def stage_programs(self):
         super().stage_programs()
         (self.stage / "real").mkdir()
+        (self.stage / "agents/systole-database-agents").rename(self.stage / "real/systole-database-agents")
         for program in (*(self.stage / "bin" / name for name in TOOLS), self.stage / "agents/mysql"):
             program.rename(self.stage / "real" / program.name)
             program.write_text(TOOL if program.name in TOOLS else AGENT)

@@ -171,10 +171,8 @@ Result<void> Process::set_banned(const std::string& node, bool banned, Time dead
 }
 
 Result<void> Process::have_probed(const std::string& node, Time deadline) const {
-  ipc::Cleanup cleanup;
-  cleanup.resource = resource;
-  cleanup.node = node;
-  return tell("have_probed", cleanup, deadline);
+  const std::string history = fmt::format("//node_state[@uname='{}']//lrm_resource[@id='{}']", node, resource);
+  return tell("have_probed", ipc::ChangeCib{{.kind = cib::ChangeKind::erase, .xpath = history}}, deadline);
 }
 
 Result<Record> Process::read() const {
