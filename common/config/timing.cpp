@@ -27,11 +27,18 @@ Duration ping_margin(const ClusterConf& conf) {
   return conf.mode == QuorumMode::ping ? conf.keepalive : Duration{};
 }
 
+/// The shortest lease for which takeover_delay makes room. With a watchdog, a lease that ends at the leader's death
+/// would reset a healthy machine; four keepalives prevent that (ADR 11).
+Duration shortest_lease(const ClusterConf& conf, Duration watchdog) {
+  const bool must_outlast_leader = conf.mode == QuorumMode::majority && watchdog > Duration{};
+  return conf.lease.value_or(std::max(conf.deadtime / 2, must_outlast_leader ? 4 * conf.keepalive : Duration{}));
+}
+
 /// The same on every node: it does not depend on what only this machine knows.
 Duration takeover_delay_of(const ClusterConf& conf, Duration watchdog) {
   if (conf.takeover_delay) return *conf.takeover_delay;
   if (conf.mode == QuorumMode::none) return Duration{};
-  const Duration needed = conf.lease.value_or(conf.deadtime / 2) + conf.guard.value_or(guard_realtime) + teardown_time +
+  const Duration needed = shortest_lease(conf, watchdog) + conf.guard.value_or(guard_realtime) + teardown_time +
                           watchdog + ping_margin(conf);
   return std::max(round_up(needed * 100 / 98 - conf.deadtime), Duration{});
 }

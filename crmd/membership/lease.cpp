@@ -19,10 +19,12 @@ Time nth_newest(const std::map<NodeId, Time>& heard, std::size_t n) {
 
 }  // namespace
 
-Duration desertion_after(const Config& config) {
-  const Duration silence = config.lease - config.keepalive * 5 / 4;
-  const bool possible = config.mode == Mode::majority && silence >= config.keepalive * 3 / 2;
-  return possible ? silence : Duration{};
+std::optional<Desertion> desertion_of(const Config& config) {
+  const Duration margin = config.keepalive / 4, least = config.keepalive * 3 / 2;
+  const Duration latest = config.lease - config.keepalive - margin;
+  if (config.mode != Mode::majority || latest < least) return std::nullopt;
+  // A follower that has answered a message skips an answer, so its lease may be a further quarter of a keepalive older.
+  return Desertion{.earliest = std::max(latest - config.keepalive * 5 / 4, least), .latest = latest, .margin = margin};
 }
 
 Lease::Lease(const Config& config)

@@ -16,8 +16,8 @@
 //   none      The lease runs from the last heartbeat, so that the resources of a dead daemon stop in time.
 //
 // When a leader dies, the leases that it granted end before a new one can be elected, but healthy nodes must keep their
-// resources. So a follower that has not heard its leader for desertion_after() deserts it: it says so, no longer
-// confirms it, and its echoes renew the leases of other deserters, if more than half of the nodes have deserted.
+// resources. So a follower whose leader is silent deserts it (see Desertion): it says so, no longer confirms it, and
+// its echoes renew the leases of other deserters, if more than half of the nodes have deserted.
 //
 // This is safe. A leader acts on the loss of a node only after more than half of the nodes have confirmed it since. One
 // of them was also among the deserters that granted a lease, and it confirms the leader only before it deserts or after
@@ -36,6 +36,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 
 #include "common/base/ids.hpp"
 #include "common/base/time.hpp"
@@ -43,10 +44,15 @@
 
 namespace systole::membership {
 
-/// Returns how long a follower tolerates its leader's silence before it deserts it; zero: the lease is too short for
-/// that. A follower's lease may be a keepalive older than the leader's last packet, and the others' echoes must arrive
-/// before it ends.
-Duration desertion_after(const Config& config);
+/// When a follower deserts its silent leader: as soon as its own lease, or that of another follower, is about to end,
+/// but within these bounds. Safety depends only on `earliest`.
+struct Desertion {
+  Duration earliest;  // of silence. Another follower may have heard the leader a keepalive earlier than this one
+  Duration latest;    // of silence. A lease is usually a keepalive older than the leader's last packet
+  Duration margin;    // before the end of a lease, for the echoes of the other deserters
+};
+/// Returns nullopt if followers never desert: the mode has no votes, or the lease is too short.
+std::optional<Desertion> desertion_of(const Config& config);
 
 class Lease {
  public:

@@ -71,9 +71,10 @@ struct Membership::Impl {
   Time urge_at(const Session& session) const;
   Duration trusting() const;
   void follower_confirms(Time now, Peer& peer, Time sent);
-  void check_for_desertion(const Peer& peer, const wire::Packet& packet);
+  void check_for_desertion(Peer& peer, const wire::Packet& packet);
   bool deserts(Time now, const Peer& peer);
   void desert(Time now);
+  bool is_needed_by_a_deserter() const;
   Time desert_at() const;
   bool deserted() const { return deserted_term != 0 && deserted_term == election.term().number; }
   void keep_time_with(Time now, const Peer& peer, const wire::Packet& packet);
@@ -657,9 +658,9 @@ void Membership::Impl::echoed(Time now, Peer& peer, const wire::Packet& packet) 
 /// forgotten that. If the lease is too short for desertion, every confirmation counts.
 void Membership::Impl::follower_confirms(Time now, Peer& peer, Time sent) {
   Session& session = *peer.session;
-  const Duration silence = desertion_after(config);
-  const Time deserts = std::max(peer.confirmed, led_since) + silence;
-  const bool never_turned_away = silence == Duration::zero() || session.begun <= deserts;
+  const auto desertion = desertion_of(config);
+  const Time heard_us = std::max(peer.confirmed, led_since);
+  const bool never_turned_away = !desertion || session.begun <= heard_us + desertion->earliest;
   session.trusted = session.trusted || never_turned_away || now >= session.begun + lost_after;
   if (!session.trusted && config.mode == Mode::majority) return;
   peer.confirmed = std::max(peer.confirmed, sent);
@@ -667,7 +668,8 @@ void Membership::Impl::follower_confirms(Time now, Peer& peer, Time sent) {
 }
 
 /// A follower may desert this leader, and the leader of a deserter may be back.
-void Membership::Impl::check_for_desertion(const Peer& peer, const wire::Packet& packet) {
+void Membership::Impl::check_for_desertion(Peer& peer, const wire::Packet& packet) {
+  peer.session->deserted = packet.deserts ? packet.term : Term{};
   const Term term = election.term();
   if (term.node == config.self && packet.term.number == term.number) election.deserted_by(peer.id, packet.deserts);
   if (term.node == peer.id && packet.term == term && packet.role == wire::Role::leader) deserted_term = 0;
@@ -681,12 +683,20 @@ bool Membership::Impl::deserts(Time now, const Peer& peer) {
   return deserted();
 }
 
+/// Returns true if another follower has deserted our leader, and its lease depends on us. A witness needs no lease.
+bool Membership::Impl::is_needed_by_a_deserter() const {
+  return std::ranges::any_of(peers, [&](const Peer& peer) {
+    return peer.session && !peer.witness && peer.session->deserted == election.term();
+  });
+}
+
 Time Membership::Impl::desert_at() const {
-  const NodeId leader = election.term().node;
-  const Duration silence = desertion_after(config);
-  if (!leader || leader == config.self || silence == Duration{} || deserted()) return never;
-  const auto peer = std::ranges::find(peers, leader, &Peer::id);
-  return peer == peers.end() || !peer->session ? never : peer->session->heard_at + silence;
+  const auto desertion = desertion_of(config);
+  const auto leader = std::ranges::find(peers, election.term().node, &Peer::id);
+  if (!desertion || deserted() || leader == peers.end() || !leader->session) return never;
+  const Session& session = *leader->session;
+  const Time needed = is_needed_by_a_deserter() ? Time::min() : session.echoed + config.lease - desertion->margin;
+  return std::clamp(needed, session.heard_at + desertion->earliest, session.heard_at + desertion->latest);
 }
 
 /// Deserts a silent leader. All peers are told at once, because a lease of theirs may be about to expire. They must

@@ -35,6 +35,7 @@ struct Session {
   bool grants = true;                  // whether this leader renews the peer's lease
   Time begun{};
   bool trusted = false;  // its confirmations count; lease.hpp explains this for deserters
+  Term deserted;         // the term whose leader it has deserted, by its newest packet
   Window window;
   Outgoing out;
   Incoming in;

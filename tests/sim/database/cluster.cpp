@@ -170,15 +170,6 @@ bool Cluster::is_at_rest() const {
          std::ranges::all_of(nodes_, [&](const Node& each) { return now_ > each.started + 2 * plan_.lost_after(); });
 }
 
-/// If the leader dies after a message to only one follower, the other one's lease may expire (ADR 11).
-bool Cluster::have_followers_heard_alike() const {
-  std::set<Time> times;
-  for (const Node& each : nodes_)
-    if (const NodeId leader = each.machine->membership().leader(); each.heard.contains(leader))
-      times.insert(each.heard.at(leader));
-  return times.empty() || *times.rbegin() - *times.begin() < 5ms;
-}
-
 bool Cluster::has_constraint(std::string_view id) const {
   return std::ranges::any_of(
       nodes_, [&](const Node& each) { return each.disk.document.document.find(id) != std::string::npos; });

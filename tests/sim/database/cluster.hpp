@@ -40,7 +40,6 @@ class Cluster final : private sim::World {
   bool is_available(int n);
   /// Returns whether all nodes have agreed for a while, and nothing is to do.
   bool is_at_rest() const;
-  bool have_followers_heard_alike() const;
   bool has_constraint(std::string_view id) const;
   void note_stored(int n, const mysql::Record& record);
   void check_leaders();

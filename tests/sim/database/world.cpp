@@ -326,7 +326,6 @@ void World::settle() {
 
 /// All is well, so another node must take over from a primary that loses its power.
 void World::check_failover() {
-  for (int tries = 0; tries < 100 && !cluster_.have_followers_heard_alike(); ++tries) run_for(30ms);
   const int n = primary();
   check_history(n, "is the primary in the end");
   Node& successor = node(index_of(cluster_.record(n).in_sync));

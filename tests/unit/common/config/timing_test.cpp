@@ -72,6 +72,17 @@ TEST(Timing, a_watchdog_makes_the_others_wait_for_it) {
   EXPECT_GT(timing->takeover_delay, 4s);
 }
 
+/// With a shorter lease, the leader's death would make the watchdogs reset all other nodes.
+TEST(Timing, a_watchdog_leaves_a_lease_that_outlasts_the_leader) {
+  for (const Duration deadtime : {200ms, 1000ms, 1500ms, 5000ms}) {
+    ClusterConf conf = three_nodes(deadtime);
+    conf.guardian = {"/dev/watchdog", 5s};
+    const auto timing = timing_of(conf, true);
+    ASSERT_TRUE(timing.has_value());
+    EXPECT_GE(timing->lease, 4 * conf.keepalive) << to_text(deadtime);
+  }
+}
+
 TEST(Timing, a_lease_that_breaks_the_inequality_is_refused) {
   ClusterConf conf = three_nodes(1s);
   conf.lease = 990ms;

@@ -294,6 +294,71 @@ TEST(Lease, of_healthy_nodes_lasts_until_the_next_leader_is_elected) {
   }
 }
 
+/// Starts the nodes, and runs them until the leader has just sent a heartbeat. Returns the leader.
+std::uint32_t run_until_heartbeat(Cluster& cluster) {
+  cluster.start_all();
+  cluster.run(3s);
+  for (cluster.on_wire.clear(); cluster.on_wire.empty();) cluster.run(1ms);
+  return cluster.leader();
+}
+
+/// Powers the leader off, and returns the least time that is left of another node's lease in the next two seconds.
+Duration least_lease_after_death(Cluster& cluster, std::uint32_t leader) {
+  cluster.power_off(leader);
+  Duration least = 1h;
+  for (int i = 0; i < 400; ++i) {
+    cluster.run(5ms);
+    for (const Member& node : cluster.config().nodes)
+      if (node.id.value != leader) least = std::min(least, cluster.node(node.id.value).lease_until() - cluster.now);
+  }
+  return least;
+}
+
+void send_message(Cluster& cluster, std::uint32_t from, std::uint32_t to) {
+  cluster.node(from).send(NodeId{to}, "message");
+  cluster.step(from, Tick{});
+}
+
+TEST(Lease, survives_a_leader_that_dies_after_messaging_some_followers) {
+  for (const std::uint32_t nodes : {3U, 5U})
+    for (Duration delay = 15ms; delay < 200ms; delay += 30ms) {
+      Cluster cluster(nodes);
+      const std::uint32_t leader = run_until_heartbeat(cluster);
+      cluster.run(delay);
+      for (std::uint32_t i = 0; i < nodes / 2; ++i) send_message(cluster, leader, other_than(leader + i, nodes));
+      EXPECT_GT(least_lease_after_death(cluster, leader), 40ms) << nodes << " nodes, after " << to_text(delay);
+    }
+}
+
+/// A follower that has answered a message skips its answer to the next heartbeat, so its lease is older than usual.
+TEST(Lease, survives_a_leader_that_dies_after_an_unanswered_heartbeat) {
+  for (Duration delay = 105ms; delay < 200ms; delay += 10ms)
+    for (const Duration last : {5ms, 195ms}) {
+      Cluster cluster(3);
+      const std::uint32_t leader = run_until_heartbeat(cluster), one = other_than(leader, 3);
+      cluster.run(delay);
+      send_message(cluster, leader, one);
+      cluster.run(400ms - delay + last);
+      send_message(cluster, leader, 6 - leader - one);
+      EXPECT_GT(least_lease_after_death(cluster, leader), 40ms) << to_text(delay) << ", " << to_text(last);
+    }
+}
+
+TEST(Lease, a_deserting_witness_shortens_no_timeout) {
+  Cluster cluster(3);
+  cluster.config().nodes[2].witness = true;
+  const std::uint32_t leader = run_until_heartbeat(cluster);
+  const Term before = cluster.node(leader).term();
+  cluster.cut(leader, 3);
+  cluster.run(200ms);
+  cluster.cut(leader, 3 - leader);
+  cluster.run(550ms);
+  cluster.repair();
+  cluster.cut(leader, 3);
+  cluster.run(1s);
+  EXPECT_EQ(cluster.node(leader).term(), before);
+}
+
 TEST(Lease, expires_on_a_node_cut_off_from_only_the_leader) {
   Cluster cluster(3);
   cluster.start_all();
@@ -344,6 +409,25 @@ TEST(Lease, is_not_renewed_by_restarted_followers_that_may_have_deserted) {
     cluster.run(600ms);
     EXPECT_EQ(cluster.node(leader).confirmed_at() > alone, away < 500ms) << "away for " << to_text(away);
   }
+}
+
+/// The second follower is cut off later, and deserts early because the first one has.
+TEST(Lease, is_not_renewed_by_a_restarted_follower_that_deserted_early) {
+  Cluster cluster(3);
+  const std::uint32_t leader = run_until_heartbeat(cluster), first = other_than(leader, 3), second = 6 - leader - first;
+  cluster.cut(leader, first), cluster.cut(first, leader);
+  cluster.run(210ms);
+  cluster.cut(leader, second);
+  const Time until = cluster.node(first).lease_until();
+  cluster.run(460ms);
+  ASSERT_GT(cluster.node(first).lease_until(), until) << "the second follower has granted a lease";
+  cluster.power_off(second);
+  cluster.repair();
+  cluster.isolate(first);
+  cluster.start(second);
+  const Time restarted = cluster.now;
+  cluster.run(300ms);
+  EXPECT_LT(cluster.node(leader).confirmed_at(), restarted);
 }
 
 TEST(Lease, a_deserted_leader_is_reelected_in_a_later_term) {
