@@ -43,6 +43,17 @@ std::optional<Notice> serving_primary(const Manager& manager, const Record& reco
   return primary->second;
 }
 
+/// Returns whether this node's database may be from before the last rewind that `record` counts. Without a copy of the
+/// record, the one in the database shows which rewinds it has seen.
+bool may_have_missed_rewind(const Instance& it, const Record& record) {
+  if (record.rewinds == 0 || !it.manifest.has_been_used()) return false;
+  const auto own = it.state.read();
+  if (!own || own->exists()) return !own || missed_rewind(*own, record, it.self());
+  if (record.primary == it.self()) return false;
+  const auto stored = it.server.stored_record(it.within(it.sql_timeout));
+  return !stored || stored->rewinds < record.rewinds;
+}
+
 }  // namespace
 
 SeenCluster check_cluster(const Manager& manager, const NodeState& state, Time deadline, Asker asker) {
@@ -130,9 +141,8 @@ Result<void> share_record(const Manager& manager, const Record& from, const Reco
 }
 
 Result<void> keep_own(const Instance& it, const Record& record) {
-  if (record.rewinds > 0 && it.manifest.has_been_used())
-    if (const auto before = it.state.read(); !before || missed_rewind(*before, record, it.self()))
-      if (const auto marked = it.manifest.mark_incomplete(std::string(history_rewound)); !marked) return marked;
+  if (may_have_missed_rewind(it, record))
+    if (const auto marked = it.manifest.mark_incomplete(std::string(history_rewound)); !marked) return marked;
   return it.state.keep(record);
 }
 

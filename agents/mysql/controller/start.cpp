@@ -128,6 +128,17 @@ Reply join_replication(const Instance& it, const Request& request) {
   return {};
 }
 
+/// A database without any GTID would replicate from the beginning of the primary's binary log, and no error would show
+/// that a rewind has removed the transactions before.
+Result<void> check_log_is_whole(const Instance& it, const Record& record, Time deadline) {
+  if (record.rewinds == 0) return {};
+  const auto position = it.server.applied(deadline);
+  if (!position) return position.error();
+  if (!position->empty()) return {};
+  const auto marked = it.manifest.mark_incomplete(std::string(history_rewound));
+  return marked ? Error{Errc::refused, std::string(history_rewound)} : marked.error();
+}
+
 }  // namespace
 
 Reply start(const Instance& it, const Request& request) {
@@ -168,6 +179,7 @@ Result<void> follow(const Instance& it, const std::string& node, Duration timeou
     return Error{Errc::refused, fmt::format("this node needs a copy of the primary's database: {}", why)};
   const auto own = it.state.read();
   if (!own) return own.error();
+  if (const auto whole = check_log_is_whole(it, *own, deadline); !whole) return whole;
   // Only the replica in sync may acknowledge: the primary cannot tell whose acknowledgement it receives.
   const auto position = it.server.follow(node, is_in_sync(*own, it.self(), it.manifest.identity()), deadline);
   if (!position) return position.error();

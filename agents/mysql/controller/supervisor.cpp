@@ -104,8 +104,10 @@ Supervisor::Answer Supervisor::act(const CommitBarrier&) {
 }
 
 Supervisor::Answer Supervisor::act(const Confirm& confirm) {
-  const bool in_sync = confirms(confirm.node);
-  return Confirmed{.in_sync = in_sync, .why_not = in_sync || !not_asked_ ? std::string{} : not_asked_->text};
+  if (!alone_acknowledges(confirm.node)) return Confirmed{.why_not = not_asked_ ? not_asked_->text : std::string{}};
+  const SeenServer now = it_.server.sample(quickly());
+  // If turning on the source has failed, the barrier was committed without waiting for the replica.
+  return Confirmed{.in_sync = now.answers && now.source_on && now.clients == 1, .readers = now.readers};
 }
 
 Result<PeerStatus> Supervisor::ask(const std::string& node) {
@@ -115,8 +117,8 @@ Result<PeerStatus> Supervisor::ask(const std::string& node) {
   return peer;
 }
 
-/// Whether the invited replica has the barrier and acknowledges, no other replica does, and the server counts one.
-bool Supervisor::confirms(const std::string& node) {
+/// Whether the invited replica has the barrier and acknowledges, and no other replica does.
+bool Supervisor::alone_acknowledges(const std::string& node) {
   const auto peer = ask(node);
   if (!peer || !peer->acknowledges || first_lost(barrier_, peer->logged)) return false;
   const auto notices = it_.manager.notices(soon());
@@ -126,9 +128,7 @@ bool Supervisor::confirms(const std::string& node) {
     it_.server.locate({other});
     if (const auto third = it_.server.ask_peer(other, quickly()); third && third->acknowledges) return false;
   }
-  const SeenServer now = it_.server.sample(quickly());
-  // If turning on the source has failed, the barrier was committed without waiting for the replica.
-  return now.answers && now.source_on && now.clients == 1;
+  return true;
 }
 
 Supervisor::Answer Supervisor::act(const WriteRecord& write) {

@@ -155,6 +155,12 @@ void SyncCoordinator::on(Time now, const Confirmed& confirmed, Effects& out) {
         out);
     return;
   }
+  // Until the replica's present connection began, another reader may have acknowledged writes that follow the barrier.
+  const auto is_new = [&](const Reader& reader) {
+    return reader.from_node && std::ranges::count(barrier_readers_, reader.id, &Reader::id) == 0;
+  };
+  if (std::ranges::any_of(confirmed.readers, is_new))
+    return give_up_joining(now, "a replica has reconnected since the barrier", out);
   joining_ = Joining::no;
   back_off_ = rules_.back_off_first;
   acknowledgers_.vouch();
@@ -235,6 +241,7 @@ void SyncCoordinator::lead_alone(Time now, Effects& out) {
   if (rules_.instances > 2 && now < right_left_at_ + 2 * rules_.ack_permit_ttl) return;
   set_source(true, out);
   joining_ = Joining::barrier;
+  barrier_readers_ = server_.readers;
   out.push_back(CommitBarrier{});
 }
 

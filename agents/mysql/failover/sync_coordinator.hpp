@@ -87,7 +87,8 @@ struct BarrierEnded {
 /// other replica says that it acknowledges, and the server counts one semi-synchronous replica.
 struct Confirmed {
   bool in_sync = false;
-  std::string why_not = {};  // set if the replica could not be asked
+  std::string why_not = {};          // set if the replica could not be asked
+  std::vector<Reader> readers = {};  // at the moment of that count
 };
 /// An administrator confirms that the other node in the record is out. This is valid only for this version of the
 /// record.
@@ -281,6 +282,7 @@ class SyncCoordinator {
   bool confirming_ = false;   // waiting for the answer
   bool confirm_due_ = false;  // at most once per check
   Time barrier_at_;
+  std::vector<Reader> barrier_readers_;  // before the barrier was committed
   std::string invited_;
   std::optional<Record> stored_;           // the last record that the cluster is known to have stored
   Evidence released_by_ = Evidence::none;  // why the replica is being removed from the record

@@ -115,6 +115,22 @@ TEST_F(ProofStory, a_replica_that_looks_like_an_outsider_gets_in_sync) {
   EXPECT_EQ(notice_.outsiders, "");
 }
 
+/// The replica has the barrier, but may not have received yet what the outsider has acknowledged since.
+TEST_F(ProofStory, a_replica_that_connects_after_the_barrier_needs_another_one) {
+  begin("e=1 q=0 p=n1 s=-");
+  replica_streams(1);
+  server_ = {.answers = true, .writable = true, .clients = 1, .readers = {ours(1), outsider(2)}};
+  ASSERT_NE(find<CommitBarrier>(run(1s)), nullptr);
+  notify(BarrierEnded{true});
+  ASSERT_NE(find<Confirm>(run(200ms)), nullptr);
+  server_.readers = {ours(3)};
+  EXPECT_EQ(find<WriteRecord>(notify(Confirmed{.in_sync = true, .readers = server_.readers})), nullptr);
+  server_.source_on = false;
+  ASSERT_NE(find<CommitBarrier>(run(5s)), nullptr);
+  notify(BarrierEnded{true});
+  EXPECT_NE(find<WriteRecord>(notify(Confirmed{.in_sync = true, .readers = {ours(3), outsider(4)}})), nullptr);
+}
+
 TEST_F(ProofStory, without_a_majority_writes_wait_until_the_replica_leaves) {
   lead_in_sync(false);
   server_.clients = 2;
