@@ -1,6 +1,8 @@
 # Like tests/sim: most seeds run without sanitizers.
 file(GLOB database_sources CONFIGURE_DEPENDS *.cpp)
-systole_program(sim_database simulator SOURCES ${database_sources} USES mysql_controller sim_world)
+list(FILTER database_sources EXCLUDE REGEX /main.cpp$)
+systole_library(sim_database_world KIND simulator SOURCES ${database_sources} USES mysql_controller sim_world)
+systole_program(sim_database simulator SOURCES main.cpp USES sim_database_world)
 
 set(sim_tests)
 if(NOT SYSTOLE_SANITIZE OR NOT product STREQUAL CMAKE_BINARY_DIR)

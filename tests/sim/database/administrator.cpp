@@ -80,19 +80,24 @@ void World::copy_again(int n) {
   here.server.replicated = position_of(here.server);
   here.server.loose = 0;
   here.server.relay.clear();
-  here.server.relay_damaged = here.server.needs_copy = here.server.has_crashed = false;
+  here.server.relay_damaged = here.server.needs_copy = here.server.has_crashed = here.server.has_lost_rows = false;
   here.server.why_incomplete.clear();
   here.server.must_follow = true;
   here.server.target.reset();
 }
 
 void World::connect_outsider(int n) {
+  const bool acknowledges = dice_.chance(2, 3);
+  connect_outsider(n, acknowledges, ms(50, 15000));
+}
+
+void World::connect_outsider(int n, bool acknowledges, Duration span) {
   const Server& server = node(n).server;
   if (!server.alive || server.frozen || server.read_only || server.is_opened) return;
-  outsider_ = {.source = n, .conn = ++last_conn_, .source_life = server.life, .acks = dice_.chance(2, 3)};
+  outsider_ = {.source = n, .conn = ++last_conn_, .source_life = server.life, .acks = acknowledges};
   node(n).checks = 0;
   say(fmt::format("{}: an outsider connects{}", node(n).name, outsider_.acks ? ", and acknowledges" : ""));
-  after(ms(50, 15000), [this, conn = outsider_.conn] {
+  after(span, [this, conn = outsider_.conn] {
     if (outsider_.conn == conn) outsider_ = {};
   });
 }
@@ -128,7 +133,6 @@ void World::meddle_with_primary(int n) {
     note_statement(n, "SET GLOBAL rpl_semi_sync_master_enabled=OFF");
     node(n).checks = 0;
     server.is_unguarded = true;
-    server.lapses += 1;
     set_source(n, false);
     if (kind == 0)
       after(ms(1, 200), [this, n, life = server.life] {
@@ -142,11 +146,17 @@ void World::meddle_with_primary(int n) {
     server.read_only = true;
   } else if (kind > 3 && server.waiters.empty() && node(n).checks > 0) {
     // Without a helper that has seen the earlier history, only the comparison of the data may notice this (ADR 44).
-    note_statement(n, "RESET MASTER");
-    server.log_begin = server.log.size();
-    server.rewound_id = server.id;
-    for (auto& [id, conn] : conns_) conn.is_stuck = conn.is_stuck || conn.source == n;
+    reset_master(n);
   }
+}
+
+void World::reset_master(int n) {
+  Server& server = node(n).server;
+  note_statement(n, "RESET MASTER");
+  server.log_begin = server.log.size();
+  server.rewound_id = server.id;
+  node(n).rewind = {.counted_before = node(n).own.rewinds, .checks = node(n).checks};
+  for (auto& [id, conn] : conns_) conn.is_stuck = conn.is_stuck || conn.source == n;
 }
 
 void World::meddle_with_replica(int n) {

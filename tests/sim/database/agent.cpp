@@ -163,6 +163,8 @@ void World::kill_helper(int n) {
   Node& here = node(n);
   if (!here.helper) return;
   if (here.helper->is_in_a_call()) count("helper died in a call");
+  if (const auto rewind = std::exchange(here.rewind, std::nullopt))
+    if (here.own.rewinds == rewind->counted_before && here.checks < rewind->checks + 30) is_rewind_missed_ = true;
   here.helper.reset();
   here.helper_life += 1;
   here.checks = 0;

@@ -49,6 +49,11 @@ sim::Factory daemon_for(const Plan& plan) {
                                                                        : sim::Fencing::none);
 }
 
+mysql::Record record_in(const std::string& document) {
+  static const std::string before = fmt::format("name=\"{}\" value=\"", resource);
+  return mysql::parse_record(between(document, before, "\"").value_or("")).value();
+}
+
 }  // namespace
 
 Cluster::Cluster(sim_database::World& databases, const Plan& plan, std::function<void(const std::string&)> trace)
@@ -135,9 +140,17 @@ void Cluster::answer_tool(sim::ToolAnswer& answer) {
 
 mysql::Record Cluster::record(int n) const {
   const Node& here = node(n);
-  const std::string& document = (here.machine ? here.machine->replica().head() : here.disk.document).document;
-  static const std::string before = fmt::format("name=\"{}\" value=\"", resource);
-  return mysql::parse_record(between(document, before, "\"").value_or("")).value();
+  return here.machine ? record_in(here.machine->replica().head().document) : stored_record(n);
+}
+
+mysql::Record Cluster::stored_record(int n) const {
+  return record_in(node(n).disk.document.document);
+}
+
+int Cluster::leader() const {
+  for (const Node& each : nodes_)
+    if (each.machine && each.machine->membership().leads()) return index_of(each);
+  return -1;
 }
 
 std::map<std::string, std::string> Cluster::attribute(int n, const std::string& name) {

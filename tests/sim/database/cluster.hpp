@@ -33,6 +33,9 @@ class Cluster final : private sim::World {
   // What the invariants and administrators see.
   /// Returns the record in the configuration of the node's daemon, or else on its disk.
   mysql::Record record(int n) const;
+  mysql::Record stored_record(int n) const;
+  /// Returns the node that leads; -1: there is none.
+  int leader() const;
   /// Returns the values of an attribute by node, as far as the node's daemon knows them.
   std::map<std::string, std::string> attribute(int n, const std::string& name);
   bool is_member(int viewer, int other) const;

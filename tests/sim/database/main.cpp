@@ -4,6 +4,7 @@
 // rare branch was never taken; 2: usage error.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <deque>
 
 #include "common/base/text.hpp"
@@ -15,14 +16,17 @@ using namespace systole;
 using namespace systole::sim_database;
 
 constexpr const char* usage =
-    "usage: sim_database [--seeds A..B] [--mode majority|pair|fencing] [--no-rare] [--until-failure] [--counters]\n"
+    "usage: sim_database [--seeds A..B] [CLUSTER] [--no-rare] [--until-failure] [--counters]\n"
     "       sim_database --sweep [--seeds A..B] [--trace]\n"
-    "       sim_database --seed N [--trace] [--mode majority|pair|fencing]\n";
+    "       sim_database --seed N [--trace] [CLUSTER]\n"
+    "CLUSTER: --mode majority|pair|fencing, or --scenario NAME (see plan.hpp)\n";
 
 struct Options {
   std::uint64_t first = 1, last = 2000;
   bool trace = false, rare = true, until_failure = false, counters = false, sweep = false;
   std::optional<Mode> mode;
+  std::optional<Scenario> scenario;
+  std::string cluster;  // the options that have set these two
 };
 
 /// Branches that a run of all modes must have taken. Each name is a part of the name of one or more counters.
@@ -88,9 +92,21 @@ constexpr const char* rare_branches[] = {
     "store lost",
     "agent killed: promote",
     "broken promise in a pair whose links were cut",
+    "scenario: a release is read before it is stored",
+    "scenario: an outsider acknowledges the barrier",
+    "scenario: a primary resumes ahead of its replica",
+    "scenario: the winner of a fencing race continues alone",
+    "scenario: a rewind, and a lost record",
+    "scenario: a rewind, and a new disk",
 };
 
 bool take_value(Options& options, std::string_view name, std::string_view value) {
+  if (name == "--mode" || name == "--scenario") options.cluster += fmt::format(" {} {}", name, value);
+  if (name == "--scenario") {
+    const auto* const found = std::ranges::find(scenario_names, value);
+    options.scenario = static_cast<Scenario>(found - scenario_names.begin());
+    return found != scenario_names.end();
+  }
   if (name == "--mode") {
     for (const Mode each : {Mode::majority, Mode::pair, Mode::fencing})
       if (value == to_string(each)) options.mode = each;
@@ -173,8 +189,7 @@ Report run_one(const Options& options, const Plan& plan, Total& total) {
       plan.is_sweep ? fmt::format("--sweep --seeds {0}..{0}", plan.seed) : fmt::format("--seed {} --trace", plan.seed);
   fmt::print("FAILED at {:.4f} s: {}\n  {}{}\n  replay: sim_database {}{}\n",
              std::chrono::duration<double>(report.at.time_since_epoch()).count(), *report.verdict, plan.text(),
-             plan.call.empty() ? "" : fmt::format("; {} {}", plan.call, plan.harm.text()), replay,
-             options.mode ? fmt::format(" --mode {}", to_string(*options.mode)) : "");
+             plan.call.empty() ? "" : fmt::format("; {} {}", plan.call, plan.harm.text()), replay, options.cluster);
   return report;
 }
 
@@ -215,15 +230,16 @@ int main(int argc, char** argv) {
   if (!options) return 2;
   Total total;
   for (std::uint64_t seed = options->first; seed <= options->last; ++seed) {
+    const Plan plan = draw_plan(seed, options->mode, options->scenario);
     if (options->sweep)
-      sweep(*options, draw_plan(seed, options->mode), total);
+      sweep(*options, plan, total);
     else
-      run_one(*options, draw_plan(seed, options->mode), total);
+      run_one(*options, plan, total);
     if (options->until_failure && total.failures > 0) break;
   }
   if (options->counters)
     for (const auto& [what, times] : total.rare) fmt::print("{:>10}  {}\n", times, what);
-  const bool rare = !options->rare || options->mode || options->sweep || all_rare_taken(total);
+  const bool rare = !options->rare || !options->cluster.empty() || options->sweep || all_rare_taken(total);
   if (options->sweep) fmt::print("{} calls of ports have failed, hung, and been cut off\n", total.swept.size());
   fmt::print("{} seeds, {} events, {} promotions, {} of {} writes acknowledged, {} failed\n",
              options->last - options->first + 1, total.events, total.promotions, total.acknowledged, total.writes,

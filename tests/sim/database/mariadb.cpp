@@ -22,7 +22,7 @@ bool same_gtid(const Trx& one, const Trx& other) {
 }  // namespace
 
 std::optional<std::size_t> index_after(const Server& server, const Trx* last) {
-  if (last == nullptr) return server.log_begin == 0 ? std::optional<std::size_t>(0) : std::nullopt;
+  if (last == nullptr) return server.log_begin;
   for (std::size_t next = server.log.size(); next > server.log_begin; --next)
     if (same_gtid(server.log[next - 1], *last)) return next;
   return std::nullopt;
@@ -61,6 +61,7 @@ bool World::launch(int n, bool as_replica) {
   server.read_only = true;
   server.source_on = server.slave_enabled = false;
   server.alone = server.lapses = 0;
+  server.has_lost_rows = server.has_lost_rows || (plan_.has_myisam && server.has_crashed && !server.log.empty());
   server.has_crashed = server.is_locked = server.is_opened = server.is_unguarded = false;
   server.id = static_cast<std::uint32_t>(n) + 1;  // as configured
   server.receiver = {};
@@ -75,6 +76,7 @@ void World::become_writable(int n) {
   server.unsure = plan_.mode != Mode::majority && replica >= 0 && !server.log.empty() &&
                   !has_trx(replica, server.log.back().id, false);
   server.read_only = server.is_opened = server.is_locked = false;
+  server.has_lost_rows = false;  // its tables are now the true ones
   server.epoch = record.epoch;
   report_.promotions += 1;
   say(fmt::format("{}: writable, {}", node(n).name, to_string(record)));
@@ -119,6 +121,7 @@ void World::thaw_server(int n) {
 }
 
 Trx::Kind World::draw_kind() {
+  if (is_aiming_) return Trx::Kind::rows;
   const std::uint64_t drawn = dice_.below(200);
   return drawn < 2 && storming_ ? Trx::Kind::bulk : drawn < 8 ? Trx::Kind::definition : Trx::Kind::rows;
 }
@@ -154,6 +157,7 @@ void World::set_source(int n, bool on) {
   if (!server.alive || server.frozen) return;
   if (server.source_on != on)
     say(fmt::format("{}: source {} ({} wait)", node(n).name, on ? "on" : "off", server.waiters.size()));
+  if (server.source_on && !on) server.lapses += 1;
   server.source_on = on;
   server.is_unguarded = server.is_unguarded && !on;
   if (!on) commit_up_to(n, server.log.size());
@@ -234,6 +238,9 @@ void World::connect(int n) {
     return say(fmt::format("{}: {} does not have its position: diverged", node(n).name, node(source).name));
   }
   const std::size_t next = *found;
+  if (last == nullptr || last->id != other.log[next - 1].id)
+    for (const Trx& trx : std::span(other.log).first(next))
+      if (!has_trx(n, trx.id, true)) skipped_.insert(trx.id);
   for (auto& [id, conn] : conns_)
     if (conn.replica == n && conn.source == source) conn.source_open = false;
   receiver.acks = server.slave_enabled;
@@ -247,8 +254,6 @@ void World::connect(int n) {
                             .acks = receiver.acks,
                             .next = next};
   say(fmt::format("{}: receives from {}{}", node(n).name, node(source).name, receiver.acks ? ", acknowledges" : ""));
-  if (receiver.acks)  // it has everything before the position at which it starts
-    after(us(100, 1500), [this, id = last_conn_, next] { on_ack(id, next); });
   pump(last_conn_);
 }
 

@@ -124,8 +124,9 @@ Result<std::vector<std::string>> Process::members(Time deadline) const {
 }
 
 Result<mysql::Safeguards> Process::safeguards(Time deadline) const {
-  return call(Port::disk, "safeguards", deadline, [mode = world_.plan_.mode] {  // crmd puts it into the environment
-    return Result<mysql::Safeguards>(mysql::Safeguards{mode == Mode::majority, mode == Mode::fencing});
+  return call(Port::disk, "safeguards", deadline, [&]() -> Result<mysql::Safeguards> {
+    if (time() < here().safeguards_unknown_until) return Error{Errc::timeout, "the manager does not answer"};
+    return mysql::Safeguards{world_.plan_.mode == Mode::majority, world_.plan_.mode == Mode::fencing};
   });
 }
 

@@ -2,6 +2,7 @@
 // The properties of one simulated database cluster.
 #pragma once
 
+#include <array>
 #include <optional>
 #include <string>
 
@@ -16,6 +17,26 @@ enum class Mode {
   fencing,   // two nodes; a lost node is fenced before anything else happens; lossless
 };
 std::string_view to_string(Mode mode);
+
+/// The aimed faults before the storm; see scenarios.cpp.
+enum class Scenario {
+  none,
+  release_not_stored,
+  outsider_acknowledges,
+  primary_resumes,
+  unknown_safeguards,
+  fenced_node_returns,
+  myisam_replica_crashes,
+  rewind_forgotten,
+};
+inline constexpr std::array<std::string_view, 8> scenario_names{"none",
+                                                                "release-not-stored",
+                                                                "outsider-acknowledges",
+                                                                "primary-resumes",
+                                                                "unknown-safeguards",
+                                                                "fenced-node-returns",
+                                                                "myisam-replica-crashes",
+                                                                "rewind-forgotten"};
 
 /// What happens to one call of a port.
 struct Harm {
@@ -35,6 +56,7 @@ struct Plan {
   bool loses_stores = false;      // voters lose their state directories
   bool has_myisam = false;        // a crash leaves a database incomplete
   mysql::Durability durability = mysql::Durability::lossless;
+  Scenario scenario = Scenario::none;
   Duration storm = 40s, settle = 150s;
   Duration ack_timeout = 1s, deadtime = 1s, failure_timeout = 60s;
   /// In a sweep, no call is harmed at random, and this one is harmed the first time that it is made.
@@ -45,6 +67,9 @@ struct Plan {
   int voters() const { return mode == Mode::majority ? 3 : 2; }
   std::string text() const;
 };
-Plan draw_plan(std::uint64_t seed, std::optional<Mode> mode);
+/// The arguments override what the seed would give. With a mode, there is no scenario.
+Plan draw_plan(std::uint64_t seed, std::optional<Mode> mode, std::optional<Scenario> scenario);
+/// Gives the cluster the properties that its scenario needs.
+void adjust_to_scenario(Plan& plan);
 
 }  // namespace systole::sim_database

@@ -13,8 +13,9 @@ namespace {
 constexpr Duration longest_hang = 8s;  // of a call without a near deadline
 
 mysql::SyncRules rules_for(const Plan& plan, const std::string& self) {
+  const bool is_default = plan.durability == mysql::durability_in_force(std::nullopt, plan.mode == Mode::pair);
   return {.self = self,
-          .durability = plan.durability,
+          .durability = is_default ? std::nullopt : std::optional(plan.durability),
           .ack_timeout = plan.ack_timeout,
           .back_off_last = 8s,
           .instances = static_cast<unsigned>(plan.nodes),
@@ -54,6 +55,7 @@ void Process::wake_after(Duration span) const {
 }
 
 void Process::sleep(Duration span) const {
+  if (!fiber_) return world_.run_for(span);
   wake_after(span);
   fiber_->yield();
 }
@@ -74,7 +76,7 @@ bool Process::pause(Duration span, Time deadline) {
 Harm Process::draw_harm(std::string_view effect) const {
   Dice& dice = world_.dice_;
   Harm harm;
-  if (!world_.storming_) return harm;
+  if (!world_.storming_ || world_.is_aiming_) return harm;
   if (const Plan& plan = world_.plan_; plan.is_sweep) {
     // An operation makes some calls at several places. Later repetitions are those of loops.
     const int number = name_ == "helper" ? 1 : std::min(++calls_[effect], 4);
@@ -104,9 +106,10 @@ std::optional<Error> Process::reach(Port port, Harm harm, Time deadline) const {
 std::optional<Error> Process::suffer(Harm::Kind harm, Time deadline) const {
   using enum Harm::Kind;
   if (harm == none) return std::nullopt;
+  const Duration most = std::min(ports_.left_until(deadline), longest_hang);
+  world_.harm_ends_ = std::max(world_.harm_ends_, time() + most);
   if (harm == is_cut_off) die();
   if (harm == fails) return Error{Errc::not_connected, "the call has failed"};
-  const Duration most = std::min(ports_.left_until(deadline), longest_hang);
   sleep(harm == hangs ? most : world_.ms(0, to_ms(most)));
   return harm == hangs ? std::optional(Error{Errc::timeout, "no answer"}) : std::nullopt;
 }

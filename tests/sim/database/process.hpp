@@ -36,6 +36,8 @@ class Process final : public std::enable_shared_from_this<Process>,
   /// A frozen process does not continue after its present call.
   void set_frozen(bool frozen);
 
+  /// Without begin(), a call of this port runs on the caller's stack, and moves the world on until it returns.
+  mysql::Server& server() { return *this; }
   const std::string& name() const { return name_; }
   bool is_frozen() const { return frozen_; }
   bool is_in_a_call() const { return in_call_; }

@@ -39,7 +39,7 @@ void World::strike() {
 void World::strike_link() {
   const int a = victim(voters_);
   const auto for_long = dice_.chance(1, 3) ? ms(50, 900) : ms(900, 9000);
-  std::vector<std::pair<int, int>> broken;
+  Ways broken;
   const bool replication = dice_.chance(1, 3), one_way = dice_.chance(1, 4), all = dice_.chance(1, 2);
   for (int b = 0; b < voters_; ++b) {
     if (b == a || (!all && !dice_.chance(1, 2))) continue;
@@ -53,13 +53,15 @@ void World::strike_link() {
     });
   const int times = dice_.chance(1, 6) ? 4 : 1;  // a flapping link
   for (int i = 0; i < times; ++i)
-    after(i * (for_long + 300ms), [this, broken, replication, for_long] {
-      cut(broken, replication, 1);
-      after(for_long, [this, broken, replication] { cut(broken, replication, -1); });
-    });
+    after(i * (for_long + 300ms), [this, broken, replication, for_long] { cut_for(for_long, broken, replication); });
 }
 
-void World::cut(const std::vector<std::pair<int, int>>& ways, bool replication, int change) {
+void World::cut_for(Duration span, const Ways& ways, bool replication) {
+  cut(ways, replication, 1);
+  after(span, [this, ways, replication] { cut(ways, replication, -1); });
+}
+
+void World::cut(const Ways& ways, bool replication, int change) {
   if (!storming_) return;
   for (const auto& [from, to] : ways) {
     (replication ? cut_replication_ : cut_)[{from, to}] += change;
@@ -119,11 +121,16 @@ void World::replace_disk(int n) {
   const bool known = !newest.primary_id.empty() && (newest.in_sync.empty() || !newest.in_sync_id.empty());
   if (disks_ > voters_ || !newest.exists() || !known || (newest.primary == here.name && !is_copied)) return;
   count(has_true_one ? "disk replaced of a node that the record names" : "disk replaced");
+  install_empty_database(n);
+  if (dice_.chance(1, 2)) here.own = {};
+}
+
+void World::install_empty_database(int n) {
+  Node& here = node(n);
   Server empty;
   empty.life = here.server.life + 1;
   here.server = empty;
   here.server.identity = fmt::format("d{}", ++disks_);
-  if (dice_.chance(1, 2)) here.own = {};
   say(fmt::format("{}: new disk, with database {}", here.name, here.server.identity));
 }
 

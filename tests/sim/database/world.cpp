@@ -31,14 +31,14 @@ std::string Harm::text() const {
 }
 
 std::string Plan::text() const {
-  return fmt::format("seed {}: mode {}, {}, {} databases, {}, deadtime {}, failure-timeout {}{}{}{}{}", seed,
-                     to_string(mode), to_string(durability), nodes, cuts ? "links break" : "links hold",
+  return fmt::format("seed {}: mode {}, {}, {} databases, {}, deadtime {}, failure-timeout {}{}{}{}{}, scenario {}",
+                     seed, to_string(mode), to_string(durability), nodes, cuts ? "links break" : "links hold",
                      to_text(deadtime), to_text(failure_timeout), waits_for_all ? ", waits for all" : "",
                      watchdog_fencing ? ", watchdog_fencing" : "", loses_stores ? ", stores are lost" : "",
-                     has_myisam ? ", MyISAM" : "");
+                     has_myisam ? ", MyISAM" : "", scenario_names.at(static_cast<std::size_t>(scenario)));
 }
 
-Plan draw_plan(std::uint64_t seed, std::optional<Mode> mode) {
+Plan draw_plan(std::uint64_t seed, std::optional<Mode> mode, std::optional<Scenario> scenario) {
   Dice dice(seed * 7919 + 17);
   Plan plan{.seed = seed};
   const std::uint64_t drawn = dice.below(8);
@@ -58,6 +58,10 @@ Plan draw_plan(std::uint64_t seed, std::optional<Mode> mode) {
   // Here no majority and no fencing stands behind the protocol, so each of its rules matters.
   if (plan.mode == Mode::pair && dice.chance(1, 2))
     std::tie(plan.durability, plan.cuts) = std::pair(mysql::Durability::lossless, true);
+  // Every tenth seed has a scenario, each in its turn.
+  const auto in_turn = static_cast<Scenario>(seed % 10 == 0 ? 1 + seed / 10 % (scenario_names.size() - 1) : 0);
+  plan.scenario = mode ? Scenario::none : scenario.value_or(in_turn);
+  adjust_to_scenario(plan);
   return plan;
 }
 
@@ -105,9 +109,16 @@ Report World::run() {
   every(25ms, [this] {
     clients_write();
     clients_read();
+    check_successors();
     check_waits();
   });
-  const Duration calm = plan_.deadtime + (dice_.chance(1, 4) ? ms(100, 5000) : ms(6000, 9000));
+  Duration calm = plan_.deadtime + (dice_.chance(1, 4) ? ms(100, 5000) : ms(6000, 9000));
+  if (plan_.scenario != Scenario::none) {
+    is_aiming_ = true;
+    play_scenario();
+    is_aiming_ = false;
+    calm = {};
+  }
   after(calm, [this] { storm(); });
   storm_end_ = now_ + calm + plan_.storm;
   while (now_ < storm_end_ && !cluster_.judge_.verdict()) run_for(100ms);
@@ -119,13 +130,18 @@ Report World::run() {
   return report_;
 }
 
+bool World::accepts_writes(int n) const {
+  const Server& server = node(n).server;
+  if (!node(n).up || !server.alive || server.frozen || server.read_only || server.is_locked) return false;
+  const auto blocks = [](const auto& process) { return process && process->blocks_writers(); };
+  return !blocks(node(n).helper) && !blocks(node(n).action);
+}
+
 void World::clients_write() {
   for (int n = 0; n < databases_; ++n) {
     const Server& server = node(n).server;
-    if (!node(n).up || !server.alive || server.frozen || server.read_only || server.waiters.size() >= 4) continue;
-    if (server.is_locked || server.is_opened) continue;
-    const auto blocks = [](const auto& process) { return process && process->blocks_writers(); };
-    if (blocks(node(n).helper) || blocks(node(n).action) || (!storming_ && !dice_.chance(1, 4))) continue;
+    if (!accepts_writes(n) || server.waiters.size() >= 4 || server.is_opened) continue;
+    if (!storming_ && !dice_.chance(1, 4)) continue;
     ++report_.writes;
     append(n, true);
   }
@@ -136,7 +152,6 @@ void World::clients_read() {
   for (int n = 0; n < databases_; ++n) {
     Server& server = node(n).server;
     if (!node(n).up || !server.alive || server.frozen || server.read_only || !node(n).is_promoted) continue;
-    if (server.waiters.empty() || !server.source_on) server.unsure = false;
     if (server.unsure) continue;
     for (; server.read_to < server.committed; ++server.read_to) {
       const std::uint64_t id = server.log[server.read_to].id;
@@ -146,7 +161,7 @@ void World::clients_read() {
 }
 
 void World::acknowledged(int n, const Trx& trx) {
-  const Node& here = node(n);
+  Node& here = node(n);
   ++report_.acknowledged;
   last_ack_ = now_;
   if (here.server.epoch < newest_acking_epoch_)
@@ -156,7 +171,9 @@ void World::acknowledged(int n, const Trx& trx) {
   newest_acking_epoch_ = std::max(newest_acking_epoch_, here.server.epoch);
   // Nothing can make commits wait again before a helper has seen that they do not, and has acted.
   if (here.server.is_unguarded && here.checks < 3) excuse(trx.id);
-  if (!excused_.contains(trx.id)) ledger_.insert(trx.id);
+  if (excused_.contains(trx.id)) return;
+  ledger_.insert(trx.id);
+  here.server.unsure = false;
 }
 
 void World::excuse(std::uint64_t id) {
@@ -168,6 +185,8 @@ void World::excuse(std::uint64_t id) {
 /// Checks that this node has every write that any primary acknowledged, or that a client has read.
 void World::check_history(int n, std::string_view when) {
   const Server& server = node(n).server;
+  if (is_rewind_missed_)  // only the comparison of the data may notice that (ADR 44)
+    for (const std::uint64_t id : skipped_) excuse(id);
   std::unordered_set<std::uint64_t> here;
   for (const Trx& trx : server.log) here.insert(trx.id);
   std::vector<std::uint64_t> missing;
@@ -189,6 +208,33 @@ void World::check_history(int n, std::string_view when) {
                      missing.size(), missing.front()),
          true);
   for (const std::uint64_t id : missing) read_.erase(id);
+}
+
+/// Returns whether only the loss of the primary is needed to promote this node: the disks of a majority, from which the
+/// next leader may come, name it as the in-sync replica, and it knows nothing against that.
+bool World::is_successor(int n) const {
+  const Node& here = node(n);
+  if (!here.server.why_incomplete.empty() || here.server.must_follow) return false;
+  int disks = 0;
+  for (int voter = 0; voter < voters_; ++voter)
+    disks += is_in_sync(newer(cluster_.stored_record(voter), here.own), here.name, here.server.identity) ? 1 : 0;
+  return disks > voters_ / 2;
+}
+
+/// Checks that a failover at this moment would lose nothing, so that a violation needs no further fault to show.
+void World::check_successors() {
+  if (!plan_.strict()) return;
+  for (int n = 0; n < databases_; ++n) {
+    const auto lacks_newest = [&](const std::set<std::uint64_t>& ids) {
+      return !ids.empty() && !has_trx(n, *ids.rbegin(), true);
+    };
+    const char* const lacks = lacks_newest(ledger_)          ? "an acknowledged write"
+                              : lacks_newest(read_)          ? "a write that clients have read"
+                              : node(n).server.has_lost_rows ? "rows of MyISAM tables"
+                                                             : nullptr;
+    if (lacks != nullptr && is_successor(n))
+      fail(fmt::format("{} would be promoted if the primary failed now, but lacks {}", node(n).name, lacks), false);
+  }
 }
 
 bool World::changes_role(int n) const {
@@ -222,6 +268,7 @@ void World::check_waits() {
     waits = waits || (other >= 0 && node(other).is_stopped && reports(n) && cluster_.is_available(other) &&
                       cluster_.is_member(n, other) && !changes_role(other));
   }
+  waits = waits && now_ > harm_ends_;
   if (!waits) waits_since_ = never;
   if (waits && waits_since_ == never) waits_since_ = now_;
   if (waits && now_ - waits_since_ > 8s) fail("commits wait for a replica that was stopped", false);
@@ -239,6 +286,8 @@ void World::check_redundancy() {
     const Node& replica = node(other);
     if (parse_int<int>(cluster_.attribute(n, score_attribute)[replica.name]).value_or(0) <= 0)
       untrue = replica.name + " has no promotion score";
+    if (plan_.durability == mysql::Durability::lossless && !replica.server.flushes)
+      untrue = replica.name + " would lose what it has received if its power failed";
     if (replica.server.relay_damaged) untrue = replica.name + " cannot apply what it has received";
     if (!ledger_.empty() && !has_trx(other, *ledger_.rbegin(), true)) untrue = replica.name + " lacks a write";
   }

@@ -49,7 +49,8 @@ struct Server {
   mysql::GtidList replicated;    // gtid_slave_pos
   std::uint32_t rewound_id = 0;  // the server_id at the last RESET MASTER, which uses its GTIDs again
   bool has_crashed = false;
-  std::size_t committed = 0;  // transactions after these are prepared: their commits wait for an acknowledgement
+  bool has_lost_rows = false;  // of MyISAM tables, by a crash; its log does not show that
+  std::size_t committed = 0;   // transactions after these are prepared: their commits wait for an acknowledgement
   // So many of the newest committed ones are also truncated if the server starts as a replica after this crash.
   std::size_t loose = 0;
   std::deque<Trx> relay;  // received but not applied
@@ -83,7 +84,8 @@ struct Server {
 };
 
 mysql::GtidList position_of(const Server& server);
-/// Returns the index in the log after the transaction with this GTID, if the binary log has it.
+/// Returns the index in the log after the transaction with this GTID, if the binary log has it. A replica without
+/// any transaction starts where the binary log begins.
 std::optional<std::size_t> index_after(const Server& server, const Trx* last);
 
 /// A replication connection. Each side may not know yet that the other one has closed it.
@@ -118,10 +120,16 @@ struct Node {
   std::uint64_t call = 0;         // crmd's number for the action
   std::uint64_t helper_life = 0;  // counts its starts and ends
   int checks = 0;                 // samples of this helper since the last change that only it can undo
+  struct Rewind {
+    std::uint64_t counted_before;  // in this node's copy of the record
+    int checks;
+  };
+  std::optional<Rewind> rewind;  // the last RESET MASTER under this helper
   mysql::NodeState::Sightings sightings;
   bool is_promoted = false, is_stopped = false;  // by the result of the last action
   bool is_blocked = false;                       // the last action was a stop that has failed
   std::optional<Record> operator_confirmed;      // the operator's confirmation, valid only for this record
+  Time safeguards_unknown_until{};               // the manager does not answer that question
   Duration disk{};                               // the longest delay of a write
 };
 
@@ -140,7 +148,9 @@ class World {
 
  private:
   friend class Cluster;
+  friend class FakeServers;
   friend class Process;
+  using Ways = std::vector<std::pair<int, int>>;  // from, to
 
   // world.cpp: time, clients, invariants
   void after(Duration delay, std::function<void()> what) { cluster_.at(now_ + delay, std::move(what)); }
@@ -150,12 +160,15 @@ class World {
   void say(const std::string& line) { cluster_.notify(line); }
   void count(const std::string& what) { cluster_.count(what); }
   void fail(const std::string& what, bool may_be_excused);
+  bool accepts_writes(int n) const;
   void clients_write();
   void clients_read();
   void acknowledged(int n, const Trx& trx);
   void excuse(std::uint64_t id);
   void check_history(int n, std::string_view when);
   void run_for(Duration span) { cluster_.run_until(now_ + span); }
+  bool is_successor(int n) const;
+  void check_successors();
   bool changes_role(int n) const;
   bool reports(int n);
   int primary() const;
@@ -218,17 +231,29 @@ class World {
   void strike();
   int victim(int count);
   void strike_link();
-  void cut(const std::vector<std::pair<int, int>>& ways, bool replication, int change);
+  void cut(const Ways& ways, bool replication, int change);
+  void cut_for(Duration span, const Ways& ways, bool replication);
   void strike_machine();
   void freeze_machine(int n);
   void freeze_server(int n, Duration span);
   void power_off(int n);
   void replace_disk(int n);
+  void install_empty_database(int n);
   void strike_process();
   void strike_database();
   void freeze_helper(int n, int timeout);
   void damage_relay(int n);
   void heal_everything();
+
+  // scenarios.cpp
+  void play_scenario();
+  bool run_until(Duration timeout, const std::function<bool()>& condition);
+  Ways ways_of(int n) const;
+  void play_release_not_stored();
+  void play_outsider_acknowledges(int n, int replica);
+  void play_primary_resumes(int n, int replica);
+  void play_fenced_node_returns(int n, int replica);
+  void play_rewind_forgotten(int n, int replica);
 
   // administrator.cpp
   void administer();
@@ -238,6 +263,8 @@ class World {
   void end_move();
   void copy_again(int n);
   void connect_outsider(int n);
+  void connect_outsider(int n, bool acknowledges, Duration span);
+  void reset_master(int n);
   void meddle();
   void note_statement(int n, std::string_view statement);
   void lock_tables(int n);
@@ -260,14 +287,18 @@ class World {
   std::uint32_t last_server_id_ = 100;
   std::map<std::pair<std::uint32_t, std::uint64_t>, std::uint64_t> gtids_;  // → id
   std::set<std::uint64_t> ledger_, excused_;
+  std::set<std::uint64_t> skipped_;       // by replicas that have connected after a RESET MASTER
+  bool is_rewind_missed_ = false;         // a helper has ended before it could count a RESET MASTER in the record
   std::set<std::uint64_t> read_;          // what clients have read from a primary, acknowledged or not
   std::map<std::uint64_t, Record> rows_;  // by the transactions that have stored a record in the database
   std::uint64_t newest_acking_epoch_ = 0;
   Time last_ack_{}, storm_end_{};
   Time waits_since_ = never;   // commits have waited since then for a replica that was stopped
+  Time harm_ends_{};           // of the calls of ports that were harmed so far
   Time untrue_since_ = never;  // the status has promised a takeover since then that would not happen
   int disks_ = 0;              // how many disks there have been
   bool lost_something_ = false;
+  bool is_aiming_ = false;  // a scenario or a contract test runs: calls and transactions are plain
 
   std::map<std::pair<int, int>, int> cut_, cut_replication_;  // (from, to): how many faults cut this direction
   int last_struck_ = 0;

@@ -1,0 +1,145 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Sequences of faults that are aimed at one moment of the protocol, which a storm hits too rarely. A scenario only
+// causes faults, and a storm follows it; the usual invariants judge both.
+#include "tests/sim/database/process.hpp"
+
+namespace systole::sim_database {
+
+void adjust_to_scenario(Plan& plan) {
+  using enum Scenario;
+  const Scenario scenario = plan.scenario;
+  if (scenario == none) return;
+  const bool fences = scenario == unknown_safeguards || scenario == fenced_node_returns;
+  plan.mode = fences ? Mode::fencing : Mode::majority;
+  if (fences) plan.nodes = 2;
+  plan.durability = mysql::Durability::lossless;
+  plan.cuts = true;
+  plan.waits_for_all = plan.watchdog_fencing = false;
+  plan.has_myisam = scenario == myisam_replica_crashes;
+  plan.deadtime = 3s;  // writers wait for ack_timeout before the primary's lease ends
+  plan.storm = 15s;
+}
+
+void World::play_scenario() {
+  const auto is_founded = [this] { return primary() >= 0 && node(primary()).is_promoted; };
+  const bool is_early =
+      plan_.scenario == Scenario::outsider_acknowledges || plan_.scenario == Scenario::rewind_forgotten;
+  if (!run_until(30s, [&] { return is_early ? is_founded() : why_unsettled().empty(); })) return;
+  const int n = primary();
+  const int replica = is_early ? (n + 1) % databases_ : index_of(cluster_.record(n).in_sync);
+  switch (plan_.scenario) {
+    case Scenario::none:
+      return;
+    case Scenario::release_not_stored:
+      return play_release_not_stored();
+    case Scenario::outsider_acknowledges:
+      return play_outsider_acknowledges(n, replica);
+    case Scenario::primary_resumes:
+      return play_primary_resumes(n, replica);
+    case Scenario::unknown_safeguards:
+      for (Node& each : nodes_) each.safeguards_unknown_until = now_ + 30s;
+      run_for(16s);
+      cut_for(15s, ways_of(n), false);
+      return run_for(15s);
+    case Scenario::fenced_node_returns:
+      return play_fenced_node_returns(n, replica);
+    case Scenario::myisam_replica_crashes:
+      cluster_.power_off(replica, 500ms);
+      return run_for(15s);
+    case Scenario::rewind_forgotten:
+      return play_rewind_forgotten(n, replica);
+  }
+}
+
+/// Returns false if the condition has not become true in time, or an invariant is violated.
+bool World::run_until(Duration timeout, const std::function<bool()>& condition) {
+  for (const Time end = now_ + timeout; now_ < end && !cluster_.judge_.verdict(); run_for(5ms))
+    if (condition()) return true;
+  return false;
+}
+
+/// Returns both directions of all links of this node.
+World::Ways World::ways_of(int n) const {
+  Ways ways;
+  for (int other = 0; other < voters_; ++other)
+    if (other != n) ways.insert(ways.end(), {{n, other}, {other, n}});
+  return ways;
+}
+
+/// The primary's node leads the cluster, and is cut off. Only its own daemon has the release of the replica when a new
+/// helper reads the record.
+void World::play_release_not_stored() {
+  const int n = cluster_.leader();
+  move_to(n);
+  const bool has_moved = run_until(20s, [&] { return primary() == n; });
+  end_move();
+  if (!has_moved || !run_until(20s, [&] { return why_unsettled().empty(); })) return;
+  cut_for(8s, ways_of(n), false);
+  if (!run_until(plan_.deadtime, [&] { return cluster_.record(n).in_sync.empty(); })) return;
+  count("scenario: a release is read before it is stored");
+  if (dice_.chance(1, 2))
+    start_helper(n);
+  else
+    cluster_.restart_daemon(n, ms(5, 100));
+  run_for(8s);
+}
+
+/// The invited replica no longer receives anything, and a reader outside the cluster acknowledges the barrier.
+void World::play_outsider_acknowledges(int n, int replica) {
+  const auto is_invited = [&] {
+    const auto notices = cluster_.attribute(n, mysql::notice_attribute(resource));
+    const auto notice = notices.contains(node(n).name) ? mysql::parse_notice(notices.at(node(n).name)) : std::nullopt;
+    return notice && notice->invites == node(replica).name;
+  };
+  if (!run_until(5s, is_invited) || clients_of(n) > 0) return;
+  cut_for(6s, ways_of(n), true);
+  connect_outsider(n, true, 6s);
+  if (run_until(6s, [&] { return node(n).server.source_on; })) count("scenario: an outsider acknowledges the barrier");
+  run_for(6s);
+}
+
+/// Both machines lose power while commits wait that the replica has not received. Crash recovery commits them.
+void World::play_primary_resumes(int n, int replica) {
+  cut_for(20s, ways_of(n), true);
+  if (!run_until(1s, [&] { return !node(n).server.waiters.empty(); })) return;
+  for (const int each : {n, replica}) cluster_.power_off(each, 500ms);
+  if (run_until(20s, [&] { return primary() == n; })) count("scenario: a primary resumes ahead of its replica");
+  run_for(3s);
+}
+
+/// The winner of a fencing race changes the record and loses power. The other node then boots before it.
+void World::play_fenced_node_returns(int n, int replica) {
+  const std::uint64_t primary_power = node(n).power, replica_power = node(replica).power;
+  cut_for(25s, ways_of(n), false);
+  if (!run_until(10s, [&] { return node(n).power != primary_power || node(replica).power != replica_power; })) return;
+  const int winner = node(n).up ? n : replica;
+  if (!run_until(10s, [&] { return primary() == winner && node(winner).own.in_sync.empty(); })) return;
+  count("scenario: the winner of a fencing race continues alone");
+  run_for(1s);
+  cluster_.power_off(winner, 5s);
+  run_for(20s);
+}
+
+/// The primary uses the replica's last GTID again before its helper notices the RESET MASTER, so no position shows what
+/// the replica lacks. The replica then loses its copy of the record, or its database.
+void World::play_rewind_forgotten(int n, int replica) {
+  run_for(500ms);
+  cut_for(6s, ways_of(replica), true);
+  run_for(200ms);
+  if (node(n).server.source_on || node(n).checks == 0) return;
+  node(n).helper->set_frozen(true);
+  reset_master(n);
+  run_for(2s);
+  node(n).helper->set_frozen(false);
+  const bool loses_record = dice_.chance(1, 2);
+  if (!loses_record && !run_until(5s, [&] { return node(replica).own.rewinds > 0; })) return;
+  count(loses_record ? "scenario: a rewind, and a lost record" : "scenario: a rewind, and a new disk");
+  cluster_.power_off(replica, 4s);
+  if (loses_record)
+    node(replica).own = {};
+  else
+    install_empty_database(replica);
+  run_for(15s);
+}
+
+}  // namespace systole::sim_database
