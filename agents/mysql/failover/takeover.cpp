@@ -36,7 +36,9 @@ Obstacle explain(const Fault& fault, std::string_view resource, const std::strin
               fmt::format("on {}, correct the owner and the permissions of this folder", node)};
     case Fault::Kind::rejoin:
       return {fmt::format("{} cannot rejoin {}: {}", node, primary, fault.text),
-              fmt::format("remove this cause on {}. The cluster then tries again by itself", node)};
+              fmt::format("'systole mysql status' on {} shows the details. The cluster tries again by itself, and at "
+                          "once after 'systole mysql reseed {}' there",
+                          node, resource)};
     case Fault::Kind::stalled:
       return {
           fmt::format("{} receives nothing from {}, which answers", node, primary),
@@ -45,7 +47,7 @@ Obstacle explain(const Fault& fault, std::string_view resource, const std::strin
                       node, resource)};
     case Fault::Kind::manifest:
       return {fmt::format("the database on {} can neither be restarted nor promoted: {}", node, fault.text),
-              "see recovery.md, 'A damaged manifest'"};
+              fmt::format("unless a later version wrote it, remove that file on {}", node)};
     case Fault::Kind::other:
       break;
   }

@@ -53,10 +53,6 @@ DatadirMark mark_of_copy(const Settings& settings, const std::string& folder) {
   return {settings, folder, "copied"};
 }
 
-DatadirMark mark_of(const Settings& settings) {
-  return {settings, "identity"};
-}
-
 /// The identity becomes a field of the primary record, so only these characters are allowed.
 bool is_word(const std::string& text) {
   return !text.empty() && text.size() <= 32 &&
@@ -159,18 +155,18 @@ Result<void> forget_copied(const Settings& settings) {
 }
 
 std::string database_identity(const Settings& settings) {
-  const auto text = mark_of(settings).text();
+  const auto text = identity_mark(settings).text();
   return text && is_word(*text) ? *text : std::string(no_database);
 }
 
 Result<std::string> give_identity(const Settings& settings) {
-  const auto known = mark_of(settings).text();
+  const auto known = identity_mark(settings).text();
   if (known ? is_word(*known) : known.error().code != Errc::not_found) return known;
   if (!is_folder(settings.datadir + "/mysql")) return std::string(no_database);
   std::uint64_t bits = 0;
   while (::getrandom(&bits, sizeof bits, 0) != sizeof bits) continue;
   const std::string made = fmt::format("{:016x}", bits);
-  return mark_of(settings).set(made + "\n") ? made : std::string(no_database);
+  return identity_mark(settings).set(made + "\n") ? made : std::string(no_database);
 }
 
 Result<std::string> RejoinMark::set_once(const std::string& receipt) const {

@@ -63,6 +63,9 @@ Result<void> forget_copied(const Settings& settings);
 // The identity of a database is a random word in its datadir. A new database, a copy, and the database on a replaced
 // disk each have another identity, even if the node's name is the same.
 
+inline DatadirMark identity_mark(const Settings& settings) {
+  return {settings, "identity"};
+}
 /// no_database: there is no database, or it has no identity yet.
 std::string database_identity(const Settings& settings);
 /// Like database_identity(), but a database without an identity gets one. An identity that cannot be read is an error.

@@ -312,8 +312,10 @@ class Helper {
     if (now - files_seen_at_ < 1s) return;
     files_seen_at_ = now;
     refresh_accounts(settings_, call_.params());
-    const auto mark = IncompleteMark(settings_).text();
-    manifest_error_ = mark || mark.error().code == Errc::not_found ? std::string{} : mark.error().what;
+    if (seen.alive) {
+      const auto checked = check_manifest();
+      manifest_error_ = checked ? std::string{} : checked.error().what;
+    }
     const auto rejoin = state_file(call_).rejoin();
     is_rejoining_ = rejoin && rejoin->running;
     wants_copy_ = is_rejoining_ && rejoin->wants_copy;
@@ -323,6 +325,20 @@ class Helper {
     if (now < next_receipts_check_) return;
     next_receipts_check_ = now + receipts_checked_at;
     receipts_ = unread_receipts(cluster_.receipts().folder, call_.meta().resource());
+  }
+
+  /// The notice must name the identity that a promotion will find. If the manifest has lost it, it has lost its marks,
+  /// too. A primary and a replica in sync have none that matters; any other replica needs a new copy.
+  Result<void> check_manifest() {
+    const std::string identity = sync_.promotion_facts().identity;
+    const auto found = identity_mark(settings_).text();
+    if (!found && found.error().code != Errc::not_found) return found.error();
+    if (identity == no_database || (found && *found == identity)) return {};
+    if (sync_.state() == SyncState::replica || !lacks_.empty())
+      if (const auto marked = IncompleteMark(settings_).set_once("its manifest was removed"); !marked) return marked;
+    if (const auto restored = identity_mark(settings_).set(identity + "\n"); !restored) return restored;
+    report_undone("the manifest in the data directory was removed or replaced, and is written again");
+    return {};
   }
 
   /// Makes the server forget deleted binary logs. A replica that needs one then gets an error, and so a new copy. A log

@@ -68,6 +68,16 @@ TEST_F(Requests, are_answered_only_while_nothing_is_to_be_done) {
   EXPECT_EQ(rig.call("n1", "monitor").code, 7);
 }
 
+TEST_F(Requests, a_removed_manifest_does_not_prevent_a_failover) {
+  ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
+  ASSERT_NE(rig.record().in_sync_id, "");
+  ASSERT_EQ(::unlink((rig.folder("n2") + "/data/systole_manifest").c_str()), 0);
+  EXPECT_TRUE(eventually([&] { return rig.log("n2").find("is written again") != std::string::npos; }));
+  rig.kill_server("n1");
+  const Answer promoted = rig.call("n2", "promote", Rig::promotion("n2", "n2"));
+  EXPECT_EQ(promoted.code, 0) << promoted.err;
+}
+
 TEST_F(Requests, a_damaged_manifest_is_reported_and_demotes_no_primary) {
   ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
   for (const char* const node : {"n1", "n2"}) {
