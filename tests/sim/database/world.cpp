@@ -217,7 +217,8 @@ bool World::is_successor(int n) const {
   if (!here.server.why_incomplete.empty() || here.server.must_follow) return false;
   int disks = 0;
   for (int voter = 0; voter < voters_; ++voter)
-    disks += is_in_sync(newer(cluster_.stored_record(voter), here.own), here.name, here.server.identity) ? 1 : 0;
+    if (const Record stored = cluster_.stored_record(voter); stored.exists())  // a blank disk vouches for nothing
+      disks += is_in_sync(newer(stored, here.own), here.name, here.server.identity) ? 1 : 0;
   return disks > voters_ / 2;
 }
 
@@ -344,6 +345,8 @@ const char* World::why_a_person_is_needed() const {
   const Node& named = node(index_of(record.primary));
   // Its promotion was cut off, and it no longer knows whose successor it was. The former primary has written more.
   if (!named.own.exists() && record.epoch > 1) return "a store was lost in a promotion";
+  // Without its copy of the record, the histories decide, and nothing shows that the longer one is outdated.
+  if (!named.own.exists() && is_rewind_missed_) return "a missed rewind and a lost store";
   // It does not know that it was the primary, so its damaged tables are not the true ones.
   if (named.own.primary != named.name && plan_.has_myisam && named.server.needs_copy) return "a crash in a promotion";
   return nullptr;

@@ -339,7 +339,7 @@ TEST_P(ServerContract, only_a_writable_server_is_followed_and_replicas_are_close
   EXPECT_TRUE(fails_with(Errc::not_connected, port(replica).ask_peer(Servers::name(primary), within())));
 }
 
-TEST_P(ServerContract, a_rewind_shows_on_the_primary_and_its_repair_refuses_replicas) {
+TEST_P(ServerContract, a_rewind_is_visible_and_its_repair_refuses_replicas) {
   start_pair(false);
   ASSERT_TRUE(succeeds(port(primary).set_semi_sync(false, within())));
   insert(primary);
