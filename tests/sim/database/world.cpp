@@ -216,9 +216,13 @@ bool World::is_successor(int n) const {
   const Node& here = node(n);
   if (!here.server.why_incomplete.empty() || here.server.must_follow) return false;
   int disks = 0;
-  for (int voter = 0; voter < voters_; ++voter)
-    if (const Record stored = cluster_.stored_record(voter); stored.exists())  // a blank disk vouches for nothing
-      disks += is_in_sync(newer(stored, here.own), here.name, here.server.identity) ? 1 : 0;
+  for (int voter = 0; voter < voters_; ++voter) {
+    Record stored = cluster_.stored_record(voter);
+    if (!stored.exists()) continue;  // a blank disk vouches for nothing
+    // In a pair, an older configuration can replace a newer one, and the other node's copy must agree as well.
+    if (plan_.mode == Mode::pair) stored = newer(stored, node(voter).own);
+    disks += is_in_sync(newer(stored, here.own), here.name, here.server.identity) ? 1 : 0;
+  }
   return disks > voters_ / 2;
 }
 
