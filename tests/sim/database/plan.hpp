@@ -28,15 +28,17 @@ enum class Scenario {
   fenced_node_returns,
   myisam_replica_crashes,
   rewind_forgotten,
+  voter_loses_store,
 };
-inline constexpr std::array<std::string_view, 8> scenario_names{"none",
+inline constexpr std::array<std::string_view, 9> scenario_names{"none",
                                                                 "release-not-stored",
                                                                 "outsider-acknowledges",
                                                                 "primary-resumes",
                                                                 "unknown-safeguards",
                                                                 "fenced-node-returns",
                                                                 "myisam-replica-crashes",
-                                                                "rewind-forgotten"};
+                                                                "rewind-forgotten",
+                                                                "voter-loses-store"};
 
 /// What happens to one call of a port.
 struct Harm {

@@ -48,6 +48,8 @@ void World::play_scenario() {
       return run_for(15s);
     case Scenario::rewind_forgotten:
       return play_rewind_forgotten(n, replica);
+    case Scenario::voter_loses_store:
+      return play_voter_loses_store(n, replica);
   }
 }
 
@@ -140,6 +142,17 @@ void World::play_rewind_forgotten(int n, int replica) {
   else
     install_empty_database(replica);
   run_for(15s);
+}
+
+/// The replica is off while it is released. It returns when the primary is off and the third node has lost its store.
+void World::play_voter_loses_store(int n, int replica) {
+  cluster_.power_off(replica, 10s);
+  if (!run_until(8s, [&] { return !node(n).server.source_on; })) return;
+  run_for(1s);
+  cluster_.power_off(n, 25s);
+  const int third = 3 - n - replica;
+  if (cluster_.lose_store(third)) node(third).own = {};
+  run_for(25s);
 }
 
 }  // namespace systole::sim_database

@@ -254,6 +254,7 @@ class World {
   void play_primary_resumes(int n, int replica);
   void play_fenced_node_returns(int n, int replica);
   void play_rewind_forgotten(int n, int replica);
+  void play_voter_loses_store(int n, int replica);
 
   // administrator.cpp
   void administer();

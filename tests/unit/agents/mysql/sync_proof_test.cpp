@@ -131,6 +131,16 @@ TEST_F(ProofStory, a_replica_that_connects_after_the_barrier_needs_another_one) 
   EXPECT_NE(find<WriteRecord>(notify(Confirmed{.in_sync = true, .readers = {ours(3), outsider(4)}})), nullptr);
 }
 
+TEST_F(ProofStory, a_failed_release_is_repeated_only_after_a_read) {
+  lead_in_sync();
+  server_.longest_wait = 2s;
+  const Effects stalled = look();
+  const auto* const release = find<WriteRecord>(stalled);
+  ASSERT_NE(release, nullptr);
+  EXPECT_EQ(find<WriteRecord>(notify(WriteEnded{.wanted = release->wanted, .outcome = Outcome::refused})), nullptr);
+  EXPECT_NE(find<WriteRecord>(look()), nullptr);
+}
+
 TEST_F(ProofStory, without_a_majority_writes_wait_until_the_replica_leaves) {
   lead_in_sync(false);
   server_.clients = 2;
