@@ -244,7 +244,8 @@ def first_failure(command, first, last):
 
 def failed_unit_test(program):
     """Returns None, or the first test that failed."""
-    done = subprocess.run([program, "--gtest_brief=1"], capture_output=True, text=True, timeout=900)
+    command = [program, "--gtest_brief=1", "--gtest_fail_fast"]  # a later test may never end with the mutant
+    done = subprocess.run(command, capture_output=True, text=True, timeout=900)
     failed = re.search(r"^\[  FAILED  \] (\S+?),? ", done.stdout, re.M)
     return failed.group(1) if failed else f"exit code {done.returncode}" if done.returncode != 0 else None
 
