@@ -550,13 +550,10 @@ void SyncCoordinator::follow(Time now, Effects& out) {
     out.push_back(RevokeAckOnReconnect{});
   if (!now_true.exists() || now_true.primary == rules_.self || !cluster_.shared || !read_at_) return;
   const bool in_sync = is_in_sync(now_true, rules_.self, rules_.identity);
-  const Notice* const primary = notice_of(now_true.primary);
-  const bool wanted = primary != nullptr && primary->kind == Notice::Kind::primary &&
-                      primary->epoch == now_true.epoch && primary->invites == rules_.self;
   const bool flushes = flushes_relay_log(rules_.flushes, durability());
   sets_flushing_ = sets_flushing_ || flushes;
   if (sets_flushing_ && server_.answers) {
-    const bool on = flushes && (in_sync || wanted);  // it learns only later that the record names it
+    const bool on = flushes && in_sync;
     if (server_.flushes != on) out.push_back(Flush{on});
     if (on && has_flushed_ && !server_.flushes)
       out.push_back(Say{.level = Say::Level::warning, .text = "sync_relay_log was changed, and is 1 again"});
@@ -567,10 +564,13 @@ void SyncCoordinator::follow(Time now, Effects& out) {
                       .text = "rpl_semi_sync_master_enabled was turned on for this replica, and is off again"});
     set_source(false, out);
   }
+  const Notice* const primary = notice_of(now_true.primary);
   if (in_sync) return hold_place(now, primary, out);
   const bool replaced = now_true.in_sync == rules_.self;
   if (replaced && primary != nullptr && primary->kind == Notice::Kind::primary && is_member(now_true.primary))
     return give_up_place("the primary record refers to another database than the one on this node", out);
+  const bool wanted = primary != nullptr && primary->kind == Notice::Kind::primary &&
+                      primary->epoch == now_true.epoch && primary->invites == rules_.self;
   // Another restart would only interrupt a receiver that is still connecting.
   if (!wanted || server_.streams) acknowledge(now, wanted, out);
 }

@@ -143,8 +143,8 @@ struct Acknowledge {
 /// Closes the connections of all replicas. The server counts a dead connection for a minute or longer, while it or the
 /// kernel tries to reach the other end. Live replicas reconnect immediately, without permission to acknowledge.
 struct EndStreams {};
-/// Sets sync_relay_log, so that acknowledged transactions are on the disk. This is done only for the replica that is in
-/// sync or invited: one that must catch up may never do so if it flushes each event.
+/// Sets sync_relay_log, so that acknowledged transactions are on the disk. This is done only for the in-sync replica:
+/// until commits wait for it, even an invited one falls behind for good if it flushes each event.
 struct Flush {
   bool on;
 };

@@ -305,24 +305,18 @@ TEST_F(Story, of_two_databases_no_connection_is_ended) {
   for (int i = 0; i < 50; ++i) EXPECT_EQ(find<EndStreams>(look()), nullptr);
 }
 
-TEST_F(Story, a_replica_flushes_its_relay_log_before_it_acknowledges) {
+TEST_F(Story, a_replica_flushes_its_relay_log_only_while_in_sync) {
   begin("e=1 q=0 p=n2 s=-");
   coordinator_.emplace(SyncRules{.self = "n1", .instances = 2, .flushes = true}, own_, now_);
   make_replica();
-  cluster_.notices["n2"] = {.kind = Notice::Kind::primary, .epoch = 1, .sequence = 0};
+  cluster_.notices["n2"] = {.kind = Notice::Kind::primary, .invites = "n1", .epoch = 1, .sequence = 0};
   for (int i = 0; i < 20; ++i) EXPECT_EQ(find<Flush>(look()), nullptr) << "it still catches up";
-  cluster_.notices["n2"].invites = "n1";
+  cluster_.shared = parse_record("e=1 q=1 p=n2 s=n1");
   Effects out;
-  for (int i = 0; i < 20 && find<Flush>(out) == nullptr; ++i) {
-    EXPECT_EQ(find<Acknowledge>(out), nullptr);
-    out = look();
-  }
+  for (int i = 0; i < 20 && find<Flush>(out) == nullptr; ++i) out = look();
   ASSERT_NE(find<Flush>(out), nullptr);
   EXPECT_TRUE(find<Flush>(out)->on);
   server_.flushes = true;
-  cluster_.notices["n2"].invites = "";
-  cluster_.shared = parse_record("e=1 q=1 p=n2 s=n1");
-  for (int i = 0; i < 20; ++i) EXPECT_EQ(find<Flush>(look()), nullptr);
   cluster_.shared = parse_record("e=1 q=2 p=n2 s=-");
   out.clear();
   for (int i = 0; i < 20 && find<Flush>(out) == nullptr; ++i) out = look();
