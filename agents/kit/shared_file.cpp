@@ -63,7 +63,7 @@ Result<void> change_file(const std::string& path, bool durable, Time deadline, c
   if (*after) {
     if (const auto filled = fill(*file, next, **after, durable); !filled) return give_up(filled);
     if (::rename(next.c_str(), path.c_str()) != 0) return give_up(errno_error(fmt::format("replacing '{}'", path)));
-    ::fchmod(file->get(), 0644);  // not earlier: whoever can open the next version can lock it
+    ::fchmod(file->get(), 0644);  // not earlier: a user who can open the next version can lock it
   } else {
     if (::unlink(path.c_str()) != 0) return give_up(errno_error(fmt::format("removing '{}'", path)));
     ::unlink(next.c_str());

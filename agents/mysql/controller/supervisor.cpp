@@ -207,7 +207,7 @@ Supervisor::Answer Supervisor::done(const Result<void>& result, const std::strin
 void Supervisor::publish_score(const std::string& why_incomplete, bool gives_way) {
   PromotionFacts facts = sync_.promotion_facts();
   if (!facts.shared) return;  // the cluster's record is not known yet
-  // A manifest that cannot be read forbids a promotion, but is no reason to demote.
+  // A manifest that cannot be read forbids a promotion, but must not cause a demotion.
   facts.must_follow = !sync_.leads() && it_.manifest.must_follow();
   facts.why_incomplete = why_incomplete;
   // Without any score, a constraint from a manual move could win, and the primary would be demoted in vain.
