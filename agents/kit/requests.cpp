@@ -65,6 +65,12 @@ void MonitorRequests::answer(const Answerer& answerer) const {
   ::sendto(fd(), &byte, 1, MSG_NOSIGNAL, reinterpret_cast<const sockaddr*>(&from), from_size);
 }
 
+void MonitorRequests::close() && {
+  ::shutdown(fd(), SHUT_RD);
+  while (::recv(fd(), nullptr, 0, MSG_PEEK | MSG_TRUNC) > 0) answer([](const Environment&) { return std::nullopt; });
+  socket_.reset();
+}
+
 std::optional<OcfCode> request_monitor(std::string_view agent, const Environment& env, Time deadline) {
   const auto address = address_of(agent, env);
   struct stat file {};

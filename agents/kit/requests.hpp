@@ -27,6 +27,8 @@ class MonitorRequests {
   using Answerer = std::function<std::optional<OcfCode>(Environment env)>;
   /// Answers one request, if one waits. After this program's file was replaced, the new one must do the work.
   void answer(const Answerer& answerer) const;
+  /// Refuses further requests, and declines those that wait.
+  void close() &&;
 
  private:
   explicit MonitorRequests(Fd socket) : socket_(std::move(socket)) {}

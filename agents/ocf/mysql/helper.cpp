@@ -172,12 +172,15 @@ class Helper {
 
  private:
   /// Answers monitors meanwhile. Returns false as soon as the server has ended.
-  bool wait_for_next_check(const ServerProcess& process) const {
+  bool wait_for_next_check(const ServerProcess& process) {
     const Deadline next = Deadline::in(check_interval);
     while (!process.ended_by(next, monitors_ ? monitors_->fd() : -1)) {
       if (next.over() || !monitors_) return true;
       monitors_->answer([&](Environment env) { return may_answer_ ? routine_monitor(std::move(env)) : std::nullopt; });
     }
+    // The failover begins with a monitor, which must not wait for an answer.
+    if (monitors_) std::move(*monitors_).close();
+    monitors_ = Error{Errc::not_found, "the server has ended"};
     return false;
   }
 

@@ -65,6 +65,9 @@ TEST_F(Requests, are_answered_only_while_nothing_is_to_be_done) {
         << set;
 
   rig.kill_server("n1");
+  const Time asked = boot_time();
+  EXPECT_EQ(request("n1"), std::nullopt);
+  EXPECT_LT(boot_time() - asked, 30s) << "it has waited until its deadline";
   EXPECT_EQ(rig.call("n1", "monitor").code, 7);
 }
 
