@@ -44,8 +44,11 @@ class Everyday(unittest.TestCase):
         lines = re.findall(r"^(?:\| `| {4})(systole [^`\n]+)", guide, re.M)
         self.assertGreater(len(lines), 15)
         for line in (each for each in lines if not each.startswith(tuple(ELSEWHERE))):
-            primary = self.settled_primary()
-            done = self.run_at("n1" if line in REFUSED else primary, line)
+            node = self.settled_primary()
+            if "pengine" in line:  # only a node that has been the leader has decisions
+                node = next(each for each in self.cluster.names
+                            if any(self.cluster.rig.disk(each, "var/lib/systole/pengine").glob("pe-input-*")))
+            done = self.run_at("n1" if line in REFUSED else node, line)
             self.assertEqual(done.returncode != 0, line in REFUSED, line)
             if line.startswith("systole standby"):
                 self.cluster.at("n2", *line.split(), "--off")

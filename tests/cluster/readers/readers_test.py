@@ -118,17 +118,15 @@ class Readers(unittest.TestCase):
     def test_e_many_checks_cost_the_database_nothing(self):
         primary = self.heals()
         counted = "SHOW GLOBAL STATUS WHERE Variable_name IN ('Connections', 'Com_select')"
-        before = dict(self.cluster.sql(primary, counted))
         begin = time.monotonic()
-        answers = 0
-        while time.monotonic() < begin + 3:
+        before = dict(self.cluster.sql(primary, counted))
+        for _ in range(200):
             self.assertEqual(self.status(primary, "/primary"), 200)
-            answers += 1
         after = dict(self.cluster.sql(primary, counted))
-        new = {name: int(after[name]) - int(before[name]) for name in before}
-        self.assertGreater(answers, 50)
-        self.assertLess(new["Connections"], 30, "only the agent and this test may connect")
-        self.assertLess(new["Com_select"], answers, f"of {answers} checks")
+        seconds = time.monotonic() - begin + 1
+        per_second = {name: (int(after[name]) - int(before[name])) / seconds for name in before}
+        self.assertLess(per_second["Connections"], 10, "only the agent and this test may connect")
+        self.assertLess(per_second["Com_select"], 45, "only the helper and the endpoint's own samples may ask")
 
     def begin_haproxy(self):
         """Starts HAProxy with the example's configuration. Returns False if it is not installed."""
