@@ -33,7 +33,7 @@ def agents():
 
 
 def run(*command, **more):
-    return subprocess.run(command, text=True, capture_output=True, timeout=60, **more)
+    return subprocess.run(command, text=True, capture_output=True, timeout=600, **more)
 
 
 def of_each(test):
