@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 #include <poll.h>
+#include <sys/mman.h>
 #include <sys/socket.h>
 
 #include <atomic>
@@ -13,12 +14,12 @@
 #include <boost/asio/post.hpp>
 #include <thread>
 
-#include <sys/mman.h>
 #include "common/base/handles.hpp"
 #include "common/net/tcp.hpp"
 #include "common/os/clock.hpp"
 #include "services/web/site.hpp"
 #include "tests/unit/health/seen_samples.hpp"
+#include "tests/unit/services/web/supervisor_process.hpp"
 
 namespace systole::endpoint {
 
@@ -79,22 +80,12 @@ class EndpointService : public testing::Test {
   ~EndpointService() override {
     context_.stop();
     thread_.join();
-    ::shutdown(supervisor_[0].get(), SHUT_RDWR);  // the workers have inherited it
-    gate_thread_.join();
-    *hangs_ = false;
   }
-  static std::array<Fd, 2> socket_pair() {
-    std::array<int, 2> ends{};
-    EXPECT_EQ(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()), 0);
-    return {Fd(ends[0]), Fd(ends[1])};
-  }
-  /// Runs in a worker's process, which must not keep the test's connections open.
+  /// Runs in a worker's process.
   void sample(web::WorkerKind /*kind*/, const Fd& socket) const {
-    ::dup2(socket.get(), STDIN_FILENO);
-    ::close_range(3, ~0U, 0);
-    while (web::read_request(STDIN_FILENO, 1)) {
+    while (web::read_request(socket.get(), 1)) {
       while (*hangs_) ::usleep(5'000);
-      web::write_frame(STDIN_FILENO, web::reply_text({200, public_state(sound_primary())}));
+      web::write_frame(socket.get(), web::reply_text({200, public_state(sound_primary())}));
     }
   }
 
@@ -114,15 +105,12 @@ class EndpointService : public testing::Test {
 
   std::atomic<bool>* const hangs_ =
       static_cast<std::atomic<bool>*>(::mmap(nullptr, 1, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0));
-  std::array<Fd, 2> supervisor_ = socket_pair();
-  std::thread gate_thread_{[this] {
-    web::run_supervisor(supervisor_[1], std::bind_front(&EndpointService::sample, this), [] { return true; });
-  }};
+  web::SupervisorProcess supervisor_{std::bind_front(&EndpointService::sample, this)};
   Log log_;
   unsigned short port_ = 0;
   boost::asio::io_context context_{1};
   boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_{context_.get_executor()};
-  web::Site site_{context_, supervisor_[0].get(), {}, log_, 3s};
+  web::Site site_{context_, supervisor_.socket(), {}, log_, 3s};
   web::HttpServer server_;
   std::thread thread_;
 };

@@ -1,18 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Tests what the server answers, with a supervisor that is a thread of the test.
+// Tests what the server answers, with workers that only repeat the requests.
 #include "services/web/site.hpp"
 
 #include <fmt/format.h>
 #include <gtest/gtest.h>
-#include <sys/socket.h>
-
-#include <array>
-#include <thread>
 
 #include "common/log/log.hpp"
-#include "services/web/supervisor.hpp"
 #include "tests/golden/facts.hpp"
 #include "tests/places/capture_sink.hpp"
+#include "tests/unit/services/web/supervisor_process.hpp"
 
 namespace systole::web {
 namespace {
@@ -32,17 +28,8 @@ void serve(WorkerKind kind, const Fd& socket) {
 class SiteTest : public testing::Test {
  protected:
   SiteTest() {
-    std::array<int, 2> ends{};
-    EXPECT_EQ(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()), 0);
-    theirs_.reset(ends[0]);
-    supervisor_ = std::thread([ours = Fd(ends[1])]() mutable { run_supervisor(ours, serve, [] { return true; }); });
-    site_.emplace(context_, theirs_.get(), std::map<std::string, Response>{{"/", {.body = "the page"}}}, log_);
+    site_.emplace(context_, supervisor_.socket(), std::map<std::string, Response>{{"/", {.body = "the page"}}}, log_);
     log_.add(make_capture_sink(lines_));
-  }
-  ~SiteTest() override {
-    site_.reset();
-    ::shutdown(theirs_.get(), SHUT_RDWR);  // the workers have inherited it
-    supervisor_.join();
   }
   Response ask(Request request) {
     std::optional<Response> got;
@@ -70,11 +57,10 @@ class SiteTest : public testing::Test {
         .status;
   }
 
+  SupervisorProcess supervisor_{serve};
   std::vector<std::string> lines_;
   Log log_;
   boost::asio::io_context context_;
-  Fd theirs_;
-  std::thread supervisor_;
   std::optional<Site> site_;
 };
 
