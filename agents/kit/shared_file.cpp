@@ -34,14 +34,10 @@ Result<Fd> lock_next_version(const std::string& next, Time deadline) {
 }
 
 Result<void> fill(const Fd& file, const std::string& name, std::string_view text, bool durable) {
-  bool done = ::ftruncate(file.get(), 0) == 0;  // a writer may have been killed
-  while (done && !text.empty()) {
-    const ssize_t size = ::write(file.get(), text.data(), text.size());
-    done = size > 0 || errno == EINTR;
-    if (size > 0) text.remove_prefix(static_cast<std::size_t>(size));
-  }
-  done = done && (!durable || ::fsync(file.get()) == 0);
-  return done ? Result<void>() : errno_error(fmt::format("writing '{}'", name));
+  // A writer may have been killed.
+  if (::ftruncate(file.get(), 0) != 0) return errno_error(fmt::format("emptying '{}'", name));
+  if (const auto written = write_all(file.get(), name, text); !written) return written;
+  return !durable || ::fsync(file.get()) == 0 ? Result<void>() : errno_error(fmt::format("flushing '{}'", name));
 }
 
 }  // namespace

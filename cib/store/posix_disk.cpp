@@ -15,6 +15,7 @@
 
 #include "common/base/limits.hpp"
 #include "common/base/result.hpp"
+#include "common/os/files.hpp"
 
 namespace systole::cib {
 
@@ -26,16 +27,6 @@ constexpr std::size_t file_bytes_max = limits::message_bytes_max;
 
 bool is_plain_name(const std::string& name) {
   return !name.empty() && name.find('/') == std::string::npos && name != "." && name != "..";
-}
-
-Result<void> write_all(int fd, std::string_view bytes, const std::string& path) {
-  while (!bytes.empty()) {
-    const ssize_t count = ::write(fd, bytes.data(), bytes.size());
-    if (count < 0 && errno == EINTR) continue;
-    if (count < 0) return errno_error(fmt::format("writing {}", path));
-    bytes.remove_prefix(static_cast<std::size_t>(count));
-  }
-  return {};
 }
 
 Result<std::string> read_all(int fd, const std::string& path) {
@@ -98,7 +89,7 @@ Result<void> PosixDisk::replace(const std::string& name, std::string_view bytes,
     const Fd file(::openat(directory_.get(), temporary.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, file_mode));
     lacks_space_ = !file && (errno == ENOSPC || errno == EDQUOT);  // no room for the name
     if (!file) return errno_error(fmt::format("creating {}", path));
-    auto done = write_all(file.get(), bytes, path);
+    auto done = write_all(file.get(), path, bytes);
     if (done && wait == Wait::until_synced) done = sync(file.get(), path);
     const int failed = done ? 0 : errno;
     if (!done) {

@@ -15,19 +15,15 @@
 
 namespace systole {
 
-namespace {
-
-Result<void> write_all(int fd, const std::string& path, std::string_view bytes) {
+Result<void> write_all(int fd, const std::string& name, std::string_view bytes) {
   while (!bytes.empty()) {
     const ssize_t n = ::write(fd, bytes.data(), bytes.size());
     if (n < 0 && errno == EINTR) continue;
-    if (n < 0) return errno_error(fmt::format("write '{}'", path));
+    if (n < 0) return errno_error(fmt::format("writing '{}'", name));
     bytes.remove_prefix(static_cast<std::size_t>(n));
   }
   return {};
 }
-
-}  // namespace
 
 std::string folder_of(const std::string& path) {
   const std::size_t slash = path.rfind('/');

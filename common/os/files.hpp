@@ -27,6 +27,9 @@ Result<void> make_folder(const std::string& path);
 /// Reads the whole file. Errc::not_found: it does not exist. Errc::too_big: it has more than `limit` bytes.
 Result<std::string> read_file(const std::string& path, std::size_t limit = 1 << 20);
 
+/// Writes to a blocking descriptor. `name` appears in the error.
+Result<void> write_all(int fd, const std::string& name, std::string_view bytes);
+
 /// Writes and renames a temporary file, so that readers never see half a text. `durable`: survives a power failure.
 Result<void> write_file(const std::string& path, std::string_view text, bool durable = false, unsigned mode = 0644);
 /// Returns the name of that temporary file, which a killed writer leaves behind.

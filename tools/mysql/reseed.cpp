@@ -27,8 +27,12 @@ bool needs_copy(const MysqlView& view) {
 /// The helper withdraws a request that it refuses, and leaves the reason in its state.
 std::optional<Error> why_refused(const mysql::StateFile& state) {
   const Time end = boot_time() + answer_timeout;
-  while (state.read_or_empty().reseed.is_open)
+  for (;;) {
+    const auto now = state.read();
+    if (!now) return Error{now.error().code, fmt::format("the request may have been taken: {}", now.error().what)};
+    if (!now->reseed.is_open) break;
     if (state.rejoin() || !pause_for(100ms, end)) return std::nullopt;
+  }
   const auto helper = state.helper();
   const std::string reported = helper ? helper->undone : std::string{};
   const std::size_t after_time = reported.find(": ");

@@ -70,10 +70,11 @@ Result<void> Reseed::make_ready(const GtidList& position, bool disposable, Deadl
   if (::stat(places_.datadir().c_str(), &present) != 0) return errno_error("looking at the datadir");
   const auto peer = ask_peer(settings_, from_.primary, deadline.within(settings_.sql_timeout));
   // If two databases differ without a trace in the logs, only a person can say which one is right.
-  const std::string differs = disposable ? "" : IncompleteMark(settings_).note("");
-  const Result<void> kept = !differs.empty() ? Result<void>(Error{Errc::refused, differs})
-                            : peer           ? keep_surplus(*peer, deadline)
-                                             : peer.error();
+  const auto differs = disposable ? std::string{} : IncompleteMark(settings_).reason();
+  const Result<void> kept = !differs            ? differs.error()
+                            : !differs->empty() ? Result<void>(Error{Errc::refused, *differs})
+                            : peer              ? keep_surplus(*peer, deadline)
+                                                : peer.error();
   if (!kept)
     log_.warning(
         "keeping the old database beside the copy, because the transactions that the primary does not have could not "

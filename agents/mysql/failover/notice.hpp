@@ -66,6 +66,7 @@ struct Metrics {
   bool operator==(const Metrics&) const = default;
 };
 
+/// What a node reports to the others about its database.
 struct Notice {
   enum class Kind { down, replica, primary };
   Kind kind = Kind::down;

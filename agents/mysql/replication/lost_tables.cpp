@@ -73,9 +73,8 @@ Result<void> check_recovery(LocalServer& server, const Settings& settings, bool 
 
 Result<void> drop_lost_tables(LocalServer& server, const Settings& settings, Deadline deadline) {
   const LostTables mark(settings);
-  if (!mark.is_set()) return {};
   const auto names = mark.text();
-  if (!names) return names.error();
+  if (!names) return names.error().code == Errc::not_found ? Result<void>() : names.error();
   if (const auto dropped = server.run("DROP TABLE IF EXISTS " + *names, deadline); !dropped) return dropped;
   return mark.remove();
 }

@@ -175,6 +175,11 @@ Result<std::string> RejoinMark::set_once(const std::string& receipt) const {
   return receipt;
 }
 
+Result<std::string> IncompleteMark::reason() const {
+  auto why = text();
+  return !why && why.error().code == Errc::not_found ? Result<std::string>(std::string{}) : why;
+}
+
 Result<void> IncompleteMark::set_once(const std::string& reason) const {
   if (const auto before = text(); before && !before->empty()) return {};
   const auto written = set(reason + "\n");

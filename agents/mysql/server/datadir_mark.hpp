@@ -93,10 +93,13 @@ class EmptyMark : public DatadirMark {
 class IncompleteMark : public DatadirMark {
  public:
   explicit IncompleteMark(const Settings& settings) : DatadirMark(settings, "incomplete") {}
+  /// Returns the stored reason; "" if there is none.
+  Result<std::string> reason() const;
   /// Stores the reason, unless one was stored before.
   Result<void> set_once(const std::string& reason) const;
   /// The same for callers that find the reason again at their next call; `found` may be empty. Returns the stored
-  /// reason, or `found` with the error if it cannot be stored; "" if the copy is whole.
+  /// reason, or `found` with the error if it cannot be stored; "" if no reason is known. That is no proof of a
+  /// complete database, because the manifest may be unreadable: only reason() tells.
   [[nodiscard]] std::string note(const std::string& found) const;
 };
 

@@ -72,7 +72,8 @@ Result<void> try_to_copy_label(const std::string& model, const std::string& fold
 }  // namespace
 
 Result<ProcessUser> Owner::user() const {
-  // The helper asks ten times a second, and the answer may come from a directory server.
+  // The helper asks ten times a second, and the answer may come from a directory server. While that is down,
+  // the last answer stays valid.
   thread_local std::map<std::pair<std::string, std::string>, std::pair<ProcessUser, Time>> known;
   auto& [last, valid_until] = known[{user_, group_}];
   if (boot_time() < valid_until) return last;

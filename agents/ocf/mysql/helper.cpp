@@ -60,17 +60,6 @@ constexpr Duration address_check_interval = 5s, address_timeout = 30s;
 // new helper.
 constexpr Duration dead_server_timeout = 5min;
 
-/// Returns all that the helper and the jobs that it starts can do beyond an ordinary user.
-std::vector<int> helper_capabilities(const Settings& settings) {
-  // They end the server, use its files and run its tools as its user, and make the directory for a copy.
-  std::vector<int> all{CAP_KILL,   CAP_SETUID, CAP_SETGID,       CAP_CHOWN,
-                       CAP_FOWNER, CAP_FSETID, CAP_DAC_OVERRIDE, CAP_DAC_READ_SEARCH};
-  all.push_back(CAP_SYS_PTRACE);        // to recognize its process, and to end the connection of a receiver that hangs
-  all.push_back(CAP_NET_BIND_SERVICE);  // copy_port may be any port
-  if (labels_need_admin(settings.datadir)) all.push_back(CAP_SYS_ADMIN);
-  return all;
-}
-
 /// Distinguishes the cluster's own replicas from other readers of the primary's binary log, by their addresses. If it
 /// takes a replica for an outsider, that one only has to be brought in sync again after each reconnect.
 class NodeReaders {
@@ -323,7 +312,10 @@ class Helper {
     is_rejoining_ = rejoin && rejoin->running;
     wants_copy_ = is_rejoining_ && rejoin->wants_copy;
     rejoin_obstacle_ = rejoin ? rejoin->obstacle : std::string{};
-    if (seen.answers) handle_request(seen.writable);
+    if (const auto stored = state_file(call_).read()) {
+      written_ = stored->helper;  // the file may have been removed or damaged
+      if (seen.answers) handle_request(stored->reseed, seen.writable);
+    }
     if (seen.answers && seen.longest_wait < check_interval) handle_deleted_logs();  // else it would wait, too
     if (now < next_receipts_check_) return;
     next_receipts_check_ = now + receipts_checked_at;
@@ -360,8 +352,7 @@ class Helper {
 
   /// If an administrator wants a new copy of a replica, it counts as incomplete from now on. On a primary the request
   /// is void.
-  void handle_request(bool writable) {
-    const ReseedRequest request = state_file(call_).read_or_empty().reseed;
+  void handle_request(const ReseedRequest& request, bool writable) {
     if (!request.is_open) return;
     if (!writable) {
       if (request.reason.empty() || IncompleteMark(settings_).is_set()) return;
@@ -493,7 +484,15 @@ class Helper {
 
 }  // namespace
 
-// Launches and ends the process of the resident helper; see helper.hpp.
+void drop_capabilities(agents::Call& call, const Settings& settings) {
+  // They end the server, use its files and run its tools as its user, and make the directory for a copy.
+  std::vector<int> kept{CAP_KILL,   CAP_SETUID, CAP_SETGID,       CAP_CHOWN,
+                        CAP_FOWNER, CAP_FSETID, CAP_DAC_OVERRIDE, CAP_DAC_READ_SEARCH};
+  kept.push_back(CAP_SYS_PTRACE);        // to recognize its process, and to end the connection of a receiver that hangs
+  kept.push_back(CAP_NET_BIND_SERVICE);  // copy_port may be any port
+  if (labels_need_admin(settings.datadir)) kept.push_back(CAP_SYS_ADMIN);
+  if (const auto dropped = keep_capabilities(kept, true); !dropped) call.log().warning("{}", dropped.error().what);
+}
 
 void change_state(agents::Call& call, const std::function<void(State&)>& change) {
   if (const auto changed = state_file(call).change(change); !changed) call.log().warning("{}", changed.error().what);
@@ -509,8 +508,7 @@ Result<void> launch_helper(agents::Call& call, const Settings& settings) {
   if (!record) return record.error();
   change_state(call, [](State& state) { state.helper = {.version = helper_version}; });
   const auto child = agents::launch_resident(call, "helper", pid_file_of(call, "helper"), [&](agents::Call& own) {
-    if (const auto dropped = keep_capabilities(helper_capabilities(settings), true); !dropped)
-      own.log().warning("{}", dropped.error().what);
+    drop_capabilities(own, settings);
     Settings changeable = settings;
     return Helper(own, changeable, *identity, *record).run();
   });

@@ -6,8 +6,8 @@
 #pragma once
 
 #include <string>
-
 #include <string_view>
+
 #include "agents/kit/agent.hpp"
 #include "agents/mysql/controller/ports.hpp"
 #include "agents/mysql/record/state_file.hpp"
@@ -24,6 +24,9 @@ inline std::string pid_file_of(const agents::Call& call, const std::string& proc
 }
 /// Changes the state file, and only logs an error.
 void change_state(agents::Call& call, const std::function<void(State&)>& change);
+
+/// Keeps only the capabilities that a background process and its jobs need, and only logs an error.
+void drop_capabilities(agents::Call& call, const Settings& settings);
 
 Result<void> launch_helper(agents::Call& call, const Settings& settings);
 /// Like launch_helper(), but only logs an error, because the monitor launches the helper again.

@@ -27,8 +27,7 @@ bool DatadirManifest::has_been_used() const {
 }
 
 Result<std::string> DatadirManifest::why_incomplete() const {
-  auto why = IncompleteMark(settings_).text();
-  return !why && why.error().code == Errc::not_found ? Result<std::string>(std::string{}) : why;
+  return IncompleteMark(settings_).reason();
 }
 
 Result<void> DatadirManifest::mark_incomplete(const std::string& why) const {

@@ -89,6 +89,8 @@ void handle_helper(Call& call, const Settings& settings) {
   const std::string pid_file = pid_file_of(call, "helper");
   const bool moved = find_background(pid_file) && agents::has_other_manager(call, pid_file);
   if (call.is_probe() && !moved) return;
+  if (const auto read = state_file(call).read(); !read && find_background(pid_file))
+    return call.log().warning("the state of the resident helper is unknown: {}", read.error().what);
   const auto state = state_file(call).helper();
   if (state && (state->version != helper_version || moved)) {
     call.log().notice("the resident helper belongs to {}: restarting it",
@@ -361,6 +363,7 @@ OcfCode MysqlAgent::monitor(Call& call) {
   find_primary(facts, here);
   Verdict verdict = judge(facts, limits_of(call, settings));
   if (server) repair(here, *server, facts, verdict, deadline);
+  if (facts.variables && facts.variables->read_only && !IncompleteMark(settings).reason()) verdict.readable = false;
   if (verdict.readable && !mark.may_be_set() && !call.is_probe()) handle_replaced(call, settings);
   const OcfCode code = static_cast<OcfCode>(verdict.code);
   if (facts.variables) cluster.note_role(*process, code == OcfCode::promoted);

@@ -76,4 +76,5 @@ class FaultNotice {
   std::optional<Fault> present_, shown_;
   Time since_{}, next_change_{}, next_question_{};
 };
-};  // namespace systole::mysql
+
+}  // namespace systole::mysql

@@ -79,7 +79,10 @@ void MysqlAgent::start_failed(agents::Call& call) {
   const std::string pid_file = pid_file_of(call, "helper.repair");
   auto ready = make_folder(call.paths().state);
   if (ready) ready = end_background(pid_file);
-  const auto work = [&](agents::Call& own) { return await_repair(own, disk_hung_); };
+  const auto work = [&](agents::Call& own) {
+    drop_capabilities(own, settings_of(own));
+    return await_repair(own, disk_hung_);
+  };
   const auto child = ready ? agents::launch_resident(call, "repair", pid_file, work) : ready.error();
   if (!child) call.log().warning("a repair will not be noticed: {}", child.error().what);
 }

@@ -81,6 +81,14 @@ TEST_F(Requests, a_removed_manifest_does_not_prevent_a_failover) {
   EXPECT_EQ(promoted.code, 0) << promoted.err;
 }
 
+TEST_F(Requests, the_helper_writes_a_removed_state_file_again) {
+  ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
+  const StateFile file(agents::paths_from(rig.environment("n1", "")), "db");
+  ASSERT_TRUE(eventually([&] { return file.helper().value().state == SyncState::sync; }));
+  ASSERT_TRUE(file.remove());
+  EXPECT_TRUE(eventually([&] { return file.helper().value().state == SyncState::sync; }));
+}
+
 TEST_F(Requests, a_damaged_manifest_is_reported_and_demotes_no_primary) {
   ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
   for (const char* const node : {"n1", "n2"}) {
@@ -91,6 +99,8 @@ TEST_F(Requests, a_damaged_manifest_is_reported_and_demotes_no_primary) {
   EXPECT_TRUE(rig.gets_score("n2", ""));
   EXPECT_TRUE(rig.gets_score("n1", "1000"));
   EXPECT_EQ(rig.call("n1", "monitor").code, 8);
+  EXPECT_EQ(rig.call("n2", "monitor").code, 0);
+  EXPECT_EQ(rig.attribute("n2", "readable"), "0") << "the manifest may have said that the database is incomplete";
   rig.kill_server("n1");
   EXPECT_EQ(rig.call("n2", "promote", Rig::promotion("n2", "n2")).code, 1);
   const Answer started = rig.call("n1", "start");
