@@ -179,8 +179,10 @@ bool Cluster::is_available(int n) {
 }
 
 bool Cluster::is_at_rest() const {
-  return at_rest() &&
-         std::ranges::all_of(nodes_, [&](const Node& each) { return now_ > each.started + 2 * plan_.lost_after(); });
+  // A test of a disk that was begun in the storm may still hang, and the status says so.
+  return at_rest() && std::ranges::all_of(nodes_, [&](const Node& each) {
+           return now_ > each.started + 2 * plan_.lost_after() && each.stores.empty();
+         });
 }
 
 bool Cluster::has_constraint(std::string_view id) const {
