@@ -110,6 +110,7 @@ void ChangeQueue::apply(const Origin& origin, cib::ChangeResult changed) {
   if (changed.status) out_.add(StatusEdited{std::move(*checking_), std::move(*changed.status)});
   if (!changed.configuration) {
     // This reply says that the configuration is as requested, which must be true of the committed one, too.
+    if (origin.node && !changed.status) out_.add_all(replica_.restamp());
     const std::uint64_t newest = replica_.head().stamp.index;
     if (!origin.node || replica_.committed() >= newest) return out_.reply(origin, exit_code::ok, changed.output);
     uncommitted_.emplace(newest, AnswerTo{origin, {exit_code::ok, std::move(changed.output)}});

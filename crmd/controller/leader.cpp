@@ -404,6 +404,9 @@ void Leader::handle_result(Now now, NodeId from, const executor::Report& report)
     status_.forget_again(from, result.resource);
     chronicle_.record_result(now, node, result, action);
   }
+  // A node that was let go has found a resource that the history did not show.
+  if (const cib::NodeState& state = known_.status.nodes[node]; state.expected == "down" && !cib::shows_inactive(state))
+    status_.publish(NodeChanged{node, state.id, true, true, "member", "member"});
   if (result.failed() && report.recorded && !repeated) {
     const std::string status =
         result.status == cib::OpStatus::done ? "" : fmt::format(", {}", cib::to_words(result.status));

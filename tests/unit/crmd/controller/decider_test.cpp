@@ -79,6 +79,38 @@ TEST_F(Decisions, that_fail_let_a_node_leave_on_which_nothing_runs) {
   EXPECT_TRUE(cluster.ended.contains(other));
 }
 
+TEST_F(Decisions, that_fail_after_a_cleanup_do_not_make_a_busy_node_count_as_down) {
+  cib::Primitive vip;
+  vip.id = ResourceId{"vip"};
+  cluster.configuration.resources.emplace_back(vip);
+  std::set<std::uint32_t> runs_on;
+  cluster.agent = [&](std::uint32_t node, const executor::RunAgent& run) -> executor::Outcome {
+    if (run.action == "start") runs_on.insert(node);
+    if (run.action == "stop") runs_on.erase(node);
+    EXPECT_LE(runs_on.size(), 1U);
+    return {.rc = run.action == "monitor" && !runs_on.contains(node) ? 7 : 0, .exit_reason = {}};
+  };
+  cluster.change(cluster.leader(), 1, "a");
+  cluster.run(6s);
+  const std::uint32_t owner = *runs_on.begin();
+  cluster.no_decisions = true;
+  cluster.step(owner, ClientRequest{2, wire::ipc::ReportFailure{.resource = "vip", .node = "n" + std::to_string(owner)},
+                                    "root"});
+  cluster.run(100ms);
+  ASSERT_EQ(cluster.replies[2].exit_code, 0) << cluster.replies[2].text;
+  cluster.step(owner, ClientRequest{3, wire::ipc::Cleanup{}, "root"});
+  cluster.run(100ms);
+  cluster.step(owner, Shutdown{});
+  cluster.run(6s);
+  // With fencing, the scheduler would stop nothing on a node that is expected to be down.
+  for (const auto& [name, node] : cluster.core(cluster.leader()).status().nodes) EXPECT_EQ(node.expected, "member");
+  cluster.no_decisions = false;
+  cluster.run(20s);
+  EXPECT_TRUE(cluster.ended.contains(owner));
+  EXPECT_EQ(runs_on.size(), 1U);
+  EXPECT_FALSE(runs_on.contains(owner));
+}
+
 TEST_F(Decisions, that_cannot_be_made_on_a_change_refuse_it) {
   cluster.no_changes = true;
   cluster.change(cluster.leader(), 1, "bad");

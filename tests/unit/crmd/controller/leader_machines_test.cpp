@@ -134,6 +134,18 @@ TEST_F(QueuedChanges, answers_only_after_the_commit) {
   EXPECT_EQ(answers.at(0).reply.exit_code, exit_code::ok);
 }
 
+/// The document of an earlier term may have a change that this node's disk has refused.
+TEST_F(QueuedChanges, a_change_without_effect_waits_for_a_commit_in_this_term) {
+  documents = {n1, 2, membership::Mode::none, {{Term{6, n1}, 3}, "old", {}}, true};
+  documents.lead(state.term, {n1});
+  documents.set_other_down(true);
+  submit(1, "root");
+  const ChangeChecked unchanged{check_next().at(0).number, cib::ChangeResult{"old", false, {}, {}}, {}, {}};
+  EXPECT_TRUE(only<AnswerTo>(queue.step(now, unchanged)).empty());
+  const auto commit = only<replica::Committed>(documents.stored(documents.head().stamp)).at(0);
+  EXPECT_EQ(only<AnswerTo>(queue.step(now, commit)).at(0).reply.exit_code, exit_code::ok);
+}
+
 TEST_F(QueuedChanges, checks_each_against_the_result_of_the_last) {
   submit(1, "root");
   submit(2, "root");
