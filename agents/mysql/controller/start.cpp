@@ -60,6 +60,8 @@ void score_damaged_primary(const Instance& it, const Record& record, Time deadli
 Reply launch(const Instance& it, const StartPlan& plan, Time deadline) {
   if (Reply prepared = it.server.prepare(plan.record, deadline); !prepared.is_ok()) return prepared;
   if (const auto ended = it.host.end_rejoin(); !ended) return failure(ended.error().what);
+  // If this start is cut off, the helper of an earlier server would report the new one as down.
+  it.warn_unless(it.host.end_helper(), "the resident helper");
   if (plan.record.exists()) {
     // Valid until the helper publishes a score. Without one, an order to promote this node would demote the primary.
     if (plan.record.primary != it.self()) set_score(it, score_never, deadline);
@@ -128,6 +130,17 @@ Reply join_replication(const Instance& it, const Request& request) {
   return {};
 }
 
+/// Returns this node's copy of the record, which is stored first if there is none. What a database receives before that
+/// could hide a rewind, see keep_own().
+Result<Record> record_for_following(const Instance& it, Time deadline) {
+  const auto own = it.state.read();
+  if (!own || own->exists()) return own;
+  const auto shared = it.manager.record(deadline);
+  const auto kept = shared ? keep_record(it, *shared, deadline) : shared;
+  // Errc::refused would be taken for errant transactions.
+  return kept ? kept : Error{Errc::not_connected, "the primary record: " + kept.error().what};
+}
+
 /// A database without any GTID would replicate from the beginning of the primary's binary log, and no error would show
 /// that a rewind has removed the transactions before.
 Result<void> check_log_is_whole(const Instance& it, const Record& record, Time deadline) {
@@ -177,7 +190,7 @@ Result<void> follow(const Instance& it, const std::string& node, Duration timeou
     return Error{Errc::refused, "the errant transactions of this database are being rolled back"};
   if (const std::string why = it.manifest.why_copy_is_needed(); !why.empty())
     return Error{Errc::refused, fmt::format("this node needs a copy of the primary's database: {}", why)};
-  const auto own = it.state.read();
+  const auto own = record_for_following(it, deadline);
   if (!own) return own.error();
   if (const auto whole = check_log_is_whole(it, *own, deadline); !whole) return whole;
   // Only the replica in sync may acknowledge: the primary cannot tell whose acknowledgement it receives.

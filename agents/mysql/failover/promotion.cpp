@@ -28,7 +28,8 @@ Evidence evidence(const PromotionFacts& promotion_facts) {
 /// begun one too, on the other side of a partition, and got further, so the cluster's copy proves nothing.
 bool is_half_founded(const PromotionFacts& promotion_facts) {
   const Record& record = record_of(promotion_facts);
-  return !promotion_facts.own.exists() && record.primary == promotion_facts.self && record.in_sync.empty();
+  return !promotion_facts.own.exists() && is_primary(record, promotion_facts.self, promotion_facts.identity) &&
+         record.in_sync.empty();
 }
 
 Permission found(const PromotionFacts& promotion_facts) {

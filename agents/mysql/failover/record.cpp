@@ -66,10 +66,11 @@ std::string version_text(const Record& record) {
 }
 
 bool is_newer(const Record& one, const Record& than) {
+  // A primary may count a rewind while its replica gives up its place. The rewind ends that place, too.
   const auto order = [](const Record& record) {
-    return std::tuple(record.epoch, record.sequence, record.in_sync.empty(), std::string_view(record.primary),
-                      std::string_view(record.in_sync), std::string_view(record.primary_id),
-                      std::string_view(record.in_sync_id), record.rewinds);
+    return std::tuple(record.epoch, record.sequence, record.rewinds, record.in_sync.empty(),
+                      std::string_view(record.primary), std::string_view(record.in_sync),
+                      std::string_view(record.primary_id), std::string_view(record.in_sync_id));
   };
   return order(one) > order(than);
 }

@@ -12,6 +12,13 @@ namespace {
 
 constexpr Duration complaint_every = 60s, question_every = 5s;
 
+std::set<std::uint64_t> connections_of_nodes(const std::vector<Reader>& readers) {
+  std::set<std::uint64_t> ids;
+  for (const Reader& reader : readers)
+    if (reader.from_node) ids.insert(reader.id);
+  return ids;
+}
+
 }  // namespace
 
 std::string_view to_string(SyncState state) {
@@ -155,12 +162,10 @@ void SyncCoordinator::on(Time now, const Confirmed& confirmed, Effects& out) {
         out);
     return;
   }
-  // Until the replica's present connection began, another reader may have acknowledged writes that follow the barrier.
-  const auto is_new = [&](const Reader& reader) {
-    return reader.from_node && std::ranges::count(barrier_readers_, reader.id, &Reader::id) == 0;
-  };
-  if (std::ranges::any_of(confirmed.readers, is_new))
-    return give_up_joining(now, "a replica has reconnected since the barrier", out);
+  // While the replica had no connection, another reader may have acknowledged writes that follow the barrier. The
+  // replica still says that it acknowledges then.
+  if (connections_of_nodes(confirmed.readers) != barrier_connections_)
+    return give_up_joining(now, "a replica has disconnected since the barrier", out);
   joining_ = Joining::no;
   back_off_ = rules_.back_off_first;
   acknowledgers_.vouch();
@@ -241,7 +246,7 @@ void SyncCoordinator::lead_alone(Time now, Effects& out) {
   if (rules_.instances > 2 && now < right_left_at_ + 2 * rules_.ack_permit_ttl) return;
   set_source(true, out);
   joining_ = Joining::barrier;
-  barrier_readers_ = server_.readers;
+  barrier_connections_ = connections_of_nodes(server_.readers);
   out.push_back(CommitBarrier{});
 }
 
@@ -468,7 +473,8 @@ Notice SyncCoordinator::notice() const {
   if (!leads()) notice.compared = server_.compared;
   if (!leads()) notice.omitted = words_for_notice(server_.omitted);
   notice.behind_s = leads() ? 0 : behind_in_steps();
-  notice.stalled = leads() && stalled_since_.has_value();
+  // Not for a replica that is only reconnecting: if this node died then, that replica would give up its place.
+  notice.stalled = leads() && stalled_since_ && server_.holds_writes;
   notice.invites = leads() ? invited_ : std::string{};
   notice.wants_copy = !leads() && server_.wants_copy;
   notice.receipts = server_.receipts;

@@ -45,6 +45,8 @@ class Cluster final : private sim::World {
   bool is_at_rest() const;
   bool has_constraint(std::string_view id) const;
   void note_stored(int n, const mysql::Record& record);
+  /// Returns the newest record whose write was acknowledged.
+  const mysql::Record& newest_stored() const { return stored_; }
   void check_leaders();
 
   // Faults.

@@ -47,6 +47,7 @@ bool World::launch(int n, bool as_replica) {
     if (waiting > 0) count("truncation: of unacknowledged transactions");
     if (cut > 0) count("truncation: of acknowledged transactions");
     server.log.resize(server.committed - cut);
+    if (cut > 0 && !server.relay.empty()) server.relay_damaged = true;  // it no longer continues the log
     if (!contains(position_of(server), server.replicated)) server.replicated = position_of(server);
   }
   say(fmt::format("{}: server starts as {}, {} waiting{}", node(n).name, as_replica ? "replica" : "primary", waiting,
@@ -166,7 +167,7 @@ void World::set_source(int n, bool on) {
 /// An administrator kills the query of the session that waits first. Its commit succeeds without an acknowledgement.
 void World::kill_query(int n) {
   Server& server = node(n).server;
-  if (!server.alive || server.waiters.empty()) return;
+  if (!server.alive || server.frozen || server.waiters.empty()) return;
   count("acknowledged alone by KILL QUERY");
   excuse(server.log[server.committed].id);
   server.alone += 1;

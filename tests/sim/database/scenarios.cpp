@@ -47,7 +47,7 @@ void World::play_scenario() {
       cluster_.power_off(replica, 500ms);
       return run_for(15s);
     case Scenario::rewind_forgotten:
-      return play_rewind_forgotten(n, replica);
+      return dice_.chance(1, 3) ? play_rewind_at_founding(n, replica) : play_rewind_forgotten(n, replica);
     case Scenario::voter_loses_store:
       return play_voter_loses_store(n, replica);
   }
@@ -142,6 +142,18 @@ void World::play_rewind_forgotten(int n, int replica) {
   else
     install_empty_database(replica);
   run_for(15s);
+}
+
+/// The replica is still empty when it begins to follow, after a RESET MASTER and before its helper has read any record.
+void World::play_rewind_at_founding(int n, int replica) {
+  if (!node(replica).helper) return;
+  const std::uint64_t life = node(replica).helper_life;
+  node(replica).helper->set_frozen(true);
+  cut_for(2s, ways_of(replica), true);
+  if (run_until(1s, [&] { return node(n).checks > 2; })) reset_master(n);
+  run_for(6s);
+  if (node(replica).helper_life == life) node(replica).helper->set_frozen(false);
+  run_for(10s);
 }
 
 /// The replica is off while it is released. It returns when the primary is off and the third node has lost its store.

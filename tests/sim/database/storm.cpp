@@ -106,6 +106,8 @@ void World::power_off(int n) {
     return cluster_.power_off(n, dice_.chance(1, 5) ? ms(300, 1500) : ms(1500, 12000));
   if (!cluster_.lose_store(n)) return;
   count("store lost");
+  if (node(n).own.primary == node(n).name && node(n).own.rewinds > cluster_.newest_stored().rewinds)
+    is_rewind_missed_ = true;
   node(n).own = {};
 }
 

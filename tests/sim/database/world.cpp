@@ -152,7 +152,7 @@ void World::clients_read() {
   for (int n = 0; n < databases_; ++n) {
     Server& server = node(n).server;
     if (!node(n).up || !server.alive || server.frozen || server.read_only || !node(n).is_promoted) continue;
-    if (server.unsure) continue;
+    if (server.unsure || is_rewind_missed_) continue;  // equal GTIDs prove nothing after that (ADR 44)
     for (; server.read_to < server.committed; ++server.read_to) {
       const std::uint64_t id = server.log[server.read_to].id;
       if (!excused_.contains(id)) read_.insert(id);
@@ -164,14 +164,16 @@ void World::acknowledged(int n, const Trx& trx) {
   Node& here = node(n);
   ++report_.acknowledged;
   last_ack_ = now_;
-  if (here.server.epoch < newest_acking_epoch_)
-    fail(fmt::format("{} acknowledges in epoch {}, after epoch {} has", here.name, here.server.epoch,
-                     newest_acking_epoch_),
-         true);
-  newest_acking_epoch_ = std::max(newest_acking_epoch_, here.server.epoch);
   // Nothing can make commits wait again before a helper has seen that they do not, and has acted.
   if (here.server.is_unguarded && here.checks < 3) excuse(trx.id);
   if (excused_.contains(trx.id)) return;
+  // The successor's acknowledgement of a write may reach a paused machine late.
+  if (here.server.epoch < newest_acking_epoch_ && !has_trx(newest_acker_, trx.id, false))
+    fail(fmt::format("{} acknowledges in epoch {}, after epoch {} has", here.name, here.server.epoch,
+                     newest_acking_epoch_),
+         true);
+  if (here.server.epoch > newest_acking_epoch_)
+    std::tie(newest_acking_epoch_, newest_acker_) = std::pair(here.server.epoch, n);
   ledger_.insert(trx.id);
   here.server.unsure = false;
 }
@@ -331,6 +333,8 @@ std::string World::why_unsettled() {
   const int replica = index_of(record.in_sync);
   if (!node(replica).server.alive || !streams(replica)) return "the replica in sync does not follow";
   if (!promises_takeover(n)) return "the status promises no takeover";
+  for (int each = 0; each < databases_; ++each)
+    if (changes_role(each)) return "an operation does not end";
   if (cluster_.has_constraint(move_constraint)) return "a move cannot be cleared";
   return "";
 }
@@ -352,7 +356,8 @@ const char* World::why_a_person_is_needed() const {
   // Without its copy of the record, the histories decide, and nothing shows that the longer one is outdated.
   if (!named.own.exists() && is_rewind_missed_) return "a missed rewind and a lost store";
   // It does not know that it was the primary, so its damaged tables are not the true ones.
-  if (named.own.primary != named.name && plan_.has_myisam && named.server.needs_copy) return "a crash in a promotion";
+  if (named.own.primary != named.name && !named.server.why_incomplete.empty() && plan_.has_myisam)
+    return "a crash in a promotion";
   return nullptr;
 }
 

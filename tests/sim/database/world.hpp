@@ -254,6 +254,7 @@ class World {
   void play_primary_resumes(int n, int replica);
   void play_fenced_node_returns(int n, int replica);
   void play_rewind_forgotten(int n, int replica);
+  void play_rewind_at_founding(int n, int replica);
   void play_voter_loses_store(int n, int replica);
 
   // administrator.cpp
@@ -289,10 +290,11 @@ class World {
   std::map<std::pair<std::uint32_t, std::uint64_t>, std::uint64_t> gtids_;  // → id
   std::set<std::uint64_t> ledger_, excused_;
   std::set<std::uint64_t> skipped_;       // by replicas that have connected after a RESET MASTER
-  bool is_rewind_missed_ = false;         // a helper has ended before it could count a RESET MASTER in the record
+  bool is_rewind_missed_ = false;         // a RESET MASTER was not counted in a record that has lasted
   std::set<std::uint64_t> read_;          // what clients have read from a primary, acknowledged or not
   std::map<std::uint64_t, Record> rows_;  // by the transactions that have stored a record in the database
   std::uint64_t newest_acking_epoch_ = 0;
+  int newest_acker_ = 0;  // the primary of that epoch
   Time last_ack_{}, storm_end_{};
   Time waits_since_ = never;   // commits have waited since then for a replica that was stopped
   Time harm_ends_{};           // of the calls of ports that were harmed so far

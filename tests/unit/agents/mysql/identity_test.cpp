@@ -43,6 +43,15 @@ TEST(Identity, a_replaced_database_is_never_promoted) {
   }
 }
 
+TEST(Identity, a_new_disk_without_a_record_does_not_found_the_cluster_again) {
+  PromotionFacts facts = promotion_facts("e=3 q=1 p=n1 s=- i=bb", "cc");
+  facts.own = {};
+  facts.present = facts.wanted;
+  EXPECT_FALSE(may_promote(facts).granted());
+  facts.identity = "bb";
+  EXPECT_EQ(may_promote(facts).by, Evidence::founding);
+}
+
 TEST(Identity, a_record_without_identities_keeps_its_old_format) {
   const Permission permission = may_promote(promotion_facts("e=3 q=1 p=n2 s=n1", "bb"));
   EXPECT_TRUE(permission.granted());

@@ -131,6 +131,26 @@ TEST_F(ProofStory, a_replica_that_connects_after_the_barrier_needs_another_one) 
   EXPECT_NE(find<WriteRecord>(notify(Confirmed{.in_sync = true, .readers = {ours(3), outsider(4)}})), nullptr);
 }
 
+TEST_F(ProofStory, an_outsider_cannot_stand_in_for_a_replica_that_has_disconnected) {
+  begin("e=1 q=0 p=n1 s=-");
+  replica_streams(1);
+  server_ = {.answers = true, .writable = true, .clients = 1, .readers = {ours(1)}};
+  ASSERT_NE(find<CommitBarrier>(run(1s)), nullptr);
+  notify(BarrierEnded{true});
+  ASSERT_NE(find<Confirm>(run(200ms)), nullptr);
+  EXPECT_EQ(find<WriteRecord>(notify(Confirmed{.in_sync = true, .readers = {outsider(2)}})), nullptr);
+}
+
+TEST_F(ProofStory, a_short_reconnect_does_not_ask_the_replica_to_leave) {
+  lead_in_sync(false);
+  server_.clients = 0;
+  server_.readers.clear();
+  run(500ms);
+  EXPECT_FALSE(notice_.stalled);
+  run(1s);
+  EXPECT_TRUE(notice_.stalled);
+}
+
 TEST_F(ProofStory, a_failed_release_is_repeated_only_after_a_read) {
   lead_in_sync();
   server_.longest_wait = 2s;
@@ -303,6 +323,11 @@ TEST(Proof, a_replica_that_missed_a_rewind_is_not_promoted) {
   EXPECT_EQ(may_promote(now).next.rewinds, 1U);
   now.other.doubts = true;
   EXPECT_FALSE(may_promote(now).granted());
+}
+
+TEST(Proof, a_rewind_outlasts_a_release_at_the_same_time) {
+  const Record record = *parse_record("e=3 q=1 p=n1 s=n2");
+  EXPECT_TRUE(is_newer(with_rewind(record), with_in_sync(record, "")));
 }
 
 TEST(Proof, a_crashed_primary_yields_or_replaces_its_replicas_data) {
