@@ -330,8 +330,23 @@ Time Executor::next_deadline() const {
 std::vector<Effect> Executor::forget(const ResourceId& resource) {
   history_.erase(resource);
   if (active_.contains(resource)) unasked_.insert(resource);
+  const auto known = lanes_.find(resource);
+  if (known == lanes_.end()) return {};
+  Lane& lane = known->second;
   std::vector<Effect> effects;
-  if (const auto known = lanes_.find(resource); known != lanes_.end()) cancel_all_recurring(effects, known->second);
+  // The leader waits for the first result of a recurring monitor, and decides nothing meanwhile.
+  const auto answer = [&](const Call& call) {
+    if (!is_recurring(call.request) || !call.first_result || call.cancelled) return;
+    Report report{
+        .request = call.request.id, .standard = {}, .provider = {}, .type = {}, .result = {}, .recorded = false};
+    report.result.resource = resource;
+    report.result.operation = call.request.operation;
+    report.result.status = cib::OpStatus::cancelled;
+    effects.push_back(std::move(report));
+  };
+  if (lane.running) answer(*lane.running);
+  std::ranges::for_each(lane.waiting, answer);
+  cancel_all_recurring(effects, lane);
   return effects;
 }
 

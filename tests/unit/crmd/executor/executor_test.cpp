@@ -44,6 +44,16 @@ TEST(Executor, runs_one_call_per_resource_at_a_time_in_order) {
   EXPECT_EQ(second[0].action, "promote");
 }
 
+TEST(Executor, a_monitor_that_is_forgotten_before_its_first_result_is_answered) {
+  Executor executor(AgentEnvironment{});
+  const Request monitor = make("monitor", "db", 10s);
+  executor.request(at(0s), monitor);
+  const auto reports = only<Report>(executor.forget(monitor.resource));
+  ASSERT_EQ(reports.size(), 1U);
+  EXPECT_EQ(reports[0].request, monitor.id);
+  EXPECT_FALSE(reports[0].recorded || reports[0].result.failed());
+}
+
 TEST(Executor, different_resources_run_side_by_side) {
   Executor executor(AgentEnvironment{});
   EXPECT_EQ(only<RunAgent>(executor.request(at(0s), make("start", "a"))).size(), 1U);
