@@ -46,10 +46,9 @@ std::optional<Notice> serving_primary(const Manager& manager, const Record& reco
 /// Returns whether this node's database may be from before the last rewind that `record` counts. Without a copy of the
 /// record, the one in the database shows which rewinds it has seen.
 bool may_have_missed_rewind(const Instance& it, const Record& record) {
-  if (record.rewinds == 0 || !it.manifest.has_been_used()) return false;
+  if (record.rewinds == 0 || record.primary == it.self() || !it.manifest.has_been_used()) return false;
   const auto own = it.state.read();
   if (!own || own->exists()) return !own || missed_rewind(*own, record, it.self());
-  if (record.primary == it.self()) return false;
   const auto stored = it.server.stored_record(it.within(it.sql_timeout));
   return !stored || stored->rewinds < record.rewinds;
 }

@@ -173,7 +173,8 @@ Supervisor::Answer Supervisor::act(const RepairHistory& repair) {
 }
 
 Supervisor::Answer Supervisor::act(const AskStopped& ask) {
-  it_.note(fmt::format("commits wait for {}, where the database was stopped: having the cluster probe it", ask.node));
+  it_.note(fmt::format("commits wait for {}, where the database seems to be stopped: having the cluster probe it",
+                       ask.node));
   return done(it_.manager.have_probed(ask.node, soon()), "the probe");
 }
 

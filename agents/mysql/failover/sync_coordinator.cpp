@@ -257,11 +257,12 @@ void SyncCoordinator::lead_alone(Time now, Effects& out) {
 /// it. If no majority has, the evidence is checked again: storing may have taken long, and meanwhile the replica may
 /// have returned, acknowledged writes, and failed again with the older record.
 bool SyncCoordinator::go_alone(Time now, Effects& out) {
+  if (!server_.source_on && !leaving_.empty()) restore_source(now, out);  // no helper has turned it off
   if (server_.source_on && stored_ != record() && !renounced_) {
     write(with_in_sync(record(), ""), false, out);
     return false;
   }
-  if (!leaving_.empty() && server_.source_on && !is_out(leaving_)) {
+  if (!leaving_.empty() && !is_out(leaving_)) {
     next_read_ = std::min(next_read_, now);
     return false;
   }
@@ -335,10 +336,7 @@ void SyncCoordinator::confirm(Time now, Effects& out) {
 void SyncCoordinator::lead_in_sync(Time now, Effects& out) {
   invited_ = record().in_sync;
   joining_ = Joining::no;
-  if (!server_.source_on) {
-    set_source(true, out);
-    doubt(now, "rpl_semi_sync_master_enabled was off, and is on again", out);
-  }
+  if (!server_.source_on) restore_source(now, out);
   const bool is_late = doubts_ || server_.longest_wait >= rules_.ack_timeout;
   if (!is_late && server_.clients > 0) {
     stalled_since_.reset();
@@ -371,11 +369,13 @@ void SyncCoordinator::release(Time now, Effects& out) {
 }
 
 /// A replica that was stopped while there was no primary has kept its place in sync, because it might have been the one
-/// to take over. Only its own node can give that place up, and nothing of the agent runs there any more.
+/// to take over. Only its own node can give that place up, and nothing of the agent runs there any more. Its stop may
+/// have failed to publish that, but a helper would have given up the place within seconds.
 void SyncCoordinator::ask_stopped(Time now, Effects& out) {
   const std::string& replica = record().in_sync;
   const Notice* const reported = notice_of(replica);
-  if (now < next_question_ || reported == nullptr || reported->kind != Notice::Kind::down || !is_member(replica))
+  const bool is_down = reported != nullptr && reported->kind == Notice::Kind::down;
+  if (now < next_question_ || !is_member(replica) || (!is_down && now - *stalled_since_ < 5 * rules_.ack_timeout))
     return;
   next_question_ = now + question_every;
   out.push_back(AskStopped{replica});
@@ -410,6 +410,11 @@ void SyncCoordinator::set_source(bool on, Effects& out) {
   if (on) return out.push_back(SetSource{.on = true});
   published_ = notice();
   out.push_back(SetSource{.on = false, .first = published_});
+}
+
+void SyncCoordinator::restore_source(Time now, Effects& out) {
+  set_source(true, out);
+  doubt(now, "rpl_semi_sync_master_enabled was off, and is on again", out);
 }
 
 void SyncCoordinator::write(const Record& wanted, bool own_first, Effects& out) {

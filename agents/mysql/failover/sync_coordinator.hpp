@@ -249,6 +249,7 @@ class SyncCoordinator {
 
   void give_up_joining(Time now, std::string_view why, Effects& out);
   void set_source(bool on, Effects& out);
+  void restore_source(Time now, Effects& out);
   void write(const Record& wanted, bool own_first, Effects& out);
   void agree_on_record(Effects& out);
   void read(Time now, Effects& out);

@@ -140,7 +140,7 @@ void World::end_action(int n, const mysql::Reply& reply, cib::OpStatus status) {
     say(fmt::format("{}: {} ends with {} {}", here.name, name, static_cast<int>(reply.code), reply.reason));
   if (name != "notify") here.is_promoted = reply.code == OcfCode::promoted || (name == "promote" && reply.is_ok());
   if (name != "notify") here.is_stopped = name == "stop" ? reply.is_ok() : name == "probe" && !here.server.alive;
-  if (name != "notify") here.is_blocked = name == "stop" && !reply.is_ok();
+  if (name != "notify" && name != "probe") here.is_blocked = name == "stop" && !reply.is_ok();
   if (here.is_blocked) after(ms(500, 8000), [this, n] { unblock(n); });
   cluster_.end_agent(n, here.call, {static_cast<int>(reply.code), status, reply.reason});
 }

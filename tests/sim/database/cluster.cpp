@@ -180,7 +180,7 @@ bool Cluster::is_available(int n) {
 
 bool Cluster::is_at_rest() const {
   // A test of a disk that was begun in the storm may still hang, and the status says so.
-  return at_rest() && std::ranges::all_of(nodes_, [&](const Node& each) {
+  return at_rest() && reexecs_ == 0 && std::ranges::all_of(nodes_, [&](const Node& each) {
            return now_ > each.started + 2 * plan_.lost_after() && each.stores.empty();
          });
 }
@@ -239,7 +239,8 @@ void Cluster::disturb_daemon(int n) {
     case 3:
       return kill_guardian(node(n));
     case 4:
-      return feed(node(n), sim::Reexec{});
+      ++reexecs_;
+      return ask(n, wire::ipc::Reexec{}, [this](const auto&) { --reexecs_; });
     default:
       return restart_daemon(n, some(300ms, plan_.deadtime * 4));
   }

@@ -81,6 +81,7 @@ class Cluster final : private sim::World {
   std::uint64_t last_client_ = 0;
   mysql::Record stored_;  // the newest one whose change was acknowledged
   Term stored_in_;
+  int reexecs_ = 0;  // requested, and neither done nor refused
 };
 
 }  // namespace systole::sim_database

@@ -9,6 +9,7 @@
 #include <unordered_set>
 
 #include "common/base/text.hpp"
+#include "crmd/controller/messages.hpp"
 #include "tests/sim/database/process.hpp"
 
 namespace systole::sim_database {
@@ -152,7 +153,7 @@ void World::clients_read() {
   for (int n = 0; n < databases_; ++n) {
     Server& server = node(n).server;
     if (!node(n).up || !server.alive || server.frozen || server.read_only || !node(n).is_promoted) continue;
-    if (server.unsure || is_rewind_missed_) continue;  // equal GTIDs prove nothing after that (ADR 44)
+    if (server.unsure) continue;
     for (; server.read_to < server.committed; ++server.read_to) {
       const std::uint64_t id = server.log[server.read_to].id;
       if (!excused_.contains(id)) read_.insert(id);
@@ -184,11 +185,17 @@ void World::excuse(std::uint64_t id) {
   read_.erase(id);
 }
 
+/// After a missed rewind, only the comparison of the data may notice what a replica has skipped (ADR 44).
+void World::excuse_skipped() {
+  if (!is_rewind_missed_) return;
+  for (const std::uint64_t id : std::exchange(skipped_, {})) excuse(id);
+  read_.clear();  // equal GTIDs prove nothing
+}
+
 /// Checks that this node has every write that any primary acknowledged, or that a client has read.
 void World::check_history(int n, std::string_view when) {
   const Server& server = node(n).server;
-  if (is_rewind_missed_)  // only the comparison of the data may notice that (ADR 44)
-    for (const std::uint64_t id : skipped_) excuse(id);
+  excuse_skipped();
   std::unordered_set<std::uint64_t> here;
   for (const Trx& trx : server.log) here.insert(trx.id);
   std::vector<std::uint64_t> missing;
@@ -231,6 +238,7 @@ bool World::is_successor(int n) const {
 /// Checks that a failover at this moment would lose nothing, so that a violation needs no further fault to show.
 void World::check_successors() {
   if (!plan_.strict()) return;
+  excuse_skipped();
   for (int n = 0; n < databases_; ++n) {
     const auto lacks_newest = [&](const std::set<std::uint64_t>& ids) {
       return !ids.empty() && !has_trx(n, *ids.rbegin(), true);
@@ -334,13 +342,18 @@ std::string World::why_unsettled() {
   if (!node(replica).server.alive || !streams(replica)) return "the replica in sync does not follow";
   if (!promises_takeover(n)) return "the status promises no takeover";
   for (int each = 0; each < databases_; ++each)
-    if (changes_role(each)) return "an operation does not end";
+    if (changes_role(each) || !cluster_.is_available(each)) return "a node does not come to rest";
+  if (!cluster_.attribute(n, controller::disk_attribute).empty()) return "a disk counts as failed";
   if (cluster_.has_constraint(move_constraint)) return "a move cannot be cleared";
   return "";
 }
 
-/// Returns why the cluster rightly promotes no node without `systole mysql force`; nullptr: there is no such reason.
+/// Returns why the cluster does not recover without `systole mysql force` or `reseed`; nullptr: there is no such
+/// reason.
 const char* World::why_a_person_is_needed() const {
+  // It waits in a deleted log without an error, and the status says that it does not get in sync.
+  if (is_rewind_missed_ && std::ranges::any_of(conns_, [](const auto& each) { return each.second.is_stuck; }))
+    return "a missed rewind";
   if (primary() >= 0) return nullptr;
   // That disk may have had the only record of which node had every acknowledged write.
   if (disks_ > voters_) return "a disk was replaced";
@@ -374,9 +387,11 @@ void World::settle() {
       unblock(n);
       copy_again(n);
     }
+    const int leader = cluster_.leader();
     run_for(1s);
     if (cluster_.judge_.verdict()) return;
-    why = why_unsettled();
+    // A node that has resigned does not stand again at once, which would delay the failover.
+    why = cluster_.leader() == leader ? why_unsettled() : "the leader changes";
   }
   for (int n = 0; n < databases_; ++n) say(state_of(n));
   if (why.empty()) return now_ < end ? check_failover() : fail("in the end, the cluster is not at rest", false);

@@ -165,6 +165,7 @@ class World {
   void clients_read();
   void acknowledged(int n, const Trx& trx);
   void excuse(std::uint64_t id);
+  void excuse_skipped();
   void check_history(int n, std::string_view when);
   void run_for(Duration span) { cluster_.run_until(now_ + span); }
   bool is_successor(int n) const;

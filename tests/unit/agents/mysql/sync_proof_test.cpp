@@ -151,6 +151,17 @@ TEST_F(ProofStory, a_short_reconnect_does_not_ask_the_replica_to_leave) {
   EXPECT_TRUE(notice_.stalled);
 }
 
+TEST_F(ProofStory, a_source_that_was_turned_off_by_hand_does_not_prove_a_release) {
+  lead_in_sync();
+  cluster_.shared = with_in_sync(*cluster_.shared, "");  // perhaps only this node's daemon has it
+  notify(WriteEnded{.wanted = find<WriteRecord>(notify(cluster_))->wanted, .outcome = Outcome::unknown});
+  server_.source_on = false;
+  const Effects out = look();
+  ASSERT_NE(find<SetSource>(out), nullptr);
+  EXPECT_TRUE(find<SetSource>(out)->on);
+  EXPECT_EQ(find<KeepOwn>(out), nullptr);
+}
+
 TEST_F(ProofStory, a_failed_release_is_repeated_only_after_a_read) {
   lead_in_sync();
   server_.longest_wait = 2s;

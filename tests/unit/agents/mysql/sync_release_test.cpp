@@ -34,7 +34,7 @@ TEST_F(ReleaseStory, a_stopped_member_is_asked_to_leave_sync_during_stalls) {
     server_ = {.alive = true, .answers = true, .writable = true, .source_on = true, .longest_wait = 1100ms};
     int questions = 0;
     for (int i = 0; i < 80; ++i) questions += find<AskStopped>(look()) != nullptr;
-    EXPECT_EQ(questions, kind == Notice::Kind::down ? 2 : 0) << "in 8 s";
+    EXPECT_EQ(questions, kind == Notice::Kind::down ? 2 : 1) << "in 8 s";
   }
 }
 
