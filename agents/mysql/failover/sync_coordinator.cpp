@@ -12,11 +12,13 @@ namespace {
 
 constexpr Duration complaint_every = 60s, question_every = 5s;
 
-std::set<std::uint64_t> connections_of_nodes(const std::vector<Reader>& readers) {
-  std::set<std::uint64_t> ids;
-  for (const Reader& reader : readers)
-    if (reader.from_node) ids.insert(reader.id);
-  return ids;
+/// A sample checks where a reader comes from, and a confirmation only its account, so only the ids are compared.
+bool are_same_connections(const std::vector<Reader>& before, const std::vector<Reader>& now) {
+  const auto is_in = [](const std::vector<Reader>& all, const Reader& one) {
+    return std::ranges::count(all, one.id, &Reader::id) > 0;
+  };
+  return std::ranges::all_of(before, [&](const Reader& each) { return is_in(now, each); }) &&
+         std::ranges::all_of(now, [&](const Reader& each) { return !each.from_node || is_in(before, each); });
 }
 
 }  // namespace
@@ -164,7 +166,7 @@ void SyncCoordinator::on(Time now, const Confirmed& confirmed, Effects& out) {
   }
   // While the replica had no connection, another reader may have acknowledged writes that follow the barrier. The
   // replica still says that it acknowledges then.
-  if (connections_of_nodes(confirmed.readers) != barrier_connections_)
+  if (!are_same_connections(barrier_readers_, confirmed.readers))
     return give_up_joining(now, "a replica has disconnected since the barrier", out);
   joining_ = Joining::no;
   back_off_ = rules_.back_off_first;
@@ -246,7 +248,7 @@ void SyncCoordinator::lead_alone(Time now, Effects& out) {
   if (rules_.instances > 2 && now < right_left_at_ + 2 * rules_.ack_permit_ttl) return;
   set_source(true, out);
   joining_ = Joining::barrier;
-  barrier_connections_ = connections_of_nodes(server_.readers);
+  barrier_readers_ = server_.readers;
   out.push_back(CommitBarrier{});
 }
 

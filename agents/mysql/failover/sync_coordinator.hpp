@@ -11,7 +11,6 @@
 
 #include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <variant>
 #include <vector>
@@ -284,7 +283,7 @@ class SyncCoordinator {
   bool confirming_ = false;   // waiting for the answer
   bool confirm_due_ = false;  // at most once per check
   Time barrier_at_;
-  std::set<std::uint64_t> barrier_connections_;  // of nodes, before the barrier was committed
+  std::vector<Reader> barrier_readers_;  // before the barrier was committed
   std::string invited_;
   std::optional<Record> stored_;           // the last record that the cluster is known to have stored
   Evidence released_by_ = Evidence::none;  // why the replica is being removed from the record

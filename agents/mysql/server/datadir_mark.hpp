@@ -98,7 +98,7 @@ class IncompleteMark : public DatadirMark {
   /// Stores the reason, unless one was stored before.
   Result<void> set_once(const std::string& reason) const;
   /// The same for callers that find the reason again at their next call; `found` may be empty. Returns the stored
-  /// reason, or `found` with the error if it cannot be stored; "" if no reason is known. That is no proof of a
+  /// reason, or `found` with the error if it cannot be stored; "" if no reason is known. That does not prove a
   /// complete database, because the manifest may be unreadable: only reason() tells.
   [[nodiscard]] std::string note(const std::string& found) const;
 };

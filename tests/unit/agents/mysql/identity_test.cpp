@@ -43,7 +43,7 @@ TEST(Identity, a_replaced_database_is_never_promoted) {
   }
 }
 
-TEST(Identity, a_new_disk_without_a_record_does_not_found_the_cluster_again) {
+TEST(Identity, a_new_disk_does_not_found_the_cluster_again) {
   PromotionFacts facts = promotion_facts("e=3 q=1 p=n1 s=- i=bb", "cc");
   facts.own = {};
   facts.present = facts.wanted;

@@ -131,7 +131,7 @@ TEST_F(ProofStory, a_replica_that_connects_after_the_barrier_needs_another_one) 
   EXPECT_NE(find<WriteRecord>(notify(Confirmed{.in_sync = true, .readers = {ours(3), outsider(4)}})), nullptr);
 }
 
-TEST_F(ProofStory, an_outsider_cannot_stand_in_for_a_replica_that_has_disconnected) {
+TEST_F(ProofStory, an_outsider_cannot_stand_in_for_a_disconnected_replica) {
   begin("e=1 q=0 p=n1 s=-");
   replica_streams(1);
   server_ = {.answers = true, .writable = true, .clients = 1, .readers = {ours(1)}};
@@ -139,6 +139,16 @@ TEST_F(ProofStory, an_outsider_cannot_stand_in_for_a_replica_that_has_disconnect
   notify(BarrierEnded{true});
   ASSERT_NE(find<Confirm>(run(200ms)), nullptr);
   EXPECT_EQ(find<WriteRecord>(notify(Confirmed{.in_sync = true, .readers = {outsider(2)}})), nullptr);
+}
+
+TEST_F(ProofStory, a_replica_that_connects_from_another_address_is_confirmed) {
+  begin("e=1 q=0 p=n1 s=-");
+  replica_streams(1);
+  server_ = {.answers = true, .writable = true, .clients = 1, .readers = {outsider(1)}};
+  ASSERT_NE(find<CommitBarrier>(run(1s)), nullptr);
+  notify(BarrierEnded{true});
+  ASSERT_NE(find<Confirm>(run(200ms)), nullptr);
+  EXPECT_NE(find<WriteRecord>(notify(Confirmed{.in_sync = true, .readers = {ours(1)}})), nullptr);
 }
 
 TEST_F(ProofStory, a_short_reconnect_does_not_ask_the_replica_to_leave) {
@@ -151,7 +161,7 @@ TEST_F(ProofStory, a_short_reconnect_does_not_ask_the_replica_to_leave) {
   EXPECT_TRUE(notice_.stalled);
 }
 
-TEST_F(ProofStory, a_source_that_was_turned_off_by_hand_does_not_prove_a_release) {
+TEST_F(ProofStory, a_source_turned_off_by_hand_proves_no_release) {
   lead_in_sync();
   cluster_.shared = with_in_sync(*cluster_.shared, "");  // perhaps only this node's daemon has it
   notify(WriteEnded{.wanted = find<WriteRecord>(notify(cluster_))->wanted, .outcome = Outcome::unknown});

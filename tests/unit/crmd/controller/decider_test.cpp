@@ -79,7 +79,7 @@ TEST_F(Decisions, that_fail_let_a_node_leave_on_which_nothing_runs) {
   EXPECT_TRUE(cluster.ended.contains(other));
 }
 
-TEST_F(Decisions, that_fail_after_a_cleanup_do_not_make_a_busy_node_count_as_down) {
+TEST_F(Decisions, that_fail_never_count_a_busy_node_as_down) {
   cib::Primitive vip;
   vip.id = ResourceId{"vip"};
   cluster.configuration.resources.emplace_back(vip);

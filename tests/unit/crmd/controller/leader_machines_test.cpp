@@ -135,7 +135,7 @@ TEST_F(QueuedChanges, answers_only_after_the_commit) {
 }
 
 /// The document of an earlier term may have a change that this node's disk has refused.
-TEST_F(QueuedChanges, a_change_without_effect_waits_for_a_commit_in_this_term) {
+TEST_F(QueuedChanges, a_change_without_effect_waits_for_a_commit) {
   documents = {n1, 2, membership::Mode::none, {{Term{6, n1}, 3}, "old", {}}, true};
   documents.lead(state.term, {n1});
   documents.set_other_down(true);

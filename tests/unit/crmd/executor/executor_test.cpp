@@ -44,7 +44,7 @@ TEST(Executor, runs_one_call_per_resource_at_a_time_in_order) {
   EXPECT_EQ(second[0].action, "promote");
 }
 
-TEST(Executor, a_monitor_that_is_forgotten_before_its_first_result_is_answered) {
+TEST(Executor, a_monitor_forgotten_before_its_first_result_is_answered) {
   Executor executor(AgentEnvironment{});
   const Request monitor = make("monitor", "db", 10s);
   executor.request(at(0s), monitor);

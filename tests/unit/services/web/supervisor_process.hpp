@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Runs the web server's supervisor in a process of its own, because it forks and so must have no threads.
 #pragma once
 
 #include <gtest/gtest.h>
