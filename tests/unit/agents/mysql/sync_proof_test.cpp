@@ -109,7 +109,8 @@ TEST_F(ProofStory, a_replica_that_looks_like_an_outsider_gets_in_sync) {
   ASSERT_NE(find<CommitBarrier>(run(1s)), nullptr);
   notify(BarrierEnded{true});
   ASSERT_NE(find<Confirm>(run(200ms)), nullptr);
-  const Effects confirmed = notify(Confirmed{true});
+  const Effects confirmed = notify(Confirmed{.in_sync = true, .readers = {ours(1)}});  // it only checks the account
+  ASSERT_NE(find<WriteRecord>(confirmed), nullptr);
   written(*find<WriteRecord>(confirmed));
   EXPECT_EQ(find<WriteRecord>(run(10s)), nullptr);
   EXPECT_EQ(notice_.outsiders, "");
@@ -139,16 +140,6 @@ TEST_F(ProofStory, an_outsider_cannot_stand_in_for_a_disconnected_replica) {
   notify(BarrierEnded{true});
   ASSERT_NE(find<Confirm>(run(200ms)), nullptr);
   EXPECT_EQ(find<WriteRecord>(notify(Confirmed{.in_sync = true, .readers = {outsider(2)}})), nullptr);
-}
-
-TEST_F(ProofStory, a_replica_that_connects_from_another_address_is_confirmed) {
-  begin("e=1 q=0 p=n1 s=-");
-  replica_streams(1);
-  server_ = {.answers = true, .writable = true, .clients = 1, .readers = {outsider(1)}};
-  ASSERT_NE(find<CommitBarrier>(run(1s)), nullptr);
-  notify(BarrierEnded{true});
-  ASSERT_NE(find<Confirm>(run(200ms)), nullptr);
-  EXPECT_NE(find<WriteRecord>(notify(Confirmed{.in_sync = true, .readers = {ours(1)}})), nullptr);
 }
 
 TEST_F(ProofStory, a_short_reconnect_does_not_ask_the_replica_to_leave) {
