@@ -31,6 +31,7 @@ nav:
       - Resource agents: agents.md
       - IP addresses: ipaddr.md
       - Databases: mysql.md
+      - Systole with MySQL: on-mysql.md
       - Configuring a database: mysql-configuration.md
       - Watching replication: mysql-replication.md
       - crmsh, pcs and Pacemaker's tools: front-ends.md

@@ -70,8 +70,8 @@ Conflicts:      heartbeat < 1:99
 Requires(pre):  /usr/sbin/groupadd
 Requires(pre):  /usr/sbin/useradd
 Requires:       systemd
-Recommends:     mariadb-server
-Recommends:     mariadb-backup
+Recommends:     (mariadb-server unless (mysql-server or mysql-community-server or percona-server-server))
+Recommends:     (mariadb-backup unless (mysql-server or mysql-community-server or percona-server-server))
 
 %description
 Keeps databases, addresses and services running when a machine fails. It has
@@ -216,11 +216,11 @@ if [ "$1" = 0 ]; then
     grep -qs "^# Written by 'systole mysql'" "$file" || continue
     service=$(sed -n 's/^# before: unit \([^ ]*\) .*/\1/p' "$file" | head -n 1)
     cat >&2 <<END
-systole: MariaDB on this machine belongs to a cluster: its own service is disabled, and it is read-only.
+systole: the database server on this machine belongs to a cluster: its own service is disabled, and it is read-only.
 'systole mysql leave' gives it back, as long as the packages are installed. Afterwards do it by hand:
   rm $file
   systemctl enable --now ${service:-mariadb.service}
-  mariadb -e 'STOP ALL SLAVES; RESET SLAVE ALL'
+  mariadb -e 'STOP ALL SLAVES; RESET SLAVE ALL'    # MySQL: mysql -e 'STOP REPLICA; RESET REPLICA ALL'
 END
   done
   %{vendor_lib}/load-policies remove || :

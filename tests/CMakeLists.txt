@@ -20,6 +20,13 @@ set(patient --deadtime 3000)
 # Runs a command with the MariaDB and Pacemaker of Debian 13.
 set(in_trixie ${CMAKE_CURRENT_SOURCE_DIR}/system/in_release trixie)
 
+# `./run test --full` fetches these releases of MySQL, and `./run test` the first.
+set(mysql_releases 8.4.2 8.0.33 9.6.0)
+function(needs_mysql test release)
+  set_tests_properties(${test} PROPERTIES LABELS full TIMEOUT 7200 ENVIRONMENT SYSTOLE_TEST_MYSQL=/opt/systole-mysql/${release}
+    SKIP_REGULAR_EXPRESSION "MySQL is not installed")
+endfunction()
+
 # The longest tests have a COST, their time in seconds: ctest starts them first. It knows the others only from earlier runs.
 # Each test folder that has a CMakeLists.txt is added; nothing is registered by hand.
 file(GLOB_RECURSE test_lists CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} */CMakeLists.txt)

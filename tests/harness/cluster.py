@@ -7,13 +7,14 @@ network, not only from `systole status`."""
 import json
 import os
 import pathlib
+import re
 import secrets
 import shutil
 import signal
 import subprocess
 from xml.etree import ElementTree
 
-from harness import mariadb
+from harness import mariadb, mysql
 from harness.ledger import Account
 from harness.machines import Machines
 from harness.programs import SOURCES, find_program
@@ -57,6 +58,8 @@ def configuration(nodes, example="database-and-address.xml"):
 def replace_configuration(cluster, text, seconds, ready=lambda: True):
     """Loads the configuration as soon as the cluster is ready and accepts it."""
     last = ["its nodes do not see each other"]
+    if getattr(cluster, "is_mysql", False):
+        text = re.sub('<nvpair [^>]*name="extra_port"[^>]*>', "", text)
 
     def accepted():
         if not ready():
@@ -80,6 +83,7 @@ class Cluster(Machines):
     database_sql = mariadb.DATABASE_SQL
     witness = None  # the name of a node that only votes
     semi_sync = True  # redundancy requires a replica that acknowledges
+    product = "mariadb"  # one of mysql.SERVERS
     watch_ms = 10   # how often the client asks who owns the address
 
     def __init__(self, build, prefix, logs, nodes=2, keepalive=200, deadtime=1000):
@@ -88,6 +92,18 @@ class Cluster(Machines):
         self.count, self.keepalive, self.deadtime = nodes, keepalive, deadtime
         self.children = {}
         self.quorum = "    mode: none\n"
+
+    @property
+    def is_mysql(self):
+        return self.product == "mysql"
+
+    def worded(self, statement):
+        """Translates a statement for MariaDB into the words of this cluster's server."""
+        return mysql.statement(statement) if self.is_mysql else statement
+
+    def forced(self, statement):
+        """Returns the statements by which root writes to a replica."""
+        return "SET GLOBAL super_read_only=OFF; " * self.is_mysql + statement
 
     # -- building --------------------------------------------------------------------------------------------------
     def prepare(self):
@@ -115,7 +131,13 @@ class Cluster(Machines):
             name=self.rig.prefix, keepalive=self.keepalive, deadtime=self.deadtime, nodes=nodes, quorum=self.quorum))
         (etc / "systole/authkey").write_text(key + "\n")
         (etc / "systole/authkey").chmod(0o400)
-        (etc / "mysql/my.cnf").write_text(mariadb.my_cnf(number))
+        self.write_server_settings(node, number)
+
+    def write_server_settings(self, node, number):
+        etc, settings = self.rig.disk(node, "etc"), mariadb.my_cnf(number)
+        (etc / "mysql/my.cnf").write_text(mysql.my_cnf(settings) if self.is_mysql else settings)
+        if self.is_mysql:
+            (self.rig.dir / node / "mysql").symlink_to(mysql.prefix())
         log = self.rig.disk(node, "var/log/mysql.log")
         log.touch()
         shutil.chown(log, *self.rig.mysql_account(etc))
@@ -123,7 +145,7 @@ class Cluster(Machines):
     def make_databases(self):
         """Creates a database and copies it to each node, so that all have the same history."""
         template = self.rig.dir / "template"
-        mariadb.create_database(template, self.database_sql, self.logs / "mariadb-install-db.log")
+        (mysql if self.is_mysql else mariadb).create_database(template, self.database_sql, self.logs / "install-db.log")
         for node in self.names:
             datadir = self.rig.disk(node, "var/lib/mysql")
             subprocess.run(["cp", "-a", "--sparse=always", f"{template}/.", datadir], check=True)
@@ -154,12 +176,15 @@ class Cluster(Machines):
         pid = self.rig.pid(node)
         if pid is None:
             return None
+        words = map(self.worded, words)
         client = [*mariadb.client(f"/proc/{pid}/root/run/mysqld/mysqld.sock"), *words]
         try:
             done = subprocess.run(client, capture_output=True, text=True, stdin=subprocess.DEVNULL, timeout=seconds)
         except subprocess.TimeoutExpired:
             return None
-        return done.stdout if done.returncode == 0 else None
+        if done.returncode != 0:
+            return None
+        return mysql.answer(done.stdout) if self.is_mysql else done.stdout
 
     def sql(self, node, statement, seconds=3):
         """Returns the rows as lists of texts, or None if the server does not answer."""

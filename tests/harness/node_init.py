@@ -5,8 +5,9 @@
 usage: node_init.py NODE_DIR NAME [COMMAND…]        (rig.py runs it in new mount, pid, uts, ipc and net namespaces)
 
 NODE_DIR/disk has the node's /etc and /var, which survive a power-off. /run, /tmp and /dev/shm are tmpfs, so they do
-not. NODE_DIR/shares lists folders of the host that are visible in the node, one "source target" per line. The mounts
-are not visible outside of the node."""
+not. NODE_DIR/shares lists folders of the host that are visible in the node, one "source target" per line. If
+NODE_DIR/mysql links to an installation of MySQL, the node has that instead of MariaDB. The mounts are
+not visible outside of the node."""
 import ctypes
 import os
 import subprocess
@@ -27,12 +28,14 @@ def tmpfs(target, mode="755"):
     mount("tmpfs", target, "tmpfs", 0, f"mode={mode}")
 
 
-def open_for_new_names(directory, stage):
+def open_for_new_names(directory, stage, without=()):
     """Mounts a tmpfs over the directory that contains all its entries, so that new ones can be created."""
     os.makedirs(stage, exist_ok=True)
     tmpfs(stage)
     for entry in os.scandir(directory):
         twin = os.path.join(stage, entry.name)
+        if entry.name in without:
+            continue
         if entry.is_symlink():
             os.symlink(os.readlink(entry.path), twin)
         elif entry.is_dir():
@@ -53,6 +56,13 @@ def share(source, target, stage):
         open_for_new_names(parent, stage)
         os.makedirs(target)
     mount(source, target, flags=MS_BIND | MS_REC)
+
+
+def install_mysql(prefix, stage):
+    """Replaces MariaDB's server by MySQL's programs."""
+    open_for_new_names("/usr/sbin", stage, without=("mariadbd", "mysqld"))
+    for name in ("mysqld", "mysql", "mysqlbinlog"):
+        os.symlink(f"{prefix}/bin/{name}", f"/usr/sbin/{name}")
 
 
 def mount_var(node_dir):
@@ -83,6 +93,8 @@ def lay_out(node_dir):
     with open(os.path.join(node_dir, "shares")) as lines:
         for line in lines:
             share(*line.split(), os.path.join(node_dir, "stage"))
+    if os.path.islink(mysql := os.path.join(node_dir, "mysql")):
+        install_mysql(os.readlink(mysql), os.path.join(node_dir, "stage"))
     mount(os.path.join(disk, "etc"), "/etc", flags=MS_BIND)
     mount_var(node_dir)
     tmpfs("/run")

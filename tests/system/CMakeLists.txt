@@ -46,6 +46,9 @@ set_tests_properties(shop_confined PROPERTIES COST 500 LABELS full TIMEOUT 3600 
 add_test(NAME shop_month COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/month_test.py ${product})
 set_tests_properties(shop_month PROPERTIES COST 900 LABELS full TIMEOUT 7200 SKIP_RETURN_CODE 77)
 
+add_test(NAME shop_mysql COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/mysql_test.py ${product})
+set_tests_properties(shop_mysql PROPERTIES COST 600 LABELS full TIMEOUT 7200 SKIP_RETURN_CODE 77)
+
 # Each of these compiles everything again, in another Debian. Only `ctest --label-regex platform` runs them.
 set(in_debian ${CMAKE_SOURCE_DIR}/system/in_debian)
 add_test(NAME build_trixie COMMAND ${in_debian} trixie run sh -c

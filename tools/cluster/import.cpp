@@ -58,10 +58,12 @@ std::vector<std::string> addresses_of(const std::string& name) {
 
 /// A primary whose replica is off has only an account for it.
 HaMachine::Replication replication() {
-  const MysqlClient client({.socket = server_socket});
+  const bool is_mariadb = find_in_path("mariadb", process_environment()).has_value();
+  const MysqlClient client(
+      {.socket = server_socket, .product = is_mariadb ? mysql::Product::mariadb : mysql::Product::mysql});
   bool answers = false;
   for (const char* const question :
-       {"SHOW ALL SLAVES STATUS", "SHOW SLAVE HOSTS",
+       {"SHOW ALL SLAVES STATUS", "SHOW SLAVE HOSTS", "SHOW REPLICA STATUS", "SHOW REPLICAS",
         "SELECT User FROM mysql.user WHERE Repl_slave_priv = 'Y' AND Super_priv = 'N' AND @@log_bin LIMIT 1"}) {
     const auto rows = client.ask(question, timeout);
     if (rows && !rows->empty()) return HaMachine::Replication::yes;

@@ -53,7 +53,11 @@ std::string plain(std::string_view cell) {
 }  // namespace
 
 std::string option_file(const Login& login) {
-  return mysql::client_options({.socket = login.socket, .host = login.host, .port = login.port, .tls = login.tls},
+  return mysql::client_options({.socket = login.socket,
+                                .host = login.host,
+                                .port = login.port,
+                                .tls = login.tls,
+                                .is_mysql = login.product == mysql::Product::mysql},
                                {.user = login.user, .password = login.password});
 }
 
@@ -70,10 +74,14 @@ Result<Rows> MysqlClient::ask(std::string_view statements, Duration timeout) con
   const auto options = SecretText::of(option_file(login_), login_.as);
   if (!options) return options.error();
   const std::string where = login_.socket.empty() ? fmt::format("{}:{}", login_.host, login_.port) : login_.socket;
-  const Command command{.argv = {"mariadb", "--defaults-file=" + options->path(), "--batch", "--skip-column-names",
-                                 "--connect-timeout=10", fmt::format("--init-command={}", sql::session_settings)},
-                        .inherits = {options->fd()},
-                        .as = login_.as};
+  Environment env = without_secrets(process_environment());
+  env["MYSQL_TEST_LOGIN_FILE"] = "/dev/null";  // else MySQL's client prefers ~/.mylogin.cnf to our options
+  const Command command{
+      .argv = {program_of(login_.product, mysql::Tool::client), "--defaults-file=" + options->path(), "--batch",
+               "--skip-column-names", "--connect-timeout=10", fmt::format("--init-command={}", sql::session_settings)},
+      .inherits = {options->fd()},
+      .environment = assignments(env),
+      .as = login_.as};
   const auto ran = run_child(command, boot_time() + timeout, statements);
   if (!ran) return Error{ran.error().code, fmt::format("asking the server at {}: {}", where, ran.error().what)};
   if (ran->code != 0)

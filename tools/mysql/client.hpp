@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Runs SQL statements with the program `mariadb`: `systole` also runs on machines without a database, and is not linked
-// with a client library. Passwords are passed by a file descriptor, and statements by standard input.
+// Runs SQL statements with the program `mariadb` or `mysql`: `systole` also runs on machines without a database, and is
+// not linked with a client library. Passwords are passed by a file descriptor, and statements by standard input.
 #pragma once
 
 #include <optional>
@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "agents/mysql/server/dialect.hpp"
 #include "agents/mysql/sql/connection.hpp"
 #include "common/os/launch.hpp"
 
@@ -21,6 +22,7 @@ struct Login {
   /// The user that runs the client. It reads data from another machine and needs no privileges.
   std::optional<ProcessUser> as = {};
   sql::Tls tls = {};
+  mysql::Product product = mysql::Product::mariadb;  // of the server and the client
 };
 
 /// Returns an option file that contains only this login.

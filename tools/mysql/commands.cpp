@@ -281,7 +281,7 @@ std::string_view words_for(mysql::SyncState state) {
 
 void describe_setup(CLI::App& verb, SetupOptions& options) {
   auto* const create = verb.add_subcommand(
-      "create", "make the MariaDB server on this node, with its data, the primary of a new database in the cluster");
+      "create", "make the database server on this node, with its data, the primary of a new database in the cluster");
   create->add_option("--ip", options.ip,
                      "ADDRESS[/PREFIX] for the clients, which is always active on the primary's node");
   create->add_option("--nic", options.nic,
@@ -293,7 +293,7 @@ void describe_setup(CLI::App& verb, SetupOptions& options) {
                      "the hosts from which replicas connect, in the notation of database accounts, such as 192.0.2.% "
                      "(default: the network of this node's address)");
   auto* const join =
-      verb.add_subcommand("join", "copy the primary's data to the MariaDB server on this node, and make it a replica");
+      verb.add_subcommand("join", "copy the primary's data to the database server on this node, and make it a replica");
   join->add_flag("--discard-data", options.discard_data, "move the existing databases aside (they are never deleted)");
   for (auto* const each : {create, join}) {
     each->add_option(
@@ -498,7 +498,8 @@ void describe_mysql(CLI::App& app, MysqlOptions& options) {
       "restart", "restart the replica, switch over, and restart the former primary, as after a change of my.cnf");
   restart->add_flag("--yes", options.yes, "skip the same checks as switch --yes");
   auto* const upgrade = verb->add_subcommand(
-      "upgrade", "take this node through the next step of an upgrade of MariaDB or the system, and say what follows");
+      "upgrade",
+      "take this node through the next step of an upgrade of the server or the system, and say what follows");
   upgrade->add_flag("--begin", options.begin, "take this node out of service, so that its packages can be replaced");
   upgrade->add_flag("--yes", options.yes, "apply the changes (default: only show them)");
   for (auto* const each : {status, force, change, restart, upgrade})

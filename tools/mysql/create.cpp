@@ -178,17 +178,32 @@ void check_names(Creation& it, const MysqlClient& client) {
   it.server.names_needed = !needed || *needed != "0";
 }
 
-/// In the cluster, scheduled events run only if the configuration enables them, whatever was set at run time.
+/// In the cluster, the configuration decides whether scheduled events run, whatever was set at run time.
 void check_events(Creation& it, const MysqlClient& client) {
-  if (mysql::is_switched_on(it.server.options, "event-scheduler")) return;
+  const bool is_wanted = mysql::wants_events(it.server.options, it.server.settings.product);
+  const std::string_view now = is_wanted ? "OFF" : "ON";
   const auto events = client.value(
-      "SELECT COUNT(*) FROM information_schema.EVENTS WHERE STATUS = 'ENABLED' AND @@global.event_scheduler = 'ON'",
+      fmt::format(
+          "SELECT COUNT(*) FROM information_schema.EVENTS WHERE STATUS = 'ENABLED' AND @@global.event_scheduler = '{}'",
+          now),
       tool_timeout);
-  if (events && *events != "0")
-    it.warnings.push_back(
-        fmt::format("{} scheduled events will no longer run in the cluster: event_scheduler is ON in the running "
-                    "server, but not in its configuration. Add event_scheduler=ON there on each node",
-                    *events));
+  if (!events || *events == "0") return;
+  // An event that was turned off may delete data.
+  (is_wanted ? it.faults : it.warnings)
+      .push_back(fmt::format("{0} scheduled events will {1} run in the cluster: event_scheduler is {2} in the running "
+                             "server, but not in its configuration. Add event_scheduler={2} there on each node",
+                             *events, is_wanted ? "begin to" : "no longer", now));
+}
+
+void check_mysql(Creation& it, const MysqlClient& client) {
+  if (const auto mode = client.value("SELECT @@global.enforce_gtid_consistency", tool_timeout); mode && *mode != "ON")
+    it.warnings.emplace_back(
+        "the cluster turns GTIDs on. The server then refuses a transaction that changes both InnoDB and other tables");
+  const auto old = client.value(
+      "SELECT COUNT(*) FROM information_schema.PLUGINS WHERE PLUGIN_NAME RLIKE 'rpl_semi_sync_(master|slave)'",
+      tool_timeout);
+  if (old && *old != "0")
+    it.faults.push_back(fmt::format("the server has the old semi-sync plugins: {}", mysql::old_plugins_advice));
 }
 
 /// The statements are the agent's own.
@@ -203,7 +218,7 @@ void inspect_server(Creation& it) {
     return;
   }
   const auto listed = [&](const std::string& question) {
-    const auto rows = client.ask("SET STATEMENT max_statement_time=5 FOR " + question, tool_timeout);
+    const auto rows = client.ask(it.server.dialect.bounded(question, 5s), tool_timeout);
     std::vector<std::string> cells;
     if (rows)
       for (const auto& row : *rows) cells.push_back(row.front());
@@ -216,20 +231,24 @@ void inspect_server(Creation& it) {
                                       std::string_view("mariadb.sys"), std::string_view("mysql"), replication_user})
     ours.push_back(sql_literal(user));
   ours.push_back(sql_literal(it.server.settings.control.user));
-  if (const std::string accounts = listed(mysql::accounts_question(ours, false)); !accounts.empty())
+  if (const std::string accounts = listed(mysql::accounts_question(ours, false));
+      !accounts.empty() && !it.server.is_mysql())
     it.warnings.push_back(mysql::accounts_danger(accounts, false));
-  if (const std::string open = listed("SELECT CONCAT(User, '@', Host) FROM mysql.user WHERE Password = '' AND "
-                                      "authentication_string = '' AND plugin IN ('', 'mysql_native_password') AND Host "
-                                      "NOT IN ('localhost', '127.0.0.1', '::1') LIMIT 6");
+  if (const std::string open = listed(fmt::format("SELECT CONCAT(User, '@', Host) FROM mysql.user WHERE {} AND Host "
+                                                  "NOT IN ('localhost', '127.0.0.1', '::1') LIMIT 6",
+                                                  it.server.dialect[mysql::Phrase::is_open_account]));
       !open.empty())
     it.warnings.push_back(
         fmt::format("these accounts have no password, and will be reachable from the network: {}", open));
   check_names(it, client);
   check_events(it, client);
-  if (const auto follows = client.ask("SHOW ALL SLAVES STATUS", tool_timeout); follows && !follows->empty())
-    it.faults.emplace_back(
-        "this server is a replica of another one (see SHOW ALL SLAVES STATUS). To make it the primary with its current "
-        "data, run: STOP ALL SLAVES; RESET SLAVE ALL");
+  using enum mysql::Phrase;
+  const mysql::Dialect& dialect = it.server.dialect;
+  if (const auto follows = client.ask(dialect[show_connections], tool_timeout); follows && !follows->empty())
+    it.faults.push_back(fmt::format(
+        "this server is a replica of another one (see {}). To make it the primary with its current data, run: {}; {}",
+        dialect[show_connections], dialect[stop_all], dialect[forget_replication]));
+  if (it.server.is_mysql()) check_mysql(it, client);
 }
 
 void check_data(Creation& it) {
@@ -259,7 +278,7 @@ Creation prepare_creation(const SetupOptions& options, Log& log) {
   Creation it{check_setup(options, log)};
   check_services(it);
   if (!it.drop_in.fault.empty()) it.faults.push_back(it.drop_in.fault);
-  if (!it.server.mariadb) return it;
+  if (!it.server.release) return it;
   check_data(it);
   if (!it.cluster.answers) return it;
   check_cib(it);
@@ -267,7 +286,8 @@ Creation prepare_creation(const SetupOptions& options, Log& log) {
   check_home(it);
   check_network(it);
   const std::string& kept = it.server.settings.replication.password;
-  const auto passwords = kept.empty() ? possible_passwords(options, it.cluster.crmd) : std::vector{kept};
+  const auto passwords =
+      kept.empty() ? possible_passwords(options, it.cluster.crmd, it.server.settings.product) : std::vector{kept};
   if (passwords)
     it.passwords = *passwords;
   else
@@ -309,11 +329,12 @@ Result<void> make_account(const Creation& it, Undo& undo) {
   // The agent creates a certificate, unless the administrator has configured TLS.
   const bool tls = !mysql::configures_tls(it.server.options);
   const std::string account = fmt::format("{}@{}", sql_literal(replication_user), sql_literal(it.pattern));
-  const std::string statements =
-      fmt::format("SET SESSION sql_mode='';\nCREATE USER IF NOT EXISTS {0};\nALTER USER {0} IDENTIFIED BY {1}{2};\n{3}",
-                  account, sql_literal(it.passwords.front()), tls ? " REQUIRE SSL" : "", replication_rights(account));
-  const auto known = fmt::format("SELECT COUNT(*) FROM mysql.global_priv WHERE User = {} AND Host = {}",
-                                 sql_literal(replication_user), sql_literal(it.pattern));
+  const std::string statements = fmt::format(
+      "SET SESSION sql_mode='';\nCREATE USER IF NOT EXISTS {0};\nALTER USER {0} IDENTIFIED BY {1}{2};\n{3}", account,
+      sql_literal(it.passwords.front()), tls ? " REQUIRE SSL" : "", replication_rights(account, it.server.dialect));
+  const auto known =
+      fmt::format("SELECT COUNT(*) FROM {} WHERE User = {} AND Host = {}", it.server.dialect[mysql::Phrase::accounts],
+                  sql_literal(replication_user), sql_literal(it.pattern));
   if (it.server.pid) {
     const MysqlClient client(control_login(it.server));
     const auto before = client.value(known, tool_timeout);
@@ -337,6 +358,7 @@ Result<void> make_account(const Creation& it, Undo& undo) {
 
 /// Returns the configured port, or else the one after the normal port.
 unsigned extra_port_of(const mysql::Settings& settings) {
+  if (settings.product == mysql::Product::mysql) return 0;
   if (settings.extra_port != 0) return settings.extra_port;
   return settings.replication_port < 65535 ? settings.replication_port + 1 : 0;
 }
@@ -407,8 +429,10 @@ void say_next(const Creation& it) {
       "There is ONLY ONE COPY of the data until another node has joined. Next, on {}:\n  systole mysql join{}{}\n",
       others.empty() ? "a further node" : join(others, " or "), it.names.resource == "db" ? "" : " ",
       it.names.resource == "db" ? "" : it.names.resource));
-  say(fmt::format("Open TCP ports {}, {} and {} between the nodes.\n", it.server.settings.replication_port,
-                  extra_port_of(it.server.settings), it.server.settings.copy_port));
+  const mysql::Settings& settings = it.server.settings;
+  say(it.server.is_mysql() ? fmt::format("Open TCP port {} between the nodes.\n", settings.replication_port)
+                           : fmt::format("Open TCP ports {}, {} and {} between the nodes.\n", settings.replication_port,
+                                         extra_port_of(settings), settings.copy_port));
   if (it.address) say(fmt::format("Clients find the database at {}.\n", it.address->ip));
 }
 

@@ -136,7 +136,7 @@ void log_in(Joining& it) {
   const auto round = agents::Attributes(env).permanent(it.names.password_attribute(), node, boot_time() + tool_timeout);
   if (!round && round.error().code != Errc::not_found) return it.faults.push_back(round.error().what);
   it.password_round = round ? *round : std::string{};
-  const auto possible = possible_passwords(it.options, it.cluster.crmd, it.password_round);
+  const auto possible = possible_passwords(it.options, it.cluster.crmd, it.server.settings.product, it.password_round);
   if (possible) passwords.insert(passwords.end(), possible->begin(), possible->end());
   if (passwords.empty()) {
     it.faults.push_back(possible.error().what);
@@ -170,10 +170,9 @@ void check_control_account(Joining& it, const std::string& node) {
   if (!control.password.empty()) return;
   // Transfer only the answer, not the password hash.
   const auto lets_in = MysqlClient(it.primary)
-                           .value(fmt::format("SELECT Priv LIKE '%unix_socket%' OR Priv LIKE "
-                                              "'%\"authentication_string\":\"\"%' FROM mysql.global_priv WHERE "
-                                              "Host='localhost' AND User={}",
-                                              sql_literal(control.user)),
+                           .value(fmt::format("SELECT {} FROM {} WHERE Host='localhost' AND User={}",
+                                              it.server.dialect[mysql::Phrase::needs_no_password],
+                                              it.server.dialect[mysql::Phrase::accounts], sql_literal(control.user)),
                                   tool_timeout);
   if (!lets_in || *lets_in == "1") return;
   it.faults.push_back(
@@ -188,10 +187,11 @@ void check_primary(Joining& it) {
   const std::string node = it.cluster.view.record.primary;
   check_control_account(it, node);
   const auto theirs = mysql::Dialect::of(it.primary_version);
-  const bool same = theirs && !theirs->is_mysql() && theirs->version().series() == it.server.mariadb->series();
+  const bool same = theirs && theirs->product() == it.server.settings.product &&
+                    theirs->version().series() == it.server.release->series();
   if (!same)
     it.faults.push_back(
-        fmt::format("{} runs MariaDB {}, but this node has {}: each must be able to replicate from the other. Install "
+        fmt::format("{} runs version {}, but this node has {}: each must be able to replicate from the other. Install "
                     "the same series",
                     node, it.primary_version, it.server.version));
   if (std::string why = mysql::why_no_copy(mysql::releases_of(facts_of(it.cluster.view)), "", node); !why.empty())
@@ -252,7 +252,7 @@ Joining prepare_joining(const SetupOptions& options, Log& log) {
   if (it.cluster.answers) check_cib(it);
   if (it.joined) return it;
   check_services(it);
-  if (!it.server.mariadb) return it;
+  if (!it.server.release) return it;
   check_data(it);
   if (it.data.state != State::unfinished) check_started_by_service(it);
   if (it.cluster.cib.resource && is_primary(it.cluster.view)) check_primary(it);

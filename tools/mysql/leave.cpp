@@ -83,11 +83,14 @@ std::vector<std::string> plan_of(const Leaving& it) {
 
 /// Removes the replication setup. Otherwise the server would follow its former primary when its service starts it.
 Result<void> forget_replication(const Leaving& it) {
-  const auto forget = [](const MysqlClient& client) -> Result<void> {
-    const auto accounts = client.ask(
-        fmt::format("SELECT Host FROM mysql.global_priv WHERE User = {}", sql_literal(replication_user)), tool_timeout);
+  const mysql::Dialect& dialect = it.server.dialect;
+  const auto forget = [&](const MysqlClient& client) -> Result<void> {
+    const auto accounts = client.ask(fmt::format("SELECT Host FROM {} WHERE User = {}",
+                                                 dialect[mysql::Phrase::accounts], sql_literal(replication_user)),
+                                     tool_timeout);
     if (!accounts) return accounts.error();
-    std::string statements = "STOP ALL SLAVES;\nRESET SLAVE ALL;\n";
+    std::string statements =
+        fmt::format("{};\n{};\n", dialect[mysql::Phrase::stop_all], dialect[mysql::Phrase::forget_replication]);
     for (const auto& row : *accounts)
       statements += fmt::format("DROP USER {}@{};\n", sql_literal(replication_user), sql_literal(row.front()));
     // The agents created the schema 'systole', but users may have added tables.

@@ -10,6 +10,7 @@
 #include "agents/mysql/server/credentials.hpp"
 #include "agents/mysql/server/dialect.hpp"
 #include "agents/mysql/server/options.hpp"
+#include "agents/mysql/server/owner.hpp"
 #include "agents/mysql/server/server_config.hpp"
 #include "common/base/text.hpp"
 #include "common/client/manager.hpp"
@@ -29,13 +30,13 @@ constexpr mysql::Version oldest{.major = 10, .minor = 11};
 
 void take_version(OwnServer& server, std::string_view printed) {
   const auto dialect = mysql::Dialect::of_program(printed);
-  if (dialect) {
-    server.version = fmt::format("{} {}", to_string(dialect->product()), to_string(dialect->version()));
-    if (!dialect->is_mysql()) server.mariadb = dialect->version();
-    if (!dialect->is_mysql() && dialect->version() >= oldest) return;
-  }
-  server.faults.push_back(fmt::format("'{}' is not MariaDB {} or later ({})", server.settings.binary,
-                                      mysql::series_of(oldest), dialect ? server.version : dialect.error().what));
+  if (!dialect) return server.faults.push_back(fmt::format("'{}': {}", server.settings.binary, dialect.error().what));
+  server.dialect = *dialect;
+  server.release = dialect->version();
+  server.version = fmt::format("{} {}", to_string(dialect->product()), to_string(dialect->version()));
+  if (!dialect->is_mysql() && dialect->version() < oldest)
+    server.faults.push_back(fmt::format("'{}' is not MariaDB {} or later ({})", server.settings.binary,
+                                        mysql::series_of(oldest), server.version));
 }
 
 void find_layout(OwnServer& server, agents::Values values, const Environment& env) {
@@ -143,7 +144,8 @@ OwnServer check_server(const std::string& credentials, const Environment& parame
   const agents::Values values(mysql::about_mysql(), parameters);
   OwnServer server{.settings = mysql::settings_from(values)};
   if (::access(server.settings.binary.c_str(), X_OK) != 0) {
-    server.faults.emplace_back("no MariaDB server is installed here: apt install mariadb-server (or dnf)");
+    server.faults.emplace_back(
+        "no database server is installed here: apt install mariadb-server (or mysql-server, or dnf)");
     return server;
   }
   if (const auto ran =
@@ -154,7 +156,10 @@ OwnServer check_server(const std::string& credentials, const Environment& parame
   if (::getpwnam(server.settings.user.c_str()) == nullptr)
     server.faults.push_back(
         fmt::format("the user '{}', as which the server would run, does not exist", server.settings.user));
-  for (const auto& [program, package] : {std::pair{"mariadb", "mariadb-client"}, {"mariadb-backup", "mariadb-backup"}})
+  using Needs = std::vector<std::pair<const char*, const char*>>;
+  for (const auto& [program, package] :
+       server.is_mysql() ? Needs{{"mysql", "mysql-client"}}
+                         : Needs{{"mariadb", "mariadb-client"}, {"mariadb-backup", "mariadb-backup"}})
     if (!find_in_path(program, env))
       server.faults.push_back(fmt::format("'{}' is not installed: install the package {}", program, package));
   for (std::string& fault : mysql::unsafe_options(server.options)) server.faults.push_back(std::move(fault));
@@ -171,7 +176,8 @@ OwnServer check_server(const std::string& credentials, const Environment& parame
 Login control_login(const OwnServer& server) {
   return {.socket = server.settings.socket,
           .user = server.settings.control.user,
-          .password = server.settings.control.password};
+          .password = server.settings.control.password,
+          .product = server.settings.product};
 }
 
 Result<void> end_left_server(const OwnServer& server) {
@@ -197,9 +203,13 @@ ServerSettings printed_settings(std::string_view output) {
 }
 
 std::vector<std::string> differences(const ServerSettings& here, const ServerSettings& there, std::string_view node) {
+  const auto usual = [](const std::string& value) {  // utf8 is another name of utf8mb3
+    std::string text = lower(value);
+    return text.starts_with("utf8mb3") ? text.erase(4, 3) : text;
+  };
   std::vector<std::string> all;
   for (const auto& [name, value] : there)
-    if (const auto own = here.find(name); own != here.end() && lower(own->second) != lower(value))
+    if (const auto own = here.find(name); own != here.end() && usual(own->second) != usual(value))
       all.push_back(fmt::format("{} is {} on {} and {} here", name, value, node, own->second));
   return all;
 }
@@ -207,15 +217,18 @@ std::vector<std::string> differences(const ServerSettings& here, const ServerSet
 std::vector<std::string> compare_settings(const OwnServer& server, const MysqlClient& primary, std::string_view node) {
   std::vector<std::string> names;
   for (const std::string_view name : compared) names.push_back(sql_literal(name));
-  const auto rows = primary.ask(
-      fmt::format("SELECT LOWER(VARIABLE_NAME), VARIABLE_VALUE FROM information_schema.GLOBAL_VARIABLES WHERE "
-                  "VARIABLE_NAME IN ({})",
-                  join(names, ", ")),
-      tool_timeout);
-  const auto printed =
-      run_child({server.settings.binary, "--defaults-file=" + server.settings.config, "--verbose", "--help"},
-                process_environment(), boot_time() + tool_timeout);
-  if (!rows || !printed) return {};
+  const auto rows = primary.ask(fmt::format("SELECT LOWER(VARIABLE_NAME), VARIABLE_VALUE FROM {} WHERE "
+                                            "VARIABLE_NAME IN ({})",
+                                            server.dialect[mysql::Phrase::global_variables], join(names, ", ")),
+                                tool_timeout);
+  // For its help, the server loads plugins, also those that a file in its data directory names.
+  const auto user = mysql::Owner(server.settings).user();
+  if (!rows || !user) return {};
+  const auto printed = run_child(
+      Command{.argv = {server.settings.binary, "--defaults-file=" + server.settings.config, "--verbose", "--help"},
+              .as = *user},
+      boot_time() + tool_timeout);
+  if (!printed) return {};
   ServerSettings there;
   for (const auto& row : *rows)
     if (row.size() == 2) there[row[0]] = row[1];

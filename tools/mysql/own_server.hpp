@@ -18,12 +18,15 @@ struct OwnServer {
   mysql::Settings settings;
   std::vector<std::string> options = {};       // from its configuration
   std::string version = {};                    // for messages, such as "MariaDB 10.11.6"
-  std::optional<mysql::Version> mariadb = {};  // absent if it is not MariaDB
+  std::optional<mysql::Version> release = {};  // absent if the program does not say it
   std::string include_folder = {};             // where drop-in files are read; "" if nowhere
   std::vector<std::string> faults = {};
   bool layout_known = false;      // its configuration could be read; otherwise `settings` has default paths
   std::optional<pid_t> pid = {};  // set if it is running
   bool names_needed = true;       // accounts contain host names; false only after a check
+  mysql::Dialect dialect = mysql::Dialect::usual();
+
+  bool is_mysql() const { return settings.product == mysql::Product::mysql; }
 };
 /// `credentials` is the agent's file with the account, and may be missing. `parameters` are those of the resource, as
 /// the agent's environment has them.

@@ -87,7 +87,7 @@ Renewal prepare_renewal(const SetupOptions& options, Log& log) {
     it.faults.emplace_back("there is no primary now, so its account cannot be changed");
   if (!it.faults.empty()) return it;
   choose_round(it);
-  const auto passwords = possible_passwords(options, it.cluster.crmd, it.round);
+  const auto passwords = possible_passwords(options, it.cluster.crmd, it.server.settings.product, it.round);
   if (passwords)
     it.password = passwords->front();
   else
@@ -103,13 +103,28 @@ Result<std::string> hash_of(const MysqlClient& client, const std::string& passwo
   return hash;
 }
 
-Result<void> let_both_in(const Renewal& it) {
-  const MysqlClient client(control_login(it.server));
-  const auto before = hash_of(client, it.server.settings.replication.password), after = hash_of(client, it.password);
+/// Returns the statements after which the account accepts both passwords. MySQL itself logs only their hashes.
+Result<std::string> allowing_both(const Renewal& it, const MysqlClient& client, const std::string& account) {
+  const std::string& present = it.server.settings.replication.password;
+  if (it.server.is_mysql())
+    return fmt::format(
+        "CREATE USER IF NOT EXISTS {0} IDENTIFIED BY {1};\nALTER USER {0} IDENTIFIED BY {1};\nALTER USER {0} "
+        "IDENTIFIED BY {2} RETAIN CURRENT PASSWORD",
+        account, sql_literal(present), sql_literal(it.password));
+  const auto before = hash_of(client, present), after = hash_of(client, it.password);
   if (!before) return before.error();
   if (!after) return after.error();
-  auto hosts = client.ask(
-      fmt::format("SELECT Host FROM mysql.global_priv WHERE User = {}", sql_literal(replication_user)), tool_timeout);
+  return fmt::format(
+      "CREATE USER IF NOT EXISTS {0};\nALTER USER {0} IDENTIFIED VIA mysql_native_password USING {1} OR "
+      "mysql_native_password USING {2}",
+      account, sql_literal(*before), sql_literal(*after));
+}
+
+Result<void> let_both_in(const Renewal& it) {
+  const MysqlClient client(control_login(it.server));
+  auto hosts = client.ask(fmt::format("SELECT Host FROM {} WHERE User = {}", it.server.dialect[mysql::Phrase::accounts],
+                                      sql_literal(replication_user)),
+                          tool_timeout);
   if (!hosts) return hosts.error();
   if (hosts->empty()) {  // the account was deleted
     const auto network = network_of(addresses_with_networks(), it.cluster.address);
@@ -122,13 +137,12 @@ Result<void> let_both_in(const Renewal& it) {
   std::string statements = "SET SESSION sql_mode='';\n";
   for (const auto& row : *hosts) {
     const std::string account = fmt::format("{}@{}", sql_literal(replication_user), sql_literal(row.front()));
-    statements += fmt::format(
-        "CREATE USER IF NOT EXISTS {0};\nALTER USER {0} IDENTIFIED VIA mysql_native_password USING {1} OR "
-        "mysql_native_password USING {2}{3};\n{4}",
-        account, sql_literal(*before), sql_literal(*after),
-        // A replica that was set up before its primary had a certificate is rejected when it reconnects; its monitor
-        // then sets it up with TLS.
-        it.tls ? " REQUIRE SSL" : "", replication_rights(account));
+    const auto both = allowing_both(it, client, account);
+    if (!both) return both.error();
+    // A replica that was set up before its primary had a certificate is rejected when it reconnects; its monitor then
+    // sets it up with TLS.
+    statements +=
+        fmt::format("{}{};\n{}", *both, it.tls ? " REQUIRE SSL" : "", replication_rights(account, it.server.dialect));
   }
   return client.run(statements, tool_timeout);
 }
@@ -149,22 +163,35 @@ Result<void> wait_until_applied(const MysqlClient& client) {
   }
 }
 
+/// MySQL keeps its relay log as long as the applier runs.
+Result<void> check_applier_runs(const MysqlClient& client) {
+  const auto state = client.value(
+      "SELECT SERVICE_STATE FROM performance_schema.replication_applier_status WHERE CHANNEL_NAME = ''", tool_timeout);
+  if (!state) return state.error();
+  return *state == "ON" ? Result<void>() : Error{Errc::refused, "the replica's applier has stopped"};
+}
+
 /// A replica in sync keeps acknowledging, so that the primary's commits wait only for a moment.
 Result<void> renew_receiver(const Renewal& it) {
+  using enum mysql::Phrase;
+  const mysql::Dialect& dialect = it.server.dialect;
   const MysqlClient client(control_login(it.server));
-  if (const auto stopped = client.run("STOP SLAVE IO_THREAD", tool_timeout); !stopped) return stopped;
-  const auto applied = wait_until_applied(client);
-  if (!applied) {
-    static_cast<void>(client.run("START SLAVE IO_THREAD", tool_timeout));
-    return applied;
+  if (const auto stopped = client.run(dialect[stop_receiver], tool_timeout); !stopped) return stopped;
+  if (const auto safe = dialect.is_mysql() ? check_applier_runs(client) : wait_until_applied(client); !safe) {
+    static_cast<void>(client.run(dialect[start_receiver], tool_timeout));
+    return safe;
   }
-  const bool in_sync = it.cluster.view.record.in_sync == it.cluster.self;
-  const std::string tls =
-      it.at_primary.tls.required ? ", " + mysql::tls_options(it.at_primary.tls, "MASTER_", sql_literal) : "";
-  return client.run(
-      fmt::format("STOP SLAVE;\nCHANGE MASTER TO MASTER_PASSWORD={}{};\n{}START SLAVE;\n", sql_literal(it.password),
-                  tls, in_sync ? "SET GLOBAL rpl_semi_sync_slave_enabled=ON;\n" : ""),
-      tool_timeout);
+  std::vector<std::string> statements;
+  if (!dialect.is_mysql()) statements.emplace_back(dialect[stop_both]);
+  const std::string tls = it.at_primary.tls.required
+                              ? ", " + mysql::tls_options(it.at_primary.tls, dialect[option_prefix], sql_literal)
+                              : "";
+  statements.push_back(fmt::format("{} {}PASSWORD={}{}", dialect[change_primary], dialect[option_prefix],
+                                   sql_literal(it.password), tls));
+  if (it.cluster.view.record.in_sync == it.cluster.self)
+    statements.push_back(fmt::format("SET GLOBAL {}_enabled=ON", dialect[semi_sync_replica]));
+  statements.emplace_back(dialect[start_both]);
+  return client.run(join(statements, ";\n") + ";\n", tool_timeout);
 }
 
 Result<void> note_round(const Renewal& it) {
@@ -182,9 +209,11 @@ int fail_with(const Error& error) {
 /// Removes the old password when all nodes use the new one. An account may always change its own.
 int finish(const Renewal& it) {
   const MysqlClient primary(it.at_primary);
-  const auto hash = hash_of(primary, it.password);
-  const auto only = hash ? primary.run(fmt::format("SET PASSWORD = {}", sql_literal(*hash)), tool_timeout)
-                         : Result<void>(hash.error());
+  const auto hash = it.server.is_mysql() ? std::string() : hash_of(primary, it.password);
+  if (!hash) return fail_with(hash.error());
+  const auto only = primary.run(it.server.is_mysql() ? "ALTER USER USER() DISCARD OLD PASSWORD"
+                                                     : fmt::format("SET PASSWORD = {}", sql_literal(*hash)),
+                                tool_timeout);
   if (!only) return fail_with(only.error());
   say("All nodes use the new replication password; the old one is no longer valid.\n");
   return exit_code::ok;

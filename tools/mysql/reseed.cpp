@@ -67,7 +67,7 @@ Result<std::string> meaning_of_reseed(const MysqlView& view) {
 
 int reseed(ToolContext& here, const MysqlView& view, const MysqlOptions& options, const Environment& env) {
   if (is_primary(view) && view.record.primary != view.self) {
-    const std::string why = why_versions_forbid_reseed(with_versions(view), server_of(view.resource).mariadb);
+    const std::string why = why_versions_forbid_reseed(with_versions(view), server_of(view.resource).release);
     if (!why.empty()) return fail(here, reseed_tool, {Errc::refused, "nothing was changed: " + why});
   }
   const bool runs = view.notice_of(view.self).kind != mysql::Notice::Kind::down;

@@ -123,8 +123,9 @@ unsigned server_id_of(const CibFacts& cib, const std::string& self) {
   return id && *id != 0 ? *id : static_cast<unsigned>(place) + 1;
 }
 
-Result<std::vector<std::string>> possible_passwords(const SetupOptions& options, bool crmd, const std::string& round) {
-  if (!options.password_file.empty()) return password_in(options.password_file);
+namespace {
+
+Result<std::vector<std::string>> derived_passwords(const SetupOptions& options, bool crmd, const std::string& round) {
   constexpr std::string_view otherwise =
       "; or use the same password on each node with --password-file FILE (chmod 600, one line)";
   std::vector<std::string> all;
@@ -144,13 +145,33 @@ Result<std::vector<std::string>> possible_passwords(const SetupOptions& options,
   return all;
 }
 
+}  // namespace
+
+Result<std::vector<std::string>> possible_passwords(const SetupOptions& options, bool crmd, mysql::Product product,
+                                                    const std::string& round) {
+  const bool is_derived = options.password_file.empty();
+  auto all = is_derived ? derived_passwords(options, crmd, round) : password_in(options.password_file);
+  if (!all || product != mysql::Product::mysql) return all;
+  // MySQL's replication allows no longer one, and its default policy wants all kinds of characters.
+  constexpr std::size_t bytes_max = 32;
+  if (!is_derived && all->front().size() > bytes_max)
+    return Error{
+        Errc::invalid,
+        fmt::format("the password in '{}' has more than {} characters, which MySQL does not allow for replication",
+                    options.password_file, bytes_max)};
+  if (is_derived)
+    for (std::string& password : *all) password = ("Sy5-" + password).substr(0, bytes_max);
+  return all;
+}
+
 Result<Login> login_at(const std::string& node, const SetupNames& names, const OwnServer& server) {
   const Environment env = process_environment();
   const agents::Attributes attributes(env);
   const auto address = attributes.permanent(names.address_attribute(), node, boot_time() + tool_timeout);
   Login login{.host = address && !address->empty() ? *address : node,
               .port = server.settings.replication_port,
-              .user = std::string(replication_user)};
+              .user = std::string(replication_user),
+              .product = server.settings.product};
   if (const auto user = mysql::Owner(server.settings).user()) login.as = *user;
   const mysql::PeerTls peers(agents::paths_from(env), names.resource);
   // A node that was lost for a moment announces its certificate again when it has rejoined.
@@ -163,17 +184,17 @@ Result<Login> login_at(const std::string& node, const SetupNames& names, const O
   return login;
 }
 
-std::string replication_rights(std::string_view account) {
+std::string replication_rights(std::string_view account, const mysql::Dialect& dialect) {
   // SELECT is for comparing the databases; an account that reads the binary log sees all writes anyway.
   return fmt::format(
-      "GRANT SELECT, PROCESS, REPLICATION SLAVE, BINLOG MONITOR ON *.* TO {0};\n"
+      "GRANT SELECT, PROCESS, REPLICATION SLAVE, {1} ON *.* TO {0};\n"
       "REVOKE RELOAD, LOCK TABLES, SHOW VIEW, EVENT, TRIGGER ON *.* FROM {0};\n"
       "CREATE DATABASE IF NOT EXISTS systole;\n"
       "CREATE TABLE IF NOT EXISTS systole.canary (id INT PRIMARY KEY, written DATETIME(6)) ENGINE=InnoDB "
       "COMMENT='Systole checks with it that clients can write';\n"
       "INSERT IGNORE INTO systole.canary (id) VALUES (1);\n"
       "GRANT SELECT, UPDATE (written) ON systole.canary TO {0};\n",
-      account);
+      account, dialect[mysql::Phrase::replica_rights]);
 }
 
 Result<LockFile> lock_setup() {

@@ -57,7 +57,7 @@ void complain(std::string_view text);
 inline constexpr std::string_view replication_user = "systole_replication";
 /// Returns statements that give an account of the replicas the privileges that it needs, and revoke those that earlier
 /// versions granted.
-std::string replication_rights(std::string_view account);
+std::string replication_rights(std::string_view account, const mysql::Dialect& dialect);
 
 /// The local node, its cluster and the database in it.
 struct ClusterSeen {
@@ -75,7 +75,7 @@ unsigned server_id_of(const CibFacts& cib, const std::string& self);
 
 /// Returns the possible replication passwords: that in the file, or one for each of the cluster's keys, the current one
 /// first. `round` counts the changes by `systole mysql password`; see SetupNames::password_attribute().
-Result<std::vector<std::string>> possible_passwords(const SetupOptions& options, bool crmd,
+Result<std::vector<std::string>> possible_passwords(const SetupOptions& options, bool crmd, mysql::Product product,
                                                     const std::string& round = {});
 
 /// Returns the replication login at the node's server, without the password. If the node has published its certificate,

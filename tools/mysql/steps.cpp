@@ -270,7 +270,10 @@ Result<void> SetupSteps::write_credentials(const std::string& password) {
 
 Result<void> SetupSteps::write_drop_in(const DropInSeen& seen, unsigned server_id,
                                        const std::vector<OwnService>& before) {
-  DropInFacts facts{.resource = names_.resource, .server_id = server_id, .names_needed = server_.names_needed};
+  DropInFacts facts{.resource = names_.resource,
+                    .server_id = server_id,
+                    .names_needed = server_.names_needed,
+                    .is_mysql = server_.is_mysql()};
   // Our own options do not count as the administrator's.
   facts.log_bin_set = !seen.ours && mysql::sets_option(server_.options, "log-bin");
   facts.relay_log_set = !seen.ours && mysql::sets_option(server_.options, "relay-log");

@@ -74,9 +74,9 @@ class Upgrade {
     facts.view = with_versions(std::move(facts.view));
     facts.packages_busy = why_packages_are_busy();
     server_ = server_of(names_.resource);
-    if (server_.settings.binary.empty() || (server_.mariadb && !server_.layout_known))
+    if (server_.settings.binary.empty() || (server_.release && !server_.layout_known))
       return Error{Errc::io, server_.faults.front()};
-    facts.installed = server_.mariadb;
+    facts.installed = server_.release;
     const auto data = facts.installed ? mysql::read_data_version(server_.settings) : mysql::DataVersion{};
     if (!data) return data.error();
     facts.data = *data;
@@ -210,11 +210,12 @@ std::string step_in_words(UpgradeStep step, const UpgradeFacts& facts) {
       return fmt::format("make {} the primary, which interrupts the clients for a moment", facts.view.record.in_sync);
     case UpgradeStep::enter_standby:
       return fmt::format(
-          "put {} into standby: its server stops, and it cannot take over until it returns; disable mariadb.service if "
-          "it has this data",
+          "put {} into standby: its server stops, and it cannot take over until it returns; disable the server's own "
+          "service if it has this data",
           self);
     case UpgradeStep::leave_standby:
-      return fmt::format("let {} run resources again, and start MariaDB {} there", self, to_string(*facts.installed));
+      return fmt::format("let {} run resources again, and start {} {} there", self, product_of(*facts.installed),
+                         to_string(*facts.installed));
     case UpgradeStep::catch_up:
       return fmt::format("wait until {} has caught up", self);
     case UpgradeStep::upgrade_tables:

@@ -27,7 +27,7 @@ class UpgradePlanner {
     const bool in_standby = facts_.standby.contains(view_.self);
     if (facts_.begin) return in_standby ? UpgradePlan{{enter_standby}, true} : take_out({{enter_standby}, true});
     if (!facts_.packages_busy.empty()) return Error{Errc::refused, facts_.packages_busy};
-    if (!facts_.installed) return refusal("MariaDB is not installed on {}, or its server does not work", view_.self);
+    if (!facts_.installed) return refusal("no database server is installed on {}, or it does not work", view_.self);
     if (const std::string why = facts_.data.why_too_new_for(*facts_.installed); !why.empty())
       return refusal("{}{}", why, in_standby ? ". For a copy, first run 'systole standby --off'" : "");
     const bool is_behind = facts_.installed->series() < newest_.series();
@@ -58,7 +58,8 @@ class UpgradePlanner {
       return fmt::format(
           "{0} is in standby. Now replace its packages{1}, for example with 'apt full-upgrade'. You can reboot {0}.\n"
           "Next, on {0}: {2}\n",
-          view_.self, knows_goal ? fmt::format(", so that it has MariaDB {}", series_of(newest_)) : "", command(""));
+          view_.self, knows_goal ? fmt::format(", so that it has {} {}", product_of(newest_), series_of(newest_)) : "",
+          command(""));
     }
     if (const auto node = unfinished_replica()) return next_on(*node, "");
     if (!leads() && is_unfinished(view_.record.primary)) return next_on(view_.record.primary, "");
@@ -142,7 +143,7 @@ class UpgradePlanner {
     const auto target = switch_target(view_, "");
     if (!target) return target.error();
     const auto theirs = releases_.at(*target).running;
-    if (!theirs) return refusal("the version of MariaDB on {} is unknown: see 'systole mysql status' there", *target);
+    if (!theirs) return refusal("the server's version on {} is unknown: see 'systole mysql status' there", *target);
     // The first node with new packages must be a replica, so that the clients stay on a release that is known to work.
     if (facts_.begin && theirs <= releases_.at(view_.self).running) {
       Error error = replicas_first(*target, " --begin");

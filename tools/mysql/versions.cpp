@@ -48,9 +48,9 @@ std::string why_versions_forbid_switch(const MysqlView& view, const std::string&
   const auto present = releases[from].running, next = releases[to].running;
   if (!present || !next || next->series() <= present->series()) return {};
   return fmt::format(
-      "{0} runs MariaDB {1}, and could not follow {2}, which runs {3}. Run 'systole mysql upgrade' on "
+      "{0} runs {4} {1}, and could not follow {2}, which runs {3}. Run 'systole mysql upgrade' on "
       "{0} instead, which includes the switchover",
-      from, series_of(*present), to, series_of(*next));
+      from, series_of(*present), to, series_of(*next), product_of(*present));
 }
 
 std::string why_versions_forbid_restart(const MysqlView& view) {
@@ -59,8 +59,8 @@ std::string why_versions_forbid_restart(const MysqlView& view) {
     for (const auto& version : {release.running, release.installed})
       if (version) series.insert(version->series());
   if (series.size() < 2) return {};
-  return fmt::format("an upgrade from MariaDB {} to {} has begun: continue it with 'systole mysql upgrade'",
-                     series_of(*series.begin()), series_of(*series.rbegin()));
+  return fmt::format("an upgrade from {} {} to {} has begun: continue it with 'systole mysql upgrade'",
+                     product_of(*series.begin()), series_of(*series.begin()), series_of(*series.rbegin()));
 }
 
 std::string why_versions_forbid_reseed(const MysqlView& view, const std::optional<mysql::Version>& installed_here) {
@@ -68,8 +68,7 @@ std::string why_versions_forbid_reseed(const MysqlView& view, const std::optiona
   if (installed_here) releases[view.self].installed = installed_here;
   for (const std::string& node : {view.self, view.record.primary})
     if (!releases[node].next())
-      return fmt::format("the version of MariaDB on {} is unknown, and a copy needs the same series on both nodes",
-                         node);
+      return fmt::format("the server's version on {} is unknown, and a copy needs the same series on both nodes", node);
   return mysql::why_no_copy(releases, view.self, view.record.primary);
 }
 

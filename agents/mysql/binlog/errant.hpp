@@ -16,6 +16,7 @@
 #include <string>
 #include <utility>
 #include <vector>
+#include "agents/mysql/binlog/history.hpp"
 #include "agents/mysql/binlog/log_events.hpp"
 
 namespace systole::mysql {
@@ -36,6 +37,8 @@ struct ErrantTransaction {
   std::set<TableName> tables{};    // whose rows it changes
   std::vector<std::string> sql{};  // the client's statements, as far as the log has them
   bool maintenance = false;        // see is_maintenance(); or it is a write of the canary
+  GtidSet mysql_gtid = {};         // instead of `gtid`
+  std::string name() const { return mysql_gtid.empty() ? to_string(gtid) : to_string(mysql_gtid); }
 };
 
 struct ErrantTransactions {
@@ -46,6 +49,8 @@ struct ErrantTransactions {
   /// The columns that some logged rows lack, counted from 0. Each is an obstacle unless the server computes it, which
   /// the log does not say. MariaDB 11.8 leaves out generated columns even if binlog_row_image is FULL.
   std::map<TableName, std::set<std::size_t>> unlogged_columns = {};
+  GtidSet gtids = {};  // on MySQL: of all `transactions`, which others may lie between
+  GtidSet whole = {};  // on MySQL: those of them whose last event is there, too
   std::set<TableName> tables() const;
   /// Whether there is a tail, and it has not changed any data of users.
   bool is_only_maintenance() const;

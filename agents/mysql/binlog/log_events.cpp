@@ -89,8 +89,8 @@ bool ends_transaction(const LogEvent& event) {
 }
 
 bool ties_files(const LogEvent& event) {
-  static constexpr std::array tying{event_stop,       event_rotate,    event_format,          event_heartbeat,
-                                    event_checkpoint, event_gtid_list, event_start_encryption};
+  static constexpr std::array tying{event_stop,       event_rotate,    event_format,           event_heartbeat,
+                                    event_checkpoint, event_gtid_list, event_start_encryption, event_previous_gtids};
   return std::ranges::find(tying, event.type) != tying.end();
 }
 

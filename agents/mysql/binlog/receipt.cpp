@@ -36,6 +36,7 @@ std::string changes(const RowCount& count) {
 std::string_view words_of(Fate fate) {
   switch (fate) {
     case Fate::undone:
+    case Fate::cut:
       return "taken out";
     case Fate::replaced:
       return "lost with the old database, which a copy replaces";
@@ -70,34 +71,41 @@ RowCounts count_rows(std::istream& readable_tail) {
 }
 
 std::string to_text(const Receipt& receipt) {
+  const bool is_mysql = !receipt.mysql_gtids.empty();
   std::string text = fmt::format(
       "{}{}{} of database {} on {} {}: the primary {} does not have {}\n"
       "          {}\n{}\n"
-      "when      {}\nresource  {}\nnode      {}\nprimary   {}\ncommon    {}\n\n",
+      "when      {}\nresource  {}\nnode      {}\nprimary   {}\n{}\n\n",
       headline_mark, receipt.acknowledged ? "ACKNOWLEDGED WRITES ARE LOST. " : "",
       plural(receipt.transactions.size(), "transaction"), receipt.resource, receipt.node, words_of(receipt.fate),
       receipt.primary, receipt.transactions.size() == 1 ? "it" : "them",
       receipt.rows.empty() ? "no changed rows are known" : changes(total(receipt.rows)),
       receipt.why.empty() ? "" : fmt::format("          It could not be undone: {}\n", receipt.why), receipt.when,
-      receipt.resource, receipt.node, receipt.primary, receipt.base.empty() ? "nothing" : to_string(receipt.base));
+      receipt.resource, receipt.node, receipt.primary,
+      is_mysql ? "GTIDs     " + to_string(receipt.mysql_gtids)
+               : "common    " + (receipt.base.empty() ? "nothing" : to_string(receipt.base)));
   text += "Tables\n";
   for (const auto& [table, count] : receipt.rows) text += fmt::format("  {}  {}\n", table, changes(count));
   text += "\nTransactions, in their order (a client's thread is known where the log tells it)\n";
   for (const ErrantTransaction& each : receipt.transactions) {
-    text += fmt::format("  {}  {}  thread {}  {}\n", to_string(each.gtid), utc(each.time_s),
+    text += fmt::format("  {}  {}  thread {}  {}\n", each.name(), utc(each.time_s),
                         each.thread == 0 ? "unknown" : std::to_string(each.thread), tables_of(each));
     for (const std::string& sql : each.sql) text += fmt::format("      {}\n", sql);
   }
   if (receipt.rows.empty())
-    text +=
-        "\ntail.sql could not be created or shows no rows: run mariadb-binlog -vv tail.binlog to see the "
-        "transactions\n";
+    text += fmt::format(
+        "\ntail.sql could not be created or shows no rows: run {} -vv tail.binlog to see the transactions\n",
+        is_mysql ? "mysqlbinlog" : "mariadb-binlog");
   text += fmt::format(
       "\nEach row is in tail.sql to read. To apply all of these changes again, first check whether they still fit. "
       "Then copy tail.binlog from {} to the primary, and run there:\n",
       receipt.node);
   text +=
-      "  mariadb-binlog tail.binlog | grep -vE '@@session.(gtid_seq_no|server_id)=' | mariadb --binary-mode\n"
+      is_mysql
+          ? fmt::format("  mysqlbinlog --include-gtids={} --skip-gtids tail.binlog | mysql --binary-mode\n",
+                        to_string(receipt.mysql_gtids))
+          : "  mariadb-binlog tail.binlog | grep -vE '@@session.(gtid_seq_no|server_id)=' | mariadb --binary-mode\n";
+  text +=
       "If that ends with error 1062 (duplicate entry), the primary has given the same number to another row since, as "
       "AUTO_INCREMENT does: insert those rows by hand, from tail.sql and without their numbers.\n";
   return text;

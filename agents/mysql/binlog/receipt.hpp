@@ -30,6 +30,7 @@ RowCounts count_rows(std::istream& readable_tail);
 /// What became of transactions that the primary does not have.
 enum class Fate {
   undone,    // row by row; the rest of the database was kept
+  cut,       // from the binary log, so that crash recovery has rolled them back
   replaced,  // together with the whole database, by a copy of the primary's
   dropped,   // received but never applied; the relay log was given up
 };
@@ -43,6 +44,7 @@ struct Receipt {
   GtidList base;              // the last position that the database shares with the primary
   std::vector<ErrantTransaction> transactions;
   RowCounts rows;
+  GtidSet mysql_gtids = {};  // of the transactions, which need no `base` then
 };
 std::string to_text(const Receipt& receipt);
 

@@ -22,8 +22,8 @@ std::vector<std::string> replicas_of(const Instance& it, const Request& request)
 /// Waits until the replica says that it has applied `last`; what was sent may not have arrived. Returns why it has not,
 /// or "". The in-sync replica has every acknowledged write in any case. So one that makes no progress is not waited
 /// for, because a server with a full disk sends nothing more.
-std::string wait_for_replica(const Instance& it, const std::string& node, const GtidList& last, Time deadline) {
-  GtidList reached;
+std::string wait_for_replica(const Instance& it, const std::string& node, const History& last, Time deadline) {
+  History reached;
   for (Time end = deadline;;) {
     const auto peer = it.server.ask_peer(node, it.within(1s, deadline));
     if (peer && contains(peer->applied, last)) return {};

@@ -34,6 +34,7 @@ struct Launch {
   bool cuts_tail = false;     // crash recovery removes the transactions that were never acknowledged
   bool acknowledges = false;  // as a replica, from its first connection on
   bool flushes = false;       // its relay log, before it acknowledges
+  std::string primary = {};   // the node that has every acknowledged transaction, if `cuts_tail`
 };
 
 struct ServerStatus {
@@ -45,9 +46,9 @@ struct ServerStatus {
 
 /// What another node's server says about itself.
 struct PeerStatus {
-  GtidList applied;
+  History applied;
   bool acknowledges = false;  // its receiver acknowledges
-  GtidList logged = {};       // the last transaction of each server in its binary log
+  History logged = {};        // in its binary log, also if their commits still wait
 };
 
 /// The database server of this instance.
@@ -73,6 +74,8 @@ class Server {
   /// Ends the server, and kills it if it takes too long. Succeeds if none is running. A clean shutdown would complete
   /// the commits that wait for a replica; `kills` prevents that.
   virtual Result<void> shut_down(bool kills, Time deadline) = 0;
+  /// Returns whether a clean shutdown also tells the clients of those commits that they have succeeded.
+  virtual bool acknowledges_at_shutdown() const = 0;
   /// Sends SIGKILL, and does not wait.
   virtual Result<void> kill() = 0;
 
@@ -80,9 +83,9 @@ class Server {
   /// Never fails: an answer that is missing is in the sample.
   virtual SeenServer sample(Time deadline) = 0;
   /// The position up to which transactions are applied or were written here.
-  virtual Result<GtidList> applied(Time deadline) = 0;
+  virtual Result<History> applied(Time deadline) = 0;
   /// Everything that was written, applied or received here, with all that is known about who wrote it.
-  virtual Result<GtidList> history(Time deadline) = 0;
+  virtual Result<History> history(Time deadline) = 0;
   /// The record of the last promotion or barrier in the database; none if there was neither.
   virtual Result<Record> stored_record(Time deadline) = 0;
 
@@ -94,12 +97,12 @@ class Server {
   /// Replicates from the node's server, and returns that one's position. It keeps what was received before.
   /// Before replication starts, that position becomes the one at which Manifest::must_follow() ends.
   /// Errc::refused: this database cannot follow as it is. Errc::protocol: it must be upgraded first.
-  virtual Result<GtidList> follow(const std::string& node, bool acknowledges, Time deadline) = 0;
+  virtual Result<History> follow(const std::string& node, bool acknowledges, Time deadline) = 0;
   /// Waits until replication runs and `position` is applied.
-  virtual bool catch_up(const GtidList& position, Time deadline) = 0;
+  virtual bool catch_up(const History& position, Time deadline) = 0;
   /// Stops the receiver, applies everything received, and returns the position. Errc::corrupt: that will never be
   /// possible. Nothing is deleted in any case.
-  virtual Result<GtidList> drain(Time deadline) = 0;
+  virtual Result<History> drain(Time deadline) = 0;
   /// Restarts the receiver, so that it acknowledges on the new connection only, or not at all.
   virtual Result<void> acknowledge(bool on, Time deadline) = 0;
   virtual Result<void> revoke_acknowledgement_on_reconnect(Time deadline) = 0;
@@ -116,7 +119,7 @@ class Server {
   /// Sets whether commits wait for a replica. Turning it off acknowledges those that wait.
   virtual Result<void> set_semi_sync(bool on, Time deadline) = 0;
   /// Commits a transaction, and returns its GTID.
-  virtual Result<GtidList> commit_barrier(const Record& record, Time deadline) = 0;
+  virtual Result<History> commit_barrier(const Record& record, Time deadline) = 0;
   virtual Result<void> hold_writes(bool on, Time deadline) = 0;
   virtual Result<void> end_streams(Time deadline) = 0;
   virtual Result<void> repair_history(const RepairHistory& repair, const Record& record, Time deadline) = 0;
@@ -164,7 +167,7 @@ class Manager {
   virtual Result<std::map<std::string, std::string>> histories(Time deadline) const = 0;
   virtual Result<void> publish(const Notice& notice, Time deadline) const = 0;
   virtual Result<void> withdraw_notice(Time deadline) const = 0;
-  virtual Result<void> publish_history(const GtidList& history, Time deadline) const = 0;
+  virtual Result<void> publish_history(const History& history, Time deadline) const = 0;
 
   /// Sets the promotion score of this node; nullopt deletes it.
   virtual Result<void> set_score(std::optional<int> score, Time deadline) const = 0;
@@ -231,7 +234,7 @@ class Manifest {
   virtual bool must_follow() const = 0;
   virtual Result<void> require_following() const = 0;
   /// Ends must_follow() if this is at least the position of the last Server::follow().
-  virtual void note_reached(const GtidList& position) const = 0;
+  virtual void note_reached(const History& position) const = 0;
 };
 
 /// The machine: its clock, its log, and the controller's background processes.

@@ -114,7 +114,7 @@ class Promotion {
     std::vector<Candidate> candidates;
     for (const auto& [node, text] : *published) {
       if (!has(rivals, node)) continue;
-      auto history = parse_gtids(text);
+      auto history = parse_history(text);
       if (!history)
         return Error{Errc::invalid, fmt::format("{} may have received more: its position '{}' is not a valid list of "
                                                 "GTIDs. Stop the instance there if its data is not needed",
@@ -142,7 +142,7 @@ class Promotion {
   }
 
   /// `may_lose`: the operator has given up what cannot be applied.
-  Result<GtidList> drain(bool may_lose) {
+  Result<History> drain(bool may_lose) {
     const auto drained = it_.server.drain(deadline_);
     if (drained || drained.error().code != Errc::corrupt) return drained;
     // The restart after a failed promotion would forget what was received, and the next attempt would succeed.
@@ -192,7 +192,7 @@ class Promotion {
   /// Waits until the in-sync replica has everything that this server committed during crash recovery. No client got an
   /// acknowledgement for that, and none may read it before the replica, which may be promoted next, has it. A replica
   /// that is too late loses its place, if a majority can store that.
-  Result<void> settle_with_replica(const GtidList& position, Record& record) {
+  Result<void> settle_with_replica(const History& position, Record& record) {
     const std::string replica = record.in_sync;
     if (replica.empty()) return {};
     it_.server.locate({replica});
@@ -261,10 +261,10 @@ class Promotion {
 };
 
 /// A database that cannot be promoted publishes an empty history, and so takes no part in the election.
-Result<GtidList> history_for_election(const Instance& it, Time deadline) {
+Result<History> history_for_election(const Instance& it, Time deadline) {
   const auto status = it.server.status(deadline);
   const auto lacks = it.manifest.why_incomplete();
-  if ((status && status->diverged) || it.manifest.must_follow() || (lacks && !lacks->empty())) return GtidList{};
+  if ((status && status->diverged) || it.manifest.must_follow() || (lacks && !lacks->empty())) return History{};
   return it.server.history(deadline);
 }
 

@@ -28,6 +28,7 @@ Result<StartPlan> plan_start(const Instance& it, Time deadline) {
   // Crash recovery of a primary that was alone cannot tell the last acknowledged transactions from others, so it must
   // not remove any. The rejoin saves them.
   plan.launch.cuts_tail = plan.replaced && !own->in_sync.empty();
+  plan.launch.primary = primary;
   plan.launch.acknowledges = is_in_sync(plan.record, it.self(), it.manifest.identity());
   plan.launch.flushes = plan.launch.acknowledges && flushes_relay_log(it.rules.flushes, durability_of(it, deadline));
   if (plan.launch.cuts_tail)

@@ -26,6 +26,14 @@ bool may_have_waiting_commits(const Instance& it, Time deadline) {
   return true;
 }
 
+/// That no commit waits now proves nothing about the next moment, unless the server is read-only.
+bool may_acknowledge_alone(const Instance& it, Time deadline) {
+  if (!it.server.acknowledges_at_shutdown()) return false;
+  const auto closed = it.server.close(early(it, it.rules.ack_timeout + 1s, deadline));
+  if (!closed) it.warn("killing the server, because it could not be made read-only: " + closed.error().what);
+  return !closed;
+}
+
 bool can_take_over(const DatabaseFacts& facts) {
   const auto replica = facts.notices.find(facts.record.in_sync);
   return replica != facts.notices.end() && replica->second.kind == Notice::Kind::replica &&
@@ -41,7 +49,7 @@ Reply stop(const Instance& it, const Request& request) {
   bool kills = false;
   if (const auto runs = it.server.is_running(); !runs || *runs) {
     give_up_place(it, WhenToLeave::primary_serves, early(it, tool_timeout, deadline));
-    kills = may_have_waiting_commits(it, deadline);
+    kills = may_have_waiting_commits(it, deadline) || may_acknowledge_alone(it, deadline);
   }
   if (const auto ended = it.server.shut_down(kills, deadline); !ended) return failure(ended.error().what);
   withdraw_score(it, deadline);

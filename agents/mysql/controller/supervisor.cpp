@@ -99,7 +99,7 @@ Supervisor::Answer Supervisor::act(const SetSource& set) {
 Supervisor::Answer Supervisor::act(const CommitBarrier&) {
   const auto gtid = it_.server.commit_barrier(sync_.record(), quickly());
   if (!gtid) it_.warn("the barrier: " + gtid.error().what);
-  barrier_ = gtid ? *gtid : GtidList{};
+  barrier_ = gtid ? *gtid : History{};
   return BarrierEnded{gtid.has_value()};
 }
 

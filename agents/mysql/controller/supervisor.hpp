@@ -67,7 +67,7 @@ class Supervisor {
   std::string identity_;
   SyncCoordinator sync_;
   Outcomes outcomes_;
-  GtidList barrier_;
+  History barrier_;
   std::optional<Fault> not_asked_;
   std::optional<Record> confirmation_;  // the last one of the operator
   bool has_new_confirmation_ = false;

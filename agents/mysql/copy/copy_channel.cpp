@@ -18,7 +18,7 @@ Result<net::Address> resolve(const std::string& host, unsigned port) {
   addrinfo* found = nullptr;
   if (const int failed = ::getaddrinfo(host.c_str(), std::to_string(port).c_str(), nullptr, &found); failed != 0)
     return Error{Errc::not_found, fmt::format("the address '{}': {}", host, ::gai_strerror(failed))};
-  const std::unique_ptr<addrinfo, Release<::freeaddrinfo>> owner(found);
+  const std::unique_ptr<addrinfo, systole::Release<::freeaddrinfo>> owner(found);
   return net::address_in(found->ai_addr).value_or(net::Address{});
 }
 

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 
+#include "agents/mysql/copy/clone.hpp"
 #include "agents/mysql/record/copy_request.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/mysql/server/owner.hpp"
@@ -138,6 +139,10 @@ Result<GtidList> CopyTaker::finish(const std::string& folder, Deadline deadline)
 Result<Copied> CopyTaker::take_into(const std::string& folder, Deadline deadline) {
   // The files inherit the folder's label.
   if (const auto labelled = copy_label(settings_.datadir, folder); !labelled) return labelled.error();
+  if (settings_.product == Product::mysql) {
+    const auto cloned = clone_into(folder, settings_, from_, deadline);
+    return cloned ? Result<Copied>(Copied{.bytes = *cloned}) : cloned.error();
+  }
   const auto taken = take(folder, deadline);
   if (const auto withdrawn = from_.publish(""); !withdrawn) log_.info("{}", withdrawn.error().what);
   const auto position = taken ? finish(folder, deadline) : taken.error();

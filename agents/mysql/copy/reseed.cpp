@@ -7,6 +7,7 @@
 
 #include <filesystem>
 
+#include "agents/mysql/replication/flavor.hpp"
 #include "agents/mysql/replication/replication.hpp"
 #include "agents/mysql/replication/server.hpp"
 #include "agents/mysql/replication/sessions.hpp"
@@ -41,8 +42,12 @@ Result<void> Reseed::keep_surplus(const PeerHistory& peer, Deadline deadline) co
   if (!server) return server.error();
   const auto logs = map_binary_logs(*server, settings_, deadline);
   if (!logs) return logs.error();
-  const auto errant = find_errant(logs->files, peer.state);
+  const auto errant = flavor_of(*server).errant_in(logs->files, peer.state, false);
   if (!errant) return errant.error();
+  const auto own = server->applied(deadline);
+  if (!own) return own.error();
+  if (const GtidSet missing = own->set.without(peer.state.set).without(errant->gtids); !missing.empty())
+    return Error{Errc::not_found, fmt::format("no binary log has the transactions {}", to_string(missing))};
   std::string kept;
   if (errant->begin) {
     const auto folder = archive_errant_once(receipts_,
@@ -82,7 +87,7 @@ Result<void> Reseed::make_ready(const GtidList& position, bool disposable, Deadl
         kept.error().what);
   if (kept && disposable)
     log_.notice("the old database will be removed: it is itself a copy of this primary, and an earlier one is kept");
-  const std::optional<GtidList> known = peer ? std::optional(peer->state) : std::nullopt;
+  const std::optional<GtidList> known = peer ? std::optional(peer->state.list) : std::nullopt;
   if (auto marked = mark_copy(settings_, folder, position, known); !marked) return marked;
   if (auto given = Owner(settings_).provide_folder(folder, present.st_mode & 07777U); !given) return given;
   ::sync();  // one call for thousands of files, which must be on the disk before the name says so

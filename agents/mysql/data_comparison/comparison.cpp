@@ -81,10 +81,11 @@ std::string from_table(const TableShape& shape) {
 }
 
 /// Returns an expression for the column's bytes. It does not depend on the character set and is never NULL.
-std::string hashed(const Column& column) {
+std::string hashed(const Column& column, std::string_view hash) {
   const std::string name = sql_identifier(column.name);
   const bool large = column.type.ends_with("text") || column.type.ends_with("blob");
-  return large ? fmt::format("IFNULL(MD5({}),'-')", name) : fmt::format("QUOTE(CAST({} AS BINARY))", name);
+  return large ? fmt::format("IFNULL({},'-')", fmt::format(fmt::runtime(hash), name))
+               : fmt::format("QUOTE(CAST({} AS BINARY))", name);
 }
 
 bool is_only(std::string_view text, std::string_view allowed) {
@@ -298,8 +299,12 @@ Reading reading_of(std::string_view engine) {
 
 std::vector<std::string> session_statements() {
   // The last setting ends a transaction whose client is gone. Otherwise it would block an ALTER TABLE.
-  return {"SET NAMES utf8mb4", "SET SESSION sql_mode='', SESSION time_zone='+00:00', SESSION max_statement_time=2",
-          "SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ", "SET SESSION idle_transaction_timeout=5"};
+  // MariaDB runs the comments with M, MySQL those with a version.
+  return {"SET NAMES utf8mb4",
+          "SET SESSION sql_mode='', SESSION time_zone='+00:00' /*M! , SESSION max_statement_time=2 */ /*!80000 , "
+          "SESSION max_execution_time=2000 */",
+          "SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ",
+          "SET SESSION /*M! idle_transaction_timeout=5 */ /*!80000 wait_timeout=60 */"};
 }
 
 std::string list_question() {
@@ -310,7 +315,7 @@ std::string list_question() {
 
 std::string columns_question(const ComparedTable& table) {
   return fmt::format(
-      "SELECT COLUMN_NAME AS n, DATA_TYPE AS d, CHARACTER_SET_NAME AS c, EXTRA LIKE '%GENERATED%' AS x FROM "
+      "SELECT COLUMN_NAME AS n, DATA_TYPE AS d, CHARACTER_SET_NAME AS c, EXTRA LIKE '% GENERATED%' AS x FROM "
       "information_schema.COLUMNS WHERE TABLE_SCHEMA = {} AND TABLE_NAME = {} ORDER BY ORDINAL_POSITION",
       name_literal(table.schema), name_literal(table.table));
 }
@@ -333,12 +338,6 @@ TableShape shape_of(ComparedTable name, std::vector<Column> columns, const std::
     shape.key.push_back(*found);
   }
   return shape;
-}
-
-std::string snapshot_question() {
-  return "SELECT BINLOG_GTID_POS((SELECT VARIABLE_VALUE FROM information_schema.SESSION_STATUS WHERE VARIABLE_NAME = "
-         "'BINLOG_SNAPSHOT_FILE'), (SELECT VARIABLE_VALUE FROM information_schema.SESSION_STATUS WHERE VARIABLE_NAME = "
-         "'BINLOG_SNAPSHOT_POSITION'))";
 }
 
 std::string bound_question(const TableShape& shape, const std::vector<std::string>& after, unsigned rows) {
@@ -365,15 +364,15 @@ std::optional<std::vector<std::string>> literals_of(const TableShape& shape, con
 }
 
 std::string sum_question(const TableShape& shape, const std::vector<std::string>& after,
-                         const std::vector<std::string>& upto) {
+                         const std::vector<std::string>& upto, std::string_view hash) {
   std::vector<std::string> cells, bounds;
   for (const Column& column : shape.columns)
-    if (!column.computed) cells.push_back(hashed(column));
+    if (!column.computed) cells.push_back(hashed(column, hash));
   if (!after.empty()) bounds.push_back(beside(shape, after, '>', false));
   if (!upto.empty()) bounds.push_back(beside(shape, upto, '<', true));
-  return fmt::format(
-      "SELECT COUNT(*) AS n, BIT_XOR(CAST(CONV(LEFT(MD5(CONCAT_WS(',', {})), 16), 16, 10) AS UNSIGNED)) AS x FROM {}{}",
-      join(cells, ", "), from_table(shape), bounds.empty() ? "" : " WHERE " + join(bounds, " AND "));
+  return fmt::format("SELECT COUNT(*) AS n, BIT_XOR(CAST(CONV(LEFT({}, 16), 16, 10) AS UNSIGNED)) AS x FROM {}{}",
+                     fmt::format(fmt::runtime(hash), fmt::format("CONCAT_WS(',', {})", join(cells, ", "))),
+                     from_table(shape), bounds.empty() ? "" : " WHERE " + join(bounds, " AND "));
 }
 
 }  // namespace systole::mysql

@@ -64,17 +64,14 @@ std::string key_question(const ComparedTable& table);
 /// Combines the answers to the last two.
 TableShape shape_of(ComparedTable name, std::vector<Column> columns, const std::vector<std::string>& key);
 
-/// Returns one cell: the GTID position of the transaction's snapshot.
-std::string snapshot_question();
-
 /// Returns the key of the row that is `rows` rows after the key `after`, in columns k0, k1 …; no row if fewer are left.
 std::string bound_question(const TableShape& shape, const std::vector<std::string>& after, unsigned rows);
 /// Converts these cells to literals; nullopt if a value cannot be written as one.
 std::optional<std::vector<std::string>> literals_of(const TableShape& shape, const std::vector<std::string>& cells);
 /// Returns columns n (number of rows) and x (hash of all rows) for the rows after `after` up to and including `upto`.
-/// An empty key sets no limit.
+/// An empty key sets no limit. For `hash`, see Phrase::hash.
 std::string sum_question(const TableShape& shape, const std::vector<std::string>& after,
-                         const std::vector<std::string>& upto);
+                         const std::vector<std::string>& upto, std::string_view hash = "MD5({})");
 
 /// The state that is kept in the datadir. A new copy of the database starts without it.
 struct ComparisonState {

@@ -82,7 +82,7 @@ void Canary::note(Change change, Effects& out) {
   if (std::exchange(works_, change.works) != change.works) out.changes.push_back(std::move(change));
 }
 
-Duration LagMeter::step(Time now, const GtidList& received, const GtidList& applied) {
+Duration LagMeter::step(Time now, const History& received, const History& applied) {
   // What is no longer among the received transactions was discarded with the relay log.
   std::erase_if(waiting_,
                 [&](const auto& each) { return contains(applied, each.second) || !contains(received, each.second); });

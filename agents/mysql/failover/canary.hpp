@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "agents/mysql/binlog/history.hpp"
 #include "agents/mysql/failover/sync_coordinator.hpp"
 #include "common/base/time.hpp"
 
@@ -84,10 +85,10 @@ class Canary {
 /// is stopped or a parallel one waits.
 class LagMeter {
  public:
-  Duration step(Time now, const GtidList& received, const GtidList& applied);
+  Duration step(Time now, const History& received, const History& applied);
 
  private:
-  std::deque<std::pair<Time, GtidList>> waiting_;  // oldest first
+  std::deque<std::pair<Time, History>> waiting_;  // oldest first
 };
 
 }  // namespace systole::mysql

@@ -8,8 +8,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
-#include "agents/mysql/binlog/gtid.hpp"
-#include "agents/mysql/binlog/gtid_set.hpp"
+#include "agents/mysql/binlog/history.hpp"
 
 namespace systole::mysql {
 
@@ -37,15 +36,18 @@ struct Replication {
   GtidSet received_set = {};          // MySQL's Retrieved_Gtid_Set; kept when the server restarts
   // Positions in the primary's log, also when GTIDs are used. An empty file name: nothing yet.
   Coordinates received_to = {}, applied_to = {};
-  std::string gap = {};          // see gap_in()
-  std::uint32_t primary_id = 0;  // the server_id at the last connection; 0: there was none
-  std::int64_t delay_s = 0;      // MASTER_DELAY
-  bool all_read = false;         // the applier waits for more
+  std::string gap = {};           // see gap_in()
+  std::uint32_t primary_id = 0;   // the server_id at the last connection; 0: there was none
+  std::int64_t delay_s = 0;       // MASTER_DELAY
+  bool all_read = false;          // the applier waits for more
+  std::string primary_uuid = {};  // MySQL: at the last connection
+  std::string relay_log = {};     // the file that it reads, without its folder; "": none
   // Only in SHOW ALL SLAVES STATUS.
   GtidList replicated = {};  // gtid_slave_pos
   std::uint64_t heartbeats = 0;
   std::chrono::milliseconds heartbeat_period = {};  // zero: the primary sends none
 
+  History all_received() const { return {received, received_set}; }
   /// Returns whether a drain of the relay log was interrupted, or did not finish in time.
   bool drain_interrupted() const { return !by_gtid && received_to.file == "none.000001"; }
   /// Returns a value that changes whenever something arrives from the primary, also a heartbeat.
@@ -62,12 +64,15 @@ struct Variables {
   std::uint32_t server_id = 0;
   GtidList binlog_position = {}, binlog_state = {},
            replicated = {};  // gtid_binlog_pos, gtid_binlog_state, gtid_slave_pos
-  bool logs_updates = true;  // log_slave_updates; MariaDB only
-  bool events = false;       // event_scheduler; MariaDB only
+  bool logs_updates = true;  // log_slave_updates
+  bool events = false;       // event_scheduler
   std::string relay_log_index = {};
   GtidSet executed = {};  // gtid_executed; MySQL only
 
-  /// Everything that this server has applied.
+  /// Everything that this server has applied, and what its binary log says about who wrote it.
+  History position() const { return {applied(), executed}; }
+  History logged() const { return {binlog_state, executed}; }
+  /// MariaDB's part of position().
   GtidList applied() const { return merged(replicated, binlog_position); }
   /// The same with all that is known about which server wrote it, as the primary's history for diverged().
   GtidList history() const {

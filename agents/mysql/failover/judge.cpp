@@ -89,7 +89,8 @@ Verdict judge_replica(const Facts& facts, const Replication& replication, const 
 }  // namespace
 
 bool cannot_be_served(const Replication& replication) {
-  return replication.io == IoThread::stopped && replication.io_errno == er_master_fatal;
+  return replication.io == IoThread::stopped &&
+         (replication.io_errno == er_master_fatal || replication.io_errno == er_server_source_fatal);
 }
 
 bool says_diverged(const Replication& replication) {

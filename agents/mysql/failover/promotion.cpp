@@ -258,7 +258,7 @@ Election elect(const Candidate& self, const std::vector<Candidate>& others) {
   Election election;
   for (const Candidate& other : others) {
     if (other.history.empty()) continue;
-    const GtidList own = position_of(self.history), theirs = position_of(other.history);
+    const History own = position_of(self.history), theirs = position_of(other.history);
     const std::uint64_t lead = missing(own, theirs);
     const bool apart = lead > 0 ? diverged(own, other.history).has_value() : diverged(theirs, self.history).has_value();
     if (apart) return {.may_promote = false, .conflict = other.node};

@@ -10,7 +10,7 @@
 #include <string>
 #include <string_view>
 #include <vector>
-#include "agents/mysql/binlog/gtid.hpp"
+#include "agents/mysql/binlog/history.hpp"
 #include "agents/mysql/failover/record.hpp"
 
 namespace systole::mysql {
@@ -62,7 +62,7 @@ struct OtherNode {
 /// Reasons for which a replica is not a complete copy, although nothing on its own server shows that.
 inline constexpr std::string_view
     history_rewound =
-        "the history of the primary went backwards (RESET MASTER, or a crash with tables that are not InnoDB)",
+        "the history of the primary went backwards (RESET MASTER, a dump with GTIDs, or a crash outside InnoDB)",
     doubted_by_primary = "the primary may have acknowledged writes without this replica";
 
 struct PromotionFacts {
@@ -127,7 +127,7 @@ struct Candidate {
   std::string node;
   /// gtid_binlog_state, gtid_slave_pos and the received GTIDs, one after the other. They contain the position, and
   /// which server wrote what.
-  GtidList history;
+  History history;
 };
 
 struct Election {
@@ -135,7 +135,7 @@ struct Election {
   std::string conflict = {};  // a live node whose history contradicts this node's
   std::string better = {};    // the node that received most, if it is not this one
   std::uint64_t missing = 0;  // how many transactions this node lacks that the other one has
-  GtidList position = {};     // of that node
+  History position = {};      // of that node
 };
 
 /// `others` are the live instances that published a history. Those with an empty history are ignored. With equal

@@ -20,12 +20,21 @@ std::set<Version> running_versions(const Releases& releases) {
 }
 
 std::string replaced_in_words(const std::string& node, const Release& release) {
-  return fmt::format("the server on {} still runs {}a program that was replaced{}", node,
-                     release.running ? fmt::format("MariaDB {}, ", to_string(*release.running)) : "",
-                     release.installed ? " by " + to_string(*release.installed) : "");
+  return fmt::format(
+      "the server on {} still runs {}a program that was replaced{}", node,
+      release.running ? fmt::format("{} {}, ", product_of(*release.running), to_string(*release.running)) : "",
+      release.installed ? " by " + to_string(*release.installed) : "");
 }
 
 }  // namespace
+
+std::string product_of(const Version& version) {
+  return is_mysql({.running = version}) ? "MySQL" : "MariaDB";
+}
+
+bool is_mysql(const Release& release) {
+  return release.running && release.running->major < 10;  // MariaDB has no release between 5.5 and 10
+}
 
 std::string series_of(const Version& version) {
   return fmt::format("{}.{}", version.major, version.minor);
@@ -61,7 +70,8 @@ std::string versions_in_words(const Releases& releases) {
     all_known = all_known && release.running;
     each.push_back(fmt::format("{} on {}", release.running ? to_string(*release.running) : "(unknown)", node));
   }
-  return "MariaDB " + (all_known && versions.size() == 1 ? to_string(*versions.begin()) : join(each, ", "));
+  return product_of(*versions.begin()) + " " +
+         (all_known && versions.size() == 1 ? to_string(*versions.begin()) : join(each, ", "));
 }
 
 std::vector<std::string> release_warnings(const Releases& releases, std::string_view resource) {
@@ -95,7 +105,7 @@ std::string why_no_copy(const Releases& releases, const std::string& joiner, con
   if (!releases.contains(joiner) || !releases.contains(donor)) return {};
   const auto ours = releases.at(joiner).next(), theirs = releases.at(donor).next();
   if (!ours || !theirs || ours->series() == theirs->series()) return {};
-  return fmt::format("{} runs MariaDB {} and {} has {}, but a copy needs the same series: {}", donor,
+  return fmt::format("{} runs {} {} and {} has {}, but a copy needs the same series: {}", donor, product_of(*theirs),
                      series_of(*theirs), joiner, series_of(*ours),
                      *ours < *theirs ? fmt::format("run 'systole mysql upgrade' on {} first", joiner)
                                      : "see upgrading.md, 'The upgraded replica needs a new copy'");

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Which release of MariaDB a node runs, and what follows if the nodes of a database differ in it. Pure.
+// Which release of the server a node runs, and what follows if the nodes of a database differ in it. Pure.
 #pragma once
 
 #include <compare>
@@ -22,6 +22,9 @@ struct Version {
 std::string to_string(const Version& version);
 /// Returns a series such as "10.11". Only servers of one series can follow each other, and use each other's files.
 std::string series_of(const Version& version);
+/// Returns "MySQL" or "MariaDB", for messages.
+std::string product_of(const Version& version);
+
 /// Parses "8.0.36-28" as 8.0.36; anything may follow the digits. MariaDB's greeting can begin with "5.5.5-".
 std::optional<Version> parse_version(std::string_view text);
 
@@ -35,6 +38,8 @@ struct Release {
   /// Returns the version after a restart.
   std::optional<Version> next() const { return installed ? installed : running; }
 };
+/// Returns whether the server is known to be MySQL. Use it only to choose the words of a message.
+bool is_mysql(const Release& release);
 using Releases = std::map<std::string, Release>;  // by node
 
 /// Returns "MariaDB 11.8.9", or "MariaDB 10.11.6 on n1, 11.8.9 on n2" if they differ; "" if no version is known.

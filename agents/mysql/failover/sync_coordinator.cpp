@@ -642,7 +642,7 @@ void SyncCoordinator::give_up_place(std::string_view why, Effects& out) {
 
 /// Remembers how much this replica has received, and so may have acknowledged, since it is in sync with this primary.
 void SyncCoordinator::note_received() {
-  if (state() != SyncState::in_sync || received_epoch_ != record().epoch) received_.clear();
+  if (state() != SyncState::in_sync || received_epoch_ != record().epoch) received_ = {};
   received_epoch_ = record().epoch;
   if (state() == SyncState::in_sync) received_ = merged(received_, server_.received);
 }

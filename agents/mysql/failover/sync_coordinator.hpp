@@ -15,7 +15,7 @@
 #include <variant>
 #include <vector>
 
-#include "agents/mysql/binlog/gtid.hpp"
+#include "agents/mysql/binlog/history.hpp"
 #include "agents/mysql/failover/acknowledgers.hpp"
 #include "agents/mysql/failover/notice.hpp"
 #include "common/base/time.hpp"
@@ -24,27 +24,29 @@ namespace systole::mysql {
 
 /// The state of the server at one look. Unknown values are set to the worst case.
 struct SeenServer {
-  bool alive = true;                      // its process exists
-  bool answers = false;                   // if not, the values below do not count
-  bool writable = false;                  // read_only=0
-  bool source_on = false;                 // rpl_semi_sync_master_enabled
-  unsigned clients = 0;                   // connected semi-synchronous replicas; may include one that is gone
-  Duration longest_wait = {};             // of a session for an acknowledgement; zero: none waits
-  std::uint64_t alone = 0;                // commits acknowledged without a replica while the source was on (no_tx)
-  bool streams = false;                   // replication runs, and something has arrived recently
-  bool applier_failed = false;            // the applier stopped with an error
-  Duration behind = {};                   // how far the applier is behind the primary
-  bool acknowledges = false;              // as a replica, on its present connection (rpl_semi_sync_slave_status)
-  bool flushes = false;                   // it flushes its relay log before it acknowledges
-  bool will_acknowledge = false;          // also on its next connection (rpl_semi_sync_slave_enabled)
-  std::string why_incomplete = {};        // as a replica: why it is not a complete copy of its primary; "": it is
-  std::uint64_t lapses = 0;               // how often the source has stopped waiting for replicas (no_times)
-  std::vector<Reader> readers = {};       // of the binary log
-  bool holds_writes = false;              // see HoldWrites
-  GtidList logged = {}, replicated = {};  // gtid_binlog_state, gtid_slave_pos
-  bool log_closed = false;                // after an error, it commits without its binary log until it is restarted
-  GtidList received = {};                 // as a replica: what it has applied or can apply from its relay log
-  bool delays = false;                    // as a replica: MASTER_DELAY is set
+  bool alive = true;                 // its process exists
+  bool answers = false;              // if not, the values below do not count
+  bool writable = false;             // read_only=0
+  bool source_on = false;            // rpl_semi_sync_master_enabled
+  unsigned clients = 0;              // connected semi-synchronous replicas; may include one that is gone
+  Duration longest_wait = {};        // of a session for an acknowledgement; zero: none waits
+  std::uint64_t alone = 0;           // commits acknowledged without a replica while the source was on (no_tx)
+  bool streams = false;              // replication runs, and something has arrived recently
+  bool applier_failed = false;       // the applier stopped with an error
+  Duration behind = {};              // how far the applier is behind the primary
+  bool acknowledges = false;         // as a replica, on its present connection (rpl_semi_sync_slave_status)
+  bool flushes = false;              // it flushes its relay log before it acknowledges
+  bool will_acknowledge = false;     // also on its next connection (rpl_semi_sync_slave_enabled)
+  std::string why_incomplete = {};   // as a replica: why it is not a complete copy of its primary; "": it is
+  std::uint64_t lapses = 0;          // how often the source has stopped waiting for replicas (no_times)
+  std::vector<Reader> readers = {};  // of the binary log
+  bool holds_writes = false;         // see HoldWrites
+  History logged = {};               // gtid_binlog_state, or gtid_executed
+  GtidList replicated = {};          // gtid_slave_pos; MySQL has none
+  History purged = {};               // MySQL: what other servers wrote, of `logged`, and no binary log here has
+  bool log_closed = false;           // after an error, it commits without its binary log until it is restarted
+  History received = {};             // as a replica: what it has applied or can apply from its relay log
+  bool delays = false;               // as a replica: MASTER_DELAY is set
   // These are only passed on in the notice.
   std::string uncovered = {};
   Receipts receipts = Receipts::none;
@@ -116,7 +118,7 @@ struct RepairHistory {
   GtidList replicated;
   bool rewound = false;
   std::string_view words() const {
-    return rewound ? "the history went backwards, as by RESET MASTER: all replicas need a new copy"
+    return rewound ? "the binary log has a gap, as after RESET MASTER: all replicas need a new copy"
                    : "gtid_slave_pos was set on the primary, as by loading a dump, and is set back";
   }
 };
@@ -306,16 +308,17 @@ class SyncCoordinator {
   std::optional<Time> unproven_since_;
   std::string outsiders_;
   Time outsiders_seen_at_{};
-  struct History {
-    GtidList logged, replicated;  // at the last sample; as it must stay
-    bool rewound = false;         // and not repaired yet
-    bool closed = false;          // see SeenServer::log_closed
+  struct Continuity {
+    History logged;        // at the last sample
+    GtidList replicated;   // as it must stay
+    bool rewound = false;  // and not repaired yet
+    bool closed = false;   // see SeenServer::log_closed
   };
-  std::optional<History> history_;
+  std::optional<Continuity> history_;
   std::uint64_t rewinds_ = 0;  // the record must count at least so many
 
   // State of a replica.
-  GtidList received_;  // the most that it had while in sync with the primary of received_epoch_
+  History received_;  // the most that it had while in sync with the primary of received_epoch_
   std::uint64_t received_epoch_ = 0;
   bool has_flushed_ = false;    // since it is in sync
   bool sets_flushing_ = false;  // until then, sync_relay_log is left to the server's configuration

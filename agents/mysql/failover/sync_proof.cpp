@@ -18,10 +18,11 @@ namespace {
 constexpr Duration outsider_remembered = 5s;  // it may only be reconnecting
 
 /// Returns a transaction that the server applied as a replica, and after which its binary log does not continue.
-std::optional<Gtid> first_not_continued(const SeenServer& server) {
+std::optional<std::string> first_not_continued(const SeenServer& server) {
+  const GtidList& logged = server.logged.list;
   for (const Gtid& gtid : server.replicated) {
-    const bool is_logged = server.logged.empty() || std::ranges::count(server.logged, gtid.domain, &Gtid::domain) > 0;
-    if (is_logged && !contains(server.logged, {gtid})) return gtid;
+    const bool is_logged = logged.empty() || std::ranges::count(logged, gtid.domain, &Gtid::domain) > 0;
+    if (is_logged && !contains(logged, {gtid})) return to_string(gtid);
   }
   return std::nullopt;
 }
@@ -62,7 +63,7 @@ void SyncCoordinator::check_readers(Time now, Effects& out) {
   out.push_back(
       Say{.level = Say::Level::warning,
           .text = fmt::format("a semi-synchronous replica outside the cluster is connected from {}: no replica "
-                              "can be in sync until rpl_semi_sync_slave_enabled is off there",
+                              "can be in sync until semi-sync is off there",
                               outsiders_)});
 }
 
@@ -87,16 +88,25 @@ void SyncCoordinator::watch_for_lone_commits(Time now, Effects& out) {
 /// The binary log of a primary only grows, and its gtid_slave_pos stays as it was at the promotion.
 void SyncCoordinator::check_history(Time now, Effects& out) {
   const auto lost = history_ ? first_lost(history_->logged, server_.logged) : first_not_continued(server_);
+  const auto unlogged = history_ ? diverged(server_.purged, history_->logged) : std::nullopt;
   if (!history_) history_ = {.logged = {}, .replicated = server_.replicated};
   history_->logged = server_.logged;
-  if (lost) {
+  if (lost || unlogged) {
     *history_ = {.logged = server_.logged, .replicated = {}, .rewound = true};
     rewinds_ = record().rewinds + 1;
+  }
+  if (unlogged) {
+    out.push_back(Say{.level = Say::Level::warning,
+                      .text = fmt::format("the transactions {} are in no binary log, as after loading a dump. All "
+                                          "replicas need a new copy; make dumps with --set-gtid-purged=OFF instead",
+                                          *unlogged)});
+    doubt(now, "gtid_purged was set on the primary", out);
+  } else if (lost) {
     out.push_back(Say{.level = Say::Level::warning,
                       .text = fmt::format("the history went backwards: the binary log no longer has transaction {}, as "
                                           "after RESET MASTER. All replicas need a new copy; to free disk space, use "
                                           "PURGE BINARY LOGS instead",
-                                          to_string(*lost))});
+                                          *lost)});
     doubt(now, "the history went backwards", out);
   } else if (server_.log_closed && !std::exchange(history_->closed, true)) {
     rewinds_ = record().rewinds + 1;

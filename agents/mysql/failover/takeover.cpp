@@ -78,9 +78,9 @@ std::optional<Obstacle> objection_of_primary(const DatabaseFacts& facts) {
     return Obstacle{
         fmt::format("a replica outside the cluster, at {}, can acknowledge the writes of {}, so no node is in sync",
                     notice.outsiders, primary),
-        fmt::format("on {}, run 'STOP SLAVE; SET GLOBAL rpl_semi_sync_slave_enabled=OFF; START SLAVE' and remove that "
+        fmt::format("on {}, run 'STOP REPLICA; SET GLOBAL rpl_semi_sync_{}_enabled=OFF; START REPLICA' and remove that "
                     "option from my.cnf. Any other reader of the binary log must not ask for semi-sync either",
-                    notice.outsiders)};
+                    notice.outsiders, is_mysql(notice.release) ? "replica" : "slave")};
   if (!notice.doubts) return std::nullopt;
   return Obstacle{fmt::format("{} may have acknowledged writes without its replica", primary), "", true};
 }
@@ -314,7 +314,7 @@ std::vector<std::string> warnings_of(const DatabaseFacts& facts, std::string_vie
     if (!notice.held_up_by.empty())
       all.push_back(
           fmt::format("{} on {} keeps it from applying writes: a failover ends that session, and takes longer the more "
-                      "writes wait. For backups, use mariadb-backup or 'mariadb-dump --single-transaction'",
+                      "writes wait. For backups, use a physical copy, or a dump with --single-transaction",
                       notice.held_up_by, node));
     if (!notice.events_off.empty())
       all.push_back(

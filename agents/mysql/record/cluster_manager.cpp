@@ -200,7 +200,7 @@ Result<std::map<std::string, std::string>> ClusterManager::histories(Time deadli
 }
 
 /// The attribute is private: a value in the CIB would make the manager recompute the transition that is running.
-Result<void> ClusterManager::publish_history(const GtidList& history, Time deadline) const {
+Result<void> ClusterManager::publish_history(const History& history, Time deadline) const {
   return attributes_.set_private(resource_ + "-history", to_string(history), {}, deadline);
 }
 

@@ -34,7 +34,7 @@ class ClusterManager : public Manager {
   Result<std::map<std::string, std::string>> histories(Time deadline) const override;
   Result<void> publish(const Notice& notice, Time deadline) const override;
   Result<void> withdraw_notice(Time deadline) const override;
-  Result<void> publish_history(const GtidList& history, Time deadline) const override;
+  Result<void> publish_history(const History& history, Time deadline) const override;
   Result<void> set_score(std::optional<int> score, Time deadline) const override;
   Result<void> set_score_of(const std::string& node, int score, Time deadline) const override;
   Result<void> set_banned(const std::string& node, bool banned, Time deadline) const override;

@@ -27,7 +27,8 @@ std::vector<EventState> states_in(const sql::Table& answer) {
   for (std::size_t row = 0; row < answer.rows.size(); ++row)
     all.push_back({.schema = answer.text(row, "db"),
                    .name = answer.text(row, "name"),
-                   .status = answer.text(row, "status"),
+                   .status = answer.text(row, "status") == "REPLICA_SIDE_DISABLED" ? "SLAVESIDE_DISABLED"
+                                                                                   : answer.text(row, "status"),
                    .altered_s = parse_int<std::int64_t>(answer.text(row, "altered")).value_or(0),
                    .originator = parse_int<std::uint32_t>(answer.text(row, "originator")).value_or(0),
                    .is_due = answer.text(row, "due") == "1"});
@@ -39,18 +40,19 @@ std::string is_event(LocalServer& server, const EventState& event) {
 }
 
 /// Changes the status on this server only. ALTER EVENT also overwrites the event's version and character sets, so they
-/// are set back. `row` is the event's in `events`.
+/// are set back. MySQL does not allow that, so there the change is replicated as a new version. `row` is the event's in
+/// `events`.
 Result<void> restore_event(LocalServer& server, const EventState& wanted, const sql::Table& events, std::size_t row,
                            Deadline deadline) {
   const auto before = [&](std::string_view column) { return server.quoted(events.text(row, column)); };
   const auto altered = server.run(
-      fmt::format("SET STATEMENT sql_log_bin=0 FOR ALTER DEFINER={} EVENT {}.{} {}",
+      fmt::format("/*M! SET STATEMENT sql_log_bin=0 FOR */ ALTER DEFINER={} EVENT {}.{} {}",
                   account(events.text(row, "DEFINER")), sql_identifier(wanted.schema), sql_identifier(wanted.name),
                   wanted.status == "ENABLED"    ? "ENABLE"
                   : wanted.status == "DISABLED" ? "DISABLE"
-                                                : "DISABLE ON SLAVE"),
+                                                : server.dialect()[Phrase::disable_on_replica]),
       deadline);
-  if (!altered) return altered;
+  if (!altered || server.dialect().is_mysql()) return altered;
   return server.run(
       fmt::format("SET STATEMENT sql_log_bin=0 FOR UPDATE mysql.event SET modified = FROM_UNIXTIME({}), originator = "
                   "{}, definer = {}, character_set_client = {}, collation_connection = {}, db_collation = {} WHERE {} "
@@ -84,13 +86,9 @@ Result<void> write_notes(LocalServer& server, const EventPlan& plan, bool has_ta
 
 }  // namespace
 
-bool wants_events(const std::vector<std::string>& options) {
-  return is_switched_on(options, "event-scheduler");
-}
-
 Result<std::string> events_digest(LocalServer& server, Deadline deadline) {
   const auto digest = server.ask(
-      "SET STATEMENT lock_wait_timeout=0 FOR SELECT SUM(CRC32(CONCAT_WS(',', EVENT_SCHEMA, EVENT_NAME, STATUS, "
+      "/*M! SET STATEMENT lock_wait_timeout=0 FOR */ SELECT SUM(CRC32(CONCAT_WS(',', EVENT_SCHEMA, EVENT_NAME, STATUS, "
       "LAST_ALTERED, ORIGINATOR))) FROM information_schema.EVENTS",
       deadline);
   if (!digest) return digest.error();

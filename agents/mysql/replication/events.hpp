@@ -9,9 +9,6 @@
 
 namespace systole::mysql {
 
-/// Whether the server's configuration turns the event scheduler on.
-bool wants_events(const std::vector<std::string>& options);
-
 /// Returns a text that changes when an event does; "" if there are no events. It never waits for a lock.
 Result<std::string> events_digest(LocalServer& server, Deadline deadline);
 

@@ -67,10 +67,12 @@ Result<void> write_tail(const std::string& path, const ErrantTransactions& erran
 /// descriptors.
 Result<void> run_binlog_tool(const ReceiptPlace& at, const Settings& settings, const std::string& folder,
                              std::vector<std::string> options, std::string_view result, Deadline deadline) {
-  constexpr std::string_view name = "mariadb-binlog";
-  const auto program = find_in_path(std::string(name), at.env);
-  if (!program)
-    return Error{Errc::not_found, fmt::format("there is no program '{}' in PATH (package mariadb-client)", name)};
+  const std::string name = program_of(settings.product, Tool::binlog);
+  auto program = find_in_path(name, at.env);
+  if (const std::string beside = folder_of(settings.binary) + "/" + name;
+      !program && ::access(beside.c_str(), X_OK) == 0)
+    program = beside;
+  if (!program) return Error{Errc::not_found, fmt::format("there is no program '{}' in PATH", name)};
   auto user = Owner(settings).user();
   if (!user) return user.error();
   const std::string path = fmt::format("{}/{}", folder, result);
@@ -111,8 +113,8 @@ bool was_acknowledged(const ReceiptPlace& at, const ErrantToArchive& what) {
 std::string name_of_kept(const ReceiptPlace& at, const ErrantToArchive& what) {
   const ErrantTransaction& last = what.errant.transactions.back();
   return receipt_name(
-      fmt::format("{}-{}{}", utc(last.time_s), to_string(last.gtid), what.fate == Fate::dropped ? "-received" : ""),
-      at.resource, was_acknowledged(at, what));
+      fmt::format("{}-{}{}", utc(last.time_s), last.name(), what.fate == Fate::dropped ? "-received" : ""), at.resource,
+      was_acknowledged(at, what));
 }
 
 Result<void> write_receipt(const ReceiptPlace& at, const std::string& folder, const ErrantToArchive& what) {
@@ -126,7 +128,8 @@ Result<void> write_receipt(const ReceiptPlace& at, const std::string& folder, co
                         .why = what.errant.obstacle,
                         .base = what.errant.base,
                         .transactions = what.errant.transactions,
-                        .rows = count_rows(readable)};
+                        .rows = count_rows(readable),
+                        .mysql_gtids = what.errant.gtids};
   return write_file(folder + "/receipt", to_text(receipt), true, 0600);
 }
 

@@ -125,12 +125,14 @@ Result<Relation> relation_to(LocalServer& server, const Settings& settings, cons
   if (!peer) return peer.error();
   const GtidList history = variables->history();
   const auto is_common = [&](const Gtid& gtid) {
-    return std::ranges::any_of(
-        peer->state, [&](const Gtid& theirs) { return theirs.domain == gtid.domain && theirs.server == gtid.server; });
+    return std::ranges::any_of(peer->state.list, [&](const Gtid& theirs) {
+      return theirs.domain == gtid.domain && theirs.server == gtid.server;
+    });
   };
   if (history.empty()) return Relation::subset;  // an empty history is part of any other
   if (std::ranges::none_of(history, is_common)) return Relation::unrelated;
-  const bool whole = std::ranges::all_of(history, [&](const Gtid& own) { return has_transaction(peer->state, own); });
+  const bool whole =
+      std::ranges::all_of(history, [&](const Gtid& own) { return has_transaction(peer->state.list, own); });
   return whole ? Relation::subset : Relation::ahead;
 }
 
@@ -184,11 +186,12 @@ Result<RejoinOutcome> Rejoin::roll_back_errant(LocalServer& server, const Primar
   if (!before) return before.error();
   const auto logs = map_binary_logs(server, settings_, deadline);
   if (!logs) return logs.error();
-  const auto errant = find_errant(logs->files, peer.state);
+  const auto errant = find_errant(logs->files, peer.state.list);
   if (!errant && errant.error().code != Errc::io) return RejoinOutcome{errant.error().what};
   if (!errant) return errant.error();
   if (!errant->begin) {
-    const auto lost = std::ranges::find_if(*before, [&](const Gtid& own) { return !has_transaction(peer.state, own); });
+    const auto lost =
+        std::ranges::find_if(*before, [&](const Gtid& own) { return !has_transaction(peer.state.list, own); });
     if (lost == before->end()) return RejoinOutcome{};
     // A full disk or a crash can cut off the log's last transaction although the server has carried it out.
     return RejoinOutcome{
@@ -196,7 +199,7 @@ Result<RejoinOutcome> Rejoin::roll_back_errant(LocalServer& server, const Primar
                     "because the binary log lacks it",
                     primary.host, to_string(*lost))};
   }
-  const Undone undone{.state = state_up_to(errant->base, peer.state), .seen = with_tail(*before, *errant)};
+  const Undone undone{.state = state_up_to(errant->base, peer.state.list), .seen = with_tail(*before, *errant)};
   if (errant->is_only_maintenance()) {
     const ErrantTransaction& first = errant->transactions.front();
     if (first.tables.empty() && !first.sql.empty())

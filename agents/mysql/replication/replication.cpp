@@ -12,6 +12,7 @@
 #include "agents/mysql/binlog/errant.hpp"
 #include "agents/mysql/binlog/relay_log.hpp"
 #include "agents/mysql/failover/judge.hpp"
+#include "agents/mysql/replication/flavor.hpp"
 #include "agents/mysql/server/data_version.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/mysql/server/owner.hpp"
@@ -38,29 +39,6 @@ Result<void> map_log(const std::string& path, MappedLogs& logs) {
   if (data != nullptr) logs.maps.emplace_back(data, [size](void* mapped) { ::munmap(mapped, size); });
   logs.files.push_back({.path = path, .bytes = {static_cast<const std::byte*>(data), size}});
   return {};
-}
-
-/// Maps all logs that the index file lists. `index_path` may be relative to the datadir.
-Result<MappedLogs> map_logs(const std::string& index_path, const Settings& settings) {
-  const std::string& datadir = settings.datadir;
-  const auto rights = Owner(settings).rights();
-  if (!rights) return rights.error();
-  const auto index = read_file(index_path.starts_with('/') ? index_path : fmt::format("{}/{}", datadir, index_path));
-  if (!index) return index.error();
-  MappedLogs logs;
-  for (const std::string& path : log_files(*index, datadir))
-    if (const auto mapped = map_log(path, logs); !mapped) return Error{Errc::io, mapped.error().what};
-  return logs;
-}
-
-Result<MappedLogs> map_relay_logs(const Variables& variables, const Settings& settings) {
-  std::string index_path = variables.relay_log_index;
-  if (index_path.empty()) {  // the server does not report a name that it chose itself
-    const auto info = Owner(settings).read_file(settings.datadir + "/relay-log.info");
-    if (!info) return Error{Errc::not_found, "this server has no relay log"};
-    index_path = relay_log_name(*info) + ".index";
-  }
-  return map_logs(index_path, settings);
 }
 
 /// Scans the relay log on disk for what `applied` does not contain. Error not_found: there is none.
@@ -228,24 +206,6 @@ Error not_a_primary(const PrimaryAddress& peer) {
   return {Errc::not_connected, fmt::format("{} is read-only, so it is not a primary (yet)", peer.host)};
 }
 
-Error divergence(const Gtid& errant, const PrimaryAddress& primary) {
-  return {Errc::refused, fmt::format("this database has transaction {}, which the primary {} never had, so it cannot "
-                                     "follow it. Save what you need, then give this node a new copy of the primary",
-                                     to_string(errant), primary.host)};
-}
-
-Result<void> check_series(LocalServer& server, const PeerHistory& peer, const PrimaryAddress& primary,
-                          Deadline deadline) {
-  if (server.dialect().version().series() >= peer.version.series()) return {};
-  const auto own = running_version(server.connection(), deadline);
-  if (!own) return own.error();
-  if (own->series() >= peer.version.series()) return {};
-  return Error{
-      Errc::protocol,
-      fmt::format("MariaDB {} cannot follow the primary {}, which runs {}: run 'systole mysql upgrade' on this node",
-                  series_of(*own), primary.host, series_of(peer.version))};
-}
-
 /// The applier converts the rows that it receives from an older primary, and would not find them in such a table.
 Result<void> check_versioned_tables(LocalServer& server, const Settings& settings, Deadline deadline) {
   const auto running = running_version(server.connection(), deadline);
@@ -258,6 +218,57 @@ Result<void> check_versioned_tables(LocalServer& server, const Settings& setting
 }
 
 }  // namespace
+
+Result<MappedLogs> map_logs(const std::string& index_path, const Settings& settings) {
+  const std::string& datadir = settings.datadir;
+  const auto rights = Owner(settings).rights();
+  if (!rights) return rights.error();
+  const auto index = read_file(index_path.starts_with('/') ? index_path : fmt::format("{}/{}", datadir, index_path));
+  if (!index) return index.error();
+  MappedLogs logs;
+  for (const std::string& path : log_files(*index, datadir))
+    if (const auto mapped = map_log(path, logs); !mapped) return Error{Errc::io, mapped.error().what};
+  return logs;
+}
+
+Result<MappedLogs> map_relay_logs(const Variables& variables, const Settings& settings) {
+  std::string index_path = variables.relay_log_index;
+  if (index_path.empty()) {  // the server does not report a name that it chose itself
+    const auto info = Owner(settings).read_file(settings.datadir + "/relay-log.info");
+    if (!info) return Error{Errc::not_found, "this server has no relay log"};
+    index_path = relay_log_name(*info) + ".index";
+  }
+  return map_logs(index_path, settings);
+}
+
+Error divergence(std::string_view errant, const PrimaryAddress& primary) {
+  return {Errc::refused, fmt::format("this database has transaction {}, which the primary {} never had, so it cannot "
+                                     "follow it. Save what you need, then give this node a new copy of the primary",
+                                     errant, primary.host)};
+}
+
+Result<void> check_series(LocalServer& server, const PeerHistory& peer, const PrimaryAddress& primary,
+                          Deadline deadline) {
+  if (server.dialect().version().series() >= peer.version.series()) return {};
+  const auto own = running_version(server.connection(), deadline);
+  if (!own) return own.error();
+  if (own->series() >= peer.version.series()) return {};
+  return Error{
+      Errc::protocol,
+      fmt::format("{} {} cannot follow the primary {}, which runs {}: run 'systole mysql upgrade' on this node",
+                  to_string(server.dialect().product()), series_of(*own), primary.host, series_of(peer.version))};
+}
+
+Result<PeerHistory> ask_primary(const Settings& settings, const PrimaryAddress& primary, Deadline deadline) {
+  auto peer = ask_peer(settings, primary, deadline.within(3s));
+  if (!peer || peer->writable) return peer;
+  return not_a_primary(primary);
+}
+
+Error needs_copy(const Settings& settings, const std::string& why) {
+  const auto marked = IncompleteMark(settings).set_once(why);
+  return marked ? Error{Errc::refused, why} : marked.error();
+}
 
 Result<std::string> find_outdated_table(LocalServer& server, std::string_view types, Deadline deadline) {
   const auto tables =
@@ -282,24 +293,32 @@ Result<std::string> find_outdated_table(LocalServer& server, std::string_view ty
 Result<PeerHistory> ask_peer(const Settings& settings, const PrimaryAddress& peer, Deadline deadline) {
   auto connection = sql::Connection::open(settings.peer(peer.host, peer.port), settings.replication, deadline);
   if (!connection) return connection.error();
-  const auto answer = connection->query(
-      "SELECT @@global.gtid_binlog_state AS state, @@global.gtid_slave_pos AS slave_pos, @@global.gtid_binlog_pos AS "
-      "pos, @@global.read_only AS read_only, @@global.version AS version, @@global.server_id AS id",
-      deadline);
+  const auto dialect = dialect_of(*connection, deadline);
+  return dialect ? ask_history(*connection, *dialect, deadline) : dialect.error();
+}
+
+Result<PeerHistory> ask_history(sql::Connection& connection, const Dialect& dialect, Deadline deadline) {
+  // A transaction whose commit completes meanwhile is in one of the sets only if they are read in this order.
+  const auto answer = connection.query(fmt::format("SELECT {} AS waiting, {}, @@global.version AS version, (SELECT "
+                                                   "VARIABLE_VALUE FROM {} WHERE VARIABLE_NAME = '{}_status') AS acks",
+                                                   dialect[Phrase::waiting], variable_columns(dialect),
+                                                   dialect[Phrase::global_status], dialect[Phrase::semi_sync_replica]),
+                                       deadline);
   if (!answer) return answer.error();
-  const auto lists = gtid_lists_in(*answer, {"state", "slave_pos", "pos"});
-  if (!lists) return lists.error();
-  const auto& [state, replicated, position] = *lists;
+  const auto variables = variables_in(*answer);
+  if (!variables) return variables.error();
+  const auto waiting = history_in(*answer, "waiting");
+  if (!waiting) return waiting.error();
   const auto version = parse_version(answer->text(0, "version"));
-  if (!version) return Error{Errc::invalid, fmt::format("{} does not report a valid version", peer.host)};
-  PeerHistory history{.state = state,
-                      .position = merged(replicated, position),
-                      .writable = answer->text(0, "read_only") == "0",
-                      .logged = position,
-                      .version = *version,
-                      .server_id = parse_int<std::uint32_t>(answer->text(0, "id"))};
-  for (const Gtid& gtid : replicated) history.state.push_back(gtid);
-  return history;
+  if (!version) return Error{Errc::invalid, "the server does not report a valid version"};
+  return PeerHistory{.state = {variables->history(), variables->executed.with(waiting->set)},
+                     .position = variables->position(),
+                     .writable = !variables->read_only,
+                     .logged = {variables->binlog_position, variables->executed},
+                     .version = *version,
+                     .server_id = variables->server_id,
+                     .acknowledges = answer->text(0, "acks") == "ON",
+                     .written = variables->logged()};
 }
 
 Result<GtidSet> executed_by(const Settings& settings, const PrimaryAddress& peer, Deadline deadline, bool as_primary) {
@@ -406,7 +425,7 @@ Result<GtidList> drain_once(LocalServer& server, const Settings& settings, Deadl
   }
   status = server.replication(deadline);  // includes what arrived while the receiver was stopping
   if (!status) return status.error();
-  if (!*status) return server.applied(deadline);
+  if (!*status) return drain_without_settings(server, settings, deadline);
   const auto applied = wait_applied(server, (*status)->received, deadline);
   if (applied || applied.error().code != Errc::refused) return applied;
   // A session may have stopped the applier, by a lock or by a statement that was logged here. Or it has started both
@@ -442,7 +461,7 @@ Result<std::optional<std::string>> keep_received(LocalServer& server, const Sett
   const auto logs = map_relay_logs(*variables, settings);
   if (!logs && logs.error().code == Errc::not_found) return std::optional<std::string>{};
   if (!logs) return logs.error();
-  const auto errant = scan_received(logs->files, peer.state);
+  const auto errant = flavor_of(server).errant_in(logs->files, peer.state, true);
   if (!errant) return errant.error();
   if (!errant->begin) return std::optional<std::string>{};
   const auto folder = archive_errant_once(
@@ -454,17 +473,6 @@ Result<std::optional<std::string>> keep_received(LocalServer& server, const Sett
 }
 
 namespace {
-
-Result<PeerHistory> ask_primary(const Settings& settings, const PrimaryAddress& primary, Deadline deadline) {
-  auto peer = ask_peer(settings, primary, deadline.within(3s));
-  if (!peer || peer->writable) return peer;
-  return not_a_primary(primary);
-}
-
-Error needs_copy(const Settings& settings, const std::string& why) {
-  const auto marked = IncompleteMark(settings).set_once(why);
-  return marked ? Error{Errc::refused, why} : marked.error();
-}
 
 /// Gives a replica that follows the primary by file and position the GTID position that corresponds to it, and stops
 /// its replication. Its own gtid_slave_pos may be anything, such as empty after a dump was loaded. If its binary log
@@ -480,7 +488,7 @@ Result<void> convert_position(LocalServer& server, const Settings& settings, con
   const auto peer = ask_primary(settings, primary, deadline);  // last, because replication is still running
   if (!peer) return peer.error();
   for (const Gtid& gtid : own->binlog_state)
-    if (!has_transaction(peer->state, gtid))
+    if (!has_transaction(peer->state.list, gtid))
       return needs_copy(settings, fmt::format("it replicated by file and position, and its binary log has transaction "
                                               "{}, which the primary never had",
                                               to_string(gtid)));
@@ -511,7 +519,7 @@ Result<void> settle_received(LocalServer& server, const Settings& settings, cons
   const auto applied = server.applied(deadline);
   if (!applied) return applied.error();
   if (contains(*applied, *received)) return {};
-  if (const auto foreign = diverged(*received, peer.state)) {
+  if (const auto foreign = diverged(*received, peer.state.list)) {
     if (const auto gone = server.stop_receiver(deadline); !gone) return gone;
     const auto kept = keep_received(server, settings, peer, primary.host, receipts, deadline);
     // A copy keeps the old database, and with it the relay log that cannot be read.
@@ -542,10 +550,11 @@ Result<GtidList> follow(LocalServer& server, const Settings& settings, const Pri
   if (!peer) return peer.error();
   const auto variables = server.variables(deadline);
   if (!variables) return variables.error();
-  if (const auto errant = diverged(variables->applied(), peer->state)) return divergence(*errant, primary);
+  if (const auto errant = diverged(variables->position(), peer->state)) return divergence(*errant, primary);
   // Also check what was written here since the start: transactions of the primary may have been applied after it.
   for (const Gtid& own : variables->binlog_state)
-    if (own.server == variables->server_id && !has_transaction(peer->state, own)) return divergence(own, primary);
+    if (own.server == variables->server_id && !has_transaction(peer->state.list, own))
+      return divergence(to_string(own), primary);
   if (const auto fit = check_series(server, *peer, primary, deadline); !fit) return fit.error();
   if (const auto fit = check_versioned_tables(server, settings, deadline); !fit) return fit.error();
 
@@ -556,7 +565,7 @@ Result<GtidList> follow(LocalServer& server, const Settings& settings, const Pri
   const auto settled = server.variables(deadline);
   if (!settled) return settled.error();
   // The applier may have continued until now.
-  if (const auto errant = diverged(settled->applied(), peer->state)) return divergence(*errant, primary);
+  if (const auto errant = diverged(settled->position(), peer->state)) return divergence(*errant, primary);
   // What this server wrote as a primary counts as replicated. MASTER_DEMOTE_TO_SLAVE would count only transactions with
   // the present server_id, which is a new one after each start.
   if (!contains(settled->replicated, settled->binlog_position)) {
@@ -586,7 +595,7 @@ Result<GtidList> follow(LocalServer& server, const Settings& settings, const Pri
   const std::string position = to_string(settled->applied());
   log.info("replicating from {}:{}, starting {}", primary.host, primary.port,
            position.empty() ? "at the beginning" : "after GTID " + position);
-  return peer->logged;
+  return peer->logged.list;
 }
 
 std::string change_primary(LocalServer& server, const Settings& settings, const PrimaryAddress& primary,
@@ -606,7 +615,7 @@ std::string change_primary(LocalServer& server, const Settings& settings, const 
   return text;
 }
 
-bool caught_up(LocalServer& server, const GtidList& position, Deadline deadline) {
+bool caught_up(LocalServer& server, const History& position, Deadline deadline) {
   do {
     const auto status = server.replication(deadline);
     const auto applied = server.applied(deadline);

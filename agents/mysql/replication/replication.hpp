@@ -23,20 +23,34 @@ struct PrimaryAddress {
 
 /// The history of another server, as it reports it.
 struct PeerHistory {
-  GtidList state = {};     // gtid_binlog_state with gtid_slave_pos appended: for diverged()
-  GtidList position = {};  // everything that it has applied or written
-  bool writable = false;   // it is a primary, and not just a server that answers
-  GtidList logged = {};    // gtid_binlog_pos: what it can send to a replica
+  History state = {};     // for diverged(): all that it has, also if the commit still waits, and who wrote it
+  History position = {};  // everything that it has applied or written
+  bool writable = false;  // it is a primary, and not just a server that answers
+  History logged = {};    // what it can send to a replica
   Version version = {};
   std::optional<std::uint32_t> server_id = {};
+  bool acknowledges = false;  // as a replica, on its present connection
+  History written = {};       // the part of `state` that its binary log confirms
 };
 
+Result<PeerHistory> ask_history(sql::Connection& connection, const Dialect& dialect, Deadline deadline);
 /// Asks the other server over TCP, as replication_user.
 Result<PeerHistory> ask_peer(const Settings& settings, const PrimaryAddress& peer, Deadline deadline);
+
+/// The same, but Errc::not_connected if that server is read-only.
+Result<PeerHistory> ask_primary(const Settings& settings, const PrimaryAddress& primary, Deadline deadline);
 
 /// Returns gtid_executed of another server, which is MySQL. `as_primary`: fails if that server is read-only.
 Result<GtidSet> executed_by(const Settings& settings, const PrimaryAddress& peer, Deadline deadline,
                             bool as_primary = false);
+
+/// Marks the database as incomplete, and returns Errc::refused.
+Error needs_copy(const Settings& settings, const std::string& why);
+/// Returns Errc::refused for a database that has these transactions.
+Error divergence(std::string_view errant, const PrimaryAddress& primary);
+/// Errc::protocol: the primary is of a newer series.
+Result<void> check_series(LocalServer& server, const PeerHistory& peer, const PrimaryAddress& primary,
+                          Deadline deadline);
 
 /// Returns the GTID position that corresponds to `place` in the other server's binary log.
 /// Errc::not_found: that server does not have this place.
@@ -48,6 +62,10 @@ struct MappedLogs {
   std::vector<std::shared_ptr<void>> maps;
   std::vector<LogFile> files;  // oldest first; their bytes are in `maps`
 };
+/// Maps all logs that the index file lists. `index_path` may be relative to the datadir.
+Result<MappedLogs> map_logs(const std::string& index_path, const Settings& settings);
+/// Errc::not_found: the server has none.
+Result<MappedLogs> map_relay_logs(const Variables& variables, const Settings& settings);
 Result<MappedLogs> map_binary_logs(LocalServer& server, const Settings& settings, Deadline deadline);
 
 /// Returns a description if a crash has removed transactions from the tables that the binary log still has, which
@@ -103,7 +121,7 @@ std::string change_primary(LocalServer& server, const Settings& settings, const 
 
 /// Waits until the receiver runs and `position` is applied here. Returns false if the deadline passes or the histories
 /// differ.
-bool caught_up(LocalServer& server, const GtidList& position, Deadline deadline);
+bool caught_up(LocalServer& server, const History& position, Deadline deadline);
 
 // An opened replica accepts writes although it was not promoted, usually because of SET GLOBAL read_only=0.
 // What clients write there never reaches the primary. Unlike a replaced primary, such a server need not be killed: no

@@ -55,11 +55,12 @@ std::uint32_t random_bits() {
 /// Selects the threads of clients, without ours, the server's own and the replicas'. Followers of a group commit (state
 /// Commit) come first: if their leader were ended before them, their clients could get an OK.
 std::string client_threads(const Dialect& dialect, bool spare_waiters) {
-  const std::string_view waits = dialect[Phrase::waits_for_replica];
+  constexpr std::string_view waits = "Waiting for semi-sync ACK from slave";
   return fmt::format(
-      "SELECT ID FROM information_schema.PROCESSLIST WHERE ID <> CONNECTION_ID() AND USER NOT IN ('system user', "
-      "'event_scheduler') AND COMMAND NOT IN ('Binlog Dump', 'Binlog Dump GTID', 'Daemon', 'Slave_IO', 'Slave_SQL', "
-      "'Slave_worker') {}ORDER BY STATE = '{}'",
+      "SELECT ID FROM {} WHERE ID <> CONNECTION_ID() AND USER NOT IN ('system user', 'event_scheduler') AND COMMAND "
+      "NOT IN "
+      "('Binlog Dump', 'Daemon', 'Slave_IO', 'Slave_SQL', 'Slave_worker') {}ORDER BY STATE = '{}'",
+      dialect[Phrase::sessions],
       spare_waiters ? fmt::format("AND (STATE IS NULL OR NOT STATE IN ('{}', 'Commit')) ", waits) : std::string{},
       waits);
 }
@@ -85,11 +86,7 @@ bool follows_by_gtid(const Dialect& dialect, const std::string& word) {
 /// Returns the first column of the first few rows; "": there is no row, or no answer. The server itself ends a query
 /// that takes too long (max_statement_time). If the agent only closed the connection, the server would continue.
 std::string listed(LocalServer& server, const std::string& question, Deadline deadline) {
-  // In MySQL, a hint after the first word limits the time of a SELECT.
-  const std::string bounded = server.dialect().is_mysql()
-                                  ? "SELECT /*+ MAX_EXECUTION_TIME(1000) */" + question.substr(question.find(' '))
-                                  : "SET STATEMENT max_statement_time=1 FOR " + question;
-  const auto answer = server.ask(bounded, deadline.within(1500ms));
+  const auto answer = server.ask(server.dialect().bounded(question, 1s), deadline.within(1500ms));
   if (!answer) return {};
   std::vector<std::string> names;
   for (const auto& row : answer->rows) names.push_back(row.empty() ? "" : row.front().value_or(""));
@@ -216,7 +213,8 @@ Result<void> LocalServer::run(const std::string& statement, Deadline deadline) {
 std::string variable_columns(const Dialect& dialect) {
   return std::string("@@global.read_only AS ro, @@global.log_bin AS log_bin, @@global.server_id AS id, ") +
          (dialect.is_mysql()
-              ? "@@global.gtid_executed AS executed"
+              ? "@@global.gtid_executed AS executed, @@global.log_replica_updates AS updates, @@global.relay_log_index "
+                "AS relay, @@global.event_scheduler AS events"
               : "@@global.gtid_slave_pos AS slave_pos, @@global.gtid_binlog_pos AS pos, @@global.gtid_binlog_state AS "
                 "state, @@global.log_slave_updates AS updates, @@global.relay_log_index AS relay, "
                 "@@global.event_scheduler AS events");
@@ -295,20 +293,36 @@ Result<std::optional<Replication>> replication_in(const sql::Table& all, const D
       .primary_id = number(said(Phrase::primary_id)),
       .delay_s = number(text("SQL_Delay")),
       .all_read = said(Phrase::applier_state).find("has read all relay log") != std::string::npos,
+      .primary_uuid = text("Source_UUID"),
+      .relay_log = text("Relay_Log_File"),
       .replicated = *replicated,
       .heartbeats = parse_int<std::uint64_t>(text("Slave_received_heartbeats")).value_or(0),
       .heartbeat_period = std::chrono::milliseconds(period_s > 0 && period_s < 3600 ? std::lround(period_s * 1000) : 0),
   });
 }
 
-Result<GtidList> LocalServer::applied(Deadline deadline) {
-  const auto answer =
-      ask("SELECT CONCAT_WS(',', NULLIF(@@global.gtid_slave_pos, ''), NULLIF(@@global.gtid_binlog_pos, '')) AS pos",
-          deadline);
-  if (!answer) return answer.error();
-  const auto both = gtids_in(*answer, "pos");
-  if (!both) return both.error();
-  return position_of(*both);
+Result<History> history_in(const sql::Table& answer, std::string_view column) {
+  auto history = parse_history(answer.text(0, column));
+  if (!history || answer.rows.empty()) return invalid_cell(answer, column);
+  return std::move(*history);
+}
+
+Result<History> LocalServer::applied(Deadline deadline) {
+  const auto answer = ask(fmt::format("SELECT {} AS pos", dialect_[Phrase::applied]), deadline);
+  const auto history = answer ? history_in(*answer, "pos") : answer.error();
+  return history ? position_of(*history) : history;
+}
+
+Result<std::vector<std::string>> LocalServer::threads(std::string_view condition, Deadline deadline) {
+  const auto found = ask(fmt::format("SELECT ID FROM {} WHERE {}", dialect_[Phrase::sessions], condition), deadline);
+  if (!found) return found.error();
+  std::vector<std::string> ids;
+  for (std::size_t row = 0; row < found->rows.size(); ++row) ids.push_back(found->text(row, "ID"));
+  return ids;
+}
+
+Result<void> LocalServer::run(Phrase phrase, Deadline deadline) {
+  return dialect_[phrase].empty() ? Result<void>() : run(std::string(dialect_[phrase]), deadline);
 }
 
 Result<unsigned> LocalServer::disconnect_clients(Deadline deadline, bool spare_waiters, unsigned long also_spare) {
@@ -343,16 +357,15 @@ Result<void> LocalServer::stop_receiver(Deadline deadline) {
   // primary is silent. KILL ends the first wait, and STOP SLAVE the second, if the receiver has got that far; otherwise
   // STOP SLAVE takes as long as the second wait. In MariaDB 11.8, neither statement wakes a receiver that is
   // connecting.
-  const auto receivers = ask("SELECT ID FROM information_schema.PROCESSLIST WHERE COMMAND = 'Slave_IO'", deadline);
+  const auto receivers = threads("COMMAND = 'Slave_IO'", deadline);
   if (!receivers) return receivers.error();
   const Deadline second_wait = deadline.within(50ms);
-  bool waits = receivers->rows.empty();  // the receiver has another COMMAND until it has connected once
-  for (std::size_t row = 0; row < receivers->rows.size(); ++row) {
-    const std::string id = receivers->text(row, "ID");
+  bool waits = receivers->empty();  // the receiver has another COMMAND until it has connected once
+  for (const std::string& id : *receivers) {
     if (!run("KILL " + id, deadline)) continue;  // it has ended by itself
     const auto still_there = [&] {
-      const auto found = ask("SELECT ID FROM information_schema.PROCESSLIST WHERE ID = " + id, deadline);
-      return found && !found->rows.empty();
+      const auto found = threads("ID = " + id, deadline);
+      return found && !found->empty();
     };
     while ((waits = still_there()) && pause_for(2ms, second_wait.at())) {
     }

@@ -32,10 +32,13 @@ class LocalServer {
   Result<Variables> variables(Deadline deadline);
   /// Returns nullopt if this server has no primary configured.
   Result<std::optional<Replication>> replication(Deadline deadline);
-  /// Returns gtid_slave_pos and gtid_binlog_pos together. MariaDB only.
-  Result<GtidList> applied(Deadline deadline);
+  /// Returns the position of all that was applied or written here.
+  Result<History> applied(Deadline deadline);
+  /// Returns the ids of the threads that meet a condition on Phrase::sessions.
+  Result<std::vector<std::string>> threads(std::string_view condition, Deadline deadline);
   Result<void> run(const std::string& statement, Deadline deadline);
-  Result<void> run(Phrase phrase, Deadline deadline) { return run(std::string(dialect_[phrase]), deadline); }
+  /// Does nothing if the server needs no such statement.
+  Result<void> run(Phrase phrase, Deadline deadline);
   sql::Reply ask(const std::string& statement, Deadline deadline);
   sql::Connection& connection() { return connection_; }
   /// Has `task` called before each statement, and again and again while one runs. It must not use this connection.
@@ -75,6 +78,8 @@ class LocalServer {
 /// Returns the GTIDs in a cell of the first row. An answer without a row, or with an invalid list, is an error: an
 /// empty list is part of every history, so it would pass every check.
 Result<GtidList> gtids_in(const sql::Table& answer, std::string_view column);
+/// The same for the GTIDs of either product.
+Result<History> history_in(const sql::Table& answer, std::string_view column);
 
 /// Returns the lists in several columns, or the first error.
 template <std::size_t N>

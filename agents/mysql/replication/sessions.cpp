@@ -17,8 +17,6 @@ constexpr Duration calm_check_interval = 100ms, blocked_check_interval = 20ms, c
 /// InnoDB renews its cache of transactions only if no session has read it for 100 ms.
 constexpr Duration transactions_every = 150ms;
 constexpr Duration refusal_lasts = 5s;
-constexpr std::string_view refusal_begins = "IF /* systole */ ",
-                           refusal_ends = " THEN SIGNAL SQLSTATE '45000'; END IF;";
 
 Session::Kind kind_of_thread(const std::string& command) {
   if (command == "Slave_SQL" || command == "Slave_worker") return Session::Kind::applier;
@@ -65,19 +63,23 @@ Result<void> read_locks(LocalServer& server, SeenSessions& seen, Deadline deadli
 }
 
 /// Returns init_connect without the part that refuses users.
-std::string without_refusal(const std::string& text) {
-  const std::size_t end = text.find(refusal_ends);
-  return text.starts_with(refusal_begins) && end != std::string::npos ? text.substr(end + refusal_ends.size()) : text;
+std::string without_refusal(const std::string& text, const Dialect& dialect) {
+  const std::string_view last = dialect[Phrase::refuse_end];
+  const std::size_t end = text.find(last);
+  return text.starts_with(dialect[Phrase::refuse_if]) && end != std::string::npos ? text.substr(end + last.size())
+                                                                                  : text;
 }
 
 }  // namespace
 
 Result<SeenSessions> SessionGuard::read(LocalServer& server, Deadline deadline) {
+  const Dialect& dialect = server.dialect();
   const auto threads = server.ask(
-      "SELECT ID, USER, HOST, COMMAND, STATE, @@global.read_only AS ro, @@global.max_connections AS most, "
-      "@@global.gtid_slave_pos AS replicated, "
-      "@@global.extra_max_connections AS extra, (SELECT VARIABLE_VALUE FROM information_schema.GLOBAL_STATUS WHERE "
-      "VARIABLE_NAME = 'INNODB_ROW_LOCK_CURRENT_WAITS') AS waits FROM information_schema.PROCESSLIST",
+      fmt::format("SELECT ID, USER, HOST, COMMAND, STATE, @@global.read_only AS ro, @@global.max_connections AS most, "
+                  "{} AS replicated, {} AS extra, (SELECT VARIABLE_VALUE FROM {} WHERE VARIABLE_NAME = "
+                  "'INNODB_ROW_LOCK_CURRENT_WAITS') AS waits FROM {}",
+                  dialect[Phrase::replicated], dialect[Phrase::extra_connections], dialect[Phrase::global_status],
+                  dialect[Phrase::sessions]),
       deadline);
   if (!threads) return threads.error();
   SeenSessions seen{.read_only = threads->text(0, "ro") == "1",
@@ -105,10 +107,11 @@ Result<SeenSessions> SessionGuard::read(LocalServer& server, Deadline deadline) 
 Result<void> SessionGuard::read_transactions(LocalServer& server, SeenSessions& seen, Deadline deadline) {
   if (boot_time() - transactions_at_ >= transactions_every) {
     auto answer = server.ask(
-        "SELECT own.trx_mysql_thread_id AS id, own.trx_lock_structs AS locks, other.trx_mysql_thread_id AS blocker "
-        "FROM information_schema.INNODB_TRX AS own LEFT JOIN information_schema.INNODB_LOCK_WAITS ON "
-        "requested_lock_id = own.trx_requested_lock_id AND requesting_trx_id = own.trx_id LEFT JOIN "
-        "information_schema.INNODB_TRX AS other ON other.trx_id = blocking_trx_id AND other.trx_lock_structs > 0",
+        fmt::format(
+            "SELECT own.trx_mysql_thread_id AS id, own.trx_lock_structs AS locks, other.trx_mysql_thread_id AS blocker "
+            "FROM information_schema.INNODB_TRX AS own LEFT JOIN {} LEFT JOIN "
+            "information_schema.INNODB_TRX AS other ON other.trx_id = blocking_trx_id AND other.trx_lock_structs > 0",
+            server.dialect()[Phrase::lock_waits]),
         deadline);
     if (!answer) return answer.error();
     transactions_ = std::move(*answer);
@@ -169,9 +172,10 @@ void SessionGuard::write_refusal(LocalServer& server, const std::vector<std::str
     tests.push_back(fmt::format("HEX(USER()) LIKE '{}%'", digits));
   }
   const std::time_t now = std::time(nullptr);
-  const std::string refusal = fmt::format("{}UNIX_TIMESTAMP() BETWEEN {} AND {} AND ({}){}", refusal_begins, now - 1,
-                                          now + to_ms(refusal_lasts) / 1000, join(tests, " OR "), refusal_ends);
-  const std::string text = (users.empty() ? "" : refusal) + without_refusal(present->value());
+  const std::string refusal =
+      fmt::format("{}UNIX_TIMESTAMP() BETWEEN {} AND {} AND ({}){}", server.dialect()[Phrase::refuse_if], now - 1,
+                  now + to_ms(refusal_lasts) / 1000, join(tests, " OR "), server.dialect()[Phrase::refuse_end]);
+  const std::string text = (users.empty() ? "" : refusal) + without_refusal(present->value(), server.dialect());
   if (text == present->value()) return;
   if (const auto set = server.run("SET GLOBAL init_connect=" + server.quoted(text), deadline); !set)
     log_.warning("cannot change which users are refused: {}", set.error().what);

@@ -159,11 +159,20 @@ std::string client_options(const sql::Endpoint& endpoint, const sql::Account& ac
     // Without its plugins the client cannot send the password in clear text, even if the server asks for that.
     text += fmt::format("protocol=tcp\nhost={}\nport={}\nplugin-dir=/nonexistent\n", quoted_option(endpoint.host),
                         endpoint.port);
-  if (endpoint.tls.required) text += "ssl=1\n";
-  if (!endpoint.tls.ca.empty()) text += fmt::format("ssl-ca={}\n", quoted_option(endpoint.tls.ca));
-  if (endpoint.tls.verifies_host) text += "ssl-verify-server-cert=1\n";
-  // Since 11.4 the clients verify by default, and so refuse a server without TLS.
-  if (endpoint.socket.empty() && !endpoint.tls.encrypts()) text += "ssl-verify-server-cert=0\n";
+  const sql::Tls& tls = endpoint.tls;
+  if (!tls.ca.empty()) text += fmt::format("ssl-ca={}\n", quoted_option(tls.ca));
+  if (endpoint.is_mysql) {
+    if (tls.encrypts())
+      text += fmt::format("ssl-mode={}\n", tls.verifies_host ? "VERIFY_IDENTITY"
+                                           : tls.ca.empty()  ? "REQUIRED"
+                                                             : "VERIFY_CA");
+    if (!tls.encrypts()) text += "get-server-public-key\n";
+  } else {
+    if (tls.required) text += "ssl=1\n";
+    if (tls.verifies_host) text += "ssl-verify-server-cert=1\n";
+    // Since 11.4 the clients verify by default, and so refuse a server without TLS.
+    if (endpoint.socket.empty() && !tls.encrypts()) text += "ssl-verify-server-cert=0\n";
+  }
   text += fmt::format("user={}\n", quoted_option(account.user));
   if (!account.password.empty()) text += fmt::format("password={}\n", quoted_option(account.password));
   return text;

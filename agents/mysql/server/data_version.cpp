@@ -41,6 +41,7 @@ std::string DataVersion::why_too_new_for(const Version& server) const {
 Result<DataVersion> read_data_version(const Settings& settings) {
   const Owner owner(settings);
   DataVersion found;
+  if (settings.product == Product::mysql) return found;  // it upgrades its data itself, and refuses newer data
   const auto definition = owner.read_file(settings.datadir + "/mysql/proc.frm");
   if (!definition && definition.error().code != Errc::not_found) return definition.error();
   if (definition) found.checked = found.system_tables = version_in_definition(*definition);
@@ -74,7 +75,6 @@ Result<Version> installed_version(const Settings& settings, Deadline deadline) {
   if (ran->code != 0) return Error{Errc::io, fmt::format("'{} --version' exited with {}", settings.binary, ran->code)};
   const auto dialect = Dialect::of_program(ran->out);
   if (!dialect) return dialect.error();
-  if (dialect->is_mysql()) return Error{Errc::invalid, fmt::format("'{}' is not MariaDB", settings.binary)};
   return dialect->version();
 }
 

@@ -194,14 +194,14 @@ std::string IncompleteMark::note(const std::string& found) const {
   return stored ? found : fmt::format("{} ({})", found, stored.error().what);
 }
 
-Result<void> MustFollow::set_target(const GtidList& position) const {
+Result<void> MustFollow::set_target(const History& position) const {
   return may_be_set() ? set(to_string(position) + "\n") : Result<void>();
 }
 
-void MustFollow::clear_when_reached(const GtidList& applied) const {
+void MustFollow::clear_when_reached(const History& applied) const {
   const auto text = whole_text();      // "\n" is a valid position, too: the primary had no transaction yet
   if (!text || text->empty()) return;  // the mark is not set, or no primary was asked yet
-  const auto position = parse_gtids(trim(*text));
+  const auto position = parse_history(trim(*text));
   if (position && contains(applied, *position)) [[maybe_unused]]
     const auto gone = remove();
 }

@@ -10,7 +10,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include "agents/mysql/binlog/gtid.hpp"
+#include "agents/mysql/binlog/history.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "agents/mysql/server/settings.hpp"
 #include "common/base/result.hpp"
@@ -118,8 +118,8 @@ class MustFollow : public DatadirMark {
   /// The mark of a copy that the server does not use yet.
   MustFollow(const Settings& settings, const std::string& copy) : DatadirMark(settings, copy, "must_follow") {}
   /// Stores the position to reach, once a primary has reported it.
-  Result<void> set_target(const GtidList& position) const;
-  void clear_when_reached(const GtidList& applied) const;
+  Result<void> set_target(const History& position) const;
+  void clear_when_reached(const History& applied) const;
 };
 
 }  // namespace systole::mysql

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Sources: MySQL 5.7, 8.0 and 8.4 Reference Manuals (dev.mysql.com/doc/refman), there "SQL Statements for Controlling
+// Sources: MySQL 8.0 and 8.4 Reference Manuals (dev.mysql.com/doc/refman), there "SQL Statements for Controlling
 // Replica Servers", "SHOW REPLICA STATUS", "Configuring Semisynchronous Replication" (both sets of names of the
 // plugins), "Privileges Provided by MySQL", "What Is New in MySQL 8.4 since MySQL 8.0" (removed features), worklog
 // 14171 (REPLICA for SLAVE); MariaDB's knowledge base (mariadb.com/kb): "SHOW REPLICA STATUS", "Privileges",
@@ -17,7 +17,7 @@ namespace systole::mysql {
 
 namespace {
 
-constexpr Version oldest_mariadb{10, 5, 0}, oldest_mysql{5, 7, 0};
+constexpr Version oldest_mariadb{10, 5, 0}, oldest_mysql{8, 0, 27};
 
 struct Line {
   Phrase phrase;
@@ -32,66 +32,62 @@ constexpr Version any{};
 
 // If several lines match a phrase and a product, the one with the newest `since` that the server has reached is used.
 constexpr std::array dialects{
-    Line{Phrase::show_replication, either, any, "SHOW SLAVE STATUS"},
-    Line{Phrase::show_replication, y, {8, 0, 22}, "SHOW REPLICA STATUS"},
+    Line{Phrase::show_replication, a, any, "SHOW SLAVE STATUS"},
+    Line{Phrase::show_replication, y, any, "SHOW REPLICA STATUS"},
     Line{Phrase::show_connections, a, any, "SHOW ALL SLAVES STATUS"},
-    Line{Phrase::show_connections, y, any, "SHOW SLAVE STATUS"},
-    Line{Phrase::show_connections, y, {8, 0, 22}, "SHOW REPLICA STATUS"},
-    Line{Phrase::start_both, either, any, "START SLAVE"},
-    Line{Phrase::start_both, y, {8, 0, 22}, "START REPLICA"},
-    Line{Phrase::start_receiver, either, any, "START SLAVE IO_THREAD"},
-    Line{Phrase::start_receiver, y, {8, 0, 22}, "START REPLICA IO_THREAD"},
-    Line{Phrase::start_applier, either, any, "START SLAVE SQL_THREAD"},
-    Line{Phrase::start_applier, y, {8, 0, 22}, "START REPLICA SQL_THREAD"},
-    Line{Phrase::stop_both, either, any, "STOP SLAVE"},
-    Line{Phrase::stop_both, y, {8, 0, 22}, "STOP REPLICA"},
-    Line{Phrase::stop_receiver, either, any, "STOP SLAVE IO_THREAD"},
-    Line{Phrase::stop_receiver, y, {8, 0, 22}, "STOP REPLICA IO_THREAD"},
-    Line{Phrase::stop_applier, either, any, "STOP SLAVE SQL_THREAD"},
-    Line{Phrase::stop_applier, y, {8, 0, 22}, "STOP REPLICA SQL_THREAD"},
-    Line{Phrase::forget_replication, either, any, "RESET SLAVE ALL"},
-    Line{Phrase::forget_replication, y, {8, 0, 22}, "RESET REPLICA ALL"},
-    Line{Phrase::change_primary, either, any, "CHANGE MASTER TO"},
-    Line{Phrase::change_primary, y, {8, 0, 23}, "CHANGE REPLICATION SOURCE TO"},
+    Line{Phrase::show_connections, y, any, "SHOW REPLICA STATUS"},
+    Line{Phrase::start_both, a, any, "START SLAVE"},
+    Line{Phrase::start_both, y, any, "START REPLICA"},
+    Line{Phrase::start_receiver, a, any, "START SLAVE IO_THREAD"},
+    Line{Phrase::start_receiver, y, any, "START REPLICA IO_THREAD"},
+    Line{Phrase::start_applier, a, any, "START SLAVE SQL_THREAD"},
+    Line{Phrase::start_applier, y, any, "START REPLICA SQL_THREAD"},
+    Line{Phrase::stop_both, a, any, "STOP SLAVE"},
+    Line{Phrase::stop_both, y, any, "STOP REPLICA"},
+    Line{Phrase::stop_receiver, a, any, "STOP SLAVE IO_THREAD"},
+    Line{Phrase::stop_receiver, y, any, "STOP REPLICA IO_THREAD"},
+    Line{Phrase::stop_applier, a, any, "STOP SLAVE SQL_THREAD"},
+    Line{Phrase::stop_applier, y, any, "STOP REPLICA SQL_THREAD"},
+    Line{Phrase::forget_replication, a, any, "RESET SLAVE ALL"},
+    Line{Phrase::forget_replication, y, any, "RESET REPLICA ALL"},
+    Line{Phrase::change_primary, a, any, "CHANGE MASTER TO"},
+    Line{Phrase::change_primary, y, any, "CHANGE REPLICATION SOURCE TO"},
     Line{Phrase::set_read_only, a, any, "SET GLOBAL read_only=ON"},
     // This also applies to accounts with SUPER, and sets read_only, too.
     Line{Phrase::set_read_only, y, any, "SET GLOBAL super_read_only=ON"},
     Line{Phrase::set_writable, either, any, "SET GLOBAL read_only=OFF"},  // on MySQL, this also ends super_read_only
 
-    Line{Phrase::option_prefix, either, any, "MASTER_"},
-    Line{Phrase::option_prefix, y, {8, 0, 23}, "SOURCE_"},
+    Line{Phrase::option_prefix, a, any, "MASTER_"},
+    Line{Phrase::option_prefix, y, any, "SOURCE_"},
     Line{Phrase::by_gtid, a, any, "MASTER_USE_GTID=slave_pos"},
-    Line{Phrase::by_gtid, y, any, "MASTER_AUTO_POSITION=1"},
-    Line{Phrase::by_gtid, y, {8, 0, 23}, "SOURCE_AUTO_POSITION=1"},
+    Line{Phrase::by_gtid, y, any, "SOURCE_AUTO_POSITION=1"},
     Line{Phrase::keep_trying, a, any, ""},
-    Line{Phrase::keep_trying, y, any, "MASTER_RETRY_COUNT=86400"},
-    Line{Phrase::keep_trying, y, {8, 0, 23}, "SOURCE_RETRY_COUNT=86400"},  // otherwise 8.4 gives up after 10 s
-    Line{Phrase::ask_public_key, either, any, ""},
-    Line{Phrase::ask_public_key, y, {8, 0, 4}, "GET_MASTER_PUBLIC_KEY=1"},
-    Line{Phrase::ask_public_key, y, {8, 0, 23}, "GET_SOURCE_PUBLIC_KEY=1"},
+    Line{Phrase::keep_trying, y, any, "SOURCE_RETRY_COUNT=86400"},  // otherwise 8.4 gives up after 10 s
+    Line{Phrase::ask_public_key, a, any, ""},
+    Line{Phrase::ask_public_key, y, any, "GET_SOURCE_PUBLIC_KEY=1"},
 
-    Line{Phrase::host, either, any, "Master_Host"},
-    Line{Phrase::host, y, {8, 0, 22}, "Source_Host"},
-    Line{Phrase::port, either, any, "Master_Port"},
-    Line{Phrase::port, y, {8, 0, 22}, "Source_Port"},
-    Line{Phrase::receiver_runs, either, any, "Slave_IO_Running"},
-    Line{Phrase::receiver_runs, y, {8, 0, 22}, "Replica_IO_Running"},
-    Line{Phrase::applier_runs, either, any, "Slave_SQL_Running"},
-    Line{Phrase::applier_runs, y, {8, 0, 22}, "Replica_SQL_Running"},
-    Line{Phrase::applier_state, either, any, "Slave_SQL_Running_State"},
-    Line{Phrase::applier_state, y, {8, 0, 22}, "Replica_SQL_Running_State"},
-    Line{Phrase::primary_log, either, any, "Master_Log_File"},
-    Line{Phrase::primary_log, y, {8, 0, 22}, "Source_Log_File"},
-    Line{Phrase::received_to, either, any, "Read_Master_Log_Pos"},
-    Line{Phrase::received_to, y, {8, 0, 22}, "Read_Source_Log_Pos"},
-    Line{Phrase::applied_log, either, any, "Relay_Master_Log_File"},
-    Line{Phrase::applied_log, y, {8, 0, 22}, "Relay_Source_Log_File"},
-    Line{Phrase::applied_to, either, any, "Exec_Master_Log_Pos"},
-    Line{Phrase::applied_to, y, {8, 0, 22}, "Exec_Source_Log_Pos"},
-    Line{Phrase::primary_id, either, any, "Master_Server_Id"},
-    Line{Phrase::primary_id, y, {8, 0, 22}, "Source_Server_Id"},
-    Line{Phrase::behind, either, any, "Seconds_Behind_Master"},
-    Line{Phrase::behind, y, {8, 0, 22}, "Seconds_Behind_Source"},
+    Line{Phrase::host, a, any, "Master_Host"},
+    Line{Phrase::host, y, any, "Source_Host"},
+    Line{Phrase::port, a, any, "Master_Port"},
+    Line{Phrase::port, y, any, "Source_Port"},
+    Line{Phrase::receiver_runs, a, any, "Slave_IO_Running"},
+    Line{Phrase::receiver_runs, y, any, "Replica_IO_Running"},
+    Line{Phrase::applier_runs, a, any, "Slave_SQL_Running"},
+    Line{Phrase::applier_runs, y, any, "Replica_SQL_Running"},
+    Line{Phrase::applier_state, a, any, "Slave_SQL_Running_State"},
+    Line{Phrase::applier_state, y, any, "Replica_SQL_Running_State"},
+    Line{Phrase::primary_log, a, any, "Master_Log_File"},
+    Line{Phrase::primary_log, y, any, "Source_Log_File"},
+    Line{Phrase::received_to, a, any, "Read_Master_Log_Pos"},
+    Line{Phrase::received_to, y, any, "Read_Source_Log_Pos"},
+    Line{Phrase::applied_log, a, any, "Relay_Master_Log_File"},
+    Line{Phrase::applied_log, y, any, "Relay_Source_Log_File"},
+    Line{Phrase::applied_to, a, any, "Exec_Master_Log_Pos"},
+    Line{Phrase::applied_to, y, any, "Exec_Source_Log_Pos"},
+    Line{Phrase::primary_id, a, any, "Master_Server_Id"},
+    Line{Phrase::primary_id, y, any, "Source_Server_Id"},
+    Line{Phrase::behind, a, any, "Seconds_Behind_Master"},
+    Line{Phrase::behind, y, any, "Seconds_Behind_Source"},
     Line{Phrase::follows_by, a, any, "Using_Gtid"},
     Line{Phrase::follows_by, y, any, "Auto_Position"},
     Line{Phrase::received_gtids, a, any, "Gtid_IO_Pos"},
@@ -99,25 +95,134 @@ constexpr std::array dialects{
 
     Line{Phrase::global_status, a, any, "information_schema.GLOBAL_STATUS"},
     Line{Phrase::global_status, y, any, "performance_schema.global_status"},
+    Line{Phrase::global_variables, a, any, "information_schema.GLOBAL_VARIABLES"},
+    Line{Phrase::global_variables, y, any, "performance_schema.global_variables"},
+    Line{Phrase::accounts, a, any, "mysql.global_priv"},
+    Line{Phrase::accounts, y, any, "mysql.user"},
+    Line{Phrase::needs_no_password, a, any, R"(Priv LIKE '%unix_socket%' OR Priv LIKE '%"authentication_string":""%')"},
+    Line{Phrase::needs_no_password, y, any, "plugin = 'auth_socket' OR authentication_string = ''"},
+    Line{Phrase::is_open_account, a, any,
+         "Password = '' AND authentication_string = '' AND plugin IN ('', 'mysql_native_password')"},
+    Line{Phrase::is_open_account, y, any,
+         "authentication_string = '' AND plugin LIKE '%password' AND account_locked = 'N'"},
+    Line{Phrase::replica_rights, a, any, "BINLOG MONITOR"},
+    Line{Phrase::replica_rights, y, any, "REPLICATION CLIENT, BACKUP_ADMIN, APPLICATION_PASSWORD_ADMIN"},
+    Line{Phrase::stop_all, a, any, "STOP ALL SLAVES"},
+    Line{Phrase::stop_all, y, any, "STOP REPLICA"},
     Line{Phrase::above_a_second, a, any, "TIME_MS > 1000"},
     Line{Phrase::above_a_second, y, any, "TIME > 1"},
     Line{Phrase::waits_for_space, a, any, "Waiting for someone to free space"},
     Line{Phrase::waits_for_space, y, any, "Waiting for disk space"},
-    Line{Phrase::semi_sync_source, either, any, "rpl_semi_sync_master"},
-    Line{Phrase::semi_sync_source, y, {8, 0, 26}, "rpl_semi_sync_source"},
-    Line{Phrase::semi_sync_replica, either, any, "rpl_semi_sync_slave"},
-    Line{Phrase::semi_sync_replica, y, {8, 0, 26}, "rpl_semi_sync_replica"},
-    Line{Phrase::semi_sync_alone, either, any, "rpl_semi_sync_master_wait_no_slave"},
-    Line{Phrase::semi_sync_alone, y, {8, 0, 26}, "rpl_semi_sync_source_wait_no_replica"},
-    Line{Phrase::waits_for_replica, either, any, "Waiting for semi-sync ACK from slave"},
-    Line{Phrase::waits_for_replica, y, {8, 0, 26}, "Waiting for semi-sync ACK from replica"},
+    Line{Phrase::semi_sync_source, a, any, "rpl_semi_sync_master"},
+    Line{Phrase::semi_sync_source, y, any, "rpl_semi_sync_source"},
+    Line{Phrase::semi_sync_replica, a, any, "rpl_semi_sync_slave"},
+    Line{Phrase::semi_sync_replica, y, any, "rpl_semi_sync_replica"},
+    Line{Phrase::has_asked_to_acknowledge, a, any,
+         "SELECT VARIABLE_VALUE FROM information_schema.GLOBAL_STATUS WHERE VARIABLE_NAME = "
+         "'rpl_semi_sync_slave_status'"},
+    // Its status variable is ON before it has connected.
+    Line{Phrase::has_asked_to_acknowledge, y, any,
+         "SELECT 'ON' FROM performance_schema.threads WHERE NAME = 'thread/sql/replica_io' AND PROCESSLIST_STATE RLIKE "
+         "'send event|relay log'"},
+    Line{Phrase::semi_sync_alone, a, any, "rpl_semi_sync_master_wait_no_slave"},
+    Line{Phrase::semi_sync_alone, y, any, "rpl_semi_sync_source_wait_no_replica"},
+    Line{Phrase::waits_for_replica, a, any, "Waiting for semi-sync ACK from slave"},
+    Line{Phrase::waits_for_replica, y, any, "Waiting for semi-sync ACK from replica"},
 
+    Line{Phrase::sessions, a, any, "information_schema.PROCESSLIST"},
+    Line{Phrase::sessions, y, any,
+         "(SELECT PROCESSLIST_ID AS ID, IF(NAME LIKE 'thread/sql/replica%', 'system user', PROCESSLIST_USER) AS USER, "
+         "CONCAT(PROCESSLIST_HOST, IF(CONNECTION_TYPE <> 'Socket', ':0', '')) AS HOST, PROCESSLIST_DB AS DB, "
+         "PROCESSLIST_TIME * 1000 + 999 AS TIME_MS, CASE NAME WHEN 'thread/sql/replica_io' THEN 'Slave_IO' "
+         "WHEN 'thread/sql/replica_sql' THEN 'Slave_SQL' WHEN 'thread/sql/replica_worker' THEN 'Slave_worker' "
+         "WHEN 'thread/sql/event_scheduler' THEN 'Daemon' ELSE REPLACE(PROCESSLIST_COMMAND, ' GTID', '') END AS "
+         "COMMAND, "
+         // Only the error log tells that a commit waits for space. It repeats that every ten minutes.
+         "CASE PROCESSLIST_STATE WHEN 'waiting for handler commit' THEN IF(PROCESSLIST_TIME > 1 AND PROCESSLIST_ID = "
+         "(SELECT e.THREAD_ID FROM performance_schema.error_log AS e WHERE ERROR_CODE = 'MY-000035' AND LOGGED > "
+         "NOW() - INTERVAL 11 MINUTE ORDER BY LOGGED DESC LIMIT 1), 'Waiting for someone to free space', 'Commit') "
+         "WHEN 'Waiting for semi-sync ACK from replica' THEN 'Waiting for semi-sync ACK from slave' "
+         "WHEN 'Waiting for disk space' THEN 'Waiting for someone to free space' "
+         "WHEN 'Waiting for commit lock' THEN 'Waiting for global read lock' ELSE PROCESSLIST_STATE END AS STATE "
+         "FROM performance_schema.threads WHERE PROCESSLIST_ID IS NOT NULL) AS sessions"},
+    Line{Phrase::lock_waits, a, any,
+         "information_schema.INNODB_LOCK_WAITS ON requested_lock_id = own.trx_requested_lock_id AND "
+         "requesting_trx_id = own.trx_id"},
+    Line{Phrase::lock_waits, y, any,
+         "(SELECT REQUESTING_ENGINE_TRANSACTION_ID AS waiter, BLOCKING_ENGINE_TRANSACTION_ID AS blocking_trx_id FROM "
+         "performance_schema.data_lock_waits) AS waits ON waiter = own.trx_id"},
+    Line{Phrase::applied, a, any,
+         "CONCAT_WS(',', NULLIF(@@global.gtid_slave_pos, ''), NULLIF(@@global.gtid_binlog_pos, ''))"},
+    Line{Phrase::applied, y, any, "@@global.gtid_executed"},
+    Line{Phrase::replicated, a, any, "@@global.gtid_slave_pos"},
+    Line{Phrase::replicated, y, any, "@@global.gtid_executed"},
+    Line{Phrase::last_commit, a, any, "@@last_gtid"},
+    Line{Phrase::last_commit, y, any, "@@global.gtid_executed"},
+    Line{Phrase::heartbeats, a, any, "NULL"},
+    Line{Phrase::heartbeats, y, any,
+         "(SELECT SUM(COUNT_RECEIVED_HEARTBEATS) FROM performance_schema.replication_connection_status)"},
+    Line{Phrase::logged, a, any, "@@global.gtid_binlog_pos"},
+    Line{Phrase::logged, y, any, "@@global.gtid_executed"},
+    Line{Phrase::waiting, a, any, "NULL"},
+    Line{Phrase::waiting, y, any, "REGEXP_REPLACE(@@global.gtid_owned, '#[0-9]+', '')"},
+    Line{Phrase::purged, a, any, "NULL"},
+    Line{Phrase::purged, y, any, "@@global.gtid_purged"},
+    Line{Phrase::hash, a, any, "MD5({})"},
+    Line{Phrase::hash, y, any, "SHA2({}, 256)"},  // 9.6 has no MD5()
+    Line{Phrase::has_reached, a, any, "MASTER_GTID_WAIT({}, 1)"},
+    Line{Phrase::has_reached, y, any, "WAIT_FOR_EXECUTED_GTID_SET({}, 1)"},
+    Line{Phrase::own_origin, a, any, "NULL"},
+    Line{Phrase::own_origin, y, any, "@@global.server_uuid"},
+    Line{Phrase::is_sealed, a, any, "1"},
+    Line{Phrase::is_sealed, y, any, "@@global.super_read_only"},
+    Line{Phrase::before_snapshot, a, any, ""},
+    Line{Phrase::before_snapshot, y, any, "SELECT @@global.gtid_executed"},
+    Line{Phrase::snapshot_position, a, any,
+         "SELECT BINLOG_GTID_POS((SELECT VARIABLE_VALUE FROM information_schema.SESSION_STATUS WHERE VARIABLE_NAME = "
+         "'BINLOG_SNAPSHOT_FILE'), (SELECT VARIABLE_VALUE FROM information_schema.SESSION_STATUS WHERE VARIABLE_NAME = "
+         "'BINLOG_SNAPSHOT_POSITION'))"},
+    // A transaction is visible before its GTID moves from the first set to the second.
+    Line{Phrase::snapshot_position, y, any, "SELECT CONCAT(@@global.gtid_owned, @@global.gtid_executed)"},
+    Line{Phrase::mark_epoch, a, any, ""},
+    Line{Phrase::mark_epoch, y, any, "SET gtid_next='5157013e-0000-4000-8000-000000000000:{}'"},
+    Line{Phrase::extra_connections, a, any, "@@global.extra_max_connections"},
+    Line{Phrase::extra_connections, y, any, "0"},
+    Line{Phrase::has_tls, a, any, "@@global.have_ssl = 'YES'"},
+    Line{Phrase::has_tls, y, any,
+         "(SELECT VALUE = 'Yes' FROM performance_schema.tls_channel_status WHERE CHANNEL = 'mysql_main' AND PROPERTY = "
+         "'Enabled')"},
+    Line{Phrase::reload_tls, a, any, "FLUSH LOCAL SSL"},
+    Line{Phrase::reload_tls, y, any, "ALTER INSTANCE RELOAD TLS"},
+    Line{Phrase::show_log, a, any, "SHOW MASTER STATUS"},
+    Line{Phrase::show_log, y, any, "SHOW MASTER STATUS"},
+    Line{Phrase::show_log, y, {8, 2, 0}, "SHOW BINARY LOG STATUS"},
+    Line{Phrase::reset_log, a, any, "RESET MASTER"},
+    Line{Phrase::reset_log, y, any, "RESET MASTER"},
+    Line{Phrase::reset_log, y, {8, 2, 0}, "RESET BINARY LOGS AND GTIDS"},
+    Line{Phrase::probe_log, a, any, "SELECT BINLOG_GTID_POS('none', 4)"},
+    Line{Phrase::probe_log, y, any, ""},  // it exits instead
+    Line{Phrase::admit_agent, a, any, ""},
+    Line{Phrase::admit_agent, y, any, "SET GLOBAL super_read_only=OFF"},
+    Line{Phrase::set_replicated, a, any, "SET GLOBAL gtid_slave_pos="},
+    Line{Phrase::set_replicated, y, any, ""},
+    Line{Phrase::refuse_if, a, any, "IF /* systole */ "},
+    Line{Phrase::refuse_if, y, any, "SET /* systole */ @systole = IF("},
+    Line{Phrase::refuse_end, a, any, " THEN SIGNAL SQLSTATE '45000'; END IF;"},
+    Line{Phrase::refuse_end, y, any, ", (SELECT 1 UNION SELECT 2), NULL);"},  // a subquery must have one row
+    Line{Phrase::disable_on_replica, a, any, "DISABLE ON SLAVE"},
+    Line{Phrase::disable_on_replica, y, any, "DISABLE ON SLAVE"},
+    Line{Phrase::disable_on_replica, y, {8, 2, 0}, "DISABLE ON REPLICA"},
 };
 
 }  // namespace
 
 std::string_view to_string(Product product) {
   return product == Product::mariadb ? "MariaDB" : "MySQL";
+}
+
+std::string program_of(Product product, Tool tool) {
+  if (product == Product::mysql) return tool == Tool::client ? "mysql" : "mysqlbinlog";
+  return tool == Tool::client ? "mariadb" : "mariadb-binlog";
 }
 
 bool says_mariadb(std::string_view text) {
@@ -133,6 +238,13 @@ std::string_view Dialect::operator[](Phrase phrase) const {
   return best == nullptr ? std::string_view{} : best->text;
 }
 
+std::string Dialect::bounded(std::string_view select, Duration limit) const {
+  if (is_mysql())
+    return fmt::format("SELECT /*+ MAX_EXECUTION_TIME({}) */{}", to_ms(limit), select.substr(select.find(' ')));
+  return fmt::format("SET STATEMENT max_statement_time={} FOR {}", std::chrono::duration<double>(limit).count(),
+                     select);
+}
+
 Result<Dialect> Dialect::of(std::string_view version, std::string_view comment) {
   const auto found = parse_version(trim(version));
   if (!found) return Error{Errc::invalid, fmt::format("the server's version '{}' is unknown", version)};
@@ -143,8 +255,9 @@ Result<Dialect> Dialect::of(std::string_view version, std::string_view comment) 
   const Dialect dialect(mariadb ? Product::mariadb : Product::mysql, *found);
   const Version& oldest = mariadb ? oldest_mariadb : oldest_mysql;
   if (*found >= oldest) return dialect;
-  return Error{Errc::invalid, fmt::format("the server is {} {}, and the oldest supported version is {}.{}: upgrade it",
-                                          to_string(dialect.product()), to_string(*found), oldest.major, oldest.minor)};
+  return Error{Errc::invalid, fmt::format("the server is {} {}, and the oldest supported version is {}: upgrade it",
+                                          to_string(dialect.product()), to_string(*found),
+                                          oldest.patch == 0 ? series_of(oldest) : to_string(oldest))};
 }
 
 Result<Dialect> Dialect::of_program(std::string_view printed) {

@@ -1,20 +1,24 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The SQL statements, names and options that differ between MariaDB and MySQL, or between their versions. They are all
 // in one table, so that no other code checks a version.
-//
-// The entries for MariaDB were tested with its servers. Those for MySQL come from its manual, because Debian has no
-// MySQL server.
+// What differs in behaviour is in replication/flavor.hpp.
 #pragma once
 
+#include <string>
 #include <string_view>
 
 #include "agents/mysql/failover/release.hpp"
 #include "common/base/result.hpp"
+#include "common/base/time.hpp"
 
 namespace systole::mysql {
 
 enum class Product { mariadb, mysql };
 std::string_view to_string(Product product);
+
+enum class Tool { client, binlog };
+/// Returns the name of one of the product's programs.
+std::string program_of(Product product, Tool tool);
 
 /// What is expressed in different ways.
 enum class Phrase {
@@ -25,6 +29,7 @@ enum class Phrase {
   start_receiver,
   start_applier,
   stop_both,
+  stop_all,  // of all connections
   stop_receiver,
   stop_applier,
   forget_replication,  // also deletes the relay log
@@ -52,13 +57,48 @@ enum class Phrase {
   received_gtids,
   // Names of variables and tables.
   global_status,     // a table with VARIABLE_NAME and VARIABLE_VALUE
+  global_variables,  // the same
+  accounts,          // a table with User and Host
   above_a_second,    // condition on a row of information_schema.PROCESSLIST
   waits_for_space,   // how the state of a thread that waits for disk space begins
   semi_sync_source,  // how the names of variables such as …_enabled begin
   semi_sync_replica,
-  semi_sync_alone,    // variable: whether a commit waits even if no replica is connected
-  waits_for_replica,  // state of a session whose commit waits
-  last = waits_for_replica,
+  has_asked_to_acknowledge,  // a query that answers ON when the receiver no longer needs the permission
+  semi_sync_alone,           // variable: whether a commit waits even if no replica is connected
+  waits_for_replica,         // state of a session whose commit waits
+  sessions,                  // a table like MariaDB's PROCESSLIST, with its words for commands and states
+  lock_waits,                // a table with blocking_trx_id, and how it is joined to the transaction `own`
+  // Expressions.
+  applied,            // all transactions, for parse_history()
+  replicated,         // changes with each transaction that the applier commits
+  last_commit,        // includes this session's last transaction
+  heartbeats,         // that the receiver has got; NULL: show_connections has them
+  logged,             // the transactions in the binary log, for parse_history()
+  waiting,            // the transactions whose commits have not completed, unless `logged` has them; else NULL
+  purged,             // the transactions that no binary log has any more, or NULL if the server does not tell
+  hash,               // of a value, at least 16 hexadecimal digits; {} stands for the value
+  has_reached,        // waits up to a second for the quoted position {}; 0: it is applied
+  own_origin,         // the UUID in this server's GTIDs; NULL: the server refuses to replicate after a write of its own
+  is_sealed,          // no account can write, as far as the server can enforce that
+  extra_connections,  // how many the extra port admits
+  has_tls,
+  needs_no_password,  // condition on `accounts`: the account logs in by the socket without one
+  is_open_account,    // condition on mysql.user: anybody can log in
+  replica_rights,     // that the replication account needs beside SELECT, PROCESS and REPLICATION SLAVE
+  // Further statements; "": the server needs none.
+  before_snapshot,    // selects the position of a snapshot that begins now, if snapshot_position confirms it
+  snapshot_position,  // selects that of the session's snapshot
+  mark_epoch,         // gives the next transaction a GTID that only the epoch {} has
+  reload_tls,         // is not logged
+  show_log,           // waits for blocked commits
+  reset_log,          // deletes the binary logs and their GTIDs
+  probe_log,          // fails if the server continues without its binary log
+  admit_agent,        // lets the agent write to a read-only server
+  set_replicated,     // a quoted position follows
+  refuse_if,          // with a condition and refuse_end, a part of init_connect that refuses a login
+  refuse_end,
+  disable_on_replica,  // of ALTER EVENT
+  last = disable_on_replica,
 };
 
 class Dialect {
@@ -67,9 +107,12 @@ class Dialect {
   const Version& version() const { return version_; }
   std::string_view operator[](Phrase phrase) const;
   bool is_mysql() const { return product_ == Product::mysql; }
+  /// Returns a SELECT that the server itself ends after `limit`. If the agent only closed the connection, the server
+  /// would continue.
+  std::string bounded(std::string_view select, Duration limit) const;
 
   /// Determines the dialect from SELECT VERSION() or the server's greeting, and from @@version_comment ("": unknown).
-  /// Errc::invalid: this is not a version, or the server is older than MariaDB 10.5 or MySQL 5.7.
+  /// Errc::invalid: this is not a version, or the server is older than MariaDB 10.5 or MySQL 8.0.27.
   static Result<Dialect> of(std::string_view version, std::string_view comment = {});
   /// Does the same with the output of `mysqld --version` or `mariadbd --version`.
   static Result<Dialect> of_program(std::string_view printed);

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <nlohmann/json.hpp>
 #include <set>
 
 #include "agents/mysql/server/same_data.hpp"
@@ -25,10 +26,21 @@ std::vector<std::string> places_to_read(const ServerOptions& options) {
           fmt::format("--log-error={}", options.log)};
 }
 
+void add_certificate(const ServerOptions& options, std::vector<std::string>& argv) {
+  if (options.certificate.empty()) return;
+  for (const std::string_view option : {"--ssl-cert=", "--ssl-key="})
+    argv.push_back(std::string(option) + options.certificate);
+}
+
 std::vector<std::string> command_line_of_mysql(const ServerOptions& options) {
   std::vector<std::string> argv = places_to_read(options);
+  if (options.replicates)  // for the same reasons as on MariaDB
+    argv.insert(argv.end(), {"--replica-parallel-workers=16", "--loose-binlog-transaction-dependency-tracking=WRITESET",
+                             "--replica-net-timeout=10", "--replica-transaction-retries=1000000"});
+  add_certificate(options, argv);
   argv.insert(argv.end(), options.additional.begin(), options.additional.end());
-  argv.insert(argv.end(), {"--sync-binlog=1", "--innodb-flush-log-at-trx-commit=1"});
+  if (options.replicates && !options.relay_log.empty()) argv.push_back("--relay-log=" + options.relay_log);
+  for (std::string& option : fixed_options_of_mysql(options)) argv.push_back(std::move(option));
   return argv;
 }
 
@@ -57,8 +69,26 @@ void report_locks(const ServerOptions& options, std::vector<std::string>& argv) 
 
 }  // namespace
 
+std::vector<std::string> fixed_options_of_mysql(const ServerOptions& options) {
+  std::vector<std::string> all{"--sync-binlog=1", "--innodb-flush-log-at-trx-commit=1"};
+  if (!options.replicates) return all;
+  all.insert(all.end(), {std::string(mysql_plugins), "--read-only=ON", "--super-read-only=ON", "--skip-replica-start",
+                         "--event-scheduler=OFF", "--gtid-mode=ON", "--enforce-gtid-consistency=ON",
+                         "--log-replica-updates=ON", "--performance-schema=ON"});
+  if (options.sync_relay_log) all.emplace_back("--sync-relay-log=1");
+  // A server that cannot load a plugin must start all the same, so that the agent can say what is wrong.
+  for (const std::string& option :
+       {std::string("source-enabled=OFF"), std::string("source-wait-point=AFTER_SYNC"),
+        std::string("source-wait-no-replica=ON"), std::string("source-wait-for-replica-count=1"),
+        fmt::format("source-timeout={}", commit_wait_ms),
+        fmt::format("replica-enabled={}", options.acknowledges ? "ON" : "OFF")})
+    all.push_back("--loose-rpl-semi-sync-" + option);
+  for (std::string& option : overruling_options(Product::mysql)) all.push_back(std::move(option));
+  return all;
+}
+
 std::vector<std::string> command_line(const ServerOptions& options) {
-  if (options.is_mysql) return command_line_of_mysql(options);
+  if (options.product == Product::mysql) return command_line_of_mysql(options);
   std::vector<std::string> argv = places_to_read(options);
   // Optimistic parallel apply shortens a failover under load, which must first apply the relay log. Commits that wait
   // for each other share their flushes, so many threads help even with few processors if the disk is slow.
@@ -72,9 +102,7 @@ std::vector<std::string> command_line(const ServerOptions& options) {
   // The server's default allows only one connection on this port.
   if (options.extra_port != 0 && !options.extra_connections_configured) argv.emplace_back("--extra-max-connections=20");
   for (const std::string& folder : options.hidden_folders) argv.push_back("--ignore-db-dirs=" + folder);
-  if (!options.certificate.empty())
-    for (const std::string_view option : {"--ssl-cert=", "--ssl-key="})
-      argv.push_back(std::string(option) + options.certificate);
+  add_certificate(options, argv);
   argv.insert(argv.end(), options.additional.begin(), options.additional.end());
   if (!options.log_bin_configured) argv.emplace_back("--log-bin=mysql-bin");
   // The server's default name depends on the name of the host or of the pid file, and may change.
@@ -128,6 +156,37 @@ bool says_off(const std::optional<std::string>& value) {
 }
 
 }  // namespace
+
+Result<std::vector<std::string>> remove_persisted(std::string& persisted, const std::vector<std::string>& options) {
+  auto all = nlohmann::ordered_json::parse(persisted, nullptr, false);
+  if (!all.is_object()) return Error{Errc::corrupt, "it is not valid JSON"};
+  const auto is_set = [&](std::string name) {
+    for (const auto& [before, now] :
+         {std::pair<std::string_view, std::string_view>{"slave", "replica"}, {"master", "source"}})
+      if (const std::size_t at = name.find(before); at != std::string::npos) name.replace(at, before.size(), now);
+    return sets_option(options, name);
+  };
+  std::vector<std::string> removed;
+  // The variables are in sections, which the first version of the format has at two levels.
+  const auto clean = [&](nlohmann::ordered_json& section) {
+    for (auto each = section.begin(); section.is_object() && each != section.end();) {
+      if (is_set(each.key())) removed.push_back(each.key());
+      each = is_set(each.key()) ? section.erase(each) : std::next(each);
+    }
+  };
+  for (auto& section : all) {
+    clean(section);
+    if (section.contains("mysql_server_static_options")) clean(section["mysql_server_static_options"]);
+  }
+  if (!removed.empty()) persisted = all.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+  return removed;
+}
+
+bool wants_events(const std::vector<std::string>& options, Product product) {
+  const bool by_default = product == Product::mysql && !sets_option(options, "event-scheduler") &&
+                          !is_switched_off(options, "event-scheduler");
+  return by_default || is_switched_on(options, "event-scheduler");
+}
 
 bool sets_option(const std::vector<std::string>& options, std::string_view name) {
   const std::string wanted = option_of(name).name;

@@ -10,6 +10,8 @@
 #include <string_view>
 #include <vector>
 
+#include "agents/mysql/server/dialect.hpp"
+
 namespace systole::mysql {
 
 /// The value of rpl_semi_sync_master_timeout. The helper decides how long a commit waits, not the server.
@@ -31,12 +33,27 @@ struct ServerOptions {
   bool extra_connections_configured = false;
   std::optional<bool> instrumented = {};  // performance_schema in the configuration; nullopt: it is not set
   bool sync_relay_log = false;            // flush the relay log before acknowledging
-  bool is_mysql = false;                  // it runs alone
-  std::string certificate = {};           // file with the server's certificate and key; "": as configured
+  Product product = Product::mariadb;
+  std::string certificate = {};  // file with the server's certificate and key; "": as configured
 };
 
 /// Returns the words of the command line, the binary first.
 std::vector<std::string> command_line(const ServerOptions& options);
+
+/// The plugins that MySQL needs as a primary or a replica. It only logs an error if one is loaded already.
+inline constexpr std::string_view mysql_plugins =
+    "--plugin-load-add=semisync_source.so;semisync_replica.so;mysql_clone.so";
+/// With the semi-sync plugins of MySQL 5.7 beside them, neither pair works.
+inline constexpr std::string_view old_plugins_advice =
+    "run UNINSTALL PLUGIN for rpl_semi_sync_master and rpl_semi_sync_slave, and remove their options from my.cnf";
+/// Returns the part of MySQL's command line that the cluster depends on.
+std::vector<std::string> fixed_options_of_mysql(const ServerOptions& options);
+/// MySQL reads what SET PERSIST has written after its command line. This removes the variables that `options` set from
+/// `persisted`, the text of mysqld-auto.cnf, and returns their names.
+Result<std::vector<std::string>> remove_persisted(std::string& persisted, const std::vector<std::string>& options);
+
+/// Whether the server's configuration turns the event scheduler on.
+bool wants_events(const std::vector<std::string>& options, Product product = Product::mariadb);
 
 /// `name` may have "-" or "_"; the option may have a value or not.
 bool sets_option(const std::vector<std::string>& options, std::string_view name);

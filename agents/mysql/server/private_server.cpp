@@ -17,6 +17,9 @@ namespace systole::mysql {
 namespace {
 
 constexpr Duration try_again = 100ms;
+constexpr std::string_view root_by_socket =
+    "INSERT INTO mysql.plugin VALUES ('auth_socket', 'auth_socket.so');\n"
+    "UPDATE mysql.user SET plugin = 'auth_socket' WHERE User = 'root';\n";
 constexpr std::string_view log_name = "/server.err";  // MariaDB would add ".err" to a name without a dot
 
 /// Creates the folder, which only the server's user can enter, and returns the server's log in it.
@@ -28,6 +31,32 @@ Result<Fd> make_private_folder(const std::string& folder, const Owner& owner) {
   Fd log(::open(path.c_str(), O_RDWR | O_CREAT | O_TRUNC | O_APPEND | O_NOFOLLOW | O_CLOEXEC, 0640));
   if (!log) return errno_error(fmt::format("making '{}'", path));
   return log;
+}
+
+/// The server wants an empty directory, so it works in one below `datadir`. It loads no plugin meanwhile.
+Result<void> initialize_mysql(const Settings& settings, const ProcessUser& user, const std::string& datadir,
+                              const std::vector<std::string>& options, Deadline deadline) {
+  const Owner owner(settings);
+  const std::string home = datadir + "/.new", first = home + "/first.sql";
+  for (const std::string& folder : {datadir, home})
+    if (const auto made = is_folder(folder) ? Result<void>() : owner.provide_folder(folder, 0700); !made) return made;
+  if (const auto rights = owner.rights(); !rights) {
+    return rights.error();
+  } else if (const auto written = write_file(first, root_by_socket, false); !written) {
+    return written;
+  }
+  Command install{.argv = {settings.binary, "--defaults-file=" + settings.config, "--initialize-insecure",
+                           "--datadir=" + home + "/data", "--skip-log-error", "--skip-log-bin", "--read-only=OFF",
+                           "--super-read-only=OFF", "--init-file=" + first},
+                  .as = user};
+  if (user.user == 0) install.argv.emplace_back("--user=root");
+  install.argv.insert(install.argv.end(), options.begin(), options.end());
+  const auto ran = run_program(install, deadline.at());
+  if (!ran) return ran.error();
+  if (ran->code != 0)
+    return Error{Errc::io, fmt::format("mysqld --initialize exited with {}: {}", ran->code, reason_in_log(ran->err))};
+  const auto moved = move_up(home + "/data", datadir, owner);
+  return moved ? Result<void>() : moved.error();
 }
 
 }  // namespace
@@ -53,9 +82,13 @@ Result<PrivateServer> PrivateServer::start(const Settings& settings, const Optio
                                 "--pid-file=" + wanted.folder + "/pid",
                                 "--log-error=" + wanted.folder + std::string(log_name),
                                 "--skip-networking=1",
-                                "--skip-slave-start",
                                 "--event-scheduler=OFF",
                                 "--read-only=OFF"};
+  if (settings.product == Product::mysql)
+    argv.insert(argv.end(),
+                {"--skip-replica-start", "--super-read-only=OFF", "--loose-mysqlx-socket=" + wanted.folder + "/x"});
+  else
+    argv.emplace_back("--skip-slave-start");
   argv.insert(argv.end(), wanted.options.begin(), wanted.options.end());
   if (user->user == 0) argv.emplace_back("--user=root");  // required if the server runs as root
   const Fd null(::open("/dev/null", O_RDWR | O_CLOEXEC));
@@ -88,10 +121,17 @@ Result<void> PrivateServer::stop(Duration timeout) {
   return {};
 }
 
+void PrivateServer::kill() {
+  [[maybe_unused]] const auto sent = process_.signal(SIGKILL);  // it may have ended already
+}
+
 std::string reason_in_log(std::string_view text) {
   std::string last, error, innodb;
   for (const std::string& line : split(text, '\n')) {
-    if (trim(line).empty() || line.find("Aborting") != std::string::npos) continue;
+    // These follow the real error. The numbers are MySQL's for "the new data directory is unusable".
+    const auto is_in_line = [&](std::string_view each) { return line.find(each) != std::string::npos; };
+    if (trim(line).empty() || std::ranges::any_of(std::array{"Aborting", "MY-013455", "MY-013236"}, is_in_line))
+      continue;
     last = trim(line);
     const std::size_t at = line.find("[ERROR]");
     if (at == std::string::npos) continue;
@@ -110,7 +150,7 @@ StartFailure classify_start_failure(std::string_view logged) {
   std::string_view prefix = ended_while_starting;
   if (mentions({"error 28 ", "errno: 28", "No space left", "is full"}) || logged.ends_with("error 28"))
     prefix = server_disk_full;
-  else if (mentions({"InnoDB", "Aria", "corrupt", "Corrupt", "damaged"}))
+  else if (!mentions({"[System]"}) && mentions({"InnoDB", "Aria", "corrupt", "Corrupt", "damaged"}))
     prefix = ended_by_damage;
   return {.exit_reason = fmt::format("{}: {}", prefix, logged), .concerns_tls = mentions({"SSL"})};
 }
@@ -125,10 +165,30 @@ std::string last_error_line(std::string_view output) {
   return error.empty() ? last : error;
 }
 
+Result<std::uint64_t> move_up(const std::string& made, const std::string& datadir, const Owner& owner) {
+  namespace fs = std::filesystem;
+  const auto rights = owner.rights();
+  if (!rights) return rights.error();
+  std::error_code failed;
+  std::uint64_t bytes = 0;
+  std::vector<fs::path> all;
+  for (fs::recursive_directory_iterator it(made, failed), end; !failed && it != end; it.increment(failed)) {
+    if (it.depth() == 0) all.push_back(it->path());
+    if (it->is_regular_file(failed)) bytes += it->file_size(failed);
+  }
+  for (const fs::path& each : all)
+    if (!failed) fs::rename(each, datadir / each.filename(), failed);
+  if (!failed) fs::remove_all(folder_of(made), failed);
+  if (!failed) fs::create_directory(datadir + "/mysql", failed);  // it shows that this is a database
+  if (failed) return Error{Errc::io, fmt::format("completing the database in '{}': {}", datadir, failed.message())};
+  return bytes;
+}
+
 Result<void> install_database(const Settings& settings, const std::string& datadir,
                               const std::vector<std::string>& options, Deadline deadline) {
   const auto user = Owner(settings).user();
   if (!user) return user.error();
+  if (settings.product == Product::mysql) return initialize_mysql(settings, *user, datadir, options, deadline);
   const auto found = find_in_path("mariadb-install-db", process_environment());
   Command install{.argv = {found.value_or("mysql_install_db"), "--defaults-file=" + settings.config,
                            "--datadir=" + datadir, "--skip-test-db", "--auth-root-socket-user=" + settings.user},

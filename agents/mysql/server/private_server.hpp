@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 #include <vector>
+#include "agents/mysql/server/owner.hpp"
 #include "agents/mysql/server/settings.hpp"
 #include "common/base/handles.hpp"
 #include "common/base/result.hpp"
@@ -29,6 +30,8 @@ class PrivateServer {
   const std::string& socket() const { return socket_; }
   /// Shuts the server down cleanly: all data is on the disk afterwards.
   Result<void> stop(Duration timeout);
+  /// Ends it at once, and so all statements that wait for it.
+  void kill();
 
  private:
   PrivateServer(std::string folder, Fd log)
@@ -56,12 +59,14 @@ StartFailure classify_start_failure(std::string_view logged);
 /// Returns the last line of a tool's output that mentions an error, or else the last line.
 std::string last_error_line(std::string_view output);
 
-// Creates a new, empty database with mariadb-install-db.
-
 /// Creates the database in `datadir`, which must belong to the server's user. The installer runs as this user, who can
 /// then log in over the socket, as root can. An error contains the installer's message; the files made so far are left
 /// there.
 Result<void> install_database(const Settings& settings, const std::string& datadir,
                               const std::vector<std::string>& options, Deadline deadline);
+
+/// Moves the database that MySQL has made in DATADIR/WORK/NAME to `datadir`, and removes WORK. Returns its size in
+/// bytes.
+Result<std::uint64_t> move_up(const std::string& made, const std::string& datadir, const Owner& owner);
 
 }  // namespace systole::mysql

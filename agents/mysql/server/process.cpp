@@ -176,6 +176,13 @@ bool ServerProcess::reap() const {
   return true;
 }
 
+/// The main thread is a zombie some time before the last one has ended and the status can be read.
+bool ServerProcess::was_killed() const {
+  pollfd end{pidfd_.get(), POLLIN, 0};
+  if (::poll(&end, 1, 1000) == 1) reap();
+  return killed_;
+}
+
 bool ServerProcess::ended_by(Deadline deadline, int wakes) const {
   for (;;) {
     if (reap() || is_zombie(pid_)) return true;

@@ -38,7 +38,7 @@ class ServerProcess {
   /// the descriptor `wakes` becomes readable.
   bool ended_by(Deadline deadline, int wakes = -1) const;
   /// Returns whether SIGKILL ended the child. Valid once ended_by() has returned true.
-  bool was_killed() const { return killed_; }
+  bool was_killed() const;
   Result<void> signal(int number) const;
   /// Returns why the server cannot answer: SIGSTOP has stopped it, and for longer than a snapshot or a debugger would.
   /// Returns "" immediately if it is not stopped.

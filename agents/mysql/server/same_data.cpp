@@ -19,7 +19,12 @@ constexpr std::string_view
     unlogged = "writes that are not in the binary log reach no replica and are lost with the primary",
     ignored = "a replica would skip changes of rows that it does not have, and continue with other data",
     unflushed = "a power failure could remove acknowledged writes from this server",
-    unshared = "the primary would acknowledge writes that no replica has";
+    unshared = "the primary would acknowledge writes that no replica has",
+    truncated = "a replica would truncate values to fit its columns if they differ from the primary's",
+    by_statement = "a statement can have another result on the replica (UUID(), LIMIT without ORDER BY, triggers)",
+    other_engine = "tables with other engines can differ after a crash, and a replica would use its own default",
+    read_early = "clients would read writes that can still be lost";
+constexpr std::string_view longest_wait = "9223372036854775807";  // commit_wait_ms
 
 constexpr std::array guarded{
     GuardedSetting{"replicate-do-db", AtStart::refused, false, "", filtered},
@@ -35,24 +40,41 @@ constexpr std::array guarded{
     GuardedSetting{"replicate-events-marked-for-skip", AtStart::overruled, false, "REPLICATE", filtered},
     GuardedSetting{"slave-skip-errors", AtStart::overruled, false, "OFF", ignored},
     GuardedSetting{"slave-exec-mode", AtStart::overruled, true, "STRICT", ignored},
-    GuardedSetting{"slave-type-conversions", AtStart::overruled, true, "",
-                   "a replica would truncate values to fit its columns if they differ from the primary's"},
+    GuardedSetting{"slave-type-conversions", AtStart::overruled, true, "", truncated},
     GuardedSetting{"slave-run-triggers-for-rbr", AtStart::overruled, true, "NO",
                    "a replica would apply the changes of triggers twice"},
-    GuardedSetting{"binlog-format", AtStart::overruled, true, "ROW",
-                   "a statement can have another result on the replica (UUID(), LIMIT without ORDER BY, triggers)"},
-    GuardedSetting{"default-storage-engine", AtStart::overruled, true, "InnoDB",
-                   "tables with other engines can differ after a crash, and a replica would use its own default"},
+    GuardedSetting{"binlog-format", AtStart::overruled, true, "ROW", by_statement},
+    GuardedSetting{"default-storage-engine", AtStart::overruled, true, "InnoDB", other_engine},
 
     GuardedSetting{"sync-binlog", AtStart::fixed, true, "1", unflushed},
     GuardedSetting{"innodb-flush-log-at-trx-commit", AtStart::fixed, true, "1", unflushed},
     GuardedSetting{"gtid-strict-mode", AtStart::fixed, true, "1",
                    "a replica that a client wrote to would continue with other data"},
-    GuardedSetting{"rpl-semi-sync-master-wait-point", AtStart::fixed, true, "AFTER_SYNC",
-                   "clients would read writes that can still be lost"},
+    GuardedSetting{"rpl-semi-sync-master-wait-point", AtStart::fixed, true, "AFTER_SYNC", read_early},
     GuardedSetting{"rpl-semi-sync-master-wait-no-slave", AtStart::fixed, true, "1", unshared},
-    // The value of commit_wait_ms.
-    GuardedSetting{"rpl-semi-sync-master-timeout", AtStart::fixed, true, "9223372036854775807", unshared},
+    GuardedSetting{"rpl-semi-sync-master-timeout", AtStart::fixed, true, longest_wait, unshared},
+};
+
+// MySQL has the same refused options.
+constexpr std::array guarded_on_mysql{
+    GuardedSetting{"replica-skip-errors", AtStart::overruled, false, "OFF", ignored},
+    GuardedSetting{"replica-exec-mode", AtStart::overruled, true, "STRICT", ignored},
+    GuardedSetting{"replica-type-conversions", AtStart::overruled, true, "", truncated},
+    GuardedSetting{"replica-preserve-commit-order", AtStart::overruled, false, "ON",
+                   "a replica could show a transaction without those before it"},
+    GuardedSetting{"relay-log-recovery", AtStart::overruled, false, "OFF",
+                   "a replica's start would delete acknowledged writes"},
+    GuardedSetting{"binlog-format", AtStart::overruled, true, "ROW", by_statement},
+    GuardedSetting{"binlog-error-action", AtStart::overruled, true, "ABORT_SERVER", unlogged},
+    GuardedSetting{"default-storage-engine", AtStart::overruled, true, "InnoDB", other_engine},
+
+    GuardedSetting{"sync-binlog", AtStart::fixed, true, "1", unflushed},
+    GuardedSetting{"innodb-flush-log-at-trx-commit", AtStart::fixed, true, "1", unflushed},
+    GuardedSetting{"rpl-semi-sync-source-wait-point", AtStart::fixed, true, "AFTER_SYNC", read_early},
+    GuardedSetting{"rpl-semi-sync-source-wait-no-replica", AtStart::fixed, true, "1", unshared},
+    GuardedSetting{"rpl-semi-sync-source-wait-for-replica-count", AtStart::fixed, true, "1",
+                   "commits would wait for ever, because only one replica acknowledges"},
+    GuardedSetting{"rpl-semi-sync-source-timeout", AtStart::fixed, true, longest_wait, unshared},
 };
 
 struct Filter {
@@ -94,7 +116,8 @@ std::string plain(std::string_view value) {
 
 }  // namespace
 
-std::span<const GuardedSetting> guarded_settings() {
+std::span<const GuardedSetting> guarded_settings(Product product) {
+  if (product == Product::mysql) return guarded_on_mysql;
   return guarded;
 }
 
@@ -107,16 +130,16 @@ const GuardedSetting* refused_setting(std::string_view option) {
   return nullptr;
 }
 
-std::vector<std::string> overruling_options() {
+std::vector<std::string> overruling_options(Product product) {
   std::vector<std::string> all;
-  for (const GuardedSetting& setting : guarded)
+  for (const GuardedSetting& setting : guarded_settings(product))
     if (setting.at_start == AtStart::overruled) all.push_back(fmt::format("--{}={}", setting.option, setting.wanted));
   return all;
 }
 
-std::vector<std::string> overruled_options(const std::vector<std::string>& options) {
+std::vector<std::string> overruled_options(const std::vector<std::string>& options, Product product) {
   std::vector<std::string> all;
-  for (const GuardedSetting& setting : guarded) {
+  for (const GuardedSetting& setting : guarded_settings(product)) {
     if (setting.at_start != AtStart::overruled) continue;
     const auto value = option_value(options, setting.option);
     if (value && plain(*value) != plain(setting.wanted))
@@ -126,16 +149,17 @@ std::vector<std::string> overruled_options(const std::vector<std::string>& optio
   return all;
 }
 
-std::string kept_columns() {
-  std::string all = fmt::format("@@global.{0} AS {0}", skips_marked);
-  for (const GuardedSetting& setting : guarded)
-    if (setting.kept) all += fmt::format(", @@global.{0} AS {0}", variable_of(setting));
-  return all;
+std::string kept_columns(Product product) {
+  std::vector<std::string> all;
+  if (product == Product::mariadb) all.push_back(fmt::format("@@global.{0} AS {0}", skips_marked));
+  for (const GuardedSetting& setting : guarded_settings(product))
+    if (setting.kept) all.push_back(fmt::format("@@global.{0} AS {0}", variable_of(setting)));
+  return join(all, ", ");
 }
 
-std::vector<Change> changes_in(const Cells& row) {
+std::vector<Change> changes_in(const Cells& row, Product product) {
   std::vector<Change> all;
-  for (const GuardedSetting& setting : guarded) {
+  for (const GuardedSetting& setting : guarded_settings(product)) {
     if (!setting.kept) continue;
     const std::string variable = variable_of(setting), found = row(variable);
     // An empty value is right for slave_type_conversions; any other variable was not reported.
@@ -158,8 +182,9 @@ std::string gap_in(const Cells& row) {
     return fmt::format("{}={} leaves out writes of the primary", skips_marked, value);
   if (const std::string skip = row("Skip_Counter"); !skip.empty() && skip != "0")
     return fmt::format("sql_slave_skip_counter={} leaves out writes of the primary", skip);
-  const std::string connection = row("Connection_name");
-  const bool runs = row("Slave_IO_Running") != "No" || row("Slave_SQL_Running") != "No";
+  const std::string connection = row("Connection_name") + row("Channel_Name");
+  const bool runs = row("Slave_IO_Running") + row("Replica_IO_Running") != "No" ||
+                    row("Slave_SQL_Running") + row("Replica_SQL_Running") != "No";
   if (!connection.empty() && runs)
     return fmt::format("the replication connection '{}' brings data that the primary does not have", connection);
   return {};

@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 #include <vector>
+#include "agents/mysql/server/dialect.hpp"
 
 namespace systole::mysql {
 
@@ -25,29 +26,29 @@ struct GuardedSetting {
   std::string_view wanted;  // "" if the setting is refused or must be empty
   std::string_view why;     // what happens otherwise, as the end of a sentence
 };
-std::span<const GuardedSetting> guarded_settings();
+std::span<const GuardedSetting> guarded_settings(Product product = Product::mariadb);
 
 /// Returns the table's row for a refused option; nullptr if there is none. The option may belong to one replication
 /// connection ("--NAME.option") or be abbreviated, as the server allows.
 const GuardedSetting* refused_setting(std::string_view option);
 
 /// Returns the options that must follow the user's own on the server's command line.
-std::vector<std::string> overruling_options();
+std::vector<std::string> overruling_options(Product product = Product::mariadb);
 /// Returns one sentence for each configured value that is overruled.
-std::vector<std::string> overruled_options(const std::vector<std::string>& options);
+std::vector<std::string> overruled_options(const std::vector<std::string>& options, Product product = Product::mariadb);
 
 /// Returns the text of a column in one row of an answer; "" if it is missing or NULL.
 using Cells = std::function<std::string(std::string_view column)>;
 
 /// Returns a part of a SELECT's list, for changes_in() and gap_in(). Each column is named like its variable.
-std::string kept_columns();
+std::string kept_columns(Product product = Product::mariadb);
 struct Change {
   std::string variable, found, wanted;
   std::string_view why;
   bool operator==(const Change&) const = default;
 };
 /// Returns the kept settings that have a wrong value. A missing column counts as unchanged.
-std::vector<Change> changes_in(const Cells& row);
+std::vector<Change> changes_in(const Cells& row, Product product = Product::mariadb);
 /// Returns the statement that sets the variable back.
 std::string undoing(const Change& change);
 

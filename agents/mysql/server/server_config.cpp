@@ -71,7 +71,7 @@ Result<Dialect> dialect_of_program(const Settings& settings, const Environment& 
 }
 
 Result<Dialect> ask_program(const Settings& settings, const Environment& env, Deadline deadline) {
-  const auto ran = run_program({settings.binary, "--version"}, env, deadline.at());
+  const auto ran = run_program({settings.binary, "--no-defaults", "--version"}, env, deadline.at());
   if (!ran) return ran.error();
   return Dialect::of_program(ran->out);
 }

@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <array>
 #include <climits>
+#include <filesystem>
 
 #include "agents/mysql/server/credentials.hpp"
 #include "agents/mysql/server/options.hpp"
@@ -26,7 +27,7 @@ using agents::ParamType;
 std::vector<Param> server_params() {
   return {
       {.name = "binary",
-       .brief = "MariaDB server binary",
+       .brief = "Server binary",
        .about = "The server program, mariadbd or mysqld, by path or name. Default: the first that exists of "
                 "/usr/sbin/mariadbd, /usr/sbin/mysqld, /usr/libexec/mariadbd and /usr/libexec/mysqld. If this is "
                 "mysqld_safe, the agent starts the server itself instead and logs a warning, because mysqld_safe would "
@@ -57,7 +58,7 @@ std::vector<Param> server_params() {
        .type = ParamType::boolean,
        .fallback = "false",
        .brief = "Create a database if there is none",
-       .about = "start runs mariadb-install-db if datadir contains no database, and creates datadir if it is missing. "
+       .about = "start creates a database if datadir contains none, and creates datadir if it is missing. "
                 "A directory that contains a part of a database is not changed. If the cluster had a primary before, "
                 "the new database is not promoted until it has followed one, because an unmounted disk also looks like "
                 "an empty database."},
@@ -231,8 +232,10 @@ std::vector<Param> return_params() {
        .brief = "Make a new copy if a database cannot follow the primary: auto, ask or never",
        .about =
            "A server with errant transactions that cannot be rolled back needs a new copy of the primary's database. "
-           "auto: the agent fetches it from the primary's node while the server is running (mariadb-backup on both "
-           "nodes, TLS, a new key for each copy), and the copy replaces the datadir when the server is restarted. The "
+           "auto: the agent fetches it from the primary's node while the server is running (MariaDB: mariadb-backup on "
+           "both "
+           "nodes, TLS, a new key for each copy; MySQL: CLONE), and the copy replaces the datadir when the server is "
+           "restarted. The "
            "errant transactions of the old database are archived, and the old datadir (DATADIR.systole-old) is removed "
            "when the copy follows the primary, or kept if they could not be archived. ask: only after 'systole mysql "
            "reseed' was run on the node. never: the monitor reports it, and an administrator makes the copy.",
@@ -243,7 +246,7 @@ std::vector<Param> return_params() {
        .brief = "TCP port on which a node receives a copy",
        .about = "While a copy is made, the node that needs it listens on this port of its replication address, and the "
                 "primary's node connects to it. A firewall between the nodes must allow it. Several databases on a "
-                "node can use the same port. 0: any free port.",
+                "node can use the same port. 0: any free port. MySQL does not use it.",
        .least = 0,
        .greatest = 65535},
   };
@@ -273,12 +276,11 @@ About make_about() {
   About about{
       .name = "mysql",
       .version = "0.1",
-      .brief = "MariaDB server, alone or as primary and replicas",
+      .brief = "MariaDB or MySQL server, alone or as primary and replicas",
       .about =
-          "Runs one MariaDB server (10.5 or later) or, experimentally, one MySQL server (5.7 to 8.4). With MariaDB, "
-          "as a promotable clone with notify=true, it runs one primary and its replicas: the agent sets up replication "
-          "by GTID, a "
-          "replica applies everything that it has received before it is promoted, and a former primary rejoins as a "
+          "Runs one MariaDB server (10.5 or later) or MySQL server (8.0.27 or later). As a promotable clone with "
+          "notify=true, it runs one primary and its replicas: the agent sets up replication by GTID, a replica applies "
+          "everything that it has received before it is promoted, and a former primary rejoins as a "
           "replica if its history allows it. The replication address of a node is its permanent node attribute "
           "<resource>_mysql_master_IP or, by default, the node's name. The agent gives its server a new server_id at "
           "each start and promotion. The parameter durability determines what an acknowledged write survives. After "
@@ -373,6 +375,9 @@ Settings settings_from(const agents::Values& values) {
     settings.binary_was_wrapper = true;
     settings.binary = default_binary();
   }
+  std::error_code missing;
+  if (std::filesystem::canonical(settings.binary, missing).filename().string().starts_with("mysqld"))
+    settings.product = Product::mysql;
   settings.config = values.text("config");
   if (!values.given("config") && ::access(settings.config.c_str(), F_OK) != 0) settings.config = "/etc/mysql/my.cnf";
   const std::array<std::pair<std::string_view, std::string*>, 8> texts{

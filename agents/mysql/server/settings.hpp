@@ -9,6 +9,7 @@
 
 #include "agents/kit/agent.hpp"
 #include "agents/mysql/failover/promotion.hpp"
+#include "agents/mysql/server/dialect.hpp"
 #include "agents/mysql/server/peer_tls.hpp"
 #include "agents/mysql/server/process.hpp"
 #include "agents/mysql/sql/connection.hpp"
@@ -19,6 +20,7 @@ const agents::About& about_mysql();
 
 struct Settings {
   std::string binary, config, datadir, user, group, log, pid, socket, test_table;
+  Product product = Product::mariadb;  // by the real name of the binary, which is mariadbd in each MariaDB
   std::vector<std::string> additional;
   sql::Account control;      // test_user: for local statements
   sql::Account replication;  // replication_user: the replicas' account on the primary
@@ -53,7 +55,7 @@ struct Settings {
   /// Returns how to connect to another server of this resource.
   sql::Tls tls_towards(const std::string& host) const;
   sql::Endpoint peer(const std::string& host, unsigned port) const {
-    return {.socket = {}, .host = host, .port = port, .tls = tls_towards(host)};
+    return {.socket = {}, .host = host, .port = port, .tls = tls_towards(host), .is_mysql = product == Product::mysql};
   }
   sql::Endpoint local() const { return {.socket = socket, .host = {}, .port = 0, .tls = {}}; }
 };

@@ -55,6 +55,10 @@ Errc code_of(unsigned number) {
     case 1045:
     case 1227:
     case 1698:
+    // The account needs a plugin that one side lacks. For an unknown account, MySQL asks for any plugin.
+    case 1524:
+    case 2059:
+    case 5010:
       return Errc::permission;
     default:
       return Errc::invalid;

@@ -125,7 +125,7 @@ Meaning meaning_of(ErrorClass found) {
           "a client has written to this replica: compare the data with the primary's, or give this node a new copy"};
     case ErrorClass::schema:
       return {"schema", Reaction::quarantine,
-              "a table differs from the primary's: change it to match, then run START SLAVE, or give this node a new "
+              "a table differs from the primary's: change it to match, then run START REPLICA, or give this node a new "
               "copy"};
     case ErrorClass::interrupted:
       return {"interrupted", Reaction::start_again, "the transaction was interrupted; the server retries it"};

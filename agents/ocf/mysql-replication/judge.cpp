@@ -74,7 +74,7 @@ Verdict judge_second_writer(const Channel& channel, const Settings& settings) {
   return {.condition = Condition::writable_replica,
           .reason = fmt::format(
               "it is writable, its replication from {} has stopped, and {} is writable, too: run SET GLOBAL "
-              "read_only=ON and START SLAVE, or end its replication (RESET SLAVE ALL) if it should be the primary",
+              "read_only=ON and START REPLICA, or end its replication (RESET REPLICA ALL) if it should be the primary",
               channel.host, channel.host),
           .code = settings.fault_code,
           .readers = ReaderVerdict::leave,
@@ -342,8 +342,8 @@ Verdict judge_answer(const Facts& facts, Memory& memory, const Settings& setting
   verdict.condition = Condition::writable_replica;
   verdict.code = settings.fault_code;
   verdict.reason = fmt::format(
-      "it replicates from {} and is not read-only: run SET GLOBAL read_only=ON, or end its replication (STOP SLAVE; "
-      "RESET SLAVE ALL) if it should be the primary{}{}",
+      "it replicates from {} and is not read-only: run SET GLOBAL read_only=ON, or end its replication (STOP REPLICA; "
+      "RESET REPLICA ALL) if it should be the primary{}{}",
       facts.channel->host, verdict.reason.empty() ? "" : "; ", verdict.reason);
   return verdict;
 }

@@ -240,26 +240,27 @@ std::vector<Param> partner_params() {
 }
 
 About make_about() {
-  About about{.name = "mysql-replication",
-              .version = "0.1",
-              .brief = "Monitors the replication of a MariaDB server",
-              .about =
-                  "Monitors the replication of a MariaDB server (10.5 or later; experimental: MySQL 5.7 to 8.4) that "
-                  "init, systemd or another agent starts and stops. It is best run as a clone. The agent sets a node "
-                  "attribute that says whether clients may read on this node and, if configured, promotion scores. It "
-                  "measures the lag; removes readers from a replica that is too far behind, but never the last ones "
-                  "because of lag alone; excludes replicas whose data is in doubt from reading and promotion; and "
-                  "restarts replication if that cannot lose data. It never starts or stops the server: start begins to "
-                  "monitor it, and stop ends that and removes the attributes and scores.",
-              .params = server_params(),
-              .actions = {{.name = "start", .timeout = "20s"},
-                          {.name = "stop", .timeout = "20s"},
-                          {.name = "reload-agent", .timeout = "20s"},
-                          {.name = "status", .timeout = "20s"},
-                          {.name = "monitor", .timeout = "20s", .interval = "2s", .depth = "0"},
-                          {.name = "validate-all", .timeout = "5s"},
-                          {.name = "meta-data", .timeout = "5s"}},
-              .retired = {{"repair_rows", "a replica whose rows differ needs a new copy of the primary"}}};
+  About about{
+      .name = "mysql-replication",
+      .version = "0.1",
+      .brief = "Monitors the replication of a MariaDB or MySQL server",
+      .about =
+          "Monitors the replication of a MariaDB server (10.5 or later) or a MySQL server (8.0.27 or later) that "
+          "init, systemd or another agent starts and stops. It is best run as a clone. The agent sets a node "
+          "attribute that says whether clients may read on this node and, if configured, promotion scores. It "
+          "measures the lag; removes readers from a replica that is too far behind, but never the last ones "
+          "because of lag alone; excludes replicas whose data is in doubt from reading and promotion; and "
+          "restarts replication if that cannot lose data. It never starts or stops the server: start begins to "
+          "monitor it, and stop ends that and removes the attributes and scores.",
+      .params = server_params(),
+      .actions = {{.name = "start", .timeout = "20s"},
+                  {.name = "stop", .timeout = "20s"},
+                  {.name = "reload-agent", .timeout = "20s"},
+                  {.name = "status", .timeout = "20s"},
+                  {.name = "monitor", .timeout = "20s", .interval = "2s", .depth = "0"},
+                  {.name = "validate-all", .timeout = "5s"},
+                  {.name = "meta-data", .timeout = "5s"}},
+      .retired = {{"repair_rows", "a replica whose rows differ needs a new copy of the primary"}}};
   for (auto* const more : {attribute_params, lag_params, repair_params, partner_params})
     for (Param& param : more()) about.params.push_back(std::move(param));
   return about;

@@ -201,7 +201,8 @@ Result<void> fetch_again(LocalServer& server, const Settings& settings, const Pr
   if (!last || !*last) return Error{Errc::io, "the replication status cannot be read"};
   const auto peer = mysql::ask_peer(settings.server, primary, deadline.within(2s));
   if (!peer) return peer.error();
-  const mysql::GtidList here = mysql::merged(*applied, mysql::merged((*status)->received, (*last)->received));
+  const mysql::History here =
+      mysql::merged(*applied, mysql::merged((*status)->all_received(), (*last)->all_received()));
   if (!mysql::contains(peer->position, here))
     return Error{
         Errc::io,

@@ -104,7 +104,8 @@ OcfCode MysqlAgent::start(Call& call) {
     call.log().warning("{}", ended.error().what);
   LocalInstance here(call, settings, program_);
   if (!settings.promotable) return answer(call, start_single(here));
-  for (const std::string& overruled : overruled_options(program_.options)) call.log().warning("{}", overruled);
+  for (const std::string& overruled : overruled_options(program_.options, settings.product))
+    call.log().warning("{}", overruled);
   const Reply reply = operations::start(here.ports(), here.request());
   disk_hung_ = here.server.has_disk_hung();
   if (reply.is_ok()) after_start(here);

@@ -46,7 +46,7 @@ class ClientView {
   std::uint64_t epoch_ = 0;             // of the primary that it visits
   std::optional<std::string> address_;  // of the clients; "": they use the node's own; nullopt: unknown
   Time next_address_{}, next_report_{};
-  GtidList received_;
+  History received_;
   std::deque<Canary::Change> unreported_;
 
   std::string visited_;                       // the replica that was visited last

@@ -143,12 +143,14 @@ class Comparer {
   /// definitions are not part of a snapshot. So the primary's are read first, and the replica's only after this call
   /// returned true: an ALTER TABLE can delay the replica for an hour.
   Result<bool> catch_up(Deadline deadline) {
-    const auto position = there_->query("SELECT @@global.gtid_binlog_pos", deadline);
+    const auto position = there_->query(logged_question(), deadline);
     return position ? reaches(position->value(), deadline) : position.error();
   }
 
   Result<bool> reaches(const std::string& position, Deadline deadline) {
-    const auto reached = here_->ask(fmt::format("SELECT MASTER_GTID_WAIT({}, 1)", here_->quoted(position)), deadline);
+    const auto reached = here_->ask(
+        "SELECT " + fmt::format(fmt::runtime(here_->dialect()[Phrase::has_reached]), here_->quoted(position)),
+        deadline);
     if (!reached) return reached.error();
     return reached->value() == "0";
   }
@@ -201,35 +203,47 @@ class Comparer {
     return Match::equal;
   }
 
+  std::string logged_question() const { return fmt::format("SELECT {}", here_->dialect()[Phrase::logged]); }
+
+  /// Begins a snapshot, and returns its position; nullopt: a commit at the same moment has made that uncertain.
+  Result<std::optional<std::string>> take_snapshot(sql::Connection& server, Deadline deadline) {
+    const std::string first(here_->dialect()[Phrase::before_snapshot]);
+    const auto before = first.empty() ? sql::Table{} : server.query(first, deadline);
+    if (!before) return before.error();
+    const auto begun = server.query("START TRANSACTION WITH CONSISTENT SNAPSHOT, READ ONLY", deadline);
+    const auto position =
+        begun ? server.query(std::string(here_->dialect()[Phrase::snapshot_position]), deadline) : begun;
+    if (!position) return position.error();
+    return first.empty() || before->value() == position->value() ? std::optional(position->value()) : std::nullopt;
+  }
+
   /// Takes a snapshot on each server. True: both contain the same transactions.
   Result<bool> meet(Deadline deadline) {
-    constexpr const char* const begin = "START TRANSACTION WITH CONSISTENT SNAPSHOT, READ ONLY";
     for (unsigned i = 0; i < attempts; ++i) {
-      if (const auto begun = there_->query(begin, deadline); !begun) return begun.error();
-      const auto position = there_->query(snapshot_question(), deadline);
+      const auto position = take_snapshot(*there_, deadline);
       if (!position) return position.error();
+      if (!*position) continue;
       if (const auto ended = here_->run("COMMIT", deadline); !ended) return ended.error();
-      const auto reached = reaches(position->value(), deadline);
+      const auto reached = reaches(**position, deadline);
       if (!reached || !*reached) return reached;
-      if (const auto begun = here_->run(begin, deadline); !begun) return begun.error();
-      const auto own = here_->ask(snapshot_question(), deadline);
+      const auto own = take_snapshot(here_->connection(), deadline);
       if (!own) return own.error();
-      if (!is_same_position(position->value(), own->value())) continue;
-      met_at_ = position->value();
+      if (!*own || !is_same_position(**position, **own)) continue;
+      met_at_ = **position;
       return true;
     }
     return false;
   }
 
   static bool is_same_position(const std::string& one, const std::string& other) {
-    const auto a = parse_gtids(one), b = parse_gtids(other);
+    const auto a = parse_history(one), b = parse_history(other);
     return a && b && contains(*a, *b) && contains(*b, *a);
   }
 
   /// Whether both servers are still at the position of their snapshots, so that a query of the present rows has
   /// returned the rows at that position.
   Result<bool> stood_still(Deadline deadline) {
-    constexpr const char* const question = "SELECT @@global.gtid_binlog_pos";
+    const std::string question = logged_question();
     const auto here = here_->ask(question, deadline);
     if (!here) return here.error();
     const auto there = there_->query(question, deadline);
@@ -254,9 +268,10 @@ class Comparer {
   Result<RangeEnded> meaning_of(const sql::Failure& error) {
     using Match = RangeEnded::Match;
     const bool whole = shape_ && shape_->key.empty();
-    constexpr unsigned er_statement_timeout = 1969;
+    constexpr unsigned er_statement_timeout = 1969, er_query_timeout = 3024;
     constexpr std::array<unsigned, 3> redefined{1412, 1054, 1176};  // the table, a column, a key
-    if (error.number == er_statement_timeout) return RangeEnded{.match = Match::too_long, .took = 2s, .whole = whole};
+    if (error.number == er_statement_timeout || error.number == er_query_timeout)
+      return RangeEnded{.match = Match::too_long, .took = 2s, .whole = whole};
     if (!error.is_missing_table() && std::ranges::count(redefined, error.number) == 0) return error;
     shape_.reset();
     return RangeEnded{.match = Match::changed};
@@ -290,7 +305,7 @@ class Comparer {
         upto = *literals;
       }
     }
-    const std::string question = sum_question(*shape_, range.after, upto);
+    const std::string question = sum_question(*shape_, range.after, upto, here_->dialect()[Phrase::hash]);
     const Time begin = boot_time();
     const auto here = here_->ask(question, deadline);
     if (!here) return meaning_of(here.error());

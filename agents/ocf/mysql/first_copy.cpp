@@ -108,10 +108,10 @@ Result<void> take_first_copy(Call& call, const Settings& settings, const std::st
   if (!peer) return peer.error();
   source.notify("starting a server with the copy, to test it");
   if (auto good = try_copy(settings, state_file(call).beside("rejoin.server")); !good) return good;
-  if (auto marked = mark_copy(settings, settings.datadir, copied->position, peer->state); !marked) return marked;
+  if (auto marked = mark_copy(settings, settings.datadir, copied->position, peer->state.list); !marked) return marked;
   ::sync();  // before the mark says that the copy is complete
-  const std::string note = fmt::format("{} from {}, as of GTID {}\n", size_in_words(copied->bytes), node,
-                                       copied->position.empty() ? "-" : to_string(copied->position));
+  const std::string note = fmt::format("{} from {}{}\n", size_in_words(copied->bytes), node,
+                                       copied->position.empty() ? "" : ", as of GTID " + to_string(copied->position));
   if (auto marked = DatadirMark(settings, "seeded").set(note); !marked) return marked;
   return DatadirMark(settings, "unfinished").remove();
 }

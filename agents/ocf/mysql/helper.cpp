@@ -208,6 +208,7 @@ class Helper {
   void handle_divergence(const SeenServer& seen) {
     const Time now = boot_time();
     const bool replica = seen.alive && seen.answers && !seen.writable && sync_.record().primary != cluster_.self();
+    if (replica && sampler_.take_was_written_to()) check_for_divergence(call_, settings_, true);
     const bool flows = seen.streams && !seen.applier_failed && seen.why_incomplete.empty();
     if (!replica || flows) return stuck_since_.reset();
     if (!stuck_since_) stuck_since_ = now;

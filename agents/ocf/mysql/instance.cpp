@@ -54,7 +54,7 @@ Result<void> DatadirManifest::require_following() const {
   return MustFollow(settings_).set();
 }
 
-void DatadirManifest::note_reached(const GtidList& position) const {
+void DatadirManifest::note_reached(const History& position) const {
   MustFollow(settings_).clear_when_reached(position);
 }
 

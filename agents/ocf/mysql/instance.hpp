@@ -10,7 +10,7 @@
 #include "agents/mysql/record/cluster_manager.hpp"
 #include "agents/mysql/record/own_copy.hpp"
 #include "agents/ocf/mysql/cluster.hpp"
-#include "agents/ocf/mysql/mariadb.hpp"
+#include "agents/ocf/mysql/sql_server.hpp"
 
 namespace systole::mysql {
 
@@ -30,7 +30,7 @@ class DatadirManifest : public Manifest {
   bool is_rejoining() const override;
   bool must_follow() const override;
   Result<void> require_following() const override;
-  void note_reached(const GtidList& position) const override;
+  void note_reached(const History& position) const override;
 
  private:
   const Settings& settings_;
@@ -52,7 +52,7 @@ class LocalInstance : private Host {
   const Settings& settings;
   Cluster cluster;
   const ClusterManager manager;
-  Mariadb server;
+  SqlServer server;
 
  private:
   Time time() const override;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The part of Mariadb that starts and ends the server's process. It never sends a signal to an unrelated process.
+// The part of SqlServer that starts and ends the server's process. It never sends a signal to an unrelated process.
 #include <fmt/format.h>
 #include <signal.h>
 
@@ -13,9 +13,9 @@
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/private_server.hpp"
 #include "agents/ocf/mysql/disk_check.hpp"
-#include "agents/ocf/mysql/mariadb.hpp"
 #include "agents/ocf/mysql/mysql_agent.hpp"
 #include "agents/ocf/mysql/server_tls.hpp"
+#include "agents/ocf/mysql/sql_server.hpp"
 #include "agents/ocf/mysql/upgrade.hpp"
 #include "common/os/clock.hpp"
 
@@ -25,9 +25,19 @@ using agents::Call;
 
 namespace {
 
+/// Returns the name that the relay log has had so far. MariaDB notes it in a file, and MySQL's index has it.
 std::string relay_log_of(const Settings& settings) {
-  const auto info = Owner(settings).read_file(settings.datadir + "/relay-log.info");
-  return relay_log_name(info ? *info : std::string{});
+  namespace fs = std::filesystem;
+  const Owner owner(settings);
+  if (const auto info = owner.read_file(settings.datadir + "/relay-log.info")) return relay_log_name(*info);
+  std::optional<fs::directory_entry> newest;
+  std::error_code none;
+  if (const auto rights = owner.rights(); rights && settings.product == Product::mysql)
+    for (fs::directory_iterator it(settings.datadir, none), end; it != end; it.increment(none))
+      if (it->path().string().ends_with("-relay-bin.index") &&
+          (!newest || it->last_write_time(none) > newest->last_write_time(none)))
+        newest = *it;
+  return newest ? newest->path().stem().string() : relay_log_name({});
 }
 
 StartFailure why_it_ended(const Settings& settings, std::uintmax_t from) {
@@ -39,6 +49,7 @@ StartFailure why_it_ended(const Settings& settings, std::uintmax_t from) {
 }
 
 constexpr int starts_max = 3;
+constexpr unsigned er_unknown_variable = 1193;
 
 /// Starts the server and waits until it answers. If it is killed, for example by the kernel when memory is short, it is
 /// started again, because a failed start would keep the node from serving for a while. If it cannot read its
@@ -98,16 +109,13 @@ Result<void> adopt_copy(LocalServer& server, const Settings& settings, Deadline 
   if (!*state) return {};
   SessionGuard guard(settings, log, "the start of the copy");
   const Precedence precedence(server, settings, guard, rejoin_grace);
-  for (const std::string& statement :
-       {std::string("RESET MASTER"), "SET GLOBAL gtid_slave_pos=" + server.quoted(to_string(position_of(**state))),
-        "SET GLOBAL gtid_binlog_state=" + server.quoted(to_string(**state))})
-    if (auto done = server.run(statement, deadline); !done) return done;
+  if (auto adopted = flavor_of(server).adopt_copy(server, **state, deadline); !adopted) return adopted;
   return forget_copied(settings);
 }
 
 /// Returns the filter of the binary log, if any: the server may have been started by hand, with unchecked options.
 std::string log_filter(LocalServer& server, Deadline deadline) {
-  const auto status = server.ask("SHOW MASTER STATUS", deadline);
+  const auto status = server.ask(std::string(server.dialect()[Phrase::show_log]), deadline);
   if (!status || status->rows.empty()) return {};
   for (const auto& [column, option] :
        {std::pair{"Binlog_Do_DB", "binlog-do-db"}, std::pair{"Binlog_Ignore_DB", "binlog-ignore-db"}})
@@ -154,13 +162,13 @@ Result<void> end_process(Call& call, const Settings& settings, const ServerProce
 
 }  // namespace
 
-Result<bool> Mariadb::is_running() {
+Result<bool> SqlServer::is_running() {
   const auto found = find_server(settings_, program_);
   if (found || is_absent(found)) return found.has_value();
   return found.error();
 }
 
-Reply Mariadb::prepare(const Record& record, Time deadline) {
+Reply SqlServer::prepare(const Record& record, Time deadline) {
   // A start that hangs until its timeout would hold up the promotion of another node.
   const bool is_only_copy = record.primary == cluster_.self() && record.in_sync.empty();
   if (const auto user = Owner(settings_).user(); user && record.exists() && !is_only_copy)
@@ -188,11 +196,11 @@ Reply Mariadb::prepare(const Record& record, Time deadline) {
   return {};
 }
 
-Result<std::string> Mariadb::check_last_exit() {
+Result<std::string> SqlServer::check_last_exit() {
   return mark_unrecovered_tables(settings_);
 }
 
-Result<void> Mariadb::launch(const Launch& launch, Time deadline) {
+Result<void> SqlServer::launch(const Launch& launch, Time deadline) {
   const std::vector<std::string>& configured = program_.options;
   ServerOptions options{
       .binary = settings_.binary,
@@ -213,19 +221,25 @@ Result<void> Mariadb::launch(const Launch& launch, Time deadline) {
       .extra_connections_configured = sets_option(configured, "extra-max-connections"),
       .instrumented = instrumented_by(configured),
       .sync_relay_log = launch.flushes,
-      .is_mysql = program_.is_mysql,
+      .product = settings_.product,
       .certificate = settings_.promotable ? certificate_for(call_, settings_, configured, cluster_) : std::string{}};
-  if (const auto removed = remove_empty_settings(settings_); !removed) return removed;
+  const auto primary = [&]() -> Result<PrimaryAddress> {
+    const PrimaryAddress address{.host = cluster_.address_of(launch.primary), .port = settings_.peer_port()};
+    const auto known = cluster_.learn_tls(address.host);
+    return known ? Result<PrimaryAddress>(address) : known.error();
+  };
+  const Preparation what{settings_, options, configured, primary, cluster_.receipts()};
+  if (const auto prepared = flavor_.prepare(what, Deadline(deadline), call_.log()); !prepared) return prepared;
   return run_server(settings_, options, call_, Deadline(deadline));
 }
 
-Result<void> Mariadb::check_recovery(bool is_replica, Time deadline) {
+Result<void> SqlServer::check_recovery(bool is_replica, Time deadline) {
   return with_connection(deadline, [&](LocalServer& server, Deadline end) {
-    return mysql::check_recovery(server, settings_, is_replica, end);
+    return flavor_.check_recovery(server, settings_, is_replica, end);
   });
 }
 
-Reply Mariadb::make_ready(Time until) {
+Reply SqlServer::make_ready(Time until) {
   const Deadline deadline(until);
   if (old_tables_) upgrade_system_tables(call_, settings_, *old_tables_, deadline.within(deadline.left() / 2));
   const auto connected = connection(until);
@@ -240,6 +254,14 @@ Reply Mariadb::make_ready(Time until) {
             fmt::format("the server's binary log is filtered ({}), so replicas would lack writes: remove the option "
                         "and restart the server",
                         filter)};
+  if (const auto loaded = server.ask(
+          fmt::format("SELECT @@global.{}_enabled, @@global.{}_enabled", server.dialect()[Phrase::semi_sync_source],
+                      server.dialect()[Phrase::semi_sync_replica]),
+          deadline);
+      !loaded && loaded.error().number == er_unknown_variable)
+    return {OcfCode::not_installed,
+            fmt::format("the server has not loaded semi-sync, see its log. If it has the old plugins, {}",
+                        old_plugins_advice)};
   if (!variables->read_only)  // it was not started by this agent
     if (const auto closed = server.make_read_only(settings_, deadline, Duration::zero()); !closed)
       return failure("the server is running, but cannot be made read-only: " + closed.error().what);
@@ -251,7 +273,15 @@ Reply Mariadb::make_ready(Time until) {
   return {};
 }
 
-Result<void> Mariadb::shut_down(bool kills, Time deadline) {
+Result<void> SqlServer::shut_down(bool kills, Time deadline) {
+  // MySQL would wait a minute for the rest of a transaction that has arrived only in part.
+  if (const auto runs = is_running();
+      !kills && settings_.promotable && runs && *runs && settings_.product == Product::mysql)
+    if (const auto ready =
+            with_connection(Deadline(deadline).within(2s).at(),
+                            [&](LocalServer& server, Deadline end) { return flavor_.stop_replication(server, end); });
+        !ready)
+      call_.log().info("the shutdown may take longer: {}", ready.error().what);
   sampler_.disconnect();
   // There can be more than one only if a second server was started by hand.
   for (auto process = find_server(settings_, program_); !is_absent(process);
@@ -270,7 +300,7 @@ Result<void> Mariadb::shut_down(bool kills, Time deadline) {
   return {};
 }
 
-Result<void> Mariadb::kill() {
+Result<void> SqlServer::kill() {
   const auto process = find_server(settings_, program_);
   return process ? process->signal(SIGKILL) : process.error();
 }

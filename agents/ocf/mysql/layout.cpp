@@ -69,12 +69,12 @@ agents::Fallbacks MysqlAgent::fallbacks(Call& call) {
     } else {
       program_.knows_datadir = true;
       program_.options.insert(program_.options.begin(), asked->begin(), asked->end());
-      if (!lives) layout = layout_of(*asked, wants_events(program_.options));
+      if (!lives) layout = layout_of(*asked, wants_events(program_.options, settings.product));
       if (call.action() != "validate-all" && recalled != layout)
         change_state(call, [&](State& state) { state.layout = {source, layout}; });
     }
   }
-  program_.wants_events = wants_events(layout);
+  program_.wants_events = is_switched_on(layout, "event-scheduler");
   return fallbacks_from(layout, call.params());
 }
 

@@ -358,7 +358,7 @@ OcfCode MysqlAgent::monitor(Call& call) {
   if (const auto code = server ? routine_result(here, *process, *server, facts) : std::nullopt) return *code;
   handle_opened(call, settings, cluster, *process, server, facts, deadline);
   const MustFollow mark(settings);
-  if (facts.variables && mark.is_set()) mark.clear_when_reached(facts.variables->applied());
+  if (facts.variables && mark.is_set()) mark.clear_when_reached(facts.variables->position());
   facts.why_incomplete = IncompleteMark(settings).note(facts.replication ? facts.replication->gap : "");
   find_primary(facts, here);
   Verdict verdict = judge(facts, limits_of(call, settings));

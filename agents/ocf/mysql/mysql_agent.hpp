@@ -10,7 +10,7 @@
 #include "agents/mysql/replication/server.hpp"
 #include "agents/mysql/server/process.hpp"
 #include "agents/ocf/mysql/cluster.hpp"
-#include "agents/ocf/mysql/mariadb.hpp"
+#include "agents/ocf/mysql/sql_server.hpp"
 #include "common/base/handles.hpp"
 #include "common/os/clock.hpp"
 

@@ -23,8 +23,8 @@ std::set<std::string> find_replicas(LocalServer& server, const Call& call, Clust
   std::set<std::string> hosts;
   for (const std::string& node : cluster.live_others()) hosts.insert(cluster.address_of(node));
   if (!hosts.empty() || call.meta().has_notify()) return hosts;
-  const auto threads =
-      server.ask("SELECT HOST FROM information_schema.PROCESSLIST WHERE COMMAND LIKE 'Binlog Dump%'", deadline);
+  const auto threads = server.ask(
+      fmt::format("SELECT HOST FROM {} WHERE COMMAND = 'Binlog Dump'", server.dialect()[Phrase::sessions]), deadline);
   if (!threads) return hosts;
   for (std::size_t row = 0; row < threads->rows.size(); ++row) {
     const std::string host = threads->text(row, "HOST");
@@ -47,8 +47,15 @@ std::string long_transactions(LocalServer& server, Deadline deadline) {
       found->text(0, "n"), found->text(0, "age"));
 }
 
+/// A replica can be ahead by the transactions whose commits have not completed here.
+Result<std::optional<std::string>> errant_on(const PeerHistory& replica, LocalServer& server, Deadline deadline) {
+  const auto own = ask_history(server.connection(), server.dialect(), deadline);
+  if (!own) return own.error();
+  return diverged(replica.position, own->state);
+}
+
 /// Waits until the replica has applied everything in `committed`. Returns why it has not; "" if it has.
-std::string behind(LocalServer& server, const std::string& host, const Settings& settings, const GtidList& committed,
+std::string behind(LocalServer& server, const std::string& host, const Settings& settings, const History& committed,
                    Deadline deadline) {
   for (;;) {
     // The last query gets as much time as the others; otherwise a replica that lags would seem not to answer.
@@ -56,10 +63,9 @@ std::string behind(LocalServer& server, const std::string& host, const Settings&
         ask_peer(settings, {.host = host, .port = settings.peer_port()}, Deadline::in(settings.sql_timeout));
     if (!peer) return fmt::format("{} does not answer: {}", host, peer.error().what);
     // Read after the replica's answer, so that this history includes everything that the replica can have.
-    const auto now = server.variables(Deadline::in(settings.sql_timeout));
-    if (!now) return now.error().what;
-    if (const auto errant = diverged(peer->position, now->history()))
-      return fmt::format("{} has {}, which this server never had", host, to_string(*errant));
+    const auto errant = errant_on(*peer, server, Deadline::in(settings.sql_timeout));
+    if (!errant) return errant.error().what;
+    if (*errant) return fmt::format("{} has {}, which this server never had", host, **errant);
     if (contains(peer->position, committed)) return {};
     if (pause_for(50ms, deadline.at())) continue;
     return fmt::format(
@@ -89,7 +95,7 @@ OcfCode MysqlAgent::preflight(Call& call) {
   if (hosts.empty()) faults.emplace_back("no replica is connected");
   const Deadline until = deadline.within(apply_timeout);
   for (const std::string& host : hosts)
-    if (std::string found = behind(*server, host, settings, variables->applied(), until); !found.empty())
+    if (std::string found = behind(*server, host, settings, variables->position(), until); !found.empty())
       faults.push_back(std::move(found));
   return faults.empty() ? OcfCode::ok : call.explain(OcfCode::error, systole::join(faults, "; "));
 }

@@ -81,7 +81,8 @@ void undo_creation(const Settings& settings, Deadline deadline) {
   for (const std::string& name : names_in(settings.datadir)) {
     const fs::path path = fs::path(settings.datadir) / name;
     if (std::ranges::count(before, name) > 0 || path == mark_of(settings).path()) continue;
-    if (is_folder(path) && name != "mysql" && name != "performance_schema" && name != "sys") return;
+    const bool is_servers = name == "mysql" || name == "performance_schema" || name == "sys" || name == ".new";
+    if (is_folder(path) && !is_servers && !name.starts_with('#')) return;
     added.push_back(path);
   }
   for (const fs::path& path : added)

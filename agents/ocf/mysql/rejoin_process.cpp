@@ -162,11 +162,12 @@ class Worker {
     const std::string node = operations::primary_to_follow(here.ports(), boot_time() + tool_timeout);
     if (node.empty()) return Error{Errc::not_connected, "no primary is known"};
     const PrimaryAddress primary = reach(here, node);
-    Rejoin rejoin(settings_,
-                  {.place = receipt_place(call_), .notify = [this](const std::string& text) { note({.text = text}); }},
-                  call_.log());
+    const Rejoin::Outputs outputs{.place = receipt_place(call_),
+                                  .notify = [this](const std::string& text) { note({.text = text}); }};
     const Deadline deadline = Deadline::in(overall_timeout);
-    if (auto done = rejoin.run(primary, deadline); !done || !done->needs_copy.empty()) return done;
+    if (auto done = flavor_of(settings_.product).rejoin(settings_, primary, outputs, deadline, call_.log());
+        !done || !done->needs_copy.empty())
+      return done;
     const auto followed = operations::follow(here.ports(), node, 2s, boot_time() + 30s);
     if (!followed) return followed.error();
     return RejoinOutcome{};
@@ -198,7 +199,7 @@ bool is_refused_again(LocalServer& server, const Replication& before, Deadline d
   const Deadline answered = deadline.within(2s);
   while (pause_for(50ms, answered.at())) {
     const auto now = server.replication(deadline);
-    if (!now || !*now || (*now)->received != before.received) return false;
+    if (!now || !*now || (*now)->all_received() != before.all_received()) return false;
     if (cannot_be_served(**now)) return true;
   }
   return false;
@@ -229,7 +230,7 @@ Result<std::string> rejoin_instead(LocalInstance& here, LocalServer& server, con
     return fmt::format("this node needs a new copy of the primary: {}", before->text);
   if (!asked && !RejoinMark(settings).is_set() && why_a_copy_is_needed(settings).empty() &&
       !IncompleteMark(settings).is_set()) {
-    const auto relation = relation_to(server, settings, primary, deadline.within(3s));
+    const auto relation = flavor_of(server).relation_to(server, settings, primary, deadline.within(3s));
     if (!relation) return relation.error();
     if (*relation == Relation::unrelated) return cause;
     if (*relation == Relation::subset) {

@@ -27,30 +27,46 @@ constexpr int row_timeout_s = 2;            // longer than any grace, so that a 
 /// Returns the query for everything that source_facts() reads. It runs ten times a second, and each mention of
 /// GLOBAL_STATUS or PROCESSLIST visits every connection, so each is mentioned once.
 std::string source_query(const Dialect& dialect, unsigned long holder) {
-  return "SELECT " + variable_columns(dialect) +
-         ", @@global.log_bin_basename AS logs, @@global.log_bin_index AS log_index, "
-         "@@global.rpl_semi_sync_master_enabled AS source, @@global.rpl_semi_sync_slave_enabled AS may, "
-         "@@global.sync_relay_log AS flush, @@global.max_connections AS connections_max, counted.*, threads.*, " +
-         kept_columns() +
-         " FROM (SELECT MAX(IF(VARIABLE_NAME = 'RPL_SEMI_SYNC_SLAVE_STATUS', VARIABLE_VALUE, NULL)) AS acks, "
-         "MAX(IF(VARIABLE_NAME = 'CONNECTION_ERRORS_MAX_CONNECTIONS', VARIABLE_VALUE, NULL)) AS refused, "
-         "MAX(IF(VARIABLE_NAME = 'THREADS_CONNECTED', VARIABLE_VALUE, NULL)) AS connected, "
-         "MAX(IF(VARIABLE_NAME = 'RPL_SEMI_SYNC_MASTER_CLIENTS', VARIABLE_VALUE, NULL)) AS clients, "
-         "MAX(IF(VARIABLE_NAME = 'BINLOG_SNAPSHOT_FILE', VARIABLE_VALUE, NULL)) AS file, "
-         "MAX(IF(VARIABLE_NAME = 'BINLOG_SNAPSHOT_POSITION', VARIABLE_VALUE, NULL)) AS size, "
-         "MAX(IF(VARIABLE_NAME = 'RPL_SEMI_SYNC_MASTER_NO_TIMES', VARIABLE_VALUE, NULL)) AS lapses, "
-         "MAX(IF(VARIABLE_NAME = 'RPL_SEMI_SYNC_MASTER_NO_TX', VARIABLE_VALUE, NULL)) AS alone "
-         "FROM information_schema.GLOBAL_STATUS) AS counted, "
-         "(SELECT SUM(STATE IN ('Waiting for backup lock', 'Waiting for global read lock')) AS locked, "
-         "MAX(IF(STATE = 'Waiting for table metadata lock', CAST(TIME_MS AS UNSIGNED), 0)) AS blocked, "
-         "MAX(ID = " +
-         std::to_string(holder) +
-         ") AS holds, MAX(IF(COMMAND = 'Slave_SQL', ID, 0)) AS applier, "
-         "GROUP_CONCAT(IF(COMMAND = 'Binlog Dump', CONCAT_WS(' ', ID, HOST, USER), NULL) SEPARATOR '/') AS readers, "
-         "SUM(HOST LIKE '%:%' AND DB IS NOT NULL) AS remote, "
-         "MAX(IF(STATE = 'Waiting for semi-sync ACK from slave', CAST(TIME_MS AS UNSIGNED), NULL)) AS wait, "
-         "MIN(IF(STATE = 'Waiting for someone to free space' AND USER <> 'system user', ID, NULL)) AS room "
-         "FROM information_schema.PROCESSLIST) AS threads";
+  const std::string_view source = dialect[Phrase::semi_sync_source], replica = dialect[Phrase::semi_sync_replica];
+  std::vector<std::string> counters;
+  for (const auto& [name, column] : std::initializer_list<std::pair<std::string, std::string_view>>{
+           {fmt::format("{}_status", replica), "acks"},
+           {"connection_errors_max_connections", "refused"},
+           {"threads_connected", "connected"},
+           {fmt::format("{}_clients", source), "clients"},
+           {"binlog_snapshot_file", "file"},
+           {"binlog_snapshot_position", "size"},
+           {fmt::format("{}_no_times", source), "lapses"},
+           {fmt::format("{}_no_tx", source), "alone"},
+           {fmt::format("{}_yes_tx", source), "acknowledged"}})
+    counters.push_back(fmt::format("MAX(IF(VARIABLE_NAME = '{}', VARIABLE_VALUE, NULL)) AS {}", name, column));
+  return fmt::format(
+      "SELECT {}, @@global.log_bin_basename AS logs, @@global.log_bin_index AS log_index, @@global.{}_enabled AS "
+      "source, "
+      "@@global.{}_enabled AS may, @@global.sync_relay_log AS flush, @@global.max_connections AS connections_max, "
+      "{} AS heartbeats, {} AS origin, {} AS sealed, {} AS purged, counted.*, threads.*, {} "
+      "FROM (SELECT {} FROM {}) AS counted, "
+      "(SELECT SUM(STATE IN ('Waiting for backup lock', 'Waiting for global read lock')) AS locked, "
+      "MAX(IF(STATE = 'Waiting for table metadata lock', CAST(TIME_MS AS UNSIGNED), 0)) AS blocked, "
+      "MAX(ID = {}) AS holds, MAX(IF(COMMAND = 'Slave_SQL', ID, 0)) AS applier, "
+      "GROUP_CONCAT(IF(COMMAND = 'Binlog Dump', CONCAT_WS(' ', ID, HOST, USER), NULL) SEPARATOR '/') AS readers, "
+      "SUM(HOST LIKE '%:%' AND DB IS NOT NULL) AS remote, "
+      "MAX(IF(STATE = 'Waiting for semi-sync ACK from slave', CAST(TIME_MS AS UNSIGNED), NULL)) AS wait, "
+      "MIN(IF(STATE = 'Waiting for someone to free space' AND USER <> 'system user', ID, NULL)) AS room "
+      "FROM {}) AS threads",
+      variable_columns(dialect), source, replica, dialect[Phrase::heartbeats], dialect[Phrase::own_origin],
+      dialect[Phrase::is_sealed], dialect[Phrase::purged], kept_columns(dialect.product()), join(counters, ", "),
+      dialect[Phrase::global_status], holder, dialect[Phrase::sessions]);
+}
+
+GtidSet all_of_origin(const std::string& uuid) {
+  return GtidSet::parse(uuid + ":1-9223372036854775806").value_or(GtidSet{});
+}
+
+/// Returns whether a replica of MySQL has transactions of its primary, but not the first one, which it applies first.
+bool lacks_the_first(const GtidSet& applied, const std::string& primary) {
+  const auto first = GtidSet::parse(primary + ":1");
+  return first && !applied.contains(*first) && applied.without(all_of_origin(primary)) != applied;
 }
 
 /// Parses "ID HOST:PORT USER/…". Only the account is checked here, see NodeReaders.
@@ -68,7 +84,8 @@ std::vector<Reader> readers_in(const std::string& text, const std::string& repli
 /// variable or counter shows it. SHOW MASTER STATUS would, but waits for blocked commits.
 Result<bool> is_log_closed(LocalServer& server, Deadline deadline) {
   constexpr unsigned no_binary_logging = 1381;
-  const auto answer = server.ask("SELECT BINLOG_GTID_POS('none', 4)", deadline);
+  if (server.dialect()[Phrase::probe_log].empty()) return false;
+  const auto answer = server.ask(std::string(server.dialect()[Phrase::probe_log]), deadline);
   if (answer || answer.error().number == no_binary_logging) return answer.has_error();
   return answer.error();
 }
@@ -130,8 +147,7 @@ const std::string& Sampler::uncovered_tables(Duration timeout) {
   constexpr int rest_per_work = 30;
   const Time begin = boot_time();
   if (!server_ || begin < next_listing_) return uncovered_;
-  const auto answer =
-      server_->ask("SET STATEMENT max_statement_time=0.5 FOR " + tables_question(), Deadline::in(timeout));
+  const auto answer = server_->ask(server_->dialect().bounded(tables_question(), 500ms), Deadline::in(timeout));
   std::vector<std::string> names;
   for (std::size_t row = 0; answer && row < answer->rows.size(); ++row)
     names.push_back(answer->rows[row][0].value_or(""));
@@ -142,18 +158,41 @@ const std::string& Sampler::uncovered_tables(Duration timeout) {
   return uncovered_;
 }
 
+/// MySQL has no strict mode that stops a replica after a write of its own, so its own GTIDs are counted.
+void Sampler::check_seal(const Cells& text, const SeenServer& seen) {
+  if (!seen.writable && text("sealed") == "0")
+    changes_.push_back({"super_read_only", "0", "1", "privileged accounts could write to a replica"});
+  const GtidSet own = all_of_origin(text("origin"));
+  const auto written =
+      seen.writable ? std::nullopt : std::optional(seen.logged.set.count() - seen.logged.set.without(own).count());
+  if (const auto before = std::exchange(own_writes_, written); before && written > before) was_written_to_ = true;
+}
+
+/// The server counts from the beginning of the statement, which may have run for long, or waited for a lock. MySQL
+/// counts in whole seconds. Commits are acknowledged in order, so none that waits now did so before the last one.
+Duration Sampler::longest_wait(Time now, std::optional<std::uint64_t> wait_ms,
+                               std::optional<std::uint64_t> acknowledged) {
+  if (const auto before = std::exchange(acknowledged_, acknowledged); before && before != acknowledged_)
+    none_waited_at_ = sampled_at_;
+  sampled_at_ = now;
+  if (!wait_ms) none_waited_at_ = now;
+  return std::min<Duration>(std::chrono::milliseconds(wait_ms.value_or(0)), now - none_waited_at_);
+}
+
 Result<void> Sampler::source_facts(LocalServer& server, SeenServer& seen, Deadline deadline) {
   const auto answer =
       server.ask(source_query(server.dialect(), holder_ ? holder_->connection().thread_id() : 0), deadline);
   if (!answer) return answer.error();
-  const auto number = [&](std::string_view column) { return parse_int<std::uint64_t>(answer->text(0, column)); };
+  const auto text = [&](std::string_view column) { return answer->text(0, column); };
+  const auto number = [&](std::string_view column) { return parse_int<std::uint64_t>(text(column)); };
   const auto variables = variables_in(*answer);
   if (!variables) return variables.error();
   seen.writable = !variables->read_only;
-  const std::string logs = answer->text(0, "logs");
-  log_folder_ = logs.substr(0, logs.rfind('/') == std::string::npos ? 0 : logs.rfind('/'));
+  log_ = text("logs");
+  log_folder_ = log_.substr(0, log_.rfind('/') == std::string::npos ? 0 : log_.rfind('/'));
   seen.source_on = number("source").value_or(0) != 0;
   seen.acknowledges = answer->text(0, "acks") == "ON";
+  may_restart_ = may_restart_ || seen.acknowledges;
   seen.flushes = number("flush").value_or(0) == 1;
   seen.will_acknowledge = number("may").value_or(0) != 0;
   seen.clients = static_cast<unsigned>(number("clients").value_or(0));
@@ -165,22 +204,24 @@ Result<void> Sampler::source_facts(LocalServer& server, SeenServer& seen, Deadli
   seen.readers = readers_in(answer->text(0, "readers"), settings_.replication.user);
   if (number("holds") != 1U) holder_.reset();
   seen.holds_writes = holder_.has_value();
-  seen.logged = variables->binlog_state;
+  seen.logged = variables->logged();
   seen.replicated = variables->replicated;
-  const bool log_grew = seen.logged != applier_.logged;
+  const auto purged = GtidSet::parse(text("purged"));
+  if (!purged) return Error{Errc::invalid, "the server reported an invalid gtid_purged"};
+  // Its own transactions can be logged and purged between two samples.
+  seen.purged = purged->without(all_of_origin(text("origin")));
+  const bool log_grew = seen.logged.list != applier_.logged;
   applier_ = {.applier = number("applier").value_or(0),
               .server_id = variables->server_id,
               .end = {.file = answer->text(0, "file"), .position = number("size").value_or(0)},
               .replicated = seen.replicated,
-              .logged = seen.logged,
+              .logged = seen.logged.list,
               .is_traceable = variables->logs_updates};
-  const auto closed = log_grew || logs.empty() ? Result<bool>(false) : is_log_closed(server, deadline);
+  const auto closed = log_grew || log_.empty() ? Result<bool>(false) : is_log_closed(server, deadline);
   if (!closed) return closed.error();
   seen.log_closed = *closed;
   const Time now = boot_time();
-  // The server counts from the beginning of the statement, which may have run for long, or waited for a lock.
-  seen.longest_wait = std::min<Duration>(std::chrono::milliseconds(number("wait").value_or(0)), now - none_waited_at_);
-  if (!number("wait")) none_waited_at_ = now;
+  seen.longest_wait = longest_wait(now, number("wait"), number("acknowledged"));
   if (const std::uint64_t refused = number("refused").value_or(0); refused != refused_) {
     if (refused_) refused_at_ = now;
     refused_ = refused;
@@ -199,39 +240,50 @@ Result<void> Sampler::source_facts(LocalServer& server, SeenServer& seen, Deadli
   seen.locked = locked_since_ && locked_at_ - *locked_since_ >= short_lock;
   seen.blocked = number("blocked").value_or(0) >= static_cast<std::uint64_t>(to_ms(long_block));
   has_clients_ = number("remote").value_or(0) > 0;
-  const auto text = [&](std::string_view column) { return answer->text(0, column); };
-  changes_ = changes_in(text);
+  changes_ = changes_in(text, server.dialect().product());
+  heartbeats_ = text("heartbeats");
+  check_seal(text, seen);
   if (!seen.writable)
     seen.why_incomplete = seen.log_closed ? "its server has closed the binary log after an error" : gap_in(text);
   waits_for_room_ = number("room").value_or(0);
-  log_ = logs;
   log_index_ = text("log_index");
   return {};
 }
 
 Result<void> Sampler::replica_facts(LocalServer& server, SeenServer& seen, Deadline deadline) {
-  const auto answer = server.ask("SHOW ALL SLAVES STATUS", deadline);
+  const auto answer = server.ask(std::string(server.dialect()[Phrase::show_connections]), deadline);
   if (!answer) return answer.error();
   const auto found = replication_in(*answer, server.dialect());
   if (!found) return found.error();
-  seen.received = merged(seen.replicated, seen.logged);
+  seen.received = merged(History(seen.replicated), seen.logged);
   if (!*found) return {};
   const Replication& status = **found;
   const Time now = boot_time();
-  seen.received = merged(merged(seen.received, status.received), status.replicated);
+  seen.received = merged(merged(seen.received, status.all_received()), History(status.replicated));
+  // MariaDB's receiver reconnects without its revoked permission to acknowledge. MySQL's fails at the first packet.
+  constexpr unsigned mysql_receiver_failed = 13117;
+  if (status.io == IoThread::stopped && status.io_errno == mysql_receiver_failed && status.sql_running &&
+      std::exchange(may_restart_, false)) {
+    if (const auto started = server.run(Phrase::start_receiver, deadline); !started) return started;
+    return replica_facts(server, seen, deadline);
+  }
   seen.delays = status.delay_s > 0;
   fault_ = fault_of_replication(status);
   seen.applier_failed = status.sql_errno != 0;
   seen.behind = std::chrono::seconds(std::clamp<long>(status.behind_s.value_or(0), 0, INT32_MAX));
-  lag_ = std::max(seen.behind, lag_meter_.step(now, status.received, merged(seen.logged, status.replicated)));
+  lag_ = std::max(seen.behind,
+                  lag_meter_.step(now, status.all_received(), merged(seen.logged, History(status.replicated))));
   for (std::size_t row = 0; row < answer->rows.size() && seen.why_incomplete.empty(); ++row)
     seen.why_incomplete = gap_in([&](std::string_view column) { return answer->text(row, column); });
+  if (status.by_gtid && seen.why_incomplete.empty() && lacks_the_first(seen.logged.set, status.primary_uuid))
+    seen.why_incomplete = "it has forgotten which transactions it has applied, as after RESET BINARY LOGS AND GTIDS";
   if (seen.delays && !fault_) fault_ = Fault{.text = "MASTER_DELAY is set; the next monitor removes it"};
   if (!status.by_gtid) applier_.is_traceable = false;
   const auto skipped = skips_.check(server, applier_, deadline);
   if (!skipped) return skipped.error();
   if (seen.why_incomplete.empty()) seen.why_incomplete = *skipped;
-  has_just_heard_ = std::exchange(progress_, status.progress()) != status.progress();
+  const std::string progress = status.progress() + " " + heartbeats_;
+  has_just_heard_ = std::exchange(progress_, progress) != progress;
   if (has_just_heard_) progressed_ = now;
   // A replica that follows by file and position cannot be in sync before the monitor has converted it.
   seen.streams = status.by_gtid && status.io == IoThread::running && status.sql_running &&
@@ -245,12 +297,13 @@ std::optional<DeletedLogs> Sampler::deleted_logs() const {
   const Owner owner(settings_);
   const auto index = owner.read_file(log_index_);
   const auto rights = owner.rights();
-  if (!rights || applier_.end.file.empty() || (!index && index.error().code != Errc::not_found)) return std::nullopt;
+  if (!rights || log_.empty() || (!index && index.error().code != Errc::not_found)) return std::nullopt;
   const auto exists = [](const std::string& path) {
     std::error_code unknown;
     return std::filesystem::exists(path, unknown) || unknown;
   };
   std::vector<std::string> files = log_files(index ? *index : "", settings_.datadir);
+  if (files.empty() && applier_.end.file.empty()) return std::nullopt;
   if (files.empty()) files.push_back(log_folder_ + "/" + applier_.end.file);
   if (!exists(files.back())) return DeletedLogs{.path = files.back(), .purge_to = ""};
   const auto oldest = std::ranges::find_if(files, exists);
@@ -287,14 +340,11 @@ Result<void> Sampler::restart_receiver(LocalServer& server, bool acknowledges, D
   if (!*status || (*status)->io == IoThread::stopped || (acknowledges && !(*status)->sql_running)) return {};
   if (const auto stopped = server.stop_receiver(deadline); !stopped) return stopped;
   if (!(*status)->sql_running) return {};
-  if (const auto started = server.run("START SLAVE IO_THREAD", deadline); !started) return started;
+  if (const auto started = server.run(Phrase::start_receiver, deadline); !started) return started;
   // Permission to acknowledge is read when the connection is made, so wait for that.
   const Deadline connecting = deadline.within(connecting_timeout);
   while (acknowledges && pause_for(connecting_pause, connecting.at())) {
-    const auto now = server.ask(
-        "SELECT VARIABLE_VALUE FROM information_schema.GLOBAL_STATUS WHERE VARIABLE_NAME = "
-        "'RPL_SEMI_SYNC_SLAVE_STATUS'",
-        deadline);
+    const auto now = server.ask(std::string(server.dialect()[Phrase::has_asked_to_acknowledge]), deadline);
     if (!now) return now.error();
     if (now->value() == "ON") break;
   }
@@ -332,12 +382,11 @@ Result<std::int64_t> Sampler::certificate_end(Duration timeout) {
 
 Result<void> Sampler::end_streams(Duration timeout) {
   return with_server(timeout, [&](LocalServer& own, Deadline deadline) -> Result<void> {
-    const auto threads =
-        own.ask("SELECT ID FROM information_schema.PROCESSLIST WHERE COMMAND = 'Binlog Dump'", deadline);
+    const auto threads = own.threads("COMMAND = 'Binlog Dump'", deadline);
     if (!threads) return threads.error();
-    for (std::size_t row = 0; row < threads->rows.size(); ++row)
+    for (const std::string& id : *threads)
       [[maybe_unused]]  // it may have ended already
-      const auto ended = own.run("KILL CONNECTION " + threads->text(row, "ID"), deadline);
+      const auto ended = own.run("KILL CONNECTION " + id, deadline);
     return {};
   });
 }
@@ -354,11 +403,8 @@ Result<void> Sampler::hold_writes(bool on, Duration timeout) {
   // Waiting clients may have taken all connections. That must not delay their release for long.
   const Deadline deadline = Deadline::in(timeout / 2);
   auto opened = LocalServer::connect(settings_, deadline);
-  const auto sent =
-      opened ? opened->connection().send(
-                   "SET STATEMENT lock_wait_timeout=31536000, max_statement_time=0 FOR FLUSH TABLES WITH READ LOCK",
-                   deadline)
-             : opened.error();
+  const auto patient = opened ? opened->run("SET SESSION lock_wait_timeout=31536000", deadline) : opened.error();
+  const auto sent = patient ? opened->connection().send("FLUSH TABLES WITH READ LOCK", deadline) : patient;
   if (sent) holder_.emplace(std::move(*opened));
   if (!sent) next_hold_ = boot_time() + 5 * timeout;
   return sent;
@@ -370,7 +416,9 @@ Result<void> Sampler::repair_history(const RepairHistory& repair, const Record& 
   if (!own) return own.error();
   // The server refuses a position before the last transaction with its present server_id.
   if (const auto id = own->take_fresh_server_id(deadline); !id) return id.error();
-  const auto set = own->run("SET GLOBAL gtid_slave_pos=" + own->quoted(to_string(repair.replicated)), deadline);
+  const std::string setting(own->dialect()[Phrase::set_replicated]);
+  const auto set =
+      setting.empty() ? Result<void>() : own->run(setting + own->quoted(to_string(repair.replicated)), deadline);
   if (!repair.rewound) return set;
   if (const auto begun = begin_history(*own, record, deadline); !begun) return begun;
   return set ? end_streams(timeout) : set;
@@ -382,10 +430,11 @@ namespace {
 /// row, and has no session that could be ended. So after `timeout_s`, a statement that needs no row is logged instead.
 Result<void> log_transaction(LocalServer& server, const Record& record, int timeout_s, Deadline deadline) {
   constexpr unsigned lock_wait_timeout = 1205;
+  if (const auto set = server.run(fmt::format("SET SESSION innodb_lock_wait_timeout={}", timeout_s), deadline); !set)
+    return set;
   const std::string row = fmt::format(
-      "SET STATEMENT innodb_lock_wait_timeout={1} FOR INSERT INTO systole.lineage VALUES (1, {0}, 0) ON DUPLICATE KEY "
-      "UPDATE record = {0}, barrier = barrier + 1",
-      server.quoted(to_string(record)), timeout_s);
+      "INSERT INTO systole.lineage VALUES (1, {0}, 0) ON DUPLICATE KEY UPDATE record = {0}, barrier = barrier + 1",
+      server.quoted(to_string(record)));
   const auto written = server.ask(row, deadline);
   if (written) return {};
   if (written.error().number == lock_wait_timeout) return server.run("ANALYZE TABLE systole.lineage", deadline);
@@ -402,12 +451,17 @@ Result<void> log_transaction(LocalServer& server, const Record& record, int time
 }  // namespace
 
 Result<void> begin_history(LocalServer& server, const Record& record, Deadline deadline) {
+  if (const auto admitted = server.run(Phrase::admit_agent, deadline); !admitted) return admitted;
   if (const auto written = log_transaction(server, record, row_timeout_s, deadline); !written) return written;
+  if (const std::string_view mark = server.dialect()[Phrase::mark_epoch]; !mark.empty())
+    for (const std::string& statement : {fmt::format(fmt::runtime(mark), record.epoch), std::string("BEGIN"),
+                                         std::string("COMMIT"), std::string("SET gtid_next=AUTOMATIC")})
+      if (const auto done = server.run(statement, deadline); !done) return done;
   const auto id = server.take_fresh_server_id(deadline);
   return id ? Result<void>{} : id.error();
 }
 
-Result<GtidList> Sampler::commit_barrier(const Record& record, SessionGuard& guard, Deadline deadline) {
+Result<History> Sampler::commit_barrier(const Record& record, SessionGuard& guard, Deadline deadline) {
   auto own = LocalServer::connect(settings_, deadline);
   if (!own) return own.error();
   const Precedence precedence(*own, settings_, guard, barrier_grace);
@@ -415,27 +469,11 @@ Result<GtidList> Sampler::commit_barrier(const Record& record, SessionGuard& gua
   const int timeout_s = guard.blockers().waits_for_prepared() ? 0 : row_timeout_s;
   if (const auto written = log_transaction(*own, record, timeout_s, deadline); !written) return written.error();
   guard.restart();
-  const auto gtid = own->ask("SELECT @@last_gtid", deadline);
+  const auto gtid = own->ask(fmt::format("SELECT {}", own->dialect()[Phrase::last_commit]), deadline);
   if (!gtid) return gtid.error();
-  const auto list = parse_gtids(gtid->value());
+  const auto list = parse_history(gtid->value());
   if (list && !list->empty()) return *list;
   return Error{Errc::invalid, fmt::format("the barrier's transaction has no GTID: '{}'", gtid->value())};
-}
-
-Result<PeerStatus> ask_peer_state(const Settings& settings, const std::string& host, Deadline deadline) {
-  auto connection = sql::Connection::open(settings.peer(host, settings.peer_port()), settings.replication, deadline);
-  if (!connection) return connection.error();
-  const auto answer = connection->query(
-      "SELECT @@global.gtid_slave_pos AS slave_pos, @@global.gtid_binlog_pos AS pos, @@global.gtid_binlog_state AS "
-      "state, (SELECT VARIABLE_VALUE FROM "
-      "information_schema.GLOBAL_STATUS WHERE VARIABLE_NAME = 'RPL_SEMI_SYNC_SLAVE_STATUS') AS acks",
-      deadline);
-  if (!answer) return answer.error();
-  const auto lists = gtid_lists_in(*answer, {"state", "slave_pos", "pos"});
-  if (!lists) return lists.error();
-  const auto& [state, replicated, position] = *lists;
-  return PeerStatus{
-      .applied = merged(replicated, position), .acknowledges = answer->text(0, "acks") == "ON", .logged = state};
 }
 
 // A gap is looked for only after a restart of the applier, because the primary's own numbers can have gaps, too (SET

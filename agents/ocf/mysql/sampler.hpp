@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <type_traits>
+#include <utility>
 #include "agents/mysql/controller/ports.hpp"
 #include "agents/mysql/failover/canary.hpp"
 #include "agents/mysql/failover/sync_coordinator.hpp"
@@ -82,6 +83,8 @@ class Sampler {
   bool has_clients() const { return has_clients_; }
   /// Returns whether something has arrived from the primary between the last two samples.
   bool has_just_heard() const { return has_just_heard_; }
+  /// Returns whether this replica has logged a transaction of its own since the last call, although replication runs.
+  bool take_was_written_to() { return std::exchange(was_written_to_, false); }
   /// Returns nullopt if no log is missing, or if that is unknown.
   std::optional<DeletedLogs> deleted_logs() const;
   /// The base name of the binary log.
@@ -101,7 +104,7 @@ class Sampler {
 
   /// Commits a row under semi-synchronous replication, on a connection of its own, and returns its GTID. If a replica
   /// acknowledges it, the replica has everything that was committed before.
-  Result<GtidList> commit_barrier(const Record& record, SessionGuard& guard, Deadline deadline);
+  Result<History> commit_barrier(const Record& record, SessionGuard& guard, Deadline deadline);
 
   /// Returns the connection, which is opened if necessary.
   Result<LocalServer*> connect(Deadline deadline);
@@ -115,6 +118,8 @@ class Sampler {
   template <class Work>
   std::invoke_result_t<Work, LocalServer&, Deadline> with_server(Duration timeout, Work work);
   static Result<void> restart_receiver(LocalServer& server, bool acknowledges, Deadline deadline);
+  void check_seal(const Cells& text, const SeenServer& seen);
+  Duration longest_wait(Time now, std::optional<std::uint64_t> wait_ms, std::optional<std::uint64_t> acknowledged);
   Result<void> source_facts(LocalServer& server, SeenServer& seen, Deadline deadline);
   Result<void> replica_facts(LocalServer& server, SeenServer& seen, Deadline deadline);
 
@@ -131,8 +136,13 @@ class Sampler {
   std::optional<Time> locked_since_;  // when writers began to wait for a lock of all tables
   Time locked_at_{};                  // when one of them was last seen
   std::string progress_;              // of the receiver, by the server's counters
-  Time progressed_{}, none_waited_at_{};
+  std::string heartbeats_;
+  Time progressed_{}, none_waited_at_{}, sampled_at_{};
+  std::optional<std::uint64_t> acknowledged_;  // commits, by the server's counter
+  std::optional<std::uint64_t> own_writes_;    // of a replica
+  bool was_written_to_ = false;
   bool has_clients_ = false, has_just_heard_ = false;
+  bool may_restart_ = true;            // a failed receiver, once for each time that it has acknowledged
   std::optional<LocalServer> holder_;  // has or awaits the lock of HoldWrites
   Time next_hold_{};
   LagMeter lag_meter_;
@@ -142,9 +152,6 @@ class Sampler {
   std::string uncovered_;
   Time next_listing_{};
 };
-
-/// Asks another server as replication_user.
-Result<PeerStatus> ask_peer_state(const Settings& settings, const std::string& host, Deadline deadline);
 
 /// Writes a row to the table systole.lineage, which is created if needed, and then takes a new server_id. This is the
 /// first transaction of each epoch. No later one has its server_id, so after RESET MASTER it is missing from

@@ -60,10 +60,11 @@ Result<void> give_to_server(const Settings& settings, const std::string& text) {
 /// Returns what the server offers. If it uses the agent's certificate, it first gets the present one.
 Result<TlsOffer> offer_of(const Settings& settings, LocalServer& server, const std::vector<std::string>& hosts,
                           Deadline deadline) {
-  const auto answer = server.ask("SELECT @@global.have_ssl AS tls, @@global.ssl_cert AS file", deadline);
+  const auto answer = server.ask(
+      fmt::format("SELECT {} AS tls, @@global.ssl_cert AS file", server.dialect()[Phrase::has_tls]), deadline);
   if (!answer) return answer.error();
   TlsOffer offer{.host = hosts.front()};
-  if (answer->text(0, "tls") != "YES") return offer;
+  if (answer->text(0, "tls") != "1") return offer;
   offer.kind = TlsOffer::Kind::own;
   if (answer->text(0, "file") != settings.peers.server_file()) return offer;
   const auto text = kept_certificate(settings, hosts);
@@ -72,7 +73,7 @@ Result<TlsOffer> offer_of(const Settings& settings, LocalServer& server, const s
   if (!given || *given != *text) {
     if (const auto renewed = give_to_server(settings, *text); !renewed) return renewed.error();
     // Not in the binary log, because this may be a replica.
-    if (const auto taken = server.run("FLUSH LOCAL SSL", deadline); !taken) {
+    if (const auto taken = server.run(Phrase::reload_tls, deadline); !taken) {
       ::unlink(settings.peers.server_file().c_str());  // makes the next call try again
       return taken.error();
     }

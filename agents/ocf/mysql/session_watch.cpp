@@ -2,6 +2,7 @@
 // While nothing waits, this takes one or two cheap queries per second.
 #include "agents/ocf/mysql/session_watch.hpp"
 
+#include <fmt/format.h>
 #include <algorithm>
 #include <cstdlib>
 #include <set>
@@ -80,11 +81,13 @@ void SessionWatch::handle_full_disk(const ServerProcess& process) {
 }
 
 Result<void> SessionWatch::watch_sessions(LocalServer& server, bool writable, bool urgent, Deadline deadline) {
+  const Dialect& dialect = server.dialect();
   const auto signs = server.ask(
-      "SELECT COUNT(*) AS threads, @@global.max_connections AS most, @@global.extra_max_connections AS extra, "
-      "SUM(COMMAND IN ('Slave_SQL', 'Slave_worker') AND (STATE LIKE '%lock' OR STATE LIKE '%flush')) + (SELECT "
-      "VARIABLE_VALUE FROM information_schema.GLOBAL_STATUS WHERE VARIABLE_NAME = 'INNODB_ROW_LOCK_CURRENT_WAITS') > 0 "
-      "AS waits FROM information_schema.PROCESSLIST",
+      fmt::format(
+          "SELECT COUNT(*) AS threads, @@global.max_connections AS most, {} AS extra, "
+          "SUM(COMMAND IN ('Slave_SQL', 'Slave_worker') AND (STATE LIKE '%lock' OR STATE LIKE '%flush')) + (SELECT "
+          "VARIABLE_VALUE FROM {} WHERE VARIABLE_NAME = 'INNODB_ROW_LOCK_CURRENT_WAITS') > 0 AS waits FROM {}",
+          dialect[Phrase::extra_connections], dialect[Phrase::global_status], dialect[Phrase::sessions]),
       deadline);
   if (!signs) return signs.error();
   const auto number = [&](std::string_view column) { return parse_int<unsigned>(signs->text(0, column)).value_or(0); };

@@ -102,7 +102,6 @@ OcfCode MysqlAgent::upgrade(agents::Call& call) {
   if (const auto process = find_server(settings, program_); !process) return without_server(call, process);
   auto server = LocalServer::connect(settings, deadline.within(settings.sql_timeout));
   if (!server) return call.explain(OcfCode::error, server.error().what);
-  if (server->dialect().is_mysql()) return call.fail(OcfCode::error, "this action works only with MariaDB");
   const auto data = read_data_version(settings);
   if (!data) return call.explain(OcfCode::error, data.error().what);
   const auto running = running_version(server->connection(), deadline.within(settings.sql_timeout));

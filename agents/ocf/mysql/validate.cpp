@@ -48,7 +48,7 @@ ValidationFault fault_of_datadir(const Settings& settings, bool may_be_made) {
     return {OcfCode::not_installed, fmt::format("directory '{}' does not exist (parameter datadir)", settings.datadir)};
   if (::geteuid() == 0 && !is_folder(settings.datadir + "/mysql"))
     return {OcfCode::not_installed, fmt::format("'{}' contains no database: mount it, copy the primary's, or create "
-                                                "one with mariadb-install-db or enable_creation=true",
+                                                "one, for example by enable_creation=true",
                                                 settings.datadir)};
   return {};
 }
@@ -75,22 +75,6 @@ OcfCode before_monitor(const Settings& settings, Call& call) {
   const ValidationFault fault = first_fault(settings, true);
   if (fault.code == OcfCode::ok || !ServerProcess::find(settings.place())) return OcfCode::ok;
   return call.fail(OcfCode::error, "the server is running, but could not be restarted: {}", fault.what);
-}
-
-std::vector<std::string> faults_on_mysql(const Settings& settings, const Dialect& dialect) {
-  std::vector<std::string> all;
-  const std::string what = fmt::format("the server '{}' is MySQL {}", settings.binary, to_string(dialect.version()));
-  if (settings.promotable)
-    all.push_back(
-        fmt::format("{}, which this agent runs only as a single server: a promotable clone needs MariaDB", what));
-  if (settings.extra_port != 0)
-    all.push_back(fmt::format("{}, which has no extra-port: leave the parameter 'extra_port' out", what));
-  if (settings.enable_creation)
-    all.push_back(
-        fmt::format("{}: enable_creation works only with MariaDB; create the database with mysqld --initialize, and "
-                    "remove the parameter",
-                    what));
-  return all;
 }
 
 void warn_of_running_server(const Settings& settings, Call& call) {
@@ -125,10 +109,13 @@ OcfCode MysqlAgent::validate(Call& call) {
   // elsewhere.
   const auto dialect = dialect_of_program(settings, call.environment(), Deadline(call.deadline()).within(5s));
   if (!dialect) return call.explain(OcfCode::not_installed, dialect.error().what);
-  program_.is_mysql = dialect->is_mysql();
-  if (program_.is_mysql)
-    if (const auto faults = faults_on_mysql(settings, *dialect); !faults.empty())
-      return call.explain(OcfCode::bad_arguments, join(faults, "; "));
+  if (dialect->product() != settings.product)
+    return call.fail(OcfCode::bad_arguments,
+                     "'{}' is {}, but its real name is that of {}: set the parameter binary to the server itself",
+                     settings.binary, to_string(dialect->product()), to_string(settings.product));
+  if (dialect->is_mysql() && settings.extra_port != 0)
+    return call.fail(OcfCode::bad_arguments, "'{}' is MySQL, which has no extra-port: remove the parameter extra_port",
+                     settings.binary);
   if (!program_.configuration_fault.empty()) return call.explain(OcfCode::not_installed, program_.configuration_fault);
   // If there are several, the server uses the first one.
   if (const auto other = option_value(program_.options, "user"); other && *other != settings.user)

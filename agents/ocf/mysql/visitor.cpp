@@ -20,7 +20,7 @@ constexpr Duration overrun = 1s;  // a timeout that is noticed later than this s
 constexpr std::size_t message_bytes_max = 16 << 10;
 // A statement that waits for a lock ends by itself. A commit that waits holds the row, so there is at most one.
 constexpr const char* canary_write =
-    "SET STATEMENT lock_wait_timeout=3, innodb_lock_wait_timeout=3 FOR UPDATE systole.canary SET written = "
+    "/*M! SET STATEMENT lock_wait_timeout=3, innodb_lock_wait_timeout=3 FOR */ UPDATE systole.canary SET written = "
     "UTC_TIMESTAMP(6) WHERE id = 1";
 
 struct VisitOrder {
@@ -32,7 +32,7 @@ struct VisitOrder {
   void fields(Archive& a) {
     sql::Tls& tls = endpoint.tls;
     a(visit.logs_in)(visit.writes)(needs_writable)(endpoint.host)(endpoint.port)(account.user)(account.password);
-    a(tls.required)(tls.ca)(tls.cert)(tls.key)(tls.verifies_host)(tls.is_pinned);
+    a(tls.required)(tls.ca)(tls.cert)(tls.key)(tls.verifies_host)(tls.is_pinned)(endpoint.is_mysql);
   }
 };
 

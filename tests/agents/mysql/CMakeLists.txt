@@ -14,15 +14,19 @@ mysql_agent_test(mysql_rejoin_test)
 mysql_agent_test(mysql_rejoin_crash_test)
 mysql_agent_test(mysql_copy_test)
 mysql_agent_test(mysql_conversion_test)
-mysql_agent_test(mysql_dialects_test)
+mysql_agent_test(on_mysql_test)
 mysql_agent_test(mysql_errors_test)
 mysql_agent_test(mysql_upgrade_test)
 mysql_agent_test(mysql_waits_test)
 mysql_agent_test(mysql_requests_test)
 
-# Replaces MySQL's server, which Debian does not have.
-systole_program(fake_mysqld outer SOURCES fake_mysqld.cpp USES base Threads::Threads)
-add_dependencies(mysql_dialects_test fake_mysqld ocf_mysql-replication)
+add_dependencies(on_mysql_test ocf_mysql-replication)
+# The short run has one failover with a rejoin.
+set_tests_properties(on_mysql_test PROPERTIES ENVIRONMENT "GTEST_FILTER=*rejoins_without_a_copy" SKIP_REGULAR_EXPRESSION "MySQL is not installed")
+foreach(release ${mysql_releases})
+  add_test(NAME on_mysql_${release} COMMAND ${contained} $<TARGET_FILE:on_mysql_test>)
+  needs_mysql(on_mysql_${release} ${release})
+endforeach()
 # These tests kill the rejoin at each of its steps, which takes minutes.
 set_tests_properties(mysql_rejoin_crash_test PROPERTIES COST 300 LABELS full TIMEOUT 3600 ENVIRONMENT "GTEST_FILTER=*step*")
 add_test(NAME mysql_rejoin_meddled_test COMMAND ${contained} $<TARGET_FILE:mysql_rejoin_crash_test> --gtest_filter=-*step*)
@@ -40,7 +44,6 @@ set_tests_properties(mysql_waits_test PROPERTIES ENVIRONMENT "GTEST_FILTER=-Encr
 add_test(NAME mysql_encryption_test
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/with_key_plugin ${contained} $<TARGET_FILE:mysql_waits_test> --gtest_filter=Encrypted*)
 set_tests_properties(mysql_encryption_test PROPERTIES LABELS full TIMEOUT 900)
-set_tests_properties(mysql_dialects_test PROPERTIES TIMEOUT 900)
 
 # The agent without the step that applies received transactions before a promotion. It proves that the tests notice lost
 # writes, and is never installed.

@@ -61,9 +61,28 @@ std::string fresh_folder() {
 }
 
 struct Template {
-  Template() : folder(fresh_folder()) {
+  explicit Template(Product product) : folder(fresh_folder()) {
     fs::create_directory(folder + "/tmp");
     give_to_server(folder + "/tmp");
+    product == Product::mysql ? install_mysql() : install_mariadb();
+  }
+
+  void install_mysql() const {
+    give_to_server(folder);
+    write_text(folder + "/setup.sql",
+               "CREATE USER repl@'127.%' IDENTIFIED BY 'se''cret';\nGRANT REPLICATION SLAVE, SELECT, BACKUP_ADMIN ON "
+               "*.* TO repl@'127.%';\n"
+               "CREATE DATABASE d;\nCREATE TABLE d.t(k INT PRIMARY KEY);\nCREATE USER app@localhost;\nGRANT ALL ON d.* "
+               "TO app@localhost;\n");
+    const auto made =
+        run_program({mysql_prefix() + "/bin/mysqld", "--no-defaults", std::string("--user=") + server_user().pw_name,
+                     "--initialize-insecure", "--datadir=" + folder + "/data", "--innodb-redo-log-capacity=8M",
+                     "--init-file=" + folder + "/setup.sql"},
+                    plain_environment(folder + "/tmp"), boot_time() + 5min);
+    if (!made || made->code != 0) ADD_FAILURE() << "mysqld --initialize: " << (made ? made->err : made.error().what);
+  }
+
+  void install_mariadb() const {
     const auto made =
         run_program({"mariadb-install-db", "--no-defaults", std::string("--user=") + server_user().pw_name,
                      "--datadir=" + folder + "/data", "--auth-root-authentication-method=socket",
@@ -95,12 +114,19 @@ struct Template {
   std::string folder;
 };
 
-const Template& fresh_database() {
-  static const Template made;
-  return made;
+const Template& fresh_database(Product product) {
+  static std::map<Product, Template> made;
+  return made.try_emplace(product, product).first->second;
 }
 
 }  // namespace
+
+std::string mysql_prefix() {
+  const Environment env = process_environment();
+  const std::string prefix =
+      env.contains("SYSTOLE_TEST_MYSQL") ? env.at("SYSTOLE_TEST_MYSQL") : "/opt/systole-mysql/8.4.2";
+  return fs::exists(prefix + "/bin/mysqld") ? prefix : "";
+}
 
 void give_to_server(const std::string& path) {
   const auto give = [](const fs::path& each) {
@@ -111,8 +137,11 @@ void give_to_server(const std::string& path) {
     for (const auto& entry : fs::recursive_directory_iterator(path)) give(entry.path());
 }
 
-Rig::Rig(const std::vector<std::string>& nodes)
-    : root_(fresh_folder()), nodes_(nodes), port_(20'000 + static_cast<unsigned>(::getpid()) % 10'000) {
+Rig::Rig(const std::vector<std::string>& nodes, Product product)
+    : root_(fresh_folder()),
+      nodes_(nodes),
+      port_(20'000 + static_cast<unsigned>(::getpid()) % 10'000),
+      product_(product) {
   for (const std::string& node : nodes_) make_node(node);
   set_attribute("cluster", "members", join(nodes_, " "));
   set_attribute("cluster", "stonith-enabled", "false");
@@ -141,13 +170,16 @@ std::string Rig::address(const std::string& node) const {
 
 void Rig::make_node(const std::string& node) {
   fs::create_directories(folder(node) + "/tmp");
-  fs::copy(fresh_database().folder + "/data", folder(node) + "/data", fs::copy_options::recursive);
+  fs::copy(fresh_database(product_).folder + "/data", folder(node) + "/data", fs::copy_options::recursive);
   give_to_server(folder(node) + "/data");
   give_to_server(folder(node) + "/tmp");
-  write_text(folder(node) + "/my.cnf",
-             fmt::format("[mariadbd]\nport={}\nbind-address={}\nskip-name-resolve\ninnodb-buffer-pool-size=32M\n"
-                         "innodb-log-file-size=16M\ntmpdir={}/tmp\n",
-                         port_, address(node), folder(node)));
+  write_text(
+      folder(node) + "/my.cnf",
+      fmt::format(
+          "[mysqld]\nport={}\nbind-address={}\nskip-name-resolve\ninnodb-buffer-pool-size=32M\n{}\ntmpdir={}/tmp\n",
+          port_, address(node),
+          product_ == Product::mysql ? "innodb-redo-log-capacity=8M\nmysqlx=OFF" : "innodb-log-file-size=16M",
+          folder(node)));
   set_attribute(node, "db_mysql_master_IP", address(node));
 }
 
@@ -183,6 +215,7 @@ Environment Rig::environment(const std::string& node, const std::string& action)
       {"OCF_RESKEY_replication_passwd", "se'cret"},
       {"OCF_RESKEY_replication_port", std::to_string(port_)},
   };
+  if (product_ == Product::mysql) env["OCF_RESKEY_binary"] = mysql_prefix() + "/bin/mysqld";
   if (action == "monitor") env["OCF_RESKEY_CRM_meta_interval"] = "10000";
   return env;
 }
@@ -223,7 +256,8 @@ std::string Rig::slave(const std::string& node, const std::string& column) {
   auto connection = sql::Connection::open({.socket = folder(node) + "/run/socket", .host = {}, .port = 0, .tls = {}},
                                           {.user = user_name(), .password = {}}, deadline);
   if (!connection) return "error: " + connection.error().what;
-  const auto answer = connection->query("SHOW SLAVE STATUS", deadline);
+  const auto answer =
+      connection->query(product_ == Product::mysql ? "SHOW REPLICA STATUS" : "SHOW SLAVE STATUS", deadline);
   return answer ? answer->text(0, column) : "error: " + answer.error().what;
 }
 

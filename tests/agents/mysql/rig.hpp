@@ -27,9 +27,14 @@ struct Answer {
   Duration took{};
 };
 
+/// Returns the folder with MySQL's bin/mysqld: the one in SYSTOLE_TEST_MYSQL, or the one that `./run test` fetches. "":
+/// it is not installed.
+std::string mysql_prefix();
+inline constexpr const char* no_mysql = "MySQL is not installed: see docs/building.md";
+
 class Rig {
  public:
-  explicit Rig(const std::vector<std::string>& nodes);
+  explicit Rig(const std::vector<std::string>& nodes, Product product = Product::mariadb);
   ~Rig();
   Rig(const Rig&) = delete;
   Rig& operator=(const Rig&) = delete;
@@ -85,6 +90,7 @@ class Rig {
   std::string root_;
   std::vector<std::string> nodes_;
   unsigned port_;
+  Product product_;
 };
 
 /// Inserts `first`, `first` + 1, … through its own connection until it is stopped, and records what was acknowledged.

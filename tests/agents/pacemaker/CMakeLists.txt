@@ -22,3 +22,7 @@ set_tests_properties(pacemaker_watchers PROPERTIES LABELS full TIMEOUT 900 SKIP_
 add_test(NAME pacemaker_takeover
   COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/takeover_test.py ${product})
 set_tests_properties(pacemaker_takeover PROPERTIES LABELS full TIMEOUT 900 SKIP_RETURN_CODE 77)
+add_test(NAME pacemaker_takeover_mysql
+  COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/takeover_mysql_test.py ${product})
+needs_mysql(pacemaker_takeover_mysql 8.0.33)
+set_tests_properties(pacemaker_takeover_mysql PROPERTIES SKIP_RETURN_CODE 77)

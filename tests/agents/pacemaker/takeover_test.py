@@ -28,6 +28,9 @@ class Takeover(story.Story):
     def uses_gtids(self, node):
         return "Using_Gtid: Slave_Pos" in self.cluster.at(node, "mariadb", "-e", "SHOW SLAVE STATUS\\G").stdout
 
+    def prepare_servers(self, primary, replica):
+        """MariaDB needs no preparation."""
+
     def replace_agents(self, primary):
         cluster = self.cluster
         self.set_maintenance("true")
@@ -54,6 +57,7 @@ class Takeover(story.Story):
         cluster.start_writers(rate=100)
         self.wait(cluster.acknowledged, 60, "the first acknowledged write")
         begin = time.monotonic()
+        self.prepare_servers(primary, replica)
         self.replace_agents(primary)
         self.wait(lambda: (cluster.lineage() or {}).get("s") == replica, 180, "the replica to be in sync")
         self.expect(self.uses_gtids(replica), "the replica still follows by file and position")

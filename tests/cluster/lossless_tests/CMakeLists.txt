@@ -46,6 +46,17 @@ lossless_test(crmd_fencing --mode fencing --only power-primary power-replica cut
 lossless_test(three --mode majority --databases 3 --only returning-in-sync)
 set_tests_properties(lossless_witness lossless_witness_trixie lossless_switchovers PROPERTIES COST 1200)
 
+# All scenarios on the first release of MySQL, and a sample on the others.
+set(only)
+foreach(release ${mysql_releases})
+  string(REPLACE . "" digits ${release})
+  add_test(NAME lossless_mysql_${release} COMMAND ${lossless} ${product} --server mysql --rate 100 --prefix test-y-${digits}
+    --logs ${CMAKE_BINARY_DIR}/lossless-mysql-${release} --page ${CMAKE_BINARY_DIR}/lossless-mysql-${release}.md ${only})
+  needs_mysql(lossless_mysql_${release} ${release})
+  set_tests_properties(lossless_mysql_${release} PROPERTIES COST 1200 PROCESSORS 3)
+  set(only --only kill-server power-primary drain kill-both cut-all switch-over empty-disk)
+endforeach()
+
 add_test(NAME lossless_unknown COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/unknown_test.py ${product})
 set_tests_properties(lossless_unknown PROPERTIES COST 300 LABELS full TIMEOUT 3600)
 add_test(NAME lossless_server_faults COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/server_faults_test.py ${product})

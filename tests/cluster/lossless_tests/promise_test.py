@@ -113,7 +113,8 @@ class Catalogue(unittest.TestCase):
     def test_scenarios_are_chosen_only_for_their_number_of_databases(self):
         for scenario in catalogue.ALL:
             for count in (2, 3):
-                self.assertEqual(scenario in catalogue.chosen([], count), count in scenario.databases, scenario.name)
+                self.assertEqual(scenario in catalogue.chosen([], count, scenario.servers[0]),
+                                 count in scenario.databases, scenario.name)
         with self.assertRaises(KeyError):
             catalogue.chosen(["third-waits"])
         with self.assertRaises(KeyError):

@@ -13,3 +13,6 @@ add_test(NAME overlapping_notices_sabotage COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/.
   "BROKEN: 1 lost on n.* changes of the configuration lost .* two owners" --
   ${overlapping} --prefix test-o-sabotage --rounds 1 --steps delete-row:primary@0+1 delete-change:primary@1+1 second-owner:replica@0+2)
 set_tests_properties(overlapping_notices_sabotage PROPERTIES LABELS full TIMEOUT 900)
+
+add_test(NAME overlapping_mysql COMMAND ${overlapping} --prefix test-o-mysql --server mysql --rounds 5)
+needs_mysql(overlapping_mysql 8.4.2)

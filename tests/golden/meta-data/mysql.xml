@@ -2,12 +2,12 @@
 <!DOCTYPE resource-agent SYSTEM "/usr/share/systole/resource-agent.dtd">
 <resource-agent name="mysql" version="0.1">
 <version>1.1</version>
-<longdesc lang="en">Runs one MariaDB server (10.5 or later) or, experimentally, one MySQL server (5.7 to 8.4). With MariaDB, as a promotable clone with notify=true, it runs one primary and its replicas: the agent sets up replication by GTID, a replica applies everything that it has received before it is promoted, and a former primary rejoins as a replica if its history allows it. The replication address of a node is its permanent node attribute &lt;resource&gt;_mysql_master_IP or, by default, the node's name. The agent gives its server a new server_id at each start and promotion. The parameter durability determines what an acknowledged write survives. After the loss of a replica, new commits exist on one machine only until a replica is back.</longdesc>
-<shortdesc lang="en">MariaDB server, alone or as primary and replicas</shortdesc>
+<longdesc lang="en">Runs one MariaDB server (10.5 or later) or MySQL server (8.0.27 or later). As a promotable clone with notify=true, it runs one primary and its replicas: the agent sets up replication by GTID, a replica applies everything that it has received before it is promoted, and a former primary rejoins as a replica if its history allows it. The replication address of a node is its permanent node attribute &lt;resource&gt;_mysql_master_IP or, by default, the node's name. The agent gives its server a new server_id at each start and promotion. The parameter durability determines what an acknowledged write survives. After the loss of a replica, new commits exist on one machine only until a replica is back.</longdesc>
+<shortdesc lang="en">MariaDB or MySQL server, alone or as primary and replicas</shortdesc>
 <parameters>
 <parameter name="binary" unique="0" required="0" reloadable="0">
 <longdesc lang="en">The server program, mariadbd or mysqld, by path or name. Default: the first that exists of /usr/sbin/mariadbd, /usr/sbin/mysqld, /usr/libexec/mariadbd and /usr/libexec/mysqld. If this is mysqld_safe, the agent starts the server itself instead and logs a warning, because mysqld_safe would restart a failed server without the cluster.</longdesc>
-<shortdesc lang="en">MariaDB server binary</shortdesc>
+<shortdesc lang="en">Server binary</shortdesc>
 <content type="string"/>
 </parameter>
 <parameter name="client_binary" unique="0" required="0" reloadable="0">
@@ -51,7 +51,7 @@
 <content type="string" default="/var/lib/mysql/mysql.sock"/>
 </parameter>
 <parameter name="enable_creation" unique="0" required="0" reloadable="0">
-<longdesc lang="en">start runs mariadb-install-db if datadir contains no database, and creates datadir if it is missing. A directory that contains a part of a database is not changed. If the cluster had a primary before, the new database is not promoted until it has followed one, because an unmounted disk also looks like an empty database.</longdesc>
+<longdesc lang="en">start creates a database if datadir contains none, and creates datadir if it is missing. A directory that contains a part of a database is not changed. If the cluster had a primary before, the new database is not promoted until it has followed one, because an unmounted disk also looks like an empty database.</longdesc>
 <shortdesc lang="en">Create a database if there is none</shortdesc>
 <content type="boolean" default="false"/>
 </parameter>
@@ -196,7 +196,7 @@
 </content>
 </parameter>
 <parameter name="reseed" unique="0" required="0" reloadable="0">
-<longdesc lang="en">A server with errant transactions that cannot be rolled back needs a new copy of the primary's database. auto: the agent fetches it from the primary's node while the server is running (mariadb-backup on both nodes, TLS, a new key for each copy), and the copy replaces the datadir when the server is restarted. The errant transactions of the old database are archived, and the old datadir (DATADIR.systole-old) is removed when the copy follows the primary, or kept if they could not be archived. ask: only after 'systole mysql reseed' was run on the node. never: the monitor reports it, and an administrator makes the copy.</longdesc>
+<longdesc lang="en">A server with errant transactions that cannot be rolled back needs a new copy of the primary's database. auto: the agent fetches it from the primary's node while the server is running (MariaDB: mariadb-backup on both nodes, TLS, a new key for each copy; MySQL: CLONE), and the copy replaces the datadir when the server is restarted. The errant transactions of the old database are archived, and the old datadir (DATADIR.systole-old) is removed when the copy follows the primary, or kept if they could not be archived. ask: only after 'systole mysql reseed' was run on the node. never: the monitor reports it, and an administrator makes the copy.</longdesc>
 <shortdesc lang="en">Make a new copy if a database cannot follow the primary: auto, ask or never</shortdesc>
 <content type="select" default="auto">
 <option value="auto"/>
@@ -205,7 +205,7 @@
 </content>
 </parameter>
 <parameter name="copy_port" unique="0" required="0" reloadable="0">
-<longdesc lang="en">While a copy is made, the node that needs it listens on this port of its replication address, and the primary's node connects to it. A firewall between the nodes must allow it. Several databases on a node can use the same port. 0: any free port.</longdesc>
+<longdesc lang="en">While a copy is made, the node that needs it listens on this port of its replication address, and the primary's node connects to it. A firewall between the nodes must allow it. Several databases on a node can use the same port. 0: any free port. MySQL does not use it.</longdesc>
 <shortdesc lang="en">TCP port on which a node receives a copy</shortdesc>
 <content type="integer" default="5409"/>
 </parameter>

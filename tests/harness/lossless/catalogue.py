@@ -8,6 +8,7 @@ import typing
 
 from harness.lossless import cold, crashes, cuts, proofs, returns, strain, tables, thirds
 from harness.lossless.promise import COUNTED, KEPT, REFUSE, Promise, always
+from harness.mysql import SERVERS
 
 
 @dataclasses.dataclass(frozen=True)
@@ -19,6 +20,7 @@ class Scenario:
     small_disk: bool = False  # needs nodes with a small file system for /var
     spoils: bool = False      # the next scenario needs a new cluster
     databases: tuple = (2,)   # the numbers of databases with which it is tested
+    servers: tuple = SERVERS
 
 
 ANY = (2, 3)
@@ -90,13 +92,17 @@ ALL = (
     Scenario("reset-master", "RESET MASTER on the primary, whose machine later loses power", proofs.reset_master,
              Promise(KEPT, KEPT), spoils=True),
     Scenario("reset-master-replica", "RESET MASTER on the replica while it takes over", proofs.reset_master_on_replica,
-             Promise(KEPT, KEPT)),
+             Promise(KEPT, KEPT), servers=("mariadb",)),
+    Scenario("reset-gtids-replica", "the same on MySQL", proofs.reset_gtids_on_replica, Promise(REFUSE, REFUSE),
+             servers=("mysql",)),
     Scenario("skipped", "an administrator makes the replica skip transactions", proofs.skipped, Promise(KEPT, KEPT),
-             spoils=True),
+             spoils=True, servers=("mariadb",)),
+    Scenario("skipped-by-gtid", "the same on MySQL", proofs.skipped_by_gtid, Promise(KEPT, KEPT), spoils=True,
+             servers=("mysql",)),
     Scenario("purged-logs", "the binary logs that the replica needs are purged", proofs.purged_logs,
              Promise(KEPT, KEPT), spoils=True),
     Scenario("myisam", "losses of power remove rows of a MyISAM table", proofs.myisam, Promise(KEPT, KEPT),
-             spoils=True),
+             spoils=True, servers=("mariadb",)),  # MySQL cannot clone such a table
     Scenario("statements-by-hand", "an administrator changes positions, replication and semi-sync",
              proofs.statements_by_hand, Promise(KEPT, KEPT, stays=True), spoils=True),
     Scenario("third-waits", "primary and in-sync replica lose power and return without their disks", thirds.waits,
@@ -116,10 +122,10 @@ ALL = (
 )
 
 
-def chosen(names, databases=2):
+def chosen(names, databases=2, server="mariadb"):
     """Returns the named scenarios, or all, in the order of ALL. Raises KeyError if one does not exist for
-    `databases`."""
-    fit = [s for s in ALL if databases in s.databases]
+    these databases."""
+    fit = [s for s in ALL if databases in s.databases and server in s.servers]
     unknown = sorted(set(names) - {s.name for s in fit})
     if unknown:
         raise KeyError(unknown[0])

@@ -132,7 +132,7 @@ def broken_replica(trial):
     """The applier stops with an error while the replica still receives writes. Then the primary's machine loses
     power."""
     ahead = int(trial.ask(trial.primary, "SELECT MAX(id) FROM demo.ledger")[0][0]) + 200
-    trial.ask(trial.replica, f"SET sql_log_bin=0; INSERT INTO demo.ledger VALUES ({ahead}, 9000, 1, 1)")
+    trial.force(trial.replica, f"SET sql_log_bin=0; INSERT INTO demo.ledger VALUES ({ahead}, 9000, 1, 1)")
     trial.harm()
     wait_until(lambda: trial.cluster.role(trial.replica) != "replica", 20, "the applier to stop", 0.1)
     trial.hold(3)
@@ -140,6 +140,7 @@ def broken_replica(trial):
     trial.someone_serves([trial.replica])
     trial.hold(3)
     # An administrator fixes the error before the machine returns.
-    trial.cluster.sql(trial.replica, f"SET sql_log_bin=0; DELETE FROM demo.ledger WHERE id={ahead} AND writer=9000")
+    repair = f"SET sql_log_bin=0; DELETE FROM demo.ledger WHERE id={ahead} AND writer=9000"
+    trial.cluster.sql(trial.replica, trial.cluster.forced(repair))
     trial.power_on(trial.primary)
     trial.healed()

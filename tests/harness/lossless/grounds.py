@@ -243,7 +243,8 @@ class ShellGrounds(PacemakerGrounds):
         database.set("type", self.agent)
         address.set("provider", "heartbeat")
         address.set("type", "IPaddr2")
-        parameters(tree, {"binary": "/usr/sbin/mariadbd", "client_binary": "mariadb"} |
+        parameters(tree, {"binary": "/usr/sbin/mysqld" if self.is_mysql else "/usr/sbin/mariadbd",
+                          "client_binary": "mariadb"} |
                    ({"node_list": " ".join(nodes)} if self.agent == "mariadb" else {}))
         operations = database.find("operations")
         operations.clear()

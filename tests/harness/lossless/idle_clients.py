@@ -12,6 +12,7 @@ import time
 PORT, USER, PASSWORD = 3306, b"app", b"app"
 # LONG_PASSWORD, PROTOCOL_41, TRANSACTIONS, SECURE_CONNECTION, PLUGIN_AUTH
 ABILITIES = 0x1 | 0x200 | 0x2000 | 0x8000 | 0x80000
+KNOWN_PASSWORD = b"\1\3"  # caching_sha2_password sends this before its OK
 
 
 def token(password, challenge):
@@ -21,6 +22,15 @@ def token(password, challenge):
     once = hashlib.sha1(password).digest()
     mask = hashlib.sha1(challenge + hashlib.sha1(once).digest()).digest()
     return bytes(a ^ b for a, b in zip(once, mask))
+
+
+def login(greeting):
+    """Returns the length of the answer to the server's challenge, the answer, and the name of the plugin."""
+    if b"caching_sha2_password" not in greeting:
+        return b"\x14" + token(PASSWORD, challenge_of(greeting)) + b"mysql_native_password\0"
+    once = hashlib.sha256(PASSWORD).digest()
+    mask = hashlib.sha256(hashlib.sha256(once).digest() + challenge_of(greeting)).digest()
+    return b"\x20" + bytes(a ^ b for a, b in zip(once, mask)) + b"caching_sha2_password\0"
 
 
 def packet(channel):
@@ -53,9 +63,11 @@ def session(address):
         if greeting[0] == 0xFF:
             raise OSError("refused")
         answer = (ABILITIES.to_bytes(4, "little") + (1 << 24).to_bytes(4, "little") + bytes([33]) + bytes(23) + USER +
-                  b"\0" + bytes([20]) + token(PASSWORD, challenge_of(greeting)) + b"mysql_native_password\0")
+                  b"\0" + login(greeting))
         channel.sendall(len(answer).to_bytes(3, "little") + bytes([number + 1]) + answer)
         said = packet(channel)[1]
+        if said == KNOWN_PASSWORD:
+            said = packet(channel)[1]
         if said[0] == 0xFF:  # a full server may also refuse after the greeting
             raise OSError(f"refused: {int.from_bytes(said[1:3], 'little')}")
         if said[0] != 0:

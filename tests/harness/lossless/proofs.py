@@ -3,9 +3,10 @@
 acknowledges, both histories are the same, and a crash leaves the tables as the binary log has them."""
 import contextlib
 import os
+import re
 import subprocess
 
-from harness import mariadb
+from harness import mariadb, mysql
 from harness.cluster import VIP
 from harness.lossless import harm
 from harness.lossless.thirds import never_promoted
@@ -23,13 +24,18 @@ def outside_replica(trial):
     statements there. Its replication is configured, but not started."""
     folder = trial.cluster.rig.dir / f"outside-{trial.scenario.name}"
     folder.mkdir()
-    mariadb.create_database(folder / "data", mariadb.DATABASE_SQL, trial.cluster.logs / "outside-install.log")
-    trial.cluster.client("outside", "mariadbd", "--no-defaults", "--user=root", f"--datadir={folder}/data",
+    is_mysql = trial.cluster.is_mysql
+    (mysql if is_mysql else mariadb).create_database(folder / "data", mariadb.DATABASE_SQL,
+                                                     trial.cluster.logs / "outside-install.log")
+    program, *options = (mysql.prefix() / "bin/mysqld", *mysql.REPLICA) if is_mysql else \
+        ("mariadbd", "--innodb-log-file-size=16M")
+    trial.cluster.client("outside", program, "--no-defaults", "--user=root", f"--datadir={folder}/data",
                          f"--socket={folder}/socket", f"--tmpdir={folder}", "--skip-networking", "--server-id=99",
-                         "--innodb-log-file-size=16M", "--replicate-wild-do-table=demo.ledger")
+                         "--replicate-wild-do-table=demo.ledger", *options)
 
     def sql(statements):
-        done = subprocess.run([*mariadb.client(folder / "socket"), "-BNe", statements], capture_output=True, text=True)
+        done = subprocess.run([*mariadb.client(folder / "socket"), "-BNe", trial.cluster.worded(statements)],
+                              capture_output=True, text=True)
         return done.stdout.strip() if done.returncode == 0 else None
 
     try:
@@ -85,7 +91,8 @@ def outsider_acknowledges(trial):
         if "outside the cluster" in trial.cluster.log_of(trial.primary).rpartition("is in sync")[2]:
             trial.wrong("an asynchronous replica was taken for a semi-synchronous one")
         sql("STOP SLAVE; SET GLOBAL rpl_semi_sync_slave_enabled=ON; START SLAVE")
-        status_names(trial, trial.primary, trial.cluster.rig.address("cl"), "rpl_semi_sync_slave_enabled=OFF")
+        status_names(trial, trial.primary, trial.cluster.rig.address("cl"),
+                     trial.cluster.worded("rpl_semi_sync_slave_enabled=OFF"))
         with harm.replication_cut(trial):
             replica_must_not_take_over(trial)
         sql("STOP SLAVE; SET GLOBAL rpl_semi_sync_slave_enabled=OFF; START SLAVE")
@@ -158,6 +165,17 @@ def reset_master_on_replica(trial):
     trial.healed()
 
 
+def reset_gtids_on_replica(trial):
+    """The same on MySQL, where the replica also forgets what it has applied. So it must not take over."""
+    trial.harm()
+    trial.power_off(trial.primary)
+    trial.ask(trial.replica, "RESET MASTER", 60)
+    never_promoted(trial, trial.replica, trial.stretched(REFUSES))
+    trial.served = False
+    trial.power_on(trial.primary)
+    trial.healed()
+
+
 def skipped(trial):
     """An administrator makes the replica skip transactions, in two ways that leave no error and no setting behind."""
     trial.harm()
@@ -167,6 +185,20 @@ def skipped(trial):
         def done():  # it fails if a monitor restarts replication in between
             return trial.cluster.sql(trial.replica, skip, 60) is not None
         is_copied(trial, trial.replica, lambda: wait_until(done, NOTICED_LIMIT, skip, 1))
+    trial.healed()
+
+
+def skipped_by_gtid(trial):
+    """An administrator commits an empty transaction with a GTID that is yet to come. Only the comparison finds that."""
+    def cause():
+        uuid, executed = trial.ask(trial.primary, "SELECT @@server_uuid, @@gtid_binlog_pos")[0]
+        later = int(re.search(f"{uuid}:1-(\\d+)", executed)[1]) + 500
+        trial.ask(trial.replica, f"SET gtid_next='{uuid}:{later}'; BEGIN; COMMIT", 60)
+        wait_until(lambda: "demo.ledger differs" in trial.cluster.log_of(trial.replica), 2 * REDUNDANCY_LIMIT,
+                   "the comparison", 1)
+        trial.cluster.at(trial.replica, "systole", "mysql", "reseed", "--yes", check=False)  # it may have begun already
+    trial.harm()
+    is_copied(trial, trial.replica, cause)
     trial.healed()
 
 
@@ -181,7 +213,8 @@ def purged_logs(trial):
         since = trial.harm()
         trial.power_off(trial.replica)
         wait_until(lambda: trial.cluster.first_write_after(since + ALONE), NOTICED_LIMIT, "a write")
-        trial.cluster.sql(trial.primary, "KILL USER repl", 60)
+        for number, in trial.ask(trial.primary, "SELECT id FROM information_schema.processlist WHERE user = 'repl'"):
+            trial.cluster.sql(trial.primary, f"KILL {number}", 60)
         trial.ask(trial.primary, "FLUSH BINARY LOGS", 60)
         wait_until(purged, NOTICED_LIMIT, "the binary logs to be purged", 0.5)
         trial.power_on(trial.replica)
@@ -193,10 +226,13 @@ def statements_by_hand(trial):
     """Statements of an administrator after which the cluster must recover without a new copy or a restart."""
     before = trial.servers()
     trial.harm()
+    positions = ("SET gtid_next='aaaaaaaa-0000-0000-0000-000000000000:1000000'; CREATE DATABASE IF NOT EXISTS demo",
+                 "SET GLOBAL server_id=78") if trial.cluster.is_mysql else (
+        "SET gtid_seq_no=1000000; CREATE DATABASE IF NOT EXISTS demo",
+        "SET gtid_domain_id=5, server_id=77; CREATE DATABASE IF NOT EXISTS demo",
+        "SET GLOBAL server_id=78; SET GLOBAL gtid_slave_pos='0-9-2000000,8-9-5'")
     for node, statements in (
-            (trial.primary, "SET gtid_seq_no=1000000; CREATE DATABASE IF NOT EXISTS demo"),
-            (trial.primary, "SET gtid_domain_id=5, server_id=77; CREATE DATABASE IF NOT EXISTS demo"),
-            (trial.primary, "SET GLOBAL server_id=78; SET GLOBAL gtid_slave_pos='0-9-2000000,8-9-5'"),
+            *((trial.primary, each) for each in positions),
             (trial.primary, "SET GLOBAL rpl_semi_sync_master_enabled=OFF"),
             (trial.replica, "SET GLOBAL rpl_semi_sync_master_enabled=ON"),
             (trial.replica, "STOP SLAVE; START SLAVE"),
@@ -205,7 +241,7 @@ def statements_by_hand(trial):
             (trial.replica, "STOP SLAVE; RESET SLAVE ALL")):
         trial.ask(node, statements, 60)
         catches_up(trial)
-    if "8-9-5" in trial.ask(trial.primary, "SELECT CONCAT('at ', @@gtid_slave_pos)")[0][0]:
+    if trial.cluster.sql(trial.primary, "SELECT 1 FROM DUAL WHERE @@gtid_slave_pos LIKE '%8-9-5%'"):
         trial.wrong("the primary still has the position of a dump")
     trial.steady_since(before)
     trial.healed()

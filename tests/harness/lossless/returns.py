@@ -13,7 +13,7 @@ from harness.waiting import Failure, wait_until
 NOTICED_LIMIT = 40.0  # s until the replica's applier stops at an errant transaction
 REMOVED_LIMIT = 30.0  # s
 RECEIPTS = "/var/lib/systole/rejoin"
-TABLE = ["CREATE TABLE demo.mine (a INT PRIMARY KEY)", "INSERT INTO demo.mine VALUES (1)"]
+TABLE = ["CREATE TABLE demo.mine (a INT PRIMARY KEY) SELECT 1 AS a"]
 GIVERS = ("mariadb-backup",)
 
 
@@ -37,18 +37,26 @@ def donor_dies(trial):
     """The same, but the sender of the first copy is killed, and during the second copy its machine loses power."""
     before = receipts(trial)
     trial.harm()
-    for statement in TABLE:
-        trial.ask(trial.replica, statement)
-    os.kill(donor_pid(trial), signal.SIGKILL)
-    trial.note(f"killed the sender of the copy on {trial.primary}")
-    os.kill(donor_pid(trial), signal.SIGSTOP)
-    trial.hold(0.3)
+    trial.force(trial.replica, "; ".join(TABLE))
+    if trial.cluster.is_mysql:
+        trial.cluster.sql(trial.primary, f"KILL {donor_thread(trial)}")
+        donor_thread(trial)
+    else:
+        os.kill(donor_pid(trial), signal.SIGKILL)
+        os.kill(donor_pid(trial), signal.SIGSTOP)
+        trial.hold(0.3)
     trial.power_off(trial.primary)
     never_promoted(trial, trial.replica, 8)
     trial.power_on(trial.primary)
     trial.healed()
     wait_until(trial.cluster.redundant, REDUNDANCY_LIMIT, "full redundancy", 0.3)
     copied(trial, before)
+
+
+def donor_thread(trial):
+    """Waits for the session that sends a clone, and returns its id."""
+    question = "SELECT id FROM information_schema.processlist WHERE command = 'clone'"
+    return wait_until(lambda: trial.cluster.sql(trial.primary, question), REDUNDANCY_LIMIT, "a clone", 0.005)[0][0]
 
 
 def donor_pid(trial):
@@ -114,8 +122,7 @@ def nothing_beside(trial):
 def write_to_replica(trial, statements):
     before = trial.servers()[trial.primary]
     trial.harm()
-    for statement in statements:
-        trial.ask(trial.replica, statement)
+    trial.force(trial.replica, "; ".join(statements))
     wait_until(lambda: trial.cluster.role(trial.replica) != "replica", NOTICED_LIMIT,
                f"{trial.replica}'s applier to stop", 0.1)
     trial.healed()

@@ -67,6 +67,10 @@ class Trial:
         found = self.cluster.sql(node, "SELECT COUNT(*) FROM demo.ledger", 3)
         return int(found[0][0]) if found else None
 
+    def force(self, node, statement):
+        """Writes to a replica. On MySQL, the agent may close the server again first."""
+        wait_until(lambda: self.cluster.sql(node, self.cluster.forced(statement)) is not None, 20, statement)
+
     def ask(self, node, statement, seconds=10):
         """Returns the rows. Raises Failure if the database does not answer."""
         found = self.cluster.sql(node, statement, seconds)

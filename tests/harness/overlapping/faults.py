@@ -123,6 +123,10 @@ def frozen(find):
     return fault
 
 
+def server(trial, node):
+    return [pid for pid in [trial.cluster.server(node)] if pid]
+
+
 def program(name):
     return lambda trial, node: trial.cluster.processes(node, name)
 
@@ -142,7 +146,7 @@ def session(statements):
     has a primary again, so a promotion that waits for it fails the round."""
     @contextlib.contextmanager
     def fault(trial, node):
-        script = f'(echo "{statements};"; exec sleep 600) | {" ".join(MARIADB)} -BNn'
+        script = f'(echo "{trial.cluster.worded(statements)};"; exec sleep 600) | {" ".join(MARIADB)} -BNn'
         client = trial.start(node, "sh", "-c", script)
         yield
         if node == trial.nodes[PRIMARY]:
@@ -156,7 +160,8 @@ def command(*words, undo=None):
     def fault(trial, node):
         if undo:
             trial.afterwards.append([word.format(node=node) for word in undo])
-        trial.rig.at(node, "timeout", "20", *(word.format(node=node) for word in words), check=False)
+        trial.rig.at(node, "timeout", "20", *(trial.cluster.worded(word.format(node=node)) for word in words),
+                     check=False)
         yield
     return fault
 
@@ -187,11 +192,11 @@ KINDS = {
     "replication-cut": Kind(NETWORK, replication_cut, (PRIMARY,)),
     "unplugged": Kind(NETWORK, unplugged),
     "power-off": Kind(POWER, powered_off),
-    "kill-server": Kind(PROCESS, killed(program("mariadbd")), DATABASES),
+    "kill-server": Kind(PROCESS, killed(server), DATABASES),
     "kill-crmd": Kind(PROCESS, killed(program("crmd"))),
     "kill-guardian": Kind(PROCESS, killed(program("systole-guardian")), DATABASES),
     "kill-helper": Kind(PROCESS, command("sh", "-c", f"kill -9 $(cut -d' ' -f1 {HELPER_FILE})"), DATABASES),
-    "freeze-server": Kind(PROCESS, frozen(program("mariadbd")), DATABASES),
+    "freeze-server": Kind(PROCESS, frozen(server), DATABASES),
     "freeze-crmd": Kind(PROCESS, frozen(program("crmd"))),
     "freeze-all": Kind(PROCESS, paused),
     "row-locks": Kind(LOCK, session("BEGIN; SELECT COUNT(*) FROM demo.ledger LOCK IN SHARE MODE"), DATABASES),

@@ -6,7 +6,6 @@ import pathlib
 import shutil
 
 from harness.cluster import Cluster
-from harness.mariadb import my_cnf
 from harness.pacemaker.machine import members_in, view_of, write_settings
 from harness.programs import find_program
 
@@ -37,11 +36,7 @@ class PacemakerCluster(Cluster):
 
     def write_settings(self, node, number, key):
         write_settings(self.rig, self.names, node, self.deadtime, wait_for_all=True)
-        etc, var = self.rig.disk(node, "etc"), self.rig.disk(node, "var")
-        (etc / "mysql/my.cnf").write_text(my_cnf(number))
-        log = var / "log/mysql.log"
-        log.touch()
-        shutil.chown(log, *self.rig.mysql_account(etc))
+        self.write_server_settings(node, number)
 
     # -- what Pacemaker reports ------------------------------------------------------------------------------------
     def view(self, node=None):

@@ -108,6 +108,8 @@ class Machine(boot.System):
         self.cgroup, self.holders = shop.cgroup / name, shop.cgroup / f"{name}.holder"
         self.address = shop.addresses[name]
         self.shares = {str(shop.packages): ("/packages", "ro")}
+        if shop.shared:
+            self.shares[shop.shared] = (shop.shared, "ro")
         if name == "web":
             self.shares[str(shop.client)] = ("/shop", "rw")
 
@@ -232,7 +234,7 @@ class Shop:
 
     def load(self):
         plan = json.loads(self.plan.read_text())
-        self.trees, self.packages = plan["trees"], plan["packages"]
+        self.trees, self.packages, self.shared = plan["trees"], plan["packages"], plan.get("shared")
         self.addresses = {name: f"10.20.0.{number}" for number, name in enumerate(self.trees, 11)}
         self.machines = {name: Machine(self, name) for name in self.addresses}
 
@@ -244,16 +246,19 @@ class Shop:
         return self.machines[name]
 
     # -- up and down -----------------------------------------------------------------------------------------------
-    def up(self, names, packages, release=None, more=()):
-        """more: Debian packages that the database machines have besides MariaDB."""
+    def up(self, names, packages, release=None, more=(), shared=None):
+        """more: Debian packages that the database machines have besides MariaDB. shared: a folder with another server,
+        which all machines see; none has MariaDB then."""
         if self.plan.exists() or self.cgroup.exists():
             raise ShopError(f"there is a shop in {self.folder} already: shop down")
         release = release or chosen_release()
         trees = {name: str(bare_debian(host_release(), CLIENT) if name == "web" else
-                           bare_debian(release, (*MARIADB, *more) if name.startswith("db") else ())) for name in names}
+                           bare_debian(release, (*MARIADB, *more) if name.startswith("db") and not shared else ()))
+                 for name in names}
         self.client.mkdir(parents=True)
         (self.client / "ledger").touch()
-        self.plan.write_text(json.dumps({"trees": trees, "packages": str(pathlib.Path(packages).resolve())}))
+        self.plan.write_text(json.dumps({"trees": trees, "packages": str(pathlib.Path(packages).resolve()),
+                                         "shared": shared and str(shared)}))
         self.load()
         try:
             self.make_switch()

@@ -21,12 +21,12 @@ class ShopCase(unittest.TestCase):
     """The tests of a class depend on each other and run in the order of their names."""
 
     @classmethod
-    def open_shop(cls, packages, release=None, more=()):
+    def open_shop(cls, packages, release=None, more=(), shared=None):
         """Boots db1, db2, mon and web. Call this in setUpClass."""
         folder = cls.enterClassContext(tempfile.TemporaryDirectory(prefix="systole-shop-", dir="/var/tmp"))
         cls.shop = Shop(pathlib.Path(folder, "shop"))
         cls.addClassCleanup(cls.shop.down)
-        cls.shop.up(["db1", "db2", "mon", "web"], packages, release, more)
+        cls.shop.up(["db1", "db2", "mon", "web"], packages, release, more, shared)
 
     # -- what the administrator types ------------------------------------------------------------------------------
     def at(self, name, line, code=0):

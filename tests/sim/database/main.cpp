@@ -19,14 +19,14 @@ constexpr const char* usage =
     "usage: sim_database [--seeds A..B] [CLUSTER] [--no-rare] [--until-failure] [--counters]\n"
     "       sim_database --sweep [--seeds A..B] [--trace]\n"
     "       sim_database --seed N [--trace] [CLUSTER]\n"
-    "CLUSTER: --mode majority|pair|fencing, or --scenario NAME (see plan.hpp)\n";
+    "CLUSTER: --mode majority|pair|fencing, or --scenario NAME (see plan.hpp); --server mariadb|mysql\n";
 
 struct Options {
   std::uint64_t first = 1, last = 2000;
-  bool trace = false, rare = true, until_failure = false, counters = false, sweep = false;
+  bool trace = false, rare = true, until_failure = false, counters = false, sweep = false, is_mysql = false;
   std::optional<Mode> mode;
   std::optional<Scenario> scenario;
-  std::string cluster;  // the options that have set these two
+  std::string cluster;  // the options that have set the server and these two
 };
 
 /// Branches that a run of all modes must have taken. Each name is a part of the name of one or more counters.
@@ -101,7 +101,9 @@ constexpr const char* rare_branches[] = {
 };
 
 bool take_value(Options& options, std::string_view name, std::string_view value) {
-  if (name == "--mode" || name == "--scenario") options.cluster += fmt::format(" {} {}", name, value);
+  if (name == "--mode" || name == "--scenario" || name == "--server")
+    options.cluster += fmt::format(" {} {}", name, value);
+  if (name == "--server") return (options.is_mysql = value == "mysql") || value == "mariadb";
   if (name == "--scenario") {
     const auto* const found = std::ranges::find(scenario_names, value);
     options.scenario = static_cast<Scenario>(found - scenario_names.begin());
@@ -230,7 +232,8 @@ int main(int argc, char** argv) {
   if (!options) return 2;
   Total total;
   for (std::uint64_t seed = options->first; seed <= options->last; ++seed) {
-    const Plan plan = draw_plan(seed, options->mode, options->scenario);
+    Plan plan = draw_plan(seed, options->mode, options->scenario);
+    plan.is_mysql = options->is_mysql;
     if (options->sweep)
       sweep(*options, plan, total);
     else

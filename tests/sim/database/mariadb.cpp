@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // A database server that behaves like MariaDB 10.11: what ends the wait for an acknowledgement and with which result,
 // what a crash leaves, when the relay log is deleted, and what each end of a connection knows about the other.
+// Plan::is_mysql switches to the ways of MySQL 8.4.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -70,6 +71,13 @@ bool World::launch(int n, bool as_replica) {
   return true;
 }
 
+/// MySQL's recovery rolls back the waiting transactions that the agent has cut from the log.
+void World::cut_tail(int n, int primary) {
+  Server& server = node(n).server;
+  for (; server.log.size() > server.committed && !has_trx(primary, server.log.back().id, false); server.log.pop_back())
+    count("truncation: of unacknowledged transactions");
+}
+
 void World::become_writable(int n) {
   Server& server = node(n).server;
   const Record& record = node(n).own;
@@ -101,11 +109,12 @@ void World::kill_server(int n) {
     if (conn.source == n) conn.source_open = false;
 }
 
-/// Ends the server with SIGTERM. Waiting commits are completed, but their clients get an error.
+/// Ends the server with SIGTERM. Waiting commits are completed, but MariaDB's clients get an error.
 void World::end_server(int n) {
   Server& server = node(n).server;
   if (!server.alive) return;
   if (!server.waiters.empty()) count("commits that waited at SIGTERM");
+  if (plan_.is_mysql) commit_up_to(n, server.log.size());
   server.committed = server.log.size();
   kill_server(n);
   server.loose = 0;
@@ -164,10 +173,11 @@ void World::set_source(int n, bool on) {
   if (!on) commit_up_to(n, server.log.size());
 }
 
-/// An administrator kills the query of the session that waits first. Its commit succeeds without an acknowledgement.
+/// An administrator kills the query of the session that waits first. On MariaDB its commit succeeds without an
+/// acknowledgement.
 void World::kill_query(int n) {
   Server& server = node(n).server;
-  if (!server.alive || server.frozen || server.waiters.empty()) return;
+  if (plan_.is_mysql || !server.alive || server.frozen || server.waiters.empty()) return;
   count("acknowledged alone by KILL QUERY");
   excuse(server.log[server.committed].id);
   server.alone += 1;

@@ -152,7 +152,7 @@ Result<void> Process::withdraw_notice(Time deadline) const {
   return tell("withdraw_notice", private_attribute(mysql::notice_attribute(resource), ""), deadline);
 }
 
-Result<void> Process::publish_history(const GtidList& history, Time deadline) const {
+Result<void> Process::publish_history(const mysql::History& history, Time deadline) const {
   return tell("publish_history", private_attribute("db-history", to_string(history)), deadline);
 }
 
@@ -221,8 +221,8 @@ Result<void> Process::require_following() const {
   });
 }
 
-void Process::note_reached(const GtidList& position) const {
-  if (database().target && contains(position, *database().target)) database().must_follow = false;
+void Process::note_reached(const mysql::History& position) const {
+  if (database().target && contains(position.list, *database().target)) database().must_follow = false;
 }
 
 void Process::say(mysql::Say::Level, const std::string& text) {

@@ -88,17 +88,18 @@ class Process final : public std::enable_shared_from_this<Process>,
   Result<void> check_recovery(bool is_replica, Time deadline) override;
   Reply make_ready(Time deadline) override;
   Result<void> shut_down(bool kills, Time deadline) override;
+  bool acknowledges_at_shutdown() const override { return world_.plan_.is_mysql; }
   Result<void> kill() override;
   Result<mysql::ServerStatus> status(Time deadline) override;
   mysql::SeenServer sample(Time deadline) override;
-  Result<GtidList> applied(Time deadline) override;
-  Result<GtidList> history(Time deadline) override;
+  Result<mysql::History> applied(Time deadline) override;
+  Result<mysql::History> history(Time deadline) override;
   Result<Record> stored_record(Time deadline) override;
   void locate(const std::vector<std::string>&) override {}
   Result<mysql::PeerStatus> ask_peer(const std::string& node, Time deadline) override;
-  Result<GtidList> follow(const std::string& node, bool acknowledges, Time deadline) override;
-  bool catch_up(const GtidList& position, Time deadline) override;
-  Result<GtidList> drain(Time deadline) override;
+  Result<mysql::History> follow(const std::string& node, bool acknowledges, Time deadline) override;
+  bool catch_up(const mysql::History& position, Time deadline) override;
+  Result<mysql::History> drain(Time deadline) override;
   Result<void> acknowledge(bool on, Time deadline) override;
   Result<void> revoke_acknowledgement_on_reconnect(Time deadline) override;
   Result<void> flush_relay_log(bool on, Time deadline) override;
@@ -107,7 +108,7 @@ class Process final : public std::enable_shared_from_this<Process>,
   Result<void> drop_lost_tables(Time deadline) override;
   Result<void> begin_epoch(const Record& record, Time deadline) override;
   Result<void> set_semi_sync(bool on, Time deadline) override;
-  Result<GtidList> commit_barrier(const Record& record, Time deadline) override;
+  Result<mysql::History> commit_barrier(const Record& record, Time deadline) override;
   Result<void> hold_writes(bool on, Time deadline) override;
   Result<void> end_streams(Time deadline) override;
   Result<void> repair_history(const mysql::RepairHistory& repair, const Record& record, Time deadline) override;
@@ -129,7 +130,7 @@ class Process final : public std::enable_shared_from_this<Process>,
   Result<std::map<std::string, std::string>> histories(Time deadline) const override;
   Result<void> publish(const Notice& notice, Time deadline) const override;
   Result<void> withdraw_notice(Time deadline) const override;
-  Result<void> publish_history(const GtidList& history, Time deadline) const override;
+  Result<void> publish_history(const mysql::History& history, Time deadline) const override;
   Result<void> set_score(std::optional<int> score, Time deadline) const override;
   Result<void> set_score_of(const std::string& node, int score, Time deadline) const override;
   Result<void> set_banned(const std::string& node, bool banned, Time deadline) const override;
@@ -154,7 +155,7 @@ class Process final : public std::enable_shared_from_this<Process>,
   bool is_rejoining() const override { return false; }
   bool must_follow() const override { return database().must_follow; }
   Result<void> require_following() const override;
-  void note_reached(const GtidList& position) const override;
+  void note_reached(const mysql::History& position) const override;
 
   // mysql::Host
   Time time() const override { return world_.now_; }

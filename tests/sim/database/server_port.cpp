@@ -19,13 +19,20 @@ mysql::Gtid gtid_of(const Trx& trx) {
 }
 
 /// Returns the last transaction of each server, the newest one last.
-GtidList state_of(const Server& server) {
+GtidList state_of(const Server& server, bool only_committed = false) {
   GtidList state;
-  for (const Trx& trx : std::span(server.log).subspan(server.log_begin)) {
+  const std::size_t end = only_committed ? std::max(server.committed, server.log_begin) : server.log.size();
+  for (const Trx& trx : std::span(server.log).first(end).subspan(server.log_begin)) {
     if (state.empty() || state.back().server != trx.server) state.emplace_back();
     state.back() = gtid_of(trx);
   }
   return state;
+}
+
+/// MySQL does not count the commits that wait.
+GtidList applied_by(const Server& server, bool is_mysql) {
+  if (!is_mysql) return position_of(server);
+  return server.committed == 0 ? GtidList{} : GtidList{gtid_of(server.log.at(server.committed - 1))};
 }
 
 }  // namespace
@@ -55,7 +62,12 @@ Result<std::string> Process::check_last_exit() {
 
 Result<void> Process::launch(const mysql::Launch& launch, Time deadline) {
   return call(Port::host, "launch", deadline, [&]() -> Result<void> {
-    if (!world_.launch(n_, launch.cuts_tail)) return Error{Errc::io, "the server refuses to cut its tail"};
+    if (launch.cuts_tail && world_.plan_.is_mysql) {
+      const auto primary = connect_to(launch.primary, ports_.within(3s, deadline));
+      if (primary && !world_.node(*primary).server.read_only) world_.cut_tail(n_, *primary);
+    }
+    if (!world_.launch(n_, launch.cuts_tail && !world_.plan_.is_mysql))
+      return Error{Errc::io, "the server refuses to cut its tail"};
     database().slave_enabled = launch.acknowledges;
     database().flushes = launch.flushes;
     return {};
@@ -120,22 +132,23 @@ mysql::SeenServer Process::sample(Time deadline) {
           .lapses = server.lapses,
           .readers = std::move(readers),
           .holds_writes = blocks_writers_,
-          .logged = state_of(server),
+          .logged = state_of(server, world_.plan_.is_mysql),
           .replicated = server.replicated,
           .received = std::move(received),
           .delays = server.delays,
           .locked = server.is_locked};
 }
 
-Result<GtidList> Process::applied(Time deadline) {
-  return call(Port::server, "applied", deadline, [&] { return Result<GtidList>(position_of(database())); });
+Result<mysql::History> Process::applied(Time deadline) {
+  return call(Port::server, "applied", deadline,
+              [&] { return Result<mysql::History>(applied_by(database(), world_.plan_.is_mysql)); });
 }
 
-Result<GtidList> Process::history(Time deadline) {
+Result<mysql::History> Process::history(Time deadline) {
   return call(Port::server, "history", deadline, [&] {
     GtidList all = state_of(database());
     if (!database().relay.empty()) all.push_back(gtid_of(database().relay.back()));
-    return Result<GtidList>(all);
+    return Result<mysql::History>(all);
   });
 }
 
@@ -163,13 +176,14 @@ Result<mysql::PeerStatus> Process::ask_peer(const std::string& node, Time deadli
     const auto other = connect_to(node, deadline);
     if (!other) return other.error();
     const sim_database::Server& peer = world_.node(*other).server;
-    return mysql::PeerStatus{
-        .applied = position_of(peer), .acknowledges = peer.receiver.acks, .logged = state_of(peer)};
+    return mysql::PeerStatus{.applied = applied_by(peer, world_.plan_.is_mysql),
+                             .acknowledges = peer.receiver.acks,
+                             .logged = state_of(peer)};
   });
 }
 
-Result<GtidList> Process::follow(const std::string& node, bool acknowledges, Time deadline) {
-  return call(Port::server, "follow", deadline, [&]() -> Result<GtidList> {
+Result<mysql::History> Process::follow(const std::string& node, bool acknowledges, Time deadline) {
+  return call(Port::server, "follow", deadline, [&]() -> Result<mysql::History> {
     end_lock();
     const auto primary = connect_to(node, ports_.within(3s, deadline));
     if (!primary) return primary.error();
@@ -193,13 +207,15 @@ Result<GtidList> Process::follow(const std::string& node, bool acknowledges, Tim
   });
 }
 
-bool Process::catch_up(const GtidList& position, Time deadline) {
-  const auto has_all = [&] { return database().receiver.conn != 0 && contains(position_of(database()), position); };
+bool Process::catch_up(const mysql::History& position, Time deadline) {
+  const auto has_all = [&] {
+    return database().receiver.conn != 0 && contains(position_of(database()), position.list);
+  };
   return call(Port::server, "catch_up", deadline, [&] { return await(has_all, deadline); }).has_value();
 }
 
-Result<GtidList> Process::drain(Time deadline) {
-  return call(Port::server, "drain", deadline, [&]() -> Result<GtidList> {
+Result<mysql::History> Process::drain(Time deadline) {
+  return call(Port::server, "drain", deadline, [&]() -> Result<mysql::History> {
     sim_database::Server& server = database();
     world_.stop_receiver(n_);
     end_lock();
@@ -255,8 +271,8 @@ Result<void> Process::set_semi_sync(bool on, Time deadline) {
 }
 
 /// The session learns that the commit has succeeded, but not whether a replica has acknowledged it.
-Result<GtidList> Process::commit_barrier(const Record& record, Time deadline) {
-  return call(Port::server, "commit_barrier", deadline, [&]() -> Result<GtidList> {
+Result<mysql::History> Process::commit_barrier(const Record& record, Time deadline) {
+  return call(Port::server, "commit_barrier", deadline, [&]() -> Result<mysql::History> {
     if (const auto free = await([&] { return !database().is_locked; }, deadline); !free) return free.error();
     world_.rows_[world_.append(n_, false)] = record;
     const GtidList gtid = position_of(database());

@@ -32,11 +32,12 @@ std::string Harm::text() const {
 }
 
 std::string Plan::text() const {
-  return fmt::format("seed {}: mode {}, {}, {} databases, {}, deadtime {}, failure-timeout {}{}{}{}{}, scenario {}",
+  return fmt::format("seed {}: mode {}, {}, {} databases, {}, deadtime {}, failure-timeout {}{}{}{}{}{}, scenario {}",
                      seed, to_string(mode), to_string(durability), nodes, cuts ? "links break" : "links hold",
                      to_text(deadtime), to_text(failure_timeout), waits_for_all ? ", waits for all" : "",
                      watchdog_fencing ? ", watchdog_fencing" : "", loses_stores ? ", stores are lost" : "",
-                     has_myisam ? ", MyISAM" : "", scenario_names.at(static_cast<std::size_t>(scenario)));
+                     has_myisam ? ", MyISAM" : "", is_mysql ? ", MySQL" : "",
+                     scenario_names.at(static_cast<std::size_t>(scenario)));
 }
 
 Plan draw_plan(std::uint64_t seed, std::optional<Mode> mode, std::optional<Scenario> scenario) {

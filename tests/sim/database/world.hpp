@@ -191,6 +191,7 @@ class World {
   void become_writable(int n);
   void kill_server(int n);
   void end_server(int n);
+  void cut_tail(int n, int primary);
   void thaw_server(int n);
   Trx::Kind draw_kind();
   std::uint64_t append(int n, bool client);

@@ -12,7 +12,7 @@ using contract::Commit;
 
 class FakeServers final : public contract::Servers {
  public:
-  FakeServers() {
+  explicit FakeServers(bool is_mysql) : world_(Plan{.mode = Mode::pair, .is_mysql = is_mysql}, {}) {
     world_.is_aiming_ = true;
     for (int n = 0; n < 2; ++n) {
       world_.cluster_.keep_off(n, 24h);
@@ -84,12 +84,12 @@ class FakeServers final : public contract::Servers {
     }
   }
 
-  World world_{Plan{.mode = Mode::pair}, {}};
+  World world_;
   std::vector<Insert> inserts_;
 };
 
 }  // namespace systole::sim_database
 
-std::unique_ptr<systole::contract::Servers> systole::contract::fake_servers() {
-  return std::make_unique<sim_database::FakeServers>();
+std::unique_ptr<systole::contract::Servers> systole::contract::fake_servers(mysql::Product product) {
+  return std::make_unique<sim_database::FakeServers>(product == mysql::Product::mysql);
 }

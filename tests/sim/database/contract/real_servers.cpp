@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Two MariaDB servers behind the shipped class Mariadb.
+// Two real servers behind the shipped class SqlServer.
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
 #include <array>
 #include <future>
 
-#include "agents/ocf/mysql/mariadb.hpp"
+#include "agents/ocf/mysql/sql_server.hpp"
 #include "common/os/clock.hpp"
 #include "tests/agents/mysql/rig.hpp"
 #include "tests/sim/database/contract/servers.hpp"
@@ -21,17 +21,17 @@ struct Agent {
   agents::Call call{mysql::about_mysql(), environment, "start", boot_time()};
   mysql::Settings settings = mysql::settings_of(call);
   mysql::Cluster cluster{call, settings};
-  mysql::Mariadb server{call, settings, cluster, {}};
+  mysql::SqlServer server{call, settings, cluster, {}};
 };
 
 class RealServers final : public Servers {
  public:
-  RealServers() {
+  explicit RealServers(mysql::Product product) : rig_({name(0), name(1)}, product) {
     for (int n = 0; n < 2; ++n) end_agent(n);
   }
   ~RealServers() override {
     for (int n = 0; n < 2; ++n) rig_.kill_server(name(n));  // ends the inserts that still wait
-    agents::keep_process();  // Mariadb::shut_down() has set a timer that ends the process
+    agents::keep_process();  // SqlServer::shut_down() has set a timer that ends the process
   }
 
   mysql::Server& port(int n) override { return agent(n)->server; }
@@ -62,14 +62,17 @@ class RealServers final : public Servers {
   }
 
   void run(int n, ByHand statement) override {
+    const auto say = [&](mysql::Phrase phrase) {
+      ask(n, std::string(agent(n)->server.connection(now() + 30s).value()->dialect()[phrase]));
+    };
     switch (statement) {
       case ByHand::stop_applier:
-        return void(ask(n, "STOP SLAVE SQL_THREAD"));
+        return say(mysql::Phrase::stop_applier);
       case ByHand::reset_replica:
-        ask(n, "STOP SLAVE");
-        return void(ask(n, "RESET SLAVE ALL"));
+        say(mysql::Phrase::stop_both);
+        return say(mysql::Phrase::forget_replication);
       case ByHand::reset_master:
-        return void(ask(n, "RESET MASTER"));
+        return say(mysql::Phrase::reset_log);
       case ByHand::set_writable:
         return void(ask(n, "SET GLOBAL read_only=0"));
       case ByHand::kill_waiting_query:
@@ -95,7 +98,7 @@ class RealServers final : public Servers {
     return answer;
   }
 
-  mysql::Rig rig_{{name(0), name(1)}};
+  mysql::Rig rig_;
   std::array<std::unique_ptr<Agent>, 2> agents_;
   std::vector<std::shared_future<bool>> inserts_;
   std::optional<sql::Connection> locker_;
@@ -103,8 +106,8 @@ class RealServers final : public Servers {
 
 }  // namespace
 
-std::unique_ptr<Servers> real_servers() {
-  return std::make_unique<RealServers>();
+std::unique_ptr<Servers> real_servers(mysql::Product product) {
+  return std::make_unique<RealServers>(product);
 }
 
 }  // namespace systole::contract

@@ -1,16 +1,17 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// What the controller relies on in the port Server. Each test runs against MariaDB and against the simulator's server,
+// What the controller relies on in the port Server. Each test runs against MariaDB, MySQL and the simulator's servers,
 // so that a simulated cluster proves something about a real one.
 #include <gtest/gtest.h>
 
 #include <functional>
 
+#include "tests/agents/mysql/rig.hpp"
 #include "tests/sim/database/contract/servers.hpp"
 
 namespace systole::contract {
 namespace {
 
-using mysql::GtidList;
+using mysql::History;
 using mysql::SeenServer;
 
 constexpr int primary = 0, replica = 1;
@@ -30,7 +31,8 @@ testing::AssertionResult fails_with(Errc code, const Result<T>& result) {
 
 struct Kind {
   const char* name;
-  std::unique_ptr<Servers> (*make)();
+  mysql::Product product;
+  bool is_real;
 };
 void PrintTo(const Kind& kind, std::ostream* out) {  // NOLINT(readability-identifier-naming): GoogleTest's name
   *out << kind.name;
@@ -41,8 +43,8 @@ class ServerContract : public testing::TestWithParam<Kind> {
   mysql::Server& port(int n) { return servers->port(n); }
   Time within(Duration span = 30s) const { return servers->now() + span; }
   SeenServer sample(int n) { return port(n).sample(within()); }
-  GtidList applied(int n) { return port(n).applied(within()).value(); }
-  GtidList history(int n) { return mysql::position_of(port(n).history(within()).value()); }
+  History applied(int n) { return port(n).applied(within()).value(); }
+  History history(int n) { return mysql::position_of(port(n).history(within()).value()); }
 
   bool eventually(const std::function<bool()>& condition) {
     for (const Time end = within(); servers->now() < end; servers->pause(5ms))
@@ -117,11 +119,28 @@ class ServerContract : public testing::TestWithParam<Kind> {
     return key;
   }
 
-  std::unique_ptr<Servers> servers = GetParam().make();
+  static bool is_mysql() { return GetParam().product == mysql::Product::mysql; }
+
+  void SetUp() override {
+    if (is_mysql() && GetParam().is_real && mysql::mysql_prefix().empty()) GTEST_SKIP() << mysql::no_mysql;
+    servers = (GetParam().is_real ? real_servers : fake_servers)(GetParam().product);
+  }
+
+  /// Starts the former primary after the other server was promoted.
+  void restart_after_failover() {
+    ASSERT_TRUE(succeeds(port(replica).drain(within())));
+    promote(replica);
+    start(primary, {.cuts_tail = true, .primary = Servers::name(replica)});
+  }
+
+  std::unique_ptr<Servers> servers;
 };
 
 INSTANTIATE_TEST_SUITE_P(, ServerContract,
-                         testing::Values(Kind{"simulated", fake_servers}, Kind{"MariaDB", real_servers}),
+                         testing::Values(Kind{"simulated_MariaDB", mysql::Product::mariadb, false},
+                                         Kind{"simulated_MySQL", mysql::Product::mysql, false},
+                                         Kind{"MariaDB", mysql::Product::mariadb, true},
+                                         Kind{"MySQL", mysql::Product::mysql, true}),
                          testing::PrintToStringParamName());
 
 TEST_P(ServerContract, clients_write_only_between_open_and_close) {
@@ -140,10 +159,10 @@ TEST_P(ServerContract, clients_write_only_between_open_and_close) {
 
 TEST_P(ServerContract, an_unacknowledged_commit_is_invisible_until_it_is_released) {
   start_primary();
-  const GtidList before = applied(primary);
+  const History before = applied(primary);
   const int key = insert_and_stall();
   EXPECT_FALSE(servers->shows(primary, key));
-  EXPECT_EQ(mysql::missing(before, applied(primary)), 1U) << "it is in the binary log";
+  EXPECT_EQ(mysql::missing(before, applied(primary)), is_mysql() ? 0U : 1U) << "MariaDB counts it once it is logged";
   ASSERT_TRUE(succeeds(port(primary).set_semi_sync(false, within())));
   EXPECT_EQ(await(key), Commit::acknowledged);
   EXPECT_TRUE(servers->shows(primary, key));
@@ -163,8 +182,13 @@ TEST_P(ServerContract, commits_that_skip_the_wait_are_counted) {
   const int key = insert_and_stall();
   const SeenServer before = sample(primary);
   servers->run(primary, ByHand::kill_waiting_query);
-  EXPECT_EQ(await(key), Commit::acknowledged);
-  EXPECT_GT(sample(primary).alone, before.alone);
+  if (is_mysql()) {
+    servers->pause(a_while);
+    EXPECT_EQ(servers->result(key), Commit::waits);
+  } else {
+    EXPECT_EQ(await(key), Commit::acknowledged);
+    EXPECT_GT(sample(primary).alone, before.alone);
+  }
   for (const bool on : {false, true}) ASSERT_TRUE(succeeds(port(primary).set_semi_sync(on, within())));
   EXPECT_GT(sample(primary).lapses, before.lapses);
 }
@@ -200,23 +224,24 @@ TEST_P(ServerContract, a_restart_as_primary_commits_what_was_waiting) {
 }
 
 TEST_P(ServerContract, a_restart_as_replica_removes_what_was_waiting) {
-  start_primary();
+  start_pair();
   const int acknowledged = insert(primary);
-  const GtidList before = applied(primary);
+  const History before = applied(primary);
+  ASSERT_TRUE(succeeds(port(replica).drain(within())));
   const int waiting = insert_and_stall();
   ASSERT_TRUE(succeeds(port(primary).shut_down(true, within())));
-  start(primary, {.cuts_tail = true});
+  restart_after_failover();
   EXPECT_TRUE(servers->shows(primary, acknowledged));
   EXPECT_FALSE(servers->shows(primary, waiting));
   EXPECT_EQ(applied(primary), before);
 }
 
-TEST_P(ServerContract, a_clean_shutdown_commits_what_was_waiting_without_acknowledging) {
+TEST_P(ServerContract, a_shutdown_commits_what_was_waiting) {
   start_primary();
   const int key = insert_and_stall();
   ASSERT_TRUE(succeeds(port(primary).shut_down(false, within())));
-  EXPECT_EQ(await(key), Commit::failed);
-  start(primary, {.cuts_tail = true});
+  EXPECT_EQ(await(key), port(primary).acknowledges_at_shutdown() ? Commit::acknowledged : Commit::failed);
+  start(primary, {.cuts_tail = !is_mysql()});
   EXPECT_TRUE(servers->shows(primary, key));
 }
 
@@ -264,7 +289,7 @@ TEST_P(ServerContract, permission_to_acknowledge_ends_with_the_connection) {
 
 TEST_P(ServerContract, a_replica_acknowledges_before_it_applies) {
   start_pair();
-  const GtidList before = applied(replica);
+  const History before = applied(replica);
   const int key = insert_without_applying();
   EXPECT_EQ(applied(replica), before);
   EXPECT_EQ(history(replica), applied(primary));
@@ -289,7 +314,7 @@ TEST_P(ServerContract, a_drain_overcomes_locks_and_ends_the_acknowledgements) {
 TEST_P(ServerContract, received_transactions_survive_a_crash_of_both_servers) {
   start_pair();
   const int key = insert_without_applying();
-  const GtidList position = applied(primary);
+  const History position = applied(primary);
   crash(primary);
   crash(replica);
   start(replica);
@@ -302,7 +327,7 @@ TEST_P(ServerContract, received_transactions_survive_a_crash_of_both_servers) {
 
 TEST_P(ServerContract, a_reset_of_replication_discards_what_was_received) {
   start_pair();
-  const GtidList before = applied(replica);
+  const History before = applied(replica);
   const int key = insert_without_applying();
   servers->run(replica, ByHand::reset_replica);
   EXPECT_EQ(mysql::position_of(sample(replica).received), before);
@@ -316,8 +341,7 @@ TEST_P(ServerContract, a_former_primary_follows_only_without_errant_transactions
   ASSERT_TRUE(succeeds(port(replica).drain(within())));
   const int errant = insert_and_stall();
   crash(primary);
-  promote(replica);
-  start(primary, {.cuts_tail = true});
+  restart_after_failover();
   follow(primary, replica, false);
   EXPECT_FALSE(servers->shows(primary, errant));
   promote(primary);  // a transaction that the other server never has
@@ -344,7 +368,7 @@ TEST_P(ServerContract, a_rewind_is_visible_and_its_repair_refuses_replicas) {
   ASSERT_TRUE(succeeds(port(primary).set_semi_sync(false, within())));
   insert(primary);
   ASSERT_TRUE(port(replica).catch_up(applied(primary), within()));
-  const GtidList before = sample(primary).logged;
+  const History before = sample(primary).logged;
   servers->run(primary, ByHand::reset_master);
   EXPECT_TRUE(mysql::first_lost(before, sample(primary).logged));
   ASSERT_TRUE(succeeds(port(primary).repair_history({.replicated = {}, .rewound = true}, first_record, within())));

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "agents/mysql/controller/ports.hpp"
+#include "agents/mysql/server/dialect.hpp"
 
 namespace systole::contract {
 
@@ -35,7 +36,7 @@ class Servers {
   virtual void run(int n, ByHand statement) = 0;
 };
 
-std::unique_ptr<Servers> fake_servers();
-std::unique_ptr<Servers> real_servers();
+std::unique_ptr<Servers> fake_servers(mysql::Product product);
+std::unique_ptr<Servers> real_servers(mysql::Product product);
 
 }  // namespace systole::contract

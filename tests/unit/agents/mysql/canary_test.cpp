@@ -68,7 +68,7 @@ TEST_F(CanaryTest, that_cannot_run_says_so) {
 TEST(LagMeter, gives_the_age_of_the_oldest_unapplied_transaction) {
   LagMeter meter;
   const auto lag = [&](Duration at, std::uint64_t received, std::uint64_t applied) {
-    return meter.step(Time{} + at, {{0, 1, received}}, {{0, 1, applied}});
+    return meter.step(Time{} + at, GtidList{{0, 1, received}}, GtidList{{0, 1, applied}});
   };
   EXPECT_EQ(lag(0s, 1, 1), 0s);
   EXPECT_EQ(lag(60s, 2, 1), 0s) << "the primary was idle";

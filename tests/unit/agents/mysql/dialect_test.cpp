@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Tests which statements, names and options are used for which server. The releases in which MySQL changed them are
-// those of its manual.
+// Tests how a server is recognized. Its statements are tested on the real servers.
 #include "agents/mysql/server/dialect.hpp"
 
 #include <gtest/gtest.h>
@@ -21,66 +20,9 @@ Dialect dialect(std::string_view version, std::string_view comment = {}) {
   return found ? *found : Dialect::usual();
 }
 
-struct Row {
-  Phrase phrase;
-  std::string_view mariadb, mysql_5_7, mysql_8_0, mysql_8_4;
-};
-
-/// The column for MySQL 8.0 is that of 8.0.36; earlier releases of 8.0 differ.
-const std::vector<Row>& rows() {
-  static const std::vector<Row> all{
-      {Phrase::show_replication, "SHOW SLAVE STATUS", "SHOW SLAVE STATUS", "SHOW REPLICA STATUS",
-       "SHOW REPLICA STATUS"},
-      {Phrase::start_both, "START SLAVE", "START SLAVE", "START REPLICA", "START REPLICA"},
-      {Phrase::stop_receiver, "STOP SLAVE IO_THREAD", "STOP SLAVE IO_THREAD", "STOP REPLICA IO_THREAD",
-       "STOP REPLICA IO_THREAD"},
-      {Phrase::forget_replication, "RESET SLAVE ALL", "RESET SLAVE ALL", "RESET REPLICA ALL", "RESET REPLICA ALL"},
-      {Phrase::change_primary, "CHANGE MASTER TO", "CHANGE MASTER TO", "CHANGE REPLICATION SOURCE TO",
-       "CHANGE REPLICATION SOURCE TO"},
-      {Phrase::by_gtid, "MASTER_USE_GTID=slave_pos", "MASTER_AUTO_POSITION=1", "SOURCE_AUTO_POSITION=1",
-       "SOURCE_AUTO_POSITION=1"},
-      {Phrase::ask_public_key, "", "", "GET_SOURCE_PUBLIC_KEY=1", "GET_SOURCE_PUBLIC_KEY=1"},
-      {Phrase::set_read_only, "SET GLOBAL read_only=ON", "SET GLOBAL super_read_only=ON",
-       "SET GLOBAL super_read_only=ON", "SET GLOBAL super_read_only=ON"},
-      {Phrase::host, "Master_Host", "Master_Host", "Source_Host", "Source_Host"},
-      {Phrase::receiver_runs, "Slave_IO_Running", "Slave_IO_Running", "Replica_IO_Running", "Replica_IO_Running"},
-      {Phrase::behind, "Seconds_Behind_Master", "Seconds_Behind_Master", "Seconds_Behind_Source",
-       "Seconds_Behind_Source"},
-      {Phrase::received_gtids, "Gtid_IO_Pos", "Retrieved_Gtid_Set", "Retrieved_Gtid_Set", "Retrieved_Gtid_Set"},
-      {Phrase::semi_sync_source, "rpl_semi_sync_master", "rpl_semi_sync_master", "rpl_semi_sync_source",
-       "rpl_semi_sync_source"},
-  };
-  return all;
-}
-
-TEST(Dialect, has_its_words_for_each_series) {
-  for (const Row& row : rows()) {
-    EXPECT_EQ(dialect("10.11.19-MariaDB-0+deb12u1")[row.phrase], row.mariadb);
-    EXPECT_EQ(dialect("5.7.44-log")[row.phrase], row.mysql_5_7);
-    EXPECT_EQ(dialect("8.0.36")[row.phrase], row.mysql_8_0);
-    EXPECT_EQ(dialect("8.4.3")[row.phrase], row.mysql_8_4);
-  }
-}
-
-struct Turn {
-  Phrase phrase;
-  std::string_view before, word_before, since, word_since;
-};
-
 TEST(Dialect, changes_at_the_release_that_the_manual_names) {
-  const Turn turns[] = {
-      {Phrase::show_replication, "8.0.21", "SHOW SLAVE STATUS", "8.0.22", "SHOW REPLICA STATUS"},
-      {Phrase::change_primary, "8.0.22", "CHANGE MASTER TO", "8.0.23", "CHANGE REPLICATION SOURCE TO"},
-      {Phrase::option_prefix, "8.0.22", "MASTER_", "8.0.23", "SOURCE_"},
-      {Phrase::ask_public_key, "8.0.3", "", "8.0.4", "GET_MASTER_PUBLIC_KEY=1"},
-      {Phrase::semi_sync_source, "8.0.25", "rpl_semi_sync_master", "8.0.26", "rpl_semi_sync_source"},
-      {Phrase::waits_for_replica, "8.0.25", "Waiting for semi-sync ACK from slave", "8.0.26",
-       "Waiting for semi-sync ACK from replica"},
-  };
-  for (const Turn& turn : turns) {
-    EXPECT_EQ(dialect(turn.before)[turn.phrase], turn.word_before) << turn.before;
-    EXPECT_EQ(dialect(turn.since)[turn.phrase], turn.word_since) << turn.since;
-  }
+  EXPECT_EQ(dialect("8.1.0")[Phrase::reset_log], "RESET MASTER");
+  EXPECT_EQ(dialect("8.2.0")[Phrase::reset_log], "RESET BINARY LOGS AND GTIDS");
 }
 
 TEST(Dialect, of_mariadb_is_one_from_10_5_to_the_newest) {
@@ -98,7 +40,6 @@ TEST(Dialect, of_mysql_8_4_has_no_word_that_it_refuses) {
     const std::string text(newest[static_cast<Phrase>(phrase)]);
     EXPECT_EQ(text.find("SLAVE "), std::string::npos) << text;
     EXPECT_EQ(text.find("MASTER"), std::string::npos) << text;
-    EXPECT_EQ(text.find("Slave"), std::string::npos) << text;
   }
 }
 
@@ -107,7 +48,7 @@ TEST(Dialect, knows_servers_by_what_they_say) {
   EXPECT_FALSE(dialect("5.5.5-10.6.22-MariaDB").is_mysql()) << "as the greeting has it";
   EXPECT_FALSE(dialect("11.4.2").is_mysql()) << "its configuration hides the name";
   EXPECT_FALSE(dialect("8.0.99", "MariaDB LocalServer").is_mysql()) << "its configuration lies";
-  EXPECT_TRUE(dialect("5.7.44-48-log", "Percona Server (GPL), Release 48").is_mysql());
+  EXPECT_TRUE(dialect("8.0.36-28", "Percona Server (GPL), Release 28").is_mysql());
   EXPECT_TRUE(dialect("8.4.3", "MySQL Community LocalServer - GPL").is_mysql());
   EXPECT_TRUE(dialect("9.5.0", "MySQL Community LocalServer - GPL").is_mysql());
   EXPECT_TRUE(dialect("26.10.0", "MySQL Community LocalServer - GPL").is_mysql()) << "numbered by years one day";
@@ -124,9 +65,10 @@ TEST(Dialect, knows_servers_by_what_they_say) {
 }
 
 TEST(Dialect, is_refused_for_what_is_too_old_or_no_version) {
-  for (const char* const text : {"", "x", "8", "8.0", "8.0.", "-8.0.1", "99999999999.1.1", "10.4.34-MariaDB", "5.6.51"})
+  for (const char* const text :
+       {"", "x", "8", "8.0", "8.0.", "-8.0.1", "99999999999.1.1", "10.4.34-MariaDB", "5.7.44", "8.0.26"})
     EXPECT_FALSE(Dialect::of(text)) << text;
-  EXPECT_TRUE(has_facts(Dialect::of("5.6.51").error().what, {"5.6", "5.7"}));
+  EXPECT_TRUE(has_facts(Dialect::of("5.7.44").error().what, {"5.7.44", "8.0.27"}));
   EXPECT_FALSE(Dialect::of_program("bash: mysqld: command not found"));
 }
 

@@ -63,8 +63,8 @@ class Action : public InTheCluster {
   }
   /// Returns how the operation start launches the server; an error if it does not.
   Result<Launch> plan() {
-    struct Recorder : Mariadb {
-      using Mariadb::Mariadb;
+    struct Recorder : SqlServer {
+      using SqlServer::SqlServer;
       Result<bool> is_running() override { return false; }
       Reply prepare(const Record&, Time) override { return {}; }
       Result<void> launch(const Launch& launch, Time) override {

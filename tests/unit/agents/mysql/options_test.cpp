@@ -29,13 +29,24 @@ ServerOptions plain() {
 
 TEST(CommandLine, for_mysql_has_none_of_mariadbs_options) {
   ServerOptions options = plain();
-  options.is_mysql = true;
+  options.product = Product::mysql;
   options.extra_port = 3307;
   const auto argv = command_line(options);
   EXPECT_GE(place(argv, "--sync-binlog=1"), 0);
   for (const std::string& word : argv)
-    for (const char* const foreign : {"rpl-", "extra-port", "gtid-strict", "slave-parallel-mode"})
+    for (const char* const foreign : {"master", "extra-port", "gtid-strict", "slave-parallel-mode"})
       EXPECT_EQ(word.find(foreign), std::string::npos) << word;
+}
+
+TEST(Persisted, settings_of_the_agent_are_removed_under_any_name) {
+  std::string text = R"({"Version":2,"mysql_static_variables":{"skip_slave_start":{"Value":"OFF"}},)"
+                     R"("mysql_dynamic_variables":{"max_connections":{"Value":"7"},"sync_binlog":{"Value":"0"}}})";
+  const std::vector<std::string> fixed{"--sync-binlog=1", "--skip-replica-start"};
+  EXPECT_EQ(remove_persisted(text, fixed).value(), (std::vector<std::string>{"skip_slave_start", "sync_binlog"}));
+  EXPECT_NE(text.find("max_connections"), std::string::npos);
+  EXPECT_TRUE(remove_persisted(text, fixed).value().empty());
+  text.pop_back();
+  EXPECT_FALSE(remove_persisted(text, fixed));
 }
 
 TEST(CommandLine, names_the_configuration_file_first) {

@@ -20,7 +20,7 @@ class ProofStory : public Story {
     begin("e=1 q=1 p=n1 s=n2", Durability::lossless, majority);
     replica_streams(1);
     server_ = {.answers = true, .writable = true, .source_on = true, .clients = 1, .readers = {ours(1)}};
-    server_.logged = {{0, 7, 200}, {0, 8, 201}, {0, 9, 210}};
+    server_.logged = GtidList{{0, 7, 200}, {0, 8, 201}, {0, 9, 210}};
     server_.replicated = {{0, 7, 200}};
     run(1s);
   }
@@ -28,7 +28,7 @@ class ProofStory : public Story {
     begin("e=1 q=1 p=n2 s=n1");
     cluster_.notices["n2"] = {.kind = Notice::Kind::primary, .epoch = 1, .sequence = 1};
     make_replica();
-    server_.received = {{0, 9, 210}};
+    server_.received = GtidList{{0, 9, 210}};
     run(1s);
   }
   /// Takes samples for a while, and carries out what the tests observe. Returns all effects.
@@ -259,7 +259,7 @@ TEST_F(ProofStory, a_closed_log_is_recorded_before_the_restart) {
 
 TEST_F(ProofStory, a_new_helper_notices_an_earlier_rewind) {
   begin("e=1 q=0 p=n1 s=-");
-  server_ = {.answers = true, .writable = true, .logged = {{0, 9, 6}}, .replicated = {{0, 7, 200}}};
+  server_ = {.answers = true, .writable = true, .logged = GtidList{{0, 9, 6}}, .replicated = {{0, 7, 200}}};
   run(1s);
   EXPECT_EQ(cluster_.shared->rewinds, 1U);
 }
@@ -272,12 +272,26 @@ TEST_F(ProofStory, a_position_from_a_dump_is_set_back_without_copies) {
   EXPECT_EQ(cluster_.shared->rewinds, 0U);
 }
 
+TEST_F(ProofStory, only_transactions_that_were_never_logged_need_copies) {
+  lead_in_sync();
+  const GtidSet loaded = *GtidSet::parse("aaaaaaaa-0000-0000-0000-000000000000:1-5");
+  const GtidSet dumped = *GtidSet::parse("bbbbbbbb-0000-0000-0000-000000000000:1-5");
+  server_.logged.set = loaded;
+  run(1s);
+  server_.purged = loaded;
+  run(1s);
+  EXPECT_EQ(cluster_.shared->rewinds, 0U);
+  server_.purged = server_.logged.set = loaded.with(dumped);
+  run(1s);
+  EXPECT_EQ(cluster_.shared->rewinds, 1U);
+}
+
 TEST_F(ProofStory, a_replica_that_discarded_received_transactions_leaves_sync) {
   follow_in_sync();
   cluster_.members = {"n1"};  // even though its primary is gone
   run(2s);
   ASSERT_EQ(cluster_.shared->in_sync, "n1");
-  server_.received = {{0, 9, 205}};
+  server_.received = GtidList{{0, 9, 205}};
   run(200ms);
   EXPECT_EQ(cluster_.shared->in_sync, "");
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The port Server for MariaDB: its process, and statements over one connection that stays open. launch.cpp has all that
-// concerns the process. A single MySQL server uses that part, too.
+// The port Server for a real server: its process, and statements over one connection that stays open. launch.cpp has
+// all that concerns the process. What depends on the product is behind Flavor and Dialect.
 #pragma once
 
 #include <map>
@@ -10,7 +10,7 @@
 
 #include "agents/kit/agent.hpp"
 #include "agents/mysql/controller/ports.hpp"
-#include "agents/mysql/replication/replication.hpp"
+#include "agents/mysql/replication/flavor.hpp"
 #include "agents/mysql/replication/sessions.hpp"
 #include "agents/ocf/mysql/cluster.hpp"
 #include "agents/ocf/mysql/sampler.hpp"
@@ -24,18 +24,17 @@ struct Program {
   bool wants_events = false;             // the configuration turns the event scheduler on
   std::string configuration_fault = {};  // why the server cannot read its configuration
   bool knows_datadir = true;             // from a parameter or from that configuration
-  bool is_mysql = false;
-  /// A test program replaces this by a function that applies nothing, and shows that the loss is detected.
-  decltype(&drain_received) drain = drain_received;
+  /// If set, it replaces Flavor::drain(). A test program applies nothing, and shows that the loss is detected.
+  Result<History> (*drain)(LocalServer&, const Settings&, Deadline) = nullptr;
 };
 
 /// Like ServerProcess::find(), but if the datadir is unknown, every server on this machine may be the right one.
 Result<ServerProcess> find_server(const Settings& settings, const Program& program);
 
-class Mariadb : public Server {
+class SqlServer : public Server {
  public:
   /// The references must outlive this object.
-  Mariadb(agents::Call& call, const Settings& settings, Cluster& cluster, Program program)
+  SqlServer(agents::Call& call, const Settings& settings, Cluster& cluster, Program program)
       : call_(call), settings_(settings), cluster_(cluster), program_(std::move(program)) {}
 
   Sampler& sampler() { return sampler_; }
@@ -54,19 +53,20 @@ class Mariadb : public Server {
   Result<void> check_recovery(bool is_replica, Time deadline) override;
   Reply make_ready(Time deadline) override;
   Result<void> shut_down(bool kills, Time deadline) override;
+  bool acknowledges_at_shutdown() const override { return flavor_.acknowledges_at_shutdown(); }
   Result<void> kill() override;
 
   Result<ServerStatus> status(Time deadline) override;
   SeenServer sample(Time deadline) override;
-  Result<GtidList> applied(Time deadline) override;
-  Result<GtidList> history(Time deadline) override;
+  Result<History> applied(Time deadline) override;
+  Result<History> history(Time deadline) override;
   Result<Record> stored_record(Time deadline) override;
   void locate(const std::vector<std::string>& nodes) override;
   Result<PeerStatus> ask_peer(const std::string& node, Time deadline) override;
 
-  Result<GtidList> follow(const std::string& node, bool acknowledges, Time deadline) override;
-  bool catch_up(const GtidList& position, Time deadline) override;
-  Result<GtidList> drain(Time deadline) override;
+  Result<History> follow(const std::string& node, bool acknowledges, Time deadline) override;
+  bool catch_up(const History& position, Time deadline) override;
+  Result<History> drain(Time deadline) override;
   Result<void> acknowledge(bool on, Time deadline) override;
   Result<void> revoke_acknowledgement_on_reconnect(Time deadline) override;
   Result<void> flush_relay_log(bool on, Time deadline) override;
@@ -76,7 +76,7 @@ class Mariadb : public Server {
   Result<void> drop_lost_tables(Time deadline) override;
   Result<void> begin_epoch(const Record& record, Time deadline) override;
   Result<void> set_semi_sync(bool on, Time deadline) override;
-  Result<GtidList> commit_barrier(const Record& record, Time deadline) override;
+  Result<History> commit_barrier(const Record& record, Time deadline) override;
   Result<void> hold_writes(bool on, Time deadline) override;
   Result<void> end_streams(Time deadline) override;
   Result<void> repair_history(const RepairHistory& repair, const Record& record, Time deadline) override;
@@ -102,6 +102,7 @@ class Mariadb : public Server {
   const Settings& settings_;
   Cluster& cluster_;
   Program program_;
+  const Flavor& flavor_ = flavor_of(settings_.product);
   Sampler sampler_{settings_};
   SessionGuard barrier_guard_{settings_, call_.log(), "the way of a replica into sync"};
   std::optional<SessionGuard> guard_;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "agents/ocf/mysql/mariadb.hpp"
+#include "agents/ocf/mysql/sql_server.hpp"
 
 #include <fmt/format.h>
 
@@ -20,7 +20,7 @@ Duration time_until(Time deadline) {
 
 }  // namespace
 
-Result<void> Mariadb::take_precedence(std::string work, Duration grace, Time deadline) {
+Result<void> SqlServer::take_precedence(std::string work, Duration grace, Time deadline) {
   const auto server = connection(deadline);
   if (!server) return server.error();
   precedence_.reset();
@@ -28,7 +28,7 @@ Result<void> Mariadb::take_precedence(std::string work, Duration grace, Time dea
   return {};
 }
 
-Result<ServerStatus> Mariadb::status(Time deadline) {
+Result<ServerStatus> SqlServer::status(Time deadline) {
   return with_connection(deadline, [](LocalServer& server, Deadline end) -> Result<ServerStatus> {
     const auto variables = server.variables(end);
     if (!variables) return variables.error();
@@ -42,20 +42,20 @@ Result<ServerStatus> Mariadb::status(Time deadline) {
   });
 }
 
-SeenServer Mariadb::sample(Time deadline) {
+SeenServer SqlServer::sample(Time deadline) {
   return sampler_.at(true, time_until(deadline));
 }
 
-Result<GtidList> Mariadb::applied(Time deadline) {
+Result<History> SqlServer::applied(Time deadline) {
   return with_connection(deadline, [](LocalServer& server, Deadline end) { return server.applied(end); });
 }
 
-Result<GtidList> Mariadb::history(Time deadline) {
+Result<History> SqlServer::history(Time deadline) {
   return with_connection(deadline,
-                         [&](LocalServer& server, Deadline end) { return history_here(server, settings_, end); });
+                         [&](LocalServer& server, Deadline end) { return flavor_.history(server, settings_, end); });
 }
 
-Result<Record> Mariadb::stored_record(Time deadline) {
+Result<Record> SqlServer::stored_record(Time deadline) {
   return with_connection(deadline, [](LocalServer& server, Deadline end) -> Result<Record> {
     const auto row = server.ask("SELECT record FROM systole.lineage WHERE id = 1", end);
     if (!row && !row.error().is_missing_table()) return row.error();
@@ -63,7 +63,7 @@ Result<Record> Mariadb::stored_record(Time deadline) {
   });
 }
 
-void Mariadb::locate(const std::vector<std::string>& nodes) {
+void SqlServer::locate(const std::vector<std::string>& nodes) {
   for (const std::string& node : nodes) {
     const std::string host = cluster_.address_of(node);
     const bool is_known = settings_.peers.knows(host) && !std::exchange(was_refused_, false);
@@ -72,60 +72,62 @@ void Mariadb::locate(const std::vector<std::string>& nodes) {
   }
 }
 
-Result<PeerStatus> Mariadb::ask_peer(const std::string& node, Time deadline) {
+Result<PeerStatus> SqlServer::ask_peer(const std::string& node, Time deadline) {
   if (!hosts_.contains(node)) locate({node});
   const Result<std::string>& host = hosts_.at(node);
-  auto peer = host ? ask_peer_state(settings_, *host, Deadline(deadline)) : host.error();
+  const auto peer =
+      host ? mysql::ask_peer(settings_, {*host, settings_.peer_port()}, Deadline(deadline)) : host.error();
   was_refused_ = was_refused_ || !peer;
-  return peer;
+  if (!peer) return peer.error();
+  return PeerStatus{.applied = peer->position, .acknowledges = peer->acknowledges, .logged = peer->written};
 }
 
-Result<GtidList> Mariadb::follow(const std::string& node, bool acknowledges, Time deadline) {
+Result<History> SqlServer::follow(const std::string& node, bool acknowledges, Time deadline) {
   const PrimaryAddress primary{.host = cluster_.address_of(node), .port = settings_.peer_port()};
   if (const auto known = cluster_.learn_tls(primary.host); !known) return known.error();
   cluster_.note_primary(node, primary.host);
   return with_connection(deadline, [&](LocalServer& server, Deadline end) {
     SessionGuard guard(settings_, call_.log(), "the change of the primary");
     const Precedence precedence(server, settings_, guard, rejoin_grace);
-    return mysql::follow(server, settings_, primary, cluster_.receipts(), acknowledges, end, call_.log());
+    return flavor_.follow(server, settings_, primary, cluster_.receipts(), acknowledges, end, call_.log());
   });
 }
 
-bool Mariadb::catch_up(const GtidList& position, Time deadline) {
+bool SqlServer::catch_up(const History& position, Time deadline) {
   const auto server = connection(deadline);
   return server && caught_up(**server, position, Deadline(deadline));
 }
 
-Result<GtidList> Mariadb::drain(Time deadline) {
+Result<History> SqlServer::drain(Time deadline) {
   return with_connection(deadline, [&](LocalServer& server, Deadline end) {
     SessionGuard guard(settings_, call_.log(), "the received transactions");
     std::optional<Precedence> precedence;
     if (!precedence_) precedence.emplace(server, settings_, guard, rejoin_grace);
-    return program_.drain(server, settings_, end);
+    return program_.drain != nullptr ? program_.drain(server, settings_, end) : flavor_.drain(server, settings_, end);
   });
 }
 
-Result<void> Mariadb::acknowledge(bool on, Time deadline) {
+Result<void> SqlServer::acknowledge(bool on, Time deadline) {
   return sampler_.acknowledge(on, time_until(deadline));
 }
 
-Result<void> Mariadb::revoke_acknowledgement_on_reconnect(Time deadline) {
+Result<void> SqlServer::revoke_acknowledgement_on_reconnect(Time deadline) {
   return with_connection(deadline,
                          [](LocalServer& server, Deadline end) { return server.set_may_acknowledge(false, end); });
 }
 
-Result<void> Mariadb::flush_relay_log(bool on, Time deadline) {
+Result<void> SqlServer::flush_relay_log(bool on, Time deadline) {
   return sampler_.run(fmt::format("SET GLOBAL sync_relay_log={}", on ? "1" : "DEFAULT"), time_until(deadline));
 }
 
-Result<void> Mariadb::end_replication(Time deadline) {
-  return with_connection(deadline, [](LocalServer& server, Deadline end) {
-    const auto stopped = server.run(Phrase::stop_both, end);
+Result<void> SqlServer::end_replication(Time deadline) {
+  return with_connection(deadline, [&](LocalServer& server, Deadline end) {
+    const auto stopped = flavor_.stop_replication(server, end);
     return stopped ? server.run(Phrase::forget_replication, end) : stopped;
   });
 }
 
-Result<void> Mariadb::renew_server_id(Time deadline) {
+Result<void> SqlServer::renew_server_id(Time deadline) {
   return with_connection(deadline, [](LocalServer& server, Deadline end) -> Result<void> {
     if (const auto id = server.take_fresh_server_id(end); !id) return id.error();
     const auto variables = server.variables(end);
@@ -136,37 +138,37 @@ Result<void> Mariadb::renew_server_id(Time deadline) {
   });
 }
 
-Result<void> Mariadb::begin_epoch(const Record& record, Time deadline) {
+Result<void> SqlServer::begin_epoch(const Record& record, Time deadline) {
   return with_connection(deadline,
                          [&](LocalServer& server, Deadline end) { return begin_history(server, record, end); });
 }
 
-Result<void> Mariadb::set_semi_sync(bool on, Time deadline) {
+Result<void> SqlServer::set_semi_sync(bool on, Time deadline) {
   return with_connection(deadline, [&](LocalServer& server, Deadline end) { return server.set_semi_sync(on, end); });
 }
 
-Result<GtidList> Mariadb::commit_barrier(const Record& record, Time deadline) {
+Result<History> SqlServer::commit_barrier(const Record& record, Time deadline) {
   return sampler_.commit_barrier(record, barrier_guard_, Deadline(deadline));
 }
 
-Result<void> Mariadb::hold_writes(bool on, Time deadline) {
+Result<void> SqlServer::hold_writes(bool on, Time deadline) {
   return sampler_.hold_writes(on, time_until(deadline));
 }
 
-Result<void> Mariadb::end_streams(Time deadline) {
+Result<void> SqlServer::end_streams(Time deadline) {
   return sampler_.end_streams(time_until(deadline));
 }
 
-Result<void> Mariadb::repair_history(const RepairHistory& repair, const Record& record, Time deadline) {
+Result<void> SqlServer::repair_history(const RepairHistory& repair, const Record& record, Time deadline) {
   return sampler_.repair_history(repair, record, time_until(deadline));
 }
 
-Result<void> Mariadb::drop_lost_tables(Time deadline) {
+Result<void> SqlServer::drop_lost_tables(Time deadline) {
   return with_connection(
       deadline, [&](LocalServer& server, Deadline end) { return mysql::drop_lost_tables(server, settings_, end); });
 }
 
-Result<void> Mariadb::open(Time deadline) {
+Result<void> SqlServer::open(Time deadline) {
   return with_connection(deadline, [&](LocalServer& server, Deadline end) {
     SessionGuard guard(settings_, call_.log(), "the promotion");
     if (const auto cleared = guard.clear_the_way_for_writers(server, end); !cleared)
@@ -177,19 +179,19 @@ Result<void> Mariadb::open(Time deadline) {
   });
 }
 
-Result<void> Mariadb::close(Time deadline) {
+Result<void> SqlServer::close(Time deadline) {
   // Clients whose commits wait are spared to the end, because any answer to them could be wrong.
   return with_connection(deadline,
                          [&](LocalServer& server, Deadline end) { return server.make_read_only(settings_, end, 24h); });
 }
 
-Result<bool> Mariadb::close_if_replica(Time deadline) {
+Result<bool> SqlServer::close_if_replica(Time deadline) {
   if (const auto process = find_server(settings_, program_); process && cluster_.was_promoted(*process)) return false;
   return with_connection(
       deadline, [&](LocalServer& server, Deadline end) { return close_opened_replica(server, settings_, end); });
 }
 
-void Mariadb::dismiss_clients(bool was_writable, Time deadline) {
+void SqlServer::dismiss_clients(bool was_writable, Time deadline) {
   note_role(false);
   const auto server = connection(deadline);
   if (!server) return;
@@ -199,7 +201,7 @@ void Mariadb::dismiss_clients(bool was_writable, Time deadline) {
 }
 
 /// Unless the configuration turns the scheduler on, the monitor does so, because asking the cluster takes time.
-void Mariadb::take_over_events(Time deadline) {
+void SqlServer::take_over_events(Time deadline) {
   // The cluster still has the address of another node. The monitor publishes ours.
   cluster_.remember([](Memo& memo) { memo.primary = memo.primary_host = memo.events = memo.published = ""; });
   const auto server = connection(deadline);
@@ -212,7 +214,7 @@ void Mariadb::take_over_events(Time deadline) {
 }
 
 /// Turns the scheduler off, and saves a setting by hand that no monitor has seen yet.
-void Mariadb::hand_over_events(Time deadline) {
+void SqlServer::hand_over_events(Time deadline) {
   const auto done = with_connection(deadline, [&](LocalServer& server, Deadline end) -> Result<void> {
     const auto variables = server.variables(end);
     if (!variables) return variables.error();
@@ -226,7 +228,7 @@ void Mariadb::hand_over_events(Time deadline) {
   if (!done) call_.log().warning("the event scheduler may stay on: {}", done.error().what);
 }
 
-void Mariadb::note_role(bool promoted) {
+void SqlServer::note_role(bool promoted) {
   if (const auto process = find_server(settings_, program_)) cluster_.note_role(*process, promoted);
 }
 

@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Finds the transactions in MySQL's logs that the primary does not have, and whether crash recovery undoes them if they
+// are cut from the binary log (ADR 60). Pure.
+//
+// Format (MySQL's source documentation, "Binary Log Events" and "Serialization"), besides log_events.hpp:
+//   GTID event (33)         {flags 1, UUID 16, number 8, …}
+//   tagged GTID event (42)  {version, size, last required field}, then {field's id, value} for flags, UUID, number and
+//                           tag. Each integer, and each byte of the UUID, has a variable length: the trailing ones of
+//                           its first byte count the further bytes.
+//   Query event (2)         has status variables {code 1, value}. DDL that can be rolled back has one with an XID.
+//   payload event (40)      a compressed transaction. The server compresses only those of transactional engines.
+#pragma once
+
+#include <span>
+
+#include "agents/mysql/binlog/errant.hpp"
+
+namespace systole::mysql {
+
+/// `files` are binary logs or relay logs, oldest first. `obstacle` says why the log must not be cut at `begin`.
+/// Errors: corrupt: a file is not a log, is encrypted, or has a damaged GTID.
+Result<ErrantTransactions> find_errant(std::span<const LogFile> files, const GtidSet& primary);
+
+/// Returns whether the server has not closed this binary log, so that its next start runs crash recovery.
+bool is_in_use(const LogFile& file);
+
+}  // namespace systole::mysql

@@ -1,0 +1,342 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The agents on real MySQL servers: what works in another way there than on MariaDB.
+#include <fmt/format.h>
+#include <gtest/gtest.h>
+
+#include <filesystem>
+#include <future>
+
+#include "agents/kit/agent.hpp"
+#include "agents/mysql/server/datadir_mark.hpp"
+#include "common/base/text.hpp"
+#include "common/os/child.hpp"
+#include "common/os/files.hpp"
+#include "tests/agents/mysql/rig.hpp"
+#include "tests/golden/facts.hpp"
+#include "tests/places/places.hpp"
+
+namespace systole::mysql {
+namespace {
+
+namespace fs = std::filesystem;
+using tests::has_facts;
+
+class OnMysql : public ::testing::Test {
+ protected:
+  void SetUp() override {
+    if (mysql_prefix().empty()) GTEST_SKIP() << no_mysql;
+    rig_.emplace(std::vector<std::string>{"n1", "n2"}, Product::mysql);
+    for (const char* const node : {"n1", "n2"}) configure(node, settings_of_node(node));
+    ASSERT_NO_FATAL_FAILURE(rig().make_pair_of("n1", "n2"));
+  }
+  virtual std::string settings_of_node(const std::string&) { return ""; }
+  void configure(const std::string& node, const std::string& lines) {
+    const std::string file = rig().folder(node) + "/my.cnf";
+    ASSERT_TRUE(write_file(file, read_file(file).value() + lines));
+  }
+  void TearDown() override {
+    if (rig_) rig().kill_server("n1");  // ends the statements that still wait
+  }
+  Rig& rig() { return *rig_; }
+
+  void run(const std::string& node, const std::string& statement) {
+    ASSERT_EQ(rig().sql(node, statement), "") << statement;
+  }
+  bool shows(const std::string& node, const std::string& question, const std::string& answer) {
+    return eventually([&] { return rig().sql(node, question) == answer; });
+  }
+  /// Calls the monitor as a cluster would, and restarts a server that has ended, until the condition is true.
+  bool monitored_until(const std::string& node, const std::function<bool()>& condition) {
+    const auto step = [&] {
+      if (rig().call(node, "monitor").code == 7 && rig().call(node, "stop").code == 0) rig().call(node, "start");
+      return condition();
+    };
+    return eventually(step) || eventually(step) || eventually(step) || eventually(step);
+  }
+  bool follows(const std::string& node) {
+    return monitored_until(
+        node, [&] { return rig().record().in_sync == node && rig().slave(node, "Replica_IO_Running") == "Yes"; });
+  }
+
+  /// The primary n1 logs the last statement of the script, which n2 never receives, and crashes. Then n2 is promoted.
+  void fail_over_with_tail(const std::vector<std::string>& script) {
+    for (const char* const node : {"n1", "n2"}) rig().end_background(node);
+    run("n2", "STOP REPLICA IO_THREAD");
+    client_ = std::async(std::launch::async, [script, socket = rig().folder("n1") + "/run/socket"] {
+      const Deadline deadline = Deadline::in(2min);
+      auto client = sql::Connection::open({.socket = socket, .host = {}, .port = 0, .tls = {}},
+                                          {.user = "root", .password = {}}, deadline);
+      return client &&
+             std::ranges::all_of(script, [&](const auto& each) { return client->query(each, deadline).has_value(); });
+    });
+    ASSERT_TRUE(
+        shows("n1", "SELECT COUNT(*) > 0 FROM information_schema.PROCESSLIST WHERE STATE LIKE '%semi-sync ACK%'", "1"));
+    rig().kill_server("n1");
+    EXPECT_FALSE(client_.get());
+    ASSERT_EQ(rig().call("n1", "stop").code, 0);
+    const Answer promoted = rig().call("n2", "promote", Rig::promotion("n2", "n2"));
+    ASSERT_EQ(promoted.code, 0) << promoted.err;
+    ASSERT_EQ(rig().call("n1", "start").code, 0);
+    ASSERT_TRUE(follows("n1"));
+  }
+
+  void in_one_session(const std::string& node, const std::vector<std::string>& script) {
+    auto client =
+        sql::Connection::open({.socket = rig().folder(node) + "/run/socket", .host = {}, .port = 0, .tls = {}},
+                              {.user = "root", .password = {}}, Deadline::in(30s));
+    ASSERT_TRUE(client);
+    for (const std::string& statement : script) ASSERT_TRUE(client->query(statement, Deadline::in(30s))) << statement;
+  }
+
+  /// n2 has acknowledged one transaction and not applied it. Then both servers crash.
+  void crash_with_one_received() {
+    for (const char* const node : {"n1", "n2"}) rig().end_background(node);
+    run("n2", "STOP REPLICA SQL_THREAD");
+    run("n1", "INSERT INTO d.t VALUES (1)");
+    for (const char* const node : {"n1", "n2"}) {
+      rig().kill_server(node);
+      ASSERT_EQ(rig().call(node, "stop").code, 0);
+    }
+  }
+  void expect_no_promotion(const std::string& reason) {
+    rig().call("n2", "start");
+    EXPECT_NE(rig().call("n2", "promote", Rig::promotion("n2", "n2")).code, 0);
+    EXPECT_TRUE(has_facts(rig().log("n2"), {reason}));
+  }
+
+  bool was_copied(const std::string& node) { return rig().log(node).find("a copy of") != std::string::npos; }
+  /// Returns the texts of all files with this name in the node's receipts.
+  std::string receipts(const std::string& node, const std::string& name) {
+    std::string all;
+    for (const auto& entry : fs::recursive_directory_iterator(rig().folder(node) + "/kept"))
+      if (entry.path().filename() == name) all += read_file(entry.path()).value();
+    return all;
+  }
+
+ private:
+  std::future<bool> client_;
+  std::optional<Rig> rig_;
+};
+
+TEST_F(OnMysql, a_former_primary_rejoins_without_a_copy) {
+  run("n1", "INSERT INTO d.t VALUES (1)");
+  ASSERT_NO_FATAL_FAILURE(fail_over_with_tail({"INSERT INTO d.t VALUES (4711)"}));
+  run("n2", "INSERT INTO d.t VALUES (2)");
+  EXPECT_TRUE(shows("n1", "SELECT k FROM d.t ORDER BY k", "1 2"));
+  EXPECT_FALSE(was_copied("n1"));
+  EXPECT_TRUE(has_facts(receipts("n1", "receipt"), {"d.t", "mysqlbinlog"}));
+  EXPECT_TRUE(has_facts(receipts("n1", "tail.sql"), {"4711"}));
+}
+
+TEST_F(OnMysql, an_unacknowledged_definition_is_undone) {
+  run("n1", "INSERT INTO d.t VALUES (1)");
+  ASSERT_NO_FATAL_FAILURE(fail_over_with_tail({"DROP TABLE d.t"}));
+  EXPECT_EQ(rig().sql("n1", "SELECT k FROM d.t"), "1");
+  EXPECT_FALSE(was_copied("n1"));
+}
+
+TEST_F(OnMysql, a_compressed_transaction_with_a_tag_is_undone) {
+  std::vector<std::string> script{"SET binlog_transaction_compression=ON"};
+  if (!rig().sql("n1", "SELECT VERSION()").starts_with("8.0")) script.emplace_back("SET gtid_next='AUTOMATIC:batch'");
+  script.emplace_back("INSERT INTO d.t VALUES (1), (2), (3)");
+  ASSERT_NO_FATAL_FAILURE(fail_over_with_tail(script));
+  EXPECT_EQ(rig().sql("n1", "SELECT COUNT(*) FROM d.t"), "0");
+  EXPECT_FALSE(was_copied("n1"));
+}
+
+TEST_F(OnMysql, a_myisam_table_prevents_the_cut_and_the_copy) {
+  run("n1", "CREATE TABLE d.old (k INT) ENGINE=MyISAM");
+  ASSERT_TRUE(shows("n2", "SELECT COUNT(*) FROM d.old", "0"));
+  auto converted = std::async(std::launch::async, [&] {
+    const auto is_refused = [&] { return rig().log("n1").find("these would be empty: d.old") != std::string::npos; };
+    return (eventually(is_refused) || eventually(is_refused)) &&
+           rig().sql("n2", "ALTER TABLE d.old ENGINE=InnoDB").empty();
+  });
+  ASSERT_NO_FATAL_FAILURE(fail_over_with_tail({"INSERT INTO d.old VALUES (1)"}));
+  EXPECT_TRUE(converted.get());
+  EXPECT_TRUE(has_facts(rig().log("n1"), {"an engine that cannot roll back"}));
+  EXPECT_TRUE(was_copied("n1"));
+  EXPECT_EQ(rig().sql("n1", "SELECT COUNT(*) FROM d.old"), "0");
+}
+
+TEST_F(OnMysql, a_statement_without_data_on_the_replica_is_forgotten) {
+  run("n2", "FLUSH TABLES");
+  EXPECT_TRUE(monitored_until(
+      "n2", [&] { return rig().sql("n2", "SELECT @@gtid_executed") == rig().sql("n1", "SELECT @@gtid_executed"); }));
+  ASSERT_TRUE(follows("n2"));
+  run("n1", "INSERT INTO d.t VALUES (1)");
+  EXPECT_TRUE(shows("n2", "SELECT k FROM d.t", "1"));
+  EXPECT_FALSE(was_copied("n2"));
+}
+
+TEST_F(OnMysql, a_changed_replica_gets_a_copy_and_a_receipt) {
+  run("n1", "INSERT INTO d.t VALUES (1)");
+  ASSERT_TRUE(eventually([&] {  // the helper closes it again within a moment
+    return rig().sql("n2", "SET GLOBAL super_read_only=OFF").empty() &&
+           rig().sql("n2", "INSERT INTO d.t VALUES (4711)").empty();
+  }));
+  ASSERT_TRUE(monitored_until("n2", [&] { return rig().sql("n2", "SELECT k FROM d.t") == "1"; }));
+  EXPECT_TRUE(follows("n2"));
+  EXPECT_EQ(rig().sql("n2", "SELECT @@super_read_only"), "1");
+  EXPECT_TRUE(has_facts(receipts("n2", "tail.sql"), {"4711"}));
+}
+
+const std::vector<std::string> dump{"SET sql_log_bin=0",
+                                    "SET GLOBAL gtid_purged='+aaaaaaaa-0000-0000-0000-000000000000:1-5'",
+                                    "INSERT INTO d.t VALUES (4711)"};
+
+TEST_F(OnMysql, a_dump_with_gtids_reaches_the_replica_as_a_copy) {
+  in_one_session("n1", dump);
+  EXPECT_TRUE(monitored_until("n2", [&] { return rig().sql("n2", "SELECT k FROM d.t") == "4711"; }));
+  EXPECT_TRUE(follows("n2"));
+}
+
+TEST_F(OnMysql, a_database_with_unlogged_transactions_is_kept_beside_its_copy) {
+  rig().end_background("n2");
+  run("n2", "SET GLOBAL super_read_only=OFF");
+  in_one_session("n2", dump);
+  ASSERT_EQ(rig().call("n2", "stop").code, 0);
+  ASSERT_EQ(rig().call("n2", "start").code, 0);
+  ASSERT_TRUE(monitored_until("n2", [&] { return was_copied("n2"); }));
+  EXPECT_TRUE(has_facts(rig().log("n2"), {"keeping the old database", "aaaaaaaa"}));
+}
+
+TEST_F(OnMysql, a_replica_that_forgets_its_gtids_gets_a_copy) {
+  run("n2", rig().sql("n2", "SELECT VERSION()").starts_with("8.0") ? "RESET MASTER" : "RESET BINARY LOGS AND GTIDS");
+  run("n1", "INSERT INTO d.t VALUES (1)");
+  EXPECT_TRUE(monitored_until("n2", [&] { return was_copied("n2"); }));
+  EXPECT_TRUE(follows("n2"));
+}
+
+TEST_F(OnMysql, a_received_transaction_survives_a_crash_of_both) {
+  ASSERT_NO_FATAL_FAILURE(crash_with_one_received());
+  ASSERT_EQ(rig().call("n2", "start").code, 0);
+  ASSERT_EQ(rig().call("n2", "promote", Rig::promotion("n2", "n2")).code, 0);
+  EXPECT_EQ(rig().sql("n2", "SELECT k FROM d.t"), "1");
+}
+
+TEST_F(OnMysql, a_replica_with_a_renamed_relay_log_is_not_promoted) {
+  ASSERT_NO_FATAL_FAILURE(crash_with_one_received());
+  configure("n2", "relay-log=other\n");
+  expect_no_promotion("is not in the server's index");
+}
+
+TEST_F(OnMysql, a_replica_started_with_relay_log_recovery_is_not_promoted) {
+  ASSERT_NO_FATAL_FAILURE(crash_with_one_received());
+  const std::string home = rig().folder("n2");
+  auto by_hand = std::async(std::launch::async, [&] {
+    return run_program(Command{.argv = {mysql_prefix() + "/bin/mysqld", "--defaults-file=" + home + "/my.cnf",
+                                        "--user=" + rig().environment("n2", "start").at("OCF_RESKEY_user"),
+                                        "--datadir=" + home + "/data", "--socket=" + home + "/run/socket",
+                                        "--gtid-mode=ON", "--enforce-gtid-consistency", "--skip-replica-start",
+                                        "--relay-log=mysql-relay-bin", "--relay-log-recovery=ON"}},
+                       boot_time() + 2min);
+  });
+  EXPECT_TRUE(shows("n2", "SELECT 1", "1"));
+  rig().sql("n2", "SHUTDOWN");
+  ASSERT_TRUE(by_hand.get());
+  expect_no_promotion("data would be lost");
+}
+
+class OnUnusualMysql : public OnMysql {
+  std::string settings_of_node(const std::string& node) override {
+    return fmt::format("log-bin\ninnodb-undo-directory={0}/data\ninnodb-log-group-home-dir={0}/data\n",
+                       rig().folder(node));
+  }
+};
+
+TEST_F(OnUnusualMysql, a_log_with_the_hosts_name_is_cut) {
+  ASSERT_NO_FATAL_FAILURE(fail_over_with_tail({"INSERT INTO d.t VALUES (4711)"}));
+  EXPECT_FALSE(was_copied("n1"));
+}
+
+TEST_F(OnUnusualMysql, a_copy_keeps_the_nodes_persisted_settings) {
+  run("n1", "SET PERSIST collation_server=utf8mb4_bin");
+  run("n2", "SET PERSIST max_connections=77");
+  in_one_session("n1", dump);
+  ASSERT_TRUE(monitored_until("n2", [&] { return rig().sql("n2", "SELECT k FROM d.t") == "4711"; }));
+  EXPECT_EQ(rig().sql("n2", "SELECT @@max_connections"), "77");
+}
+
+TEST_F(OnMysql, the_old_semi_sync_plugins_are_named) {
+  if (!rig().sql("n1", "SELECT VERSION()").starts_with("8.0")) GTEST_SKIP() << "later releases do not have them";
+  ASSERT_EQ(rig().call("n2", "stop").code, 0);
+  configure("n2", "plugin-load-add=semisync_master.so;semisync_slave.so\n");
+  const Answer started = rig().call("n2", "start");
+  EXPECT_EQ(started.code, 5);
+  EXPECT_TRUE(has_facts(started.err, {"UNINSTALL PLUGIN"}));
+}
+
+TEST_F(OnMysql, a_new_password_for_root_changes_no_role) {
+  const std::string account = rig().environment("n1", "monitor").at("OCF_RESKEY_test_user");
+  run("n1", fmt::format("ALTER USER '{}'@localhost IDENTIFIED WITH caching_sha2_password BY 'new'", account));
+  ASSERT_TRUE(eventually([&] { return rig().sql("n2", "SELECT 1") != "1"; }));
+  for (const char* const user : {"root", "unknown", "other", "third", "fourth"}) {
+    const Answer primary = rig().call("n1", "monitor", {{"test_user", user}});
+    EXPECT_TRUE(primary.code == 8 || primary.code == 191) << user << ": " << primary.code << primary.err;
+    const Answer replica = rig().call("n2", "monitor", {{"test_user", user}});
+    EXPECT_TRUE(replica.code == 0 || replica.code == 190) << user << ": " << replica.code << replica.err;
+  }
+}
+
+TEST_F(OnMysql, persisted_settings_do_not_overrule_the_agent) {
+  for (const char* const setting :
+       {"relay_log_recovery=ON", "super_read_only=OFF", "read_only=OFF", "sync_binlog=0", "max_connections=77"})
+    run("n2", fmt::format("SET PERSIST_ONLY {}", setting));
+  ASSERT_EQ(rig().call("n2", "stop").code, 0);
+  ASSERT_EQ(rig().call("n2", "start").code, 0);
+  EXPECT_EQ(rig().sql("n2", "SELECT @@relay_log_recovery, @@super_read_only, @@sync_binlog, @@max_connections"),
+            "0 1 1 77");
+}
+
+TEST_F(OnMysql, events_run_only_on_the_primary_and_after_a_switchover) {
+  run("n1", "CREATE EVENT d.tick ON SCHEDULE EVERY 1 SECOND DO INSERT INTO d.t SELECT IFNULL(MAX(k), 0) + 1 FROM d.t");
+  ASSERT_TRUE(shows("n2", "SELECT COUNT(*) FROM systole.events", "1"));
+  ASSERT_TRUE(shows("n2", "SELECT COUNT(*) > 0 FROM d.t", "1"));
+  ASSERT_EQ(rig().call("n1", "demote", Rig::promotion("n2", "n1 n2")).code, 0);
+  ASSERT_EQ(rig().call("n2", "promote", Rig::promotion("n2", "n1 n2")).code, 0);
+  const std::string before = rig().sql("n2", "SELECT COUNT(*) FROM d.t");
+  ASSERT_TRUE(follows("n1"));
+  EXPECT_TRUE(
+      monitored_until("n2", [&] { return rig().sql("n1", "SELECT COUNT(*) > 1 + " + before + " FROM d.t") == "1"; }));
+  EXPECT_EQ(rig().sql("n1", "SELECT @@event_scheduler"), "OFF");
+  EXPECT_FALSE(was_copied("n1"));
+}
+
+TEST_F(OnMysql, the_comparison_finds_a_row_that_no_log_shows) {
+  rig().end_background("n2");
+  run("n1", "CREATE TABLE d.notes (k INT PRIMARY KEY, body TEXT, made TIMESTAMP DEFAULT CURRENT_TIMESTAMP)");
+  in_one_session("n1", {"INSERT INTO d.notes (k, body) VALUES (1, 'a')", "SET sql_log_bin=0",
+                        "UPDATE d.notes SET made = '2020-01-01'"});
+  const Environment environment = rig().environment("n2", "monitor");
+  agents::Call call(about_mysql(), environment, "monitor", boot_time());
+  const Settings settings = settings_of(call);
+  ASSERT_TRUE(DatadirMark(settings, "compared").remove());
+  EXPECT_TRUE(monitored_until("n2", [&] { return rig().log("n2").find("d.notes") != std::string::npos; }));
+}
+
+TEST_F(OnMysql, the_watcher_restarts_stopped_threads_and_quarantines_a_broken_replica) {
+  for (const char* const node : {"n1", "n2"}) rig().end_background(node);
+  run("n1", "SET GLOBAL rpl_semi_sync_source_enabled=OFF");
+  const auto watch = [&](const std::string& action) {
+    return rig().call_program(tests::product_folder() + "/lib/ocf/resource.d/systole/mysql-replication", "n2", action,
+                              {{"state", rig().folder("n2") + "/watch.state"},
+                               {"dwell", "0s"},
+                               {"reader_attribute", "watched"},
+                               {"user", "root"}});
+  };
+  const auto is_readable = [&](const char* value) {
+    return eventually([&] { return watch("monitor").code != 1 && rig().attribute("n2", "watched") == value; });
+  };
+  EXPECT_EQ(watch("start").code, 0);
+  EXPECT_TRUE(is_readable("1"));
+  run("n2", "STOP REPLICA");
+  EXPECT_TRUE(
+      eventually([&] { return watch("monitor").code != 1 && rig().slave("n2", "Replica_SQL_Running") == "Yes"; }));
+  run("n2", "SET GLOBAL super_read_only=OFF");
+  for (const char* const node : {"n2", "n1"}) run(node, "INSERT INTO d.t VALUES (7)");
+  EXPECT_TRUE(is_readable("0"));
+}
+
+}  // namespace
+}  // namespace systole::mysql

@@ -1,0 +1,123 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The quick start with MySQL, laid out as by Ubuntu's package, and later commands, while a customer orders.
+
+usage: mysql_test.py FOLDER [unittest's arguments]
+
+FOLDER has the packages or a build. The pair begins with MySQL 8.0 and ends with 8.4."""
+import sys
+import unittest
+
+from harness import mysql
+from harness.programs import build_folder
+from harness.system.packages import INSTALL, make_packages
+from harness.system.shop_case import ShopCase
+
+FOLDER = build_folder("build/release")
+OLD, NEW = (mysql.FETCHED / release for release in ("8.0.33", "8.4.2"))
+PACKAGE = f"""set -e
+mkdir -p /tmp/p/DEBIAN /etc/mysql/{{conf.d,mysql.conf.d}}
+printf 'Package: mysql-server\\nVersion: 8.0\\nArchitecture: all\\nMaintainer: -\\nDescription: -\\n' \\
+  >/tmp/p/DEBIAN/control
+dpkg-deb --build /tmp/p && dpkg -i /tmp/p.deb
+useradd --system mysql
+install -d -o mysql -g mysql -m 700 /var/lib/mysql /var/log/mysql
+ln -s {OLD} /opt/mysql
+ln -s /opt/mysql/bin/mysqld /usr/sbin/
+ln -s /opt/mysql/bin/mysql /opt/mysql/bin/mysqlbinlog /usr/bin/
+ln -s mysql /usr/bin/mariadb  # for the shop's own commands
+printf '!includedir /etc/mysql/conf.d/\\n!includedir /etc/mysql/mysql.conf.d/\\n' >/etc/mysql/my.cnf
+cp /etc/mysql/my.cnf /etc/mysql/mysql.cnf
+update-alternatives --force --install /etc/mysql/my.cnf my.cnf /etc/mysql/mysql.cnf 200
+cat >/etc/mysql/mysql.conf.d/mysqld.cnf <<END
+[client]
+socket = /run/mysqld/mysqld.sock
+[mysqld]
+user = mysql
+basedir = /opt/mysql
+datadir = /var/lib/mysql
+socket = /run/mysqld/mysqld.sock
+pid-file = /run/mysqld/mysqld.pid
+bind-address = 127.0.0.1
+log_error = /var/log/mysql/error.log
+{mysql.SMALL}
+END
+cat >/lib/systemd/system/mysql.service <<END
+[Service]
+User=mysql
+ExecStart=/usr/sbin/mysqld
+ExecStartPost=sh -c 'until [ -S /run/mysqld/mysqld.sock ]; do sleep 0.1; done'
+RuntimeDirectory=mysqld
+Restart=on-failure
+[Install]
+WantedBy=multi-user.target
+END
+cat >/tmp/first.sql <<END
+{mysql.ROOT_SQL}
+END
+mysqld --initialize-insecure --init-file=/tmp/first.sql
+systemctl enable --now mysql
+sync
+"""
+
+
+class OnMysql(ShopCase):
+    @classmethod
+    def setUpClass(cls):
+        packages = FOLDER if any(FOLDER.glob("*.deb")) else make_packages("deb", FOLDER)
+        cls.open_shop(packages, shared=mysql.FETCHED)
+        for name in ("db1", "db2"):
+            cls.shop.machine(name).run("bash", "-c", PACKAGE, timeout=600)
+
+    def test_a_two_machines_become_a_pair_without_mariadb(self):
+        self.at("web", f"{INSTALL} python3-cryptography")  # for caching_sha2_password
+        self.make_pair()
+        self.at("db1", "test ! -e /usr/sbin/mariadbd")
+        encrypts = "SELECT SSL_ALLOWED FROM performance_schema.replication_connection_configuration"
+        self.assertEqual(self.sql("db2", encrypts), "YES")
+
+    def test_b_the_password_is_changed(self):
+        for name in self.until_well():
+            self.at(name, "systole mysql password --yes")
+        self.until_well()
+
+    def test_c_a_switchover(self):
+        primary, other = self.until_well()
+        self.at(primary, "systole mysql switch")
+        self.until_well(other)
+
+    def test_d_the_primary_loses_power_and_rejoins(self):
+        primary, other = self.until_well()
+        identity = "grep identity /var/lib/mysql/systole_manifest"
+        before = self.at(primary, identity)
+        self.shop.machine(primary).pull_plug()
+        self.until_status(other, 1, f"Promoted {other}")
+        self.until_ordered()
+        self.shop.plug_in([primary])
+        self.until_well(other)
+        self.assertEqual(self.at(primary, identity), before)
+
+    def test_e_the_replica_gets_a_new_copy(self):
+        primary, other = self.until_well()
+        self.at(other, "systole mysql reseed --yes")
+        self.until_well(primary)
+
+    def test_f_both_servers_are_upgraded(self):
+        primary, other = self.until_well()
+        for name in (other, primary):
+            self.at(name, "systole mysql upgrade --begin --yes")
+            self.at(name, f"ln -sfn {NEW} /opt/mysql")
+            self.at(name, "systole mysql upgrade --yes")
+        self.until_well(other)
+        self.assertIn("MySQL 8.4.2", self.at(other, "systole mysql status"))
+
+    def test_g_nothing_is_lost(self):
+        self.until_ordered()
+        self.nothing_lost()
+
+
+if __name__ == "__main__":
+    if not all((each / "bin/mysqld").exists() for each in (OLD, NEW)):
+        print("MySQL is not installed: see docs/building.md")
+        sys.exit(77)
+    unittest.main(verbosity=2, failfast=True)
