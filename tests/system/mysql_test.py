@@ -25,7 +25,9 @@ install -d -o mysql -g mysql -m 700 /var/lib/mysql /var/log/mysql
 ln -s {OLD} /opt/mysql
 ln -s /opt/mysql/bin/mysqld /usr/sbin/
 ln -s /opt/mysql/bin/mysql /opt/mysql/bin/mysqlbinlog /usr/bin/
-ln -s mysql /usr/bin/mariadb  # for the shop's own commands
+printf '#!/bin/sh\\nMYSQL_TEST_LOGIN_FILE=/dev/null exec mysql "$@"\\n' >/usr/bin/mariadb  # for the shop's own commands
+chmod +x /usr/bin/mariadb
+/opt/mysql/bin/mysql_config_editor set --socket /nowhere  # MySQL's client prefers this to all option files
 printf '!includedir /etc/mysql/conf.d/\\n!includedir /etc/mysql/mysql.conf.d/\\n' >/etc/mysql/my.cnf
 cp /etc/mysql/my.cnf /etc/mysql/mysql.cnf
 update-alternatives --force --install /etc/mysql/my.cnf my.cnf /etc/mysql/mysql.cnf 200
@@ -71,6 +73,11 @@ class OnMysql(ShopCase):
 
     def test_a_two_machines_become_a_pair_without_mariadb(self):
         self.at("web", f"{INSTALL} python3-cryptography")  # for caching_sha2_password
+        self.sql("db1", "SET GLOBAL event_scheduler=OFF; CREATE DATABASE jobs; "
+                        "CREATE EVENT jobs.tick ON SCHEDULE EVERY 1 DAY DO DO 1")
+        self.at("db1", f"{INSTALL} /packages/*.deb")
+        self.assertIn("1 scheduled events will begin to run", self.at("db1", "systole mysql create 2>&1 || true"))
+        self.sql("db1", "SET GLOBAL event_scheduler=ON")
         self.make_pair()
         self.at("db1", "test ! -e /usr/sbin/mariadbd")
         encrypts = "SELECT SSL_ALLOWED FROM performance_schema.replication_connection_configuration"
@@ -114,6 +121,13 @@ class OnMysql(ShopCase):
     def test_g_nothing_is_lost(self):
         self.until_ordered()
         self.nothing_lost()
+
+    def test_h_both_servers_leave(self):
+        primary, other = self.until_well()
+        for name in (other, primary):
+            self.at(name, "systole mysql leave --yes")
+            self.assertEqual(self.sql(name, "SHOW DATABASES LIKE 'systole'"), "")
+        self.assertEqual(self.sql(primary, "SELECT STATUS FROM information_schema.EVENTS"), "ENABLED")
 
 
 if __name__ == "__main__":

@@ -61,15 +61,19 @@ HaMachine::Replication replication() {
   const bool is_mariadb = find_in_path("mariadb", process_environment()).has_value();
   const MysqlClient client(
       {.socket = server_socket, .product = is_mariadb ? mysql::Product::mariadb : mysql::Product::mysql});
-  bool answers = false;
-  for (const char* const question :
-       {"SHOW ALL SLAVES STATUS", "SHOW SLAVE HOSTS", "SHOW REPLICA STATUS", "SHOW REPLICAS",
-        "SELECT User FROM mysql.user WHERE Repl_slave_priv = 'Y' AND Super_priv = 'N' AND @@log_bin LIMIT 1"}) {
+  const auto version = client.ask("SELECT VERSION(), @@version_comment", timeout);
+  if (!version || version->empty()) return HaMachine::Replication::unknown;
+  const auto dialect = mysql::Dialect::of(version->front().front(), version->front().back());
+  if (!dialect) return HaMachine::Replication::unknown;
+  for (const std::string& question :
+       {std::string((*dialect)[mysql::Phrase::show_connections]),
+        fmt::format("SELECT ID FROM {} WHERE COMMAND = 'Binlog Dump'", (*dialect)[mysql::Phrase::sessions]),
+        std::string("SELECT 1 FROM mysql.user WHERE Repl_slave_priv = 'Y' AND Super_priv = 'N' AND @@log_bin")}) {
     const auto rows = client.ask(question, timeout);
-    if (rows && !rows->empty()) return HaMachine::Replication::yes;
-    answers = answers || rows;
+    if (!rows) return HaMachine::Replication::unknown;
+    if (!rows->empty()) return HaMachine::Replication::yes;
   }
-  return answers ? HaMachine::Replication::no : HaMachine::Replication::unknown;
+  return HaMachine::Replication::no;
 }
 
 /// `folder` has Heartbeat's files and its resource.d. Asks the name service for the nodes, and the database server

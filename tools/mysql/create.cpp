@@ -178,15 +178,22 @@ void check_names(Creation& it, const MysqlClient& client) {
   it.server.names_needed = !needed || *needed != "0";
 }
 
+/// Returns the answer to a question on which it depends whether the setup may begin. Without one, it may not.
+std::optional<std::string> required_answer(Creation& it, const MysqlClient& client, std::string_view question) {
+  const auto answer = client.value(question, tool_timeout);
+  if (!answer) it.faults.push_back("the server could not be checked: " + answer.error().what);
+  return answer ? std::optional(*answer) : std::nullopt;
+}
+
 /// In the cluster, the configuration decides whether scheduled events run, whatever was set at run time.
 void check_events(Creation& it, const MysqlClient& client) {
   const bool is_wanted = mysql::wants_events(it.server.options, it.server.settings.product);
   const std::string_view now = is_wanted ? "OFF" : "ON";
-  const auto events = client.value(
+  const auto events = required_answer(
+      it, client,
       fmt::format(
           "SELECT COUNT(*) FROM information_schema.EVENTS WHERE STATUS = 'ENABLED' AND @@global.event_scheduler = '{}'",
-          now),
-      tool_timeout);
+          now));
   if (!events || *events == "0") return;
   // An event that was turned off may delete data.
   (is_wanted ? it.faults : it.warnings)
@@ -196,12 +203,12 @@ void check_events(Creation& it, const MysqlClient& client) {
 }
 
 void check_mysql(Creation& it, const MysqlClient& client) {
-  if (const auto mode = client.value("SELECT @@global.enforce_gtid_consistency", tool_timeout); mode && *mode != "ON")
+  if (const auto mode = required_answer(it, client, "SELECT @@global.enforce_gtid_consistency"); mode && *mode != "ON")
     it.warnings.emplace_back(
         "the cluster turns GTIDs on. The server then refuses a transaction that changes both InnoDB and other tables");
-  const auto old = client.value(
-      "SELECT COUNT(*) FROM information_schema.PLUGINS WHERE PLUGIN_NAME RLIKE 'rpl_semi_sync_(master|slave)'",
-      tool_timeout);
+  const auto old = required_answer(
+      it, client,
+      "SELECT COUNT(*) FROM information_schema.PLUGINS WHERE PLUGIN_NAME RLIKE 'rpl_semi_sync_(master|slave)'");
   if (old && *old != "0")
     it.faults.push_back(fmt::format("the server has the old semi-sync plugins: {}", mysql::old_plugins_advice));
 }
@@ -231,8 +238,8 @@ void inspect_server(Creation& it) {
                                       std::string_view("mariadb.sys"), std::string_view("mysql"), replication_user})
     ours.push_back(sql_literal(user));
   ours.push_back(sql_literal(it.server.settings.control.user));
-  if (const std::string accounts = listed(mysql::accounts_question(ours, false));
-      !accounts.empty() && !it.server.is_mysql())
+  if (const std::string accounts = it.server.is_mysql() ? "" : listed(mysql::accounts_question(ours, false));
+      !accounts.empty())  // super_read_only applies to every account
     it.warnings.push_back(mysql::accounts_danger(accounts, false));
   if (const std::string open = listed(fmt::format("SELECT CONCAT(User, '@', Host) FROM mysql.user WHERE {} AND Host "
                                                   "NOT IN ('localhost', '127.0.0.1', '::1') LIMIT 6",
@@ -244,7 +251,9 @@ void inspect_server(Creation& it) {
   check_events(it, client);
   using enum mysql::Phrase;
   const mysql::Dialect& dialect = it.server.dialect;
-  if (const auto follows = client.ask(dialect[show_connections], tool_timeout); follows && !follows->empty())
+  const auto follows = client.ask(dialect[show_connections], tool_timeout);
+  if (!follows) it.faults.push_back("the server could not be checked: " + follows.error().what);
+  if (follows && !follows->empty())
     it.faults.push_back(fmt::format(
         "this server is a replica of another one (see {}). To make it the primary with its current data, run: {}; {}",
         dialect[show_connections], dialect[stop_all], dialect[forget_replication]));

@@ -108,7 +108,10 @@ Result<std::uint64_t> read_events(const LogFile& file, const std::function<bool(
   static constexpr std::string_view magic =
       "\xfe"
       "bin";
+  constexpr std::string_view encrypted_by_mysql = "\375bin";
   if (file.bytes.size() < log_magic_bytes) return 0;  // the file was created, but not written yet
+  const Error encrypted{Errc::invalid, fmt::format("'{}' is encrypted: its transactions cannot be listed", file.path)};
+  if (std::memcmp(file.bytes.data(), encrypted_by_mysql.data(), magic.size()) == 0) return encrypted;
   if (std::memcmp(file.bytes.data(), magic.data(), magic.size()) != 0)
     return Error{Errc::corrupt,
                  fmt::format("'{}' is not a binary log or relay log: its magic number is missing", file.path)};
@@ -119,8 +122,7 @@ Result<std::uint64_t> read_events(const LogFile& file, const std::function<bool(
                          .server = little_endian<std::uint32_t>(file.bytes, at + 5),
                          .offset = at,
                          .body = file.bytes.subspan(at + header_bytes, length - header_bytes)};
-    if (event.type == event_start_encryption)
-      return Error{Errc::invalid, fmt::format("'{}' is encrypted: its transactions cannot be listed", file.path)};
+    if (event.type == event_start_encryption) return encrypted;
     if (!take(event)) return at;
     at += length;
   }

@@ -18,7 +18,7 @@
 namespace systole::mysql {
 
 /// `files` are binary logs or relay logs, oldest first. `obstacle` says why the log must not be cut at `begin`.
-/// Errors: corrupt: a file is not a log, is encrypted, or has a damaged GTID.
+/// Errors: corrupt: a file is not a log, or has a damaged GTID; invalid: it is encrypted.
 Result<ErrantTransactions> find_errant(std::span<const LogFile> files, const GtidSet& primary);
 
 /// Returns whether the server has not closed this binary log, so that its next start runs crash recovery.

@@ -33,6 +33,8 @@ class Flavor {
                                       Deadline deadline) const = 0;
   /// Sets the positions of a copy that runs for the first time. Can be repeated.
   virtual Result<void> adopt_copy(LocalServer& server, const GtidList& state, Deadline deadline) const = 0;
+  /// Does what makes a clean shutdown of a running server shorter.
+  virtual Result<void> prepare_shutdown(const Settings& settings, Deadline deadline) const = 0;
   /// Returns whether SIGTERM acknowledges commits that wait for a replica.
   virtual bool acknowledges_at_shutdown() const = 0;
 

@@ -29,6 +29,7 @@ class MariadbFlavor final : public Flavor {
     return {};
   }
 
+  Result<void> prepare_shutdown(const Settings&, Deadline) const override { return {}; }
   bool acknowledges_at_shutdown() const override { return false; }
 
   Result<History> history(LocalServer& server, const Settings& settings, Deadline deadline) const override {

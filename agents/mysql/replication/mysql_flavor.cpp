@@ -120,7 +120,9 @@ Result<void> check_nothing_is_hidden(const Own& own, const Settings& settings) {
       std::ranges::none_of(logs->files, [&](const LogFile& each) { return each.path.ends_with("/" + current); }))
     return Error{Errc::corrupt, fmt::format("the relay log '{}' is not in the server's index", current)};
   const auto hidden = find_errant(logs->files, own.variables.executed.with(own.unapplied()));
-  if (!hidden || hidden->whole.empty()) return {};  // an encrypted log proves nothing
+  // Only the server can read an encrypted log.
+  if (!hidden) return hidden.error().code == Errc::invalid ? Result<void>() : hidden.error();
+  if (hidden->whole.empty()) return {};
   return Error{Errc::corrupt, fmt::format("the server does not find the received transactions {} in its relay log",
                                           to_string(hidden->whole))};
 }
@@ -184,6 +186,10 @@ class MysqlFlavor final : public Flavor {
   Result<void> check_recovery(LocalServer&, const Settings&, bool, Deadline) const override { return {}; }
   /// A clone has its GTIDs.
   Result<void> adopt_copy(LocalServer&, const GtidList&, Deadline) const override { return {}; }
+  Result<void> prepare_shutdown(const Settings& settings, Deadline deadline) const override {
+    auto server = LocalServer::connect(settings, deadline);
+    return server ? stop_replication(*server, deadline) : server.error();
+  }
   bool acknowledges_at_shutdown() const override { return true; }
 
   Result<History> history(LocalServer& server, const Settings&, Deadline deadline) const override {

@@ -629,7 +629,7 @@ Result<bool> close_opened_replica(LocalServer& server, const Settings& settings,
   const auto replication = server.replication(deadline);
   if (!replication) return replication.error();
   if (!*replication) return false;
-  if (const auto closed = server.make_read_only(settings, deadline, Duration::zero()); !closed) return closed.error();
+  if (const auto closed = server.make_read_only(settings, deadline, false); !closed) return closed.error();
   return true;
 }
 

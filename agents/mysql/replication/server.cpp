@@ -337,15 +337,14 @@ Result<unsigned> LocalServer::disconnect_clients(Deadline deadline, bool spare_w
   return ended;
 }
 
-Result<void> LocalServer::make_read_only(const Settings& settings, Deadline deadline, Duration spare_waiters) {
+Result<void> LocalServer::make_read_only(const Settings& settings, Deadline deadline, bool spare_waiters) {
   auto helper = connect(settings, deadline);
   if (!helper) return helper.error();
   const Deadline grace = deadline.within(50ms);  // usually the statement needs less than a millisecond
-  const Deadline waiters_end = deadline.within(spare_waiters);
   const unsigned long ours = connection_.thread_id();
   const auto push = [&] {
     if (grace.over()) [[maybe_unused]]
-      const auto ended = helper->disconnect_clients(deadline, !waiters_end.over(), ours);
+      const auto ended = helper->disconnect_clients(deadline, spare_waiters, ours);
   };
   const auto done = connection_.query(std::string(dialect_[Phrase::set_read_only]), deadline, 20ms, push);
   if (!done) return done.error();

@@ -49,9 +49,9 @@ class LocalServer {
 
   /// Makes the server read-only (MySQL: super_read_only) by the deadline. The statement waits for running ones and
   /// blocks new ones, so clients that delay it are disconnected. Ending only their query would not do: a commit that
-  /// waits for a replica would be reported as done. Clients that wait for a replica's acknowledgement are spared until
-  /// `spare_waiters` is over.
-  Result<void> make_read_only(const Settings& settings, Deadline deadline, Duration spare_waiters);
+  /// waits for a replica would be reported as done. Clients that wait for a replica's acknowledgement stay connected if
+  /// `spare_waiters`.
+  Result<void> make_read_only(const Settings& settings, Deadline deadline, bool spare_waiters);
   /// Ends the connections of all clients except ours and the one with the id `also_spare`; replicas and the server's
   /// own threads stay, too. Returns their number.
   Result<unsigned> disconnect_clients(Deadline deadline, bool spare_waiters, unsigned long also_spare = 0);

@@ -71,7 +71,7 @@ enum class Phrase {
   // Expressions.
   applied,            // all transactions, for parse_history()
   replicated,         // changes with each transaction that the applier commits
-  last_commit,        // includes this session's last transaction
+  last_commit,        // includes this connection's last transaction
   heartbeats,         // that the receiver has got; NULL: show_connections has them
   logged,             // the transactions in the binary log, for parse_history()
   waiting,            // the transactions whose commits have not completed, unless `logged` has them; else NULL

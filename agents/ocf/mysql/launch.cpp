@@ -263,7 +263,7 @@ Reply SqlServer::make_ready(Time until) {
             fmt::format("the server has not loaded semi-sync, see its log. If it has the old plugins, {}",
                         old_plugins_advice)};
   if (!variables->read_only)  // it was not started by this agent
-    if (const auto closed = server.make_read_only(settings_, deadline, Duration::zero()); !closed)
+    if (const auto closed = server.make_read_only(settings_, deadline, false); !closed)
       return failure("the server is running, but cannot be made read-only: " + closed.error().what);
   if (const auto adopted = adopt_copy(server, settings_, deadline, call_.log()); !adopted)
     return failure(adopted.error().what);
@@ -274,13 +274,8 @@ Reply SqlServer::make_ready(Time until) {
 }
 
 Result<void> SqlServer::shut_down(bool kills, Time deadline) {
-  // MySQL would wait a minute for the rest of a transaction that has arrived only in part.
-  if (const auto runs = is_running();
-      !kills && settings_.promotable && runs && *runs && settings_.product == Product::mysql)
-    if (const auto ready =
-            with_connection(Deadline(deadline).within(2s).at(),
-                            [&](LocalServer& server, Deadline end) { return flavor_.stop_replication(server, end); });
-        !ready)
+  if (const auto runs = is_running(); !kills && settings_.promotable && runs && *runs)
+    if (const auto ready = flavor_.prepare_shutdown(settings_, Deadline(deadline).within(2s)); !ready)
       call_.log().info("the shutdown may take longer: {}", ready.error().what);
   sampler_.disconnect();
   // There can be more than one only if a second server was started by hand.

@@ -265,14 +265,18 @@ OcfCode with_refusal(Call& call, const Settings& settings, const LocalServer& se
                    how_to_let_in(call));
 }
 
+/// Returns whether the rejoin is ending the server, or has ended it.
+bool restarts_with_copy(const Call& call, const Settings& settings) {
+  return !call.is_probe() && is_folder(CopyPlaces(settings).ready());
+}
+
 OcfCode no_server(LocalInstance& here) {
   Call& call = here.call;
   const Settings& settings = here.settings;
   if (settings.promotable && call.is_probe()) operations::probe_stopped(here.ports(), call.deadline());
   if (settings.promotable && !call.is_probe()) operations::step_aside(here.ports(), call.deadline());
-  if (!call.is_probe() && is_folder(CopyPlaces(settings).ready()))
-    return call.explain(OcfCode::not_running, planned_restart);
-  return OcfCode::not_running;
+  return restarts_with_copy(call, settings) ? call.explain(OcfCode::not_running, planned_restart)
+                                            : OcfCode::not_running;
 }
 
 /// Returns the result of a monitor that has nothing to repair, to publish or to log, and otherwise nullopt. It changes
@@ -349,6 +353,7 @@ OcfCode MysqlAgent::monitor(Call& call) {
   Facts facts = gather(settings, deadline, true, &server);
   if (facts.refused) return refused(call, settings, cluster, *process, facts.silence);
   if (facts.full) return full(call, cluster, *process, facts.silence);
+  if (!facts.variables && restarts_with_copy(call, settings)) return call.explain(OcfCode::error, planned_restart);
   if (!call.meta().is_promotable()) {
     if (!facts.variables) return call.fail(OcfCode::error, "the server does not answer: {}", facts.silence);
     const bool deep = call.meta().check_level() >= 10;

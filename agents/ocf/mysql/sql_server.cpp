@@ -181,8 +181,8 @@ Result<void> SqlServer::open(Time deadline) {
 
 Result<void> SqlServer::close(Time deadline) {
   // Clients whose commits wait are spared to the end, because any answer to them could be wrong.
-  return with_connection(deadline,
-                         [&](LocalServer& server, Deadline end) { return server.make_read_only(settings_, end, 24h); });
+  return with_connection(
+      deadline, [&](LocalServer& server, Deadline end) { return server.make_read_only(settings_, end, true); });
 }
 
 Result<bool> SqlServer::close_if_replica(Time deadline) {

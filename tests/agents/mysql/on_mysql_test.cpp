@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <filesystem>
+#include <fstream>
 #include <future>
 
 #include "agents/kit/agent.hpp"
@@ -221,6 +222,13 @@ TEST_F(OnMysql, a_replica_with_a_renamed_relay_log_is_not_promoted) {
   expect_no_promotion("is not in the server's index");
 }
 
+TEST_F(OnMysql, a_replica_with_an_unreadable_relay_log_is_not_promoted) {
+  ASSERT_NO_FATAL_FAILURE(crash_with_one_received());
+  for (const auto& entry : fs::directory_iterator(rig().folder("n2") + "/data"))
+    if (entry.path().string().find("relay-bin.0") != std::string::npos) std::fstream(entry.path()) << "junk";
+  expect_no_promotion("data would be lost");
+}
+
 TEST_F(OnMysql, a_replica_started_with_relay_log_recovery_is_not_promoted) {
   ASSERT_NO_FATAL_FAILURE(crash_with_one_received());
   const std::string home = rig().folder("n2");
@@ -259,7 +267,7 @@ TEST_F(OnUnusualMysql, a_copy_keeps_the_nodes_persisted_settings) {
 }
 
 TEST_F(OnMysql, the_old_semi_sync_plugins_are_named) {
-  if (!rig().sql("n1", "SELECT VERSION()").starts_with("8.0")) GTEST_SKIP() << "later releases do not have them";
+  if (!fs::exists(mysql_prefix() + "/lib/plugin/semisync_master.so")) GTEST_SKIP() << "this release has none";
   ASSERT_EQ(rig().call("n2", "stop").code, 0);
   configure("n2", "plugin-load-add=semisync_master.so;semisync_slave.so\n");
   const Answer started = rig().call("n2", "start");

@@ -284,7 +284,7 @@ TEST_P(ServerContract, permission_to_acknowledge_ends_with_the_connection) {
   ASSERT_TRUE(succeeds(port(primary).end_streams(within())));
   ASSERT_TRUE(eventually([&] { return !sample(replica).acknowledges && sample(replica).streams; }));
   insert_and_stall();
-  EXPECT_EQ(sample(primary).clients, 0U);
+  EXPECT_TRUE(eventually([&] { return sample(primary).clients == 0; })) << "MySQL counts the old one for a second";
 }
 
 TEST_P(ServerContract, a_replica_acknowledges_before_it_applies) {

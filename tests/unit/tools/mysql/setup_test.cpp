@@ -310,6 +310,7 @@ TEST(MysqlCompare, names_the_settings_that_clients_would_notice) {
   EXPECT_EQ(here, (ServerSettings{{"max_connections", "151"}, {"sql_mode", "STRICT_TRANS_TABLES"}}));
   const ServerSettings there{{"max_connections", "200"}, {"sql_mode", "strict_trans_tables"}, {"wait_timeout", "9"}};
   EXPECT_TRUE(each_has_facts(differences(here, there, "n1"), {{"max_connections", "200 on n1", "151"}}));
+  EXPECT_TRUE(differences({{"character_set_server", "utf8"}}, {{"character_set_server", "utf8mb3"}}, "n1").empty());
 }
 
 TEST(MysqlClient, a_password_of_any_characters_comes_through_the_option_file) {
