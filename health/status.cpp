@@ -161,6 +161,14 @@ void explain_missing_primary(const std::string& id, const mysql::DatabaseFacts& 
 void judge_promoted(const std::string& id, const mysql::DatabaseFacts& facts, StatusView& view) {
   const auto resource = std::ranges::find(view.resources, id, &ResourceView::id);
   if (resource == view.resources.end() || resource->promoted_running == 0) return;
+  for (const InstanceView& each : resource->instances)
+    if (const auto notice = facts.notices.find(each.node);
+        each.role == "Promoted" && notice != facts.notices.end() && !notice->second.progress.empty()) {
+      view.findings.add({Kind::not_promoted, each.node, id,
+                         fmt::format("{} is being promoted on {}, which {}; no action is needed", id, each.node,
+                                     notice->second.progress)});
+      return;
+    }
   const std::string& primary = facts.record.primary;
   const auto reported = facts.notices.find(primary);
   const auto kind = reported == facts.notices.end() ? mysql::Notice::Kind::down : reported->second.kind;
@@ -203,6 +211,8 @@ void count_copies(const Situation& situation, const std::vector<Ending>& endings
                                 : stops     ? "the service stops, but no acknowledged write is lost"
                                             : in_sync + " takes over with every acknowledged write");
     if (has_second && !mysql::uncovered_tables(facts).empty()) database.risk += " (InnoDB tables only)";
+    if (has_second && !stops) database.failover_s = facts.notices.at(in_sync).failover_s;
+    if (database.failover_s > 0) database.risk += fmt::format(", in about {} s", database.failover_s);
     database.versions = mysql::versions_in_words(mysql::releases_of(facts));
     const auto durability = mysql::durability_of(facts);
     if (durability) database.durability = to_string(*durability);

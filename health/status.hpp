@@ -46,6 +46,7 @@ struct DatabaseView {
   std::string summary;              // "2 usable copies (n1, n2) since 03:12:05"
   std::string risk;                 // "if n1 fails now, n2 takes over, and no acknowledged write is lost"
   std::string durability = {};      // that is in force; "": unknown
+  unsigned failover_s = 0;          // how long that takeover would take, without a fencing; 0: unknown
   std::string versions = {};        // "MariaDB 11.8.9"; "": unknown
 };
 

@@ -95,8 +95,9 @@ Json instance_json(const InstanceView& instance) {
 }
 
 Json database_json(const DatabaseView& database) {
-  return {{"resource", database.resource}, {"primary", database.primary},       {"copies", database.copies},
-          {"since_s", database.since_s},   {"durability", database.durability}, {"risk", database.risk}};
+  return {{"resource", database.resource},    {"primary", database.primary},       {"copies", database.copies},
+          {"since_s", database.since_s},      {"durability", database.durability}, {"risk", database.risk},
+          {"failover_s", database.failover_s}};
 }
 
 Json resource_json(const ResourceView& resource) {

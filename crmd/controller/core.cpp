@@ -280,6 +280,8 @@ void Core::Impl::take(std::vector<executor::Effect> effects) {
   const auto add_whereabouts = [this](executor::RunAgent& run) {
     run.environment["SYSTOLE_RUNDIR"] = config.run_directory;
     run.environment["SYSTOLE_MODE"] = mode_name(config.membership);
+    run.environment["SYSTOLE_LOST_AFTER_MS"] =
+        std::to_string(to_ms(config.membership.deadtime + config.membership.takeover_delay));
     run.environment["OCF_RESKEY_CRM_meta_on_node"] = self_name().value;
   };
   for (executor::Effect& effect : effects) {

@@ -17,6 +17,7 @@ struct Request {
   std::vector<std::string> live = {};      // they run an instance that is not being stopped
   std::vector<std::string> promoted = {};  // their instance is promoted, and is neither being demoted nor stopped
   std::string primary = {};                // it is promoted and not being demoted, or this transition promotes it
+  bool continues = false;                  // the last call has returned Reply::continues
 };
 
 namespace operations {
@@ -29,6 +30,9 @@ Reply stop(const Instance& it, const Request& request);
 Reply promote(const Instance& it, const Request& request);
 /// Stops writes, and gives the replicas some seconds to apply the last one, so that a switchover is short.
 Reply demote(const Instance& it, const Request& request);
+
+/// Adds to this node's notice how far an operation is that continues in the background.
+void publish_progress(const Instance& it, const std::string& text);
 
 /// Publishes this server's history before the promotion of any node.
 void announce_history(const Instance& it, const Request& request);

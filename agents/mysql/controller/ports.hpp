@@ -23,6 +23,9 @@ namespace systole::mysql {
 struct Reply {
   OcfCode code = OcfCode::ok;
   std::string reason = {};  // why it failed
+  /// The time is over, but the server is working on what the operation waits for. The manager is told that it has
+  /// succeeded, because it would restart the server, and the operation is repeated in the background (ADR 62).
+  bool continues = false;
   bool is_ok() const { return code == OcfCode::ok; }
 };
 inline Reply failure(std::string reason) {
@@ -58,6 +61,8 @@ class Server {
 
   /// An error means that this is unknown.
   virtual Result<bool> is_running() = 0;
+  /// Watches the server's process, at most until the deadline, and returns whether it uses a processor or a disk.
+  virtual bool is_working(Time deadline) = 0;
   /// Provides folders and a database before a launch. `record` is the newest known one.
   virtual Reply prepare(const Record& record, Time deadline) = 0;
   /// Marks the database as incomplete if a crash may have changed tables that recovery does not restore. Returns the

@@ -39,6 +39,7 @@ class Promotion {
     // A helper that still ran could restart the receiver after the drain.
     const auto ended = retried([&] { return it_.host.end_helper(); });
     Reply reply = !ended ? failure("the resident helper: " + ended.error().what) : take_over();
+    if (reply.continues) return reply;
     it_.host.start_helper();
     if (reply.is_ok()) it_.server.take_over_events(deadline_);
     return reply;
@@ -55,7 +56,10 @@ class Promotion {
     const auto grant = await_permission(may_promote);
     if (!grant) return refusal(grant.error());
     if (Reply compared = compare_histories(*grant); !compared.is_ok()) return compared;
-    const auto position = drain(grant->facts.operator_confirmed);
+    // The rest of the promotion needs time, too.
+    const auto position = drain(grant->facts.operator_confirmed, within(it_.left_until(deadline_) * 2 / 3));
+    if (!position && position.error().code == Errc::timeout && it_.server.is_working(within(2s)))
+      return {.continues = true};
     if (!position) return failure("not promoted, as data would be lost: " + position.error().what);
     Record next = grant->permission.next;
     if (const auto written = write_record(grant->facts, next); !written) return refusal(written.error());
@@ -142,8 +146,8 @@ class Promotion {
   }
 
   /// `may_lose`: the operator has given up what cannot be applied.
-  Result<History> drain(bool may_lose) {
-    const auto drained = it_.server.drain(deadline_);
+  Result<History> drain(bool may_lose, Time deadline) {
+    const auto drained = it_.server.drain(deadline);
     if (drained || drained.error().code != Errc::corrupt) return drained;
     // The restart after a failed promotion would forget what was received, and the next attempt would succeed.
     if (const auto marked = it_.manifest.mark_incomplete(drained.error().what); !marked)
@@ -272,6 +276,14 @@ Result<History> history_for_election(const Instance& it, Time deadline) {
 
 Reply promote(const Instance& it, const Request& request) {
   return Promotion(it, request).run();
+}
+
+void publish_progress(const Instance& it, const std::string& text) {
+  const auto notices = it.manager.notices(it.within(tool_timeout));
+  if (!notices || !notices->contains(it.self())) return;
+  Notice notice = notices->at(it.self());
+  notice.progress = words_for_notice(text);
+  it.warn_unless(it.manager.publish(notice, it.within(tool_timeout)), "the progress cannot be published");
 }
 
 void announce_history(const Instance& it, const Request& request) {

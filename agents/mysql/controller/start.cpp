@@ -4,6 +4,7 @@
 
 #include "agents/mysql/controller/operations.hpp"
 #include "agents/mysql/controller/records.hpp"
+#include "agents/mysql/failover/exit_reasons.hpp"
 #include "agents/mysql/failover/facts.hpp"
 #include "common/base/probe.hpp"
 
@@ -31,17 +32,20 @@ Result<StartPlan> plan_start(const Instance& it, Time deadline) {
   plan.launch.primary = primary;
   plan.launch.acknowledges = is_in_sync(plan.record, it.self(), it.manifest.identity());
   plan.launch.flushes = plan.launch.acknowledges && flushes_relay_log(it.rules.flushes, durability_of(it, deadline));
+  return plan;
+}
+
+void announce(const Instance& it, const StartPlan& plan) {
   if (plan.launch.cuts_tail)
     it.note(fmt::format(
         "{} became the primary while this server was down; discarding any local transactions that were never "
         "acknowledged",
-        primary));
+        plan.record.primary));
   else if (plan.replaced)
     it.host.report_loss(fmt::format(
         "{0} became the primary although this node was the primary alone: acknowledged writes that {0} lacks are lost, "
         "and will be saved here; see 'systole mysql receipts'",
-        primary));
-  return plan;
+        plan.record.primary));
 }
 
 void set_score(const Instance& it, int score, Time deadline) {
@@ -56,9 +60,7 @@ void score_damaged_primary(const Instance& it, const Record& record, Time deadli
   if (const auto why = it.manifest.why_incomplete(); why && !why->empty()) set_score(it, score_lagging, deadline);
 }
 
-/// Starts the server in its future role. If it cannot remove its unacknowledged transactions, such as DDL, it starts
-/// with all of them, and the comparison of histories finds them.
-Reply launch(const Instance& it, const StartPlan& plan, Time deadline) {
+Reply prepare(const Instance& it, const StartPlan& plan, Time deadline) {
   if (Reply prepared = it.server.prepare(plan.record, deadline); !prepared.is_ok()) return prepared;
   if (const auto ended = it.host.end_rejoin(); !ended) return failure(ended.error().what);
   // If this start is cut off, the helper of an earlier server would report the new one as down.
@@ -73,14 +75,41 @@ Reply launch(const Instance& it, const StartPlan& plan, Time deadline) {
       score_damaged_primary(it, plan.record, deadline);
     }
   }
+  return {};
+}
+
+/// Waits for a server that an earlier call has launched. The errors are those of Server::launch().
+Result<void> await_server(const Instance& it, Time deadline) {
+  for (;;) {
+    const auto status = it.server.status(it.within(it.sql_timeout, deadline));
+    if (status) return {};
+    if (status.error().code == Errc::permission) return status.error();
+    if (const auto runs = it.server.is_running(); runs && !*runs)
+      return Error{Errc::io, std::string(ended_while_starting)};
+    if (!it.host.pause(100ms, deadline))
+      return Error{Errc::timeout, "the server did not answer in time: " + status.error().what};
+  }
+}
+
+/// Starts the server in its future role. If it cannot remove its unacknowledged transactions, such as DDL, it starts
+/// with all of them, and the comparison of histories finds them.
+Reply launch(const Instance& it, const StartPlan& plan, const Request& request) {
+  if (!request.continues)
+    if (Reply prepared = prepare(it, plan, request.deadline); !prepared.is_ok()) return prepared;
   if (plan.replaced)
     if (const auto marked = it.manifest.require_following(); !marked) return failure(marked.error().what);
-  auto launched = it.server.launch(plan.launch, deadline);
+  // The rest of the start needs time, too.
+  const Time end = it.within(it.left_until(request.deadline) * 2 / 3);
+  auto launched = request.continues ? await_server(it, end) : it.server.launch(plan.launch, end);
   if (!launched && plan.launch.cuts_tail && launched.error().code == Errc::io) {
     it.warn(launched.error().what + "; starting it with the errant transactions, which cannot be removed");
     Launch whole = plan.launch;
     whole.cuts_tail = false;
-    launched = it.server.launch(whole, deadline);
+    launched = it.server.launch(whole, end);
+  }
+  if (!launched && launched.error().code == Errc::timeout) {
+    if (it.server.is_working(it.within(2s, request.deadline))) return {.continues = true};
+    launched = await_server(it, request.deadline);
   }
   return launched ? Reply{} : failure(launched.error().what);
 }
@@ -159,10 +188,11 @@ Reply start(const Instance& it, const Request& request) {
   const Time deadline = request.deadline;
   const auto plan = plan_start(it, it.within(10s, deadline));
   if (!plan) return failure(plan.error().what);
-  const auto was_running = it.server.is_running();
+  if (!request.continues) announce(it, *plan);
+  const auto was_running = request.continues ? Result<bool>(false) : it.server.is_running();
   if (!was_running) return failure(was_running.error().what);
   if (!*was_running)
-    if (Reply launched = launch(it, *plan, deadline); !launched.is_ok()) return launched;
+    if (Reply launched = launch(it, *plan, request); !launched.is_ok() || launched.continues) return launched;
   // Not earlier: as long as the copy on disk names this node as the primary, a start removes unacknowledged
   // transactions.
   const auto record = keep_record(it, plan->record, deadline);

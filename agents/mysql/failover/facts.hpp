@@ -4,6 +4,7 @@
 // by pure functions, so that no decision depends on a later answer. Values that could not be read are absent.
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <optional>
@@ -42,12 +43,18 @@ struct Replication {
   bool all_read = false;          // the applier waits for more
   std::string primary_uuid = {};  // MySQL: at the last connection
   std::string relay_log = {};     // the file that it reads, without its folder; "": none
+  std::uint64_t relay_bytes = 0;  // in the relay log, from the applier's position on
   // Only in SHOW ALL SLAVES STATUS.
   GtidList replicated = {};  // gtid_slave_pos
   std::uint64_t heartbeats = 0;
   std::chrono::milliseconds heartbeat_period = {};  // zero: the primary sends none
 
   History all_received() const { return {received, received_set}; }
+  /// Returns how many bytes were received and not applied.
+  std::uint64_t unapplied_bytes() const {
+    const bool is_comparable = by_gtid && received_to.file == applied_to.file;
+    return is_comparable ? received_to.position - std::min(received_to.position, applied_to.position) : relay_bytes;
+  }
   /// Returns whether a drain of the relay log was interrupted, or did not finish in time.
   bool drain_interrupted() const { return !by_gtid && received_to.file == "none.000001"; }
   /// Returns a value that changes whenever something arrives from the primary, also a heartbeat.

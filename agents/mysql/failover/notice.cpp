@@ -28,6 +28,10 @@ template <class AnyNotice, class Field>
 void for_plain_fields(AnyNotice& notice, Field field) {
   field("streams", notice.streams);
   field("behind", notice.behind_s);
+  field("failover", notice.failover_s);
+  field("slow", notice.is_too_slow);
+  field("receiving", notice.receiving);
+  field("progress", notice.progress);
   field("stalled", notice.stalled);
   field("doubts", notice.doubts);
   field("outsiders", notice.outsiders);

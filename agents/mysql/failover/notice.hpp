@@ -72,6 +72,10 @@ struct Notice {
   Kind kind = Kind::down;
   bool streams = false;             // replica: it receives, and applies without errors
   unsigned behind_s = 0;            // replica: how far it is behind, in coarse steps; 0: not noticeably
+  unsigned failover_s = 0;          // replica: how long it would need to take over after a power failure; 0: unknown
+  bool is_too_slow = false;         // replica: that is longer than max_failover_time
+  std::uint64_t receiving = 0;      // replica: the bytes that have arrived of an incomplete transaction
+  std::string progress = {};        // of a start or a promotion that continues in the background
   bool stalled = false;             // primary: writers wait, and the in-sync replica should give up its place
   std::string invites = {};         // primary: the replica that should acknowledge; "": none
   bool wants_copy = false;          // replica: it waits for a copy of the database (copy_request.hpp)

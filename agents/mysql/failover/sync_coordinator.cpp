@@ -103,6 +103,7 @@ void SyncCoordinator::on(Time now, const SeenServer& seen, Effects& out) {
   if (seen.answers || !seen.alive) note_role(now, seen.alive && seen.writable);
   prove(now, out);
   note_received();
+  note_backlog(now);
   const bool flows = seen.alive && seen.answers && seen.streams && !seen.applier_failed;
   if (flows) broken_since_.reset();
   if (!flows && !broken_since_) broken_since_ = now;
@@ -115,6 +116,8 @@ void SyncCoordinator::on(Time now, const SeenCluster& seen, Effects& out) {
   next_read_ = now + rules_.read_every;
   reading_ = false;
   inherit_doubt();
+  if (const Notice* const replica = notice_of(invited_))
+    if (std::exchange(receiving_seen_, replica->receiving) != replica->receiving) progress_at_ = now;
   note_release();
   agree_on_record(out);
   const Notice* const ours = notice_of(rules_.self);
@@ -327,20 +330,25 @@ bool SyncCoordinator::invite(Time now, Effects& out) {
 
 /// The invited replica acknowledges already, so no writer waits while it applies what it has received.
 void SyncCoordinator::confirm(Time now, Effects& out) {
-  if (server_.clients != 1 || server_.longest_wait >= rules_.ack_timeout)
-    return give_up_joining(now, "it no longer acknowledges writes", out);
+  if (server_.clients != 1 || is_late(now)) return give_up_joining(now, "it no longer acknowledges writes", out);
   if (confirming_ || !confirm_due_) return;
   confirming_ = true;
   confirm_due_ = false;
   out.push_back(Confirm{invited_});
 }
 
+/// A replica acknowledges a transaction at its end, so a commit may wait for as long as more of it arrives there. The
+/// news of that is late itself, hence the double timeout.
+bool SyncCoordinator::is_late(Time now) const {
+  return server_.longest_wait >= rules_.ack_timeout && (!progress_at_ || now - *progress_at_ >= 2 * rules_.ack_timeout);
+}
+
 void SyncCoordinator::lead_in_sync(Time now, Effects& out) {
   invited_ = record().in_sync;
   joining_ = Joining::no;
   if (!server_.source_on) restore_source(now, out);
-  const bool is_late = doubts_ || server_.longest_wait >= rules_.ack_timeout;
-  if (!is_late && server_.clients > 0) {
+  const bool must_leave = doubts_ || is_late(now);
+  if (!must_leave && server_.clients > 0) {
     stalled_since_.reset();
     hold_writes(false, out);
     if (!writing_) name_databases(out);
@@ -351,7 +359,7 @@ void SyncCoordinator::lead_in_sync(Time now, Effects& out) {
     next_complaint_ = now + complaint_every;
     next_read_ = now;
   }
-  if (!is_late && now - *stalled_since_ < rules_.ack_timeout) return;
+  if (!must_leave && now - *stalled_since_ < rules_.ack_timeout) return;
   hold_writes(true, out);  // writers wait anyway, and no sample is taken while the record is being stored
   release(now, out);
 }
@@ -447,7 +455,8 @@ void SyncCoordinator::agree_on_record(Effects& out) {
 /// The cluster is asked only after a look at the server. The interval begins with the answer, because reading may take
 /// longer than the interval.
 void SyncCoordinator::read(Time now, Effects& out) {
-  const bool urgent = stalled_since_ || unheard_since_ || (broken_since_ && record().in_sync == rules_.self);
+  const bool urgent = stalled_since_ || server_.longest_wait >= rules_.ack_timeout / 2 || unheard_since_ ||
+                      (broken_since_ && record().in_sync == rules_.self);
   if (urgent && read_at_) next_read_ = std::min(next_read_, *read_at_ + rules_.read_stalled);
   if (reading_ || writing_ || now < next_read_) return;
   reading_ = true;
@@ -466,6 +475,16 @@ unsigned SyncCoordinator::behind_in_steps() const {
   return static_cast<unsigned>(std::max<std::int64_t>(1, to_ms(step) / 1000));
 }
 
+void SyncCoordinator::note_backlog(Time now) {
+  const auto time = std::chrono::round<std::chrono::seconds>(rules_.lost_after + server_.apply_time);
+  const auto seconds = static_cast<unsigned>(std::max<std::int64_t>(time.count(), rules_.lost_after > 0s ? 1 : 0));
+  const unsigned high = std::max(seconds, failover_s_), low = std::min(seconds, failover_s_);
+  if (server_.answers && (server_.apply_time == 0s || 4 * low <= 3 * high)) failover_s_ = seconds;
+  if (now < next_receiving_ || receiving_ == server_.receiving) return;
+  receiving_ = server_.receiving;
+  next_receiving_ = now + rules_.ack_timeout / 4;
+}
+
 Notice SyncCoordinator::notice() const {
   const Record& now_true = record();
   Notice notice{.epoch = now_true.epoch, .sequence = now_true.sequence, .identity = rules_.identity};
@@ -480,6 +499,10 @@ Notice SyncCoordinator::notice() const {
   if (!leads()) notice.compared = server_.compared;
   if (!leads()) notice.omitted = words_for_notice(server_.omitted);
   notice.behind_s = leads() ? 0 : behind_in_steps();
+  notice.failover_s = leads() ? 0 : failover_s_;
+  notice.is_too_slow =
+      rules_.failover_time_max > 0s && std::chrono::seconds(notice.failover_s) > rules_.failover_time_max;
+  notice.receiving = leads() ? 0 : receiving_;
   // Not for a replica that is only reconnecting: if this node died then, that replica would give up its place.
   notice.stalled = leads() && stalled_since_ && server_.holds_writes;
   notice.invites = leads() ? invited_ : std::string{};

@@ -34,6 +34,8 @@ struct SeenServer {
   bool streams = false;              // replication runs, and something has arrived recently
   bool applier_failed = false;       // the applier stopped with an error
   Duration behind = {};              // how far the applier is behind the primary
+  Duration apply_time = {};          // how long it would need for what it has received, see ApplyEstimate
+  std::uint64_t receiving = 0;       // as a replica: the bytes that have arrived of an incomplete transaction
   bool acknowledges = false;         // as a replica, on its present connection (rpl_semi_sync_slave_status)
   bool flushes = false;              // it flushes its relay log before it acknowledges
   bool will_acknowledge = false;     // also on its next connection (rpl_semi_sync_slave_enabled)
@@ -175,13 +177,15 @@ struct SyncRules {
   std::string self;
   std::string identity = {};                                    // of this node's database
   std::optional<Durability> durability = Durability::lossless;  // nullopt: auto
-  Duration ack_timeout = 1s;        // if a commit waits longer, the primary tries to continue without the replica
-  Duration join_lag = 10s;          // a replica that has not applied the barrier by then is not brought in sync
-  Duration apply_lag_max = 10s;     // a replica that is further behind is reported and not invited; zero: no limit
-  Duration ack_permit_ttl = 500ms;  // a replica starts to acknowledge only if it asked the cluster this recently; with
-                                    // three instances, a primary waits twice as long before it invites another one
-  Duration read_every = 1s;         // how often the cluster's state is read
-  Duration read_stalled = 200ms;    // the same while writers wait
+  Duration ack_timeout = 1s;         // if a commit waits longer, the primary tries to continue without the replica
+  Duration join_lag = 10s;           // a replica that has not applied the barrier by then is not brought in sync
+  Duration apply_lag_max = 10s;      // a replica that is further behind is reported and not invited; zero: no limit
+  Duration lost_after = {};          // how long the manager needs to notice that a node has lost power
+  Duration failover_time_max = 30s;  // a replica that would need longer to take over is reported; zero: no limit
+  Duration ack_permit_ttl = 500ms;   // a replica starts to acknowledge only if it asked the cluster this recently; with
+                                     // three instances, a primary waits twice as long before it invites another one
+  Duration read_every = 1s;          // how often the cluster's state is read
+  Duration read_stalled = 200ms;     // the same while writers wait
   Duration back_off_first = 1s, back_off_last = 5min;  // between attempts to bring a replica in sync
   Duration back_off_unasked = 8s;  // longest pause after attempts that failed because the replica could not be asked
   unsigned instances = 0;          // how many the cluster wants (clone-max)
@@ -228,6 +232,7 @@ class SyncCoordinator {
   Durability durability() const { return durability_in_force(rules_.durability, cluster_.unguarded); }
   bool invite(Time now, Effects& out);
   void confirm(Time now, Effects& out);
+  bool is_late(Time now) const;
   void lead_in_sync(Time now, Effects& out);
   void release(Time now, Effects& out);
   void ask_stopped(Time now, Effects& out);
@@ -256,6 +261,7 @@ class SyncCoordinator {
   void read(Time now, Effects& out);
   void publish(Effects& out);
   unsigned behind_in_steps() const;
+  void note_backlog(Time now);
   void note_role(Time now, bool writable);
   void note_state(Time now);
   Notice notice() const;
@@ -296,6 +302,8 @@ class SyncCoordinator {
   Time next_attempt_, next_ending_;
   Duration back_off_;
   std::optional<Time> stalled_since_;
+  std::uint64_t receiving_seen_ = 0;  // Notice::receiving of the invited replica
+  std::optional<Time> progress_at_;   // when that was last seen to change
   Time next_question_{};
   Time next_complaint_;
   struct Counters {
@@ -318,6 +326,9 @@ class SyncCoordinator {
   std::uint64_t rewinds_ = 0;  // the record must count at least so many
 
   // State of a replica.
+  unsigned failover_s_ = 0;  // these two are in the notice, and change less often than the samples
+  std::uint64_t receiving_ = 0;
+  Time next_receiving_{};
   History received_;  // the most that it had while in sync with the primary of received_epoch_
   std::uint64_t received_epoch_ = 0;
   bool has_flushed_ = false;    // since it is in sync

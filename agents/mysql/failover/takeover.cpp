@@ -214,6 +214,7 @@ std::optional<Obstacle> obstacle_to_takeover(const DatabaseFacts& facts, std::st
   const auto reported = facts.notices.find(node);
   const Notice notice = reported == facts.notices.end() ? Notice{} : reported->second;
   const bool runs = notice.kind != Notice::Kind::down;
+  if (!notice.progress.empty()) return Obstacle{fmt::format("{} {}", node, notice.progress), "", true};
   if (!runs && !notice.wants_copy)
     return Obstacle{fmt::format("no database runs on {}", node), fmt::format("'systole why {}' says why", resource)};
   if (auto objection = objection_of_primary(facts); objection && node != record.primary) return objection;
@@ -270,12 +271,12 @@ std::vector<std::string> warnings_of(const DatabaseFacts& facts, std::string_vie
   const bool leads = primary != facts.notices.end() && primary->second.kind == Notice::Kind::primary;
   if (const auto warning = leads ? connection_warning(facts, resource) : std::nullopt) all.push_back(*warning);
   if (const auto replica = facts.notices.find(facts.record.in_sync);
-      replica != facts.notices.end() && replica->second.kind == Notice::Kind::replica && replica->second.behind_s > 0 &&
+      replica != facts.notices.end() && replica->second.kind == Notice::Kind::replica && replica->second.is_too_slow &&
       replica->second.held_up_by.empty())
     all.push_back(
-        fmt::format("{} has every write, but still has to apply {} s or more of them, such as a long ALTER TABLE: a "
-                    "failover takes that much longer now",
-                    replica->first, replica->second.behind_s));
+        fmt::format("{} has every write, but still has to apply some, such as a long ALTER TABLE: a failover would "
+                    "take about {} s now, which is more than max_failover_time",
+                    replica->first, replica->second.failover_s));
   if (const Fault* const own = find(facts, facts.record.primary); own != nullptr && spares_primary(*own)) {
     const Obstacle obstacle = explain(*own, resource, facts.record.primary, "");
     all.push_back(fmt::format("{}: {}", obstacle.why, obstacle.advice));

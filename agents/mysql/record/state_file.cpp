@@ -44,7 +44,7 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Memo, readable, published, sent_
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Layout, source, options)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(NodeState::Sighting, member_s, fenced)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(State, helper, rejoin, reseed, memo, layout, members, comparison,
-                                                port_is_closed)
+                                                failure, port_is_closed)
 
 std::string to_text(const State& state) {
   nlohmann::json all = state;

@@ -72,6 +72,7 @@ struct State {
   Layout layout = {};
   NodeState::Sightings members = {};
   std::string comparison = {};  // a copy of the manifest's, for commands that do not know the datadir
+  std::string failure = {};     // of a start or a promotion that has continued in the background
   bool port_is_closed = false;  // to clients, as another node has last found it
 };
 std::string to_text(const State& state);

@@ -217,8 +217,9 @@ class MysqlFlavor final : public Flavor {
       const GtidSet left = own->unapplied();
       if (!pause_for(poll_pause, deadline.at()))
         return Error{Errc::timeout, fmt::format("{} received transactions were not applied in time", left.count())};
-      if (const auto now = read_own(server, deadline);
-          now && !now->variables.executed.with(now->unapplied()).contains(left))
+      const auto now = read_own(server, deadline);
+      if (!now) return now.error();
+      if (!now->variables.executed.with(now->unapplied()).contains(left))
         return Error{Errc::corrupt, "received transactions are neither applied nor in the relay log"};
     }
     if (!own) return own.error();

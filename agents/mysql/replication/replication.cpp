@@ -375,8 +375,12 @@ Result<GtidList> received_here(LocalServer& server, const Settings& settings, De
   GtidList received = variables->applied();
   if (!*status) return received;
   received = merged(received, (*status)->received);
-  if ((*status)->io != IoThread::stopped || (*status)->sql_running) return received;
-  const auto scan = read_relay_log(server, *variables, variables->applied(), settings, deadline);
+  // The server knows only what it has received since its start. A start of its threads by GTID deletes the rest.
+  const bool threads_run = (*status)->io != IoThread::stopped || (*status)->sql_running;
+  if (threads_run && !(*status)->drain_interrupted()) return received;
+  auto scan = read_relay_log(server, *variables, variables->applied(), settings, deadline);
+  if (!scan && threads_run)  // the applier may just have deleted a file
+    scan = read_relay_log(server, *variables, variables->applied(), settings, deadline);
   if (!scan && scan.error().code != Errc::not_found) return scan.error();
   return scan ? merged(received, scan->received) : received;
 }
@@ -426,7 +430,10 @@ Result<GtidList> drain_once(LocalServer& server, const Settings& settings, Deadl
   status = server.replication(deadline);  // includes what arrived while the receiver was stopping
   if (!status) return status.error();
   if (!*status) return drain_without_settings(server, settings, deadline);
-  const auto applied = wait_applied(server, (*status)->received, deadline);
+  const auto received =
+      (*status)->drain_interrupted() ? received_here(server, settings, deadline) : (*status)->received;
+  if (!received) return received.error();
+  const auto applied = wait_applied(server, *received, deadline);
   if (applied || applied.error().code != Errc::refused) return applied;
   // A session may have stopped the applier, by a lock or by a statement that was logged here. Or it has started both
   // threads again, which deletes the relay log.

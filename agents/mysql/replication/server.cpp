@@ -263,6 +263,7 @@ Result<std::optional<Replication>> replication_in(const sql::Table& all, const D
   const auto text = [&](std::string_view column) { return answer.text(0, column); };
   const auto said = [&](Phrase column) { return answer.text(0, dialect[column]); };
   const auto number = [](const std::string& word) { return parse_int<unsigned>(word).value_or(0); };
+  const auto size = [&](std::string_view column) { return parse_int<std::uint64_t>(text(column)).value_or(0); };
   const auto received = parse_gtids(dialect.is_mysql() ? "" : said(Phrase::received_gtids));
   const auto received_set = GtidSet::parse(dialect.is_mysql() ? said(Phrase::received_gtids) : "");
   if (!received || !received_set) return invalid_cell(answer, dialect[Phrase::received_gtids]);
@@ -295,6 +296,7 @@ Result<std::optional<Replication>> replication_in(const sql::Table& all, const D
       .all_read = said(Phrase::applier_state).find("has read all relay log") != std::string::npos,
       .primary_uuid = text("Source_UUID"),
       .relay_log = text("Relay_Log_File"),
+      .relay_bytes = size("Relay_Log_Space") - std::min(size("Relay_Log_Space"), size("Relay_Log_Pos")),
       .replicated = *replicated,
       .heartbeats = parse_int<std::uint64_t>(text("Slave_received_heartbeats")).value_or(0),
       .heartbeat_period = std::chrono::milliseconds(period_s > 0 && period_s < 3600 ? std::lround(period_s * 1000) : 0),

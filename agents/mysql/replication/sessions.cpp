@@ -18,6 +18,12 @@ constexpr Duration calm_check_interval = 100ms, blocked_check_interval = 20ms, c
 constexpr Duration transactions_every = 150ms;
 constexpr Duration refusal_lasts = 5s;
 
+std::string is_user(const std::string& user) {
+  std::string digits;
+  for (const char c : user + "@") digits += fmt::format("{:02X}", static_cast<unsigned char>(c));
+  return fmt::format("HEX(USER()) LIKE '{}%'", digits);
+}
+
 Session::Kind kind_of_thread(const std::string& command) {
   if (command == "Slave_SQL" || command == "Slave_worker") return Session::Kind::applier;
   return command == "Slave_IO" || command == "Daemon" ? Session::Kind::server : Session::Kind::client;
@@ -146,7 +152,7 @@ Result<void> SessionGuard::clear_the_way_for_writers(LocalServer& server, Deadli
   const auto seen = read(server, deadline);
   if (!seen) return seen.error();
   end(server, in_the_way_of_writers(*seen), deadline);
-  write_refusal(server, {}, deadline);  // that of a helper may not have expired yet
+  write_refusal(server, {}, {}, deadline);  // that of another process may not have expired yet
   return {};
 }
 
@@ -155,27 +161,27 @@ void SessionGuard::refuse(LocalServer& server, const std::vector<std::string>& u
   if (users != refused_ && !users.empty())
     log_.warning("refusing the logins of {} for now, because their sessions held up {} repeatedly", join(users, ", "),
                  work_);
-  write_refusal(server, users, deadline);
+  std::vector<std::string> tests;
+  for (const std::string& user : users) tests.push_back(is_user(user));
+  write_refusal(server, join(tests, " OR "), refusal_lasts, deadline);
   refused_ = users;
   renew_refusal_at_ = boot_time() + refusal_lasts / 3;
 }
 
+void SessionGuard::refuse_all(LocalServer& server, Duration span, Deadline deadline) {
+  write_refusal(server, span > 0s ? "NOT " + is_user(settings_.replication.user) : "", span, deadline);
+}
+
 /// The server has no switch that refuses logins, so init_connect fails for these users. The condition includes the
 /// time, so that it expires even if this process is killed. Accounts with CONNECTION ADMIN are exempt from it.
-void SessionGuard::write_refusal(LocalServer& server, const std::vector<std::string>& users, Deadline deadline) {
+void SessionGuard::write_refusal(LocalServer& server, const std::string& condition, Duration span, Deadline deadline) {
   const auto present = server.ask("SELECT @@global.init_connect", deadline);
   if (!present) return;
-  std::vector<std::string> tests;
-  for (const std::string& user : users) {
-    std::string digits;
-    for (const char c : user + "@") digits += fmt::format("{:02X}", static_cast<unsigned char>(c));
-    tests.push_back(fmt::format("HEX(USER()) LIKE '{}%'", digits));
-  }
   const std::time_t now = std::time(nullptr);
   const std::string refusal =
       fmt::format("{}UNIX_TIMESTAMP() BETWEEN {} AND {} AND ({}){}", server.dialect()[Phrase::refuse_if], now - 1,
-                  now + to_ms(refusal_lasts) / 1000, join(tests, " OR "), server.dialect()[Phrase::refuse_end]);
-  const std::string text = (users.empty() ? "" : refusal) + without_refusal(present->value(), server.dialect());
+                  now + to_ms(span) / 1000, condition, server.dialect()[Phrase::refuse_end]);
+  const std::string text = (condition.empty() ? "" : refusal) + without_refusal(present->value(), server.dialect());
   if (text == present->value()) return;
   if (const auto set = server.run("SET GLOBAL init_connect=" + server.quoted(text), deadline); !set)
     log_.warning("cannot change which users are refused: {}", set.error().what);

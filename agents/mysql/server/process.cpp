@@ -15,6 +15,7 @@
 #include <array>
 #include <cerrno>
 #include <cstdlib>
+#include <ctime>
 #include <filesystem>
 
 #include "common/base/exit_codes.hpp"
@@ -123,6 +124,23 @@ void set_limits_of_server() {
   ::setrlimit(RLIMIT_NOFILE, &files);
 }
 
+struct Usage {
+  Duration processor{};
+  std::uint64_t disk = 0;  // bytes
+};
+
+/// What cannot be read is zero.
+Usage usage_of(pid_t pid) {
+  Usage usage;
+  clockid_t clock{};
+  if (timespec used{}; ::clock_getcpuclockid(pid, &clock) == 0 && ::clock_gettime(clock, &used) == 0)
+    usage.processor = std::chrono::seconds(used.tv_sec) + std::chrono::nanoseconds(used.tv_nsec);
+  if (const auto counters = read_file(fmt::format("/proc/{}/io", pid)))
+    for (const std::string_view name : {"\nread_bytes: ", "\nwrite_bytes: "})
+      usage.disk += parse_int<std::uint64_t>(between(*counters, name, "\n").value_or("")).value_or(0);
+  return usage;
+}
+
 bool is_zombie(pid_t pid) {
   const auto stat = read_process_stat(pid);
   return stat && stat->has_ended();
@@ -199,6 +217,18 @@ bool ServerProcess::ended_by(Deadline deadline, int wakes) const {
 Result<void> ServerProcess::signal(int number) const {
   if (::syscall(SYS_pidfd_send_signal, pidfd_.get(), number, nullptr, 0) == 0 || errno == ESRCH) return {};
   return errno_error(fmt::format("sending signal {} to the server, pid {}", number, pid_));
+}
+
+bool ServerProcess::works_before(Deadline deadline) const {
+  constexpr std::uint64_t idle_bytes = 64 << 10;
+  const Duration idle_time = deadline.left() / 30;
+  const Usage before = usage_of(pid_);
+  while (!ended_by(deadline.within(50ms))) {
+    const Usage now = usage_of(pid_);
+    if (now.processor > before.processor + idle_time || now.disk > before.disk + idle_bytes) return true;
+    if (deadline.over()) break;
+  }
+  return false;
 }
 
 bool ServerProcess::runs_replaced_program() const {

@@ -43,6 +43,9 @@ class ServerProcess {
   /// Returns why the server cannot answer: SIGSTOP has stopped it, and for longer than a snapshot or a debugger would.
   /// Returns "" immediately if it is not stopped.
   std::string halted() const;
+  /// Returns whether the server uses more processor time, or reads and writes more, than an idle one would until the
+  /// deadline.
+  bool works_before(Deadline deadline) const;
   /// Returns whether the server's program file was replaced or removed after its start; false if that is unknown.
   bool runs_replaced_program() const;
 

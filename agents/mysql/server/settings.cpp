@@ -186,8 +186,12 @@ std::vector<Param> durability_params() {
        .fallback = "10s",
        .brief = "How much a replica may still have to apply",
        .about = "Before a replica is promoted, it applies everything that it has received, which makes a failover take "
-                "longer. A replica that is further behind than this is not brought in sync, and 'systole mysql status' "
-                "reports an in-sync replica that is. 0: no limit."},
+                "longer. A replica that is further behind than this is not brought in sync. 0: no limit."},
+      {.name = "max_failover_time",
+       .type = ParamType::time,
+       .fallback = "30s",
+       .brief = "How long a failover may take",
+       .about = "The status warns if a failover would take longer than this. 0: no limit."},
       {.name = "canary",
        .type = ParamType::boolean,
        .fallback = "true",
@@ -415,6 +419,7 @@ Settings settings_from(const agents::Values& values) {
   settings.report_faults = values.text("watch_report") != "none";
   settings.canary = values.flag("canary");
   settings.apply_lag_max = values.time("apply_lag_max");
+  settings.failover_time_max = values.time("max_failover_time");
   settings.enable_creation = values.flag("enable_creation");
   settings.evict_outdated = values.flag("evict_outdated_slaves");
   return settings;

@@ -40,6 +40,7 @@ struct Settings {
   Copies reseed = Copies::automatic;  // when a copy replaces a database that cannot follow
   unsigned copy_port = 0;             // where this node waits for a copy; 0: any port
   Duration apply_lag_max = 10s;       // zero: no limit
+  Duration failover_time_max = 30s;   // zero: no limit
   bool promotable = false;
   Duration sql_timeout = 5s;
   bool enable_creation = false;                 // start creates a database if there is none

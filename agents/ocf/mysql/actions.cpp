@@ -10,6 +10,7 @@
 #include "agents/mysql/server/same_data.hpp"
 #include "agents/ocf/mysql/helper.hpp"
 #include "agents/ocf/mysql/instance.hpp"
+#include "agents/ocf/mysql/long_operation.hpp"
 #include "agents/ocf/mysql/mysql_agent.hpp"
 #include "agents/ocf/mysql/rejoin_process.hpp"
 #include "common/base/text.hpp"
@@ -49,13 +50,27 @@ Reply start_single(LocalInstance& here) {
 }
 
 /// Publishes whether clients may read here, and warns of what the agent cannot fix.
-void after_start(LocalInstance& here) {
-  const Deadline deadline(here.call.deadline());
+void after_start(LocalInstance& here, Deadline deadline) {
   std::optional<LocalServer> server;
   Facts facts = gather(here.settings, deadline, true, &server);
   facts.why_incomplete = IncompleteMark(here.settings).note("");
   here.cluster.publish_readable(judge(facts, {.max_slave_lag_s = here.settings.max_slave_lag_s}).readable, true);
   if (server) warn_of_dangers(*server, here.settings, here.call, deadline);
+}
+
+Reply attempt_start(LocalInstance& here, const Request& request) {
+  const Reply reply = operations::start(here.ports(), request);
+  if (reply.is_ok() && !reply.continues) after_start(here, Deadline(request.deadline));
+  return reply;
+}
+
+Reply attempt_promotion(LocalInstance& here, const Request& request) {
+  const Time soon = here.ports().within(here.settings.sql_timeout, request.deadline);
+  if (const auto taken = here.server.take_precedence("the promotion", promotion_grace, soon); !taken)
+    return failure(taken.error().what);
+  const Reply reply = operations::promote(here.ports(), request);
+  here.server.give_up_precedence();
+  return reply;
 }
 
 /// The server does not flush MyISAM tables when it shuts down, and the next start takes them for intact.
@@ -106,15 +121,23 @@ OcfCode MysqlAgent::start(Call& call) {
   if (!settings.promotable) return answer(call, start_single(here));
   for (const std::string& overruled : overruled_options(program_.options, settings.product))
     call.log().warning("{}", overruled);
-  const Reply reply = operations::start(here.ports(), here.request());
+  const LongOperation start(call, LongOperation::Kind::start);
+  if (start.runs()) return OcfCode::ok;
+  const Reply reply = attempt_start(here, here.request());
   disk_hung_ = here.server.has_disk_hung();
-  if (reply.is_ok()) after_start(here);
-  return answer(call, reply);
+  if (!reply.continues) return answer(call, reply);
+  return answer(call, start.launch(here, program_, [&](LocalInstance& later, const Request& request) {
+    later.server.old_tables() = here.server.old_tables();
+    return attempt_start(later, request);
+  }));
 }
 
 OcfCode MysqlAgent::stop(Call& call) {
   const Settings settings = settings_of(call);
   LocalInstance here(call, settings, program_);
+  // Either of them could launch a server or a helper after this stop.
+  for (const auto kind : {LongOperation::Kind::promote, LongOperation::Kind::start})
+    if (const auto ended = LongOperation(call, kind).end(); !ended) call.log().warning("{}", ended.error().what);
   // When a deleted resource is stopped, the manager may not say that it was promotable.
   if (const auto own = here.cluster.own_copy(); !settings.promotable && own && !own->exists()) {
     for (const auto& helpers : {end_rejoin(call), end_helper(call)})
@@ -131,15 +154,20 @@ OcfCode MysqlAgent::promote(Call& call) {
   const Settings settings = settings_of(call);
   if (const auto process = find_server(settings, program_); !process) return without_server(call, process);
   LocalInstance here(call, settings, program_);
-  const Time soon = here.ports().within(settings.sql_timeout, call.deadline());
-  if (const auto taken = here.server.take_precedence("the promotion", promotion_grace, soon); !taken)
-    return call.explain(OcfCode::error, taken.error().what);
-  return answer(call, operations::promote(here.ports(), here.request()));
+  const LongOperation promotion(call, LongOperation::Kind::promote);
+  if (promotion.runs()) return OcfCode::ok;
+  const Reply reply = LongOperation(call, LongOperation::Kind::start).is_unfinished()
+                          ? Reply{.continues = true}
+                          : attempt_promotion(here, here.request());
+  return answer(call, reply.continues ? promotion.launch(here, program_, attempt_promotion) : reply);
 }
 
 OcfCode MysqlAgent::demote(Call& call) {
   const Settings settings = settings_of(call);
   LocalInstance here(call, settings, program_);
+  if (const auto ended = LongOperation(call, LongOperation::Kind::promote).end(); !ended)
+    return call.explain(OcfCode::error, ended.error().what);
+  if (LongOperation(call, LongOperation::Kind::start).runs()) return OcfCode::ok;
   if (const auto process = find_server(settings, program_); !process) {
     if (is_absent(process)) {
       operations::withdraw_score(here.ports(), call.deadline());
@@ -163,6 +191,7 @@ OcfCode MysqlAgent::demote(Call& call) {
 OcfCode MysqlAgent::notify(Call& call) {
   const Settings settings = settings_of(call);
   if (call.meta().notify_operation() != "promote" || is_absent(find_server(settings, program_))) return OcfCode::ok;
+  if (LongOperation(call, LongOperation::Kind::start).is_unfinished()) return OcfCode::ok;
   LocalInstance here(call, settings, program_);
   if (call.meta().notify_type() == "pre") {
     Request request = here.request();

@@ -12,6 +12,15 @@
 #include "common/os/files.hpp"
 
 namespace systole::mysql {
+namespace {
+
+/// Pacemaker does not tell its agents, so Corosync's defaults for token and consensus are assumed there.
+Duration lost_after(const agents::Call& call) {
+  const auto given = parse_int<unsigned>(value_or(call.environment(), "SYSTOLE_LOST_AFTER_MS", ""));
+  return std::chrono::milliseconds(given.value_or(6600));
+}
+
+}  // namespace
 
 std::string DatadirManifest::identity() const {
   return database_identity(settings_);
@@ -73,6 +82,8 @@ const Instance& LocalInstance::ports() {
                         .durability = settings.durability,
                         .ack_timeout = settings.ack_timeout,
                         .apply_lag_max = settings.apply_lag_max,
+                        .lost_after = lost_after(call),
+                        .failover_time_max = settings.failover_time_max,
                         .instances = static_cast<unsigned>(call.meta().clone_max()),
                         .flushes = settings.sync_relay_log};
   return ports_.emplace(Instance{server, manager, state_, manifest_, *this, rules, settings.sql_timeout});

@@ -168,6 +168,11 @@ Result<bool> SqlServer::is_running() {
   return found.error();
 }
 
+bool SqlServer::is_working(Time deadline) {
+  const auto process = find_server(settings_, program_);
+  return process && process->works_before(Deadline(deadline));
+}
+
 Reply SqlServer::prepare(const Record& record, Time deadline) {
   // A start that hangs until its timeout would hold up the promotion of another node.
   const bool is_only_copy = record.primary == cluster_.self() && record.in_sync.empty();

@@ -250,6 +250,15 @@ Result<void> Sampler::source_facts(LocalServer& server, SeenServer& seen, Deadli
   return {};
 }
 
+void Sampler::measure_backlog(Time now, const Replication& status, SeenServer& seen) {
+  const History received = status.all_received(), applied = merged(seen.logged, History(status.replicated));
+  lag_ = std::max(seen.behind, lag_meter_.step(now, received, applied));
+  seen.apply_time = estimate_.step(now, {status.applied_to, status.unapplied_bytes(), missing(applied, received)});
+  const Coordinates& end = status.received_to;
+  if (std::exchange(whole_, received) != received || end.file != whole_to_.file) whole_to_ = end;
+  seen.receiving = end.position - std::min(end.position, whole_to_.position);
+}
+
 Result<void> Sampler::replica_facts(LocalServer& server, SeenServer& seen, Deadline deadline) {
   const auto answer = server.ask(std::string(server.dialect()[Phrase::show_connections]), deadline);
   if (!answer) return answer.error();
@@ -271,8 +280,7 @@ Result<void> Sampler::replica_facts(LocalServer& server, SeenServer& seen, Deadl
   fault_ = fault_of_replication(status);
   seen.applier_failed = status.sql_errno != 0;
   seen.behind = std::chrono::seconds(std::clamp<long>(status.behind_s.value_or(0), 0, INT32_MAX));
-  lag_ = std::max(seen.behind,
-                  lag_meter_.step(now, status.all_received(), merged(seen.logged, History(status.replicated))));
+  measure_backlog(now, status, seen);
   for (std::size_t row = 0; row < answer->rows.size() && seen.why_incomplete.empty(); ++row)
     seen.why_incomplete = gap_in([&](std::string_view column) { return answer->text(row, column); });
   if (status.by_gtid && seen.why_incomplete.empty() && lacks_the_first(seen.logged.set, status.primary_uuid))

@@ -9,6 +9,7 @@
 #include <type_traits>
 #include <utility>
 #include "agents/mysql/controller/ports.hpp"
+#include "agents/mysql/failover/apply_estimate.hpp"
 #include "agents/mysql/failover/canary.hpp"
 #include "agents/mysql/failover/sync_coordinator.hpp"
 #include "agents/mysql/failover/takeover.hpp"
@@ -121,6 +122,7 @@ class Sampler {
   void check_seal(const Cells& text, const SeenServer& seen);
   Duration longest_wait(Time now, std::optional<std::uint64_t> wait_ms, std::optional<std::uint64_t> acknowledged);
   Result<void> source_facts(LocalServer& server, SeenServer& seen, Deadline deadline);
+  void measure_backlog(Time now, const Replication& status, SeenServer& seen);
   Result<void> replica_facts(LocalServer& server, SeenServer& seen, Deadline deadline);
 
   const Settings& settings_;
@@ -146,6 +148,9 @@ class Sampler {
   std::optional<LocalServer> holder_;  // has or awaits the lock of HoldWrites
   Time next_hold_{};
   LagMeter lag_meter_;
+  ApplyEstimate estimate_;
+  History whole_;         // the transactions that have arrived completely
+  Coordinates whole_to_;  // the receiver's position when they were first seen
   Duration lag_{};
   SkipFinder skips_;
   SkipFinder::Sample applier_;  // of the last sample

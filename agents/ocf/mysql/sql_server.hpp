@@ -40,12 +40,16 @@ class SqlServer : public Server {
   Sampler& sampler() { return sampler_; }
   /// Whether prepare() has failed because the disk did not answer.
   bool has_disk_hung() const { return disk_hung_; }
+  /// The version of the system tables that prepare() has found outdated, and that make_ready() upgrades.
+  std::optional<Version>& old_tables() { return old_tables_; }
   /// Returns the connection, which is opened if necessary.
   Result<LocalServer*> connection(Time deadline) { return sampler_.connect(Deadline(deadline)); }
   /// From now on, no session can hold up a statement or the applier for longer than `grace`.
   Result<void> take_precedence(std::string work, Duration grace, Time deadline);
+  void give_up_precedence() { precedence_.reset(); }
 
   Result<bool> is_running() override;
+  bool is_working(Time deadline) override;
   Reply prepare(const Record& record, Time deadline) override;
   Result<std::string> check_last_exit() override;
   /// Errc::permission: the server runs, but refuses the agent's login.

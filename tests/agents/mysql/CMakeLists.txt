@@ -19,6 +19,7 @@ mysql_agent_test(mysql_errors_test)
 mysql_agent_test(mysql_upgrade_test)
 mysql_agent_test(mysql_waits_test)
 mysql_agent_test(mysql_requests_test)
+mysql_agent_test(mysql_slow_test)
 
 add_dependencies(on_mysql_test ocf_mysql-replication)
 # The short run has one failover with a rejoin.
@@ -27,6 +28,9 @@ foreach(release ${mysql_releases})
   add_test(NAME on_mysql_${release} COMMAND ${contained} $<TARGET_FILE:on_mysql_test>)
   needs_mysql(on_mysql_${release} ${release})
 endforeach()
+set_tests_properties(mysql_slow_test PROPERTIES ENVIRONMENT "GTEST_FILTER=*outlasts*/MariaDB:*drain*/MariaDB")
+add_test(NAME mysql_slow_all_test COMMAND ${contained} $<TARGET_FILE:mysql_slow_test>)
+set_tests_properties(mysql_slow_all_test PROPERTIES LABELS full TIMEOUT 1800)
 # These tests kill the rejoin at each of its steps, which takes minutes.
 set_tests_properties(mysql_rejoin_crash_test PROPERTIES COST 300 LABELS full TIMEOUT 3600 ENVIRONMENT "GTEST_FILTER=*step*")
 add_test(NAME mysql_rejoin_meddled_test COMMAND ${contained} $<TARGET_FILE:mysql_rejoin_crash_test> --gtest_filter=-*step*)

@@ -29,16 +29,18 @@ enum class Scenario {
   myisam_replica_crashes,
   rewind_forgotten,
   voter_loses_store,
+  slow_promotion,
 };
-inline constexpr std::array<std::string_view, 9> scenario_names{"none",
-                                                                "release-not-stored",
-                                                                "outsider-acknowledges",
-                                                                "primary-resumes",
-                                                                "unknown-safeguards",
-                                                                "fenced-node-returns",
-                                                                "myisam-replica-crashes",
-                                                                "rewind-forgotten",
-                                                                "voter-loses-store"};
+inline constexpr std::array<std::string_view, 10> scenario_names{"none",
+                                                                 "release-not-stored",
+                                                                 "outsider-acknowledges",
+                                                                 "primary-resumes",
+                                                                 "unknown-safeguards",
+                                                                 "fenced-node-returns",
+                                                                 "myisam-replica-crashes",
+                                                                 "rewind-forgotten",
+                                                                 "voter-loses-store",
+                                                                 "slow-promotion"};
 
 /// What happens to one call of a port.
 struct Harm {

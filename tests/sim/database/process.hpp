@@ -71,6 +71,7 @@ class Process final : public std::enable_shared_from_this<Process>,
   Result<std::map<std::string, std::string>> everywhere(std::string_view name, const std::string& attribute,
                                                         Time deadline) const;
   Reply monitor(Time deadline);
+  Reply continue_promotion(mysql::Request request);
   void repair_replication();
   bool close_opened();
   void end_lock();
@@ -82,6 +83,7 @@ class Process final : public std::enable_shared_from_this<Process>,
 
   // mysql::Server; server_port.cpp
   Result<bool> is_running() override;
+  bool is_working(Time deadline) override;
   Reply prepare(const Record& record, Time deadline) override;
   Result<std::string> check_last_exit() override;
   Result<void> launch(const mysql::Launch& launch, Time deadline) override;

@@ -50,6 +50,8 @@ void World::play_scenario() {
       return dice_.chance(1, 3) ? play_rewind_at_founding(n, replica) : play_rewind_forgotten(n, replica);
     case Scenario::voter_loses_store:
       return play_voter_loses_store(n, replica);
+    case Scenario::slow_promotion:
+      return play_slow_promotion(n, replica);
   }
 }
 
@@ -165,6 +167,20 @@ void World::play_voter_loses_store(int n, int replica) {
   const int third = 3 - n - replica;
   if (cluster_.lose_store(third)) node(third).own = {};
   run_for(25s);
+}
+
+/// The replica needs longer for one transaction than a promotion may take. The storm may begin before it has finished.
+void World::play_slow_promotion(int n, int replica) {
+  Server& server = node(replica).server;
+  server.apply_time = ms(35'000, 70'000);
+  const bool applies = run_until(5s, [&] { return server.relay.size() > 3; });
+  server.apply_time = 1ms;
+  if (!applies) return;
+  const std::uint64_t life = server.life;
+  cluster_.power_off(n, ms(10'000, 80'000));
+  if (!run_until(40s, [&] { return node(replica).promoter != nullptr; }) || dice_.chance(1, 2)) return;
+  if (!run_until(80s, [&] { return primary() >= 0; })) return fail("a slow promotion has not ended", false);
+  if (server.life != life) fail("a slow promotion was aborted by a restart", false);
 }
 
 }  // namespace systole::sim_database

@@ -45,6 +45,11 @@ Result<bool> Process::is_running() {
   return call(Port::host, "is_running", never, [&] { return Result<bool>(database().alive); });
 }
 
+bool Process::is_working(Time deadline) {
+  const sim_database::Server& server = database();
+  return perform(Port::host, "is_working", deadline, [] {}) && server.alive && !server.frozen && server.applying;
+}
+
 mysql::Reply Process::prepare(const Record&, Time deadline) {
   const auto done = perform(Port::host, "prepare", deadline, [] {});
   return done ? Reply{} : mysql::failure(done.error().what);

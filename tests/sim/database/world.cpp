@@ -254,7 +254,8 @@ void World::check_successors() {
 }
 
 bool World::changes_role(int n) const {
-  return node(n).action && node(n).action->name() != "monitor" && node(n).action->name() != "probe";
+  const Node& here = node(n);
+  return here.promoter || (here.action && here.action->name() != "monitor" && here.action->name() != "probe");
 }
 
 /// Returns whether nothing keeps the node's helper from seeing the truth and publishing it.

@@ -26,6 +26,21 @@ TEST_F(ReleaseStory, writers_are_released_only_after_the_record_drops_the_replic
   EXPECT_EQ(coordinator_->state(), SyncState::solo);
 }
 
+TEST_F(ReleaseStory, a_replica_stays_in_sync_only_while_more_arrives) {
+  begin("e=1 q=1 p=n1 s=n2");
+  replica_streams(1);
+  make_primary();
+  server_ = {.alive = true, .answers = true, .writable = true, .source_on = true, .clients = 1};
+  for (int sample = 0; sample < 600; ++sample) {
+    server_.longest_wait += 100ms;
+    if (sample % 3 == 2) cluster_.notices["n2"].receiving += 1000;
+    ASSERT_EQ(find<WriteRecord>(look()), nullptr);
+    ASSERT_EQ(coordinator_->state(), SyncState::sync);
+  }
+  const Time last = now_;
+  while (find<WriteRecord>(look()) == nullptr) ASSERT_LT(now_, last + 3s);
+}
+
 TEST_F(ReleaseStory, a_stopped_member_is_asked_to_leave_sync_during_stalls) {
   for (const auto kind : {Notice::Kind::down, Notice::Kind::replica}) {
     begin("e=1 q=1 p=n1 s=n2", Durability::crash_safe, false);

@@ -147,7 +147,8 @@ TEST(Takeover, by_a_joiner_awaiting_its_first_copy_needs_no_advice) {
 TEST(Takeover, that_waits_for_a_long_statement_is_announced) {
   DatabaseFacts known = facts("n2");
   EXPECT_TRUE(warnings_of(known, "db").empty());
-  known.notices["n2"].behind_s = 40;
+  known.notices["n2"].failover_s = 40;
+  known.notices["n2"].is_too_slow = true;
   ASSERT_EQ(warnings_of(known, "db").size(), 1U);
   EXPECT_TRUE(has_facts(warnings_of(known, "db")[0], {"n2", "40 s"}));
   EXPECT_FALSE(obstacle_to_takeover(known, "db", "n2")) << "it has every write";

@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Estimates how long a replica needs to apply what it has received, which is what makes a failover slow. Pure.
+#pragma once
+
+#include <array>
+
+#include "agents/mysql/failover/facts.hpp"
+#include "common/base/time.hpp"
+
+namespace systole::mysql {
+
+struct Backlog {
+  Coordinates applied_to = {};     // in the primary's log; it moves at the end of each transaction
+  std::uint64_t bytes = 0;         // received and not applied
+  std::uint64_t transactions = 0;  // the complete ones among them
+};
+
+/// Measures the applier's speed whenever it is busy: one for small transactions, whose commits take most of the time,
+/// and one for large ones.
+class ApplyEstimate {
+ public:
+  /// The work of DDL, or of an UPDATE in a table without a key, does not depend on its size. A transaction that is
+  /// overdue is expected to need half of its time so far again.
+  Duration step(Time now, const Backlog& backlog);
+
+ private:
+  struct Speed {
+    double bytes, seconds;  // sums, in which older work counts less
+  };
+  std::array<Speed, 2> speeds_{{{1e6, 0.5}, {5e6, 0.5}}};  // those of a small machine, until they are measured
+  Backlog at_move_;                                        // when applied_to last moved, or transactions began to wait
+  Time moved_at_{};
+};
+
+}  // namespace systole::mysql

@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The pid file is the state: its process removes it only after a success.
+#include "agents/ocf/mysql/long_operation.hpp"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include "agents/kit/resident.hpp"
+#include "agents/mysql/failover/apply_estimate.hpp"
+#include "agents/mysql/server/owner.hpp"
+#include "agents/ocf/mysql/helper.hpp"
+#include "common/base/text.hpp"
+
+namespace systole::mysql {
+namespace {
+
+constexpr Duration attempt_timeout = 30s;
+constexpr Duration longest = 24h;  // a server can also be busy in an endless loop
+
+std::string_view name_of(LongOperation::Kind kind) {
+  return kind == LongOperation::Kind::start ? "start" : "promotion";
+}
+
+void refuse_clients(agents::Call& call, const Settings& settings, Duration span) {
+  const Deadline deadline = Deadline::in(1s);
+  if (auto server = LocalServer::connect(settings, deadline))
+    SessionGuard(settings, call.log(), "the promotion").refuse_all(*server, span, deadline);
+}
+
+/// Only its log tells how far the server's recovery is.
+std::string progress_of_start(const Settings& settings) {
+  const auto log = Owner(settings).read_file(settings.log, 64 << 20);
+  const std::string_view text = log ? trim(*log) : "";
+  const std::string_view line = text.substr(text.rfind('\n') + 1);
+  return fmt::format("is starting its server, which logs: {}", trim(line.substr(line.rfind(']') + 1)));
+}
+
+std::string progress_of_drain(const Settings& settings, ApplyEstimate& estimate, Time begin) {
+  const Deadline deadline = Deadline::in(1s);
+  auto server = LocalServer::connect(settings, deadline);
+  const auto status = server ? server->replication(deadline) : server.error();
+  if (!status || !*status) return "is applying the writes that it has received";
+  const Backlog backlog{.applied_to = (*status)->applied_to, .bytes = (*status)->unapplied_bytes(), .transactions = 1};
+  const Duration left = std::max(estimate.step(boot_time(), backlog), Duration(1s));
+  return fmt::format("has been applying received writes for {} s: {} are left, for about {} s",
+                     to_ms(boot_time() - begin) / 1000, size_in_words(backlog.bytes), to_ms(left) / 1000);
+}
+
+}  // namespace
+
+LongOperation::LongOperation(agents::Call& call, Kind kind)
+    : call_(call), kind_(kind), pid_file_(pid_file_of(call, std::string(name_of(kind)))) {}
+
+bool LongOperation::is_unfinished() const {
+  return ::access(pid_file_.c_str(), F_OK) == 0 || errno != ENOENT;
+}
+
+bool LongOperation::runs() const {
+  return agents::may_be_running(pid_file_);
+}
+
+Result<void> LongOperation::end() const {
+  const bool refuses = kind_ == Kind::promote && is_unfinished();
+  const auto ended = end_background(pid_file_);
+  if (refuses) refuse_clients(call_, settings_of(call_), 0s);
+  return ended;
+}
+
+Reply LongOperation::launch(LocalInstance& here, const Program& program, const Attempt& attempt) const {
+  if (kind_ == Kind::promote) refuse_clients(call_, here.settings, 2 * attempt_timeout);
+  const Request request = here.request();
+  const auto child = agents::launch_resident(call_, std::string(name_of(kind_)), pid_file_, [&](agents::Call& own) {
+    const Reply reply = repeat(own, here.settings, program, request, attempt);
+    if (reply.is_ok()) return ::unlink(pid_file_.c_str());
+    own.log().error("the {} has failed: {}", name_of(kind_), reply.reason);
+    change_state(own, [&](State& state) { state.failure = reply.reason; });
+    return 1;
+  });
+  if (!child) return failure(child.error().what);
+  call_.log().notice("the server needs more time, so the {} continues in the background", name_of(kind_));
+  return {};
+}
+
+Reply LongOperation::repeat(agents::Call& call, const Settings& settings, const Program& program, Request request,
+                            const Attempt& attempt) const {
+  change_state(call, [](State& state) { state.failure.clear(); });
+  const Time begin = boot_time();
+  const LongOperation start(call, Kind::start);
+  while (kind_ == Kind::promote && start.runs()) {
+    refuse_clients(call, settings, 2 * attempt_timeout);
+    pause_for(20ms, never);
+  }
+  if (kind_ == Kind::promote && start.is_unfinished()) return failure("the start has failed");
+  request.continues = true;
+  for (ApplyEstimate estimate; boot_time() - begin < longest;) {
+    agents::end_process_after(2 * attempt_timeout, "", 1);
+    LocalInstance here(call, settings, program);
+    if (kind_ == Kind::promote) refuse_clients(call, settings, 2 * attempt_timeout);
+    operations::publish_progress(here.ports(), kind_ == Kind::start ? progress_of_start(settings)
+                                                                    : progress_of_drain(settings, estimate, begin));
+    request.deadline = boot_time() + attempt_timeout;
+    if (Reply reply = attempt(here, request); !reply.continues) return reply;
+  }
+  return failure("it has not ended within a day");
+}
+
+std::optional<OcfCode> LongOperation::monitor(agents::Call& call) {
+  std::optional<Kind> running;
+  for (const Kind kind : {Kind::start, Kind::promote}) {
+    const LongOperation operation(call, kind);
+    if (operation.runs()) {
+      running = kind;
+    } else if (operation.is_unfinished()) {
+      const std::string why = state_file(call).read_or_empty().failure;
+      return why.empty() ? call.fail(OcfCode::error, "the {} was interrupted", name_of(kind))
+                         : call.explain(OcfCode::error, why);
+    }
+  }
+  if (!running) return std::nullopt;
+  const bool promotes = running == Kind::promote;
+  if (call.is_probe()) return promotes ? OcfCode::promoted : OcfCode::ok;
+  return call.fail(promotes ? OcfCode::degraded_promoted : OcfCode::degraded, "the {} is not complete yet",
+                   name_of(*running));
+}
+
+}  // namespace systole::mysql
