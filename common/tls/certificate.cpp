@@ -84,6 +84,12 @@ bool fill(X509* certificate, EVP_PKEY* key, const std::vector<std::string>& host
          extend(certificate, NID_subject_alt_name, names_for(hosts)) && X509_sign(certificate, key, EVP_sha256()) > 0;
 }
 
+Signed parse(std::string_view pem) {
+  const Text text(BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())));
+  const auto no_passphrase = [](char*, int, int, void*) { return 0; };
+  return Signed(text ? PEM_read_bio_X509(text.get(), nullptr, no_passphrase, nullptr) : nullptr);
+}
+
 std::string text_of(const Text& memory) {
   char* text = nullptr;
   const long size = BIO_get_mem_data(memory.get(), &text);
@@ -103,10 +109,15 @@ Result<Certificate> make_certificate(const std::vector<std::string>& hosts) {
   return Certificate{.certificate = text_of(shown), .key = text_of(secret)};
 }
 
+bool certifies(std::string_view pem, const std::string& host) {
+  const Signed certificate = parse(pem);
+  const bool valid = certificate && X509_check_host(certificate.get(), host.data(), host.size(), 0, nullptr) == 1;
+  ERR_clear_error();
+  return valid;
+}
+
 std::optional<std::int64_t> certificate_end(std::string_view pem) {
-  const Text text(BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())));
-  const auto no_passphrase = [](char*, int, int, void*) { return 0; };
-  const Signed certificate(text ? PEM_read_bio_X509(text.get(), nullptr, no_passphrase, nullptr) : nullptr);
+  const Signed certificate = parse(pem);
   std::tm end{};
   const bool found = certificate && ASN1_TIME_to_tm(X509_get0_notAfter(certificate.get()), &end) == 1;
   ERR_clear_error();

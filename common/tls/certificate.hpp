@@ -23,4 +23,7 @@ Result<Certificate> make_certificate(const std::vector<std::string>& hosts);
 /// Returns when the first certificate in a PEM text expires, in seconds since 1970; nullopt if there is none.
 std::optional<std::int64_t> certificate_end(std::string_view pem);
 
+/// Returns whether the first certificate in a PEM text is valid for this host.
+bool certifies(std::string_view pem, const std::string& host);
+
 }  // namespace systole

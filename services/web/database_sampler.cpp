@@ -168,7 +168,7 @@ Result<void> NodeSampler::ask(const mysql::Settings& settings, Seen& seen, Deadl
 
 Result<void> NodeSampler::ask_stream(Seen& seen, Deadline deadline) {
   const auto answer = server_->ask(std::string(server_->dialect()[mysql::Phrase::show_connections]), deadline);
-  const auto status = answer ? mysql::replication_in(*answer, server_->dialect()) : answer.error();
+  const auto status = answer ? server_->replication(*answer) : answer.error();
   if (!status) return status.error();
   if (!*status || !(*status)->name.empty()) return {};
   Stream stream{.status = **status, .applied = seen.applied};

@@ -155,16 +155,23 @@ class Galera(Alone):
     """Two servers and an arbitrator, with the default timeouts."""
     servers, second, fails_over = 2, "n2", True
     timeouts = ""
-    STATE = "version: 2.1\nuuid: 5157013e-0000-4000-8000-000000000001\nseqno: 1\nsafe_to_bootstrap: 1\n"
+    # Both servers begin with the same data, so the script for a state transfer only reports the position.
+    UUID = "5157013e-0000-4000-8000-000000000001"
+    STATE = f"version: 2.1\nuuid: {UUID}\nseqno: 1\nsafe_to_bootstrap: 1\n"
+    NO_TRANSFER = (f'#!/bin/sh\ncase "$*" in *joiner*) echo ready $(hostname -i):1; sleep 2; echo {UUID}:1 0;; '
+                   f'*) echo done {UUID}:1;; esac\n')
 
     @property
     def options(self):
         return ("wsrep-on\nwsrep-provider = /usr/lib/galera/libgalera_smm.so\nwsrep-cluster-name = work\n"
                 "wsrep-cluster-address = gcomm://{all}\nwsrep-node-address = {node}\nwsrep-slave-threads = 16\n"
-                f"wsrep-sst-method = skip\ninnodb-autoinc-lock-mode = 2\nwsrep-provider-options = '{self.timeouts}'\n")
+                f"wsrep-sst-method = none\ninnodb-autoinc-lock-mode = 2\nwsrep-provider-options = '{self.timeouts}'\n")
 
     def connect(self):
-        for node in self.names:  # both have the same data, so no state transfer is needed
+        script = self.stage / "bin/wsrep_sst_none"
+        script.write_text(self.NO_TRANSFER)
+        script.chmod(0o755)
+        for node in self.names:
             self.at(node, "sh", "-c", "cd /var/lib/mysql; cat >grastate.dat; chown mysql grastate.dat", data=self.STATE)
         self.launch("n1", "--wsrep-new-cluster")
         self.launch("n2")

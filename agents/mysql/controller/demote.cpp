@@ -74,7 +74,6 @@ Reply demote(const Instance& it, const Request& request) {
   if (!unsure.empty())
     it.warn(fmt::format("demoted{}; some transactions may not have reached a replica: {}",
                         last->empty() ? "" : " at " + to_string(*last), join(unsure, "; ")));
-  it.warn_unless(it.server.set_semi_sync(false, soon()), "semi-sync stays on");
   it.host.start_helper();
   return {};
 }

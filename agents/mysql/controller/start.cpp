@@ -224,6 +224,9 @@ Result<void> follow(const Instance& it, const std::string& node, Duration timeou
   const auto own = record_for_following(it, deadline);
   if (!own) return own.error();
   if (const auto whole = check_log_is_whole(it, *own, deadline); !whole) return whole;
+  // The applier would wait for acknowledgements. A demotion leaves this on, because clients would wait a second for
+  // MySQL to turn it off while a replica is connected.
+  if (const auto set = it.server.set_semi_sync(false, deadline); !set) return set;
   // Only the replica in sync may acknowledge: the primary cannot tell whose acknowledgement it receives.
   const auto position = it.server.follow(node, is_in_sync(*own, it.self(), it.manifest.identity()), deadline);
   if (!position) return position.error();

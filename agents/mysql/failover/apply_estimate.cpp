@@ -41,4 +41,14 @@ Duration ApplyEstimate::step(Time now, const Backlog& backlog) {
   return std::chrono::duration_cast<Duration>(std::chrono::duration<double>(left));
 }
 
+bool ApplyEstimate::is_steady(Time now) const {
+  return std::chrono::duration<double>(now - moved_at_).count() <= longest_small_s;
+}
+
+Duration acknowledgement_delay(Duration apply_time, Duration limit, Duration longest) {
+  if (limit <= 0s) return Duration::zero();
+  const double share = std::clamp(2 * (std::chrono::duration<double>(apply_time) / limit - 1.0 / 3), 0.0, 1.0);
+  return std::chrono::duration_cast<Duration>(longest * share * share);  // fine steps at first
+}
+
 }  // namespace systole::mysql

@@ -22,6 +22,8 @@ class ApplyEstimate {
   /// The work of DDL, or of an UPDATE in a table without a key, does not depend on its size. A transaction that is
   /// overdue is expected to need half of its time so far again.
   Duration step(Time now, const Backlog& backlog);
+  /// Returns whether the applier completes one transaction after the other. Slower writers do not help with a long one.
+  bool is_steady(Time now) const;
 
  private:
   struct Speed {
@@ -31,5 +33,9 @@ class ApplyEstimate {
   Backlog at_move_;                                        // when applied_to last moved, or transactions began to wait
   Time moved_at_{};
 };
+
+/// Returns how long each group of commits must wait, so that the backlog stops growing before `apply_time` reaches
+/// `limit`: not at all up to a third of it, and `longest` at five sixths. A limit of zero is none.
+Duration acknowledgement_delay(Duration apply_time, Duration limit, Duration longest);
 
 }  // namespace systole::mysql

@@ -44,6 +44,7 @@ struct Replication {
   std::string primary_uuid = {};  // MySQL: at the last connection
   std::string relay_log = {};     // the file that it reads, without its folder; "": none
   std::uint64_t relay_bytes = 0;  // in the relay log, from the applier's position on
+  unsigned proxy_port = 0;        // of the proxy through which it reaches `host`; 0: it connects directly
   // Only in SHOW ALL SLAVES STATUS.
   GtidList replicated = {};  // gtid_slave_pos
   std::uint64_t heartbeats = 0;

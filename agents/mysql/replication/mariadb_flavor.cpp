@@ -45,8 +45,9 @@ class MariadbFlavor final : public Flavor {
   }
 
   Result<History> follow(LocalServer& server, const Settings& settings, const PrimaryAddress& primary,
-                         const ReceiptPlace& receipts, bool acknowledges, Deadline deadline, Log& log) const override {
-    return as_history(mysql::follow(server, settings, primary, receipts, acknowledges, deadline, log));
+                         const Route& route, const ReceiptPlace& receipts, bool acknowledges, Deadline deadline,
+                         Log& log) const override {
+    return as_history(mysql::follow(server, settings, primary, receipts, acknowledges, deadline, log, route));
   }
 
   Result<ErrantTransactions> errant_in(std::span<const LogFile> files, const History& primary,

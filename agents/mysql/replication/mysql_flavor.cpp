@@ -22,7 +22,7 @@ namespace {
 
 /// Oracle does not document the cut, so it is done only where the contract tests have shown that it works.
 constexpr std::array series_with_cut{Version{8, 0, 0}, Version{8, 4, 0}, Version{9, 6, 0}};
-constexpr Duration promotion_timeout = 10s, conversion_timeout = 3s;
+constexpr Duration promotion_timeout = 10s, conversion_timeout = 3s, idle_timeout = 1s;
 constexpr unsigned er_unreadable_event = 13121, er_corrupt_event = 13117;
 
 /// What a server has, read in an order in which a transaction that is applied meanwhile is in both sets.
@@ -127,6 +127,14 @@ Result<void> check_nothing_is_hidden(const Own& own, const Settings& settings) {
                                           to_string(hidden->whole))};
 }
 
+/// Returns whether the applier is at the end of the relay log. What it has not applied then, it never will, as after
+/// RESET BINARY LOGS AND GTIDS.
+bool is_idle(LocalServer& server, const Own& own, Deadline deadline) {
+  if (!own.status || !own.status->all_read || own.status->applied_to != own.status->received_to) return false;
+  const auto in_progress = server.ask("SELECT @@global.gtid_owned", deadline);
+  return in_progress && in_progress->value().empty();
+}
+
 Error applier_failure(const Own& own) {
   const unsigned number = own.status->sql_errno;
   return {number == er_unreadable_event || number == er_corrupt_event ? Errc::corrupt : Errc::refused,
@@ -207,6 +215,7 @@ class MysqlFlavor final : public Flavor {
     if (!own) return own.error();
     if (!own->status || !own->status->sql_running)
       if (const auto whole = check_nothing_is_hidden(*own, settings); !whole) return whole.error();
+    Deadline idle_until = Deadline::in(idle_timeout);
     // A session may stop the applier again, by a lock or by a statement.
     for (int starts = 0; own && !own->unapplied().empty(); own = read_own(server, deadline)) {
       if (own->status->io != IoThread::stopped) return Error{Errc::refused, "replication was started during the drain"};
@@ -219,7 +228,8 @@ class MysqlFlavor final : public Flavor {
         return Error{Errc::timeout, fmt::format("{} received transactions were not applied in time", left.count())};
       const auto now = read_own(server, deadline);
       if (!now) return now.error();
-      if (!now->variables.executed.with(now->unapplied()).contains(left))
+      if (!is_idle(server, *now, deadline)) idle_until = Deadline::in(idle_timeout);
+      if (idle_until.over() || !now->variables.executed.with(now->unapplied()).contains(left))
         return Error{Errc::corrupt, "received transactions are neither applied nor in the relay log"};
     }
     if (!own) return own.error();
@@ -240,7 +250,8 @@ class MysqlFlavor final : public Flavor {
   }
 
   Result<History> follow(LocalServer& server, const Settings& settings, const PrimaryAddress& primary,
-                         const ReceiptPlace& receipts, bool acknowledges, Deadline deadline, Log& log) const override {
+                         const Route& route, const ReceiptPlace& receipts, bool acknowledges, Deadline deadline,
+                         Log& log) const override {
     auto peer = compare_with(server, settings, primary, deadline);
     if (!peer) return peer.error();
     if (const auto fit = check_series(server, *peer, primary, deadline); !fit) return fit.error();
@@ -249,9 +260,11 @@ class MysqlFlavor final : public Flavor {
       return settled.error();
     peer = compare_with(server, settings, primary, deadline);  // the applier has continued until now
     if (!peer) return peer.error();
+    const auto via = route(primary);
+    if (!via) return via.error();
     for (const std::string& statement :
          {std::string("RESET REPLICA"),
-          change_primary(server, settings, primary, server.dialect()[Phrase::by_gtid]) + ", SOURCE_DELAY=0"})
+          change_primary(server, settings, primary, server.dialect()[Phrase::by_gtid], *via) + ", SOURCE_DELAY=0"})
       if (const auto done = server.run(statement, deadline); !done) return done.error();
     if (const auto set = MustFollow(settings).set_target(peer->logged); !set) return set.error();
     if (const auto set = server.set_may_acknowledge(acknowledges, deadline); !set) return set.error();

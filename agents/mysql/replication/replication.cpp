@@ -548,7 +548,8 @@ Result<void> settle_received(LocalServer& server, const Settings& settings, cons
 }  // namespace
 
 Result<GtidList> follow(LocalServer& server, const Settings& settings, const PrimaryAddress& primary,
-                        const ReceiptPlace& receipts, std::optional<bool> acknowledges, Deadline deadline, Log& log) {
+                        const ReceiptPlace& receipts, std::optional<bool> acknowledges, Deadline deadline, Log& log,
+                        const Route& route) {
   const bool is_ours = acknowledges.has_value();
   if (is_ours)
     if (const auto converted = convert_position(server, settings, primary, deadline, log); !converted)
@@ -580,7 +581,9 @@ Result<GtidList> follow(LocalServer& server, const Settings& settings, const Pri
     const auto set = server.run(fmt::format("SET GLOBAL gtid_slave_pos={}", server.quoted(position)), deadline);
     if (!set) return set.error();
   }
-  const std::string change = change_primary(server, settings, primary, server.dialect()[Phrase::by_gtid]) +
+  const auto via = route ? route(primary) : primary;
+  if (!via) return via.error();
+  const std::string change = change_primary(server, settings, primary, server.dialect()[Phrase::by_gtid], *via) +
                              (is_ours ? ", MASTER_DELAY=0" : "");
   auto changed = server.ask(change, deadline);
   // After a power failure, the files with the old replication settings can be damaged. They are not needed any more.
@@ -606,13 +609,14 @@ Result<GtidList> follow(LocalServer& server, const Settings& settings, const Pri
 }
 
 std::string change_primary(LocalServer& server, const Settings& settings, const PrimaryAddress& primary,
-                           std::string_view position) {
+                           std::string_view position, const std::optional<PrimaryAddress>& proxy) {
+  const PrimaryAddress via = proxy.value_or(primary);
   const Dialect& dialect = server.dialect();
   const std::string_view prefix = dialect[Phrase::option_prefix];
   const sql::Tls tls = settings.tls_towards(primary.host);
   std::string text = fmt::format(
       "{0} {1}HOST={2}, {1}PORT={3}, {1}USER={4}, {1}PASSWORD={5}, {1}CONNECT_RETRY=1, {1}HEARTBEAT_PERIOD=1, {6}, {7}",
-      dialect[Phrase::change_primary], prefix, server.quoted(primary.host), primary.port,
+      dialect[Phrase::change_primary], prefix, server.quoted(via.host), via.port,
       server.quoted(settings.replication.user), server.quoted(settings.replication.password), position,
       tls_options(tls, prefix, [&](std::string_view file) { return server.quoted(file); }));
   // Without TLS, an account with caching_sha2_password needs the primary's public key to log in.

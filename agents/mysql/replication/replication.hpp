@@ -21,6 +21,9 @@ struct PrimaryAddress {
   unsigned port = 3306;
 };
 
+/// Returns where the receiver connects in order to reach the primary. It is called while the receiver is stopped.
+using Route = std::function<Result<PrimaryAddress>(const PrimaryAddress&)>;
+
 /// The history of another server, as it reports it.
 struct PeerHistory {
   History state = {};     // for diverged(): all that it has, also if the commit still waits, and who wrote it
@@ -106,7 +109,8 @@ Result<std::string> find_outdated_table(LocalServer& server, std::string_view ty
 /// marks its current rows. Any other error: the primary cannot be asked now, or is read-only because an address in the
 /// CIB is older than the last failover; try again later.
 Result<GtidList> follow(LocalServer& server, const Settings& settings, const PrimaryAddress& primary,
-                        const ReceiptPlace& receipts, std::optional<bool> acknowledges, Deadline deadline, Log& log);
+                        const ReceiptPlace& receipts, std::optional<bool> acknowledges, Deadline deadline, Log& log,
+                        const Route& route = {});
 
 /// Saves the transactions in the relay log that the primary does not have in a receipt, and returns its folder; nullopt
 /// if there are none.
@@ -115,9 +119,9 @@ Result<std::optional<std::string>> keep_received(LocalServer& server, const Sett
                                                  Deadline deadline);
 
 /// Returns the statement CHANGE MASTER TO, or its equivalent on this server, with the replication account. `position`
-/// is the part that says where to begin.
+/// is the part that says where to begin. `proxy` leads to the primary.
 std::string change_primary(LocalServer& server, const Settings& settings, const PrimaryAddress& primary,
-                           std::string_view position);
+                           std::string_view position, const std::optional<PrimaryAddress>& proxy = {});
 
 /// Waits until the receiver runs and `position` is applied here. Returns false if the deadline passes or the histories
 /// differ.

@@ -185,7 +185,7 @@ Result<LocalServer> LocalServer::connect(const Settings& settings, Deadline dead
     if (opened) {
       const auto dialect = dialect_of(*opened, deadline);
       if (!dialect) return dialect.error();
-      LocalServer server(std::move(*opened), *dialect);
+      LocalServer server(std::move(*opened), *dialect, ProxyRoutes(settings.state_folder));
       server.refusal_ = std::move(refusal);
       return server;
     }
@@ -251,7 +251,16 @@ Result<Variables> LocalServer::variables(Deadline deadline) {
 Result<std::optional<Replication>> LocalServer::replication(Deadline deadline) {
   const auto answer = ask(std::string(dialect_[Phrase::show_replication]), deadline);
   if (!answer) return answer.error();
-  return replication_in(*answer, dialect_);
+  return replication(*answer);
+}
+
+Result<std::optional<Replication>> LocalServer::replication(const sql::Table& answer) const {
+  auto found = replication_in(answer, dialect_);
+  if (!found || !*found || (*found)->host != proxy_host) return found;
+  Replication& status = **found;
+  if (const auto route = routes_.at(status.port); route && is_alive(route->process))
+    std::tie(status.proxy_port, status.host, status.port) = std::tuple(route->own_port, route->host, route->port);
+  return found;
 }
 
 Result<std::optional<Replication>> replication_in(const sql::Table& all, const Dialect& dialect) {
@@ -374,10 +383,11 @@ Result<void> LocalServer::stop_receiver(Deadline deadline) {
   if (!waits) return run(Phrase::stop_receiver, deadline);
   const auto status = replication(deadline);  // only to stop sooner, so it may fail
   const auto pid = connection_.server_pid();
-  const Deadline until = Deadline::in(100ms);
-  const auto stopped = connection_.query(std::string(dialect_[Phrase::stop_receiver]), deadline, 20ms, [&] {
+  const unsigned proxy = status && *status ? (*status)->proxy_port : 0;
+  const Deadline until = Deadline::in(proxy != 0 ? 0ms : 100ms);  // behind a proxy, it waits for a greeting instead
+  const auto stopped = connection_.query(std::string(dialect_[Phrase::stop_receiver]), deadline, 10ms, [&] {
     if (meanwhile_) meanwhile_();
-    if (until.over() && pid && status && *status) end_connections(*pid, (*status)->port);
+    if (until.over() && pid && status && *status) end_connections(*pid, proxy != 0 ? proxy : (*status)->port);
   });
   return stopped ? Result<void>() : stopped.error();
 }

@@ -7,6 +7,7 @@
 #include <string>
 #include "agents/mysql/failover/facts.hpp"
 #include "agents/mysql/server/dialect.hpp"
+#include "agents/mysql/server/proxy_route.hpp"
 #include "agents/mysql/server/settings.hpp"
 #include "agents/mysql/sql/connection.hpp"
 #include "common/os/clock.hpp"
@@ -32,6 +33,8 @@ class LocalServer {
   Result<Variables> variables(Deadline deadline);
   /// Returns nullopt if this server has no primary configured.
   Result<std::optional<Replication>> replication(Deadline deadline);
+  /// Like replication_in(), but with the primary's address in place of that of a proxy that runs.
+  Result<std::optional<Replication>> replication(const sql::Table& answer) const;
   /// Returns the position of all that was applied or written here.
   Result<History> applied(Deadline deadline);
   /// Returns the ids of the threads that meet a condition on Phrase::sessions.
@@ -68,9 +71,11 @@ class LocalServer {
   Result<std::uint32_t> take_fresh_server_id(Deadline deadline);
 
  private:
-  LocalServer(sql::Connection connection, Dialect dialect) : connection_(std::move(connection)), dialect_(dialect) {}
+  LocalServer(sql::Connection connection, Dialect dialect, ProxyRoutes routes)
+      : connection_(std::move(connection)), dialect_(dialect), routes_(std::move(routes)) {}
   sql::Connection connection_;
   Dialect dialect_;
+  ProxyRoutes routes_;
   std::string refusal_;
   std::function<void()> meanwhile_;
 };

@@ -191,7 +191,10 @@ std::vector<Param> durability_params() {
        .type = ParamType::time,
        .fallback = "30s",
        .brief = "How long a failover may take",
-       .about = "The status warns if a failover would take longer than this. 0: no limit."},
+       .about =
+           "The status warns if a failover would take longer than this. If the in-sync replica falls behind under a "
+           "steady load, commits are delayed, by at most a quarter of ack_timeout, so that it stays within this time. "
+           "0: no warning and no delay."},
       {.name = "canary",
        .type = ParamType::boolean,
        .fallback = "true",
@@ -209,10 +212,11 @@ std::vector<Param> durability_params() {
       {.name = "sync_relay_log",
        .fallback = "auto",
        .brief = "Replicas flush writes to disk before they acknowledge them: on, off or auto",
-       .about = "on: a replica flushes its relay log before it acknowledges a write, so that acknowledged writes "
-                "survive even if all nodes lose power at once; each commit then also waits for a flush of the "
-                "replica's disk. off: they survive that only if the primary's own disk is still usable. auto: on with "
-                "durability lossless. A replica flushes only while it is in sync, not while it is catching up.",
+       .about =
+           "on: a replica flushes its relay log before it acknowledges a write, so that acknowledged writes "
+           "survive even if all nodes lose power at once; each group of commits then also waits for a flush of "
+           "the replica's disk. off: they survive that only if the primary's own disk is still usable. auto: on with "
+           "durability lossless. A replica flushes only while it is in sync, not while it is catching up.",
        .choices = {"auto", "on", "off"}},
   };
 }
@@ -374,6 +378,7 @@ sql::Tls Settings::tls_towards(const std::string& host) const {
 
 Settings settings_from(const agents::Values& values) {
   Settings settings;
+  settings.state_folder = agents::paths_from(process_environment()).state;
   settings.binary = values.given("binary") ? found_binary(values.text("binary")) : default_binary();
   if (is_safe_wrapper(settings.binary)) {
     settings.binary_was_wrapper = true;
@@ -428,6 +433,7 @@ Settings settings_from(const agents::Values& values) {
 Settings settings_of(const agents::Call& call) {
   Settings settings = settings_from(call.params());
   settings.promotable = call.meta().is_promotable();
+  settings.state_folder = call.paths().state;
   settings.peers = PeerTls(call.paths(), call.meta().resource());
   return settings;
 }

@@ -25,9 +25,10 @@ struct Settings {
   sql::Account control;      // test_user: for local statements
   sql::Account replication;  // replication_user: the replicas' account on the primary
   unsigned replication_port = 3306;
-  unsigned extra_port = 0;  // 0: none
-  sql::Tls tls;             // for connections to other servers, if the parameters say how
-  PeerTls peers;            // otherwise: what the other nodes announce
+  unsigned extra_port = 0;   // 0: none
+  sql::Tls tls;              // for connections to other servers, if the parameters say how
+  PeerTls peers;             // otherwise: what the other nodes announce
+  std::string state_folder;  // Paths::state
   long max_slave_lag_s = 3600;
   std::string reader_attribute;
   std::optional<Durability> durability = {};  // nullopt: the best that this cluster supports

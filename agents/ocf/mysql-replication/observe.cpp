@@ -174,7 +174,7 @@ Observation observe(const Settings& settings, Memory& memory, Deadline deadline)
     const auto answer = facts.status_hangs
                             ? Error{Errc::timeout, fmt::format("an earlier {} has no answer yet", question)}
                             : server->ask(question, bound);
-    const auto status = answer ? mysql::replication_in(*answer, server->dialect()) : answer.error();
+    const auto status = answer ? server->replication(*answer) : answer.error();
     facts.status_known = status.has_value();
     if (!status && status.error().code == Errc::permission) {
       silent(status.error());  // without SLAVE MONITOR, nothing is known about replication

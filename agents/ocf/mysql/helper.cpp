@@ -142,6 +142,7 @@ class Helper {
       report_silence(seen);
       handle_divergence(seen);
       supervise(seen);
+      here_.ports().warn_unless(sampler_.slow_writers_down(seen.apply_time), "writers cannot be slowed down");
       notify();
       sessions_.handle_full_disk(*process);
       handle_address();

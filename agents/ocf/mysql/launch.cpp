@@ -14,6 +14,7 @@
 #include "agents/mysql/server/private_server.hpp"
 #include "agents/ocf/mysql/disk_check.hpp"
 #include "agents/ocf/mysql/mysql_agent.hpp"
+#include "agents/ocf/mysql/proxy.hpp"
 #include "agents/ocf/mysql/server_tls.hpp"
 #include "agents/ocf/mysql/sql_server.hpp"
 #include "agents/ocf/mysql/upgrade.hpp"
@@ -296,6 +297,7 @@ Result<void> SqlServer::shut_down(bool kills, Time deadline) {
   agents::end_process_after(call_.left() + call_.reserve() * 3 / 4, "", static_cast<int>(OcfCode::ok));
   for (const std::string& file : {settings_.pid, settings_.socket})
     if (const auto gone = Owner(settings_).remove_file(file); !gone) call_.log().info("{}", gone.error().what);
+  if (const auto ended = end_proxy(call_); !ended) call_.log().info("{}", ended.error().what);
   cluster_.withdraw();
   return {};
 }

@@ -126,6 +126,7 @@ SeenServer Sampler::at(bool alive, Duration timeout) {
   if (own == nullptr) return seen;
   fault_.reset();
   lag_ = {};
+  proxy_.reset();
   auto reported = source_facts(*own, seen, deadline);
   if (reported && !seen.writable) reported = replica_facts(*own, seen, deadline);
   if (!reported) {
@@ -262,7 +263,7 @@ void Sampler::measure_backlog(Time now, const Replication& status, SeenServer& s
 Result<void> Sampler::replica_facts(LocalServer& server, SeenServer& seen, Deadline deadline) {
   const auto answer = server.ask(std::string(server.dialect()[Phrase::show_connections]), deadline);
   if (!answer) return answer.error();
-  const auto found = replication_in(*answer, server.dialect());
+  const auto found = server.replication(*answer);
   if (!found) return found.error();
   seen.received = merged(History(seen.replicated), seen.logged);
   if (!*found) return {};
@@ -276,6 +277,8 @@ Result<void> Sampler::replica_facts(LocalServer& server, SeenServer& seen, Deadl
     if (const auto started = server.run(Phrase::start_receiver, deadline); !started) return started;
     return replica_facts(server, seen, deadline);
   }
+  proxy_ = status.proxy_port == 0 ? std::nullopt : ProxyRoutes(settings_.state_folder).at(status.proxy_port);
+  if (proxy_) seen.flushes = proxy_->flushes;
   seen.delays = status.delay_s > 0;
   fault_ = fault_of_replication(status);
   seen.applier_failed = status.sql_errno != 0;
@@ -324,6 +327,19 @@ Result<void> Sampler::forget(const DeletedLogs& deleted, Duration timeout) {
     return own.run(
         deleted.purge_to.empty() ? "FLUSH BINARY LOGS" : "PURGE BINARY LOGS TO " + own.quoted(deleted.purge_to),
         deadline);
+  });
+}
+
+Result<void> Sampler::slow_writers_down(Duration apply_time) {
+  constexpr Duration lasts = 2s;
+  const Time now = boot_time();
+  const Duration delay = estimate_.is_steady(now)
+                             ? acknowledgement_delay(apply_time, settings_.failover_time_max, settings_.ack_timeout / 4)
+                             : Duration::zero();
+  if (!proxy_ || (delay == 0s && proxy_->delay == 0s)) return {};
+  return ProxyRoutes(settings_.state_folder).change(proxy_->own_port, [&](ProxyRoute& route) {
+    route.delay = delay;
+    route.delay_until = now + lasts;
   });
 }
 

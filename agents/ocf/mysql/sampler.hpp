@@ -91,6 +91,9 @@ class Sampler {
   /// The base name of the binary log.
   const std::string& log() const { return log_; }
 
+  /// Sets how long the proxy delays acknowledgements, for the next seconds. Does nothing without a proxy.
+  Result<void> slow_writers_down(Duration apply_time);
+
   // These run statements for the helper on the same connection.
   Result<void> run(const std::string& statement, Duration timeout);
   Result<void> end_connection(unsigned long id, Duration timeout);
@@ -149,8 +152,9 @@ class Sampler {
   Time next_hold_{};
   LagMeter lag_meter_;
   ApplyEstimate estimate_;
-  History whole_;         // the transactions that have arrived completely
-  Coordinates whole_to_;  // the receiver's position when they were first seen
+  std::optional<ProxyRoute> proxy_;  // at the last sample
+  History whole_;                    // the transactions that have arrived completely
+  Coordinates whole_to_;             // the receiver's position when they were first seen
   Duration lag_{};
   SkipFinder skips_;
   SkipFinder::Sample applier_;  // of the last sample

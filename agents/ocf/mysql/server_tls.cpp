@@ -21,11 +21,12 @@ namespace {
 
 constexpr std::string_view key_begin = "-----BEGIN PRIVATE KEY-----\n";
 
-/// Returns the hosts at which the other nodes reach the server: its address, and its node's name for nodes that cannot
-/// ask for the address.
+/// Returns the hosts at which the other nodes reach the server: its address, its node's name for nodes that cannot
+/// ask for the address, and their own proxies.
 std::vector<std::string> hosts_of(Cluster& cluster) {
   std::vector<std::string> hosts{cluster.own_address()};
   if (cluster.self() != hosts.front() && is_host(cluster.self())) hosts.push_back(cluster.self());
+  hosts.emplace_back(proxy_host);
   return hosts;
 }
 

@@ -8,6 +8,7 @@
 #include "agents/mysql/failover/judge.hpp"
 #include "agents/mysql/replication/events.hpp"
 #include "agents/mysql/replication/lost_tables.hpp"
+#include "agents/ocf/mysql/proxy.hpp"
 
 namespace systole::mysql {
 namespace {
@@ -89,7 +90,8 @@ Result<History> SqlServer::follow(const std::string& node, bool acknowledges, Ti
   return with_connection(deadline, [&](LocalServer& server, Deadline end) {
     SessionGuard guard(settings_, call_.log(), "the change of the primary");
     const Precedence precedence(server, settings_, guard, rejoin_grace);
-    return flavor_.follow(server, settings_, primary, cluster_.receipts(), acknowledges, end, call_.log());
+    const Route route = [&](const PrimaryAddress& to) { return route_to(to, server, call_, settings_, end); };
+    return flavor_.follow(server, settings_, primary, route, cluster_.receipts(), acknowledges, end, call_.log());
   });
 }
 
@@ -117,13 +119,22 @@ Result<void> SqlServer::revoke_acknowledgement_on_reconnect(Time deadline) {
 }
 
 Result<void> SqlServer::flush_relay_log(bool on, Time deadline) {
-  return sampler_.run(fmt::format("SET GLOBAL sync_relay_log={}", on ? "1" : "DEFAULT"), time_until(deadline));
+  return with_connection(deadline, [&](LocalServer& server, Deadline end) -> Result<void> {
+    const auto status = server.replication(end);
+    if (!status) return status.error();
+    if (!*status || (*status)->proxy_port == 0)
+      return server.run(fmt::format("SET GLOBAL sync_relay_log={}", on ? "1" : "DEFAULT"), end);
+    return ProxyRoutes(settings_.state_folder).change((*status)->proxy_port, [&](auto& route) { route.flushes = on; });
+  });
 }
 
 Result<void> SqlServer::end_replication(Time deadline) {
   return with_connection(deadline, [&](LocalServer& server, Deadline end) {
     const auto stopped = flavor_.stop_replication(server, end);
-    return stopped ? server.run(Phrase::forget_replication, end) : stopped;
+    const auto forgotten = stopped ? server.run(Phrase::forget_replication, end) : stopped;
+    if (const auto ended = forgotten ? end_proxy(call_) : Result<void>(); !ended)
+      call_.log().warning("{}", ended.error().what);
+    return forgotten;
   });
 }
 

@@ -13,6 +13,7 @@
 #include <list>
 
 #include "agents/mysql/server/credentials.hpp"
+#include "agents/mysql/server/proxy_route.hpp"
 #include "common/os/child.hpp"
 #include "common/os/clock.hpp"
 #include "tests/agents/mysql/rig.hpp"
@@ -268,7 +269,7 @@ TEST_F(MysqlTls, gets_a_new_certificate_with_a_new_address) {
   EXPECT_NE(rig.attribute("n1", "db-certificate"), before);
   EXPECT_EQ(rig.sql("n1", "SELECT @@gtid_binlog_pos"), written) << "a replica would have an errant transaction";
   ASSERT_EQ(rig.call("n2", "notify", Rig::after_promotion("n1", "n1 n2")).code, 0);
-  EXPECT_TRUE(eventually([&] { return rig.slave("n2", "Master_Host") == rig.address("n1"); }));
+  EXPECT_TRUE(eventually([&] { return rig.slave("n2", "Master_Host") == proxy_host; }));
   ASSERT_TRUE(follows()) << rig.slave("n2", "Last_IO_Error");
   EXPECT_EQ(rig.slave("n2", "Master_SSL_Verify_Server_Cert"), "Yes");
 }

@@ -209,6 +209,16 @@ TEST_F(OnMysql, a_replica_that_forgets_its_gtids_gets_a_copy) {
   EXPECT_TRUE(follows("n2"));
 }
 
+TEST_F(OnMysql, a_replica_that_forgets_its_gtids_is_refused_at_once) {
+  run("n1", "INSERT INTO d.t VALUES (1)");
+  ASSERT_TRUE(shows("n2", "SELECT k FROM d.t", "1"));
+  for (const char* const node : {"n1", "n2"}) rig().end_background(node);
+  rig().kill_server("n1");
+  ASSERT_EQ(rig().call("n1", "stop").code, 0);
+  run("n2", rig().sql("n2", "SELECT VERSION()").starts_with("8.0") ? "RESET MASTER" : "RESET BINARY LOGS AND GTIDS");
+  EXPECT_TRUE(has_facts(rig().call("n2", "promote", Rig::promotion("n2", "n2")).err, {"neither applied nor"}));
+}
+
 TEST_F(OnMysql, a_received_transaction_survives_a_crash_of_both) {
   ASSERT_NO_FATAL_FAILURE(crash_with_one_received());
   ASSERT_EQ(rig().call("n2", "start").code, 0);

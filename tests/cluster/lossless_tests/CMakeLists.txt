@@ -61,3 +61,5 @@ add_test(NAME lossless_unknown COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/un
 set_tests_properties(lossless_unknown PROPERTIES COST 300 LABELS full TIMEOUT 3600)
 add_test(NAME lossless_server_faults COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/server_faults_test.py ${product})
 set_tests_properties(lossless_server_faults PROPERTIES COST 300 LABELS full TIMEOUT 3600)
+add_test(NAME lossless_unflushed COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/unflushed_test.py ${product})
+set_tests_properties(lossless_unflushed PROPERTIES COST 300 LABELS full TIMEOUT 3600)

@@ -60,5 +60,19 @@ TEST_F(Applier, an_overdue_transaction_raises_the_estimate_and_teaches_nothing) 
   EXPECT_LT(sample(1000), 2);
 }
 
+TEST_F(Applier, slowed_writers_keep_a_weak_replica_within_the_limit) {
+  constexpr double writers = 16, commit_s = 0.005;  // 3,200 transactions a second; the replica applies 200
+  double delay_s = 0;
+  for (int i = 0; i < 3000; ++i) {
+    received += static_cast<std::uint64_t>(writers / (commit_s + delay_s) / 10) * 1000;
+    applied = std::min(received, applied + 20'000);
+    const auto time = std::chrono::duration_cast<Duration>(std::chrono::duration<double>(sample(1000)));
+    delay_s = std::chrono::duration<double>(acknowledgement_delay(time, 30s, 250ms)).count();
+  }
+  EXPECT_LT(static_cast<double>(received - applied) / 200'000, 30);
+  EXPECT_NEAR(writers / (commit_s + delay_s), 200, 40);
+  EXPECT_EQ(acknowledgement_delay(1h, 0s, 250ms), 0s);
+}
+
 }  // namespace
 }  // namespace systole::mysql

@@ -1,0 +1,92 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Both database machines lose power together with all that they have not flushed, and only the replica returns.
+
+usage: unflushed_test.py BUILD_FOLDER [unittest's arguments]"""
+import fcntl
+import os
+import signal
+import struct
+import unittest
+
+from harness.lossless.grounds import CrmdGrounds
+from harness.programs import build_folder
+from harness.waiting import wait_until
+
+BUILD = build_folder()
+PATIENCE = 180
+EXT4_IOC_SHUTDOWN, WITHOUT_FLUSHING_THE_JOURNAL = 0x8004587D, 2
+LOCK = "(echo 'LOCK TABLES demo.ledger READ;'; exec sleep 600) | mariadb --no-defaults -S /run/mysqld/mysqld.sock -n"
+
+
+class OnMariadb(unittest.TestCase):
+    product = "mariadb"
+
+    def wait(self, condition, what):
+        return wait_until(condition, PATIENCE, what, 0.2, self.pair.summary)
+
+    def begin(self, **settings):
+        self.pair = CrmdGrounds(BUILD, f"uf{os.getpid() % 10000}", BUILD / "unflushed" / self.id(), "witness", 3000, 2)
+        self.pair.product, self.pair.small_disk = self.product, True
+        self.pair.settings = {"ack_timeout": "20s", "apply_lag_max": "0", **settings}
+        self.addCleanup(self.pair.stop)
+        self.pair.build_up()
+        self.primary = self.wait(self.pair.redundant, "a replica in sync")
+        self.replica = self.pair.other(self.primary)
+        self.wait(lambda: "in sync" in self.pair.at(self.replica, "sh", "-c", "cat /run/resource-agents/*.state").stdout,
+                  "the replica to know that")
+        self.pair.start_writers()
+
+    def write(self, count):
+        wanted = len(self.pair.acknowledged()) + count
+        self.wait(lambda: len(self.pair.acknowledged()) >= wanted, "acknowledged writes")
+
+    def lost_by_power_failure(self):
+        """The applier is held up, so that only the relay log has the last writes. It begins new files meanwhile."""
+        self.pair.background("lock", self.replica, "sh", "-c", LOCK)
+        for _ in range(3):
+            self.write(200)
+            self.pair.sql(self.replica, "FLUSH LOCAL RELAY LOGS", PATIENCE)
+        self.write(200)
+        disk = os.open(f"/proc/{self.pair.rig.pid(self.replica)}/root/var", os.O_RDONLY)
+        fcntl.ioctl(disk, EXT4_IOC_SHUTDOWN, struct.pack("I", WITHOUT_FLUSHING_THE_JOURNAL))
+        self.pair.rig.cut(self.replica)
+        os.close(disk)
+        for node in (self.primary, self.replica):
+            self.pair.rig.poweroff(node)
+        self.pair.end_children("writers", seconds=PATIENCE)
+        self.pair.rig.poweron(self.replica)
+        self.wait(self.pair.primary, "the replica to take over")
+        return self.pair.verify(nodes=[self.replica])[self.replica]["lost"]
+
+    def proxy(self):
+        """Returns the host's PID of the replica's proxy."""
+        inside = self.pair.at(self.replica, "sh", "-c", "cat /run/resource-agents/*.proxy.pid").stdout.split()[0]
+        return next(pid for pid in self.pair.rig.node_pids(self.replica)
+                    if f"\t{inside}\nNSpgid" in open(f"/proc/{pid}/status").read())
+
+    def test_no_write_is_lost(self):
+        self.begin()
+        self.assertNotEqual(self.pair.sql(self.replica, "SELECT @@sync_relay_log"), [["1"]])
+        self.assertEqual(self.lost_by_power_failure(), 0)
+
+    def test_no_write_is_lost_after_the_proxy_was_killed(self):
+        self.begin()
+        first = self.proxy()
+        self.assertNotIn("Uid:\t0", open(f"/proc/{first}/status").read())
+        os.kill(first, signal.SIGKILL)
+        self.wait(lambda: self.pair.log_of(self.replica).count("replicating from") > 1, "a new proxy")
+        self.wait(self.pair.redundant, "a replica in sync")
+        self.assertEqual(self.lost_by_power_failure(), 0)
+
+    def test_writes_are_lost_without_the_flush(self):
+        self.begin(sync_relay_log="off")
+        self.assertGreater(self.lost_by_power_failure(), 0)
+
+
+class OnMysql(OnMariadb):
+    product = "mysql"
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
