@@ -2,6 +2,7 @@
 """The systems that `./run bench work` compares. All have the same data and settings, and flush their logs at each
 commit. n1 and n2 have servers; n3 votes, or is the third member of a group."""
 import pathlib
+import re
 import shutil
 import subprocess
 import time
@@ -155,30 +156,36 @@ class Galera(Alone):
     """Two servers and an arbitrator, with the default timeouts."""
     servers, second, fails_over = 2, "n2", True
     timeouts = ""
-    # Both servers begin with the same data, so the script for a state transfer only reports the position.
-    UUID = "5157013e-0000-4000-8000-000000000001"
-    STATE = f"version: 2.1\nuuid: {UUID}\nseqno: 1\nsafe_to_bootstrap: 1\n"
-    NO_TRANSFER = (f'#!/bin/sh\ncase "$*" in *joiner*) echo ready $(hostname -i):1; sleep 2; echo {UUID}:1 0;; '
-                   f'*) echo done {UUID}:1;; esac\n')
+    # The second server begins with a copy of the first, so the script for a state transfer only reports the position.
+    NO_TRANSFER = ('#!/bin/sh\ncase "$*" in *joiner*) echo ready $(hostname -i):1; sleep 3; echo {0} 0;; '
+                   '*) echo done {0};; esac\n')
 
     @property
     def options(self):
         return ("wsrep-on\nwsrep-provider = /usr/lib/galera/libgalera_smm.so\nwsrep-cluster-name = work\n"
                 "wsrep-cluster-address = gcomm://{all}\nwsrep-node-address = {node}\nwsrep-slave-threads = 16\n"
-                f"wsrep-sst-method = none\ninnodb-autoinc-lock-mode = 2\nwsrep-provider-options = '{self.timeouts}'\n")
+                f"wsrep-sst-method = same\ninnodb-autoinc-lock-mode = 2\nwsrep-provider-options = '{self.timeouts}'\n")
+
+    def await_members(self, count):
+        size = "SHOW STATUS LIKE 'wsrep_cluster_size'"
+        wait_until(lambda: self.sql("n2", size) == [["wsrep_cluster_size", str(count)]], 60, f"{count} members", 0.2)
 
     def connect(self):
-        script = self.stage / "bin/wsrep_sst_none"
-        script.write_text(self.NO_TRANSFER)
+        self.launch("n1", "--wsrep-new-cluster")
+        self.run("n1", "SHUTDOWN")
+        self.children.pop("server-n1").wait(120)
+        first, second = (self.rig.disk(node, "var/lib/mysql") for node in self.names)
+        subprocess.run(["cp", "-a", f"{first}/.", second], check=True)
+        script = self.stage / "bin/wsrep_sst_same"
+        position = re.findall(r"(?m)^(?:uuid|seqno): +(\S+)", (first / "grastate.dat").read_text())
+        script.write_text(self.NO_TRANSFER.format(":".join(position)))
         script.chmod(0o755)
-        for node in self.names:
-            self.at(node, "sh", "-c", "cd /var/lib/mysql; cat >grastate.dat; chown mysql grastate.dat", data=self.STATE)
         self.launch("n1", "--wsrep-new-cluster")
         self.launch("n2")
+        self.await_members(2)
         self.background("arbitrator", "n3", "env", "-C", "/tmp", "garbd", "--group", "work", "--address",
                         f"gcomm://{self.address}", *(["--options", self.timeouts] if self.timeouts else []))
-        wait_until(lambda: self.sql("n2", "SHOW STATUS LIKE 'wsrep_cluster_size'") == [["wsrep_cluster_size", "3"]], 60,
-                   "three members", 0.2)
+        self.await_members(3)
         time.sleep(1)
 
 

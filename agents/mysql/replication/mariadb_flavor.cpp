@@ -13,7 +13,7 @@ Result<History> as_history(Result<GtidList> list) {
 class MariadbFlavor final : public Flavor {
  public:
   Result<void> prepare(const Preparation& what, Deadline, Log&) const override {
-    return remove_empty_settings(what.settings);  // its own crash recovery removes unacknowledged transactions
+    return remove_unflushed_settings(what.settings);  // its own crash recovery removes unacknowledged transactions
   }
 
   Result<void> check_recovery(LocalServer& server, const Settings& settings, bool is_replica,

@@ -406,13 +406,21 @@ Result<bool> logged_only_maintenance(LocalServer& server, const Settings& settin
   return errant && errant->is_only_maintenance();  // logs that are incomplete or encrypted prove nothing
 }
 
-Result<void> remove_empty_settings(const Settings& settings) {
+Result<void> remove_unflushed_settings(const Settings& settings) {
   for (const char* const name : {"/master.info", "/relay-log.info"}) {
     std::error_code missing;
     if (std::filesystem::file_size(settings.datadir + name, missing) != 0) continue;
     if (const auto removed = Owner(settings).remove_file(settings.datadir + name); !removed) return removed;
   }
-  return {};
+  const std::string info = settings.datadir + "/relay-log.info";
+  const auto text = Owner(settings).read_file(info);
+  if (!text) return text.error().code == Errc::not_found ? Result<void>() : text.error();
+  const std::vector<std::string> lines = split(*text, '\n');
+  std::error_code unknown;
+  if (lines.size() < 2 || std::filesystem::exists(std::filesystem::path(settings.datadir) / lines[1], unknown) ||
+      unknown)
+    return {};
+  return Owner(settings).remove_file(info);  // a drain finds its place by GTID
 }
 
 namespace {

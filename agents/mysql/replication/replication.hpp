@@ -88,8 +88,8 @@ Result<bool> logged_only_maintenance(LocalServer& server, const Settings& settin
                                      Deadline deadline);
 
 /// Call this before the server is launched. After a power failure, the files with its replication settings can be
-/// empty, and would keep it from applying its relay log.
-Result<void> remove_empty_settings(const Settings& settings);
+/// empty, or name a relay log that was deleted since. That would keep it from applying its relay log.
+Result<void> remove_unflushed_settings(const Settings& settings);
 
 /// Stops the receiver and applies everything received. Returns what is applied then; the applier may still run. Error:
 /// something received could not be applied by the deadline; nothing is deleted. Errc::corrupt: it can never be applied,

@@ -91,6 +91,18 @@ TEST_F(Pair, applies_a_torn_relay_log_after_a_power_failure) {
   expect_to_apply_a_torn_relay_log(false);
 }
 
+TEST_F(Pair, applies_a_relay_log_whose_position_was_never_flushed) {
+  ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));
+  for (const char* const node : {"n1", "n2"}) rig.end_background(node);
+  ASSERT_EQ(rig.sql("n2", "STOP SLAVE SQL_THREAD"), "");
+  ASSERT_EQ(rig.sql("n1", "INSERT INTO d.t VALUES (500)"), "");
+  lose_power("n2");
+  lose_power("n1");
+  std::ofstream(rig.folder("n2") + "/data/relay-log.info") << "5\n./mysql-relay-bin.000000\n4\n\n0\n0\n";
+  ASSERT_EQ(rig.call("n2", "start", {{"CRM_meta_notify_start_uname", "n2"}}).code, 0);
+  EXPECT_EQ(rig.sql("n2", "SELECT MAX(k) FROM d.t"), "500");
+}
+
 TEST_F(EncryptedPair, applies_a_torn_relay_log_after_a_power_failure) {
   expect_to_apply_a_torn_relay_log(true);
 }

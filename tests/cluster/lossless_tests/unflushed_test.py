@@ -5,6 +5,7 @@
 usage: unflushed_test.py BUILD_FOLDER [unittest's arguments]"""
 import fcntl
 import os
+import pathlib
 import signal
 import struct
 import unittest
@@ -63,7 +64,7 @@ class OnMariadb(unittest.TestCase):
         """Returns the host's PID of the replica's proxy."""
         inside = self.pair.at(self.replica, "sh", "-c", "cat /run/resource-agents/*.proxy.pid").stdout.split()[0]
         return next(pid for pid in self.pair.rig.node_pids(self.replica)
-                    if f"\t{inside}\nNSpgid" in open(f"/proc/{pid}/status").read())
+                    if f"\t{inside}\nNSpgid" in pathlib.Path(f"/proc/{pid}/status").read_text())
 
     def test_no_write_is_lost(self):
         self.begin()
@@ -73,7 +74,7 @@ class OnMariadb(unittest.TestCase):
     def test_no_write_is_lost_after_the_proxy_was_killed(self):
         self.begin()
         first = self.proxy()
-        self.assertNotIn("Uid:\t0", open(f"/proc/{first}/status").read())
+        self.assertNotIn("Uid:\t0", pathlib.Path(f"/proc/{first}/status").read_text())
         os.kill(first, signal.SIGKILL)
         self.wait(lambda: self.pair.log_of(self.replica).count("replicating from") > 1, "a new proxy")
         self.wait(self.pair.redundant, "a replica in sync")
