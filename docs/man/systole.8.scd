@@ -376,6 +376,17 @@ Exit status: 0 if every acknowledged write is on two nodes. 1 if it is on only o
 accepts writes, or if that is unknown, as on a node that is cut off from the cluster. With durability _available_: 0 if a replica follows
 the primary, 1 if none does.
 
+## systole mysql check [RESOURCE]
+
+Names what will slow down a failover or cost data, and prints the statements that cure it: large tables without a primary key, tables
+outside InnoDB, a replica that is much weaker than the primary, binary logs that expire too soon or lack complete rows, and unsafe accounts.
+It checks the server on this node, also before *create*, and changes nothing. *systole status* shows the serious findings by itself.
+
+Exit status: 0 if no finding is serious. 1 if one is. 2 if something could not be checked.
+
+*--json*
+	Print JSON: a list _findings_, each with _check_, _severity_ (_serious_, _note_ or _unknown_), _text_, _subjects_ and _statements_.
+
 ## systole mysql switch [RESOURCE]
 
 Performs a planned switchover: the replica that is in sync becomes the primary. Run it on the primary's node. If a check fails, for

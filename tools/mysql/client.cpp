@@ -76,12 +76,13 @@ Result<Rows> MysqlClient::ask(std::string_view statements, Duration timeout) con
   const std::string where = login_.socket.empty() ? fmt::format("{}:{}", login_.host, login_.port) : login_.socket;
   Environment env = without_secrets(process_environment());
   env["MYSQL_TEST_LOGIN_FILE"] = "/dev/null";  // else MySQL's client prefers ~/.mylogin.cnf to our options
-  const Command command{
-      .argv = {program_of(login_.product, mysql::Tool::client), "--defaults-file=" + options->path(), "--batch",
-               "--skip-column-names", "--connect-timeout=10", fmt::format("--init-command={}", sql::session_settings)},
-      .inherits = {options->fd()},
-      .environment = assignments(env),
-      .as = login_.as};
+  // With --binary-mode, the client runs no command such as \! that the name of a table may contain.
+  const Command command{.argv = {program_of(login_.product, mysql::Tool::client), "--defaults-file=" + options->path(),
+                                 "--batch", "--binary-mode", "--skip-column-names", "--connect-timeout=10",
+                                 fmt::format("--init-command={}", sql::session_settings)},
+                        .inherits = {options->fd()},
+                        .environment = assignments(env),
+                        .as = login_.as};
   const auto ran = run_child(command, boot_time() + timeout, statements);
   if (!ran) return Error{ran.error().code, fmt::format("asking the server at {}: {}", where, ran.error().what)};
   if (ran->code != 0)

@@ -27,6 +27,7 @@
 #include "common/os/files.hpp"
 #include "health/status.hpp"
 #include "services/web/check_options.hpp"
+#include "tools/mysql/check.hpp"
 #include "tools/mysql/own_server.hpp"
 #include "tools/mysql/setup.hpp"
 #include "tools/mysql/switch.hpp"
@@ -483,6 +484,10 @@ void describe_mysql(CLI::App& app, MysqlOptions& options) {
   auto* const status = verb->add_subcommand("status",
                                             "show which databases have every acknowledged write, and what is safe now "
                                             "(exit 1: one copy, 2: no writes possible)");
+  auto* const check = verb->add_subcommand("check",
+                                           "name what will slow down a failover or cost data, and print the cure "
+                                           "(exit 1: serious findings, 2: not everything was checked)");
+  check->add_flag("--json", options.json, "print JSON");
   auto* const force = verb->add_subcommand(
       "force", "let this node continue without the other one, which is gone for good (may lose writes)");
   force->add_flag("--yes", options.yes, "apply the confirmation (default: only show what would be lost)");
@@ -502,7 +507,7 @@ void describe_mysql(CLI::App& app, MysqlOptions& options) {
       "take this node through the next step of an upgrade of the server or the system, and say what follows");
   upgrade->add_flag("--begin", options.begin, "take this node out of service, so that its packages can be replaced");
   upgrade->add_flag("--yes", options.yes, "apply the changes (default: only show them)");
-  for (auto* const each : {status, force, change, restart, upgrade})
+  for (auto* const each : {status, check, force, change, restart, upgrade})
     each->add_option("resource", options.resource, "the database's resource (default: the only one)");
   auto* const receipts = verb->add_subcommand(
       "receipts", "list the transactions that were rolled back when this node rejoined as a replica");
@@ -538,6 +543,7 @@ int mysql_command(ToolContext& here, const CLI::App& verb, const MysqlOptions& o
     return 0;
   }
   const auto resource = resource_of(options);
+  if (name == "check") return mysql_check(here, resource, options.json);
   if (!resource) return fail(here, mysql_tool, resource.error());
   Log log;
   agents::open_log(log, env, "mysql", {.stderr_is_terminal = false});

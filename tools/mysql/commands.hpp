@@ -44,6 +44,7 @@ struct MysqlOptions {
   std::string resource;  // "" is the only one
   std::string to;        // switch: the new primary; "" is the replica in sync
   bool yes = false;
+  bool json = false;      // check
   bool begin = false;     // upgrade: take this node out of service although no node has a newer series
   bool restored = false;  // force: accept a database that is not the recorded one
   SetupOptions setup;

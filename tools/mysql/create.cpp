@@ -4,7 +4,7 @@
 #include <optional>
 #include <string>
 #include "agents/kit/logging.hpp"
-#include "agents/mysql/server/danger_words.hpp"
+#include "agents/mysql/server/checks.hpp"
 #include "agents/mysql/server/options.hpp"
 #include "cib/xml/cib_xml.hpp"
 #include "common/base/exit_codes.hpp"
@@ -14,6 +14,7 @@
 #include "common/os/child.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/interrupt.hpp"
+#include "tools/mysql/check.hpp"
 #include "tools/mysql/datadir.hpp"
 #include "tools/mysql/steps.hpp"
 
@@ -213,7 +214,6 @@ void check_mysql(Creation& it, const MysqlClient& client) {
     it.faults.push_back(fmt::format("the server has the old semi-sync plugins: {}", mysql::old_plugins_advice));
 }
 
-/// The statements are the agent's own.
 void inspect_server(Creation& it) {
   const MysqlClient client(control_login(it.server));
   const auto version = client.value("SELECT VERSION()", tool_timeout);
@@ -224,29 +224,8 @@ void inspect_server(Creation& it) {
         version.error().what, it.server.settings.control.user, it.names.credentials_file()));
     return;
   }
-  const auto listed = [&](const std::string& question) {
-    const auto rows = client.ask(it.server.dialect.bounded(question, 5s), tool_timeout);
-    std::vector<std::string> cells;
-    if (rows)
-      for (const auto& row : *rows) cells.push_back(row.front());
-    return mysql::named(cells);
-  };
-  if (const std::string tables = listed(mysql::tables_question()); !tables.empty())
-    it.warnings.push_back(mysql::tables_danger(tables));
-  std::vector<std::string> ours;
-  for (const std::string_view user : {std::string_view("root"), std::string_view("mysql.sys"),
-                                      std::string_view("mariadb.sys"), std::string_view("mysql"), replication_user})
-    ours.push_back(sql_literal(user));
-  ours.push_back(sql_literal(it.server.settings.control.user));
-  if (const std::string accounts = it.server.is_mysql() ? "" : listed(mysql::accounts_question(ours, false));
-      !accounts.empty())  // super_read_only applies to every account
-    it.warnings.push_back(mysql::accounts_danger(accounts, false));
-  if (const std::string open = listed(fmt::format("SELECT CONCAT(User, '@', Host) FROM mysql.user WHERE {} AND Host "
-                                                  "NOT IN ('localhost', '127.0.0.1', '::1') LIMIT 6",
-                                                  it.server.dialect[mysql::Phrase::is_open_account]));
-      !open.empty())
-    it.warnings.push_back(
-        fmt::format("these accounts have no password, and will be reachable from the network: {}", open));
+  for (const mysql::Finding& finding : check_own_server(it.server, mysql::Checks::before_setup))
+    it.warnings.push_back(finding_text(finding));
   check_names(it, client);
   check_events(it, client);
   using enum mysql::Phrase;

@@ -1,4 +1,5 @@
 systole_library(mysql_failover KIND outer
   SOURCES acknowledgers.cpp judge.cpp sync_coordinator.cpp sync_proof.cpp
-          blockers.cpp canary.cpp copy_limits.cpp event_states.cpp news.cpp notice.cpp promotion.cpp record.cpp release.cpp takeover.cpp
+          blockers.cpp canary.cpp copy_limits.cpp event_states.cpp findings.cpp
+          news.cpp notice.cpp promotion.cpp record.cpp release.cpp takeover.cpp
   USES mysql_binlog base)

@@ -42,6 +42,10 @@ void for_plain_fields(AnyNotice& notice, Field field) {
   field("compared", notice.compared);
   field("omits", notice.omitted);
   field("uncovered", notice.uncovered);
+  field("keyless", notice.checks.keyless);
+  field("unchecked", notice.checks.unchecked);
+  field("cpu", notice.checks.capacity.millicores);
+  field("pool", notice.checks.capacity.buffer_pool_mib);
   field("held", notice.held_up_by);
   field("off", notice.events_off);
   field("replaced", notice.release.replaced);

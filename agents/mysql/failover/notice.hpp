@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 
+#include "agents/mysql/failover/findings.hpp"
 #include "agents/mysql/failover/promotion.hpp"
 #include "agents/mysql/failover/record.hpp"
 #include "agents/mysql/failover/release.hpp"
@@ -92,6 +93,7 @@ struct Notice {
       false;  // primary: it may have acknowledged writes without the in-sync replica, which must not take over
   std::string outsiders = {};  // primary: the hosts of readers outside the cluster, of which at least one acknowledges
   std::string uncovered = {};  // replica: the tables that crash recovery does not restore, with their engines
+  CheckReport checks = {};
   std::optional<Durability> durability = {};  // that the helper applies now
   Release release = {};
   CanaryReport canary = {};

@@ -473,6 +473,7 @@ Notice SyncCoordinator::notice() const {
   if (!server_.alive) return notice;
   notice.outsiders = leads() ? words_for_notice(outsiders_) : std::string{};
   if (!leads()) notice.uncovered = words_for_notice(server_.uncovered);
+  notice.checks = server_.checks;
   notice.kind = leads() ? Notice::Kind::primary : Notice::Kind::replica;
   notice.streams = !leads() && server_.answers && server_.streams && !server_.applier_failed && !server_.delays &&
                    server_.why_incomplete.empty();

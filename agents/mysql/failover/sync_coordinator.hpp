@@ -49,6 +49,7 @@ struct SeenServer {
   bool delays = false;               // as a replica: MASTER_DELAY is set
   // These are only passed on in the notice.
   std::string uncovered = {};
+  CheckReport checks = {};
   Receipts receipts = Receipts::none;
   bool disk_nearly_full = false, at_max_connections = false, locked = false, blocked = false;
   std::string closed_ports = {};

@@ -285,11 +285,7 @@ std::vector<std::string> warnings_of(const DatabaseFacts& facts, std::string_vie
     const Obstacle obstacle = *objection_of_primary(facts);  // a replica would have it as its obstacle
     all.push_back(fmt::format("{}: {}", obstacle.why, obstacle.advice));
   }
-  if (const std::string tables = uncovered_tables(facts); !tables.empty())
-    all.push_back(fmt::format(
-        "these tables are not covered, so a crash can lose acknowledged writes to them: {}. For each, run ALTER TABLE "
-        "… ENGINE=InnoDB",
-        tables));
+  for (std::string& each : serious_findings(facts, resource)) all.push_back(std::move(each));
   if (leads && primary->second.blocked)
     all.push_back(fmt::format(
         "statements on {} have been waiting for a table for seconds, such as behind an ALTER TABLE that waits "

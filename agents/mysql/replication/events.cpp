@@ -6,7 +6,7 @@
 #include <algorithm>
 
 #include "agents/mysql/failover/event_states.hpp"
-#include "agents/mysql/server/danger_words.hpp"
+#include "agents/mysql/server/checks.hpp"
 #include "agents/mysql/server/options.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"

@@ -10,7 +10,7 @@
 
 #include "agents/mysql/binlog/errant.hpp"
 #include "agents/mysql/replication/replication.hpp"
-#include "agents/mysql/server/danger_words.hpp"
+#include "agents/mysql/server/checks.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"

@@ -10,7 +10,6 @@
 #include <cmath>
 #include <filesystem>
 #include "agents/kit/agent.hpp"
-#include "agents/mysql/server/danger_words.hpp"
 #include "agents/mysql/server/options.hpp"
 #include "agents/mysql/server/same_data.hpp"
 #include "common/base/handles.hpp"
@@ -81,46 +80,6 @@ Result<Coordinates> coordinates_in(const sql::Table& answer, const Dialect& dial
 /// MySQL reports 1 or 0, MariaDB the kind of position or No.
 bool follows_by_gtid(const Dialect& dialect, const std::string& word) {
   return dialect.is_mysql() ? word == "1" : word != "No";
-}
-
-/// Returns the first column of the first few rows; "": there is no row, or no answer. The server itself ends a query
-/// that takes too long (max_statement_time). If the agent only closed the connection, the server would continue.
-std::string listed(LocalServer& server, const std::string& question, Deadline deadline) {
-  const auto answer = server.ask(server.dialect().bounded(question, 1s), deadline.within(1500ms));
-  if (!answer) return {};
-  std::vector<std::string> names;
-  for (const auto& row : answer->rows) names.push_back(row.empty() ? "" : row.front().value_or(""));
-  return named(std::move(names));
-}
-
-/// Accounts that may write in spite of read_only.
-std::vector<std::string> our_users(LocalServer& server, const Settings& settings) {
-  std::vector<std::string> ours;
-  for (const std::string& user : {std::string("root"), std::string("mysql.sys"), std::string("mariadb.sys"),
-                                  settings.user, settings.control.user, settings.replication.user})
-    ours.push_back(server.quoted(user));
-  return ours;
-}
-
-/// Returns one sentence for each. Queries that the server does not answer within a second are skipped, because they can
-/// take long with very many tables.
-std::vector<std::string> dangers_of(LocalServer& server, const Settings& settings, Deadline deadline) {
-  std::vector<std::string> all;
-  const auto format =
-      server.ask("SELECT @@global.binlog_format AS f, @@global.binlog_row_image AS i, VERSION() AS v", deadline);
-  if (!format) return {"the server could not be checked for unsafe settings: " + format.error().what};
-  if (std::string danger = danger_of_format(format->text(0, "f"), format->text(0, "i")); !danger.empty())
-    all.push_back(std::move(danger));
-  if (const std::string tables = listed(server, tables_question(), deadline); !tables.empty())
-    all.push_back(tables_danger(tables));
-  if (server.dialect().is_mysql()) return all;  // super_read_only applies to every account
-  const std::string names = fmt::format("SELECT @@global.skip_name_resolve + ({})", host_names_question());
-  if (listed(server, names, deadline) == "0") all.push_back(host_names_danger());
-  const bool with_super = super_is_free(format->text(0, "v"));
-  const std::string question = accounts_question(our_users(server, settings), with_super);
-  if (const std::string accounts = listed(server, question, deadline); !accounts.empty())
-    all.push_back(accounts_danger(accounts, with_super));
-  return all;
 }
 
 }  // namespace
@@ -446,8 +405,30 @@ Facts gather(const Settings& settings, Deadline deadline, bool process_alive, st
   }
 }
 
+std::vector<Finding> run_checks(LocalServer& server, const Settings& settings, Checks which, Deadline deadline) {
+  const auto prepared = server.run(Phrase::prepare_checks, deadline);
+  const auto ask = [&](const std::string& query, Deadline until) -> Result<Rows> {
+    if (!prepared) return prepared.error();
+    const auto answer = server.ask(query, until);
+    if (!answer) {  // the error quotes the query, which can be longer than a notice
+      const std::string& what = answer.error().what;
+      const std::size_t end = what.find("': ");
+      return Error{answer.error().code, end == std::string::npos ? what : what.substr(end + 3)};
+    }
+    Rows rows;
+    for (const auto& row : answer->rows) {
+      rows.emplace_back();
+      for (const auto& cell : row) rows.back().push_back(cell.value_or(""));
+    }
+    return rows;
+  };
+  return run_checks({ask, server.dialect(), deadline, own_users(settings)}, which);
+}
+
 void warn_of_dangers(LocalServer& server, const Settings& settings, agents::Call& call, Deadline deadline) {
-  for (const std::string& danger : dangers_of(server, settings, deadline)) call.log().warning("{}", danger);
+  // A query may end half a second after the deadline. With very many tables, the time is too short.
+  for (const Finding& each : run_checks(server, settings, Checks::all, Deadline(deadline.at() - 500ms).within(2s)))
+    call.log().line(each.severity == Severity::unknown ? Level::notice : Level::warning, each.text);
 }
 
 }  // namespace systole::mysql

@@ -6,6 +6,7 @@
 #include <functional>
 #include <string>
 #include "agents/mysql/failover/facts.hpp"
+#include "agents/mysql/server/checks.hpp"
 #include "agents/mysql/server/dialect.hpp"
 #include "agents/mysql/server/settings.hpp"
 #include "agents/mysql/sql/connection.hpp"
@@ -106,8 +107,10 @@ Result<std::optional<Replication>> replication_in(const sql::Table& all, const D
 Facts gather(const Settings& settings, Deadline deadline, bool process_alive,
              std::optional<LocalServer>* keep = nullptr);
 
-/// Finds properties of a server that make replication less safe than it seems. `start` and `validate-all` log them as
-/// warnings: the agent cannot fix them, and the server can run with them.
+/// Runs checks over the connection, whose session is changed for them.
+std::vector<Finding> run_checks(LocalServer& server, const Settings& settings, Checks which, Deadline deadline);
+/// Logs the findings of all checks, for `start` and `validate-all`: the agent cannot fix them, and the server can run
+/// with them.
 void warn_of_dangers(LocalServer& server, const Settings& settings, agents::Call& call, Deadline deadline);
 
 }  // namespace systole::mysql

@@ -82,6 +82,7 @@ enum class Phrase {
   is_sealed,          // no account can write, as far as the server can enforce that
   extra_connections,  // how many the extra port admits
   has_tls,
+  log_expiry,         // of binary logs, in seconds; 0: never
   needs_no_password,  // condition on `accounts`: the account logs in by the socket without one
   is_open_account,    // condition on mysql.user: anybody can log in
   replica_rights,     // that the replication account needs beside SELECT, PROCESS and REPLICATION SLAVE
@@ -95,6 +96,8 @@ enum class Phrase {
   probe_log,          // fails if the server continues without its binary log
   admit_agent,        // lets the agent write to a read-only server
   set_replicated,     // a quoted position follows
+  prepare_checks,     // the session of checks.hpp
+  set_log_expiry,     // to {days} or {seconds}
   refuse_if,          // with a condition and refuse_end, a part of init_connect that refuses a login
   refuse_end,
   disable_on_replica,  // of ALTER EVENT

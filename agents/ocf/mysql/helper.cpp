@@ -22,10 +22,11 @@
 #include "agents/mysql/record/receipts.hpp"
 #include "agents/mysql/record/state_file.hpp"
 #include "agents/mysql/replication/replication.hpp"
-#include "agents/mysql/server/danger_words.hpp"
+#include "agents/mysql/server/checks.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
 #include "agents/mysql/server/same_data.hpp"
 #include "agents/mysql/sql/connection.hpp"
+#include "agents/ocf/mysql/check_watch.hpp"
 #include "agents/ocf/mysql/client_view.hpp"
 #include "agents/ocf/mysql/cluster.hpp"
 #include "agents/ocf/mysql/compare_process.hpp"
@@ -124,7 +125,7 @@ class Helper {
       SeenServer seen = sampler_.at(alive, settings_.ack_timeout);
       if (close_if_opened(seen)) seen = sampler_.at(alive, settings_.ack_timeout);
       readers_.check(seen.readers, members_, sync_.record().in_sync);
-      if (seen.alive && !seen.writable) seen.uncovered = sampler_.uncovered_tables(settings_.ack_timeout);
+      checks_.step(*process, seen);
       check_files(seen);
       seen.wants_copy = wants_copy_;
       seen.receipts = receipts_;
@@ -459,6 +460,7 @@ class Helper {
   NodeReaders readers_{cluster_};
   Publisher publisher_{call_, sampler_};
   ReleaseWatch releases_{settings_, sampler_};
+  CheckWatch checks_{settings_, sampler_};
   SessionWatch sessions_{settings_, sampler_, call_.log()};
   std::optional<Time> silent_since_, unheard_since_;
   std::optional<Time> stalled_since_;  // the primary has answered since then, but has sent nothing

@@ -6,9 +6,7 @@
 #include <filesystem>
 #include <utility>
 #include "agents/mysql/binlog/log_events.hpp"
-#include "agents/mysql/replication/lost_tables.hpp"
 #include "agents/mysql/replication/replication.hpp"
-#include "agents/mysql/server/danger_words.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
@@ -139,23 +137,6 @@ SeenServer Sampler::at(bool alive, Duration timeout) {
   }
   seen.answers = true;
   return seen;
-}
-
-/// With very many tables the server takes too long. Their files then show all but those that are only in memory.
-const std::string& Sampler::uncovered_tables(Duration timeout) {
-  constexpr Duration listing_every = 5s;
-  constexpr int rest_per_work = 30;
-  const Time begin = boot_time();
-  if (!server_ || begin < next_listing_) return uncovered_;
-  const auto answer = server_->ask(server_->dialect().bounded(tables_question(), 500ms), Deadline::in(timeout));
-  std::vector<std::string> names;
-  for (std::size_t row = 0; answer && row < answer->rows.size(); ++row)
-    names.push_back(answer->rows[row][0].value_or(""));
-  if (!answer) server_.reset();
-  const auto tables = names.empty() ? unrecovered_tables(settings_) : names;
-  if (tables && (answer || !tables->empty())) uncovered_ = named(*tables);
-  next_listing_ = begin + std::max<Duration>(listing_every, (boot_time() - begin) * rest_per_work);
-  return uncovered_;
 }
 
 /// MySQL has no strict mode that stops a replica after a write of its own, so its own GTIDs are counted.

@@ -62,8 +62,6 @@ class Sampler {
   explicit Sampler(const Settings& settings) : settings_(settings) {}
 
   SeenServer at(bool alive, Duration timeout);
-  /// Returns the tables with another engine than InnoDB. It asks the server only now and then.
-  const std::string& uncovered_tables(Duration timeout);
   /// Guarded settings that were changed, as of the last sample.
   const std::vector<Change>& changes() const { return changes_; }
   /// See close_opened_replica().
@@ -149,8 +147,6 @@ class Sampler {
   Duration lag_{};
   SkipFinder skips_;
   SkipFinder::Sample applier_;  // of the last sample
-  std::string uncovered_;
-  Time next_listing_{};
 };
 
 /// Writes a row to the table systole.lineage, which is created if needed, and then takes a new server_id. This is the

@@ -19,13 +19,18 @@ mysql_agent_test(mysql_errors_test)
 mysql_agent_test(mysql_upgrade_test)
 mysql_agent_test(mysql_waits_test)
 mysql_agent_test(mysql_requests_test)
+mysql_agent_test(mysql_cures_test)
+target_link_libraries(mysql_cures_test PRIVATE mysql_commands)
 
 add_dependencies(on_mysql_test ocf_mysql-replication)
 # The short run has one failover with a rejoin.
 set_tests_properties(on_mysql_test PROPERTIES ENVIRONMENT "GTEST_FILTER=*rejoins_without_a_copy" SKIP_REGULAR_EXPRESSION "MySQL is not installed")
+set_tests_properties(mysql_cures_test PROPERTIES ENVIRONMENT "GTEST_FILTER=*/MariaDB")
 foreach(release ${mysql_releases})
   add_test(NAME on_mysql_${release} COMMAND ${contained} $<TARGET_FILE:on_mysql_test>)
   needs_mysql(on_mysql_${release} ${release})
+  add_test(NAME mysql_cures_${release} COMMAND ${contained} $<TARGET_FILE:mysql_cures_test> --gtest_filter=*/MySQL)
+  needs_mysql(mysql_cures_${release} ${release})
 endforeach()
 # These tests kill the rejoin at each of its steps, which takes minutes.
 set_tests_properties(mysql_rejoin_crash_test PROPERTIES COST 300 LABELS full TIMEOUT 3600 ENVIRONMENT "GTEST_FILTER=*step*")

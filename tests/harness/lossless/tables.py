@@ -27,7 +27,8 @@ done"""
 @contextlib.contextmanager
 def statements(trial):
     """Runs such statements through the address and finally checks them on all nodes."""
-    trial.ask(trial.primary, "CREATE OR REPLACE TABLE demo.bulk (statement BIGINT, seq BIGINT)")
+    trial.ask(trial.primary, "CREATE OR REPLACE TABLE demo.bulk (statement BIGINT, seq BIGINT, "
+                             "PRIMARY KEY (statement, seq))")
     out = trial.cluster.logs / "statements.out"
     out.unlink(missing_ok=True)
     trial.cluster.client("statements", "bash", "-c", LOOP)
@@ -81,7 +82,7 @@ def disk_full_for_a_moment(trial):
     """The primary's disk is full for 2 s while the replica receives a large transaction."""
     trial.harm()
     trial.cluster.client("large", "bash", "-c",
-                         f'{CLIENT} -e "CREATE TABLE large AS SELECT seq {SOURCE.format(LARGE)}"')
+                         f'{CLIENT} -e "CREATE TABLE large (PRIMARY KEY (seq)) AS SELECT seq {SOURCE.format(LARGE)}"')
     small_var.fill(trial.cluster.rig, trial.primary)
     trial.hold(2)
     small_var.free(trial.cluster.rig, trial.primary)

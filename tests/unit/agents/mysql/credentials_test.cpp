@@ -8,8 +8,6 @@
 
 #include <fstream>
 
-#include "agents/mysql/server/danger_words.hpp"
-
 namespace systole::mysql {
 namespace {
 
@@ -100,22 +98,6 @@ TEST_F(CredentialsFile, owned_by_another_user_is_refused) {
   write("[systole-control]\npassword=hidden\n", 0600);
   ASSERT_EQ(::chown(path_.c_str(), 1, 1), 0);
   EXPECT_EQ(load_credentials(path_).error().code, Errc::permission);
-}
-
-TEST(Dangers, of_logs_without_full_row_images_mention_flashback) {
-  EXPECT_EQ(danger_of_format("ROW", "FULL"), "");
-  EXPECT_EQ(danger_of_format("", ""), "");
-  for (const auto& [format, image] : {std::pair{"MIXED", "FULL"}, std::pair{"STATEMENT", ""},
-                                      std::pair{"ROW", "MINIMAL"}, std::pair{"row", "NOBLOB"}})
-    EXPECT_NE(danger_of_format(format, image).find("--flashback"), std::string::npos) << format << image;
-}
-
-TEST(Dangers, of_super_privileges_end_with_mariadb_10_11) {
-  EXPECT_TRUE(super_is_free("10.6.12-MariaDB-log"));
-  EXPECT_TRUE(super_is_free("8.0.36"));
-  EXPECT_TRUE(super_is_free("x"));
-  EXPECT_FALSE(super_is_free("10.11.19-MariaDB"));
-  EXPECT_FALSE(super_is_free("11.4.2-MariaDB"));
 }
 
 }  // namespace

@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The findings of the checks in server/checks.hpp, and those that follow from what the nodes publish. Pure.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace systole::mysql {
+
+struct DatabaseFacts;
+
+enum class Check { row_images, log_expiry, host_names, privileged_accounts, open_accounts, engines, keys, replica };
+/// Returns the name in JSON, which must not change.
+std::string_view to_string(Check check);
+
+/// The status shows what is `serious`. `unknown` means that the check could not be made.
+enum class Severity { note, serious, unknown };
+std::string_view to_string(Severity severity);
+
+struct Finding {
+  Check check;
+  Severity severity;
+  std::string text;
+  std::vector<std::string> subjects = {};    // the tables, accounts or nodes
+  std::vector<std::string> statements = {};  // that cure it, in this order; none if SQL cannot
+};
+Finding could_not_check(Check check, std::string_view why);
+
+/// What a server has to work with. 0 means unknown.
+struct Capacity {
+  std::uint64_t millicores = 0, buffer_pool_mib = 0;
+  bool operator==(const Capacity&) const = default;
+};
+
+/// What a node publishes about its checks, besides Notice::uncovered.
+struct CheckReport {
+  std::string keyless = {};    // replica: the large tables without a primary key
+  std::string unchecked = {};  // replica: why its tables have not been checked for some time
+  Capacity capacity = {};
+  bool operator==(const CheckReport&) const = default;
+};
+
+/// From this many rows on, a table without a primary key is a finding. To change every row of such a table, a replica
+/// reads up to 50 million rows.
+inline constexpr unsigned large_table_rows = 10'000;
+
+std::string keyless_words(std::string_view tables);
+std::string uncovered_words(std::string_view tables);
+
+/// Compares each replica with the primary. Less than half of its processors or buffer pool is a note; a quarter or less
+/// is serious on the replica in sync.
+std::vector<Finding> check_replicas(const DatabaseFacts& facts);
+/// Returns a sentence for each serious finding that the nodes have published.
+std::vector<std::string> serious_findings(const DatabaseFacts& facts, std::string_view resource);
+
+}  // namespace systole::mysql

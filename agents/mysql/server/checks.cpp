@@ -1,0 +1,356 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The queries read only the definitions of tables, and count the rows of InnoDB tables without a key, up to a limit.
+// TABLE_ROWS would not do: it can be stale for a day, and MariaDB opens every table for it. A replica that opens a
+// MEMORY table even logs a transaction of its own.
+#include "agents/mysql/server/checks.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <span>
+#include <utility>
+
+#include "agents/mysql/failover/notice.hpp"
+#include "common/base/text.hpp"
+
+namespace systole::mysql {
+namespace {
+
+using Findings = std::vector<Finding>;
+
+constexpr std::string_view of_users =
+    "TABLE_SCHEMA NOT IN ('mysql', 'sys', 'information_schema', 'performance_schema')";
+constexpr std::uint64_t day_s = 86'400, expiry_min_s = 3 * day_s, expiry_advised_s = 7 * day_s;
+constexpr std::size_t counted_max = 10'000, counted_at_once = 25;
+
+std::string hex_literal(std::string_view text) {
+  std::string digits;
+  for (const char c : text) digits += fmt::format("{:02X}", static_cast<unsigned char>(c));
+  return fmt::format("_utf8mb4 X'{}'", digits);
+}
+
+std::string quoted_table(std::string_view schema, std::string_view name) {
+  return sql_identifier(schema) + "." + sql_identifier(name);
+}
+
+/// The server itself ends the query at the deadline. Each row of the answer has `width` cells.
+Result<Rows> select_rows(const CheckedServer& server, const std::string& query, std::size_t width) {
+  const auto left = std::chrono::floor<std::chrono::milliseconds>(server.deadline.left());
+  if (left <= 0ms) return Error{Errc::timeout, "the time limit was reached"};
+  auto rows = server.ask(server.dialect.bounded(query, left), Deadline(server.deadline.at() + 500ms));
+  if (rows && std::ranges::any_of(*rows, [&](const auto& row) { return row.size() != width; }))
+    return Error{Errc::invalid, "the server's answer is not valid"};
+  return rows;
+}
+
+Result<std::vector<std::string>> select_row(const CheckedServer& server, const std::string& query, std::size_t width) {
+  const auto rows = select_rows(server, query, width);
+  if (!rows) return rows.error();
+  if (rows->size() != 1) return Error{Errc::invalid, "the server's answer is not valid"};
+  return rows->front();
+}
+
+/// information_schema silently leaves out what the account must not see.
+Result<Rows> select_from_catalog(const CheckedServer& server, const std::string& query, std::size_t width) {
+  if (const auto sees = select_rows(server, "SELECT 1 FROM mysql.db LIMIT 0", 1); !sees) return sees;
+  return select_rows(server, fmt::format("{} LIMIT {}", query, counted_max + 1), width);
+}
+
+void add_subject(Finding& finding, std::string_view subject, const std::vector<std::string>& statements) {
+  finding.subjects.push_back(without_controls(subject));
+  for (const std::string& statement : statements)
+    for (std::string& each : safe_to_paste(statement)) finding.statements.push_back(std::move(each));
+}
+
+Result<void> check_row_images(const CheckedServer& server, Findings& all) {
+  const auto row = select_row(server, "SELECT @@global.binlog_format, @@global.binlog_row_image", 2);
+  if (!row) return row.error();
+  if (const auto finding = judge_row_images((*row)[0], (*row)[1])) all.push_back(*finding);
+  return {};
+}
+
+Result<void> check_log_expiry(const CheckedServer& server, Findings& all) {
+  const auto row = select_row(server, fmt::format("SELECT {}", server.dialect[Phrase::log_expiry]), 1);
+  if (!row) return row.error();
+  const auto seconds = parse_int<std::uint64_t>(row->front());
+  if (!seconds) return Error{Errc::invalid, fmt::format("'{}' is not a valid number of seconds", row->front())};
+  if (const auto finding = judge_log_expiry(*seconds, server.dialect)) all.push_back(*finding);
+  return {};
+}
+
+Result<void> check_host_names(const CheckedServer& server, Findings& all) {
+  if (server.dialect.is_mysql()) return {};
+  const auto row =
+      select_row(server, fmt::format("SELECT @@global.skip_name_resolve + ({})", host_names_question()), 1);
+  if (!row) return row.error();
+  if (row->front() == "0")
+    all.push_back({Check::host_names, Severity::note,
+                   "the server looks up the host name of each client in DNS, although no account needs it: while no "
+                   "DNS server answers, logins take seconds, also after a failover. Add skip-name-resolve to its "
+                   "configuration"});
+  return {};
+}
+
+Result<void> check_privileged_accounts(const CheckedServer& server, Findings& all) {
+  if (server.dialect.is_mysql()) return {};  // super_read_only applies to every account
+  const bool with_super = super_is_free(to_string(server.dialect.version()));
+  const auto rows = select_from_catalog(
+      server,
+      fmt::format("SELECT DISTINCT GRANTEE FROM information_schema.USER_PRIVILEGES WHERE PRIVILEGE_TYPE IN ('READ_ONLY "
+                  "ADMIN', 'READ ONLY ADMIN'{})",
+                  with_super ? ", 'SUPER'" : ""),
+      1);
+  if (!rows) return rows.error();
+  Finding finding{Check::privileged_accounts, Severity::note, ""};
+  for (const auto& row : *rows) {
+    const std::string& account = row.front();  // 'user'@'host', with nothing escaped
+    const std::size_t at = account.rfind("'@'");
+    if (at == 0 || at == std::string::npos) return Error{Errc::invalid, fmt::format("{} is not an account", account)};
+    const std::string user = account.substr(1, at - 1), host = account.substr(at + 3, account.size() - at - 4);
+    if (has(server.own_users, user) || finding.subjects.size() == server.subjects_max) continue;
+    add_subject(finding, account,
+                {fmt::format("REVOKE READ_ONLY ADMIN{} ON *.* FROM {}@{}", with_super ? ", SUPER" : "",
+                             sql_identifier(user), sql_identifier(host))});
+  }
+  finding.text = fmt::format(
+      "read_only does not restrict these accounts, so they can write to a replica, and no other node gets these "
+      "writes: {}. Revoke READ_ONLY ADMIN{}, which ALL PRIVILEGES on *.* includes",
+      named(finding.subjects), with_super ? " and SUPER" : "");
+  if (!finding.subjects.empty()) all.push_back(std::move(finding));
+  return {};
+}
+
+Result<void> check_open_accounts(const CheckedServer& server, Findings& all) {
+  const auto rows = select_rows(server,
+                                fmt::format("SELECT CONCAT(User, '@', Host) FROM mysql.user WHERE {} AND Host NOT IN "
+                                            "('localhost', '127.0.0.1', '::1') LIMIT {}",
+                                            server.dialect[Phrase::is_open_account], server.subjects_max),
+                                1);
+  if (!rows) return rows.error();
+  Finding finding{Check::open_accounts, Severity::note, ""};
+  for (const auto& row : *rows) add_subject(finding, row.front(), {});
+  finding.text = fmt::format(
+      "these accounts have no password, and a server in the cluster is reachable from the network: {}. Give each a "
+      "password, or drop it",
+      named(finding.subjects));
+  if (!rows->empty()) all.push_back(std::move(finding));
+  return {};
+}
+
+Result<void> check_engines(const CheckedServer& server, Findings& all) {
+  const auto rows = select_from_catalog(
+      server,
+      fmt::format(
+          "SELECT TABLE_SCHEMA, TABLE_NAME, IFNULL(ENGINE, ''), TABLE_TYPE FROM information_schema.TABLES WHERE "
+          "{} AND TABLE_TYPE NOT IN ('VIEW', 'TEMPORARY') AND IFNULL(ENGINE, '') <> 'InnoDB' ORDER BY 1, 2",
+          of_users),
+      4);
+  if (!rows) return rows.error();
+  Finding finding{Check::engines, Severity::serious, ""};
+  std::vector<std::string> unreadable;
+  for (const auto& row : *rows) {
+    const std::string name = row[0] + "." + row[1];
+    // InnoDB refuses the row formats of other engines. The engine of a system-versioned table cannot be changed.
+    const std::vector cure{
+        fmt::format("ALTER TABLE {} ENGINE=InnoDB ROW_FORMAT=DYNAMIC", quoted_table(row[0], row[1]))};
+    if (row[2].empty())
+      unreadable.push_back(name);
+    else if (finding.subjects.size() < server.subjects_max && row[3] == "SYSTEM VERSIONED")
+      add_subject(finding, fmt::format("{} ({}, system-versioned: dump and reload it)", name, row[2]), {});
+    else if (finding.subjects.size() < server.subjects_max)
+      add_subject(finding, fmt::format("{} ({})", name, row[2]), cure);
+  }
+  finding.text = uncovered_words(named(finding.subjects));
+  if (!finding.subjects.empty()) all.push_back(std::move(finding));
+  if (!unreadable.empty()) return Error{Errc::io, "the server cannot read " + named(unreadable)};
+  return {};
+}
+
+Result<TableDefinition> read_definition(const CheckedServer& server, const std::string& schema,
+                                        const std::string& name) {
+  const std::string where =
+      fmt::format("TABLE_SCHEMA = {} AND TABLE_NAME = {}", hex_literal(schema), hex_literal(name));
+  const auto kind = select_row(server,
+                               "SELECT CREATE_OPTIONS LIKE '%partitioned%', TABLE_TYPE = 'SYSTEM VERSIONED' FROM "
+                               "information_schema.TABLES WHERE " +
+                                   where,
+                               2);
+  if (!kind) return kind.error();
+  const auto columns = select_rows(
+      server,
+      fmt::format("SELECT COLUMN_NAME, COLUMN_KEY = 'PRI', EXTRA LIKE '%auto_increment%', EXTRA LIKE '% GENERATED%' "
+                  "FROM information_schema.COLUMNS WHERE {} ORDER BY ORDINAL_POSITION",
+                  where),
+      4);
+  if (!columns) return columns.error();
+  if (columns->empty()) return Error{Errc::not_found, fmt::format("{}.{} has been dropped", schema, name)};
+  TableDefinition table{schema, name, {}, (*kind)[0] == "1", (*kind)[1] == "1"};
+  for (const auto& row : *columns) table.columns.push_back({row[0], row[1] == "1", row[2] == "1", row[3] == "1"});
+  return table;
+}
+
+/// Adds those of the tables that are large and need a key. A table that cannot be read does not hide the others.
+Result<void> add_large_tables(const CheckedServer& server, std::span<const Rows::value_type> tables, Finding& finding) {
+  std::vector<std::string> cells;
+  for (const auto& table : tables)
+    cells.push_back(fmt::format("IFNULL((SELECT 1 FROM {} LIMIT {}, 1), 0) AS c{}", quoted_table(table[0], table[1]),
+                                large_table_rows - 1, cells.size()));
+  const auto is_large = select_row(server, "SELECT " + join(cells, ", "), cells.size());
+  if (!is_large && (tables.size() == 1 || server.deadline.over())) return is_large.error();
+  Result<void> outcome;
+  for (std::size_t i = 0; i < tables.size() && finding.subjects.size() < server.subjects_max; ++i) {
+    if (!is_large) {
+      if (const auto added = add_large_tables(server, tables.subspan(i, 1), finding); !added) outcome = added;
+      continue;
+    }
+    if ((*is_large)[i] == "0") continue;
+    const auto table = read_definition(server, tables[i][0], tables[i][1]);
+    if (!table) outcome = table.error();
+    if (const auto cure = table ? cure_for_keyless(*table) : std::nullopt)
+      add_subject(finding,
+                  fmt::format("{}.{}{}", table->schema, table->name,
+                              cure->empty() ? " (system-versioned: choose a key from its columns)" : ""),
+                  *cure);
+  }
+  return outcome;
+}
+
+Result<void> check_keys(const CheckedServer& server, Findings& all) {
+  // A join of these tables would take quadratic time on MariaDB, which also ignores the case of names unless they are
+  // binary. COLUMN_KEY is PRI for a unique NOT NULL key, too, if that serves as the primary key.
+  const auto tables = select_from_catalog(
+      server,
+      fmt::format("SELECT s, t FROM (SELECT {0}, 0 AS keyed FROM information_schema.TABLES WHERE {1} AND ENGINE = "
+                  "'InnoDB' AND TABLE_TYPE IN ('BASE TABLE', 'SYSTEM VERSIONED') UNION ALL SELECT {0}, 1 FROM "
+                  "information_schema.COLUMNS WHERE {1} AND COLUMN_KEY = 'PRI') AS u GROUP BY s, t HAVING MAX(keyed) = "
+                  "0 ORDER BY s, t",
+                  "CAST(TABLE_SCHEMA AS BINARY) AS s, CAST(TABLE_NAME AS BINARY) AS t", of_users),
+      2);
+  if (!tables) return tables.error();
+  Finding finding{Check::keys, Severity::serious, ""};
+  Result<void> outcome;
+  if (tables->size() > counted_max)
+    outcome = Error{Errc::too_big, fmt::format("more than {} tables have none", counted_max)};
+  for (std::span rest(*tables); !rest.empty() && finding.subjects.size() < server.subjects_max;) {
+    const auto some = rest.first(std::min(rest.size(), counted_at_once));
+    if (const auto added = add_large_tables(server, some, finding); !added) outcome = added;
+    rest = rest.subspan(some.size());
+  }
+  finding.text = keyless_words(named(finding.subjects));
+  if (!finding.subjects.empty()) all.push_back(std::move(finding));
+  return outcome;
+}
+
+struct ListedCheck {
+  Check check;
+  Result<void> (*run)(const CheckedServer&, Findings&);  // a check that fails keeps what it has found
+  bool is_serious = false;
+  bool is_corrected_by_setup = false;  // on MariaDB
+};
+// The cheap ones come first, because all share one deadline.
+constexpr std::array listed_checks{
+    ListedCheck{.check = Check::row_images, .run = check_row_images, .is_corrected_by_setup = true},
+    ListedCheck{.check = Check::log_expiry, .run = check_log_expiry},
+    ListedCheck{.check = Check::host_names, .run = check_host_names, .is_corrected_by_setup = true},
+    ListedCheck{.check = Check::privileged_accounts, .run = check_privileged_accounts},
+    ListedCheck{.check = Check::open_accounts, .run = check_open_accounts},
+    ListedCheck{.check = Check::engines, .run = check_engines, .is_serious = true},
+    ListedCheck{.check = Check::keys, .run = check_keys, .is_serious = true},
+};
+
+}  // namespace
+
+std::vector<Finding> run_checks(const CheckedServer& server, Checks which) {
+  Findings all;
+  for (const ListedCheck& each : listed_checks) {
+    if (which == Checks::serious && !each.is_serious) continue;
+    if (which == Checks::before_setup && each.is_corrected_by_setup && !server.dialect.is_mysql()) continue;
+    if (const auto done = each.run(server, all); !done)
+      all.push_back(could_not_check(each.check, words_for_fault(without_controls(done.error().what))));
+  }
+  return all;
+}
+
+std::vector<std::string> own_users(const Settings& settings) {
+  return {"root", "mysql.sys", "mariadb.sys", settings.user, settings.control.user, settings.replication.user};
+}
+
+std::string host_names_question() {
+  return "SELECT COUNT(*) FROM mysql.user WHERE Host REGEXP '[a-z]' AND Host NOT LIKE '%:%' AND Host <> 'localhost'";
+}
+
+std::string named(std::vector<std::string> answers) {
+  const bool more = answers.size() > named_max;
+  if (more) answers.resize(named_max);
+  return join(answers, ", ") + (more ? " and more" : "");
+}
+
+std::optional<Finding> judge_row_images(std::string_view format, std::string_view row_image) {
+  const bool rows = lower(format) == "row";
+  if (rows && lower(row_image) == "full") return std::nullopt;
+  return Finding{
+      Check::row_images,
+      Severity::note,
+      fmt::format(
+          "{}: the errant transactions of a former primary can be rolled back (mariadb-binlog --flashback) only "
+          "if the binary log contains complete rows; otherwise such a node needs a new copy. Set "
+          "binlog-format=ROW and binlog-row-image=FULL on each node, also in its configuration",
+          rows ? fmt::format("binlog-row-image is {}", row_image) : fmt::format("binlog-format is {}", format)),
+      {},
+      {"SET GLOBAL binlog_format = 'ROW', GLOBAL binlog_row_image = 'FULL'"}};
+}
+
+std::optional<Finding> judge_log_expiry(std::uint64_t seconds, const Dialect& dialect) {
+  if (seconds == 0 || seconds >= expiry_min_s) return std::nullopt;
+  return Finding{Check::log_expiry,
+                 Severity::note,
+                 fmt::format("binary logs expire after {}, so a node that is down for longer needs a new copy. Keep "
+                             "them for a week on each node that has the room, also in its configuration",
+                             seconds < 3600 ? plural(seconds, "second") : plural(seconds / 3600, "hour")),
+                 {},
+                 {fmt::format(fmt::runtime(dialect[Phrase::set_log_expiry]), fmt::arg("days", expiry_advised_s / day_s),
+                              fmt::arg("seconds", expiry_advised_s))}};
+}
+
+bool super_is_free(std::string_view version) {
+  const std::vector<std::string> parts = split(version, '.');
+  const auto major = parse_int<int>(parts.front());
+  const auto minor = parts.size() > 1 ? parse_int<int>(parts[1]) : std::nullopt;
+  if (!major || !minor) return true;
+  return std::pair(*major, *minor) < std::pair(10, 11);
+}
+
+std::optional<std::vector<std::string>> cure_for_keyless(const TableDefinition& table) {
+  using Column = TableDefinition::Column;
+  if (std::ranges::any_of(table.columns, &Column::is_key)) return std::nullopt;
+  // The primary key of a partitioned table must include the partitioning columns, which may be NULL. So the index that
+  // every AUTO_INCREMENT column has must do there.
+  const auto counter = std::ranges::find_if(table.columns, &Column::is_auto_increment);
+  if (counter != table.columns.end() && table.is_partitioned) return std::nullopt;
+  if (table.is_versioned) return std::vector<std::string>{};
+  const std::string alter = "ALTER TABLE " + quoted_table(table.schema, table.name);
+  if (counter != table.columns.end())
+    return std::vector{fmt::format("{} ADD PRIMARY KEY ({})", alter, sql_identifier(counter->name))};
+  std::vector<std::string> taken, order;
+  for (const Column& column : table.columns) {
+    taken.push_back(lower(column.name));
+    if (!column.is_generated) order.push_back(sql_identifier(column.name));
+  }
+  std::string id = "systole_id";
+  for (int number = 2; has(taken, id); ++number) id = fmt::format("systole_id_{}", number);
+  // Each server numbers the rows by itself, and may store them in another order. ORDER BY makes the numbers agree, but
+  // is ignored together with a primary key.
+  std::vector cure{fmt::format(
+      "{0} ADD COLUMN {1} BIGINT UNSIGNED NOT NULL AUTO_INCREMENT INVISIBLE, ADD KEY {1} ({1}), ORDER BY {2}", alter,
+      id, join(order, ", "))};
+  if (!table.is_partitioned) cure.push_back(fmt::format("{0} DROP KEY {1}, ADD PRIMARY KEY ({1})", alter, id));
+  return cure;
+}
+
+std::vector<std::string> safe_to_paste(const std::string& statement) {
+  if (without_controls(statement) == statement && statement.find('\\') == std::string::npos) return {statement};
+  return {"SET @cure = " + hex_literal(statement), "PREPARE cure FROM @cure", "EXECUTE cure"};
+}
+
+}  // namespace systole::mysql

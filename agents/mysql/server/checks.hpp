@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Finds properties of a server that make replication less safe than it seems, and the statements that cure them. The
+// agent asks over its own connection, and `systole mysql check` and `create` through the client program.
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "agents/mysql/failover/findings.hpp"
+#include "agents/mysql/server/dialect.hpp"
+#include "agents/mysql/server/settings.hpp"
+#include "common/os/clock.hpp"
+
+namespace systole::mysql {
+
+/// How many items of a list a sentence names.
+inline constexpr std::size_t named_max = 5;
+/// Returns "a, b" or "a, … and more".
+std::string named(std::vector<std::string> answers);
+
+using Rows = std::vector<std::vector<std::string>>;
+
+struct CheckedServer {
+  /// Runs a query by the deadline, in a session that has run Phrase::prepare_checks.
+  std::function<Result<Rows>(const std::string& query, Deadline)> ask;
+  Dialect dialect;
+  Deadline deadline;                         // for all checks together
+  std::vector<std::string> own_users = {};   // these may write in spite of read_only
+  std::size_t subjects_max = named_max + 1;  // a check ends when it has found so many tables or accounts
+};
+std::vector<std::string> own_users(const Settings& settings);
+
+enum class Checks {
+  all,
+  before_setup,  // without the settings that `systole mysql create` corrects
+  serious,       // those that the status shows
+};
+/// Each check that fails or does not end in time has a finding with Severity::unknown.
+std::vector<Finding> run_checks(const CheckedServer& server, Checks which);
+
+/// Counts the accounts that are restricted to a host name. If there are none, the server need not ask DNS for the names
+/// of its clients.
+std::string host_names_question();
+
+// The rules, which are pure.
+
+/// Errant transactions can be rolled back only from complete rows.
+std::optional<Finding> judge_row_images(std::string_view format, std::string_view row_image);
+/// 0 means that binary logs never expire.
+std::optional<Finding> judge_log_expiry(std::uint64_t seconds, const Dialect& dialect);
+/// Whether accounts with SUPER can write in spite of read_only, as before MariaDB 10.11.
+bool super_is_free(std::string_view version);
+
+struct TableDefinition {
+  struct Column {
+    std::string name;
+    bool is_key = false;  // part of the primary key, or of a unique NOT NULL key that serves as one
+    bool is_auto_increment = false, is_generated = false;
+  };
+  std::string schema, name;
+  std::vector<Column> columns = {};
+  bool is_partitioned = false, is_versioned = false;
+};
+/// Returns the statements that give the table a key; nullopt if it needs none. A system-versioned table gets no
+/// statement, because the server cannot number its rows.
+std::optional<std::vector<std::string>> cure_for_keyless(const TableDefinition& table);
+
+/// Returns statements with the same effect that are safe to show and to paste. Any user of the database can choose a
+/// name with control characters or backslashes, which a terminal or the client would interpret.
+std::vector<std::string> safe_to_paste(const std::string& statement);
+
+}  // namespace systole::mysql

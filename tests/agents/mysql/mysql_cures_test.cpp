@@ -1,0 +1,150 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The checks of `systole mysql check` on a real pair of each product. Each printed statement is run by the client
+// program, as an administrator would, and its finding must disappear.
+#include <fmt/format.h>
+#include <gtest/gtest.h>
+
+#include <cstdlib>
+
+#include "common/base/text.hpp"
+#include "tests/agents/mysql/rig.hpp"
+#include "tests/golden/facts.hpp"
+#include "tools/mysql/check.hpp"
+
+namespace systole::mysql {
+namespace {
+
+using tests::has_facts;
+
+// A backslash, a backtick, a command of the client, a line feed, and a letter that is not in ASCII.
+const std::string odd_name = "o\\`; \\! false\n'ä";
+
+class Cures : public testing::TestWithParam<Product> {
+ protected:
+  void SetUp() override {
+    if (is_mysql() && mysql_prefix().empty()) GTEST_SKIP() << no_mysql;
+    if (is_mysql()) ::setenv("PATH", (mysql_prefix() + "/bin:" + path_).c_str(), 1);
+    rig_.emplace(std::vector<std::string>{"n1", "n2"}, GetParam());
+    ASSERT_NO_FATAL_FAILURE(rig_->make_pair_of("n1", "n2"));
+  }
+  void TearDown() override { ::setenv("PATH", path_.c_str(), 1); }
+  static bool is_mysql() { return GetParam() == Product::mysql; }
+
+  tools::OwnServer server(const std::string& node) {
+    tools::OwnServer own{.settings = {}};
+    own.settings.product = GetParam();
+    own.settings.socket = rig_->folder(node) + "/run/socket";
+    own.settings.control.user = rig_->environment(node, "").at("OCF_RESKEY_test_user");
+    own.settings.user = rig_->environment(node, "").at("OCF_RESKEY_user");
+    own.dialect = Dialect::of(rig_->sql(node, "SELECT VERSION()")).value();
+    return own;
+  }
+  void run(const std::string& node, const std::string& statements) {
+    const auto done = tools::MysqlClient(control_login(server(node))).run("SET NAMES utf8mb4;\n" + statements, 5min);
+    EXPECT_TRUE(done) << statements << ": " << done.error().what;
+  }
+  std::vector<Finding> check() { return tools::check_own_server(server("n1"), Checks::all); }
+  void cure(const std::string& node, const std::vector<Finding>& findings) {
+    for (const Finding& finding : findings) run(node, join(finding.statements, ";\n"));
+  }
+  DatabaseFacts facts() {
+    DatabaseFacts all{.record = rig_->record()};
+    for (const char* const node : {"n1", "n2"})
+      all.notices[node] = parse_notice(rig_->attribute(node, "db-lineage")).value_or(Notice{});
+    return all;
+  }
+  /// The helper rests longer after a check that was slow.
+  bool comes_true(const std::function<bool()>& condition) {
+    for (int round = 0; round < 10; ++round)
+      if (eventually(condition)) return true;
+    return false;
+  }
+  std::string status() { return join(serious_findings(facts(), "db"), "\n"); }
+
+  void make_table(const std::string& name, const std::string& definition, unsigned rows = large_table_rows) {
+    const std::string table = "d." + sql_identifier(name);
+    run("n1", fmt::format("CREATE TABLE {0} {1}; SELECT TABLE_ROWS FROM information_schema.TABLES WHERE TABLE_SCHEMA = "
+                          "'d'; INSERT INTO {0} (a) SELECT 1 + p.k + 100 * q.k FROM d.t AS p, d.t AS q LIMIT {2}",
+                          table, definition, rows));
+  }
+  void make_tables() {
+    for (int tens = 0; tens < 100; tens += 10)
+      run("n1", fmt::format("INSERT INTO d.t VALUES ({0}), ({0} + 1), ({0} + 2), ({0} + 3), ({0} + 4), ({0} + 5), "
+                            "({0} + 6), ({0} + 7), ({0} + 8), ({0} + 9)",
+                            tens));
+    make_table("small", "(a INT)", large_table_rows - 1);
+    make_table("unique", "(a INT NOT NULL, UNIQUE (a))");
+    make_table("LOG", "(a INT PRIMARY KEY)");
+    make_table("log", "(a INT, Systole_id TEXT, j JSON, v INT AS (a + 1)) STATS_AUTO_RECALC=0");
+    make_table("nullable", "(a INT, UNIQUE (a))");
+    make_table("counter", "(a INT AUTO_INCREMENT, KEY (a))");
+    make_table("parts", "(a INT) PARTITION BY HASH (a) PARTITIONS 2");
+    make_table(odd_name, "(a INT, `b``c` INT)");
+    make_table("old", "(a INT) ENGINE=MyISAM ROW_FORMAT=FIXED", 3);
+  }
+  /// The primary stores these rows in the order of their inserts, and the replica in that of their commits.
+  void insert_in_different_orders() {
+    auto first = sql::Connection::open({.socket = rig_->folder("n1") + "/run/socket", .host = {}, .port = 0, .tls = {}},
+                                       {.user = "app", .password = {}}, Deadline::in(1min));
+    ASSERT_TRUE(first && first->query("BEGIN", Deadline::in(1min)));
+    ASSERT_TRUE(first->query("INSERT INTO d.log (a) VALUES (-1)", Deadline::in(1min)));
+    run("n1", "INSERT INTO d.log (a) VALUES (-2)");
+    ASSERT_TRUE(first->query("COMMIT", Deadline::in(1min)));
+  }
+
+  std::optional<Rig> rig_;
+  const std::string path_ = std::getenv("PATH");
+};
+
+TEST_P(Cures, remove_their_findings) {
+  EXPECT_EQ(tools::findings_text(check()), "No findings.\n");
+  make_tables();
+  insert_in_different_orders();
+  run("n1", "SET GLOBAL binlog_expire_logs_seconds = 7200, GLOBAL binlog_row_image = 'NOBLOB'");
+  run("n1", "CREATE USER `b'oss`@'%' IDENTIFIED BY 'x'; GRANT ALL ON *.* TO `b'oss`@'%'; CREATE ROLE reader");
+
+  const std::vector<Finding> findings = check();
+  std::map<Check, std::string> subjects;
+  for (const Finding& each : findings) subjects[each.check] = join(each.subjects, ", ");
+  std::map<Check, std::string> expected{
+      {Check::row_images, ""},
+      {Check::log_expiry, ""},
+      {Check::engines, "d.old (MyISAM)"},
+      {Check::keys, fmt::format("d.counter, d.log, d.nullable, d.{}, d.parts", without_controls(odd_name))}};
+  if (!is_mysql()) expected[Check::privileged_accounts] = "'b'oss'@'%'";
+  ASSERT_EQ(subjects, expected) << tools::findings_text(findings);
+  EXPECT_EQ(tools::findings_code(findings), 1);
+  EXPECT_TRUE(comes_true([&] { return has_facts(status(), {"d.log", "d.parts", "d.old (MyISAM)"}); })) << status();
+
+  cure("n1", findings);
+  EXPECT_EQ(tools::findings_text(check()), "No findings.\n");
+  EXPECT_TRUE(comes_true([&] { return status().empty(); })) << status();
+  const std::string numbers = "SELECT a, systole_id_2 FROM d.log WHERE a < 0 ORDER BY a";
+  EXPECT_EQ(rig_->sql("n2", numbers), rig_->sql("n1", numbers)) << "both servers give a row the same key";
+  run("n1", "INSERT INTO d.nullable VALUES (0)");  // the new column is invisible
+
+  run("n1", "SET GLOBAL innodb_buffer_pool_size = 268435456");
+  ASSERT_TRUE(comes_true([&] { return has_facts(status(), {"n2 is much weaker", "256 MiB"}); })) << status();
+  cure("n2", check_replicas(facts()));
+  EXPECT_TRUE(comes_true([&] { return check_replicas(facts()).empty(); })) << status();
+}
+
+TEST_P(Cures, what_cannot_be_read_is_unknown) {
+  make_tables();
+  tools::OwnServer as_app = server("n1");
+  as_app.settings.control.user = "app";
+  EXPECT_TRUE(has_facts(tools::findings_text(tools::check_own_server(as_app, Checks::serious)),
+                        {"engines of tables could not be checked", "keys of tables could not be checked"}));
+  auto locker = sql::Connection::open({.socket = as_app.settings.socket, .host = {}, .port = 0, .tls = {}},
+                                      {.user = "app", .password = {}}, Deadline::in(1min));
+  ASSERT_TRUE(locker && locker->query("LOCK TABLES d.log WRITE", Deadline::in(1min)));
+  const std::vector<Finding> findings = check();
+  EXPECT_TRUE(has_facts(tools::findings_text(findings), {"keys of tables could not be checked", "d.nullable"}));
+  EXPECT_EQ(tools::findings_code(findings), 2);
+}
+
+INSTANTIATE_TEST_SUITE_P(On, Cures, testing::Values(Product::mariadb, Product::mysql),
+                         [](const auto& each) { return std::string(to_string(each.param)); });
+
+}  // namespace
+}  // namespace systole::mysql

@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Names in the JSON output must not change; new ones may be added.
+#include "tools/mysql/check.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "agents/kit/logging.hpp"
+#include "common/base/text.hpp"
+#include "common/client/json.hpp"
+#include "tools/mysql/setup.hpp"
+#include "tools/mysql/versions.hpp"
+
+namespace systole::tools {
+namespace {
+
+using mysql::Severity;
+
+constexpr Duration all_checks_timeout = 60s;
+constexpr std::size_t cured_max = 100;
+
+bool has_severity(const std::vector<mysql::Finding>& findings, Severity severity) {
+  return std::ranges::count(findings, severity, &mysql::Finding::severity) > 0;
+}
+
+std::vector<mysql::Finding> check_replicas_of(const Result<std::string>& resource) {
+  if (!resource && resource.error().code == Errc::not_found) return {};
+  if (!resource) return {mysql::could_not_check(mysql::Check::replica, resource.error().what)};
+  const Environment env = process_environment();
+  Log log;
+  agents::open_log(log, env, "mysql", {.stderr_is_terminal = false});
+  const MysqlView view = check_database(*resource, env, log);
+  if (view.unknown) return {mysql::could_not_check(mysql::Check::replica, view.unknown->what)};
+  return mysql::check_replicas(facts_of(view));
+}
+
+}  // namespace
+
+std::vector<mysql::Finding> check_own_server(const OwnServer& server, mysql::Checks which) {
+  const MysqlClient client(control_login(server));
+  const auto ask = [&](const std::string& query, Deadline deadline) {
+    return client.ask(fmt::format("{};\n{}", server.dialect[mysql::Phrase::prepare_checks], query), deadline.left());
+  };
+  return mysql::run_checks(
+      {ask, server.dialect, Deadline::in(all_checks_timeout), mysql::own_users(server.settings), cured_max}, which);
+}
+
+std::string finding_text(const mysql::Finding& finding) {
+  std::string text = finding.text;
+  for (const std::string& statement : finding.statements) text += fmt::format("\n    {};", statement);
+  if (finding.subjects.size() == cured_max) text += fmt::format("\n  The list ends after {}; check again.", cured_max);
+  return text;
+}
+
+std::string findings_text(const std::vector<mysql::Finding>& findings) {
+  if (findings.empty()) return "No findings.\n";
+  std::string text;
+  for (const auto& [severity, label] : {std::pair(Severity::serious, "SERIOUS"),
+                                        std::pair(Severity::unknown, "UNKNOWN"), std::pair(Severity::note, "Note")})
+    for (const mysql::Finding& finding : findings)
+      if (finding.severity == severity)
+        text += fmt::format("{}{}: {}\n", text.empty() ? "" : "\n", label, finding_text(finding));
+  if (std::ranges::any_of(findings, [](const mysql::Finding& each) {
+        return (each.check == mysql::Check::keys || each.check == mysql::Check::engines) && !each.statements.empty();
+      }))
+    text += "\nRun ALTER TABLE on the primary, at a quiet time: it rebuilds the table, and writes to it wait.\n";
+  return text;
+}
+
+std::string findings_json(const std::vector<mysql::Finding>& findings) {
+  return printed({{"findings", array(findings, [](const mysql::Finding& each) {
+                     return Json{{"check", to_string(each.check)},
+                                 {"severity", to_string(each.severity)},
+                                 {"text", each.text},
+                                 {"subjects", each.subjects},
+                                 {"statements", each.statements}};
+                   })}});
+}
+
+int findings_code(const std::vector<mysql::Finding>& findings) {
+  return has_severity(findings, Severity::unknown) ? 2 : has_severity(findings, Severity::serious) ? 1 : 0;
+}
+
+int mysql_check(ToolContext& here, const Result<std::string>& resource, bool json) {
+  constexpr std::string_view tool = "systole mysql";
+  if (!resource && resource.error().code == Errc::invalid) return fail(here, tool, resource.error());
+  const OwnServer server =
+      resource ? server_of(*resource) : check_server(SetupNames{SetupOptions{}.resource}.credentials_file());
+  if (!server.layout_known) {
+    here.err += fmt::format("{}: the server could not be checked: {}\n", tool, join(server.faults, "; "));
+    return 2;
+  }
+  std::vector<mysql::Finding> findings = check_own_server(server, mysql::Checks::all);
+  for (mysql::Finding& each : check_replicas_of(resource)) findings.push_back(std::move(each));
+  here.out += json ? findings_json(findings) : findings_text(findings);
+  return findings_code(findings);
+}
+
+}  // namespace systole::tools
