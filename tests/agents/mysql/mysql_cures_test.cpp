@@ -89,7 +89,11 @@ class Cures : public testing::TestWithParam<Product> {
     ASSERT_TRUE(first && first->query("BEGIN", Deadline::in(1min)));
     ASSERT_TRUE(first->query("INSERT INTO d.log (a) VALUES (-1)", Deadline::in(1min)));
     run("n1", "INSERT INTO d.log (a) VALUES (-2)");
+    ASSERT_TRUE(comes_true([&] { return rig_->sql("n2", "SELECT a FROM d.log WHERE a < 0") == "-2"; }));
     ASSERT_TRUE(first->query("COMMIT", Deadline::in(1min)));
+    const std::string stored = "SELECT a FROM d.log WHERE a < 0";
+    EXPECT_EQ(rig_->sql("n1", stored), "-1 -2");
+    EXPECT_TRUE(comes_true([&] { return rig_->sql("n2", stored) == "-2 -1"; }));
   }
 
   std::optional<Rig> rig_;
@@ -139,7 +143,7 @@ TEST_P(Cures, what_cannot_be_read_is_unknown) {
                                       {.user = "app", .password = {}}, Deadline::in(1min));
   ASSERT_TRUE(locker && locker->query("LOCK TABLES d.log WRITE", Deadline::in(1min)));
   const std::vector<Finding> findings = check();
-  EXPECT_TRUE(has_facts(tools::findings_text(findings), {"keys of tables could not be checked", "d.nullable"}));
+  EXPECT_TRUE(has_facts(tools::findings_text(findings), {"keys of tables could not be checked", "1205", "d.nullable"}));
   EXPECT_EQ(tools::findings_code(findings), 2);
 }
 
