@@ -22,14 +22,14 @@ class Check(PairTest):
             self.assertEqual(code, expected, said)
             self.assertIn("ALTER TABLE `demo`.`log` ADD COLUMN", said)
         self.pair.at("n2", "systole", "mysql", "join", "--yes")
-        self.wait_for_cluster(1, "demo.log", 300)
+        self.wait_for_cluster(0, "demo.log", 120)
         code, said = self.systole("n2", "check", "--json")
         self.assertEqual(code, 1, said)
         finding, = json.loads(said)["findings"]
         self.assertEqual([finding[key] for key in ("check", "severity", "subjects")],
                          ["primary_keys", "serious", ["demo.log"]])
         self.assertIsNotNone(self.pair.sql("n1", ";".join(finding["statements"]), 120))
-        self.wait_for_cluster(0, "All is well.", 300)
+        self.wait_for_cluster(0, "All is well.", 120)
         self.assertEqual(self.systole("n1", "check"), (0, "No findings.\n"))
 
 
