@@ -35,24 +35,27 @@ std::vector<NodeName> AbsentNodes::absent_nodes() const {
 }
 
 void AbsentNodes::remember_history(NodeId id, const TransitionRunner& transition) {
-  if (state_.is_witness(id) || !state_.has_joined(id) || !state_.peers.at(id).in_flight.empty()) return;
+  if (state_.is_witness(id) || !state_.has_joined(id)) return;
+  Resources in_flight;
+  for (const executor::InFlight& order : state_.peers.at(id).in_flight) in_flight.insert(order.resource);
   const NodeName node = state_.name_of(id);
   Absent& absent = ruled_out_[node];
   for (const auto& [resource, history] : state_.known.status.nodes.at(node).history) {
-    if (transition.is_activating(node, resource)) continue;
+    if (in_flight.contains(resource) || transition.is_activating(node, resource)) continue;
     const auto role = proven_role(history);
     if (role == scheduler::Role::stopped) absent.stopped.insert(resource);
     if (role && role != scheduler::Role::promoted) absent.unpromoted.insert(resource);
   }
 }
 
-void AbsentNodes::rule_out_what_runs_here() {
+void AbsentNodes::rule_out_what_runs_here(const Resources& busy) {
   const std::vector<NodeName> nodes = absent_nodes();
   if (nodes.empty() || lasting_.empty()) return;
   std::map<std::string, int> active, promoted;
   for (const auto& [name, node] : state_.known.status.nodes) {
     if (!node.online) continue;
     for (const auto& [resource, history] : node.history) {
+      if (busy.contains(resource)) continue;
       const std::string id = resource.value.substr(0, resource.value.find(':'));
       const auto role = proven_role(history).value_or(scheduler::Role::stopped);
       active[id] += role != scheduler::Role::stopped ? 1 : 0;

@@ -23,7 +23,8 @@ class AbsentNodes {
   /// A member leaves, is lost or is expelled. Its history holds for the resources for which no order is unanswered.
   void remember_history(NodeId id, const TransitionRunner& transition);
   /// If all permitted instances are on members, an absent node has none: the cluster would not have started one more.
-  void rule_out_what_runs_here();
+  /// The history of a busy resource proves nothing.
+  void rule_out_what_runs_here(const Resources& busy);
   /// The node was fenced, or an administrator has confirmed that it is off.
   void rule_out_all(const NodeName& node);
   /// Returns the attributes that show the scheduler what may be active on absent nodes. With fencing, it has these

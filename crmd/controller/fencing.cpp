@@ -3,11 +3,11 @@
 
 #include <fmt/format.h>
 #include <algorithm>
-#include <functional>
 #include "common/base/exit_codes.hpp"
 #include "common/base/limits.hpp"
 #include "common/base/probe.hpp"
 #include "common/base/text.hpp"
+#include "crmd/controller/action_graph.hpp"
 
 namespace systole::controller {
 namespace {
@@ -19,24 +19,6 @@ constexpr Duration fencing_retry_step = 2s, fencing_retry_max = 60s;
 
 bool is_node_fencing(const scheduler::Action& action) {
   return action.kind == scheduler::ActionKind::fence;
-}
-
-/// Turns the chosen actions and all that come after them into pseudo actions, which do nothing.
-void leave_out(scheduler::Transition& transition, const std::function<bool(const scheduler::Action&)>& is_chosen) {
-  std::set<int> out;
-  const auto is_out = [&](int id) { return out.contains(id); };
-  for (bool grows = true; std::exchange(grows, false);)
-    for (scheduler::Action& action : transition.actions)
-      if (is_chosen(action) || std::ranges::any_of(action.after, is_out) ||
-          std::ranges::any_of(action.after_any, is_out)) {
-        action.kind = scheduler::ActionKind::pseudo;
-        grows = out.insert(action.id).second || grows;
-      }
-  // Notifications alone would announce the same actions again and again.
-  if (std::ranges::all_of(transition.actions, [](const scheduler::Action& action) {
-        return action.kind == scheduler::ActionKind::pseudo || action.operation == "notify";
-      }))
-    transition.actions.clear();
 }
 
 }  // namespace

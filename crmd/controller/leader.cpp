@@ -11,6 +11,7 @@
 #include "common/base/overloaded.hpp"
 #include "common/base/probe.hpp"
 #include "common/base/text.hpp"
+#include "common/wire/under_way.hpp"
 #include "crmd/controller/leader_requests.hpp"
 
 namespace systole::controller {
@@ -68,6 +69,7 @@ template <class Machine>
 bool Leader::run(Now now, Machine& machine, typename Machine::Event event) {
   const Overloaded carry_out{
       [&](Reschedule& wanted) { reschedule(std::move(wanted.why)); },
+      [&](TransitionRunner::Finished& finished) { why_next_ = std::move(finished.why); },
       [&](TransitionRunner::ClearFailure& failure) {
         // A resource that is no longer configured is not probed again, so its history must still show that it runs.
         if (state_.configured(failure.resource) != nullptr)
@@ -119,14 +121,13 @@ Time Leader::next_deadline() const {
   Time soonest = std::min({known_.attributes.next_deadline(), show_again_, fencing_.next_deadline(),
                            transition_.next_deadline(), disks_.next_deadline()});
   if (recheck_) soonest = std::min(soonest, *recheck_);
-  if (!why_due_.empty() && !transition_.is_running() && not_before_ > checked_at_)
-    soonest = std::min(soonest, not_before_);
+  if (!why_due_.empty() && not_before_ > checked_at_) soonest = std::min(soonest, not_before_);
   for (const auto& [id, peer] : state_.peers) {
     if (peer.joined) continue;
     if (peer.released != never && !peer.empty) soonest = std::min(soonest, peer.released);
     if (peer.released == never && peer.offered != never) soonest = std::min(soonest, peer.offered + join_timeout);
   }
-  if (why_due_.empty() || transition_.is_running()) return soonest;
+  if (why_due_.empty()) return soonest;
   for (const auto& [id, released] : state_.unreleased)
     if (released > checked_at_) soonest = std::min(soonest, released);
   return soonest;
@@ -341,7 +342,8 @@ void Leader::join(Now now, NodeId from, const JoinRequest& request) {
   peer.joined = true;
   known_.absent.erase(name);
   peer.released = never;
-  peer.in_flight = {request.in_flight.begin(), request.in_flight.end()};
+  peer.joined_at = now.at;
+  peer.in_flight = request.in_flight;
   peer.leaving = request.leaving;
   if (!state_.is_witness(from)) {
     status_.publish(NodeChanged{name, std::to_string(from.value), true, true, "member", "member"});
@@ -397,7 +399,7 @@ void Leader::handle_result(Now now, NodeId from, const executor::Report& report)
   const cib::OperationResult& result = report.result;
   const scheduler::Action* const action = transition_.action_of(report.request);
   const std::string_view code = cib::to_words(static_cast<OcfCode>(result.rc));
-  state_.peers.at(from).in_flight.erase(report.request);
+  std::erase_if(state_.peers.at(from).in_flight, [&](const auto& order) { return order.id == report.request; });
   const bool repeated = repeats_a_failure(known_.status.nodes[node], result);
   if (report.recorded) {
     status_.publish(HistoryAdded{node, report});
@@ -552,11 +554,14 @@ void Leader::reschedule(std::string why) {
 void Leader::proceed(Now now) {
   checked_at_ = now.at;
   while (run(now, transition_, TransitionRunner::Dispatch{})) continue;
+  if (!deciding_ && why_due_.empty()) why_due_ = std::exchange(why_next_, {});
   if (may_schedule(now)) run(now, fencing_, Fencing::Unfence{});
   if (may_schedule(now)) {
-    status_.forget_what_is_gone(now);
-    absent_.rule_out_what_runs_here();
-    deciding_ = Deciding{std::exchange(why_due_, {}), status_for_decisions()};
+    Resources busy = busy_resources();
+    status_.forget_what_is_gone(now, busy);
+    absent_.rule_out_what_runs_here(busy);
+    why_next_.clear();
+    deciding_ = Deciding{std::exchange(why_due_, {}), status_for_decisions(), std::move(busy)};
     out_.add(Decide{++last_question_, state_.situation(now, deciding_->status)});
   }
   show_progress(now);
@@ -568,13 +573,38 @@ bool Leader::knows_what_runs(Now now) const {
     return false;
   return std::ranges::all_of(state_.peers, [&](const auto& entry) {
     const Peer& peer = entry.second;
-    return state_.is_witness(entry.first) || (peer.joined ? peer.in_flight.empty() : now.at >= peer.released);
+    return state_.is_witness(entry.first) || peer.joined || now.at >= peer.released;
   });
 }
 
 bool Leader::may_schedule(Now now) const {
-  return ready_ && state_.configuration && !transition_.is_running() && !deciding_ && !why_due_.empty() &&
-         now.at >= not_before_ && knows_what_runs(now) && !fencing_.delays_decisions();
+  return ready_ && state_.configuration && !deciding_ && !why_due_.empty() && now.at >= not_before_ &&
+         knows_what_runs(now) && !fencing_.delays_decisions();
+}
+
+std::vector<std::pair<NodeId, executor::InFlight>> Leader::inherited_orders() const {
+  std::vector<std::pair<NodeId, executor::InFlight>> orders;
+  for (const auto& [id, peer] : state_.peers)
+    if (peer.joined && !state_.is_witness(id))
+      for (const executor::InFlight& order : peer.in_flight) orders.emplace_back(id, order);
+  return orders;
+}
+
+Resources Leader::busy_resources() const {
+  Resources busy = transition_.busy();
+  for (const auto& [node, order] : inherited_orders()) busy.insert(order.resource);
+  if (busy.empty()) return busy;
+  // A resource without a history may be a deleted one under another name.
+  Resources known;
+  bool is_one_deleted = false;
+  for (const auto& [name, node] : known_.status.nodes)
+    for (const auto& [resource, history] : node.history) {
+      known.insert(resource);
+      is_one_deleted = is_one_deleted || (busy.contains(resource) && state_.configured(resource) == nullptr);
+    }
+  for (const auto& [id, primitive] : state_.primitives)
+    if (is_one_deleted && !known.contains(primitive->id)) busy.insert(primitive->id);
+  return state_.relations->with_related(std::move(busy));
 }
 
 cib::Status Leader::status_for_decisions() const {
@@ -615,11 +645,14 @@ void Leader::on(Now now, Decided answer) {
   }
   run(now, fencing_, Fencing::Scheduled{&last_});
   fencing_.leave_out_blocked(last_);
+  if (!asked.busy.empty())
+    leave_out(last_, [&](const scheduler::Action& action) { return asked.busy.contains(action.resource); });
   if (!why_due_.empty() || fencing_.delays_decisions()) {
     keep_decision(now, std::move(asked.status));
     if (why_due_.empty()) why_due_ = asked.why;
     return proceed(now);
   }
+  if (last_.empty() && !asked.busy.empty()) return proceed(now);  // the end of their actions causes the next decision
   if (last_.empty()) {
     // A periodic check that changes nothing is not worth a file.
     if (asked.why != time_has_passed) keep_decision(now, std::move(asked.status));
@@ -643,7 +676,8 @@ void Leader::decision_failed(Now now, const std::string& why) {
       "configuration ({})",
       why, state_.configuration->last_change);
   if (std::exchange(decision_error_, problem) != problem) out_.note(Level::warning, problem);
-  // The scheduler cannot say what is active, but the history can.
+  // The scheduler cannot say what is active, but the history can, unless a result is missing.
+  if (!busy_resources().empty()) return;
   for (const auto& [id, peer] : state_.peers) {
     const auto node = known_.status.nodes.find(state_.name_of(id));
     const bool empty = node == known_.status.nodes.end() || cib::shows_inactive(node->second);
@@ -660,6 +694,11 @@ void Leader::keep_decision(Now now, cib::Status status) {
 
 void Leader::show_progress(Now now) {
   Progress progress{settled_, transition_.under_way(now.at), last_.problems};
+  for (const auto& [node, order] : inherited_orders()) {
+    const std::chrono::duration<double> known_for = now.at - state_.peers.at(node).joined_at;
+    progress.under_way.push_back(
+        wire::under_way_entry(order.operation, order.resource.value, state_.name_of(node).value, known_for.count()));
+  }
   if (!decision_error_.empty()) progress.problems.insert(progress.problems.begin(), decision_error_);
   for (const auto& [node, attributes] : absent_.unstopped()) progress.to_fence.push_back(node.value);
   fencing_.add_to(progress);

@@ -4,6 +4,8 @@
 //
 //   replica ready ─▶ JoinOffer ─▶ all members joined ─▶ Decide … Decided ─▶ transition ─▶ Decide … ─▶ settled
 //
+// A decision does not wait for running actions. It leaves out the resources that are busy (ADR 61).
+//
 // "Replica" is this node's copy of the configuration, not a database. A member joins by answering a JoinOffer with what
 // runs on it. Work that lasts longer than a step has a state machine of its own: TransitionRunner, Fencing, ChangeQueue
 // and DiskWatch. They read LeaderState and return effects; the leader carries these out or passes them on to Core.
@@ -101,7 +103,7 @@ class Leader {
   /// Stops renewing the member's lease and informs it. Its own guardian stops its resources, and other nodes may run
   /// them when the lease has expired. Its answers to earlier offers are void.
   void expel(Now now, NodeId id, const std::string& reason);
-  /// Records the result of an operation. One that the transition does not expect causes a new decision.
+  /// Records the result of an operation. One that no transition expects causes a new decision.
   void handle_result(Now now, NodeId from, const executor::Report& report);
   /// Lets each node that is shutting down leave if nothing is active on it any longer.
   void let_empty_nodes_go(Now now);
@@ -125,7 +127,7 @@ class Leader {
   void submit_own(Now now, cib::Change change);
 
   // ---- decisions: reschedule ─▶ proceed ─▶ Decided ─▶ proceed
-  /// Makes a new decision due, and aborts the running transition.
+  /// Makes a new decision due, and aborts the running transitions.
   void reschedule(std::string why);
   /// Begins the actions that are ready, and asks for a decision if one is due and possible. Most handlers end with it.
   void proceed(Now now);
@@ -133,6 +135,11 @@ class Leader {
   bool knows_what_runs(Now now) const;
   /// Returns true if a decision is due and nothing delays it.
   bool may_schedule(Now now) const;
+  /// Returns the orders from before their nodes joined that have no result yet.
+  std::vector<std::pair<NodeId, executor::InFlight>> inherited_orders() const;
+  /// Returns the resources that have an unfinished action, and all that are related to them. The status does not show
+  /// their state, so a decision must not touch them.
+  Resources busy_resources() const;
   /// Returns the scheduler's input: witnesses are left out, and a node that is shutting down is in standby.
   cib::Status status_for_decisions() const;
   /// Reports the failure and pauses. All resources stay as they are until a decision succeeds.
@@ -165,8 +172,10 @@ class Leader {
   struct Deciding {
     std::string why;
     cib::Status status;
+    Resources busy;  // when the question was asked
   };
-  std::string why_due_;  // why a new decision is due; empty: none is due
+  std::string why_due_;   // why a new decision is due; empty: none is due
+  std::string why_next_;  // the same, but a decision that is being made remains valid
   std::optional<Deciding> deciding_;
   std::uint64_t last_question_ = state_.first_number();  // the number of the newest Decide
   std::string decision_error_;                           // why the last decision failed; empty: it succeeded

@@ -9,6 +9,7 @@ namespace systole::controller {
 void LeaderState::configure(std::string committed, cib::Configuration parsed) {
   document = std::move(committed);
   configuration = std::move(parsed);
+  relations = std::make_shared<const Relations>(*configuration);
   primitives.clear();
   for (const cib::Primitive* primitive : cib::primitives_of(*configuration))
     primitives[primitive->id.value] = primitive;

@@ -3,11 +3,13 @@
 #pragma once
 
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
 #include "crmd/controller/core.hpp"
 #include "crmd/controller/outbox.hpp"
+#include "crmd/controller/relations.hpp"
 
 namespace systole::controller {
 
@@ -23,11 +25,12 @@ using LeaderEffect = std::variant<SendTo, AnswerTo, replica::Effect, membership:
 struct Peer {
   bool joined = false;
   bool leaving = false;
-  Time offered = never;               // when the last offer was sent
-  std::uint64_t offer = 0;            // its number
-  Time released = never;              // when the lease of an expelled member ends; never: not expelled
-  bool empty = false;                 // that time has passed, and was noticed
-  std::set<std::uint64_t> in_flight;  // orders of an earlier leader whose results are still missing
+  Time offered = never;     // when the last offer was sent
+  std::uint64_t offer = 0;  // its number
+  Time released = never;    // when the lease of an expelled member ends; never: not expelled
+  bool empty = false;       // that time has passed, and was noticed
+  Time joined_at{};
+  std::vector<executor::InFlight> in_flight;  // orders from before it joined whose results are still missing
 };
 
 struct LeaderState {
@@ -40,6 +43,7 @@ struct LeaderState {
   std::string document = {};                             // the newest committed one
   std::optional<cib::Configuration> configuration = {};  // that document, parsed
   std::map<std::string, const cib::Primitive*, std::less<>> primitives = {};  // in that configuration, by id
+  std::shared_ptr<const Relations> relations = {};                            // in that configuration
 
   void configure(std::string committed, cib::Configuration parsed);
   NodeId self() const { return config.membership.self; }

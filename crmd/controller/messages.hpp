@@ -37,8 +37,8 @@ struct JoinRequest {
   std::uint64_t offer = 0;
   std::map<ResourceId, cib::ResourceHistory> history;
   attributes::OfNode attributes;
-  std::vector<std::uint64_t> in_flight;  // orders of an earlier leader whose results are still missing
-  bool leaving = false;                  // it is shutting down
+  std::vector<executor::InFlight> in_flight;  // orders of an earlier leader whose results are still missing
+  bool leaving = false;                       // it is shutting down
   template <class Archive>
   void fields(Archive& a) {
     a(term)(offer)(history)(attributes)(in_flight)(leaving);

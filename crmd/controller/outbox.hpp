@@ -30,7 +30,7 @@ struct AnswerTo {
 };
 /// This node gives up the lead.
 struct Resign {};
-/// The running transition is outdated, and a new decision is due.
+/// The running transitions are outdated, and a new decision is due.
 struct Reschedule {
   std::string why;
 };

@@ -134,7 +134,7 @@ void StatusWriter::clear_failures(Now now, const NodeName& node, const ResourceI
   forget(node, resource, true);
 }
 
-void StatusWriter::forget_what_is_gone(Now now) {
+void StatusWriter::forget_what_is_gone(Now now, const Resources& busy) {
   for (const auto& [id, peer] : state_.peers) {
     if (!peer.joined || state_.is_witness(id)) continue;
     const NodeName node = state_.name_of(id);
@@ -143,7 +143,7 @@ void StatusWriter::forget_what_is_gone(Now now) {
       const cib::Primitive* now_is = state_.configured(resource);
       const bool same = now_is != nullptr && now_is->standard == history.standard &&
                         now_is->provider == history.provider && now_is->type == history.type;
-      if (!same && cib::shows_inactive(history)) gone.push_back(resource);
+      if (!same && !busy.contains(resource) && cib::shows_inactive(history)) gone.push_back(resource);
     }
     for (const ResourceId& resource : gone) {
       clear_fail_counts(now, node, resource);

@@ -37,8 +37,8 @@ class StatusWriter {
   /// Also removes the failures from the history.
   void clear_failures(Now now, const NodeName& node, const ResourceId& resource);
   /// Removes the history of resources that are off and were deleted or given another agent. Their old failures would
-  /// keep a new resource of the same name from running.
-  void forget_what_is_gone(Now now);
+  /// keep a new resource of the same name from running. A busy resource may no longer be off.
+  void forget_what_is_gone(Now now, const Resources& busy);
 
   /// Removes what a member reported before it had received a Forget; only: about this resource.
   void forget_again(NodeId id, const std::optional<ResourceId>& only = {});

@@ -4,11 +4,14 @@
 #include <fmt/format.h>
 #include <algorithm>
 #include "common/base/probe.hpp"
-#include "common/base/result.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::controller {
 namespace {
+
+/// While other actions run, results are collected for this long before they cause a decision. Otherwise each resource
+/// of a large transition would cause one.
+constexpr Duration results_collected_for = 50ms;
 
 std::string random_uuid(Dice& dice) {
   const std::uint64_t a = dice.next(), b = dice.next();
@@ -21,52 +24,88 @@ std::string random_uuid(Dice& dice) {
 TransitionRunner::TransitionRunner(const LeaderState& state, Dice& dice)
     : state_(state), uuid_(random_uuid(dice)), last_order_(state.first_number()) {}
 
+Time TransitionRunner::next_deadline() const {
+  Time soonest = report_at_;
+  for (const auto& [number, each] : running_) soonest = std::min(soonest, each.graph.next_deadline());
+  return soonest;
+}
+
+Resources TransitionRunner::busy() const {
+  Resources all;
+  for (const auto& [number, each] : running_) all.insert(each.relations->with_related(each.graph.busy()));
+  return all;
+}
+
 const scheduler::Action* TransitionRunner::action_of(std::uint64_t order) const {
   const auto found = orders_.find(order);
-  return found == orders_.end() ? nullptr : &graph_->action(found->second);
+  return found == orders_.end() ? nullptr : found->second.action;
 }
 
 bool TransitionRunner::is_activating(const NodeName& node, const ResourceId& resource) const {
   return std::ranges::any_of(orders_, [&](const auto& order) {
-    const scheduler::Action& action = graph_->action(order.second);
+    const scheduler::Action& action = *order.second.action;
     return action.node == node && action.resource == resource &&
            (action.operation == "start" || action.operation == "promote");
   });
 }
 
+std::vector<std::string> TransitionRunner::under_way(Time now) const {
+  std::vector<std::string> lines;
+  for (const auto& [number, each] : running_) std::ranges::move(each.graph.under_way(now), std::back_inserter(lines));
+  return lines;
+}
+
 void TransitionRunner::on(Now /*now*/, Begin begin) {
-  ensure(!graph_);
+  if (is_running()) probe("transition begins beside an earlier one");
   out_.note(Level::notice, fmt::format("transition {}: {}, because {}", ++number_,
                                        plural(begin.transition.actions.size(), "action"), begin.why));
-  graph_.emplace(std::move(begin.transition));
+  running_.emplace(number_, Running{ActionGraph(std::move(begin.transition)), state_.relations});
+  was_busy_.insert(busy());
 }
 
 void TransitionRunner::on(Now now, Dispatch /*dispatch*/) {
-  if (!graph_) return;
-  const std::vector<const scheduler::Action*> ready = graph_->next(now.at);
-  for (const scheduler::Action* action : ready) carry_out(*action);
-  if (!ready.empty() || !graph_->done()) return;
-  if (graph_->aborted()) {
-    probe("transition aborted");
-    out_.note(Level::info, fmt::format("transition {} ended early: {}", number_, graph_->abort_reason()));
+  for (auto each = running_.begin(); each != running_.end();) {
+    const std::uint64_t number = each->first;
+    ActionGraph& graph = each->second.graph;
+    ActionGraph::Load others;
+    for (const auto& [id, order] : orders_)
+      if (order.transition != number) ++others[order.action->node];
+    const std::vector<const scheduler::Action*> ready = graph.next(now.at, std::move(others));
+    for (const scheduler::Action* action : ready) carry_out(now, {number, action});
+    if (!ready.empty() || !graph.done()) {
+      ++each;
+      continue;
+    }
+    std::string why = graph.failed() ? "an action failed" : "the last transition is complete";
+    if (graph.aborted()) {
+      probe("transition aborted");
+      why = graph.abort_reason();
+      out_.note(Level::info, fmt::format("transition {} ended early: {}", number, why));
+    }
+    each = running_.erase(each);
+    if (is_running()) continue;
+    out_.add(Finished{std::move(why)});
+    was_busy_ = {};
+    report_at_ = never;
   }
-  out_.reschedule(graph_->failed() ? "an action failed" : "the last transition is complete");
-  graph_.reset();
-  orders_.clear();
 }
 
-void TransitionRunner::on(Now /*now*/, Abort abort) {
-  if (graph_) graph_->abort(std::move(abort.why));
+void TransitionRunner::on(Now /*now*/, const Abort& abort) {
+  for (auto& [number, each] : running_) each.graph.abort(abort.why);
 }
 
-void TransitionRunner::on(Now /*now*/, const NodeLost& lost) {
-  std::erase_if(orders_, [&](const auto& order) { return graph_->action(order.second).node == lost.node; });
-  if (graph_) graph_->node_lost(lost.node);
+void TransitionRunner::on(Now now, const NodeLost& lost) {
+  for (const auto& [id, order] : std::map(orders_)) {
+    if (order.action->node != lost.node) continue;
+    orders_.erase(id);
+    end_action(now, order, false);
+  }
 }
 
-void TransitionRunner::on(Now /*now*/, const executor::Report& report) {
+void TransitionRunner::on(Now now, const executor::Report& report) {
   const cib::OperationResult& result = report.result;
-  const scheduler::Action& action = graph_->action(orders_.at(report.request));
+  const Order order = orders_.at(report.request);
+  const scheduler::Action& action = *order.action;
   const bool success = !result.failed() || (action.probe && result.status == cib::OpStatus::done);
   if (!success) {
     out_.reschedule(fmt::format(
@@ -75,23 +114,38 @@ void TransitionRunner::on(Now /*now*/, const executor::Report& report) {
   } else if (action.probe && result.rc != action.expected_rc) {
     out_.reschedule(fmt::format("{} was found active on {}", result.resource.value, action.node.value));
   }
-  graph_->ended(action.id, success);
   orders_.erase(report.request);
+  end_action(now, order, success);
 }
 
 void TransitionRunner::on(Now now, membership::Tick /*tick*/) {
-  if (!graph_) return;
-  for (const int late : graph_->overdue(now.at)) {
-    const scheduler::Action& action = graph_->action(late);
-    out_.note(Level::warning, fmt::format("{} {} on {} did not return a result in time", action.operation,
-                                          action.resource.value, action.node.value));
-    std::erase_if(orders_, [&](const auto& order) { return order.second == late; });
-    graph_->ended(late, false);
-    out_.reschedule("an operation did not return a result in time");
+  if (report_at_ <= now.at) report_finished();
+  for (auto& [number, each] : running_) {
+    for (const int late : each.graph.overdue(now.at)) {
+      const scheduler::Action& action = each.graph.action(late);
+      out_.note(Level::warning, fmt::format("{} {} on {} did not return a result in time", action.operation,
+                                            action.resource.value, action.node.value));
+      std::erase_if(orders_, [&](const auto& order) { return order.second.action == &action; });
+      end_action(now, {number, &action}, false);
+      out_.reschedule("an operation did not return a result in time");
+    }
   }
 }
 
-void TransitionRunner::carry_out(const scheduler::Action& action) {
+void TransitionRunner::end_action(Now now, Order order, bool success) {
+  running_.at(order.transition).graph.ended(order.action->id, success);
+  report_at_ = std::min(report_at_, now.at + results_collected_for);
+}
+
+void TransitionRunner::report_finished() {
+  report_at_ = never;
+  const Resources before = std::exchange(was_busy_, busy());
+  const auto idle = std::ranges::find_if(before, [&](const ResourceId& id) { return !was_busy_.contains(id); });
+  if (idle != before.end()) out_.add(Finished{fmt::format("the actions for {} have ended", idle->value)});
+}
+
+void TransitionRunner::carry_out(Now now, Order order) {
+  const scheduler::Action& action = *order.action;
   const std::string verb = action.kind == scheduler::ActionKind::cancel
                                ? fmt::format("cancel the {} of", action.operation)
                            : action.probe ? "probe"
@@ -99,37 +153,38 @@ void TransitionRunner::carry_out(const scheduler::Action& action) {
   out_.note(Level::info, fmt::format("{} {} on {}: {}", verb, action.resource.value, action.node.value, action.reason));
   if (action.kind == scheduler::ActionKind::clear_failure) {
     out_.add(ClearFailure{action.node, action.resource});
-    graph_->ended(action.id, true);
+    end_action(now, order, true);
     return;
   }
   const NodeId node = state_.id_of(action.node);
   if (!state_.has_joined(node)) {
-    graph_->ended(action.id, false);
+    end_action(now, order, false);
     out_.reschedule(fmt::format("node {} is not a member", action.node.value));
     return;
   }
-  const executor::Request order = order_of(action);
-  orders_[order.id] = action.id;
-  out_.send(node, RunOperation{state_.term, order});
+  const executor::Request request = request_for(order);
+  orders_[request.id] = order;
+  out_.send(node, RunOperation{state_.term, request});
 }
 
-executor::Request TransitionRunner::order_of(const scheduler::Action& action) {
-  executor::Request order;
-  order.id = ++last_order_;
-  order.resource = action.resource;
-  order.operation = action.kind == scheduler::ActionKind::cancel ? "cancel" : action.operation;
-  order.interval = action.interval;
-  order.standard = action.standard;
-  order.provider = action.provider;
-  order.type = action.type;
-  order.parameters = action.parameters;
-  order.own = action.own;
-  order.meta = action.meta;
-  order.timeout = action.timeout;
-  order.expected_rc = action.expected_rc;
-  order.probe = action.probe;
-  order.transition_key = fmt::format("{}:{}:{}:{}", action.id, number_, action.expected_rc, uuid_);
-  return order;
+executor::Request TransitionRunner::request_for(Order order) {
+  const scheduler::Action& action = *order.action;
+  executor::Request request;
+  request.id = ++last_order_;
+  request.resource = action.resource;
+  request.operation = action.kind == scheduler::ActionKind::cancel ? "cancel" : action.operation;
+  request.interval = action.interval;
+  request.standard = action.standard;
+  request.provider = action.provider;
+  request.type = action.type;
+  request.parameters = action.parameters;
+  request.own = action.own;
+  request.meta = action.meta;
+  request.timeout = action.timeout;
+  request.expected_rc = action.expected_rc;
+  request.probe = action.probe;
+  request.transition_key = fmt::format("{}:{}:{}:{}", action.id, order.transition, action.expected_rc, uuid_);
+  return request;
 }
 
 }  // namespace systole::controller

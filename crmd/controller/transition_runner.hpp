@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Carries out one transition at a time: sends its actions to the members as orders, and matches their results. The
-// order of the actions is ActionGraph's subject.
+// Carries out transitions: sends their actions to the members as orders, and matches their results. The order of the
+// actions is ActionGraph's subject. Several transitions may run at a time, but a resource is busy in at most one of
+// them.
 #pragma once
 
 #include <map>
-#include <optional>
+#include <memory>
 #include <string>
 #include <variant>
 #include <vector>
@@ -17,13 +18,14 @@ namespace systole::controller {
 
 class TransitionRunner : public StateMachine<TransitionRunner> {
  public:
-  /// No transition may be running.
+  /// The transition must have no action for a resource that was busy when it was asked for.
   struct Begin {
     scheduler::Transition transition;
     std::string why;
   };
-  /// Begins the actions that are ready, or ends the transition. Repeat it until it has no effects.
+  /// Begins the actions that are ready, and ends the transitions that are done. Repeat it until it has no effects.
   struct Dispatch {};
+  /// Aborts all transitions.
   struct Abort {
     std::string why;
   };
@@ -39,39 +41,57 @@ class TransitionRunner : public StateMachine<TransitionRunner> {
     NodeName node;
     ResourceId resource;
   };
-  using Effect = std::variant<SendTo, membership::Note, Reschedule, ClearFailure>;
+  /// Resources are no longer busy, so a decision is due. Unlike a Reschedule, this makes no transition outdated.
+  struct Finished {
+    std::string why;
+  };
+  using Effect = std::variant<SendTo, membership::Note, Reschedule, ClearFailure, Finished>;
 
   TransitionRunner(const LeaderState& state, Dice& dice);
 
-  Time next_deadline() const { return graph_ ? graph_->next_deadline() : never; }
+  Time next_deadline() const;
 
-  bool is_running() const { return graph_.has_value(); }
+  bool is_running() const { return !running_.empty(); }
+  /// Returns the resources that have an action which runs or may still begin, and all that were related to them when
+  /// their transition began.
+  Resources busy() const;
   /// Returns the number of the newest transition of this term; the first one is 1.
   std::uint64_t number() const { return number_; }
-  /// Returns nullptr unless the order belongs to the running transition and has no result yet.
+  /// Returns nullptr unless the order belongs to a running transition and has no result yet.
   const scheduler::Action* action_of(std::uint64_t order) const;
   /// Returns true if a start or a promotion has no result yet.
   bool is_activating(const NodeName& node, const ResourceId& resource) const;
-  std::vector<std::string> under_way(Time now) const {
-    return graph_ ? graph_->under_way(now) : std::vector<std::string>{};
-  }
+  std::vector<std::string> under_way(Time now) const;
 
  private:
   friend StateMachine;
+  struct Running {
+    ActionGraph graph;
+    std::shared_ptr<const Relations> relations;
+  };
+  struct Order {
+    std::uint64_t transition = 0;
+    const scheduler::Action* action = nullptr;
+  };
 
   void on(Now now, Begin begin);
   void on(Now now, Dispatch dispatch);
-  void on(Now now, Abort abort);
+  void on(Now now, const Abort& abort);
   void on(Now now, const NodeLost& lost);
   void on(Now now, const executor::Report& report);
   void on(Now now, membership::Tick tick);
-  void carry_out(const scheduler::Action& action);
-  executor::Request order_of(const scheduler::Action& action);
+  void carry_out(Now now, Order order);
+  executor::Request request_for(Order order);
+  void end_action(Now now, Order order, bool success);
+  /// Reports the resources that are no longer busy although other ones still are.
+  void report_finished();
 
   const LeaderState& state_;
-  const std::string uuid_;  // in transition keys
-  std::optional<ActionGraph> graph_;
-  std::map<std::uint64_t, int> orders_;  // order id → action of graph_
+  const std::string uuid_;                    // in transition keys
+  std::map<std::uint64_t, Running> running_;  // by number
+  std::map<std::uint64_t, Order> orders_;     // those without a result, by id
+  Resources was_busy_;                        // at some time since the last Finished
+  Time report_at_ = never;                    // when report_finished() is due
   std::uint64_t number_ = 0, last_order_;
   Outbox<Effect> out_;
 };

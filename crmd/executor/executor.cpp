@@ -362,11 +362,13 @@ void Executor::forget_failures(const ResourceId& resource) {
   if (active_.contains(resource)) unasked_.insert(resource);
 }
 
-std::vector<std::uint64_t> Executor::in_flight() const {
-  std::vector<std::uint64_t> requests;
+std::vector<InFlight> Executor::in_flight() const {
+  std::vector<InFlight> requests;
   for (const auto& [resource, lane] : lanes_) {
     const auto add = [&](const Call& call) {
-      if (!is_recurring(call.request) && call.request.id != 0 && !call.cancelled) requests.push_back(call.request.id);
+      const Request& request = call.request;
+      if (!is_recurring(request) && request.id != 0 && !call.cancelled)
+        requests.push_back({request.id, request.resource, request.probe ? "probe" : request.operation});
     };
     if (lane.running) add(*lane.running);
     for (const Call& call : lane.waiting) add(call);

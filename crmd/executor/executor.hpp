@@ -46,6 +46,18 @@ struct Request {
   }
 };
 
+/// A request that has no result yet.
+struct InFlight {
+  std::uint64_t id = 0;
+  ResourceId resource;
+  std::string operation;  // "probe" for a probe
+  bool operator==(const InFlight&) const = default;
+  template <class Archive>
+  void fields(Archive& a) {
+    a(id)(resource)(operation);
+  }
+};
+
 /// An operation that runs no agent: the history gets a failure that a tool has reported. Pacemaker has this name for
 /// it.
 inline constexpr const char* reported_failure = "asyncmon";
@@ -130,8 +142,8 @@ class Executor {
   bool checks() const;
   ActiveResources& active() { return active_; }
   const ActiveResources& active() const { return active_; }
-  /// Returns the ids of orders that run or wait here, except recurring monitors. A new leader waits for their results.
-  std::vector<std::uint64_t> in_flight() const;
+  /// Returns the orders that run or wait here, except recurring monitors. For a new leader, their resources are busy.
+  std::vector<InFlight> in_flight() const;
   /// Stops resources without orders from a leader, one after the other and the last one first, because it may depend on
   /// those before it. The results for resources that are no longer in active() are neither recorded nor reported.
   std::vector<Effect> stop_in_turn(Now now, const std::vector<ActiveResource>& resources,

@@ -34,7 +34,7 @@ std::vector<std::string> messages() {
   updates.list.emplace_back(Progress{true, {"db start"}, {"one node is missing"}});
   JoinRequest join;
   join.term = term;
-  join.in_flight = {1, 2, 3};
+  join.in_flight = {{1, ResourceId{"db"}, "start"}, {2, ResourceId{"vip"}, "probe"}};
   join.history[ResourceId{"vip"}] = {};
   Forward forward{7, wire::ipc::Request{wire::ipc::QueryCluster{}}, "root"};
   std::vector<std::string> found;

@@ -65,14 +65,18 @@ void World::run_agent(Node& node, const executor::RunAgent& run) {
     return judge_.broken(fmt::format("node {} runs two agents for {} at a time", node.id.value, resource));
   Duration takes = storming_ && dice_.chance(1, 6) ? some(10ms, plan_.deadtime * 2) : some(1ms, 20ms);
   if (node.active[resource] != 0) takes = std::max(takes, node.stuck_until - now_);
-  at(now_ + takes, [this, &node, resource, agent, takes, life = node.life] {
+  const auto end = [this, &node, resource, agent, takes, life = node.life] {
     process_of(node, [this, &node, resource, agent, takes, life] {
       const auto found = node.under_way.find(resource);
       if (node.life == life && found != node.under_way.end() && found->second.call == agent.call &&
           !found->second.in_kernel)
         end_agent(node, resource, agent, true, takes);
     });
-  });
+  };
+  if (slow_ && !slow_->end && resource == "two" && slow_->action == run.action)
+    slow_ = Slow{slow_->action, &node, end};
+  else
+    at(now_ + takes, end);
 }
 
 /// If `done`, the agent completes its operation and reports the result. Otherwise it was killed, perhaps just after it
@@ -102,8 +106,11 @@ void World::end_agent(Node& node, const std::string& resource, const Agent& agen
 void World::kill_agent(Node& node, std::uint64_t call) {
   count("agent call cancelled");
   const bool in_kernel = storming_ && dice_.chance(1, 10);
-  for (auto& [resource, agent] : node.under_way)
-    if (agent.call == call) agent.in_kernel = in_kernel;
+  for (auto& [resource, agent] : node.under_way) {
+    if (agent.call != call) continue;
+    agent.in_kernel = in_kernel;
+    agent.is_cancelled = true;
+  }
   const Duration takes = in_kernel ? 6s : some({}, 2ms);
   // Operations that wait for it are delayed as well, such as those that resolve a partition.
   if (in_kernel) last_trouble_ = std::max(last_trouble_, now_ + takes);

@@ -107,9 +107,9 @@ class WholeCore final : public Machine {
         input);
     // The number of an order is (term << 32 | count). An order accepted in this step must not be from an older term
     // than ours.
-    for (const std::uint64_t order : core_.executor().in_flight())
-      if (order != 0 && std::find(before.begin(), before.end(), order) == before.end())
-        out_.push_back(Obeyed{Term{order >> 32, {}}});
+    for (const executor::InFlight& order : core_.executor().in_flight())
+      if (std::ranges::find(before, order.id, &executor::InFlight::id) == before.end())
+        out_.push_back(Obeyed{Term{order.id >> 32, {}}});
     return std::exchange(out_, {});
   }
 

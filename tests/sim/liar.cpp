@@ -75,7 +75,8 @@ void Liar::talk(NodeId to) {
   }
   if (tells(sizes) && dice_.chance(1, 20)) members_->send(to, std::string(dice_.below(20'000), '\5'));
   if (!tells(messages)) return;
-  send(to, controller::JoinRequest{offer_.term, offer_.number, {}, {}, {any_number()}, dice_.chance(1, 2)});
+  send(to, controller::JoinRequest{
+               offer_.term, offer_.number, {}, {}, {{any_number(), ResourceId{"db"}, "start"}}, dice_.chance(1, 2)});
   send(to, controller::Leaving{});
   send(to, controller::Restarting{any_number()});
   send(to, controller::Expelled{claimed_, "is not wanted"});

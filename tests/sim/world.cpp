@@ -221,6 +221,7 @@ void World::settle_down() {
   if (editor_) finish_edits();
   if (plan_.fencing) run_until(now_ + 12s);  // a request to fence by hand may still take effect
   wait_for_rest();
+  if (!judge_.verdict() && whole_core() && !plan_.edits && !plan_.witness_lies) fail_over_beside_a_slow_operation();
   if (!judge_.verdict() && plan_.fencing && plan_.mode == membership::Mode::none) race_without_cable();
   if (!judge_.verdict() && plan_.witness_lies) meet_a_liar();
   write_once();
@@ -392,6 +393,7 @@ void World::carry_out(Node& node, Output& output, std::uint64_t known_term) {
                  [&](const membership::StoreVote& vote) { store(node, {vote.vote}); },
                  [&](const membership::Note& note) {
                    if (note.text.starts_with("start ")) check_for_second_owner(node, note.text);
+                   check_for_busy_relatives(node, note.text);
                    if (tracing()) notify(fmt::format("node {}: {}", node.id.value, note.text));
                  },
                  [&](StoreDocument& document) { store(node, {std::move(document.document)}); },

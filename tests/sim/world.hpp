@@ -89,6 +89,7 @@ class World {
     std::string definition;
     bool in_kernel = false;  // killed in uninterruptible sleep: it does nothing more, but does not exit either
     bool denies = false;     // a monitor that reports "not running" for an active resource
+    bool is_cancelled = false;
   };
   struct Guardian {                             // a process of its own, which survives the daemon
     std::optional<guardian::Guardian> machine;  // none: the process does not run
@@ -225,6 +226,12 @@ class World {
   bool is_lasting(const std::string& resource) const { return resource == "one" && !plan_.edits; }
   std::string excuse_of(const Node& node) const;
 
+  // ---- slow operations (slow.cpp)
+  void check_for_busy_relatives(const Node& leader, const std::string& decision);
+  void fail_over_beside_a_slow_operation();
+  Node* owner_of(const std::string& resource, int state);
+  bool run_until(Duration timeout, const std::function<bool()>& condition);
+
   // ---- fencing devices (devices.cpp)
   void call_device(Node& node, const executor::RunAgent& run);
   void cut_power(Node& target);
@@ -337,6 +344,12 @@ class World {
   NodeId going_;                     // the node that is to be removed
   std::set<NodeId> target_;          // the list of nodes that the administrator wants on all nodes
   Time last_trouble_ = Time::min();  // when the network or a disk last failed, or will have recovered
+  struct Slow {  // the next such operation of a group member does not end until the simulator lets it
+    std::string action;
+    const Node* node = nullptr;  // where it runs
+    std::function<void()> end = {};
+  };
+  std::optional<Slow> slow_;
   std::optional<Editor> editor_;
   std::optional<Liar> liar_;
   std::deque<membership::Transmit> overheard_;  // recorded packets, which are replayed later

@@ -77,13 +77,28 @@ TEST(ActionGraph, after_an_abort_only_post_notifications_begin) {
   EXPECT_TRUE(run.done());
 }
 
-TEST(ActionGraph, actions_on_a_lost_node_count_as_failed) {
-  controller::ActionGraph run(transition({action(0, "start"), action(1, "start", {0})}));
-  static_cast<void>(run.next(Time{}));
-  run.node_lost(NodeName{"n1"});
-  EXPECT_TRUE(run.failed());
-  EXPECT_TRUE(run.next(Time{}).empty());
-  EXPECT_TRUE(run.done());
+TEST(ActionGraph, an_abort_leaves_only_running_and_notified_resources_busy) {
+  scheduler::Action announce = action(2, "notify", {0}), never_sent = action(3, "notify", {}, {1});
+  announce.meta["notify_type"] = never_sent.meta["notify_type"] = "post";
+  controller::ActionGraph run(transition({action(0, "promote"), action(1, "start", {0}), announce, never_sent}));
+  const auto busy = [&] {
+    static_cast<void>(run.next(Time{}));
+    std::string names;
+    for (const ResourceId& id : run.busy()) names += id.value;
+    return names;
+  };
+  EXPECT_EQ(busy(), "r0r1r2r3");
+  run.abort("the world changed");
+  EXPECT_EQ(busy(), "r0r2");
+}
+
+TEST(ActionGraph, leaving_out_an_action_keeps_the_order_of_the_others) {
+  auto plan = transition({action(0, "stop"), action(1, "start", {}, {0}), action(2, "stop"), action(3, "start", {2})});
+  leave_out(plan, [](const scheduler::Action& each) { return each.id == 0; });
+  ASSERT_EQ(plan.actions.size(), 2U);
+  EXPECT_EQ(plan.actions[1].resource.value, "r3");
+  EXPECT_EQ(plan.actions[1].id, 1);
+  EXPECT_EQ(plan.actions[1].after, std::vector{0});
 }
 
 TEST(ActionGraph, a_node_runs_a_limited_number_of_actions_at_once) {

@@ -138,7 +138,7 @@ class Cores {
                      [&](const Reconfigured& done) { refused[id] = done.refused; },
                      [&](const membership::Note& note) { reported[id] += note.text + "\n"; },
                      [&](const executor::RunAgent& run) {
-                       if (agent) later(id, AgentDone{run.call, agent(id, run)});
+                       if (agent) later(id, AgentDone{run.call, agent(id, run)}, agent_time(run));
                      },
                      [&](const Decide& question) {
                        Decider decider({.parse = [this](const std::string&) { return configuration; }, .apply = {}});
@@ -202,6 +202,7 @@ class Cores {
   std::map<std::uint32_t, attributes::OfNode> kept_attributes;  // by node
   /// Returns the outcome of each agent call. If it is empty, calls never end.
   std::function<executor::Outcome(std::uint32_t node, const executor::RunAgent&)> agent = {};
+  std::function<Duration(const executor::RunAgent&)> agent_time = [](const auto&) { return 1ms; };
   /// Behaves like an agent whose resource is not running.
   static executor::Outcome nothing_runs(std::uint32_t, const executor::RunAgent&) {
     return {.rc = 7, .exit_reason = {}};

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Tests each of the leader's state machines alone, on a state that the test sets.
+#include <fmt/format.h>
 #include <gtest/gtest.h>
 
 #include "common/base/exit_codes.hpp"
@@ -58,6 +59,14 @@ struct RunningTransition : LeaderMachine {
     runner.step(now, TransitionRunner::Begin{move, "a test"});
     return dispatch().at(0);
   }
+  /// Begins to start instances of a resource on n2, and returns the orders.
+  std::vector<executor::Request> begin_starts(const char* resource, int instances) {
+    scheduler::Transition starts;
+    for (int id = 0; id < instances; ++id)
+      starts.actions.emplace_back(action(id, "start", "n2")).resource = ResourceId{fmt::format("{}:{}", resource, id)};
+    runner.step(now, TransitionRunner::Begin{starts, "a test"});
+    return dispatch();
+  }
   std::vector<executor::Request> dispatch() {
     std::vector<executor::Request> orders;
     for (const SendTo& sent : only<SendTo>(runner.step(now, TransitionRunner::Dispatch{})))
@@ -81,7 +90,7 @@ TEST_F(RunningTransition, orders_the_next_action_after_a_success) {
   const executor::Request start = dispatch().at(0);
   EXPECT_TRUE(runner.is_activating(NodeName{"n1"}, ResourceId{"db"}));
   answer(start, 0);
-  EXPECT_EQ(only<Reschedule>(runner.step(now, TransitionRunner::Dispatch{})).size(), 1U);
+  EXPECT_EQ(only<TransitionRunner::Finished>(runner.step(now, TransitionRunner::Dispatch{})).size(), 1U);
   EXPECT_FALSE(runner.is_running());
 }
 
@@ -113,6 +122,37 @@ TEST_F(RunningTransition, counts_a_missing_result_as_a_failure) {
   EXPECT_EQ(only<Reschedule>(runner.step(now, membership::Tick{})).size(), 1U);
   EXPECT_EQ(runner.action_of(stop.id), nullptr);
   EXPECT_TRUE(dispatch().empty());
+}
+
+TEST_F(RunningTransition, times_out_an_action_of_an_earlier_transition) {
+  const executor::Request stop = begin();
+  const Time overdue = runner.next_deadline();
+  now.at += 10s;
+  const executor::Request later = begin_starts("app", 1).at(0);
+  EXPECT_TRUE(later.transition_key.starts_with("0:2:"));
+  EXPECT_EQ(runner.under_way(now.at).size(), 2U);
+  EXPECT_EQ(runner.next_deadline(), overdue);
+  now.at = overdue;
+  EXPECT_EQ(only<Reschedule>(runner.step(now, membership::Tick{})).size(), 1U);
+  EXPECT_EQ(runner.action_of(stop.id), nullptr);
+  EXPECT_NE(runner.action_of(later.id), nullptr);
+}
+
+TEST_F(RunningTransition, reports_a_finished_resource_while_another_is_busy) {
+  begin();
+  answer(begin_starts("app", 1).at(0), 0);
+  dispatch();
+  now.at = runner.next_deadline();
+  EXPECT_EQ(only<TransitionRunner::Finished>(runner.step(now, membership::Tick{})).size(), 1U);
+  EXPECT_TRUE(runner.busy().contains(ResourceId{"db:1"}));
+  EXPECT_FALSE(runner.busy().contains(ResourceId{"app"}));
+}
+
+TEST_F(RunningTransition, shares_the_limit_of_a_node_with_earlier_ones) {
+  const std::vector<executor::Request> earlier = begin_starts("many", limits::actions_at_once_max);
+  EXPECT_TRUE(begin_starts("app", 1).empty());
+  answer(earlier.at(0), 0);
+  EXPECT_EQ(dispatch().size(), 1U);
 }
 
 struct QueuedChanges : LeaderMachine {

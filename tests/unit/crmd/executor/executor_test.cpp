@@ -288,7 +288,8 @@ TEST(Executor, lists_the_operations_in_flight) {
   const Request start = make("start"), promote = make("promote");
   static_cast<void>(executor.request(at(0s), start));
   static_cast<void>(executor.request(at(0s), promote));
-  EXPECT_EQ(executor.in_flight(), (std::vector<std::uint64_t>{start.id, promote.id}));
+  EXPECT_EQ(executor.in_flight(),
+            (std::vector<InFlight>{{start.id, start.resource, "start"}, {promote.id, promote.resource, "promote"}}));
 }
 
 /// Starts the resources, stops them in turn, and returns the order of the stops. `fails` decides each result.
