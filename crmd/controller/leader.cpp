@@ -594,16 +594,13 @@ Resources Leader::busy_resources() const {
   Resources busy = transition_.busy();
   for (const auto& [node, order] : inherited_orders()) busy.insert(order.resource);
   if (busy.empty()) return busy;
-  // A resource without a history may be a deleted one under another name.
-  Resources known;
+  // The constraints of a deleted resource are gone, and any other one may be the same under another name.
   bool is_one_deleted = false;
   for (const auto& [name, node] : known_.status.nodes)
-    for (const auto& [resource, history] : node.history) {
-      known.insert(resource);
+    for (const auto& [resource, history] : node.history)
       is_one_deleted = is_one_deleted || (busy.contains(resource) && state_.configured(resource) == nullptr);
-    }
   for (const auto& [id, primitive] : state_.primitives)
-    if (is_one_deleted && !known.contains(primitive->id)) busy.insert(primitive->id);
+    if (is_one_deleted) busy.insert(primitive->id);
   return state_.relations->with_related(std::move(busy));
 }
 
@@ -652,12 +649,12 @@ void Leader::on(Now now, Decided answer) {
     if (why_due_.empty()) why_due_ = asked.why;
     return proceed(now);
   }
+  if (last_.empty()) fruitless_ = 0;
   if (last_.empty() && !asked.busy.empty()) return proceed(now);  // the end of their actions causes the next decision
   if (last_.empty()) {
     // A periodic check that changes nothing is not worth a file.
     if (asked.why != time_has_passed) keep_decision(now, std::move(asked.status));
     settled_ = true;
-    fruitless_ = 0;
     publish_version(now);
     let_empty_nodes_go(now);
     return proceed(now);

@@ -55,7 +55,7 @@ class Promotion {
     if (const auto ended = it_.host.end_following(); !ended) return failure(ended.error().what);
     const auto grant = await_permission(may_promote);
     if (!grant) return refusal(grant.error());
-    if (Reply compared = compare_histories(*grant); !compared.is_ok()) return compared;
+    if (Reply compared = compare_histories(*grant); !compared.is_ok() || compared.continues) return compared;
     // The rest of the promotion needs time, too.
     const auto position = drain(grant->facts.operator_confirmed, within(it_.left_until(deadline_) * 2 / 3));
     if (!position && position.error().code == Errc::timeout && it_.server.is_working(within(2s)))
@@ -102,6 +102,7 @@ class Promotion {
     if (record_decides)
       std::erase_if(rivals, [&](const auto& node) { return record.primary != it_.self() || node != record.in_sync; });
     if (rivals.empty()) return {};
+    if (Reply awaited = await_starts(rivals); !awaited.is_ok() || awaited.continues) return awaited;
     const auto election = hold_election(rivals);
     if (!election) return failure(election.error().what);
     if (!election->better.empty()) return yield_to(*election, record.exists() && !record_decides);
@@ -109,6 +110,19 @@ class Promotion {
     return failure(fmt::format(
         "the databases here and on {} have diverged: stop the instance on the node whose data you can give up",
         election->conflict));
+  }
+
+  /// A node whose start continues in the background has not published its history yet.
+  Reply await_starts(const std::vector<std::string>& rivals) {
+    for (const Time end = end_of_waiting();;) {
+      const auto notices = retried([&] { return it_.manager.notices(within(tool_timeout)); });
+      if (!notices) return failure(notices.error().what);
+      const auto is_starting = [&](const auto& each) {
+        return has(rivals, each.first) && each.second.kind == Notice::Kind::down && !each.second.progress.empty();
+      };
+      if (std::ranges::none_of(*notices, is_starting)) return {};
+      if (!it_.host.pause(retry_pause, end)) return {.continues = true};
+    }
   }
 
   /// Waits while a node that has more still sends to this one, as the former primary does in a planned switchover.
@@ -287,7 +301,7 @@ void publish_progress(const Instance& it, const std::string& text) {
 }
 
 void announce_history(const Instance& it, const Request& request) {
-  if (request.live.empty()) return;
+  if (request.live.empty() && !request.continues) return;
   const auto history = history_for_election(it, request.deadline);
   it.warn_unless(
       history ? it.manager.publish_history(*history, it.within(tool_timeout, request.deadline)) : history.error(),

@@ -78,6 +78,15 @@ Reply prepare(const Instance& it, const StartPlan& plan, Time deadline) {
   return {};
 }
 
+/// The manager takes this server for started from now on. But the in-sync replica need not wait for it, and an election
+/// must.
+Reply continue_start(const Instance& it, const Record& record, const Request& request) {
+  if (request.continues) return {.continues = true};
+  if (record.primary == it.self() && !record.in_sync.empty()) set_score(it, score_lagging, request.deadline);
+  publish_progress(it, "is starting its server");
+  return {.continues = true};
+}
+
 /// Waits for a server that an earlier call has launched. The errors are those of Server::launch().
 Result<void> await_server(const Instance& it, Time deadline) {
   for (;;) {
@@ -108,7 +117,7 @@ Reply launch(const Instance& it, const StartPlan& plan, const Request& request) 
     launched = it.server.launch(whole, end);
   }
   if (!launched && launched.error().code == Errc::timeout) {
-    if (it.server.is_working(it.within(2s, request.deadline))) return {.continues = true};
+    if (it.server.is_working(it.within(2s, request.deadline))) return continue_start(it, plan.record, request);
     launched = await_server(it, request.deadline);
   }
   return launched ? Reply{} : failure(launched.error().what);
@@ -204,6 +213,7 @@ Reply start(const Instance& it, const Request& request) {
   }
   if (Reply ready = it.server.make_ready(deadline); !ready.is_ok()) return ready;
   if (Reply joined = join_replication(it, request); !joined.is_ok()) return joined;
+  if (request.continues) announce_history(it, request);  // a promotion may be waiting for it
   it.host.start_helper();
   return {};
 }

@@ -29,7 +29,7 @@ class ApplyEstimate {
   struct Speed {
     double bytes, seconds;  // sums, in which older work counts less
   };
-  std::array<Speed, 2> speeds_{{{1e6, 0.5}, {5e6, 0.5}}};  // those of a small machine, until they are measured
+  std::array<Speed, 2> speeds_{{{1e6, 0.5}, {1e7, 0.5}}};  // those of a small machine, until they are measured
   Backlog at_move_;                                        // when applied_to last moved, or transactions began to wait
   Time moved_at_{};
 };

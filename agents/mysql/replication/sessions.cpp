@@ -24,6 +24,10 @@ std::string is_user(const std::string& user) {
   return fmt::format("HEX(USER()) LIKE '{}%'", digits);
 }
 
+std::string is_client(const Settings& settings) {
+  return "NOT " + is_user(settings.replication.user);
+}
+
 Session::Kind kind_of_thread(const std::string& command) {
   if (command == "Slave_SQL" || command == "Slave_worker") return Session::Kind::applier;
   return command == "Slave_IO" || command == "Daemon" ? Session::Kind::server : Session::Kind::client;
@@ -158,18 +162,20 @@ Result<void> SessionGuard::clear_the_way_for_writers(LocalServer& server, Deadli
 
 void SessionGuard::refuse(LocalServer& server, const std::vector<std::string>& users, Deadline deadline) {
   if (users == refused_ && (users.empty() || boot_time() < renew_refusal_at_)) return;
+  const auto present = server.ask("SELECT @@global.init_connect", deadline);
+  if (!present || present->value().find(is_client(settings_)) != std::string::npos) return;  // see refuse_all()
+  std::vector<std::string> tests;
+  for (const std::string& user : users) tests.push_back(is_user(user));
   if (users != refused_ && !users.empty())
     log_.warning("refusing the logins of {} for now, because their sessions held up {} repeatedly", join(users, ", "),
                  work_);
-  std::vector<std::string> tests;
-  for (const std::string& user : users) tests.push_back(is_user(user));
   write_refusal(server, join(tests, " OR "), refusal_lasts, deadline);
   refused_ = users;
   renew_refusal_at_ = boot_time() + refusal_lasts / 3;
 }
 
 void SessionGuard::refuse_all(LocalServer& server, Duration span, Deadline deadline) {
-  write_refusal(server, span > 0s ? "NOT " + is_user(settings_.replication.user) : "", span, deadline);
+  write_refusal(server, span > 0s ? is_client(settings_) : "", span, deadline);
 }
 
 /// The server has no switch that refuses logins, so init_connect fails for these users. The condition includes the

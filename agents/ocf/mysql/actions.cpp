@@ -58,6 +58,11 @@ void after_start(LocalInstance& here, Deadline deadline) {
   if (server) warn_of_dangers(*server, here.settings, here.call, deadline);
 }
 
+void end_long_operations(Call& call) {
+  for (const auto kind : {LongOperation::Kind::promote, LongOperation::Kind::start})
+    if (const auto ended = LongOperation(call, kind).end(); !ended) call.log().warning("{}", ended.error().what);
+}
+
 Reply attempt_start(LocalInstance& here, const Request& request) {
   const Reply reply = operations::start(here.ports(), request);
   if (reply.is_ok() && !reply.continues) after_start(here, Deadline(request.deadline));
@@ -123,6 +128,7 @@ OcfCode MysqlAgent::start(Call& call) {
     call.log().warning("{}", overruled);
   const LongOperation start(call, LongOperation::Kind::start);
   if (start.runs()) return OcfCode::ok;
+  end_long_operations(call);
   const Reply reply = attempt_start(here, here.request());
   disk_hung_ = here.server.has_disk_hung();
   if (!reply.continues) return answer(call, reply);
@@ -135,9 +141,7 @@ OcfCode MysqlAgent::start(Call& call) {
 OcfCode MysqlAgent::stop(Call& call) {
   const Settings settings = settings_of(call);
   LocalInstance here(call, settings, program_);
-  // Either of them could launch a server or a helper after this stop.
-  for (const auto kind : {LongOperation::Kind::promote, LongOperation::Kind::start})
-    if (const auto ended = LongOperation(call, kind).end(); !ended) call.log().warning("{}", ended.error().what);
+  end_long_operations(call);
   // When a deleted resource is stopped, the manager may not say that it was promotable.
   if (const auto own = here.cluster.own_copy(); !settings.promotable && own && !own->exists()) {
     for (const auto& helpers : {end_rejoin(call), end_helper(call)})

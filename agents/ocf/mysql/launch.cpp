@@ -26,14 +26,15 @@ using agents::Call;
 
 namespace {
 
-/// Returns the name that the relay log has had so far. MariaDB notes it in a file, and MySQL's index has it.
+/// Returns the name that the relay log has had so far. MariaDB notes it in a file, which may be lost; the
+/// index has it, too.
 std::string relay_log_of(const Settings& settings) {
   namespace fs = std::filesystem;
   const Owner owner(settings);
   if (const auto info = owner.read_file(settings.datadir + "/relay-log.info")) return relay_log_name(*info);
   std::optional<fs::directory_entry> newest;
   std::error_code none;
-  if (const auto rights = owner.rights(); rights && settings.product == Product::mysql)
+  if (const auto rights = owner.rights(); rights)
     for (fs::directory_iterator it(settings.datadir, none), end; it != end; it.increment(none))
       if (it->path().string().ends_with("-relay-bin.index") &&
           (!newest || it->last_write_time(none) > newest->last_write_time(none)))

@@ -10,6 +10,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <linux/inet_diag.h>
+#include <linux/netlink.h>
+#include <linux/sock_diag.h>
 #include <atomic>
 #include <filesystem>
 #include <thread>
@@ -75,7 +78,7 @@ class Connection {
   Connection(Fd receiver, const ProxyRoutes& routes, const ProxyRoute& route, const std::string& relay_log)
       : receiver_(std::move(receiver)), routes_(routes), route_(route), log_(relay_log) {}
 
-  /// Returns when either side has closed its end, or a flush has failed.
+  /// Returns when either side has closed its end.
   void run() {
     if (!connect()) return;
     for (const Fd* const each : {&receiver_, &primary_}) {
@@ -131,7 +134,8 @@ class Connection {
       const ssize_t size = has_sent ? ::recv(receiver_.get(), piece.data(), piece.size(), 0) : 0;
       if (has_sent && size <= 0) return;
       unflushed_ = 0;
-      if (route.flushes && !log_.flush()) return;
+      // The kernel reports a failure only once, so the next connection could not rely on this relay log either.
+      if (route.flushes && !log_.flush()) ::_exit(1);
       if (has_sent && !send(primary_, piece.data(), size)) return;
     }
   }
@@ -142,6 +146,40 @@ class Connection {
   RelayLog log_;
   std::atomic<std::size_t> unflushed_ = 0;  // bytes
 };
+
+/// Returns whether the other end of a loopback connection is known to belong to another user than ours or root. Such a
+/// user could take all connections.
+bool is_foreign(const Fd& connection) {
+  sockaddr_in own{}, other{};
+  socklen_t size = sizeof own;
+  if (::getsockname(connection.get(), reinterpret_cast<sockaddr*>(&own), &size) != 0 ||
+      ::getpeername(connection.get(), reinterpret_cast<sockaddr*>(&other), &size) != 0)
+    return true;
+  struct {
+    nlmsghdr head;
+    inet_diag_req_v2 body;
+  } question{};
+  question.head.nlmsg_len = sizeof question;
+  question.head.nlmsg_type = SOCK_DIAG_BY_FAMILY;
+  question.head.nlmsg_flags = NLM_F_REQUEST;
+  question.body.sdiag_family = AF_INET;
+  question.body.sdiag_protocol = IPPROTO_TCP;
+  question.body.id = {other.sin_port,
+                      own.sin_port,
+                      {other.sin_addr.s_addr},
+                      {own.sin_addr.s_addr},
+                      0,
+                      {INET_DIAG_NOCOOKIE, INET_DIAG_NOCOOKIE}};
+  struct {
+    nlmsghdr head;
+    inet_diag_msg body;
+  } answer{};
+  const Fd kernel(::socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_SOCK_DIAG));
+  return kernel && ::send(kernel.get(), &question, sizeof question, 0) > 0 &&
+         ::recv(kernel.get(), &answer, sizeof answer, 0) == sizeof answer &&
+         answer.head.nlmsg_type == SOCK_DIAG_BY_FAMILY && answer.body.idiag_uid != 0 &&
+         answer.body.idiag_uid != ::geteuid();
+}
 
 Result<Fd> take_port(const ProxyRoutes& routes, ProxyRoute& route) {
   net::Address address = net::parse_address(proxy_host).value();
@@ -165,7 +203,7 @@ Result<Fd> take_port(const ProxyRoutes& routes, ProxyRoute& route) {
   std::atomic<int> connections = 0;
   while (!server->ended_by(Deadline::in(1h), listener->get())) {
     Fd receiver(::accept4(listener->get(), nullptr, nullptr, SOCK_CLOEXEC));
-    if (!receiver || connections >= connections_max) continue;
+    if (!receiver || connections >= connections_max || is_foreign(receiver)) continue;
     connections += 1;
     std::thread([&, socket = std::move(receiver)]() mutable {
       Connection(std::move(socket), routes, route, relay_log).run();

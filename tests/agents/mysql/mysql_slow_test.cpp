@@ -147,6 +147,23 @@ TEST_P(Slow, a_start_outlasts_its_action_and_a_promotion_waits) {
   expect_to_serve_both_rows();
 }
 
+TEST_P(Slow, a_resuming_primary_waits_for_its_starting_replica) {
+  for (const char* const node : {"n1", "n2"}) rig->end_background(node);
+  for (const char* const node : {"n1", "n2"}) rig->kill_server(node);
+  for (const char* const node : {"n1", "n2"}) ASSERT_EQ(rig->call(node, "stop").code, 0);
+  std::ofstream(rig->folder("n2") + "/recovery.sql") << "DO d.slow(0);\n";
+  configure("n2", fmt::format("init-file={}/recovery.sql\n", rig->folder("n2")));
+  ASSERT_EQ(hurried("n2", "start"), 0);
+  ASSERT_EQ(rig->call("n1", "start").code, 0);
+  Extra extra = Rig::promotion("n1", "n1 n2");
+  extra["CRM_meta_timeout"] = "9000";
+  ASSERT_EQ(rig->call("n1", "promote", extra).code, 0);
+  EXPECT_EQ(monitor("n1"), degraded_promoted);
+  let_go();
+  EXPECT_TRUE(eventually([&] { return monitor("n1") == promoted; }));
+  EXPECT_NE(rig->attribute("n2", "db-history"), "");
+}
+
 TEST(SlowLink, a_replica_stays_in_sync_during_a_large_transaction) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));

@@ -323,7 +323,7 @@ void Rig::end_background(const std::string& node) const {
   std::error_code none;
   for (int round = 0; round < 2; ++round)  // the helper may have started another one meanwhile
     for (const auto& entry : fs::directory_iterator(folder(node) + "/state", none))
-      if (entry.path().string().ends_with("pid")) [[maybe_unused]]
+      if (const std::string name = entry.path(); name.ends_with("pid") && !name.ends_with("proxy.pid")) [[maybe_unused]]
         const auto ended = systole::end_background(entry.path());
 }
 

@@ -65,7 +65,7 @@ class Rig {
   bool has_in_sync(const std::string& replica) const;
   /// Does what `systole mysql force` does, so that the node can be promoted whatever the record says.
   void force(const std::string& node) const;
-  /// Ends the resident helper, and all other background processes of the agent on the node.
+  /// Ends the resident helper, and all other background processes of the agent on the node but the receiver's proxy.
   void end_background(const std::string& node) const;
   /// Returns a line for each call of the cluster's tools: the node, the tool and its arguments.
   std::string tool_calls() const;

@@ -34,7 +34,8 @@ class OnMariadb(unittest.TestCase):
         self.pair.build_up()
         self.primary = self.wait(self.pair.redundant, "a replica in sync")
         self.replica = self.pair.other(self.primary)
-        self.wait(lambda: "in sync" in self.pair.at(self.replica, "sh", "-c", "cat /run/resource-agents/*.state").stdout,
+        state = ("sh", "-c", "cat /run/resource-agents/*.state")
+        self.wait(lambda: "in sync" in self.pair.at(self.replica, *state).stdout,
                   "the replica to know that")
         self.pair.start_writers()
 
@@ -75,6 +76,9 @@ class OnMariadb(unittest.TestCase):
         self.begin()
         first = self.proxy()
         self.assertNotIn("Uid:\t0", pathlib.Path(f"/proc/{first}/status").read_text())
+        greeting = "exec 3<>/dev/tcp/127.83.0.1/700; head -c 40 <&3 | wc -c"
+        self.assertEqual([self.pair.at(self.replica, "setpriv", f"--reuid={user}", "bash", "-c", greeting).stdout
+                          for user in ("root", "nobody")], ["40\n", "0\n"])
         os.kill(first, signal.SIGKILL)
         self.wait(lambda: self.pair.log_of(self.replica).count("replicating from") > 1, "a new proxy")
         self.wait(self.pair.redundant, "a replica in sync")

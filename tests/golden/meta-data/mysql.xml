@@ -161,9 +161,14 @@
 <content type="time" default="1s"/>
 </parameter>
 <parameter name="apply_lag_max" unique="0" required="0" reloadable="0">
-<longdesc lang="en">Before a replica is promoted, it applies everything that it has received, which makes a failover take longer. A replica that is further behind than this is not brought in sync, and 'systole mysql status' reports an in-sync replica that is. 0: no limit.</longdesc>
+<longdesc lang="en">Before a replica is promoted, it applies everything that it has received, which makes a failover take longer. A replica that is further behind than this is not brought in sync. 0: no limit.</longdesc>
 <shortdesc lang="en">How much a replica may still have to apply</shortdesc>
 <content type="time" default="10s"/>
+</parameter>
+<parameter name="max_failover_time" unique="0" required="0" reloadable="0">
+<longdesc lang="en">The status warns if a failover would take longer than this. If the in-sync replica falls behind under a steady load, commits are delayed, by at most a quarter of ack_timeout, so that it stays within this time. 0: no warning and no delay.</longdesc>
+<shortdesc lang="en">How long a failover may take</shortdesc>
+<content type="time" default="30s"/>
 </parameter>
 <parameter name="canary" unique="0" required="0" reloadable="0">
 <longdesc lang="en">Once a second, the replica's node logs in as replication_user through the clients' address and port, and updates the row in systole.canary if it has the right to. The status and the times of outages depend on the result; a failover does not. Turn it off if the nodes must not reach that port.</longdesc>
@@ -179,7 +184,7 @@
 </content>
 </parameter>
 <parameter name="sync_relay_log" unique="0" required="0" reloadable="0">
-<longdesc lang="en">on: a replica flushes its relay log before it acknowledges a write, so that acknowledged writes survive even if all nodes lose power at once; each commit then also waits for a flush of the replica's disk. off: they survive that only if the primary's own disk is still usable. auto: on with durability lossless. A replica flushes only while it is in sync, not while it is catching up.</longdesc>
+<longdesc lang="en">on: a replica flushes its relay log before it acknowledges a write, so that acknowledged writes survive even if all nodes lose power at once; each group of commits then also waits for a flush of the replica's disk. off: they survive that only if the primary's own disk is still usable. auto: on with durability lossless. A replica flushes only while it is in sync, not while it is catching up.</longdesc>
 <shortdesc lang="en">Replicas flush writes to disk before they acknowledge them: on, off or auto</shortdesc>
 <content type="select" default="auto">
 <option value="auto"/>
