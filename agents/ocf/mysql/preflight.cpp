@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <set>
+#include <utility>
 
 #include "agents/ocf/mysql/mysql_agent.hpp"
 #include "common/base/text.hpp"
@@ -15,7 +16,7 @@ using agents::Call;
 namespace {
 
 constexpr int long_transaction_s = 3;
-constexpr Duration apply_timeout = 3s;
+constexpr Duration apply_timeout = 3s, catch_up_timeout = 10s, close_behind = 200ms;
 
 /// Returns the addresses of the other live instances as the cluster knows them, or of all connected replicas if the
 /// resource gets no notifications.
@@ -54,10 +55,12 @@ Result<std::optional<std::string>> errant_on(const PeerHistory& replica, LocalSe
   return diverged(replica.position, own->state);
 }
 
-/// Waits until the replica has applied everything in `committed`. Returns why it has not; "" if it has.
+/// Waits until the replica has applied everything in `committed`. Returns why it has not; "" if it has. It waits
+/// beyond the deadline, or without progress, for no longer than `apply_timeout`.
 std::string behind(LocalServer& server, const std::string& host, const Settings& settings, const History& committed,
                    Deadline deadline) {
-  for (;;) {
+  History reached;
+  for (Deadline end = Deadline::in(apply_timeout);;) {
     // The last query gets as much time as the others; otherwise a replica that lags would seem not to answer.
     const auto peer =
         ask_peer(settings, {.host = host, .port = settings.peer_port()}, Deadline::in(settings.sql_timeout));
@@ -67,10 +70,25 @@ std::string behind(LocalServer& server, const std::string& host, const Settings&
     if (!errant) return errant.error().what;
     if (*errant) return fmt::format("{} has {}, which this server never had", host, **errant);
     if (contains(peer->position, committed)) return {};
-    if (pause_for(50ms, deadline.at())) continue;
+    if (std::exchange(reached, peer->position) != peer->position && !deadline.over()) end = Deadline::in(apply_timeout);
+    if (pause_for(20ms, end.at())) continue;
     return fmt::format(
-        "{} lacks {} of the transactions that were committed here {} ago: wait until it has applied them", host,
-        missing(peer->position, committed), systole::to_text(apply_timeout));
+        "{} lacks {} of the transactions that were committed here seconds ago: wait until it has applied them", host,
+        missing(peer->position, committed));
+  }
+}
+
+/// Lets the replica catch up while clients can still write. Otherwise they would wait for its whole backlog.
+std::string catch_up(LocalServer& server, const std::string& host, const Settings& settings, Deadline deadline) {
+  for (;;) {
+    const Time begin = boot_time();
+    const auto committed = server.applied(Deadline::in(settings.sql_timeout));
+    if (!committed) return committed.error().what;
+    const std::string why = behind(server, host, settings, *committed, deadline);
+    const Duration took = boot_time() - begin;
+    if (!why.empty() || took <= (deadline.over() ? apply_timeout : close_behind)) return why;
+    if (deadline.over())
+      return fmt::format("{} stays {} s behind: try again under less load", host, to_ms(took) / 1000);
   }
 }
 
@@ -93,9 +111,9 @@ OcfCode MysqlAgent::preflight(Call& call) {
   const auto hosts = find_replicas(*server, call, cluster, deadline.within(settings.sql_timeout));
   cluster.learn_missing_tls(hosts);
   if (hosts.empty()) faults.emplace_back("no replica is connected");
-  const Deadline until = deadline.within(apply_timeout);
+  const Deadline until = deadline.within(catch_up_timeout);
   for (const std::string& host : hosts)
-    if (std::string found = behind(*server, host, settings, variables->position(), until); !found.empty())
+    if (std::string found = catch_up(*server, host, settings, until); !found.empty())
       faults.push_back(std::move(found));
   return faults.empty() ? OcfCode::ok : call.explain(OcfCode::error, systole::join(faults, "; "));
 }

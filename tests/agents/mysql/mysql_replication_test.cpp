@@ -243,6 +243,24 @@ TEST(MysqlPreflight, names_long_transactions_and_a_replica_that_does_not_apply) 
   EXPECT_EQ(rig.sql("n1", "SELECT @@read_only"), "0") << "it was only a question";
 }
 
+TEST(MysqlPreflight, waits_for_a_replica_that_is_catching_up) {
+  Rig rig({"n1", "n2"});
+  ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
+  ASSERT_EQ(
+      rig.sql("n1", "SET STATEMENT sql_log_bin=0 FOR CREATE FUNCTION d.slow(k INT) RETURNS INT DETERMINISTIC RETURN k"),
+      "");
+  ASSERT_EQ(rig.sql("n2",
+                    "SET STATEMENT sql_log_bin=0 FOR CREATE FUNCTION d.slow(k INT) RETURNS INT DETERMINISTIC "
+                    "RETURN k + SLEEP(0.5)"),
+            "");
+  ASSERT_EQ(rig.sql("n1", "INSERT INTO d.t VALUES (0)"), "");
+  for (int k = 0; k < 10; ++k)
+    ASSERT_EQ(rig.sql("n1", "SET STATEMENT binlog_format=STATEMENT FOR UPDATE d.t SET k = d.slow(k) + 1"), "");
+  const Answer asked = rig.call("n1", "preflight", {{"CRM_meta_notify_active_uname", "n1 n2"}});
+  EXPECT_EQ(asked.code, 0) << asked.err;
+  EXPECT_EQ(rig.sql("n2", "SELECT k FROM d.t"), "10");
+}
+
 TEST(MysqlPreflight, names_a_replica_with_transactions_of_its_own) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
