@@ -312,7 +312,7 @@ Result<void> Sampler::forget(const DeletedLogs& deleted, Duration timeout) {
 }
 
 Result<void> Sampler::slow_writers_down(Duration apply_time) {
-  constexpr Duration lasts = 2s;
+  constexpr Duration delay_lasts = 2s;
   const Time now = boot_time();
   const Duration delay = estimate_.is_steady(now)
                              ? acknowledgement_delay(apply_time, settings_.failover_time_max, settings_.ack_timeout / 4)
@@ -320,7 +320,7 @@ Result<void> Sampler::slow_writers_down(Duration apply_time) {
   if (!proxy_ || (delay == 0s && proxy_->delay == 0s)) return {};
   return ProxyRoutes(settings_.state_folder).change(proxy_->own_port, [&](ProxyRoute& route) {
     route.delay = delay;
-    route.delay_until = now + lasts;
+    route.delay_until = now + delay_lasts;
   });
 }
 
