@@ -6,6 +6,7 @@
 
 #include <ctime>
 #include <map>
+#include <tuple>
 
 #include "common/base/text.hpp"
 
@@ -156,41 +157,56 @@ Result<void> SessionGuard::clear_the_way_for_writers(LocalServer& server, Deadli
   const auto seen = read(server, deadline);
   if (!seen) return seen.error();
   end(server, in_the_way_of_writers(*seen), deadline);
-  write_refusal(server, {}, {}, deadline);  // that of another process may not have expired yet
-  return {};
+  return write_refusal(server, {}, {}, deadline);  // that of another process may not have expired yet
 }
 
 void SessionGuard::refuse(LocalServer& server, const std::vector<std::string>& users, Deadline deadline) {
   if (users == refused_ && (users.empty() || boot_time() < renew_refusal_at_)) return;
-  const auto present = server.ask("SELECT @@global.init_connect", deadline);
-  if (!present || present->value().find(is_client(settings_)) != std::string::npos) return;  // see refuse_all()
+  if (const auto all = refuses_all(server, deadline); !all || *all) return;
   std::vector<std::string> tests;
   for (const std::string& user : users) tests.push_back(is_user(user));
   if (users != refused_ && !users.empty())
     log_.warning("refusing the logins of {} for now, because their sessions held up {} repeatedly", join(users, ", "),
                  work_);
-  write_refusal(server, join(tests, " OR "), refusal_lasts, deadline);
+  if (const auto written = write_refusal(server, join(tests, " OR "), refusal_lasts, deadline); !written)
+    log_.warning("cannot change which users are refused: {}", written.error().what);
   refused_ = users;
   renew_refusal_at_ = boot_time() + refusal_lasts / 3;
 }
 
-void SessionGuard::refuse_all(LocalServer& server, Duration span, Deadline deadline) {
-  write_refusal(server, span > 0s ? is_client(settings_) : "", span, deadline);
+Result<bool> SessionGuard::refuses_all(LocalServer& server, Deadline deadline) const {
+  const auto present = server.ask("SELECT @@global.init_connect", deadline);
+  if (!present) return present.error();
+  return present->value().find(is_client(settings_)) != std::string::npos;
+}
+
+Result<void> SessionGuard::refuse_all(LocalServer& server, Duration span, Deadline deadline) {
+  if (span <= 0s) return write_refusal(server, {}, {}, deadline);
+  const auto is_renewal = refuses_all(server, deadline);
+  if (!is_renewal) return is_renewal.error();
+  if (const auto written = write_refusal(server, is_client(settings_), span, deadline); !written || *is_renewal)
+    return written;
+  auto seen = read(server, deadline);
+  if (!seen) return seen.error();
+  for (const Session& session : seen->all)
+    if (session.kind == Session::Kind::client && !session.like_ours && session.user != "system user")
+      std::ignore = server.run(fmt::format("KILL CONNECTION {}", session.id), deadline);  // it may have ended already
+  return {};
 }
 
 /// The server has no switch that refuses logins, so init_connect fails for these users. The condition includes the
 /// time, so that it expires even if this process is killed. Accounts with CONNECTION ADMIN are exempt from it.
-void SessionGuard::write_refusal(LocalServer& server, const std::string& condition, Duration span, Deadline deadline) {
+Result<void> SessionGuard::write_refusal(LocalServer& server, const std::string& condition, Duration span,
+                                         Deadline deadline) {
   const auto present = server.ask("SELECT @@global.init_connect", deadline);
-  if (!present) return;
+  if (!present) return present.error();
   const std::time_t now = std::time(nullptr);
   const std::string refusal =
       fmt::format("{}UNIX_TIMESTAMP() BETWEEN {} AND {} AND ({}){}", server.dialect()[Phrase::refuse_if], now - 1,
                   now + to_ms(span) / 1000, condition, server.dialect()[Phrase::refuse_end]);
   const std::string text = (condition.empty() ? "" : refusal) + without_refusal(present->value(), server.dialect());
-  if (text == present->value()) return;
-  if (const auto set = server.run("SET GLOBAL init_connect=" + server.quoted(text), deadline); !set)
-    log_.warning("cannot change which users are refused: {}", set.error().what);
+  if (text == present->value()) return {};
+  return server.run("SET GLOBAL init_connect=" + server.quoted(text), deadline);
 }
 
 Precedence::Precedence(LocalServer& server, const Settings& settings, SessionGuard& guard, Duration grace)

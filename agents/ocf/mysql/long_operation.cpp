@@ -14,17 +14,39 @@
 namespace systole::mysql {
 namespace {
 
-constexpr Duration attempt_timeout = 30s;
+constexpr Duration attempt_timeout = 30s, refusal_span = 3 * attempt_timeout;
 constexpr Duration longest = 24h;  // a server can also be busy in an endless loop
 
 std::string_view name_of(LongOperation::Kind kind) {
   return kind == LongOperation::Kind::start ? "start" : "promotion";
 }
 
-void refuse_clients(agents::Call& call, const Settings& settings, Duration span) {
-  const Deadline deadline = Deadline::in(1s);
-  if (auto server = LocalServer::connect(settings, deadline))
-    SessionGuard(settings, call.log(), "the promotion").refuse_all(*server, span, deadline);
+Result<void> refuse_clients(agents::Call& call, const Settings& settings, Duration span, Deadline deadline) {
+  auto server = LocalServer::connect(settings, deadline);
+  return server ? SessionGuard(settings, call.log(), "the promotion").refuse_all(*server, span, deadline)
+                : server.error();
+}
+
+/// Clients get the address although this server lacks acknowledged writes. If they cannot be kept out, the promotion
+/// must fail.
+Reply keep_clients_out(agents::Call& call, const Settings& settings, Deadline deadline) {
+  for (;;) {
+    const auto refused = refuse_clients(call, settings, refusal_span, deadline);
+    if (refused) return {};
+    if (!pause_for(100ms, deadline.at()))
+      return failure("clients cannot be kept out during the promotion: " + refused.error().what);
+  }
+}
+
+/// The server may begin to answer at any moment, and clients must be out at once then.
+Reply await_start(agents::Call& call, const Settings& settings, Time deadline) {
+  const LongOperation start(call, LongOperation::Kind::start);
+  for (Time renew_at{}; start.runs();) {
+    if (boot_time() >= renew_at && refuse_clients(call, settings, refusal_span, Deadline::in(1s)))
+      renew_at = boot_time() + 1s;
+    if (!pause_for(20ms, deadline)) return failure("the start has not ended within a day");
+  }
+  return start.is_unfinished() ? failure("the start has failed") : Reply{};
 }
 
 /// Only its log tells how far the server's recovery is.
@@ -62,12 +84,15 @@ bool LongOperation::runs() const {
 Result<void> LongOperation::end() const {
   const bool refuses = kind_ == Kind::promote && is_unfinished();
   const auto ended = end_background(pid_file_);
-  if (refuses) refuse_clients(call_, settings_of(call_), 0s);
+  if (refuses)
+    if (const auto admitted = refuse_clients(call_, settings_of(call_), 0s, Deadline::in(1s)); !admitted)
+      call_.log().info("clients may be refused for some more time: {}", admitted.error().what);
   return ended;
 }
 
 Reply LongOperation::launch(LocalInstance& here, const Program& program, const Attempt& attempt) const {
-  if (kind_ == Kind::promote) refuse_clients(call_, here.settings, 2 * attempt_timeout);
+  if (kind_ == Kind::promote && !LongOperation(call_, Kind::start).is_unfinished())
+    if (Reply out = keep_clients_out(call_, here.settings, Deadline(call_.deadline())); !out.is_ok()) return out;
   const Request request = here.request();
   const auto child = agents::launch_resident(call_, std::string(name_of(kind_)), pid_file_, [&](agents::Call& own) {
     const Reply reply = repeat(own, here.settings, program, request, attempt);
@@ -85,17 +110,14 @@ Reply LongOperation::repeat(agents::Call& call, const Settings& settings, const 
                             const Attempt& attempt) const {
   change_state(call, [](State& state) { state.failure.clear(); });
   const Time begin = boot_time();
-  const LongOperation start(call, Kind::start);
-  while (kind_ == Kind::promote && start.runs()) {
-    refuse_clients(call, settings, 2 * attempt_timeout);
-    pause_for(20ms, never);
-  }
-  if (kind_ == Kind::promote && start.is_unfinished()) return failure("the start has failed");
+  if (kind_ == Kind::promote)
+    if (Reply started = await_start(call, settings, begin + longest); !started.is_ok()) return started;
   request.continues = true;
   for (ApplyEstimate estimate; boot_time() - begin < longest;) {
     agents::end_process_after(2 * attempt_timeout, "", 1);
     LocalInstance here(call, settings, program);
-    if (kind_ == Kind::promote) refuse_clients(call, settings, 2 * attempt_timeout);
+    if (kind_ == Kind::promote)
+      if (Reply out = keep_clients_out(call, settings, Deadline::in(attempt_timeout / 2)); !out.is_ok()) return out;
     operations::publish_progress(here.ports(), kind_ == Kind::start ? progress_of_start(settings)
                                                                     : progress_of_drain(settings, estimate, begin));
     request.deadline = boot_time() + attempt_timeout;
