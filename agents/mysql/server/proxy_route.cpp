@@ -49,14 +49,18 @@ std::optional<ProxyRoute> ProxyRoutes::at(unsigned own_port) const {
   return text ? parse_route(own_port, *text) : std::nullopt;
 }
 
-std::optional<ProxyRoute> ProxyRoutes::of(const std::string& resource) const {
+Result<ProxyRoute> ProxyRoutes::of(const std::string& resource) const {
+  Error missing{Errc::not_found, "the receiver has no proxy"};
   std::error_code failed;
   for (std::filesystem::directory_iterator each(folder_, failed), end; !failed && each != end; each.increment(failed)) {
     const std::string name = each->path().filename();
     const auto port = name.starts_with(name_begin) ? parse_int<unsigned>(name.substr(name_begin.size())) : std::nullopt;
-    if (auto route = port ? at(*port) : std::nullopt; route && route->resource == resource) return route;
+    if (!port) continue;
+    const auto route = at(*port);
+    if (route && route->resource == resource) return *route;
+    if (!route) missing = {Errc::io, fmt::format("'{}' cannot be read", path_of(*port))};
   }
-  return std::nullopt;
+  return failed ? errno_error(fmt::format("reading '{}'", folder_), failed.value()) : missing;
 }
 
 Result<void> ProxyRoutes::add(const ProxyRoute& route) const {

@@ -35,8 +35,8 @@ class ProxyRoutes {
 
   /// Returns nullopt if there is no such route, or if it cannot be read.
   std::optional<ProxyRoute> at(unsigned own_port) const;
-  /// The same by the resource. Its process may have ended.
-  std::optional<ProxyRoute> of(const std::string& resource) const;
+  /// Returns the resource's route, whose process may have ended. Errc::not_found: it certainly has none.
+  Result<ProxyRoute> of(const std::string& resource) const;
   /// Errc::exists: another resource has this port.
   Result<void> add(const ProxyRoute& route) const;
   Result<void> change(unsigned own_port, const std::function<void(ProxyRoute&)>& change) const;

@@ -147,14 +147,9 @@ class Connection {
   std::atomic<std::size_t> unflushed_ = 0;  // bytes
 };
 
-/// Returns whether the other end of a loopback connection is known to belong to another user than ours or root. Such a
-/// user could take all connections.
-bool is_foreign(const Fd& connection) {
-  sockaddr_in own{}, other{};
-  socklen_t size = sizeof own;
-  if (::getsockname(connection.get(), reinterpret_cast<sockaddr*>(&own), &size) != 0 ||
-      ::getpeername(connection.get(), reinterpret_cast<sockaddr*>(&other), &size) != 0)
-    return true;
+/// Returns the owner of the socket on this machine that has the address `other` and is connected to `own`, or listens
+/// if that is empty. nullopt: the kernel does not tell.
+std::optional<uid_t> owner_of_socket(const sockaddr_in& other, const sockaddr_in& own) {
   struct {
     nlmsghdr head;
     inet_diag_req_v2 body;
@@ -175,10 +170,21 @@ bool is_foreign(const Fd& connection) {
     inet_diag_msg body;
   } answer{};
   const Fd kernel(::socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_SOCK_DIAG));
-  return kernel && ::send(kernel.get(), &question, sizeof question, 0) > 0 &&
-         ::recv(kernel.get(), &answer, sizeof answer, 0) == sizeof answer &&
-         answer.head.nlmsg_type == SOCK_DIAG_BY_FAMILY && answer.body.idiag_uid != 0 &&
-         answer.body.idiag_uid != ::geteuid();
+  if (!kernel || ::send(kernel.get(), &question, sizeof question, 0) <= 0 ||
+      ::recv(kernel.get(), &answer, sizeof answer, 0) != sizeof answer || answer.head.nlmsg_type != SOCK_DIAG_BY_FAMILY)
+    return std::nullopt;
+  return answer.body.idiag_uid;
+}
+
+/// Returns whether the other end of a loopback connection belongs to our user or to root. Other users could take all
+/// connections. For a listening socket, it returns whether the kernel can tell.
+bool is_trusted(const Fd& socket) {
+  sockaddr_in own{}, other{};
+  socklen_t size = sizeof own;
+  if (::getsockname(socket.get(), reinterpret_cast<sockaddr*>(&own), &size) != 0) return false;
+  if (::getpeername(socket.get(), reinterpret_cast<sockaddr*>(&other), &size) != 0) std::swap(own, other);
+  const auto owner = owner_of_socket(other, own);
+  return owner == 0U || owner == ::geteuid();
 }
 
 Result<Fd> take_port(const ProxyRoutes& routes, ProxyRoute& route) {
@@ -186,6 +192,7 @@ Result<Fd> take_port(const ProxyRoutes& routes, ProxyRoute& route) {
   for (address.port = first_port;; ++address.port) {
     route.own_port = address.port;
     auto listener = net::listen_on(address);
+    if (listener && !is_trusted(*listener)) return Error{Errc::io, "the kernel does not tell who owns a socket"};
     const auto added = listener ? routes.add(route) : listener.error();
     if (added) return listener;
     if (added.error().code != Errc::exists || address.port == last_port) return added.error();
@@ -203,7 +210,7 @@ Result<Fd> take_port(const ProxyRoutes& routes, ProxyRoute& route) {
   std::atomic<int> connections = 0;
   while (!server->ended_by(Deadline::in(1h), listener->get())) {
     Fd receiver(::accept4(listener->get(), nullptr, nullptr, SOCK_CLOEXEC));
-    if (!receiver || connections >= connections_max || is_foreign(receiver)) continue;
+    if (!receiver || connections >= connections_max || !is_trusted(receiver)) continue;
     connections += 1;
     std::thread([&, socket = std::move(receiver)]() mutable {
       Connection(std::move(socket), routes, route, relay_log).run();
@@ -239,7 +246,8 @@ Result<PrimaryAddress> route_to(const PrimaryAddress& primary, LocalServer& serv
   if (!answer) return answer.error();
   const std::string resource = call.meta().resource();
   const auto before = ProxyRoutes(settings.state_folder).of(resource);
-  const bool flushes = answer->text(0, "flush") == "1" || (before && before->flushes);
+  const bool flushes =
+      answer->text(0, "flush") == "1" || (before ? before->flushes : before.error().code != Errc::not_found);
   // The server remembers it in between, in case this process is killed.
   if (flushes)
     if (const auto set = server.run("SET GLOBAL sync_relay_log=1", deadline); !set) return set.error();
