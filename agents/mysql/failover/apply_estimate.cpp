@@ -8,13 +8,20 @@ namespace systole::mysql {
 namespace {
 
 constexpr std::uint64_t large_transaction = 256 << 10;  // bytes
-constexpr double remembered_s = 10, longest_small_s = 2, longest_s = 1e6;
+constexpr double remembered_s = 5, longest_small_s = 2, longest_s = 1e6;
 
 bool is_large(const Backlog& backlog) {
   return backlog.bytes / backlog.transactions >= large_transaction;
 }
 
 }  // namespace
+
+/// A geometric mean: work can become a hundred times slower, which an arithmetic mean would notice much too late.
+void ApplyEstimate::Speed::add(double bytes, double seconds) {
+  if (seconds <= 0) return;
+  weight = weight * std::exp(-seconds / remembered_s) + seconds;
+  bytes_per_second *= std::pow(bytes / seconds / bytes_per_second, seconds / weight);
+}
 
 Duration ApplyEstimate::step(Time now, const Backlog& backlog) {
   const auto spent = [&] { return std::chrono::duration<double>(now - moved_at_).count(); };
@@ -23,11 +30,8 @@ Duration ApplyEstimate::step(Time now, const Backlog& backlog) {
     const std::uint64_t done = to.position - from.position;
     // If all that waited is applied, the applier may have been idle since.
     const bool large = done >= large_transaction && (is_large(at_move_) || spent() > longest_small_s);
-    if (large || (done < at_move_.bytes && spent() <= longest_small_s)) {
-      Speed& speed = speeds_.at(large ? 1 : 0);
-      const double kept = std::exp(-spent() / remembered_s);
-      speed = {speed.bytes * kept + static_cast<double>(done), speed.seconds * kept + spent()};
-    }
+    if (large || (done < at_move_.bytes && spent() <= longest_small_s))
+      speeds_.at(large ? 1 : 0).add(static_cast<double>(done), spent());
   }
   if (at_move_.transactions == 0 || backlog.transactions == 0 || to != from) {
     at_move_ = backlog;
@@ -36,7 +40,7 @@ Duration ApplyEstimate::step(Time now, const Backlog& backlog) {
   if (backlog.transactions == 0) return Duration::zero();
   // The canary and other clients add small transactions behind a large one.
   const Speed& speed = speeds_.at(is_large(at_move_) ? 1 : 0);
-  const double all = static_cast<double>(backlog.bytes) * speed.seconds / speed.bytes;
+  const double all = static_cast<double>(backlog.bytes) / speed.bytes_per_second;
   const double left = std::min(std::max(all - spent(), spent() / 2), longest_s);
   return std::chrono::duration_cast<Duration>(std::chrono::duration<double>(left));
 }

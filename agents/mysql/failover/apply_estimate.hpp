@@ -27,9 +27,11 @@ class ApplyEstimate {
 
  private:
   struct Speed {
-    double bytes, seconds;  // sums, in which older work counts less
+    double bytes_per_second;
+    double weight = 0.5;  // the seconds that were measured; older ones count less
+    void add(double bytes, double seconds);
   };
-  std::array<Speed, 2> speeds_{{{1e6, 0.5}, {1e7, 0.5}}};  // those of a small machine, until they are measured
+  std::array<Speed, 2> speeds_{{{2e6}, {2e7}}};  // those of a small machine, until they are measured
   Backlog at_move_;                                        // when applied_to last moved, or transactions began to wait
   Time moved_at_{};
 };

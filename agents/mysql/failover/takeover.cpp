@@ -99,8 +99,8 @@ std::optional<std::string> connection_warning(const DatabaseFacts& facts, std::s
 bool awaits_upgrade(const DatabaseFacts& facts, const Notice& replica) {
   if (replica.streams || !replica.release.running) return false;
   const auto primary = facts.notices.find(facts.record.primary);
-  const auto theirs = primary == facts.notices.end() ? std::nullopt : primary->second.release.running;
-  return replica.release.old_tables || (theirs && replica.release.running->series() < theirs->series());
+  return replica.release.old_tables || (primary != facts.notices.end() && primary->second.release.running &&
+                                        replica.release.running->series() < primary->second.release.running->series());
 }
 
 std::string how_to_let_clients_in(const std::string& primary) {
