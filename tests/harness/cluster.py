@@ -314,10 +314,17 @@ class Cluster(Machines):
     def ledger(self):
         return self.logs / "ledger"
 
+    @property
+    def probe_ms(self):
+        """The interval between new connections. A client waits ten times as long for each answer. A cluster with a long
+        deadtime runs on a busy machine, where impatient clients would all give up before they get an answer."""
+        return max(20, self.deadtime // 50)
+
     def start_writers(self, host=VIP, name="writers", writers=8, rate=400, first=0):
         program = find_program(self.build, "ledger")
         return self.client(name, program, "write", "--ledger", self.ledger, "--host", host, "--writers", writers,
-                           "--rate", rate, "--first-writer", first)
+                           "--rate", rate, "--first-writer", first, "--probe-ms", self.probe_ms,
+                           "--limit-ms", 10 * self.probe_ms)
 
     def start_watch(self):
         return self.client("owners", find_program(self.build, "owner_watch"), "eth0", VIP, self.watch_ms)
