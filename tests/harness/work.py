@@ -9,6 +9,7 @@ import time
 
 from harness import mariadb, mysql
 from harness.cluster import VIP, Cluster
+from harness.delay_line import DelayLine
 from harness.lossless.grounds import CrmdGrounds
 from harness.waiting import Failure, wait_until
 
@@ -80,7 +81,12 @@ class Contender:
         (self.limited / "cpu.cfs_quota_us").write_text(str(round(share * 20000)))
         return (self.limited / "cgroup.procs").write_text(str(self.server(node)))
 
+    def delay_network(self, round_trip):
+        self.delay_line = DelayLine(self.rig, self.names, round_trip)
+
     def stop(self, keep=False):
+        if hasattr(self, "delay_line"):
+            self.delay_line.stop()
         super().stop(keep)
         if hasattr(self, "limited"):
             self.limited.rmdir()
