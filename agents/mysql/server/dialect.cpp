@@ -97,6 +97,8 @@ constexpr std::array dialects{
     Line{Phrase::global_status, y, any, "performance_schema.global_status"},
     Line{Phrase::global_variables, a, any, "information_schema.GLOBAL_VARIABLES"},
     Line{Phrase::global_variables, y, any, "performance_schema.global_variables"},
+    Line{Phrase::tablespaces, a, any, "information_schema.INNODB_SYS_TABLES"},  // also those that are not open
+    Line{Phrase::tablespaces, y, any, "information_schema.INNODB_TABLESPACES"},
     Line{Phrase::accounts, a, any, "mysql.global_priv"},
     Line{Phrase::accounts, y, any, "mysql.user"},
     Line{Phrase::needs_no_password, a, any, R"(Priv LIKE '%unix_socket%' OR Priv LIKE '%"authentication_string":""%')"},

@@ -58,6 +58,7 @@ enum class Phrase {
   // Names of variables and tables.
   global_status,     // a table with VARIABLE_NAME and VARIABLE_VALUE
   global_variables,  // the same
+  tablespaces,       // a table with SPACE and NAME
   accounts,          // a table with User and Host
   above_a_second,    // condition on a row of information_schema.PROCESSLIST
   waits_for_space,   // how the state of a thread that waits for disk space begins

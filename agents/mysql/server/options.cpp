@@ -16,6 +16,9 @@ namespace systole::mysql {
 
 namespace {
 
+/// The share of the buffer pool that counts as the working set, for the replica and for the next start.
+constexpr const char* dump_share = "--innodb-buffer-pool-dump-pct=75";
+
 std::vector<std::string> places_to_read(const ServerOptions& options) {
   return {options.binary,
           fmt::format("--defaults-file={}", options.config),  // must be the first option
@@ -36,7 +39,7 @@ std::vector<std::string> command_line_of_mysql(const ServerOptions& options) {
   std::vector<std::string> argv = places_to_read(options);
   if (options.replicates)  // for the same reasons as on MariaDB
     argv.insert(argv.end(), {"--replica-parallel-workers=16", "--loose-binlog-transaction-dependency-tracking=WRITESET",
-                             "--replica-net-timeout=10", "--replica-transaction-retries=1000000"});
+                             "--replica-net-timeout=10", "--replica-transaction-retries=1000000", dump_share});
   add_certificate(options, argv);
   argv.insert(argv.end(), options.additional.begin(), options.additional.end());
   if (options.replicates && !options.relay_log.empty()) argv.push_back("--relay-log=" + options.relay_log);
@@ -98,6 +101,7 @@ std::vector<std::string> command_line(const ServerOptions& options) {
   argv.emplace_back("--slave-net-timeout=10");
   // By default, the applier stops for good after a reader has locked a row for eleven timeouts.
   argv.emplace_back("--slave-transaction-retries=1000000");
+  if (options.replicates) argv.emplace_back(dump_share);
   report_locks(options, argv);
   // The server's default allows only one connection on this port.
   if (options.extra_port != 0 && !options.extra_connections_configured) argv.emplace_back("--extra-max-connections=20");

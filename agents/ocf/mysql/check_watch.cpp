@@ -3,14 +3,9 @@
 
 #include <fmt/format.h>
 #include <sched.h>
-#include <signal.h>
-#include <sys/prctl.h>
-#include <sys/socket.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 
 #include "agents/mysql/replication/lost_tables.hpp"
 #include "agents/mysql/server/checks.hpp"
@@ -70,7 +65,10 @@ void CheckWatch::step(const ServerProcess& process, SeenServer& seen) {
   if (begun_) collect();
   // While commits wait, the helper must not wait with them.
   if (seen.answers && seen.longest_wait == Duration::zero() && boot_time() >= next_measure_) measure(process);
-  if (seen.answers && !seen.writable && !begun_ && boot_time() >= next_check_) launch_child();
+  if (seen.answers && !seen.writable && !begun_ && boot_time() >= next_check_) {
+    begun_ = boot_time();
+    worker_.launch([&](const Worker::Channel& channel) { channel.send(wire::encode(check_tables(settings_))); });
+  }
   seen.checks.capacity = capacity_;
   if (seen.writable) return;
   seen.uncovered = tables_.known().uncovered;
@@ -93,46 +91,17 @@ void CheckWatch::measure(const ServerProcess& process) {
   capacity_.buffer_pool_mib = parse_int<std::uint64_t>(pool->value()).value_or(0) >> 20;
 }
 
-/// If that fails, collect() reports it.
-void CheckWatch::launch_child() {
-  begun_ = boot_time();
-  std::array<int, 2> ends{};
-  if (::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends.data()) != 0) return;
-  socket_.reset(ends[0]);
-  const Fd theirs(ends[1]);
-  child_ = ::fork();
-  if (child_ != 0) return;
-  constexpr int own = 3;
-  ::dup2(theirs.get(), own);
-  ::close_range(own + 1, ~0U, 0);
-  ::prctl(PR_SET_PDEATHSIG, SIGKILL);
-  const std::string answer = wire::encode(check_tables(settings_));
-  ::send(own, answer.data(), answer.size(), MSG_NOSIGNAL);
-  ::_exit(0);
-}
-
 void CheckWatch::collect() {
-  std::array<char, 4096> buffer;
-  const ssize_t size = ::recv(socket_.get(), buffer.data(), buffer.size(), MSG_DONTWAIT);
-  const bool is_running = size < 0 && errno == EAGAIN;
+  const auto message = worker_.channel().poll();
   const Time now = boot_time();
-  if (is_running && now - *begun_ < 2 * checks_timeout) return;
-  const auto outcome =
-      size > 0 ? wire::decode<TableReport::Outcome>({buffer.data(), static_cast<std::size_t>(size)}) : std::nullopt;
+  if (!message && now - *begun_ < 2 * checks_timeout) return;
+  const auto outcome = wire::decode<TableReport::Outcome>(message.value_or(""));
   tables_.add(now, outcome.value_or(
                        TableReport::Outcome{.failure = could_not_check(Check::keys, "its process has failed").text}));
   // A failure may have taken long only because a table was locked, and its result is needed soon.
   const Duration rest = (now - *begun_) * rest_per_work;
   next_check_ = now + std::clamp<Duration>(rest, checks_every, outcome && outcome->failure.empty() ? 15min : 2min);
-  end_child();
-}
-
-void CheckWatch::end_child() {
-  const Time end = boot_time() + 200ms;  // it may hang in the kernel
-  if (child_ > 0 && ::kill(child_, SIGKILL) == 0)
-    while (::waitpid(child_, nullptr, WNOHANG) == 0 && pause_for(1ms, end)) continue;
-  child_ = 0;
-  socket_.reset();
+  worker_.end();
   begun_.reset();
 }
 

@@ -9,7 +9,7 @@
 
 #include "agents/mysql/server/process.hpp"
 #include "agents/ocf/mysql/sampler.hpp"
-#include "common/base/handles.hpp"
+#include "agents/ocf/mysql/worker.hpp"
 
 namespace systole::mysql {
 
@@ -39,25 +39,19 @@ class CheckWatch {
  public:
   /// Both must outlive this object.
   CheckWatch(const Settings& settings, Sampler& sampler) : settings_(settings), sampler_(sampler) {}
-  CheckWatch(const CheckWatch&) = delete;
-  CheckWatch& operator=(const CheckWatch&) = delete;
-  ~CheckWatch() { end_child(); }
 
   /// Call this after each sample. It adds what the other nodes should know to `seen`.
   void step(const ServerProcess& process, SeenServer& seen);
 
  private:
   void measure(const ServerProcess& process);
-  void launch_child();
   void collect();
-  void end_child();
 
   const Settings& settings_;
   Sampler& sampler_;
   Capacity capacity_;
   TableReport tables_;
-  pid_t child_ = 0;
-  Fd socket_;
+  Worker worker_;
   std::optional<Time> begun_;  // the check that is running
   Time next_check_{}, next_measure_{};
 };

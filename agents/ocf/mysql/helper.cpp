@@ -39,6 +39,7 @@
 #include "agents/ocf/mysql/server_tls.hpp"
 #include "agents/ocf/mysql/session_watch.hpp"
 #include "agents/ocf/mysql/upgrade.hpp"
+#include "agents/ocf/mysql/warm_up.hpp"
 #include "common/base/text.hpp"
 #include "common/os/capabilities.hpp"
 #include "common/os/child.hpp"
@@ -149,6 +150,7 @@ class Helper {
       handle_address();
       clients_.step(seen, sync_.record(), faults_.disk_fails_since());
       ask_primary(seen);
+      warm_up_.step(seen, sync_.record().primary);
       if (alive) handle_faults();
       publisher_.step(seen, sync_.record(), faults_.shown());
       if (alive) continue;
@@ -462,6 +464,7 @@ class Helper {
   Publisher publisher_{call_, sampler_};
   ReleaseWatch releases_{settings_, sampler_};
   CheckWatch checks_{settings_, sampler_};
+  WarmUp warm_up_{call_, settings_};
   SessionWatch sessions_{settings_, sampler_, call_.log()};
   std::optional<Time> silent_since_, unheard_since_;
   std::optional<Time> stalled_since_;  // the primary has answered since then, but has sent nothing

@@ -28,9 +28,10 @@ constexpr Duration overall_timeout = 24h, server_stop_timeout = 60s;
 constexpr Duration short_obstacle = 5s;
 constexpr std::string_view requested = "an administrator requested it";
 
-class Worker {
+class RejoinRun {
  public:
-  Worker(agents::Call& call, const Settings& settings) : call_(call), settings_(settings), cluster_(call, settings) {}
+  RejoinRun(agents::Call& call, const Settings& settings)
+      : call_(call), settings_(settings), cluster_(call, settings) {}
 
   int run() {
     const auto process = ServerProcess::find(settings_.place());
@@ -209,7 +210,7 @@ Result<void> launch_rejoin(agents::Call& call, const Settings& settings) {
   if (auto made = make_folder(call.paths().state); !made) return made;
   if (const auto state = state_file(call).rejoin(); state && state->running) return {};
   const auto child = agents::launch_resident(call, "rejoin", pid_file_of(call, "rejoin"),
-                                             [&](agents::Call& own) { return Worker(own, settings).run(); });
+                                             [&](agents::Call& own) { return RejoinRun(own, settings).run(); });
   if (!child) return child.error();
   return {};
 }

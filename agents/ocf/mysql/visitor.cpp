@@ -1,13 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "agents/ocf/mysql/visitor.hpp"
 
-#include <signal.h>
-#include <sys/prctl.h>
-#include <sys/socket.h>
-#include <unistd.h>
-
 #include <algorithm>
-#include <array>
 
 #include "common/wire/codec.hpp"
 
@@ -17,7 +11,6 @@ namespace {
 // An open connection may lead to a machine that has lost the address, so it is soon given up for a new one.
 constexpr Duration login_timeout = 2s, old_connection_timeout = 1s, statement_timeout = 4s, visit_timeout = 20s;
 constexpr Duration overrun = 1s;  // a timeout that is noticed later than this says nothing about the server
-constexpr std::size_t message_bytes_max = 16 << 10;
 // A statement that waits for a lock ends by itself. A commit that waits holds the row, so there is at most one.
 constexpr const char* canary_write =
     "/*M! SET STATEMENT lock_wait_timeout=3, innodb_lock_wait_timeout=3 FOR */ UPDATE systole.canary SET written = "
@@ -98,55 +91,30 @@ class CanaryClient {
   bool may_write_ = true;
 };
 
-[[noreturn]] void serve_visits(int socket) {
+void serve_visits(const Worker::Channel& channel) {
   CanaryClient client;
-  std::array<char, message_bytes_max> buffer{};
-  for (;;) {
-    const ssize_t size = ::recv(socket, buffer.data(), buffer.size(), 0);
-    const auto order =
-        size > 0 ? wire::decode<VisitOrder>({buffer.data(), static_cast<std::size_t>(size)}) : std::nullopt;
-    if (!order) ::_exit(0);
+  while (const auto order = wire::decode<VisitOrder>(channel.receive())) {
     VisitResult result = client.visit(*order);
     std::ranges::replace(result.why, '\'', '`');  // a notice cannot contain quotes
-    const std::string answer = wire::encode(VisitAnswer{static_cast<std::uint8_t>(result.kind), result.why});
-    ::send(socket, answer.data(), answer.size(), MSG_NOSIGNAL);
+    channel.send(wire::encode(VisitAnswer{static_cast<std::uint8_t>(result.kind), result.why}));
   }
 }
 
 }  // namespace
 
-void Visitor::launch() {
-  std::array<int, 2> ends{};
-  if (::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends.data()) != 0) return;
-  socket_.reset(ends[0]);
-  const Fd theirs(ends[1]);
-  child_ = ::fork();
-  if (child_ != 0) return;
-  constexpr int own = 3;
-  ::dup2(theirs.get(), own);
-  ::close_range(own + 1, ~0U, 0);
-  if (as_ && !become_user(*as_)) ::_exit(1);
-  ::prctl(PR_SET_PDEATHSIG, SIGKILL);
-  ::signal(SIGPIPE, SIG_IGN);
-  serve_visits(own);
-}
-
 void Visitor::begin(const Visit& visit, const sql::Endpoint& endpoint, const sql::Account& account,
                     bool needs_writable) {
-  if (child_ <= 0) launch();
-  const std::string order = wire::encode(VisitOrder{visit, endpoint, account, needs_writable});
-  const bool sent = child_ > 0 && ::send(socket_.get(), order.data(), order.size(), MSG_NOSIGNAL | MSG_DONTWAIT) > 0;
+  if (!worker_.is_launched()) worker_.launch(serve_visits, as_);
+  const bool sent = worker_.channel().send(wire::encode(VisitOrder{visit, endpoint, account, needs_writable}));
   deadline_ = boot_time() + (sent ? visit_timeout : Duration::zero());
 }
 
 std::optional<VisitResult> Visitor::result() {
   if (!deadline_) return std::nullopt;
-  std::array<char, message_bytes_max> buffer;
-  const ssize_t size = ::recv(socket_.get(), buffer.data(), buffer.size(), MSG_DONTWAIT);
-  if (size < 0 && errno == EAGAIN && boot_time() < *deadline_) return std::nullopt;
+  const auto message = worker_.channel().poll();
+  if (!message && boot_time() < *deadline_) return std::nullopt;
   deadline_.reset();
-  const auto answer =
-      size > 0 ? wire::decode<VisitAnswer>({buffer.data(), static_cast<std::size_t>(size)}) : std::nullopt;
+  const auto answer = wire::decode<VisitAnswer>(message.value_or(""));
   if (answer && answer->kind <= static_cast<std::uint8_t>(VisitResult::Kind::no_write))
     return VisitResult{static_cast<VisitResult::Kind>(answer->kind), words_for_notice(answer->why)};
   end();
@@ -154,11 +122,7 @@ std::optional<VisitResult> Visitor::result() {
 }
 
 void Visitor::end() {
-  const Time end = boot_time() + 200ms;  // it may hang in the kernel
-  if (child_ > 0 && ::kill(child_, SIGKILL) == 0)
-    while (::waitpid(child_, nullptr, WNOHANG) == 0 && pause_for(1ms, end)) continue;
-  child_ = 0;
-  socket_.reset();
+  worker_.end();
   deadline_.reset();
 }
 

@@ -7,16 +7,13 @@
 
 #include "agents/mysql/failover/canary.hpp"
 #include "agents/mysql/sql/connection.hpp"
-#include "common/base/handles.hpp"
+#include "agents/ocf/mysql/worker.hpp"
 
 namespace systole::mysql {
 
 class Visitor {
  public:
   explicit Visitor(std::optional<ProcessUser> as) : as_(std::move(as)) {}
-  Visitor(const Visitor&) = delete;
-  Visitor& operator=(const Visitor&) = delete;
-  ~Visitor() { end(); }
 
   /// Begins a visit, while no other one is under way. Unless `needs_writable`, a login is all that it does.
   void begin(const Visit& visit, const sql::Endpoint& endpoint, const sql::Account& account, bool needs_writable);
@@ -27,11 +24,8 @@ class Visitor {
   void end();
 
  private:
-  void launch();
-
   std::optional<ProcessUser> as_;
-  pid_t child_ = 0;
-  Fd socket_;
+  Worker worker_;
   std::optional<Time> deadline_;
 };
 

@@ -33,7 +33,7 @@ foreach(release ${mysql_releases})
   add_test(NAME mysql_cures_${release} COMMAND ${contained} $<TARGET_FILE:mysql_cures_test> --gtest_filter=*/MySQL)
   needs_mysql(mysql_cures_${release} ${release})
 endforeach()
-set_tests_properties(mysql_slow_test PROPERTIES ENVIRONMENT "GTEST_FILTER=*outlasts*/MariaDB:*drain*/MariaDB")
+set_tests_properties(mysql_slow_test PROPERTIES ENVIRONMENT "GTEST_FILTER=*outlasts*/MariaDB:*drain*/MariaDB:*loads*/MariaDB")
 add_test(NAME mysql_slow_all_test COMMAND ${contained} $<TARGET_FILE:mysql_slow_test>)
 set_tests_properties(mysql_slow_all_test PROPERTIES LABELS full TIMEOUT 1800)
 # These tests kill the rejoin at each of its steps, which takes minutes.

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
+#include <filesystem>
 #include <fstream>
 
 #include "agents/mysql/failover/notice.hpp"
@@ -14,6 +15,11 @@ namespace systole::mysql {
 namespace {
 
 constexpr int degraded = 190, degraded_promoted = 191, promoted = 8;
+
+auto connect_as(Rig& rig, const std::string& user, const std::string& node) {
+  return sql::Connection::open({.socket = rig.folder(node) + "/run/socket", .host = {}, .port = 0, .tls = {}},
+                               {.user = user, .password = {}}, Deadline::in(2min));
+}
 
 class Slow : public testing::TestWithParam<Product> {
  protected:
@@ -40,8 +46,7 @@ class Slow : public testing::TestWithParam<Product> {
 
   sql::Reply as(const std::string& user, const std::string& node, const std::vector<std::string>& script) {
     const Deadline deadline = Deadline::in(2min);
-    auto client = sql::Connection::open({.socket = rig->folder(node) + "/run/socket", .host = {}, .port = 0, .tls = {}},
-                                        {.user = user, .password = {}}, deadline);
+    auto client = connect_as(*rig, user, node);
     if (!client) return sql::Failure{client.error()};
     sql::Reply last = sql::Table{};
     for (auto each = script.begin(); last && each != script.end(); ++each) last = client->query(*each, deadline);
@@ -91,8 +96,11 @@ INSTANTIATE_TEST_SUITE_P(, Slow, testing::Values(Product::mariadb, Product::mysq
 
 TEST_P(Slow, a_promotion_outlasts_its_action_and_keeps_clients_out) {
   ASSERT_NO_FATAL_FAILURE(lose_primary_after_slow_write());
+  auto early = connect_as(*rig, "app", "n2");
+  ASSERT_TRUE(early);
   ASSERT_EQ(hurried("n2", "promote"), 0);
   EXPECT_EQ(monitor("n2"), degraded_promoted);
+  EXPECT_FALSE(early->query("SELECT COUNT(*) FROM d.t", Deadline::in(2min)));
   EXPECT_FALSE(as("app", "n2", {"SELECT COUNT(*) FROM d.t"})) << "it lacks acknowledged rows";
   EXPECT_EQ(rig->record().primary, "n1");
   EXPECT_TRUE(eventually([&] { return progress("n2").find("are left") != std::string::npos; }));
@@ -162,6 +170,55 @@ TEST_P(Slow, a_resuming_primary_waits_for_its_starting_replica) {
   let_go();
   EXPECT_TRUE(eventually([&] { return monitor("n1") == promoted; }));
   EXPECT_NE(rig->attribute("n2", "db-history"), "");
+}
+
+/// Each of these transactions takes the replica 50 ms. A writer that is not slowed down adds 20 s to the backlog for
+/// every second.
+TEST_P(Slow, writers_are_slowed_down_for_a_weak_replica) {
+  const Extra limit{{"max_failover_time", "6s"}};
+  rig->end_background("n2");
+  ASSERT_EQ(rig->call("n2", "monitor", limit).code, 0);
+  ASSERT_TRUE(rig->has_in_sync("n2"));
+  auto writer = connect_as(*rig, rig->environment("n1", "start").at("OCF_RESKEY_test_user"), "n1");
+  ASSERT_TRUE(writer);
+  const auto run = [&](const std::string& statement) { return writer->query(statement, Deadline::in(2min)); };
+  ASSERT_TRUE(run("SET binlog_format=STATEMENT") && run("INSERT INTO d.t VALUES (0)"));
+  const Record before = rig->record();
+  int written = 0;
+  for (const Time end = boot_time() + 30s; boot_time() < end; ++written) {
+    ASSERT_TRUE(run("UPDATE d.t SET k = k + 1 + SLEEP(0.05 * @@global.read_only)"));
+    pause_for(10ms, never);
+  }
+  const int behind = written - std::stoi(rig->sql("n2", "SELECT k FROM d.t"));
+  EXPECT_LT(behind * 50ms, 6s) << written << " were written";
+  EXPECT_GT(written, 300) << "the replica can apply 600";
+  EXPECT_EQ(rig->record(), before);
+}
+
+TEST_P(Slow, the_replica_loads_what_the_primary_reads) {
+  const auto cached = [&](const std::string& node, const std::string& table) {
+    return std::stoi(
+        rig->sql(node, fmt::format("SELECT COUNT(*) FROM information_schema.INNODB_BUFFER_PAGE JOIN "
+                                   "information_schema.INNODB_{}TABLESPACES USING (SPACE) WHERE NAME = 'd/{}'",
+                                   GetParam() == Product::mariadb ? "SYS_" : "", table)));
+  };
+  for (const std::string table : {"cold", "hot"}) {
+    ASSERT_EQ(rig->sql("n1", fmt::format("CREATE TABLE d.{} (k INT PRIMARY KEY, v VARCHAR(4000))", table)), "");
+    ASSERT_EQ(rig->sql("n1", fmt::format("INSERT INTO d.{} WITH RECURSIVE s (k) AS (SELECT 1 UNION SELECT k + 1 FROM s "
+                                         "WHERE k < 900) SELECT k, REPEAT('x', 4000) FROM s",
+                                         table)),
+              "");
+  }
+  ASSERT_TRUE(eventually([&] { return rig->sql("n2", "SELECT COUNT(*) FROM d.hot") == "900"; }));
+  for (const char* const node : {"n2", "n1"}) {
+    ASSERT_EQ(rig->call(node, "stop").code, 0);
+    std::filesystem::remove(rig->folder(node) + "/data/ib_buffer_pool");
+  }
+  rig->set_attribute("n1", "db-working-set", "");
+  ASSERT_NO_FATAL_FAILURE(rig->make_pair_of("n1", "n2"));
+  ASSERT_EQ(rig->sql("n1", "SELECT SUM(LENGTH(v)) FROM d.hot"), "3600000");
+  const auto is_warm = [&] { return cached("n2", "hot") >= cached("n1", "hot") * 3 / 4; };
+  EXPECT_TRUE(eventually(is_warm) || eventually(is_warm) || eventually(is_warm));
 }
 
 TEST(SlowLink, a_replica_stays_in_sync_during_a_large_transaction) {
