@@ -12,6 +12,7 @@
 #include "agents/kit/attributes.hpp"
 #include "agents/kit/values.hpp"
 #include "agents/mysql/record/cluster_manager.hpp"
+#include "agents/mysql/record/own_copy.hpp"
 #include "agents/mysql/record/state_file.hpp"
 #include "agents/mysql/server/credentials.hpp"
 #include "agents/mysql/server/datadir_mark.hpp"
