@@ -41,8 +41,9 @@ def make_template(folder, product, tables, rows):
                            f"--log-error={work}/server.err"]) as server:
         try:
             wait_until(socket.exists, 120, "the server to start", 0.2)
+            # With several threads, sysbench ignores that one of them has failed.
             subprocess.run(sysbench(tables, rows, f"--mysql-socket={socket}", "--mysql-user=root", "--mysql-password=",
-                                    "--threads=4", "prepare"), check=True, capture_output=True)
+                                    "prepare"), check=True, capture_output=True)
         finally:
             server.terminate()
     (data / "auto.cnf").unlink(missing_ok=True)
