@@ -33,6 +33,7 @@ int link_status(ToolContext& here, bool json);
 struct VerifyOptions {
   std::string config = "/etc/systole/cluster.conf", node, cib_file;
   std::string units = "/etc/systemd/system";  // where systemd keeps the links to units that start at boot
+  std::string agents = "/usr/lib/ocf/resource.d", pacemaker_tools = "/usr/sbin";
 };
 int verify(ToolContext& here, const VerifyOptions& options);
 
