@@ -35,6 +35,7 @@ nav:
       - Configuring a database: mysql-configuration.md
       - Watching replication: mysql-replication.md
       - crmsh, pcs and Pacemaker's tools: front-ends.md
+      - Other resources than databases: other-resources.md
       - Glossary: glossary.md
   - Explanation:
       - What Systole guarantees: safety.md

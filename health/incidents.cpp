@@ -55,6 +55,8 @@ std::string because(const std::string& why) {
 std::string past_tense(std::string_view operation) {
   if (operation == "start") return "started";
   if (operation == "stop") return "stopped";
+  if (operation == "migrate_from") return "arrived";
+  if (operation == "reload-agent") return "reloaded";
   if (operation == "promote") return "promoted";
   if (operation == "demote") return "demoted";
   return std::string(operation);

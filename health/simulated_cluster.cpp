@@ -63,6 +63,8 @@ std::optional<std::string> in_words(const Action& action, bool with_reason) {
   if (action.kind == ActionKind::fence) return fmt::format("fence {} ({}){}", action.node.value, action.operation, why);
   if (action.kind == ActionKind::clear_failure)
     return fmt::format("forget the failures of {} on {}", action.resource.value, action.node.value);
+  if (action.operation == "migrate_from")
+    return fmt::format("migrate {} to {}{}", action.resource.value, action.node.value, why);
   const bool reported = action.operation == "start" || action.operation == "stop" || action.operation == "promote" ||
                         action.operation == "demote" || action.operation == "reload-agent";
   if (action.kind != ActionKind::operation || !reported) return std::nullopt;

@@ -118,7 +118,29 @@ Finding not_promoted(const Situation& situation, const std::string& id) {
                        : fmt::format("{} is being promoted on {}, so no action is needed for it", id, node)};
 }
 
-void judge_resource(const Situation& situation, const ResourceView& resource, Findings& findings) {
+/// Returns, by primitive, why the nodes that could run resources do not get it. A failure has a finding of its own.
+std::map<std::string, std::vector<std::string>> reasons_to_stay_stopped(const Situation& situation,
+                                                                        const StatusView& view) {
+  std::map<std::string, std::vector<std::string>> all;
+  const auto is_missing = [](const ResourceView& each) { return each.wanted && each.instances_running == 0; };
+  // Otherwise the leader may have failed to decide, and so would we.
+  if (!situation.cluster.settled || std::ranges::none_of(view.resources, is_missing)) return all;
+  for (const scheduler::Decision& decision : scheduler::schedule_in_full(view_of(situation)).decisions) {
+    if (!decision.node.empty()) continue;
+    std::vector<std::string>& reasons = all[decision.resource.value.substr(0, decision.resource.value.find(':'))];
+    for (const auto& [name, why] : decision.elsewhere) {
+      const auto is_fit = [&name = name](const NodeView& node) {
+        return node.info.name == name.value && node.info.joined && !node.info.witness && !node.standby;
+      };
+      if (std::ranges::any_of(view.nodes, is_fit) && !has(reasons, why)) reasons.push_back(why);
+    }
+  }
+  for (const Failure& failure : failures_in(situation.status, situation.now_s)) all.erase(failure.resource);
+  return all;
+}
+
+void judge_resource(const Situation& situation, const ResourceView& resource, const std::vector<std::string>& reasons,
+                    Findings& findings) {
   if (!resource.wanted) return;
   const std::string& id = resource.id;
   const int running = resource.instances_running;
@@ -131,6 +153,7 @@ void judge_resource(const Situation& situation, const ResourceView& resource, Fi
                     {"'systole fence test' says why"}});
   } else if (running == 0) {
     findings.add({Kind::stopped, "", id, fmt::format("{} runs nowhere", id)});
+    if (!reasons.empty()) findings.advise(fmt::format("{} starts when this has changed: {}", id, join(reasons, "; ")));
   } else if (resource.promoted_running < std::min(resource.promoted_wanted, 1)) {
     findings.add(not_promoted(situation, id));
   } else if (running < resource.instances_wanted) {
@@ -472,7 +495,9 @@ void judge_cluster(const Situation& situation, StatusView& view) {
                   {std::string(how_to_end_maintenance)}});
   if (lacks_fencing(situation)) findings.add({Kind::fencing_disabled, "", "", "fencing is not enabled"});
   for (const NodeView& node : view.nodes) judge_node(situation, node, view);
-  for (const ResourceView& resource : view.resources) judge_resource(situation, resource, findings);
+  auto reasons = reasons_to_stay_stopped(situation, view);
+  for (const ResourceView& resource : view.resources)
+    judge_resource(situation, resource, reasons[resource.id], findings);
   const std::vector<Ending> endings = judge_continuity(situation, view);
   judge_quorum(view.cluster, findings);
   add_failures(situation, endings, view);

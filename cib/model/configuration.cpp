@@ -80,6 +80,7 @@ ValueType effective_type(const Expression& expression, const std::string& actual
 }
 
 bool holds(const Expression& expression, const RuleSubject& subject) {
+  if (!subject.is_node && !subject.attributes->contains(expression.attribute)) return false;
   const auto actual = attribute_of(subject, expression.attribute);
   if (expression.operation == Compare::defined) return actual.has_value();
   if (expression.operation == Compare::not_defined) return !actual.has_value();
@@ -177,6 +178,20 @@ Pairs all_values(const std::vector<AttributeSet>& sets, const RuleSubject* subje
     for (const auto& [name, value] : set->pairs)
       if (value != not_set) values.emplace(name, value);
   return values;
+}
+
+Pairs defaults_for(const std::vector<AttributeSet>& defaults, const Primitive& primitive, std::string_view operation,
+                   Duration interval) {
+  if (std::ranges::none_of(defaults, [](const AttributeSet& set) { return set.rule.has_value(); }))
+    return all_values(defaults);
+  const std::string resource(resource_fact), call(operation_fact);
+  const Pairs facts{{resource + "class", primitive.standard},
+                    {resource + "provider", primitive.provider},
+                    {resource + "type", primitive.type},
+                    {call + "name", std::string(operation)},
+                    {call + "interval", std::to_string(to_ms(interval))}};
+  const RuleSubject subject{.uname = {}, .id = {}, .attributes = &facts, .is_node = false};
+  return all_values(defaults, &subject);
 }
 
 std::optional<std::string> property(const Configuration& configuration, std::string_view name) {

@@ -33,7 +33,7 @@ struct Expression {
 };
 
 /// <rule>: matches if all (or any) of its parts do. If score_attribute is set, this node attribute contains the score.
-/// unsupported names a part that is outside this subset (rsc_expression, …); such a rule never matches, and verify
+/// unsupported names a part that is outside this subset (value-source, …); such a rule never matches, and verify
 /// reports it. at_time() evaluates dates; before that, a rule with dates does not match.
 struct Rule {
   std::string id;
@@ -75,7 +75,7 @@ struct Primitive {
   std::string type;
   std::vector<AttributeSet> meta, instance;
   std::vector<Operation> operations;
-  std::vector<AttributeSet> utilization = {};  // what it needs of a node's capacity; not used for placement yet
+  std::vector<AttributeSet> utilization = {};  // what it needs of a node's capacity
   bool operator==(const Primitive&) const = default;
 };
 
@@ -115,8 +115,7 @@ struct ResourceSet {
 };
 
 /// <rsc_location>: a node with a score, or rules with their own scores, for one resource, for those whose ids match a
-/// pattern, or for those in sets. Constraints with tickets are outside this subset; the parser lists them in
-/// Configuration::unsupported.
+/// pattern, or for those in sets. In all constraints, a tag or a template is replaced by a set of its resources.
 struct Location {
   std::string id;
   ResourceId resource;
@@ -153,6 +152,16 @@ struct Order {
   std::vector<ResourceSet> sets = {};    // instead of first and then
   std::vector<Rule> lifetime = {};
   bool operator==(const Order&) const = default;
+};
+
+/// <rsc_ticket>, for one of its resources: the resource may have this role only while the ticket is granted.
+struct TicketConstraint {
+  enum class LossPolicy { stop, demote, fence, freeze };
+  std::string id, ticket;
+  ResourceId resource;
+  std::string role;  // "": any
+  LossPolicy loss_policy = LossPolicy::stop;
+  bool operator==(const TicketConstraint&) const = default;
 };
 
 struct Node {
@@ -195,6 +204,9 @@ struct Configuration {
   std::vector<FencingLevel> fencing_levels = {};
   /// Parts of the document that have no effect here, as "element id". verify reports them.
   std::vector<std::string> unsupported;
+  std::vector<TicketConstraint> ticket_constraints = {};
+  /// The resources that must not run, because a mandatory constraint binds them to such a part; with that constraint.
+  std::map<ResourceId, std::string> refused = {};
   bool operator==(const Configuration&) const = default;
 };
 
@@ -203,6 +215,7 @@ struct RuleSubject {
   std::string_view uname, id;
   const Pairs* attributes = nullptr;
   bool is_dc = false;
+  bool is_node = true;  // false: `attributes` describe a resource or an operation, and no test of a node holds
 };
 bool matches(const Rule& rule, const RuleSubject& subject);
 
@@ -220,6 +233,12 @@ std::optional<AtTime> at_time(const Configuration& configuration, Clock now);
 std::optional<std::string> value_of(const std::vector<AttributeSet>& sets, std::string_view name,
                                     const RuleSubject* subject = nullptr);
 Pairs all_values(const std::vector<AttributeSet>& sets, const RuleSubject* subject = nullptr);
+
+/// <rsc_expression> and <op_expression> are read as tests of attributes with these prefixes, such as "#rsc-type".
+inline constexpr std::string_view resource_fact = "#rsc-", operation_fact = "#op-";
+/// Returns the values of rsc_defaults for a primitive, or those of op_defaults for one of its operations.
+Pairs defaults_for(const std::vector<AttributeSet>& defaults, const Primitive& primitive,
+                   std::string_view operation = {}, Duration interval = {});
 
 /// Returns a cluster property (crm_config). The set cib-bootstrap-options always takes precedence.
 std::optional<std::string> property(const Configuration& configuration, std::string_view name);

@@ -34,6 +34,17 @@ bool OperationResult::soft_ok() const {
   return false;
 }
 
+bool activates(std::string_view operation) {
+  return operation == "start" || operation == "promote" || operation == "migrate_to" || operation == "migrate_from";
+}
+
+void note_migration(OperationResult& result, const Pairs& meta) {
+  const auto source = meta.find("migrate_source"), target = meta.find("migrate_target");
+  if (source == meta.end() || target == meta.end()) return;
+  result.migrated_from = source->second;
+  result.migrated_to = target->second;
+}
+
 namespace {
 std::string recurring_key(const OperationResult& result) {
   return result.operation + "_" + std::to_string(to_ms(result.interval));
@@ -67,16 +78,14 @@ void record(ResourceHistory& history, const OperationResult& result) {
   history.entries["last_0"] = result;
 }
 
-namespace {
-/// Returns true if the result is from a later transition of the same leader, so that the pending operation has ended.
 /// The keys have the form "action:transition:rc:leader"; results without a transition (-1) came after all of them.
-bool overtaken(const OperationResult& pending, const OperationResult& result) {
-  const auto then = split(pending.transition_key, ':'), later = split(result.transition_key, ':');
-  if (then.size() < 4 || later.size() < 4 || then[3] != later[3]) return false;
+std::optional<bool> is_from_later_transition(const OperationResult& result, const OperationResult& other) {
+  const auto then = split(other.transition_key, ':'), later = split(result.transition_key, ':');
+  if (then.size() < 4 || later.size() < 4 || then[3] != later[3]) return std::nullopt;
   const auto first = parse_int<std::int64_t>(then[1]), second = parse_int<std::int64_t>(later[1]);
-  return first && second && *first >= 0 && (*second < 0 || *first < *second);
+  if (!first || !second || *first < 0) return std::nullopt;
+  return *second < 0 || *first < *second;
 }
-}  // namespace
 
 std::vector<const OperationResult*> in_order(const ResourceHistory& history) {
   std::vector<const OperationResult*> ordered;
@@ -87,8 +96,9 @@ std::vector<const OperationResult*> in_order(const ResourceHistory& history) {
       ordered, {}, [](const auto* each) { return std::tuple(each->call_id < 0, each->call_id, each->last_rc_change); });
   const auto unended = std::ranges::find_if(ordered, [](const auto* each) { return each->call_id < 0; });
   for (auto pending = unended; pending != ordered.end(); ++pending) {
-    const auto later = std::find_if(
-        ordered.begin(), pending, [&](const auto* each) { return each->call_id >= 0 && overtaken(**pending, *each); });
+    const auto later = std::find_if(ordered.begin(), pending, [&](const auto* each) {
+      return each->call_id >= 0 && is_from_later_transition(*each, **pending) == true;
+    });
     std::rotate(later, pending, pending + 1);
   }
   return ordered;

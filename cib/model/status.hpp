@@ -55,8 +55,7 @@ struct OperationResult {
   std::int64_t last_rc_change = 0;  // wall clock, s
   std::int64_t exec_ms = 0, queue_ms = 0;
   Digests digests;
-  // The nodes of a live migration, which only Pacemaker performs. Not sent between nodes.
-  std::string migrated_from = {}, migrated_to = {};
+  std::string migrated_from = {}, migrated_to = {};  // the nodes of a live migration
   bool operator==(const OperationResult&) const = default;
 
   bool failed() const {
@@ -70,13 +69,20 @@ struct OperationResult {
   template <class Archive>
   void fields(Archive& a) {
     a(resource)(operation)(interval)(call_id)(rc)(expected_rc)(status)(exit_reason)(transition_key)(last_rc_change);
-    a(exec_ms)(queue_ms)(digests);
+    a(exec_ms)(queue_ms)(digests)(migrated_from)(migrated_to);
   }
 
  private:
   /// Returns true for a result that is information, not a failure: a probe with a clear answer, or a degraded state.
   bool soft_ok() const;
 };
+
+/// nullopt: the two results are not known to come from the same leader.
+std::optional<bool> is_from_later_transition(const OperationResult& result, const OperationResult& other);
+/// Returns true if the operation may make a resource active, or promoted, on a node where it was not.
+bool activates(std::string_view operation);
+/// Copies the nodes of a live migration from the meta attributes of its operation, if it is one.
+void note_migration(OperationResult& result, const Pairs& meta);
 
 /// The history of one resource on one node, as Pacemaker keeps it: the last non-recurring result, the last failure, and
 /// each recurring operation's last result. Keys: "last_0", "last_failure_0", "monitor_10000".
@@ -118,12 +124,16 @@ struct NodeState {
 /// Returns true if the history shows no active resource. Fencing devices do not count, because they have no process.
 bool shows_inactive(const NodeState& node);
 
+/// The attributes of each <ticket_state>, such as granted and standby, by the name of the ticket.
+using Tickets = std::map<std::string, Pairs>;
+
 struct Status {
   std::map<NodeName, NodeState> nodes;
+  Tickets tickets = {};
   bool operator==(const Status&) const = default;
   template <class Archive>
   void fields(Archive& a) {
-    a(nodes);
+    a(nodes)(tickets);
   }
 };
 

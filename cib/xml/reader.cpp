@@ -1,13 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Reads the configuration. The document has been checked before, so a missing part is absent, not an error; only
 // intervals and limits are still checked here. Everything that has no effect in this product is listed in
-// Configuration::unsupported, and so are constraints that depend on it.
+// Configuration::unsupported, and so are constraints that depend on it. Their resources are refused if they are
+// mandatory.
 #include "cib/xml/reader.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <set>
+#include <tuple>
+#include <utility>
 
 #include "cib/xml/schema.hpp"
 #include "common/base/limits.hpp"
@@ -89,6 +92,25 @@ std::optional<DateExpression> date_expression_of(const xmlNode* element) {
   return complete && !invalid ? std::optional(std::move(read)) : std::nullopt;
 }
 
+/// An operation of a primitive replaces those of its template that have the same name and this role.
+std::string special_role(const Operation& operation) {
+  const auto role = operation.attributes.find("role");
+  return role == operation.attributes.end() || role->second == "Started" || role->second == "Unpromoted" ? ""
+                                                                                                         : role->second;
+}
+
+/// Returns an <rsc_expression> or <op_expression> as a rule.
+Rule facts_rule(const xmlNode* element) {
+  const std::string prefix(tag_of(element) == "rsc_expression" ? resource_fact : operation_fact);
+  Rule read;
+  for (auto& [name, value] : attributes(element)) {
+    if (const auto length = name == "interval" ? parse_duration(value) : std::nullopt)
+      value = std::to_string(to_ms(*length));
+    if (name != "id") read.expressions.push_back({text_of(element, "id"), prefix + name, value});
+  }
+  return read;
+}
+
 std::string last_change_of(const xmlNode* cib) {
   const Version version = version_of(cib);
   std::string text = fmt::format("version {}.{}", version.admin_epoch, version.epoch);
@@ -113,6 +135,7 @@ class Reader {
     out_.operation_defaults = sets(child(configuration, "op_defaults"), "meta_attributes");
     for (const xmlNode* node : elements(child(configuration, "nodes"), "node")) read_node(node);
     for (const xmlNode* resource : elements(child(configuration, "resources"))) read_resource(resource);
+    for (const xmlNode* tag : elements(child(configuration, "tags"), "tag")) read_tag(tag);
     for (const xmlNode* constraint : elements(child(configuration, "constraints"))) read_constraint(constraint);
     for (const xmlNode* level : elements(child(configuration, "fencing-topology"), "fencing-level"))
       out_.fencing_levels.push_back({parse_int<int>(text_of(level, "index")).value_or(1), text_of(level, "target"),
@@ -122,7 +145,7 @@ class Reader {
       const std::string_view tag = tag_of(section);
       const bool known = tag == "crm_config" || tag == "nodes" || tag == "resources" || tag == "constraints" ||
                          tag == "rsc_defaults" || tag == "op_defaults" || tag == "acls" || tag == "alerts" ||
-                         tag == "fencing-topology";
+                         tag == "fencing-topology" || tag == "tags";
       if (known) continue;
       for (const xmlNode* inner : elements(section)) unsupported(inner);
     }
@@ -173,6 +196,8 @@ class Reader {
                                     compare_of(text_of(part, "operation")), value_type_of(text_of(part, "type"))});
       } else if (auto date = tag_of(part) == "date_expression" ? date_expression_of(part) : std::nullopt) {
         read.dates.push_back(std::move(*date));
+      } else if (tag_of(part) == "rsc_expression" || tag_of(part) == "op_expression") {
+        read.rules.push_back(facts_rule(part));
       } else if (tag_of(part) == "rule") {
         read.rules.push_back(rule(part, depth + 1));
         if (!read.rules.back().unsupported.empty()) read.unsupported = read.rules.back().unsupported;
@@ -210,7 +235,6 @@ class Reader {
   void read_node(const xmlNode* element) {
     out_.nodes.push_back({text_of(element, "id"), NodeName{text_of(element, "uname")}, text_of(element, "type"),
                           sets(element, "instance_attributes"), sets(element, "utilization")});
-    if (child(element, "utilization") != nullptr) unsupported(element, "utilization");
   }
 
   std::vector<Operation> operations(const xmlNode* primitive) {
@@ -253,7 +277,6 @@ class Reader {
 
   /// Adds what this element, a primitive or its template, defines. Of equal attributes, the later one counts.
   void add_definition(Primitive& read, const xmlNode* element) {
-    if (child(element, "utilization") != nullptr) unsupported(element, "utilization");
     const auto add = [&](std::vector<AttributeSet>& all, std::string_view tag) {
       for (AttributeSet& set : sets(element, tag)) all.push_back(std::move(set));
     };
@@ -269,9 +292,12 @@ class Reader {
     const xmlNode* base = element;
     if (attribute(element, "template")) {
       base = template_of(element);
+      collections_[text_of(base, "id")].push_back(read.id.value);
       add_definition(read, base);
       for (Operation& op : operations(base)) {
-        const auto same = [&](const Operation& own) { return own.name == op.name && own.interval == op.interval; };
+        const auto same = [&](const Operation& own) {
+          return own.name == op.name && special_role(own) == special_role(op);
+        };
         if (std::ranges::none_of(read.operations, same)) read.operations.push_back(std::move(op));
       }
     }
@@ -301,7 +327,7 @@ class Reader {
 
   void read_resource(const xmlNode* element) {
     const std::string_view tag = tag_of(element);
-    if (tag == "template") return;  // read with the primitives that use it
+    if (tag == "template") return void(collections_[text_of(element, "id")]);  // read with its primitives
     if (lacks_template(element)) return unsupported(element, "its template does not exist");
     if (tag == "primitive") {
       out_.resources.emplace_back(primitive(element));
@@ -326,20 +352,52 @@ class Reader {
     }
   }
 
-  /// Returns true if all named resources are supported.
-  bool reachable(const xmlNode* constraint, std::initializer_list<const char*> names) {
-    for (const char* name : names) {
-      const std::string id = text_of(constraint, name);
-      if (known_.contains(id)) continue;
-      unsupported(constraint, fmt::format("{} {}", name, id.empty() ? "is absent" : id + " is out of reach"));
-      return false;
+  void read_tag(const xmlNode* element) {
+    std::vector<std::string>& members = collections_[text_of(element, "id")];
+    for (const xmlNode* member : elements(element, "obj_ref"))
+      if (is_resource(text_of(member, "id"))) members.push_back(text_of(member, "id"));
+  }
+
+  bool is_resource(const std::string& id) const {
+    const auto found = ids_.find(id);
+    return found != ids_.end() && has({"primitive", "group", "clone", "master", "bundle"}, tag_of(found->second));
+  }
+
+  /// Adds the resource, or those of the tag or template. Reports what is not supported, as a part of `user`.
+  void add_members(ResourceSet& set, const std::string& name, const xmlNode* user) {
+    const auto collection = collections_.find(name);
+    for (const std::string& id : collection != collections_.end() ? collection->second : std::vector{name}) {
+      if (!has_room()) return;
+      if (known_.contains(id)) {
+        set.members.push_back(ResourceId{id});
+        continue;
+      }
+      unsupported(user, fmt::format("{} is out of reach", id.empty() ? "its resource" : id));
+      left_out_ += is_resource(id) ? 1 : 0;
     }
-    return true;
+  }
+
+  /// Returns what an attribute of a constraint names. The resources of a tag or template are not related to each other.
+  ResourceSet named_by(const xmlNode* constraint, const char* name, const char* role = "role") {
+    ResourceSet set;
+    set.id = text_of(constraint, name);
+    set.sequential = false;
+    set.role = modern_role(text_of(constraint, role));
+    add_members(set, set.id, constraint);
+    return set;
+  }
+
+  void refuse(const std::vector<ResourceSet>& sets, const xmlNode* constraint) {
+    for (const ResourceSet& set : sets)
+      for (const ResourceId& id : set.members) out_.refused.emplace(id, name_of(constraint));
   }
 
   void read_constraint(const xmlNode* element) {
     const std::string_view tag = tag_of(element);
-    if (tag == "rsc_location") {
+    left_out_ = 0;
+    if (tag == "rsc_ticket") {
+      read_ticket(element);
+    } else if (tag == "rsc_location") {
       read_location(element);
     } else if (tag == "rsc_colocation") {
       read_colocation(element);
@@ -368,15 +426,7 @@ class Reader {
   ResourceSet resource_set(const xmlNode* element) {
     ResourceSet read;
     read.id = text_of(element, "id");
-    for (const xmlNode* member : elements(element, "resource_ref")) {
-      if (!has_room()) return read;
-      ResourceId id{text_of(member, "id")};
-      if (known_.contains(id.value)) {
-        read.members.push_back(std::move(id));
-      } else {
-        unsupported(element, fmt::format("{} is out of reach", id.value));
-      }
-    }
+    for (const xmlNode* member : elements(element, "resource_ref")) add_members(read, text_of(member, "id"), element);
     read.sequential = parse_bool(text_of(element, "sequential"));
     read.require_all = parse_bool(text_of(element, "require-all")).value_or(true);
     read.action = attribute(element, "action").value_or("start");
@@ -400,13 +450,23 @@ class Reader {
     return read;
   }
 
+  bool names_collection(const xmlNode* constraint, const char* name) const {
+    return collections_.contains(text_of(constraint, name));
+  }
+
   void read_location(const xmlNode* element) {
     Location read;
     read.pattern = text_of(element, "rsc-pattern");
     read.sets = resource_sets(element);
-    if (read.pattern.empty() && read.sets.empty() && !reachable(element, {"rsc"})) return;
+    if (read.pattern.empty() && read.sets.empty()) {
+      const ResourceSet named = named_by(element, "rsc");
+      if (named.members.empty()) return;
+      if (names_collection(element, "rsc"))
+        read.sets = {named};
+      else
+        read.resource = named.members.front();
+    }
     read.id = text_of(element, "id");
-    read.resource.value = text_of(element, "rsc");
     read.node.value = text_of(element, "node");
     read.score = score_of(element);
     for (const xmlNode* one : elements(element, "rule")) read.rules.push_back(rule(one));
@@ -417,37 +477,74 @@ class Reader {
   }
 
   void read_colocation(const xmlNode* element) {
-    std::vector<ResourceSet> sets = resource_sets(element);
-    if (sets.empty() && !reachable(element, {"rsc", "with-rsc"})) return;
-    const auto node_attribute = attribute(element, "node-attribute");
-    if (node_attribute && *node_attribute != "#uname") return unsupported(element, "node-attribute");
-    out_.colocations.push_back(
-        {text_of(element, "id"), ResourceId{text_of(element, "rsc")}, ResourceId{text_of(element, "with-rsc")},
-         score_of(element), modern_role(text_of(element, "rsc-role")), modern_role(text_of(element, "with-rsc-role")),
-         std::move(sets), lifetime_of(element), parse_bool(text_of(element, "influence"))});
+    Colocation read{text_of(element, "id"), {}, {}, score_of(element), {}, {}, resource_sets(element)};
+    const bool is_pair = read.sets.empty();
+    if (is_pair) read.sets = {named_by(element, "rsc", "rsc-role"), named_by(element, "with-rsc", "with-rsc-role")};
+    const bool by_attribute = attribute(element, "node-attribute").value_or("#uname") != "#uname";
+    if ((by_attribute && read.score.is_infinite()) || (left_out_ > 0 && read.score == Score::infinity()))
+      refuse(is_pair ? std::vector{read.sets.front()} : read.sets, element);
+    if (names_collection(element, "rsc") && names_collection(element, "with-rsc"))
+      return unsupported(element, "as in Pacemaker, only one side may be a tag or template");
+    if (by_attribute) return unsupported(element, "node-attribute");
+    if (is_pair && !names_collection(element, "rsc") && !names_collection(element, "with-rsc")) {
+      const std::vector<ResourceSet> pair = std::exchange(read.sets, {});
+      if (pair[0].members.empty() || pair[1].members.empty()) return;
+      std::tie(read.resource, read.resource_role) = std::tie(pair[0].members.front(), pair[0].role);
+      std::tie(read.with, read.with_role) = std::tie(pair[1].members.front(), pair[1].role);
+    }
+    read.lifetime = lifetime_of(element);
+    read.influence = parse_bool(text_of(element, "influence"));
+    out_.colocations.push_back(std::move(read));
   }
 
   void read_order(const xmlNode* element) {
     Order read;
-    read.sets = resource_sets(element);
-    if (read.sets.empty() && !reachable(element, {"first", "then"})) return;
-    read.require_all = parse_bool(text_of(element, "require-all"));
     read.id = text_of(element, "id");
-    read.first.value = text_of(element, "first");
-    read.then.value = text_of(element, "then");
     read.first_action = attribute(element, "first-action").value_or("start");
     read.then_action = attribute(element, "then-action").value_or(read.first_action);
     read.kind = kind_of(element);
+    read.sets = resource_sets(element);
+    const bool is_pair = read.sets.empty();
+    if (is_pair) {
+      read.sets = {named_by(element, "first"), named_by(element, "then")};
+      read.sets[0].action = read.first_action;
+      read.sets[1].action = read.then_action;
+    }
+    if (left_out_ > 0 && read.kind == OrderKind::mandatory)
+      refuse(is_pair ? std::vector{read.sets.back()} : read.sets, element);
+    if (is_pair && !names_collection(element, "first") && !names_collection(element, "then")) {
+      const std::vector<ResourceSet> pair = std::exchange(read.sets, {});
+      if (pair[0].members.empty() || pair[1].members.empty()) return;
+      read.first = pair[0].members.front();
+      read.then = pair[1].members.front();
+    }
+    read.require_all = parse_bool(text_of(element, "require-all"));
     read.symmetrical = parse_bool(text_of(element, "symmetrical")).value_or(read.kind != OrderKind::serialize) &&
                        read.kind != OrderKind::serialize;
     read.lifetime = lifetime_of(element);
     out_.orders.push_back(std::move(read));
   }
 
+  void read_ticket(const xmlNode* element) {
+    using enum TicketConstraint::LossPolicy;
+    std::vector<ResourceSet> named = resource_sets(element);
+    if (named.empty()) named = {named_by(element, "rsc", "rsc-role")};
+    const std::string asked = text_of(element, "loss-policy");
+    for (const ResourceSet& set : named) {
+      const bool demotes = asked == "demote" || (asked.empty() && set.role == "Promoted");
+      const auto policy = demotes ? demote : asked == "fence" ? fence : asked == "freeze" ? freeze : stop;
+      for (const ResourceId& id : set.members)
+        out_.ticket_constraints.push_back(
+            {text_of(element, "id"), text_of(element, "ticket"), id, set.role == "Started" ? "" : set.role, policy});
+    }
+  }
+
   Configuration& out_;
   const Ids& ids_;
   std::vector<std::string>& problems_;
   std::set<std::string> known_;
+  std::map<std::string, std::vector<std::string>> collections_;  // the resources of each tag and template
+  int left_out_ = 0;  // unsupported resources that the present constraint names
   std::size_t parts_ = 0;
 };
 

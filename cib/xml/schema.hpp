@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Defines a valid CIB: the elements and attributes of schema pacemaker-3.9, their types, ids and references. Parts
-// without effect in this product (bundles, templates, tags, tickets) are checked, too; the
+// without effect in this product (bundles, some kinds of rules) are checked, too; the
 // reader lists them as unsupported.
 //
 // validate-with determines how strict the check is, because old documents must remain readable: pacemaker-3.0 and

@@ -166,6 +166,13 @@ void write_status(xmlNode* section, const Status& status) {
     write_history(state, node);
     write_attributes(state, node);
   }
+  if (status.tickets.empty()) return;
+  xmlNode* tickets = add_child(section, "tickets");
+  for (const auto& [id, values] : status.tickets) {
+    xmlNode* state = add_child(tickets, "ticket_state");
+    set_attribute(state, "id", id);
+    for (const auto& [name, value] : values) set_attribute(state, name.c_str(), value);
+  }
 }
 
 template <class Element>
@@ -228,6 +235,11 @@ StatusRead read_status(const xmlNode* section, Histories* taken) {
     node.history = std::move(history.resources);
     read.order.push_back({node.uname, std::move(history.order), std::move(history.repeated)});
     read.status.nodes[node.uname] = std::move(node);
+  }
+  for (const xmlNode* state : elements(child(section, "tickets"), "ticket_state")) {
+    Pairs& values = read.status.tickets[text_of(state, "id")];
+    for (const auto& [name, value] : attributes(state))
+      if (name != "id") values[name] = value;
   }
   return read;
 }

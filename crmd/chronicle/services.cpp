@@ -21,7 +21,7 @@ std::optional<bool> works(const cib::ResourceHistory& history, bool promotable) 
       active = *promoted || (!result->failed() && result->rc != int(OcfCode::not_running));
     } else if (result->operation == "stop" || result->failed()) {
       active = promoted = false;
-    } else if (result->operation == "start" || result->operation == "demote") {
+    } else if (result->operation == "start" || result->operation == "migrate_from" || result->operation == "demote") {
       active = true;
       promoted = false;
     } else if (result->operation == "promote") {

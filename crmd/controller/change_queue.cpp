@@ -102,7 +102,9 @@ void ChangeQueue::on(Now /*now*/, ChangeChecked answer) {
 void ChangeQueue::apply(const Origin& origin, cib::ChangeResult changed) {
   if (!replica_.ready())
     return out_.reply(origin, exit_code::no_quorum, "this node lost the lead before the change was stored; try again");
-  if (!replica_.may_change() && (changed.configuration || !changed.status))
+  // Another site may rely on a revoked ticket. A member that has stored the new stamp has got the edit before it.
+  const bool needs_commit = !changed.status || changed.status->tickets != checking_->tickets;
+  if (!replica_.may_change() && (changed.configuration || needs_commit))
     return out_.reply(
         origin, exit_code::no_quorum,
         "nothing was changed, because the other node has neither joined nor been fenced; try again. If it "
@@ -110,7 +112,7 @@ void ChangeQueue::apply(const Origin& origin, cib::ChangeResult changed) {
   if (changed.status) out_.add(StatusEdited{std::move(*checking_), std::move(*changed.status)});
   if (!changed.configuration) {
     // This reply says that the configuration is as requested, which must be true of the committed one, too.
-    if (origin.node && !changed.status) out_.add_all(replica_.restamp());
+    if (origin.node && needs_commit) out_.add_all(replica_.restamp());
     const std::uint64_t newest = replica_.head().stamp.index;
     if (!origin.node || replica_.committed() >= newest) return out_.reply(origin, exit_code::ok, changed.output);
     uncommitted_.emplace(newest, AnswerTo{origin, {exit_code::ok, std::move(changed.output)}});

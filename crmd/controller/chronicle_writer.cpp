@@ -18,7 +18,7 @@ std::string reason_of(const cib::OperationResult& result) {
 
 bool changes_role(const cib::OperationResult& result) {
   const std::string& name = result.operation;
-  return name == "start" || name == "stop" || name == "promote" || name == "demote";
+  return name == "start" || name == "stop" || name == "promote" || name == "demote" || name == "migrate_from";
 }
 
 }  // namespace
@@ -41,9 +41,10 @@ void ChronicleWriter::record_services(const std::vector<chronicle::Services::Cha
 void ChronicleWriter::record_result(Now now, const NodeName& node, const cib::OperationResult& result,
                                     const scheduler::Action* action) {
   const std::string why = result.failed() ? reason_of(result) : action != nullptr ? action->reason : "";
+  const bool is_reload = action != nullptr && action->operation == "reload-agent";  // the history has a start instead
   wire::ChronicleEntry entry{.node = node.value,
                              .resource = result.resource.value,
-                             .operation = result.operation,
+                             .operation = is_reload ? action->operation : result.operation,
                              .why = why,
                              .lasted_ms = result.exec_ms,
                              .rc = result.rc,

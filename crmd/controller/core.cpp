@@ -358,10 +358,11 @@ void Core::Impl::handle(Now now, NodeId from, const Message& message) {
                    known.status = welcome.status;
                    known.attributes.replace(welcome.memory);
                    known.num_updates = welcome.num_updates;
+                   known.tickets = welcome.tickets;
                  },
                  [&](const RunOperation& order) {
                    if (!from_leader(from, order.term) || lapsed) return;
-                   const bool begins = order.request.operation == "start" || order.request.operation == "promote";
+                   const bool begins = cib::activates(order.request.operation);
                    if (begins && now.at >= members.lease_until())
                      return lapse(now, fmt::format("the leader requested {} of {} after that", order.request.operation,
                                                    order.request.resource.value));
@@ -888,7 +889,7 @@ void Core::Impl::join(const JoinOffer& to) {
   const auto own = memory.find(self_name());
   send(to.term.node,
        JoinRequest{to.term, to.number, runner.history(), own == memory.end() ? attributes::OfNode{} : own->second,
-                   runner.in_flight(), leaving});
+                   runner.in_flight(), leaving, known.tickets});
   if (ended) say_farewell();  // a node that has joined counts as active again
 }
 

@@ -88,8 +88,7 @@ void Fencing::leave_out_blocked(scheduler::Transition& transition) const {
   if (to_fence_.empty()) return;
   const std::vector<std::string> unknown = unaccounted();
   leave_out(transition, [&](const scheduler::Action& action) {
-    const bool takes_over =
-        (action.operation == "start" || action.operation == "promote") && action.standard != "stonith";
+    const bool takes_over = cib::activates(action.operation) && action.standard != "stonith";
     return is_node_fencing(action) || to_fence_.contains(action.node.value) || (takes_over && !unknown.empty());
   });
 }

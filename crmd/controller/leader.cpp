@@ -77,6 +77,7 @@ bool Leader::run(Now now, Machine& machine, typename Machine::Event event) {
         else
           status_.clear_fail_counts(now, failure.node, failure.resource);
       },
+      [&](TransitionRunner::ForgetHistory& unknown) { status_.forget(unknown.node, unknown.resource, false); },
       [&](Fencing::NodeDown& down) {
         status_.mark_down(down.node);
         absent_.rule_out_all(down.node);
@@ -349,10 +350,15 @@ void Leader::join(Now now, NodeId from, const JoinRequest& request) {
     status_.publish(NodeChanged{name, std::to_string(from.value), true, true, "member", "member"});
     status_.publish(NodeJoined{name, request.history, request.attributes});
     status_.forget_again(from);
+    // A node that comes later was cut off, and may have missed a revocation that the others have forgotten since.
+    const TicketsChanged& tickets = request.tickets;
+    if (!has_decided_ && std::tie(tickets.term, tickets.number) > std::tie(known_.tickets.term, known_.tickets.number))
+      status_.publish(tickets);
   }
   if (from != state_.self()) {
     out_.add_all(replica_.restamp());
-    out_.send(from, Welcome{state_.term, known_.status, known_.attributes.memory(), known_.num_updates});
+    out_.send(from,
+              Welcome{state_.term, known_.status, known_.attributes.memory(), known_.num_updates, known_.tickets});
     out_.send(from, Updates{state_.term, {known_.progress}});
   }
   out_.note(Level::notice, fmt::format("{} {} joined", state_.is_witness(from) ? "witness" : "node", name.value));
@@ -635,6 +641,7 @@ void Leader::on(Now now, Decided answer) {
   if (why_due_.empty() && !knows_what_runs(now)) why_due_ = asked.why;
   if (!why_due_.empty()) return proceed(now);
   last_ = std::move(*answer.transition);
+  has_decided_ = true;
   recheck_ = now.at + state_.config.recheck_interval;
   if (last_.recheck_at) {  // a date in a rule may be centuries away
     const std::int64_t wait_s = std::clamp<std::int64_t>(*last_.recheck_at - now.epoch_s(), 1, 1'000'000);

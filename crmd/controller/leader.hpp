@@ -161,6 +161,7 @@ class Leader {
   ChronicleWriter chronicle_{state_, out_};    // for `systole events`
   StatusWriter status_{state_, known_, out_, [this](std::string why) { reschedule(std::move(why)); }};
 
+  bool has_decided_ = false;
   bool ready_ = false;            // the configuration is committed in this term
   std::deque<FromTool> waiting_;  // requests that wait for ready_
   cib::Status before_term_;       // the status when this term began

@@ -20,6 +20,16 @@
 
 namespace systole::controller {
 
+/// The tickets exist only in memory. A new leader takes the newest that any member knows.
+struct TicketsChanged {
+  std::uint64_t term = 0, number = 0;  // of the change
+  cib::Tickets tickets;
+  template <class Archive>
+  void fields(Archive& a) {
+    a(term)(number)(tickets);
+  }
+};
+
 /// Leader to member: report what runs on you.
 struct JoinOffer {
   Term term;
@@ -39,9 +49,10 @@ struct JoinRequest {
   attributes::OfNode attributes;
   std::vector<executor::InFlight> in_flight;  // orders of an earlier leader whose results are still missing
   bool leaving = false;                       // it is shutting down
+  TicketsChanged tickets = {};
   template <class Archive>
   void fields(Archive& a) {
-    a(term)(offer)(history)(attributes)(in_flight)(leaving);
+    a(term)(offer)(history)(attributes)(in_flight)(leaving)(tickets);
   }
 };
 
@@ -51,9 +62,10 @@ struct Welcome {
   cib::Status status;
   attributes::Memory memory;
   std::int64_t num_updates = 0;
+  TicketsChanged tickets = {};
   template <class Archive>
   void fields(Archive& a) {
-    a(term)(status)(memory)(num_updates);
+    a(term)(status)(memory)(num_updates)(tickets);
   }
 };
 
@@ -151,7 +163,7 @@ struct Progress {
   }
 };
 using Update = std::variant<NodeChanged, NodeJoined, NodeGone, HistoryAdded, HistoryForgotten, AttributeChanged,
-                            AttributeWritten, Progress>;
+                            AttributeWritten, Progress, TicketsChanged>;
 
 struct Updates {
   Term term;
@@ -326,6 +338,7 @@ struct Known {
   attributes::Attributes attributes;
   std::int64_t num_updates = 0;
   Progress progress;
+  TicketsChanged tickets;
   std::set<NodeId> reset_themselves;  // these nodes have sent ResetsItself since they last came up
   // What this node knows about its own network.
   bool has_carrier = true;

@@ -47,6 +47,8 @@ void StatusWriter::set_disk_state(const NodeName& node, bool works) {
 }
 
 void StatusWriter::take_edit(const cib::Status& before, const cib::Status& wanted) {
+  if (wanted.tickets != before.tickets)
+    publish(TicketsChanged{state_.term.number, known_.tickets.number + 1, wanted.tickets});
   for (const auto& [name, old] : before.nodes) {
     const auto found = wanted.nodes.find(name);
     const cib::NodeState state = found == wanted.nodes.end() ? cib::NodeState{} : found->second;

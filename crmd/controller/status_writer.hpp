@@ -24,8 +24,8 @@ class StatusWriter {
   /// It is proven that the node runs nothing.
   void mark_down(const NodeName& node);
   void set_disk_state(const NodeName& node, bool works);
-  /// Only transient attributes and removed histories are taken from a tool's edit; the leader maintains everything
-  /// else.
+  /// Only tickets, transient attributes and removed histories are taken from a tool's edit; the leader maintains
+  /// everything else.
   void take_edit(const cib::Status& before, const cib::Status& wanted);
 
   /// Returns true if a value was written at once and is news for the next decision.
@@ -40,6 +40,7 @@ class StatusWriter {
   /// keep a new resource of the same name from running. A busy resource may no longer be off.
   void forget_what_is_gone(Now now, const Resources& busy);
 
+  void forget(const NodeName& node, const ResourceId& resource, bool failures_only);
   /// Removes what a member reported before it had received a Forget; only: about this resource.
   void forget_again(NodeId id, const std::optional<ResourceId>& only = {});
   /// The member has confirmed the oldest Forget.
@@ -48,8 +49,6 @@ class StatusWriter {
   void reset(NodeId id) { forgets_.erase(id); }
 
  private:
-  void forget(const NodeName& node, const ResourceId& resource, bool failures_only);
-
   const LeaderState& state_;
   Known& known_;
   Outbox<LeaderEffect>& out_;

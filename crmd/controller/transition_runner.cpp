@@ -44,8 +44,7 @@ const scheduler::Action* TransitionRunner::action_of(std::uint64_t order) const 
 bool TransitionRunner::is_activating(const NodeName& node, const ResourceId& resource) const {
   return std::ranges::any_of(orders_, [&](const auto& order) {
     const scheduler::Action& action = *order.second.action;
-    return action.node == node && action.resource == resource &&
-           (action.operation == "start" || action.operation == "promote");
+    return action.node == node && action.resource == resource && cib::activates(action.operation);
   });
 }
 
@@ -162,6 +161,8 @@ void TransitionRunner::carry_out(Now now, Order order) {
     out_.reschedule(fmt::format("node {} is not a member", action.node.value));
     return;
   }
+  if (action.operation == "migrate_to")
+    out_.add(ForgetHistory{NodeName{action.meta.at("migrate_target")}, action.resource});
   const executor::Request request = request_for(order);
   orders_[request.id] = order;
   out_.send(node, RunOperation{state_.term, request});

@@ -41,11 +41,17 @@ class TransitionRunner : public StateMachine<TransitionRunner> {
     NodeName node;
     ResourceId resource;
   };
+  /// The resource may become active on the node without an operation there. Without a history, it is probed there
+  /// before it starts anywhere, whichever node fails meanwhile.
+  struct ForgetHistory {
+    NodeName node;
+    ResourceId resource;
+  };
   /// Resources are no longer busy, so a decision is due. Unlike a Reschedule, this makes no transition outdated.
   struct Finished {
     std::string why;
   };
-  using Effect = std::variant<SendTo, membership::Note, Reschedule, ClearFailure, Finished>;
+  using Effect = std::variant<SendTo, membership::Note, Reschedule, ClearFailure, ForgetHistory, Finished>;
 
   TransitionRunner(const LeaderState& state, Dice& dice);
 

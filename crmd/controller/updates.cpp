@@ -65,6 +65,10 @@ void learn(Known& known, const Update& update) {
                      transient.erase(written.name);
                    }
                  },
+                 [&](const TicketsChanged& changed) {
+                   known.tickets = changed;
+                   known.status.tickets = changed.tickets;
+                 },
                  [&](const Progress& progress) { known.progress = progress; },
              },
              update);

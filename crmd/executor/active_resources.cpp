@@ -37,6 +37,10 @@ bool is_failed_monitor(const Request& request) {
 
 }  // namespace
 
+bool defines(const Request& request) {
+  return request.operation == "start" || request.operation == "migrate_from" || request.operation == "reload-agent";
+}
+
 Definition definition_of(const Request& request) {
   Definition definition{fmt::format("{}:{}:{}", request.standard, request.provider, request.type), {}};
   for (const auto& [name, value] : request.parameters)
@@ -80,7 +84,7 @@ void ActiveResources::add(const Request& request) {
   const auto [known, is_new] = active_.try_emplace(request.resource, Entry{{}, ++entries_});
   if (!is_new) {
     const ActiveResource& before = known->second.what;
-    if (request.operation != "start" && !before.as.agent.empty()) now.as = before.as;
+    if (!defines(request) && !before.as.agent.empty()) now.as = before.as;
     // The old address of a changed resource may still be there.
     for (const std::string& address : before.addresses)
       if (std::ranges::find(now.addresses, address) == now.addresses.end()) now.addresses.push_back(address);

@@ -33,6 +33,8 @@ struct Definition {
   bool operator==(const Definition&) const = default;
 };
 
+/// Returns true if the resource runs with the request's definition afterwards.
+bool defines(const Request& request);
 /// Leaves out the parameters that belong to the operation only.
 Definition definition_of(const Request& request);
 void set_definition(Request& request, const Definition& to);

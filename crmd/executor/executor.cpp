@@ -7,6 +7,7 @@
 
 #include "cib/model/digest.hpp"
 #include "common/base/result.hpp"
+#include "common/base/text.hpp"
 
 namespace systole::executor {
 
@@ -34,6 +35,12 @@ cib::Pairs all_parameters(const Request& request) {
   cib::Pairs all = request.own;
   all.insert(request.parameters.begin(), request.parameters.end());
   return all;
+}
+
+void add_restart_digest(cib::Digests& digests, cib::Pairs parameters, const std::vector<std::string>& names) {
+  std::erase_if(parameters, [&](const auto& each) { return !has(names, each.first); });
+  digests.restart = cib::digest_of(parameters);
+  digests.restart_only = " " + join(names, " ") + " ";
 }
 
 }  // namespace
@@ -179,6 +186,11 @@ Report Executor::finished(Now now, Call& call, const Outcome& outcome, Lane& lan
   // runs.
   const Request& digested = recurring != lane.recurring.end() ? recurring->second.request : request;
   result.digests.all = cib::digest_of(all_parameters(digested), request.interval, request.timeout);
+  if (outcome.not_reloadable && !is_recurring(request) && !result.failed())
+    add_restart_digest(result.digests, all_parameters(request), *outcome.not_reloadable);
+  cib::note_migration(result, request.meta);
+  // The resource now runs as if it had got its role with these parameters.
+  if (request.operation == "reload-agent" && !result.failed()) result.operation = lane.promoted ? "promote" : "start";
   judge_role(lane, result);
   return report;
 }
@@ -187,7 +199,7 @@ Report Executor::finished(Now now, Call& call, const Outcome& outcome, Lane& lan
 /// changed: the agent might not find it otherwise, and a deleted resource has no other.
 void Executor::use_definition_of_start(Call& call) const {
   const auto started_as = active_.definition(call.request.resource);
-  if (!started_as || call.request.operation == "start" || *started_as == definition_of(call.request)) return;
+  if (!started_as || defines(call.request) || *started_as == definition_of(call.request)) return;
   if (call.request.probe) call.then = call.request;
   set_definition(call.request, *started_as);
 }
@@ -203,13 +215,13 @@ bool Executor::checks_again(Lane& lane, Call& call, const Outcome& outcome) {
   return true;
 }
 
-/// A failed stop leaves the role as it was. A resource that may still be promoted must be reported as promoted, or
-/// another instance would be promoted beside it.
+/// A failed stop or reload leaves the role as it was. A resource that may still be promoted must be reported as
+/// promoted, or another instance would be promoted beside it.
 void Executor::judge_role(Lane& lane, cib::OperationResult& result) {
   const auto rc = static_cast<OcfCode>(result.rc);
   if (rc == OcfCode::promoted || rc == OcfCode::failed_promoted || rc == OcfCode::degraded_promoted) {
     lane.promoted = true;
-  } else if (result.operation == "stop" && result.failed()) {
+  } else if ((result.operation == "stop" || result.operation == "reload-agent") && result.failed()) {
     if (lane.promoted) result.rc = static_cast<int>(OcfCode::failed_promoted);
   } else if (rc == OcfCode::not_running || (!result.failed() && reports_role(result.operation))) {
     lane.promoted = false;

@@ -28,7 +28,7 @@ using AgentEnvironment = cib::Pairs;
 struct Request {
   std::uint64_t id = 0;   // the leader's number for it, returned with the result
   ResourceId resource;    // its id in the history
-  std::string operation;  // start stop promote demote monitor notify cancel
+  std::string operation;  // an action of the agent, or cancel
   Duration interval{};    // of a recurring monitor (> 0), or of the one to cancel
   std::string standard, provider, type;
   cib::Pairs parameters;  // of the resource: OCF_RESKEY_…
@@ -69,6 +69,8 @@ struct Outcome {
   std::string exit_reason;                     // text after the last ocf-exit-reason:, or our own description
   Duration ran{};
   std::string output = {};  // only of a fence agent
+  /// If the agent is known to have reload-agent: its parameters that only a restart can change.
+  std::optional<std::vector<std::string>> not_reloadable = {};
 };
 
 // ---- effects

@@ -277,13 +277,34 @@ Outcome judge_timeout(Duration timeout) {
                fmt::format("Resource agent did not complete within {}", to_text(timeout)));
 }
 
-bool offers_watch(std::string_view meta_data) {
-  for (std::size_t at = meta_data.find("<action "); at != std::string_view::npos;
-       at = meta_data.find("<action ", at + 1)) {
-    const std::string_view element = meta_data.substr(at, meta_data.find('>', at) - at);
-    if (element.find(" name=\"watch\"") != std::string_view::npos) return true;
+namespace {
+
+/// Returns the start tags of these elements, with single spaces and double quotes. crmd runs as root, so it uses no
+/// XML parser for this.
+std::vector<std::string> start_tags(std::string_view xml, std::string_view name) {
+  std::vector<std::string> tags;
+  for (std::size_t at = 0; (at = xml.find('<', at)) != std::string_view::npos;) {
+    const std::size_t end = xml.find(xml.substr(at).starts_with("<!--") ? "-->" : ">", at);
+    const std::vector<std::string> parts = words(xml.substr(at + 1, end - at - 1));
+    if (!parts.empty() && parts.front() == name) std::ranges::replace(tags.emplace_back(join(parts, " ")), '\'', '"');
+    at = end;
   }
-  return false;
+  return tags;
+}
+
+}  // namespace
+
+Abilities abilities_in(std::string_view meta_data) {
+  const auto name_in = [](const std::string& tag) { return between(tag, " name=\"", "\"").value_or(""); };
+  Abilities found;
+  for (const std::string& tag : start_tags(meta_data, "action")) {
+    if (name_in(tag) == "watch") found.can_watch = true;
+    if (name_in(tag) == "reload-agent") found.not_reloadable.emplace();
+  }
+  for (const std::string& tag : start_tags(meta_data, "parameter"))
+    if (found.not_reloadable && !parse_bool(between(tag, " reloadable=\"", "\"").value_or("")).value_or(false))
+      found.not_reloadable->push_back(name_in(tag));
+  return found;
 }
 
 std::string exit_reason_of(std::string_view errors) {

@@ -59,8 +59,12 @@ struct Ending {
 executor::Outcome judge_ending(std::string_view standard, std::string_view action, const Ending& ending);
 executor::Outcome judge_timeout(Duration timeout);
 
-/// Reports whether the agent's meta-data lists the action watch.
-bool offers_watch(std::string_view meta_data);
+/// What an agent's meta-data says about its optional actions.
+struct Abilities {
+  bool can_watch = false;
+  std::optional<std::vector<std::string>> not_reloadable;  // see executor::Outcome
+};
+Abilities abilities_in(std::string_view meta_data);
 
 /// Returns the text after the last "ocf-exit-reason:" in its line, at most limits::exit_reason_bytes_max bytes.
 std::string exit_reason_of(std::string_view errors);

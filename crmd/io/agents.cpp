@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <boost/asio/post.hpp>
+#include <utility>
 
 #include "common/base/text.hpp"
 
@@ -28,7 +29,7 @@ void log_lines(Log& log, Level level, const std::string& name, std::string_view 
 }
 
 // A watch has no time limit, but AgentCall needs one.
-constexpr Duration watch_time_max = 24h * 365, question_time_max = 30s;
+constexpr Duration watch_time_max = 24h * 365, question_time_max = 5s;
 /// Must be shorter than the minute for which the leader waits beyond the timeout of the stop.
 constexpr Duration second_stop_time_max = 30s;
 
@@ -50,6 +51,11 @@ Agents::~Agents() {
     call->kill();
     call->abandon();
   }
+  for (auto& [path, program] : programs_) {
+    if (!program.question) continue;
+    program.question->kill();
+    program.question->abandon();
+  }
 }
 
 void Agents::run(const executor::RunAgent& asked) {
@@ -68,8 +74,7 @@ void Agents::run(const executor::RunAgent& asked) {
   const bool lasting = !recurs && run.action != "notify";
   if (cgroups_ && lasting && !run.resource.empty()) command.cgroup = cgroups_->make(run.resource).value_or("");
   // The guardian would find the resource's cgroup empty, and report that the server has ended.
-  if (cgroups_ && command.cgroup.empty() && !run.resource.empty() &&
-      (run.action == "start" || run.action == "promote")) {
+  if (cgroups_ && command.cgroup.empty() && !run.resource.empty() && cib::activates(run.action)) {
     const executor::Outcome refused{static_cast<std::int32_t>(OcfCode::error), cib::OpStatus::error,
                                     errno_error("cannot create the cgroup " + cgroup_of(run.resource)).what};
     return void(boost::asio::post(context_, [this, call = run.call, refused] { on_done_(call, refused); }));
@@ -118,47 +123,65 @@ void Agents::ended(const executor::RunAgent& run, const AgentCall::Ended& end) {
   const bool routine = run.action == "monitor" || outcome.status == cib::OpStatus::cancelled;
   log_.line(routine ? Level::debug : Level::info, text);
   // Copy the outcome, because erasing the call may destroy everything that `end` refers to.
-  const executor::Outcome copy = outcome;
-  calls_.erase(run.call);
-  on_done_(run.call, copy);
+  executor::Outcome copy = outcome;
+  const executor::RunAgent call = run;
+  calls_.erase(call.call);
+  // The history of an active resource says which parameters can be reloaded.
+  const bool is_active = copy.status == cib::OpStatus::done && (copy.rc == 0 || copy.rc == int(OcfCode::promoted));
+  if (!is_active || call.standard != "ocf" || call.action == "stop" || call.action == "notify" ||
+      call.environment.contains("OCF_RESKEY_CRM_meta_interval"))
+    return on_done_(call.call, copy);
+  ask_abilities(call, [this, number = call.call, copy](const std::optional<Abilities>& abilities) mutable {
+    if (abilities) copy.not_reloadable = abilities->not_reloadable;
+    on_done_(number, copy);
+  });
 }
 
-void Agents::begin_watching(const executor::RunAgent& run, AgentCall::OnEnd on_end) {
+void Agents::ask_abilities(const executor::RunAgent& run, std::function<void(const std::optional<Abilities>&)> then) {
+  executor::RunAgent question = run;
+  question.action = "meta-data";
+  question.timeout = question_time_max;
+  auto prepared = prepare_call(settings_, question, environ);
+  auto* const command = std::get_if<AgentCommand>(&prepared);
+  if (command == nullptr) return void(boost::asio::post(context_, [then] { then(std::nullopt); }));
+  Program& program = programs_[command->program];
+  std::error_code missing;
+  const auto written = std::filesystem::last_write_time(command->program, missing);
+  // Only a watch tries again, because nothing waits for it.
+  if (program.written == written && (program.abilities || run.action != "watch"))
+    return void(boost::asio::post(context_, [then, known = program.abilities] { then(known); }));
+  program.waiting.push_back(std::move(then));
+  if (program.question) return;
+  program.question = std::make_shared<AgentCall>(context_, question, [&program, written](const AgentCall::Ended& end) {
+    program.written = written;
+    program.abilities.reset();
+    if (end.outcome.status == cib::OpStatus::done && end.outcome.rc == 0) program.abilities = abilities_in(end.output);
+    const auto finished = std::exchange(program.question, nullptr);
+    for (const auto& each : std::exchange(program.waiting, {})) each(program.abilities);
+  });
+  std::shared_ptr(program.question)->begin(std::move(*command));
+}
+
+void Agents::begin_watching(executor::RunAgent run) {
+  run.timeout = watch_time_max;
   auto prepared = prepare_call(settings_, run, environ);
-  if (std::holds_alternative<executor::Outcome>(prepared)) {  // the agent cannot be called
-    watches_[run.call] = nullptr;
-    return boost::asio::post(context_, [this, run] { watch_ended(run, true, "the agent cannot be run"); });
-  }
-  const auto call = std::make_shared<AgentCall>(context_, run, std::move(on_end));
+  if (std::holds_alternative<executor::Outcome>(prepared))
+    return void(boost::asio::post(context_, [this, run] { watch_ended(run, true, "the agent cannot be run"); }));
+  const auto call = std::make_shared<AgentCall>(
+      context_, run, [this, run](const AgentCall::Ended& end) { watch_ended(run, true, end.outcome.exit_reason); });
   watches_[run.call] = call;
   call->begin(std::move(std::get<AgentCommand>(prepared)));
 }
 
 void Agents::watch(const executor::RunAgent& asked) {
   const executor::RunAgent run = with_real_class(settings_, asked);
-  const std::string kind = run.provider + "/" + run.type;
-  const auto watch_it = [this, run] {
-    executor::RunAgent watch = run;
-    watch.timeout = watch_time_max;
-    begin_watching(watch,
-                   [this, run](const AgentCall::Ended& end) { watch_ended(run, true, end.outcome.exit_reason); });
-  };
-  const auto known = can_watch_.find(kind);
-  if (run.standard == "systemd" || (known != can_watch_.end() && known->second)) return watch_it();
-  if (run.standard == "lsb" || known != can_watch_.end()) {
-    watches_[run.call] = nullptr;
-    return boost::asio::post(context_, [this, run] { watch_ended(run, false, ""); });
-  }
-  executor::RunAgent question = run;
-  question.action = "meta-data";
-  question.timeout = question_time_max;
-  begin_watching(question, [this, run, kind, watch_it](const AgentCall::Ended& end) {
+  watches_[run.call] = nullptr;
+  if (run.standard == "systemd") return begin_watching(run);
+  if (run.standard == "lsb") return void(boost::asio::post(context_, [this, run] { watch_ended(run, false, ""); }));
+  ask_abilities(run, [this, run](const std::optional<Abilities>& abilities) {
     if (!watches_.contains(run.call)) return;
-    const bool reported = end.outcome.status == cib::OpStatus::done && end.outcome.rc == 0;
-    if (!reported) return watch_ended(run, true, end.outcome.exit_reason);  // ask again next time
-    can_watch_[kind] = offers_watch(end.output);
-    if (can_watch_[kind]) return watch_it();
-    watch_ended(run, false, "");
+    if (abilities && abilities->can_watch) return begin_watching(run);
+    watch_ended(run, !abilities, abilities ? "" : "the agent has not described itself");
   });
 }
 

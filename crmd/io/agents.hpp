@@ -3,6 +3,7 @@
 // a call is logged at level debug, its end at level info, or debug for monitors and cancelled calls.
 #pragma once
 
+#include <filesystem>
 #include <functional>
 #include <map>
 #include <memory>
@@ -43,7 +44,9 @@ class Agents {
  private:
   void ended(const executor::RunAgent& run, const AgentCall::Ended& ended);
   bool stops_again(const executor::RunAgent& run, const executor::Outcome& outcome);
-  void begin_watching(const executor::RunAgent& run, AgentCall::OnEnd on_end);
+  /// Calls `then`, later and from the io_context. nullopt: the agent has not answered.
+  void ask_abilities(const executor::RunAgent& run, std::function<void(const std::optional<Abilities>&)> then);
+  void begin_watching(executor::RunAgent run);
   void watch_ended(const executor::RunAgent& run, bool offered, std::string_view reason);
 
   boost::asio::io_context& context_;
@@ -53,8 +56,14 @@ class Agents {
   OnDone on_done_;
   OnWatchEnd on_watch_end_;
   std::map<std::uint64_t, std::shared_ptr<AgentCall>> calls_;
-  std::map<std::uint64_t, std::shared_ptr<AgentCall>> watches_;  // watches, and queries whether an agent can watch
-  std::map<std::string, bool> can_watch_;                        // by PROVIDER/TYPE, from the agent's meta-data
+  std::map<std::uint64_t, std::shared_ptr<AgentCall>> watches_;  // nullptr: it has not begun yet
+  struct Program {
+    std::optional<std::filesystem::file_time_type> written;  // when it was last asked; an upgrade may change it
+    std::optional<Abilities> abilities;
+    std::shared_ptr<AgentCall> question;
+    std::vector<std::function<void(const std::optional<Abilities>&)>> waiting;
+  };
+  std::map<std::string, Program> programs_;  // by path
 };
 
 }  // namespace systole::io

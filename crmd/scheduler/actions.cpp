@@ -185,6 +185,10 @@ void create_for_leaf(Plan& plan, Item& item) {
   for (PlanAction* cancel : cancels)  // a stop ends the monitors anyway
     if (item.allocated == nowhere && !plan.view.can.trust_history) cancel->runnable = false;
   give_up_role(plan, item);
+  if (can_arrive(plan, item)) {  // planned like a new one, with a stop on the target in case it is refused
+    std::erase(item.running_on, item.arriving_on);
+    item.left_over_on.push_back(item.arriving_on);
+  }
   const Change change = change_of(plan, item);
   for (const int node : item.left_over_on)
     ask(plan, item, Task::stop, node, false, "a live migration left it running there").aside = true;
@@ -283,15 +287,23 @@ void group_edges(Plan& plan, Item& group) {
   }
 }
 
-/// Instances start one after the other, and stop in reverse order.
+/// Instances start one after the other, and stop in reverse order. An instance that does nothing is skipped.
 void order_instances(Plan& plan, Item& clone) {
-  const auto end = [](const Item& item, Task task) { return item.leaf() ? task : completion(task); };
-  for (std::size_t i = 1; i < clone.children.size(); ++i) {
-    Item &before = *clone.children[i - 1], &after = *clone.children[i];
-    for (PlanAction* first : find_actions(before, end(before, Task::start)))
-      for (PlanAction* then : find_actions(after, Task::start)) add_edge(plan, *first, *then, edge::order);
-    for (PlanAction* first : find_actions(after, end(after, Task::stop)))
-      for (PlanAction* then : find_actions(before, Task::stop)) add_edge(plan, *first, *then, edge::order);
+  const auto order = [&](const Item& first, const Item& then, Task task) {
+    for (PlanAction* one : find_actions(first, first.leaf() ? task : completion(task)))
+      for (PlanAction* other : find_actions(then, task)) add_edge(plan, *one, *other, edge::order);
+  };
+  for (const Task task : {Task::start, Task::stop}) {
+    const auto acts = [&](const Item* leaf) {
+      return std::ranges::any_of(find_actions(*leaf, task), &PlanAction::required);
+    };
+    const Item *previous = nullptr, *acting = nullptr;
+    for (Item* const instance : clone.children) {
+      for (const Item* const before : {previous, acting == previous ? nullptr : acting})
+        if (before != nullptr) task == Task::start ? order(*before, *instance, task) : order(*instance, *before, task);
+      previous = instance;
+      if (std::ranges::any_of(leaves(*instance), acts)) acting = instance;
+    }
   }
 }
 

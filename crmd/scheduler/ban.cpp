@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Bans resources from nodes on which they failed too often: the fail count on each node is compared with
 // migration-threshold, until failure-timeout has passed. Instances of an anonymous clone cannot be told apart, so the
-// whole clone is banned.
+// whole clone is banned. Resources that depend on something unsupported are banned from all nodes.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -83,6 +83,31 @@ void ban_after_failures(Plan& plan) {
     const bool shares = plan.view.can.avoid_churn && clone != nullptr && !clone->unique && item.instance != 0;
     if (!item.leaf() || item.orphan || shares) continue;
     for (std::size_t node = 0; node < plan.nodes.size(); ++node) count_failures(plan, item, int(node));
+  }
+}
+
+void ban_unsupported(Plan& plan) {
+  const auto refuse = [&](Item& item, std::string_view what) {
+    const std::string why = fmt::format("it depends on {}, which Systole does not support", what);
+    add_score(plan, item, nowhere, Score::minus_infinity(), why);
+    if (item.instance <= 0) plan.problems.push_back(fmt::format("{} must not run: {}", item.id, why));
+  };
+  for (const auto& [id, constraint] : plan.configuration.refused)
+    if (Item* const item = find_item(plan, id.value)) refuse(*item, "a part of " + constraint);
+  const auto may_ban = [](const cib::Location& location) {
+    return std::ranges::any_of(location.rules, [](const cib::Rule& rule) {
+      return !rule.unsupported.empty() && rule.score == Score::minus_infinity();
+    });
+  };
+  if (std::ranges::any_of(plan.configuration.locations, may_ban))
+    for (const cib::Location& location : locations_of(plan))
+      if (Item* const item = may_ban(location) ? find_item(plan, location.resource.value) : nullptr)
+        refuse(*item, "a part of rsc_location " + location.id);
+  for (Item& item : plan.items) {
+    if (!item.leaf() || item.orphan) continue;
+    const cib::Primitive& agent = *item.primitive;
+    if (agent.provider == "pacemaker" && agent.type == "remote") refuse(item, "Pacemaker Remote");
+    if (agent.standard != "stonith" && meta_of(item, "requires", "") == "unfencing") refuse(item, "unfencing");
   }
 }
 

@@ -29,8 +29,8 @@ cib::Pairs parameters_of(const Plan& plan, const Item& item, int at, const cib::
   return parameters;
 }
 
-Duration timeout_of(const Plan& plan, const cib::Operation* operation) {
-  const auto text = operation_value(plan, operation, "timeout");
+Duration timeout_of(const Plan& plan, const Invocation& call) {
+  const auto text = operation_value(plan, call, "timeout");
   const auto parsed = text ? parse_duration(*text) : std::nullopt;
   return parsed && *parsed > Duration{} ? *parsed : Duration{20s};
 }
@@ -77,7 +77,8 @@ Changed changed_since(const Plan& plan, const Item& item, int node, const cib::O
   const bool once = entry.interval == Duration{};
   const cib::Operation* operation = find_operation(item, entry.operation, entry.interval);
   const cib::Pairs now = parameters_of(plan, item, node, operation);
-  const auto timeout = once ? std::nullopt : std::optional(timeout_of(plan, operation));
+  const auto timeout =
+      once ? std::nullopt : std::optional(timeout_of(plan, {item, entry.operation, entry.interval, operation}));
   const cib::Pairs fixed = then.restart_only.empty() ? now : only(now, then.restart_only, true);
   const bool restarts = !then.restart.empty() && then.restart != cib::digest_of(fixed);
   if (!restarts && then.all == cib::digest_of(now, timeout)) return Changed::no;

@@ -34,6 +34,10 @@ std::string_view to_words(Task task) {
       return "cancel";
     case Task::reload:
       return "reload-agent";
+    case Task::migrate_to:
+      return "migrate_to";
+    case Task::migrate_from:
+      return "migrate_from";
     case Task::clear_failure:
       return "clear_failure";
     case Task::forget:

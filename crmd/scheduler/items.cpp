@@ -56,8 +56,8 @@ void settle_target(Plan& plan, Item& item) {
 void settle_meta(Plan& plan, Item& item, const std::vector<cib::AttributeSet>& own) {
   item.meta = cib::all_values(own);
   if (item.parent != nullptr) item.meta.insert(item.parent->meta.begin(), item.parent->meta.end());
-  for (const auto& [name, value] : cib::all_values(plan.configuration.resource_defaults))
-    item.meta.insert({name, value});
+  const std::vector<cib::AttributeSet>& defaults = plan.configuration.resource_defaults;
+  item.meta.merge(item.leaf() ? cib::defaults_for(defaults, *item.primitive) : cib::all_values(defaults));
   // Instances must not move without a reason.
   if (item.kind == Kind::clone) item.meta.insert({"resource-stickiness", "1"});
   item.priority = Score{meta_int(item, "priority", 0)};

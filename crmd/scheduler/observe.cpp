@@ -27,9 +27,11 @@ struct Replay {
   std::string words;  // describes the failure
   bool start_pending = false;
   std::string pending;     // the first operation in progress
+  NodeName departs_for;    // the target of a migrate_to in progress
   bool step_down = false;  // its promotion failed: it must be stopped before it is promoted again
   bool known = false;
   std::vector<int> also_on;  // a live migration may have moved it there
+  int arriving_on = nowhere;
   bool left_over = false, halfway = false;
 };
 
@@ -97,6 +99,7 @@ Verdict judge(const OperationResult& result, const Item& item) {
 
 void take_migration(Replay& replay, const Migrated& migrated) {
   if (migrated.also_on != nowhere) replay.also_on.push_back(migrated.also_on);
+  if (migrated.arriving) replay.arriving_on = migrated.also_on;
   replay.left_over = replay.left_over || migrated.left_over;
   replay.halfway = replay.halfway || migrated.failed;
 }
@@ -158,7 +161,9 @@ void block(Plan& plan, Item& item, const std::string& why) {
 void take_failure(Plan& plan, Item& item, int node, Replay& replay, const OperationResult& result, Verdict verdict) {
   OnFail asked = on_fail_of(plan, item, result.operation, result.interval);
   // Without its agent it cannot continue there, even if failures are ignored.
-  if (asked == OnFail::ignore && result.status == OpStatus::not_installed) asked = OnFail::restart;
+  // After a failed migration, it is unknown where it is.
+  if (asked == OnFail::ignore && (result.status == OpStatus::not_installed || result.operation.starts_with("migrate_")))
+    asked = OnFail::restart;
   const std::string words = in_words(result);
   if (asked == OnFail::ignore) {
     OperationResult pretended = result;
@@ -218,6 +223,8 @@ void take_pending(Replay& replay, const OperationResult& result, const Item& ite
     replay.role = active_role(item);
   } else if (result.operation == "promote") {
     replay.role = Role::promoted;
+  } else if (result.operation == "migrate_to") {
+    replay.departs_for = NodeName{result.migrated_to};
   }
 }
 
@@ -350,7 +357,7 @@ void add_running(Plan& plan, Item& item, int node, Role role) {
   if (!item.managed) {
     add_score(plan, item, node, Score::infinity(), "it is not managed and stays where it is");
   }
-  if (item.running_on.size() == 2) too_many(plan, item);
+  if (item.running_on.size() == (item.arriving_on == nowhere ? 2U : 3U)) too_many(plan, item);
 }
 
 /// Histories of anonymous instances have no numbers, so each is taken by an instance that is not active anywhere yet.
@@ -461,14 +468,16 @@ class Migration {
     return found == state->history.end() ? std::vector<const OperationResult*>{} : cib::in_order(found->second);
   }
 
-  /// Calls are numbered on each node. Between two nodes, there are only their clocks.
+  /// Calls are numbered on each node. Between two nodes, there are the transitions of one leader, and otherwise only
+  /// their clocks.
   template <class Matches>
   bool since(const Half& half, const Matches& matches) const {
     const OperationResult* const then = half.result ? half.result : &half == &source_ ? target_.result : source_.result;
     return std::ranges::any_of(entries(half.node), [&](const OperationResult* each) {
       if (each == then || !matches(*each)) return false;
-      return half.result ? each->pending() || each->call_id > then->call_id
-                         : each->last_rc_change > then->last_rc_change;
+      if (half.result) return each->pending() || each->call_id > then->call_id;
+      const auto later = plan_.view.can.trust_history ? cib::is_from_later_transition(*each, *then) : std::nullopt;
+      return later.value_or(then->last_rc_change != 0 && each->last_rc_change > then->last_rc_change);
     });
   }
 
@@ -478,14 +487,16 @@ class Migration {
   bool known_ = false;
 };
 
-Migrated after_success(const Migration& migration) {
+/// trusts: no entry is missing, so a source that has gone on shows that the migration was given up.
+Migrated after_success(const Migration& migration, bool trusts) {
   const Half &source = migration.source(), &target = migration.target();
   const bool gone_on = migration.acted_since(source);
   if (gone_on && target.result != nullptr) return {.counts = false};
   const bool known_better = migration.known_better_since(target);
   if (gone_on && known_better) return {.counts = false};
   if (target.result != nullptr && succeeded(*target.result)) return {.left_over = true};
-  if (!known_better && migration.is_up(target)) return {.also_on = target.node};
+  if (!known_better && migration.is_up(target))
+    return {.also_on = target.node, .arriving = target.result == nullptr, .failed = gone_on && trusts};
   return {.failed = !gone_on};
 }
 
@@ -494,7 +505,7 @@ Migrated after_failure(const Migration& migration, bool at_source) {
              &other = at_source ? migration.target() : migration.source();
   // A node without a history will be probed.
   if (migration.has_history(other) && !migration.known_better_since(other))
-    return {.also_on = migration.is_up(other) ? other.node : nowhere};
+    return migration.is_up(other) ? Migrated{.also_on = other.node, .failed = true} : Migrated{};
   return {.left_over = at_source && !migration.acted_since(own)};
 }
 
@@ -559,7 +570,7 @@ namespace {
 void suspect(Plan& plan, const Item& item, int index) {
   PlanNode& node = plan.nodes[std::size_t(index)];
   if (!plan.options.stonith || node.online || node.maintenance || !item.managed) return;
-  if (node.fence_why.empty()) node.fence_why = fmt::format("{} may still be running there", item.id);
+  if (node.fence_why.empty()) node.fence_why = fmt::format("{} is thought to be active there", item.id);
   node.unclean = true;
 }
 
@@ -580,6 +591,9 @@ void observe(Plan& plan, int index, const ResourceId& id, const cib::ResourceHis
     item.pending = replay.pending;
     item.pending_on = index;
   }
+  if (replay.arriving_on != nowhere) item.arriving_on = replay.arriving_on;
+  // After a migration that has gone wrong, no node is known to have a sound instance.
+  if (!replay.also_on.empty() && item.multiple_active == "stop_unexpected") item.multiple_active = "stop_start";
   for (const int other : replay.also_on) add_running(plan, item, other, active_role(item));
   if (replay.left_over) item.left_over_on.push_back(index);
   item.failed = item.failed || replay.halfway;
@@ -590,6 +604,8 @@ void observe(Plan& plan, int index, const ResourceId& id, const cib::ResourceHis
   suspect(plan, item, index);
   // Fencing the node stops everything on it, so no reaction to a failure is needed.
   const bool lost = node.unclean;
+  if (const int target = plan.node_index(replay.departs_for); lost && target != nowhere)
+    item.left_over_on.push_back(target);
   if (!replay.words.empty() && !lost) item.failure = replay.words;
   if (replay.step_down && !item.target) item.target = Role::unpromoted;
   if (!lost) act_on_failure(plan, item, index, replay);  // before add_running(): a blocked resource stays where it is
@@ -659,13 +675,16 @@ const cib::Operation* find_operation(const Item& item, std::string_view name, Du
   return find_configured(item, name, interval, false);
 }
 
-std::optional<std::string> operation_value(const Plan& plan, const cib::Operation* operation, std::string_view name) {
-  if (operation != nullptr) {
-    const auto found = operation->attributes.find(std::string(name));
-    if (found != operation->attributes.end()) return found->second;
-    if (auto value = cib::value_of(operation->meta, name)) return value;
+std::optional<std::string> operation_value(const Plan& plan, const Invocation& call, std::string_view name) {
+  if (call.configured != nullptr) {
+    const auto found = call.configured->attributes.find(std::string(name));
+    if (found != call.configured->attributes.end()) return found->second;
+    if (auto value = cib::value_of(call.configured->meta, name)) return value;
   }
-  return cib::value_of(plan.configuration.operation_defaults, name);
+  const cib::Pairs defaults =
+      cib::defaults_for(plan.configuration.operation_defaults, *call.item.primitive, call.name, call.interval);
+  const auto found = defaults.find(std::string(name));
+  return found == defaults.end() ? std::nullopt : std::optional(found->second);
 }
 
 namespace {
@@ -695,8 +714,9 @@ const cib::Operation* promoted_monitor(const Item& item) {
 
 OnFail on_fail_of(const Plan& plan, const Item& item, std::string_view operation, Duration interval) {
   const cib::Operation* configured = find_configured(item, operation, interval, true);
-  auto text = operation_value(plan, configured, "on-fail");
-  if (!text && operation == "demote") text = operation_value(plan, promoted_monitor(item), "on-fail");
+  auto text = operation_value(plan, {item, operation, interval, configured}, "on-fail");
+  if (!text && operation == "demote")
+    text = operation_value(plan, {item, operation, interval, promoted_monitor(item)}, "on-fail");
   std::optional<OnFail> asked = text ? parse_on_fail(*text) : std::nullopt;
   if (asked == OnFail::fence && !plan.options.stonith) asked = operation == "stop" ? OnFail::block : OnFail::stop;
   if (asked == OnFail::demote && operation == "stop") asked.reset();
@@ -726,8 +746,8 @@ std::string_view to_words(OnFail on_fail) {
   return "restart";
 }
 
-// Evaluates live migrations. This cluster does not perform any, but the history of a Pacemaker cluster may contain
-// them, with each half on another node: migrate_to on the source, migrate_from on the target. Until both have
+// Evaluates live migrations. Each half is in the history of another node:
+// migrate_to on the source, migrate_from on the target. Until both have
 // succeeded, the resource may be active on either node or on both; after that, it must still be stopped on the source.
 // Later operations on a node supersede what its half says.
 
@@ -736,7 +756,7 @@ Migrated migrated(const Plan& plan, const Item& item, int node, const OperationR
   if (!migration.known()) return {};
   const bool at_source = result.operation == "migrate_to";
   if (!succeeded(result)) return after_failure(migration, at_source);
-  return at_source ? after_success(migration) : Migrated{};
+  return at_source ? after_success(migration, plan.view.can.trust_history) : Migrated{};
 }
 
 // Keeps resources from being taken over while they may still be active on an absent node. The leader says which ones

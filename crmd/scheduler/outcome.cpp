@@ -29,6 +29,7 @@ cib::OperationResult result_of(const Action& action, int rc, std::int32_t call_i
   result.transition_key = simulated_key(action.id + 1, action.expected_rc);
   result.last_rc_change = now_s;
   result.digests.all = cib::digest_of(action.all_parameters(), action.interval, action.timeout);
+  cib::note_migration(result, action.meta);
   return result;
 }
 

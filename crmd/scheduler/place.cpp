@@ -19,7 +19,9 @@ int current_node(const Item& item) {
   return item.running_on.empty() ? nowhere : item.running_on.front();
 }
 
-int best_node(const Plan& plan, const Item& item, int prefer) {
+int best_node(Plan& plan, Item& item, int prefer) {
+  if (const int roomiest = ban_full_nodes(plan, item); prefer == nowhere) prefer = roomiest;
+  if (prefer == nowhere && plan.view.can.avoid_churn) prefer = item.arriving_on;
   const std::vector<int> order = ranked_nodes(plan, item, current_node(item));
   if (order.empty()) return nowhere;
   const int best = order.front();
@@ -81,21 +83,11 @@ int current_node(const Plan& plan, Item& item) {
   return first;
 }
 
-std::vector<std::size_t> available_first(const Plan& plan) {
-  std::vector<std::size_t> order(plan.nodes.size());
-  std::iota(order.begin(), order.end(), std::size_t(0));
-  std::ranges::sort(order, [&](std::size_t a, std::size_t b) {
-    if (plan.nodes[a].can_run() != plan.nodes[b].can_run()) return plan.nodes[a].can_run();
-    return plan.nodes[a].name < plan.nodes[b].name;
-  });
-  return order;
-}
-
-Rank rank_of(Plan& plan, Item& item, const std::vector<std::size_t>& nodes) {
+Rank rank_of(Plan& plan, Item& item, const std::vector<int>& nodes) {
   const Weights weights = scores_with_primaries(plan, item);
   const int here = current_node(plan, item);
   Rank rank{&item, {here == nowhere ? Score::minus_infinity() : weights[std::size_t(here)].value()}};
-  for (const std::size_t node : nodes) rank.scores.push_back(weights[node].value());
+  for (const int node : nodes) rank.scores.push_back(weights[std::size_t(node)].value());
   return rank;
 }
 
@@ -123,7 +115,7 @@ void limit_nodes(Plan& plan, const Item& clone, Item& instance) {
 
 void unassign(Plan& plan, Item& item) {
   for (Item* leaf : leaves(item)) {
-    if (leaf->allocated != nowhere) --plan.nodes[std::size_t(leaf->allocated)].assigned;
+    occupy(plan, *leaf, -1);
     leaf->allocated = nowhere;
     leaf->provisional = true;
     leaf->next_role.reset();
@@ -220,28 +212,32 @@ void keep_in_place(Item& clone) {
 std::vector<int> ranked_nodes(const Plan& plan, const Item& item, int here) {
   std::vector<int> order(plan.nodes.size());
   std::iota(order.begin(), order.end(), 0);
-  std::ranges::sort(order, [&](int a, int b) {
+  const bool balances = plan.options.placement == "balanced";
+  const auto is_better = [&](int a, int b) {
     const Score score_a = usable(plan, item, a), score_b = usable(plan, item, b);
     if (score_a != score_b) return score_a > score_b;
     if (plan.options.placement == "minimal") return plan.nodes[std::size_t(a)].name < plan.nodes[std::size_t(b)].name;
+    if (const int room = balances ? compare_room(plan.nodes[std::size_t(a)], plan.nodes[std::size_t(b)]) : 0)
+      return room > 0;
     const int load_a = plan.nodes[std::size_t(a)].assigned, load_b = plan.nodes[std::size_t(b)].assigned;
     if (load_a != load_b) return load_a < load_b;
     if (a == here || b == here) return a == here && b != here;
     return plan.nodes[std::size_t(a)].name < plan.nodes[std::size_t(b)].name;  // node10 before node9, as in Pacemaker
-  });
+  };
+  // Having more room is not transitive, and std::sort may then leave the range.
+  for (auto each = order.begin(); balances && each != order.end(); ++each)
+    std::iter_swap(each, std::min_element(each, order.end(), is_better));
+  if (!balances) std::ranges::sort(order, is_better);
   return order;
 }
 
 void finalize(Plan& plan, Item& item, int node, bool force) {
   if (!force && node != nowhere && usable(plan, item, node).points < 0) node = nowhere;
-  if (item.allocated != nowhere) --plan.nodes[std::size_t(item.allocated)].assigned;
+  occupy(plan, item, -1);
   item.provisional = false;
   item.allocated = node;
-  if (node == nowhere) {
-    item.next_role = Role::stopped;
-    return;
-  }
-  ++plan.nodes[std::size_t(node)].assigned;
+  if (node == nowhere) item.next_role = Role::stopped;
+  occupy(plan, item, 1);
 }
 
 int assign(Plan& plan, Item& item, int prefer) {
@@ -295,13 +291,15 @@ void place_all(Plan& plan) {
 
 // Determines the order in which resources are placed: by priority, then as configured. With any other
 // placement-strategy than the default, active resources come first, as in Pacemaker: the one with the highest score on
-// its current node, then the one with the highest score on any node. Utilization is ignored.
+// its current node, then the one with the highest score on any node.
 
 void sort_roots(Plan& plan) {
   std::ranges::stable_sort(plan.roots, [](const Item* a, const Item* b) { return a->priority > b->priority; });
   if (plan.options.placement == "default") return;
   std::vector<Rank> ranks;
-  const std::vector<std::size_t> nodes = available_first(plan);
+  Item neutral;
+  neutral.weights.assign(plan.nodes.size(), Weight{Score{}, true});
+  const std::vector<int> nodes = ranked_nodes(plan, neutral, nowhere);
   for (Item* root : plan.roots) ranks.push_back(rank_of(plan, *root, nodes));
   std::ranges::stable_sort(ranks, [](const Rank& a, const Rank& b) {
     return a.item->priority != b.item->priority ? a.item->priority > b.item->priority : a.scores > b.scores;

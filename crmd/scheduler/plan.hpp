@@ -2,8 +2,8 @@
 // The Plan, which the scheduler's steps pass on. Each step is one file and one function, which reads what earlier steps
 // have written and adds its own part:
 //
-//   nodes → items → observe → score → ban → history → place → probe → act → fence → order → propagate → notify → prune
-//     → explain
+//   nodes → items → observe → score → node health → ban → tickets → history → place (capacity) → probe → act → fence
+//     → order → propagate → migrate → notify → prune → explain
 //
 // A configured resource becomes one Item (primitive) or a tree of them (group, clone with its instances). Every
 // possible action becomes an PlanAction, necessary or not, and every ordering between two of them an Edge. Only at the
@@ -29,6 +29,9 @@ inline constexpr int nowhere = -1;
 /// Sorts names, and numbers in them by value: "n2" comes before "n10".
 bool comes_before(const NodeName& a, const NodeName& b);
 
+/// A node's capacity, or what a resource needs of it, by name. What is missing is 0.
+using Amounts = std::map<std::string, std::int64_t>;
+
 /// A node as the scheduler sees it. Plan::nodes is sorted by name, and everything "per node" has the same index.
 struct PlanNode {
   NodeName name;
@@ -39,6 +42,7 @@ struct PlanNode {
   bool standby_on_fail = false;
   std::string fence_why;  // in Pacemaker's words; only if unclean
   int assigned = 0;       // resources placed here so far; among equal nodes, the lower number wins
+  Amounts free;           // the capacity that they leave
   bool can_run() const { return online && !standby && !pending && !maintenance && !unclean && !leaving; }
 };
 
@@ -76,6 +80,8 @@ enum class Task {
   probe,
   cancel,
   reload,
+  migrate_to,
+  migrate_from,
   clear_failure,
   forget,
   shutdown,
@@ -127,6 +133,7 @@ struct Item {
   int migration_threshold = Score::inf;
   std::int64_t failure_timeout_s = 0;
   std::string multiple_active = "stop_start";
+  Amounts needs;  // empty if placement-strategy is the default
   // Clones only.
   bool unique = false, notify = false, interleave = false, ordered = false, promotable = false;
   int clone_max = 1, clone_node_max = 1, promoted_max = 1, promoted_node_max = 1;
@@ -135,6 +142,7 @@ struct Item {
   Role role = Role::stopped;
   std::vector<int> running_on;
   std::vector<int> left_over_on;  // where a live migration left it: it must be stopped there in any case
+  int arriving_on = nowhere;      // the target of a live migration of which only the first half is done
   std::set<int> known_on;
   int promoted_elsewhere = 0;  // clones: instances that may be promoted on absent nodes
   bool failed = false;         // must be recovered by a stop and a start
@@ -163,6 +171,7 @@ struct Item {
   bool all_colocations = false;  // clones with fewer instances than nodes: optional colocations apply to instances, too
   std::vector<int> counts;       // clones: instances per node; later, promoted instances per node
   int allocated = nowhere;
+  bool migrates = false;  // it moves without a stop of its service
   std::optional<Role> next_role;
   std::string role_why;  // why promoted, or why not
   Score promotion;       // promotion priority
@@ -300,6 +309,14 @@ void build_items(Plan& plan);
 void observe_status(Plan& plan);
 void ban_after_failures(Plan& plan);
 void ban_unstopped(Plan& plan);
+void ban_unsupported(Plan& plan);
+void apply_node_health(Plan& plan);
+void apply_tickets(Plan& plan);
+void read_capacities(Plan& plan);
+void order_by_capacity(Plan& plan);
+/// Marks the moves that could be live migrations. propagate() refuses those that a dependency rules out.
+void propose_migrations(Plan& plan);
+void create_migrations(Plan& plan);
 void apply_scores(Plan& plan);
 void check_histories(Plan& plan);
 void place_all(Plan& plan);
@@ -350,6 +367,10 @@ const ResourceId& history_on(const Item& item, int node);
 
 /// Adds to the score of an item and all below it, on one node or on all (nowhere), and records why.
 void add_score(Plan& plan, Item& item, int node, Score score, const std::string& why);
+/// Adds a score like a location constraint. For a group, it counts only once.
+void add_location_score(Item& item, int node, Score score, const std::string& why);
+/// Returns the score that the value of a node attribute stands for: a number, or red, yellow or green.
+Score attribute_score(const Plan& plan, const std::string& value);
 bool any_available(const Plan& plan, const Weights& weights);
 /// Does nothing unless scores are to be shown.
 void keep_scores(Plan& plan, const Item& item, ShownScore::For what);
@@ -359,9 +380,18 @@ struct Migrated {
   bool counts = true;      // false: later operations supersede it
   int also_on = nowhere;   // it may also be active on this node
   bool left_over = false;  // it is active on the other node, and must only be stopped here
+  bool arriving = false;   // only the second half is missing, on `also_on`
   bool failed = false;     // its state is unknown, so it needs a restart
 };
 Migrated migrated(const Plan& plan, const Item& item, int node, const cib::OperationResult& result);
+
+/// Returns true if the item, or each member of the group, moves by a live migration.
+bool keeps_serving(const Item& item);
+/// Returns true if the item may continue a migration that is half done.
+bool can_arrive(const Plan& plan, const Item& item);
+/// Ends the item's migration if `stop` must precede `below`, and this takes away what the item needs meanwhile. Returns
+/// true if it has ended one.
+bool refuse_migration(PlanAction& stop, const PlanAction& below);
 
 /// Returns the fail count, or zero if failure-timeout has passed.
 Score effective_fail_count(const Plan& plan, const Item& item, int node);
@@ -382,6 +412,13 @@ std::vector<const PlanColocation*> all_heard(const Item& item);
 // Placement.
 /// Sorts the roots into the order in which they are placed.
 void sort_roots(Plan& plan);
+/// Bans the item from nodes without room for it and, if possible, for all that must be with it. Returns the node with
+/// the most room if none can take them all, and otherwise nowhere.
+int ban_full_nodes(Plan& plan, Item& item);
+/// Positive: `a` has more room in more respects than `b`.
+int compare_room(const PlanNode& a, const PlanNode& b);
+/// Counts the item on its node (1), or takes that back (-1).
+void occupy(Plan& plan, const Item& item, int sign);
 int assign(Plan& plan, Item& item, int prefer);
 void finalize(Plan& plan, Item& item, int node, bool force);
 /// Returns the nodes, the best one first; among equal ones `here`, which may be nowhere.
@@ -402,7 +439,14 @@ cib::RuleSubject subject_of(const Plan& plan, const PlanNode& node);
 cib::Pairs parameters_of(const Plan& plan, const Item& item, int node, const cib::Operation* operation);
 /// Returns the parameters that only the operation has. operation may be nullptr.
 cib::Pairs own_parameters_of(const Plan& plan, const cib::Operation* operation, int node);
-Duration timeout_of(const Plan& plan, const cib::Operation* operation);
+/// An operation of an item.
+struct Invocation {
+  const Item& item;
+  std::string_view name;
+  Duration interval;
+  const cib::Operation* configured;  // may be nullptr
+};
+Duration timeout_of(const Plan& plan, const Invocation& call);
 /// Whether an entry of a node's history shows old parameters, and what must be done about it.
 enum class Changed { no, needs_recurring, needs_reload, needs_restart };
 Changed changed_since(const Plan& plan, const Item& item, int node, const cib::OperationResult& entry);
@@ -438,7 +482,7 @@ struct ActState {
 ActState inspect(PlanAction& act, int node);
 const cib::Operation* find_operation(const Item& item, std::string_view name, Duration interval);
 /// Returns an operation's setting: from its attributes, its meta attributes or op_defaults, in this order.
-std::optional<std::string> operation_value(const Plan& plan, const cib::Operation* operation, std::string_view name);
+std::optional<std::string> operation_value(const Plan& plan, const Invocation& call, std::string_view name);
 OnFail on_fail_of(const Plan& plan, const Item& item, std::string_view operation, Duration interval);
 std::string_view to_words(OnFail on_fail);
 

@@ -26,6 +26,7 @@ bool known(const Item& item, int node) {
 }
 
 void probe(Plan& plan, Item& item, int node) {
+  if (node == item.arriving_on) return;  // the second half of the migration follows there, or a stop
   if (item.orphan || known(item, node) || never_there(item, node)) return;
   PlanAction& act = add_action(plan, item, Task::probe, node, false, "its state there is unknown");
   act.name = "monitor";

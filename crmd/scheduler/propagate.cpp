@@ -72,16 +72,6 @@ bool inhibit(Plan& plan, const Item& first, Item& instance) {
   return changed;
 }
 
-/// Records why a resource that could be migrated live is not: something that it depends on stops.
-void refuse_migration(PlanAction& stop, const PlanAction& below) {
-  const Item& item = *stop.item;
-  const auto migrates = [](const Item& each) { return parse_bool(meta_of(each, "allow-migrate", "")).value_or(false); };
-  const bool moves =
-      item.allocated != nowhere && item.running_on.size() == 1 && item.running_on.front() != item.allocated;
-  if (!item.leaf() || stop.task != Task::stop || !moves || !migrates(item) || migrates(*below.item)) return;
-  stop.cause = fmt::format("unrunnable {} {}", below.item->id, to_words(below.task));
-}
-
 class Propagation {
  public:
   explicit Propagation(Plan& plan)
@@ -268,12 +258,14 @@ class Propagation {
     PlanAction &first = *each.first, &then = *each.then;
     const ActState before = view_from(first, place_of(then));
     const ActState then_state = view_from(then, place_of(first));
-    if ((each.flags & edge::implies_then) != 0 && !before.optional)
+    const bool migrates = beginning(first.task) == Task::start && keeps_serving(*first.item);
+    if ((each.flags & edge::implies_then) != 0 && !before.optional && !migrates)
       change.then = change_all(then, [&](PlanAction& act) {
         return act.optional && must(act, fmt::format("{} must happen first", name_of(plan_, first)), first);
       });
     if ((each.flags & edge::restart) != 0) restart(first, then, change);
-    if ((each.flags & edge::inverse) != 0 && !then_state.optional) refuse_migration(first, then);
+    if ((each.flags & (edge::inverse | edge::restart)) != 0 && !then_state.optional && refuse_migration(first, then))
+      ++changes_;
     if ((each.flags & edge::demote_first) != 0 && then.required() && then.item->role == Role::promoted)
       change.first = must(first, then.reason, then) || change.first;
     if ((each.flags & edge::needs_first) != 0 && !before.runnable)

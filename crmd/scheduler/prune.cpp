@@ -169,7 +169,7 @@ Action to_action(const Plan& plan, const PlanAction& act) {
   action.may_fail = act.task == Task::notify;
   if (action.kind != ActionKind::operation) return action;
   const cib::Operation* operation = operation_of(act);
-  action.timeout = timeout_of(plan, operation);
+  action.timeout = timeout_of(plan, {*act.item, action.operation, act.interval, operation});
   action.parameters = parameters_of(plan, *act.item, act.node, nullptr);
   const cib::Operation* own = find_operation(*act.item, action.operation, act.interval);
   action.own = own_parameters_of(plan, own, act.node);

@@ -18,15 +18,22 @@ void observe(Plan& plan) {
 Transition decide(Plan& plan) {
   observe(plan);
   apply_scores(plan);
+  apply_node_health(plan);
   ban_after_failures(plan);
   ban_unstopped(plan);
+  ban_unsupported(plan);
+  apply_tickets(plan);
   check_histories(plan);
+  read_capacities(plan);
   place_all(plan);
   create_probes(plan);
   create_actions(plan);
+  propose_migrations(plan);
+  order_by_capacity(plan);
   create_node_actions(plan);
   create_orders(plan);
   propagate(plan);
+  create_migrations(plan);
   drop_reloads(plan);
   create_notifications(plan);
   Transition transition = prune(plan);

@@ -62,7 +62,7 @@ struct Action {
   ActionKind kind = ActionKind::operation;
   ResourceId resource;    // in the history: the primitive's id, or "id:N" for instances of globally unique clones
   int instance = -1;      // clone instance number; -1 outside clones
-  std::string operation;  // start stop promote demote monitor notify; pseudo: a name such as "db-clone_start_0"
+  std::string operation;  // an action of the agent; pseudo: a name such as "db-clone_start_0"
   Duration interval{};    // recurring monitors; 0 otherwise
   NodeName node;
   std::string standard, provider, type;

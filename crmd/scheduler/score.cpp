@@ -28,20 +28,7 @@ std::optional<Score> rule_score(const Plan& plan, const cib::Rule& rule, const P
   if (rule.score_attribute.empty()) return rule.score;
   const auto found = node.attributes.find(rule.score_attribute);
   if (found == node.attributes.end()) return Score::minus_infinity();
-  return parse_score(found->second).value_or(Score{});
-}
-
-/// A group's location constraint counts for its first member only: the others follow it, and the scores would add up
-/// there.
-void add_location_score(Plan& plan, Item& item, int node, Score score, const std::string& why) {
-  Weight& weight = item.weights[std::size_t(node)];
-  weight.score = weight.score + score;
-  if (score.points > -Score::inf) weight.present = true;
-  if (score.points != 0) item.notes.push_back({node, score, why});
-  for (Item* child : item.children) {
-    const bool follows = item.kind == Kind::group && child != item.children.front();
-    add_location_score(plan, *child, node, follows ? Score{} : score, why);
-  }
+  return attribute_score(plan, found->second);
 }
 
 void apply_location(Plan& plan, const cib::Location& location, Item& item, const std::string& role_text,
@@ -52,7 +39,7 @@ void apply_location(Plan& plan, const cib::Location& location, Item& item, const
     return;
   }
   for (std::size_t node = 0; node < scores.size(); ++node) {
-    if (scores[node]) add_location_score(plan, item, int(node), *scores[node], fmt::format("location {}", id));
+    if (scores[node]) add_location_score(item, int(node), *scores[node], fmt::format("location {}", id));
   }
   if (location.discovery == "exclusive" || location.discovery == "never") {
     for (std::size_t node = 0; node < scores.size(); ++node) {
@@ -168,6 +155,19 @@ void add_score(Plan& plan, Item& item, int node, Score score, const std::string&
   }
   item.notes.push_back({node, score, why});
   for (Item* child : item.children) add_score(plan, *child, node, score, why);
+}
+
+/// A group's location constraint counts for its first member only: the others follow it, and the scores would add up
+/// there.
+void add_location_score(Item& item, int node, Score score, const std::string& why) {
+  Weight& weight = item.weights[std::size_t(node)];
+  weight.score = weight.score + score;
+  if (score.points > -Score::inf) weight.present = true;
+  if (score.points != 0) item.notes.push_back({node, score, why});
+  for (Item* child : item.children) {
+    const bool follows = item.kind == Kind::group && child != item.children.front();
+    add_location_score(*child, node, follows ? Score{} : score, why);
+  }
 }
 
 bool any_available(const Plan& plan, const Weights& weights) {

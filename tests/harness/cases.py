@@ -13,6 +13,7 @@ PATIENCE = 120  # s: sanitized programs on a busy machine
 CONF, KEY = "etc/systole/cluster.conf", "etc/systole/authkey"
 TOTEM = "totem {\n  cluster_name: shop\n%s}\n"
 LOGGING = "logging {\n  to_syslog: no\n  to_stderr: yes\n}\n"
+GATEWAY = ("setpriv", "--reuid", "hacluster", "--regid", "haclient", "--clear-groups", "systole-pacemaker-ipc")
 NO_FENCING = """<cluster_property_set id="options">
   <nvpair id="options-stonith" name="stonith-enabled" value="false"/>
 </cluster_property_set>"""
@@ -139,3 +140,29 @@ class ClusterTest(MachineTest):
         """Adds an element to a section of the configuration."""
         code, said = self.run_at("n1", "cibadmin", "--create", "--scope", scope, "--xml-pipe", data=text)
         self.assertEqual(code, 0, said)
+
+
+class GatewayTest(ClusterTest):
+    """Two nodes without fencing, which Pacemaker's own tools can reach."""
+    tools = (*TOOLS, "systole-pacemaker-ipc")
+
+    def setUp(self):
+        super().setUp()
+        self.set_up_cluster({"n1": ["10.77.0.1"], "n2": ["10.77.0.2"]}, quorum="mode: none")
+        for node in ("n1", "n2"):
+            log = open(self.rig.disk(node, "var/log/gateway.log"), "ab")
+            self.addCleanup(log.close)
+            self.processes.append(subprocess.Popen(self.rig.enter(node, *GATEWAY), stdin=subprocess.DEVNULL, stdout=log,
+                                                   stderr=log))
+        wait_until(lambda: self.tool("crm_mon", "-1")[0] == 0, PATIENCE, "the gateway to answer", 0.5,
+                   lambda: self.file("n1", "var/log/gateway.log") + self.tool("crm_mon", "-1")[1])
+        self.create("crm_config", NO_FENCING)
+
+    def tool(self, name, *words, node="n1", data=None):
+        """Runs Pacemaker's own tool, not Systole's of the same name."""
+        return self.run_at(node, "timeout", "30", f"/usr/sbin/{name}", *words, data=data)
+
+    def works(self, name, *words, **more):
+        code, said = self.tool(name, *words, **more)
+        self.assertEqual(code, 0, f"{name} {' '.join(words)}: {said}")
+        return said

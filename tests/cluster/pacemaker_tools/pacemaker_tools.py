@@ -12,12 +12,10 @@ import time
 import unittest
 import xml.etree.ElementTree as ElementTree
 
-from harness.cases import NO_FENCING, PATIENCE, ClusterTest
-from harness.machines import TOOLS
+from harness.cases import PATIENCE, GatewayTest
 from harness.programs import build_folder
 from harness.waiting import wait_until
 
-GATEWAY = ("setpriv", "--reuid", "hacluster", "--regid", "haclient", "--clear-groups", "systole-pacemaker-ipc")
 FLOOD = pathlib.Path(__file__).with_name("flood.py")
 EDITS = 15  # by each administrator
 FLOOD_SECONDS, MEMORY_MIB_MAX = 5, 300
@@ -31,31 +29,13 @@ VIP = """<primitive id="vip" class="ocf" provider="systole" type="IPaddr">
 </primitive>"""
 
 
-class PacemakerTools(ClusterTest):
-    build, prefix, tools = build_folder(), "pt", (*TOOLS, "systole-pacemaker-ipc")
+class PacemakerTools(GatewayTest):
+    build, prefix = build_folder(), "pt"
 
     def setUp(self):
         super().setUp()
-        self.set_up_cluster({"n1": ["10.77.0.1"], "n2": ["10.77.0.2"]}, quorum="mode: none")
-        for node in ("n1", "n2"):
-            log = open(self.rig.disk(node, "var/log/gateway.log"), "ab")
-            self.addCleanup(log.close)
-            self.processes.append(subprocess.Popen(self.rig.enter(node, *GATEWAY), stdin=subprocess.DEVNULL, stdout=log,
-                                                   stderr=log))
-        wait_until(lambda: self.tool("crm_mon", "-1")[0] == 0, PATIENCE, "the gateway to answer", 0.5,
-                   lambda: self.file("n1", "var/log/gateway.log") + self.tool("crm_mon", "-1")[1])
-        self.create("crm_config", NO_FENCING)
         self.create("resources", VIP)
         wait_until(self.owner, PATIENCE, "the address to be active")
-
-    def tool(self, name, *words, node="n1", data=None):
-        """Runs Pacemaker's own tool, not Systole's of the same name."""
-        return self.run_at(node, "timeout", "30", f"/usr/sbin/{name}", *words, data=data)
-
-    def works(self, name, *words, **more):
-        code, said = self.tool(name, *words, **more)
-        self.assertEqual(code, 0, f"{name} {' '.join(words)}: {said}")
-        return said
 
     def owner(self):
         return next((node for node in ("n1", "n2")

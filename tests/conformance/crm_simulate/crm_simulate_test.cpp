@@ -57,10 +57,9 @@ TEST_F(CrmSimulate, without_an_operation_shows_only_what_is) {
 }
 
 TEST_F(CrmSimulate, names_what_it_leaves_out_of_the_plan) {
-  const std::string ticket =
-      R"(<constraints><rsc_ticket id="t" rsc="a" ticket="site" loss-policy="stop"/></constraints>)";
-  ASSERT_EQ(run({"-S", "-x", file("a.xml", cib(primitive("a"), "", "", ticket))}), 0) << here_.err;
-  EXPECT_EQ(here_.err, "crm_simulate: not in this plan: rsc_ticket t\n");
+  const std::string bundle = R"(<bundle id="b"><podman image="x"/></bundle>)";
+  ASSERT_EQ(run({"-S", "-x", file("a.xml", cib(primitive("a") + bundle))}), 0) << here_.err;
+  EXPECT_EQ(here_.err, "crm_simulate: not in this plan: bundle b\n");
   ASSERT_EQ(run({"-S", "-x", file("b.xml", cib(primitive("a")))}), 0);
   EXPECT_EQ(here_.err, "");
 }

@@ -51,6 +51,7 @@ class Change {
   static bool wanted(const ShownAct* act) { return act != nullptr && !act->optional; }
 
   std::string in_same_role() {
+    if (const ShownAct* arrival = act("migrate_from", to_)) return line("Migrate", from_, to_, arrival, nullptr);
     if (wanted(reload_)) return line("Reload", from_, to_, reload_, nullptr);
     if (!wanted(start_)) {
       const bool again = wanted(demote_) && wanted(promote_);

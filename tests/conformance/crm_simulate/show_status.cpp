@@ -70,7 +70,7 @@ class Status {
   void nodes() {
     std::vector<NodeName> online, offline;
     for (const ShownNode& node : snapshot_.nodes) {
-      const std::string state = state_of(node);
+      const std::string state = state_of(node) + (node.health.empty() ? "" : " (health is " + node.health + ")");
       if (state == "online") {
         online.push_back(node.name);
       } else if (state == "OFFLINE") {

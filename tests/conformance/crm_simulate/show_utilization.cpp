@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Prints utilization as Pacemaker 2.1.5 does. The scheduler does not place resources by it, so that the remaining
-// capacity can be negative.
+// Prints utilization as Pacemaker 2.1.5 does. With the default placement-strategy, the remaining capacity can be
+// negative.
 #include <fmt/format.h>
 
 #include "common/base/text.hpp"

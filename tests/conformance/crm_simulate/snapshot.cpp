@@ -117,6 +117,8 @@ std::string task_name(const PlanAction& act) {
     case Task::demoted:
     case Task::probe:
     case Task::reload:
+    case Task::migrate_to:
+    case Task::migrate_from:
     case Task::forget:
     case Task::shutdown:
     case Task::fence:
@@ -127,7 +129,7 @@ std::string task_name(const PlanAction& act) {
 }
 
 std::string point_name(const Plan& plan, const PlanAction& act) {
-  if (act.task == Task::boundary) return act.name;
+  if (act.task == Task::boundary) return act.node == nowhere ? act.name : act.name + " " + plan.node_name(act.node);
   const std::string node = act.node == nowhere ? act.item->leaf() ? "<none>" : "" : plan.node_name(act.node);
   if (act.task == Task::fence) return fmt::format("stonith '{}' {}", plan.options.stonith_action, node);
   if (act.task == Task::shutdown) return fmt::format("do_shutdown {}", node);
@@ -158,6 +160,17 @@ void copy_graph(const Plan& plan, PlanSnapshot& snapshot) {
   snapshot.arrows.assign(arrows.begin(), arrows.end());
 }
 
+std::string health_of(const Plan& plan, const PlanNode& node) {
+  std::string worst;
+  if (cib::property(plan.configuration, "node-health-strategy").value_or("none") == "none") return worst;
+  for (const auto& [name, value] : node.attributes) {
+    if (!name.starts_with("#health")) continue;
+    if (value == "red" || parse_score(value) == Score::minus_infinity()) return "RED";
+    if (value == "yellow") worst = "YELLOW";
+  }
+  return worst;
+}
+
 PlanSnapshot draw(const Plan& plan) {
   PlanSnapshot snapshot;
   snapshot.maintenance = plan.options.maintenance;
@@ -172,7 +185,8 @@ PlanSnapshot draw(const Plan& plan) {
                               .unclean = node.unclean,
                               .pending = node.pending,
                               .busy = is_busy(plan, int(index)),
-                              .attributes = node.attributes});
+                              .attributes = node.attributes,
+                              .health = health_of(plan, node)});
   }
   for (const Seen& seen : plan.histories) {
     const cib::NodeState* state = plan.nodes[std::size_t(seen.node)].state;

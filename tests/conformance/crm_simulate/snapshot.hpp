@@ -59,6 +59,7 @@ struct ShownNode {
   std::string fence_why = {};
   cib::Pairs attributes = {};  // permanent ones, overridden by transient ones
   std::vector<ShownFailures> failures = {};
+  std::string health = {};  // RED, YELLOW or ""
 };
 
 /// A point of the graph: a possible action. One that is not done is impossible or optional, or its resource is

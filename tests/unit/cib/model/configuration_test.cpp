@@ -123,8 +123,7 @@ TEST(Properties, without_effect_are_named_unless_they_are_at_their_default) {
                                                  {"cluster-recheck-interval", "900"},
                                                  {"symmetric-cluster", "false"},
                                                  {"agents-own", "data"}})};
-  EXPECT_TRUE(tests::each_has_facts(unsupported_properties(configuration),
-                                    {{"batch-limit=30"}, {"placement-strategy=balanced"}}));
+  EXPECT_TRUE(tests::each_has_facts(unsupported_properties(configuration), {{"batch-limit=30"}}));
 }
 
 TEST(Properties, misspelled_names_are_reported_but_agent_data_is_not) {

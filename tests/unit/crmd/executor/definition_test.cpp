@@ -196,5 +196,18 @@ TEST_F(Redefined, forgetting_a_resource_cancels_its_monitor) {
   EXPECT_EQ(executor.next_deadline(), never);
 }
 
+TEST_F(Redefined, a_reload_keeps_the_role_and_changes_the_definition) {
+  run(make("start"));
+  run(make("promote"));
+  Request reload = make("reload-agent");
+  reload.parameters["level"] = "2";
+  const cib::OperationResult done = run(reload).result;
+  EXPECT_EQ(done.operation, "promote");
+  EXPECT_EQ(done.digests.all, cib::digest_of(reload.parameters));
+  EXPECT_EQ(run(reload, 1).result.rc, failed_promoted);
+  run(make("stop"));
+  EXPECT_EQ(parameter("level"), "2");
+}
+
 }  // namespace
 }  // namespace systole::executor

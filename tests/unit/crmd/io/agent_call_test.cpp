@@ -181,7 +181,7 @@ esac)");
   EXPECT_EQ(stopped.status, cib::OpStatus::done) << stopped.exit_reason;
   EXPECT_EQ(stopped.rc, 0);
   std::ifstream file(folder + "/calls");
-  EXPECT_EQ(std::string(std::istreambuf_iterator<char>(file), {}), "start \nstop \nstop 2000\n");
+  EXPECT_EQ(std::string(std::istreambuf_iterator<char>(file), {}), "start \nmeta-data \nstop \nstop 2000\n");
   EXPECT_TRUE(logged("killed"));
   agent("sleep 1000");
   EXPECT_EQ(result_of(call_of("stop", 200ms)).status, cib::OpStatus::timed_out)
@@ -287,7 +287,9 @@ TEST_F(AgentCalls, an_init_scripts_status_is_translated_to_an_ocf_code) {
 
 TEST_F(AgentCalls, many_calls_run_side_by_side) {
   // No call ends before all have begun.
-  agent("cd \"${0%/*}\"; : >begun.$$; until set -- begun.*; [ $# = 20 ]; do sleep 0.05; done");
+  agent(
+      "[ $1 = monitor ] || exit 3; cd \"${0%/*}\"; : >begun.$$; until set -- begun.*; [ $# = 20 ]; do sleep 0.05; "
+      "done");
   for (int i = 0; i < 20; ++i) agents->run(call_of("monitor"));
   ASSERT_TRUE(test::run_until(context, [&] { return outcomes.size() == 20; }));
   for (const auto& [call, outcome] : outcomes) EXPECT_EQ(outcome.rc, 0);

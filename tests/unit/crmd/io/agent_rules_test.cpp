@@ -144,5 +144,14 @@ TEST(AgentRules, bounded_output_keeps_the_newest_bytes_and_counts_the_rest) {
   EXPECT_EQ(output.text().back(), 'a' + 39 % 26);
 }
 
+TEST(Abilities, are_read_from_the_meta_data) {
+  const std::string parameters =
+      "<parameter\n name='disk' unique='1'/><parameter reloadable='1' name='level'></parameter>";
+  EXPECT_FALSE(abilities_in(parameters + "<!-- <action name='reload-agent'/> -->").not_reloadable);
+  const Abilities both = abilities_in(parameters + R"(<action name="watch"/><action name="reload-agent"/><action)");
+  EXPECT_TRUE(both.can_watch);
+  EXPECT_EQ(both.not_reloadable, std::vector<std::string>{"disk"});
+}
+
 }  // namespace
 }  // namespace systole::io

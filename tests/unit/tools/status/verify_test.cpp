@@ -57,6 +57,18 @@ TEST(Verify, accepts_a_monitor_for_role_promoted_or_master) {
   EXPECT_EQ(warnings(unpromoted + op("fast", R"(interval="10s" role="Master")")), "");
 }
 
+TEST(Verify, names_the_package_of_a_missing_tool) {
+  FakeDaemon daemon;
+  daemon.change(R"(<resources><primitive id="cache" class="ocf" provider="heartbeat" type="redis"/></resources>)",
+                "resources");
+  for (const std::string tools : {"/usr/sbin", "/nonexistent"}) {
+    ToolContext here;
+    here.daemon = &daemon;
+    verify(here, {.config = "/nonexistent/cluster.conf", .node = "", .cib_file = "", .pacemaker_tools = tools});
+    EXPECT_EQ(here.out.find("pacemaker-cli-utils") != std::string::npos, tools != "/usr/sbin") << here.out;
+  }
+}
+
 TEST(Verify, needs_no_promoted_monitor_for_a_plain_clone) {
   EXPECT_EQ(warnings(unpromoted, false), "");
 }
@@ -86,13 +98,13 @@ TEST(Verify, warns_of_two_monitors_with_one_interval_whatever_their_roles) {
 TEST(Verify, names_properties_without_effect) {
   FakeDaemon daemon;
   daemon.change(R"(<crm_config><cluster_property_set id="b"><nvpair id="s" name="stonith-enabled" value="false"/>
-                   <nvpair id="p" name="placement-strategy" value="balanced"/>
+                   <nvpair id="p" name="shutdown-lock" value="true"/>
                    <nvpair id="q" name="no-quorum-polcy" value="ignore"/></cluster_property_set></crm_config>)",
                 "crm_config");
   ToolContext here;
   here.daemon = &daemon;
   verify(here, {"/nonexistent/cluster.conf", "", ""});
-  EXPECT_TRUE(has_facts(here.out, {"placement-strategy=balanced", "no-quorum-polcy=ignore", "no-quorum-policy?"}));
+  EXPECT_TRUE(has_facts(here.out, {"shutdown-lock=true", "no-quorum-polcy=ignore", "no-quorum-policy?"}));
 }
 
 TEST(Verify, finds_nothing_wrong_with_the_examples_that_users_copy) {
