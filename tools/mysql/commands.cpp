@@ -129,6 +129,9 @@ std::string doubt_about(const MysqlView& view, const std::string& node) {
 
 /// For the time without a primary: which node has every acknowledged write, and what to do.
 std::string who_has_all(const MysqlView& view) {
+  for (const auto& [node, notice] : view.notices)
+    if (notice.kind == mysql::Notice::Kind::replica && !notice.progress.empty())
+      return fmt::format("NO PRIMARY yet: {} is being promoted, and {}. No action is needed.", node, notice.progress);
   const mysql::Record& record = view.record;
   const std::vector<std::string> all = mysql::holders(facts_of(view));
   if (all.empty())
@@ -148,8 +151,8 @@ std::string who_has_all(const MysqlView& view) {
         join(named, " and "));
   if (online.empty() && !named.empty())
     return fmt::format(
-        "NO PRIMARY: {0} Switch {1} on, or repair its network. Only if it is gone for good, run 'systole mysql "
-        "force' on {2}, which gives those writes up.",
+        "NO PRIMARY: {0} If 'systole status' shows a promotion, wait for it. Otherwise switch {1} on, or repair its "
+        "network. Only if it is gone for good, run 'systole mysql force' on {2}, which gives those writes up.",
         doubt_about(view, named[0]), mysql::other_node(record, named[0]), named[0]);
   if (!online.empty() && view.maintenance)
     return fmt::format(

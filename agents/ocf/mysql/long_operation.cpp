@@ -57,15 +57,15 @@ std::string progress_of_start(const Settings& settings) {
   return fmt::format("is starting its server, which logs: {}", trim(line.substr(line.rfind(']') + 1)));
 }
 
-std::string progress_of_drain(const Settings& settings, ApplyEstimate& estimate, Time begin) {
+std::string progress_of_drain(const Settings& settings, ApplyEstimate& estimate) {
   const Deadline deadline = Deadline::in(1s);
   auto server = LocalServer::connect(settings, deadline);
   const auto status = server ? server->replication(deadline) : server.error();
   if (!status || !*status) return "is applying the writes that it has received";
   const Backlog backlog{.applied_to = (*status)->applied_to, .bytes = (*status)->unapplied_bytes(), .transactions = 1};
   const Duration left = std::max(estimate.step(boot_time(), backlog), Duration(1s));
-  return fmt::format("has been applying received writes for {} s: {} are left, for about {} s",
-                     to_ms(boot_time() - begin) / 1000, size_in_words(backlog.bytes), to_ms(left) / 1000);
+  return fmt::format("is applying the writes that it has received: {} are left, which needs {} s or more",
+                     size_in_words(backlog.bytes), to_ms(left) / 1000);
 }
 
 }  // namespace
@@ -118,8 +118,8 @@ Reply LongOperation::repeat(agents::Call& call, const Settings& settings, const 
     LocalInstance here(call, settings, program);
     if (kind_ == Kind::promote)
       if (Reply out = keep_clients_out(call, settings, Deadline::in(attempt_timeout / 2)); !out.is_ok()) return out;
-    operations::publish_progress(here.ports(), kind_ == Kind::start ? progress_of_start(settings)
-                                                                    : progress_of_drain(settings, estimate, begin));
+    operations::publish_progress(
+        here.ports(), kind_ == Kind::start ? progress_of_start(settings) : progress_of_drain(settings, estimate));
     request.deadline = boot_time() + attempt_timeout;
     if (Reply reply = attempt(here, request); !reply.continues) return reply;
   }

@@ -71,6 +71,15 @@ TEST(MysqlStatus, advises_waiting_while_a_database_with_authoritative_data_may_s
       << status;
 }
 
+TEST(MysqlStatus, advises_waiting_for_a_long_promotion) {
+  MysqlView view{.resource = "db", .self = "n1", .record = *mysql::parse_record("e=3 q=1 p=n2 s=n1")};
+  view.shared = view.own = view.record;
+  view.notices["n1"] = *mysql::parse_notice("replica 3.1");
+  view.notices["n1"].progress = "is applying";
+  const std::string status = mysql_status_text(view);
+  EXPECT_TRUE(has(status, "n1 is being promoted") && !has(status, "force")) << status;
+}
+
 /// The record may be older than what the other node, which is off, has on its disk.
 TEST(MysqlForce, and_status_warn_unless_the_agent_has_proof) {
   for (const char* const record : {"e=3 q=1 p=n2 s=n1", "e=3 q=1 p=n1 s=n2"}) {
