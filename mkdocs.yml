@@ -36,6 +36,7 @@ nav:
       - Watching replication: mysql-replication.md
       - crmsh, pcs and Pacemaker's tools: front-ends.md
       - Other resources than databases: other-resources.md
+      - Options of the CIB: cib-options.md
       - Glossary: glossary.md
   - Explanation:
       - What Systole guarantees: safety.md

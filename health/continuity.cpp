@@ -349,6 +349,31 @@ bool keeps_quorum_without(const wire::ipc::ClusterInfo& cluster, const std::stri
   return cluster.quorate && 2 * votes > std::ssize(cluster.nodes);
 }
 
+/// Returns the resources that could fail over only after a cleanup.
+std::vector<Ending> endings_by_failures(const Situation& now, const Places& places) {
+  const std::vector<Failure> failures = failures_in(now.status, now.now_s);
+  if (failures.empty()) return {};
+  Situation cleaned = now;
+  std::set<std::string> hosts;
+  for (const Failure& failure : failures) {
+    const auto serves = places.find(plain(ResourceId{failure.resource}));
+    if (serves == places.end() || serves->second.contains(failure.node)) continue;
+    if (promotable(now.configuration, serves->first) != nullptr) continue;
+    hosts.insert(serves->second.begin(), serves->second.end());
+    cib::NodeState& state = cleaned.status.nodes[NodeName{failure.node}];
+    state.history.erase(ResourceId{failure.resource});
+    std::erase_if(state.transient,
+                  [&](const auto& each) { return each.first.starts_with("fail-count-" + failure.resource + "#"); });
+  }
+  std::vector<Ending> all;
+  for (const std::string& node : hosts) {
+    const std::vector<Ending> anyway = endings_without(cleaned, node);
+    for (Ending& ending : endings_without(now, node))
+      if (std::ranges::count(anyway, ending.resource, &Ending::resource) == 0) all.push_back(std::move(ending));
+  }
+  return all;
+}
+
 }  // namespace
 
 scheduler::View view_of(const Situation& now) {
@@ -378,6 +403,8 @@ Recovery recovery_of(const Situation& now, const Failure& failure) {
   }
   if (works && failure.operation == "promote" && !present(now).contains(failure.resource))
     return {.text = failure.text};  // it only runs as a replica again
+  if (works && failure.lasts)
+    return {.text = failure.text + "; the cluster ignores that, because on-fail=ignore", .ignored = true};
   if (works) {
     // "Not running" would read as if it still did not.
     return {.text = fmt::format("{} runs again on {} after a failure{}{}", failure.resource, failure.node, failure.when,
@@ -492,6 +519,8 @@ std::vector<Ending> without_takeover(const Situation& now) {
       }
     }
   }
+  for (Ending& ending : endings_by_failures(now, places))
+    if (std::ranges::count(all, ending.resource, &Ending::resource) == 0) all.push_back(std::move(ending));
   return all;
 }
 

@@ -47,6 +47,7 @@ struct Recovery {
   std::string text;                      // a clause that says what failed and what the cluster does about it
   std::vector<std::string> advice = {};  // what the administrator must do; empty if the cluster recovers by itself
   bool heals = false;                    // the resource runs again, or the cluster will start it again soon
+  bool ignored = false;                  // the operation still fails, but the resource counts as running
 };
 Recovery recovery_of(const Situation& now, const Failure& failure);
 
@@ -80,7 +81,8 @@ std::vector<Ending> endings_with(const Situation& now, const cib::Location& loca
 std::string why_not_there(const Situation& now, const cib::Location& location);
 
 /// Returns the promoted resources, and those that depend on them, that would stop if their node failed now, and the
-/// lasting ones that would wait. In a cluster with a single server, there is nothing to report.
+/// lasting ones that would wait. Other resources count only if a failure is the obstacle, because they may be meant for
+/// one node. In a cluster with a single server, there is nothing to report.
 std::vector<Ending> without_takeover(const Situation& now);
 
 }  // namespace systole::health

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
@@ -18,7 +19,7 @@ constexpr std::int64_t day_s = 24 * 3600;
 std::string what_failed(const cib::OperationResult& result) {
   // After a crash, a demote fails because the resource is not running.
   if (result.rc == int(OcfCode::not_running) && result.operation != "start") return "stopped running";
-  if (result.operation == "monitor") return "failed";
+  if (result.operation == "monitor") return result.interval == Duration{} ? "could not be probed" : "failed";
   if (result.operation == "start") return "could not be started";
   if (result.operation == "stop") return "could not be stopped";
   if (result.operation == "promote") return "could not be promoted";
@@ -31,6 +32,14 @@ std::string why(const cib::OperationResult& result) {
   if (result.status == cib::OpStatus::timed_out) return "the agent did not finish in time";
   if (result.rc == 0) return "it was no longer promoted";
   return std::string(cib::to_words(OcfCode{result.rc}));
+}
+
+bool is_still_failing(const cib::ResourceHistory& history, const cib::OperationResult& failure) {
+  return std::ranges::any_of(history.entries, [&](const auto& entry) {
+    const cib::OperationResult& latest = entry.second;
+    return &latest != &failure && latest.failed() && latest.operation == failure.operation &&
+           latest.interval == failure.interval;
+  });
 }
 
 }  // namespace
@@ -63,8 +72,11 @@ std::vector<Failure> failures_in(const cib::Status& status, std::int64_t now_s) 
   for (const auto& [node, state] : status.nodes)
     for (const auto& [resource, history] : state.history) {
       const auto last = history.entries.find("last_failure_0");
-      if (last == history.entries.end() || cib::fail_count(state, resource).points <= 0) continue;
+      if (last == history.entries.end()) continue;
       const cib::OperationResult& result = last->second;
+      const bool lasts = is_still_failing(history, result);
+      const bool is_probe = result.operation == "monitor" && result.interval == Duration{};  // it has no fail count
+      if (is_probe ? !lasts : cib::fail_count(state, resource).points <= 0) continue;
       if (cause_of(result.exit_reason) == Cause::planned_restart) continue;
       Failure failure{.resource = resource.value,
                       .node = node.value,
@@ -73,7 +85,8 @@ std::vector<Failure> failures_in(const cib::Status& status, std::int64_t now_s) 
                       .why = why(result),
                       .text = {},
                       .cause = cause_of(result.exit_reason),
-                      .was_not_running = result.rc == int(OcfCode::not_running)};
+                      .was_not_running = result.rc == int(OcfCode::not_running),
+                      .lasts = lasts};
       failure.text = fmt::format("{} {} on {}{}: {}", failure.resource, what_failed(result), failure.node, failure.when,
                                  failure.why);
       all.push_back(std::move(failure));

@@ -27,8 +27,10 @@ struct Failure {
   std::string text;       // "db could not be started on n1 at 10:35:40: access denied for root"
   Cause cause = Cause::other;
   bool was_not_running = false;
+  bool lasts = false;  // it is still the latest result of its operation
 };
-/// Returns the failures of resources with a fail count. Those that are older than a day at `now_s` include the date.
+/// Returns the failures of resources with a fail count, and failed probes after which nothing was done. Those that are
+/// older than a day at `now_s` include the date.
 std::vector<Failure> failures_in(const cib::Status& status, std::int64_t now_s);
 
 /// What an agent reports for a running resource. A later report with the same exit code does not replace it, so the

@@ -42,6 +42,7 @@ constexpr AboutKind about_kinds[] = {
     {Kind::configuration_problem, "configuration_problem", Health::problems},
     {Kind::link_degraded, "link_degraded", Health::problems},
     {Kind::agent_warning, "agent_warning", Health::problems},
+    {Kind::failure_ignored, "failure_ignored", Health::problems},
     {Kind::database_warning, "database_warning", Health::problems},
     {Kind::certificate_expires, "certificate_expires", Health::problems},
     {Kind::web_failed, "web_failed", Health::problems},

@@ -46,7 +46,8 @@ enum class Kind {
   manager_problem,        // as reported by crmd
   configuration_problem,  // in cluster.conf
   link_degraded,
-  agent_warning,  // a monitor has returned "degraded"
+  agent_warning,    // a monitor has returned "degraded"
+  failure_ignored,  // an operation fails, and on-fail=ignore
   database_warning,
   certificate_expires,
   web_failed,

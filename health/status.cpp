@@ -448,7 +448,8 @@ void add_failures(const Situation& situation, const std::vector<Ending>& endings
         std::ranges::any_of(endings, names_it))
       continue;
     const Recovery recovery = recovery_of(situation, failure);
-    view.findings.add({Kind::operation_failed, failure.node, failure.resource, recovery.text, recovery.advice});
+    view.findings.add({recovery.ignored ? Kind::failure_ignored : Kind::operation_failed, failure.node,
+                       failure.resource, recovery.text, recovery.advice});
   }
 }
 

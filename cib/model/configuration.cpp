@@ -4,7 +4,6 @@
 #include <fmt/format.h>
 #include <algorithm>
 #include <ranges>
-#include "cib/model/cluster_options.hpp"
 #include "common/base/overloaded.hpp"
 #include "common/base/text.hpp"
 
@@ -60,7 +59,7 @@ int compare(const std::string& a, const std::string& b, ValueType type) {
   return sign(lower(a), lower(b));
 }
 
-ValueType effective_type(const Expression& expression, const std::string& actual) {
+ValueType effective_type(const Expression& expression, const std::string& both_values) {
   if (expression.type != ValueType::automatic) return expression.type;
   switch (expression.operation) {
     case Compare::lt:
@@ -69,7 +68,7 @@ ValueType effective_type(const Expression& expression, const std::string& actual
     case Compare::gte:
       // These operators compare numbers if the values look like numbers (Pacemaker Explained, "Node attribute
       // expressions").
-      return (expression.value + actual).find('.') == std::string::npos ? ValueType::integer : ValueType::number;
+      return both_values.find('.') == std::string::npos ? ValueType::integer : ValueType::number;
     case Compare::eq:
     case Compare::ne:
     case Compare::defined:
@@ -79,13 +78,22 @@ ValueType effective_type(const Expression& expression, const std::string& actual
   return ValueType::string;
 }
 
+/// Returns nullptr if the expression names a value that the resource does not have.
+const std::string* value_in(const Expression& expression, const RuleSubject& subject) {
+  const Pairs* const values = expression.source == Expression::Source::parameter ? subject.parameters : subject.meta;
+  if (expression.source == Expression::Source::literal || values == nullptr) return &expression.value;
+  const auto found = values->find(expression.value);
+  return found == values->end() ? nullptr : &found->second;
+}
+
 bool holds(const Expression& expression, const RuleSubject& subject) {
   if (!subject.is_node && !subject.attributes->contains(expression.attribute)) return false;
   const auto actual = attribute_of(subject, expression.attribute);
   if (expression.operation == Compare::defined) return actual.has_value();
   if (expression.operation == Compare::not_defined) return !actual.has_value();
-  if (!actual) return expression.operation == Compare::ne;
-  const int order = compare(*actual, expression.value, effective_type(expression, *actual));
+  const std::string* const value = value_in(expression, subject);
+  if (!actual || value == nullptr) return expression.operation == (actual || value ? Compare::ne : Compare::eq);
+  const int order = compare(*actual, *value, effective_type(expression, *value + *actual));
   switch (expression.operation) {
     case Compare::lt:
       return order < 0;
@@ -116,39 +124,6 @@ std::vector<const AttributeSet*> ranked(const std::vector<AttributeSet>& sets, c
     if (!set->rule || (subject != nullptr && matches(*set->rule, *subject))) order.push_back(&*set);
   std::ranges::stable_sort(order, [](const auto* a, const auto* b) { return a->score > b->score; });
   return order;
-}
-
-// Agents store data of their own among the properties, so an unknown name alone is not a mistake.
-constexpr std::size_t misspelled_at_most = 2;  // letters
-constexpr int names_compared_at_most = 100;    // so that a huge CIB does not delay the daemon
-
-bool means_the_same(std::string_view a, std::string_view b) {
-  if (lower(a) == lower(b)) return true;
-  if (const auto left = parse_duration(a), right = parse_duration(b); left && right) return left == right;
-  const auto left = parse_bool(a), right = parse_bool(b);
-  return left && left == right;
-}
-
-/// Returns the option that was probably meant; "" if the name is an option or resembles none.
-std::string_view meant_by(std::string_view name) {
-  std::string_view meant;
-  if (std::ranges::count(cluster_options(), name, &ClusterOption::name) > 0) return meant;
-  for (const ClusterOption& option : cluster_options()) {
-    const auto [shorter, longer] = std::minmax({name.size(), option.name.size()});
-    if (longer - shorter <= misspelled_at_most && distance(name, option.name) <= misspelled_at_most)
-      meant = option.name;
-  }
-  return meant;
-}
-
-void add_misspelled(const Configuration& configuration, std::vector<std::string>& found) {
-  int compared = 0;
-  for (const AttributeSet& set : configuration.cluster_properties)
-    for (const auto& [name, value] : set.pairs) {
-      if (++compared > names_compared_at_most) return;
-      if (const std::string_view meant = meant_by(name); !meant.empty())
-        found.push_back(fmt::format("property {}={} (did you mean {}?)", name, value, meant));
-    }
 }
 
 }  // namespace
@@ -259,21 +234,6 @@ std::string modern_role(std::string_view role) {
   if (plain == "started") return "Started";
   if (plain == "stopped") return "Stopped";
   return std::string(role);
-}
-
-// Cluster options that have no effect in this product: unsupported ones, unless they are set to their default, and
-// names that are probably misspelled.
-
-std::vector<std::string> unsupported_properties(const Configuration& configuration) {
-  std::vector<std::string> found;
-  for (const ClusterOption& one : cluster_options()) {
-    const auto value = property(configuration, one.name);
-    if (one.effect != ClusterOption::Effect::none || !value || means_the_same(*value, one.by_default)) continue;
-    const std::string note = one.instead.empty() ? "" : fmt::format(" ({})", one.instead);
-    found.push_back(fmt::format("property {}={}{}", one.name, *value, note));
-  }
-  add_misspelled(configuration, found);
-  return found;
 }
 
 }  // namespace systole::cib

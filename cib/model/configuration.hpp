@@ -29,11 +29,13 @@ struct Expression {
   std::string id, attribute, value;
   Compare operation = Compare::eq;
   ValueType type = ValueType::automatic;
+  /// In a location constraint, `value` may be the name of a parameter or meta attribute of the resource.
+  enum class Source { literal, parameter, meta } source = Source::literal;
   bool operator==(const Expression&) const = default;
 };
 
 /// <rule>: matches if all (or any) of its parts do. If score_attribute is set, this node attribute contains the score.
-/// unsupported names a part that is outside this subset (value-source, …); such a rule never matches, and verify
+/// unsupported names a part that is outside this subset (an invalid date, …); such a rule never matches, and verify
 /// reports it. at_time() evaluates dates; before that, a rule with dates does not match.
 struct Rule {
   std::string id;
@@ -139,6 +141,7 @@ struct Colocation {
   std::vector<Rule> lifetime = {};
   // False: an active `with` does not move because of `resource`. Default: the meta attribute `critical` of `resource`.
   std::optional<bool> influence = {};
+  std::string node_attribute = {};  // nodes on which it has the same value count as one place; "": each node is one
   bool operator==(const Colocation&) const = default;
 };
 
@@ -205,7 +208,7 @@ struct Configuration {
   /// Parts of the document that have no effect here, as "element id". verify reports them.
   std::vector<std::string> unsupported;
   std::vector<TicketConstraint> ticket_constraints = {};
-  /// The resources that must not run, because a mandatory constraint binds them to such a part; with that constraint.
+  /// The resources that must not run, each with the unsupported option or constraint that it depends on.
   std::map<ResourceId, std::string> refused = {};
   bool operator==(const Configuration&) const = default;
 };
@@ -216,6 +219,7 @@ struct RuleSubject {
   const Pairs* attributes = nullptr;
   bool is_dc = false;
   bool is_node = true;  // false: `attributes` describe a resource or an operation, and no test of a node holds
+  const Pairs *parameters = nullptr, *meta = nullptr;  // of the resource, for Expression::source
 };
 bool matches(const Rule& rule, const RuleSubject& subject);
 
@@ -242,9 +246,6 @@ Pairs defaults_for(const std::vector<AttributeSet>& defaults, const Primitive& p
 
 /// Returns a cluster property (crm_config). The set cib-bootstrap-options always takes precedence.
 std::optional<std::string> property(const Configuration& configuration, std::string_view name);
-
-/// Returns cluster options that are set but have no effect here, as "property NAME=VALUE", also misspelled ones.
-std::vector<std::string> unsupported_properties(const Configuration& configuration);
 
 /// Returns true for a <master>, or if the meta attribute promotable is set (sets with rules are ignored).
 bool is_promotable(const Clone& clone);

@@ -62,7 +62,7 @@ std::string md5_of(std::string_view text) {
 }  // namespace
 
 std::string digest_of(Pairs parameters, std::optional<Duration> timeout) {
-  std::erase_if(parameters, [](const auto& pair) { return !counts(pair.first) || pair.second.empty(); });
+  std::erase_if(parameters, [](const auto& pair) { return !counts(pair.first); });
   if (timeout) parameters["CRM_meta_timeout"] = std::to_string(to_ms(*timeout));
   std::string text;
   for (const auto& [name, value] : parameters) text += fmt::format(" {}=\"{}\"", name, escaped(value));

@@ -89,10 +89,11 @@ void note_migration(OperationResult& result, const Pairs& meta);
 struct ResourceHistory {
   std::string standard, provider, type;
   std::map<std::string, OperationResult> entries;
+  std::int64_t locked_s = 0;  // shutdown-lock: when the node's shutdown stopped it (wall clock); 0: it is not locked
   bool operator==(const ResourceHistory&) const = default;
   template <class Archive>
   void fields(Archive& a) {
-    a(standard)(provider)(type)(entries);
+    a(standard)(provider)(type)(entries)(locked_s);
   }
 };
 

@@ -12,6 +12,7 @@
 #include <tuple>
 #include <utility>
 
+#include "cib/model/options.hpp"
 #include "cib/xml/schema.hpp"
 #include "common/base/limits.hpp"
 #include "common/base/text.hpp"
@@ -49,6 +50,17 @@ ValueType value_type_of(std::string_view word) {
   if (word == "number") return ValueType::number;
   if (word == "version") return ValueType::version;
   return ValueType::automatic;
+}
+
+Expression::Source source_of(std::string_view word) {
+  if (word == "param") return Expression::Source::parameter;
+  return word == "meta" ? Expression::Source::meta : Expression::Source::literal;
+}
+
+/// Pacemaker replaces %0 to %9 by parts of the id that rsc-pattern has matched.
+bool uses_submatch(std::string_view name) {
+  return std::ranges::adjacent_find(name, [](char a, char b) { return a == '%' && b >= '0' && b <= '9'; }) !=
+         name.end();
 }
 
 /// Reads a date. Sets `invalid` if the attribute is present, but not a valid date.
@@ -130,7 +142,8 @@ class Reader {
     out_.last_change = last_change_of(cib);
     const xmlNode* configuration = child(cib, "configuration");
     out_.cluster_properties = sets(child(configuration, "crm_config"), "cluster_property_set");
-    out_.unsupported = unsupported_properties(out_);
+    for (const char* port : {"remote-tls-port", "remote-clear-port"})
+      if (attribute(cib, port)) unsupported(cib, port);
     out_.resource_defaults = sets(child(configuration, "rsc_defaults"), "meta_attributes");
     out_.operation_defaults = sets(child(configuration, "op_defaults"), "meta_attributes");
     for (const xmlNode* node : elements(child(configuration, "nodes"), "node")) read_node(node);
@@ -149,6 +162,7 @@ class Reader {
       if (known) continue;
       for (const xmlNode* inner : elements(section)) unsupported(inner);
     }
+    note_unsupported_options(out_);
   }
 
  private:
@@ -186,14 +200,18 @@ class Reader {
     read.id = text_of(target, "id");
     read.score = score_of(target);
     read.score_attribute = text_of(target, "score-attribute");
+    if (uses_submatch(read.score_attribute)) {
+      read.unsupported = name_of(target);
+      unsupported(target, read.score_attribute);
+    }
     read.any = text_of(target, "boolean-op") == "or";
     read.role = modern_role(text_of(target, "role"));
     for (const xmlNode* part : elements(target)) {
       if (!has_room()) return read;
-      if (tag_of(part) == "expression" && text_of(part, "value-source") != "param" &&
-          text_of(part, "value-source") != "meta") {
+      if (tag_of(part) == "expression" && !uses_submatch(text_of(part, "attribute"))) {
         read.expressions.push_back({text_of(part, "id"), text_of(part, "attribute"), text_of(part, "value"),
-                                    compare_of(text_of(part, "operation")), value_type_of(text_of(part, "type"))});
+                                    compare_of(text_of(part, "operation")), value_type_of(text_of(part, "type")),
+                                    source_of(text_of(part, "value-source"))});
       } else if (auto date = tag_of(part) == "date_expression" ? date_expression_of(part) : std::nullopt) {
         read.dates.push_back(std::move(*date));
       } else if (tag_of(part) == "rsc_expression" || tag_of(part) == "op_expression") {
@@ -233,6 +251,8 @@ class Reader {
   }
 
   void read_node(const xmlNode* element) {
+    if (attribute(element, "type").value_or("member") != "member") unsupported(element, "type");
+    if (score_of(element) != Score{}) unsupported(element, "score");
     out_.nodes.push_back({text_of(element, "id"), NodeName{text_of(element, "uname")}, text_of(element, "type"),
                           sets(element, "instance_attributes"), sets(element, "utilization")});
   }
@@ -389,7 +409,7 @@ class Reader {
 
   void refuse(const std::vector<ResourceSet>& sets, const xmlNode* constraint) {
     for (const ResourceSet& set : sets)
-      for (const ResourceId& id : set.members) out_.refused.emplace(id, name_of(constraint));
+      for (const ResourceId& id : set.members) out_.refused.emplace(id, "a part of " + name_of(constraint));
   }
 
   void read_constraint(const xmlNode* element) {
@@ -480,12 +500,11 @@ class Reader {
     Colocation read{text_of(element, "id"), {}, {}, score_of(element), {}, {}, resource_sets(element)};
     const bool is_pair = read.sets.empty();
     if (is_pair) read.sets = {named_by(element, "rsc", "rsc-role"), named_by(element, "with-rsc", "with-rsc-role")};
-    const bool by_attribute = attribute(element, "node-attribute").value_or("#uname") != "#uname";
-    if ((by_attribute && read.score.is_infinite()) || (left_out_ > 0 && read.score == Score::infinity()))
+    if (text_of(element, "node-attribute") != "#uname") read.node_attribute = text_of(element, "node-attribute");
+    if (left_out_ > 0 && read.score == Score::infinity())
       refuse(is_pair ? std::vector{read.sets.front()} : read.sets, element);
     if (names_collection(element, "rsc") && names_collection(element, "with-rsc"))
       return unsupported(element, "as in Pacemaker, only one side may be a tag or template");
-    if (by_attribute) return unsupported(element, "node-attribute");
     if (is_pair && !names_collection(element, "rsc") && !names_collection(element, "with-rsc")) {
       const std::vector<ResourceSet> pair = std::exchange(read.sets, {});
       if (pair[0].members.empty() || pair[1].members.empty()) return;

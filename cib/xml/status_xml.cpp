@@ -64,6 +64,7 @@ void write_history(xmlNode* state, const NodeState& node) {
     set_attribute(resource, "type", history.type);
     set_attribute(resource, "class", history.standard);
     if (!history.provider.empty()) set_attribute(resource, "provider", history.provider);
+    if (history.locked_s != 0) set_attribute(resource, "shutdown-lock", std::to_string(history.locked_s));
     for (const auto& [key, entry] : history.entries) {
       OperationResult named = entry;
       named.resource = id;
@@ -185,6 +186,7 @@ void History::add_resource(const Element* resource) {
   at->second.standard = text_of(resource, "class");
   at->second.provider = text_of(resource, "provider");
   at->second.type = text_of(resource, "type");
+  at->second.locked_s = parse_int<std::int64_t>(text_of(resource, "shutdown-lock")).value_or(0);
 }
 
 template <class Element>

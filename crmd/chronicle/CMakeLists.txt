@@ -1,1 +1,1 @@
-systole_library(chronicle SOURCES chronicle.cpp services.cpp USES wire cib_model base)
+systole_library(chronicle SOURCES chronicle.cpp flapping.cpp services.cpp USES wire cib_model base)

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <algorithm>
 #include "common/base/text.hpp"
+#include "crmd/chronicle/flapping.hpp"
 
 namespace systole::controller {
 namespace {
@@ -79,6 +80,8 @@ wire::ipc::ClusterInfo describe_cluster(Now now, const NodeFacts& facts) {
   info.under_way = known.progress.under_way;
   info.problems = known.progress.problems;
   add_voter_problems(now, config, members, info.problems);
+  for (std::string& sentence : chronicle::flapping_in(facts.chronicle.entries(), now.epoch_ms))
+    info.problems.push_back(std::move(sentence));
   if (facts.has_lost_lease)
     info.problems.push_back(
         fmt::format("{} has lost its lease and is stopping its resources; it will rejoin after that", info.self));

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <string>
+#include "crmd/chronicle/chronicle.hpp"
 #include "crmd/controller/core.hpp"
 #include "crmd/controller/messages.hpp"
 
@@ -19,6 +20,7 @@ struct NodeFacts {
   const Config& config;
   const membership::Membership& members;
   const Known& known;
+  const chronicle::Chronicle& chronicle;
   Stamp configuration;
   bool has_lost_lease, can_store;
 };

@@ -640,7 +640,8 @@ void Core::Impl::ask(Now now, const ClientRequest& request) {
                                           header, known.status});
                  },
                  [&](const wire::ipc::QueryCluster&) {
-                   const NodeFacts facts{config, members, known, documents.head().stamp, lapsed, store_error.empty()};
+                   const NodeFacts facts{
+                       config, members, known, past.chronicle(), documents.head().stamp, lapsed, store_error.empty()};
                    out.push_back(Reply{request.client, {exit_code::ok, "", describe_cluster(now, facts)}});
                  },
                  [&](const wire::ipc::QueryChronicle& query) { send_chronicle(request.client, query); },

@@ -3,7 +3,7 @@
 
 #include <fmt/format.h>
 #include <algorithm>
-#include "cib/model/cluster_options.hpp"
+#include "cib/model/options.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/base/limits.hpp"
 #include "common/base/message_ids.hpp"
@@ -408,7 +408,8 @@ void Leader::handle_result(Now now, NodeId from, const executor::Report& report)
   std::erase_if(state_.peers.at(from).in_flight, [&](const auto& order) { return order.id == report.request; });
   const bool repeated = repeats_a_failure(known_.status.nodes[node], result);
   if (report.recorded) {
-    status_.publish(HistoryAdded{node, report});
+    const bool locks = action != nullptr && action->meta.contains(scheduler::shutdown_lock_meta) && !result.failed();
+    status_.publish(HistoryAdded{node, report, locks ? now.epoch_s() : 0});
     status_.forget_again(from, result.resource);
     chronicle_.record_result(now, node, result, action);
   }

@@ -120,9 +120,10 @@ struct NodeGone {
 struct HistoryAdded {
   NodeName node;
   executor::Report report;
+  std::int64_t locked_s = 0;  // for a stop that locks the resource to the node: cib::ResourceHistory::locked_s
   template <class Archive>
   void fields(Archive& a) {
-    a(node)(report);
+    a(node)(report)(locked_s);
   }
 };
 struct HistoryForgotten {

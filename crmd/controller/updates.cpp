@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Applies updates to a node's knowledge of the cluster. The leader and all members use the same function, so that they
 // all know the same.
+#include <utility>
+
 #include "common/base/overloaded.hpp"
 #include "crmd/controller/messages.hpp"
 
@@ -10,7 +12,10 @@ namespace {
 
 void take_in(Known& known, const NodeJoined& joined) {
   cib::NodeState& node = known.status.nodes[joined.node];
-  node.history = joined.history;
+  for (auto& [resource, before] : std::exchange(node.history, joined.history)) {
+    before.entries.clear();  // a lock outlasts the restart of its node, but the resource must be probed again
+    if (before.locked_s != 0) node.history.try_emplace(resource, before).first->second.locked_s = before.locked_s;
+  }
   node.transient.clear();
   for (const auto& [name, value] : joined.attributes) {
     if (!value.is_private) node.transient[name] = value.text;
@@ -22,17 +27,24 @@ void forget(cib::NodeState& node, const HistoryForgotten& gone) {
   const auto history = node.history.find(gone.resource);
   if (history == node.history.end()) return;
   if (gone.failures_only) {
+    history->second.locked_s = 0;
     std::erase_if(history->second.entries, [](const auto& entry) { return entry.second.failed(); });
     if (!history->second.entries.empty()) return;
   }
   node.history.erase(history);
 }
 
-void add(cib::NodeState& node, const executor::Report& report) {
+void add(cib::Status& status, const HistoryAdded& added) {
+  cib::NodeState& node = status.nodes[added.node];
+  const executor::Report& report = added.report;
   const ResourceId& resource = report.result.resource;
   // The end of a monitor says nothing about the resource. Without a history, it must still be probed.
   if (report.result.operation == "cancel" && !node.history.contains(resource)) return;
   executor::record(node.history[resource], report);
+  if (added.locked_s != 0) node.history[resource].locked_s = added.locked_s;
+  if (!cib::activates(report.result.operation)) return;
+  for (auto& [name, each] : status.nodes)
+    if (const auto history = each.history.find(resource); history != each.history.end()) history->second.locked_s = 0;
 }
 
 }  // namespace
@@ -53,7 +65,7 @@ void learn(Known& known, const Update& update) {
                    known.status.nodes[gone.node].transient.clear();
                    known.attributes.forget(gone.node);
                  },
-                 [&](const HistoryAdded& added) { add(known.status.nodes[added.node], added.report); },
+                 [&](const HistoryAdded& added) { add(known.status, added); },
                  [&](const HistoryForgotten& gone) { forget(known.status.nodes[gone.node], gone); },
                  [&](const AttributeChanged& changed) { static_cast<void>(known.attributes.apply(changed.change)); },
                  [&](const AttributeWritten& written) {

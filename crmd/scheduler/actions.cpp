@@ -169,7 +169,8 @@ void history_edges(Plan& plan, Item& item, const std::vector<PlanAction*>& cance
     for (PlanAction* act : find_actions(item, Task::forget)) add_edge(plan, *stop, *act, edge::order);
   }
   for (PlanAction* forgotten : find_actions(item, Task::forget))
-    for (PlanAction* start : find_actions(item, Task::start)) add_edge(plan, *forgotten, *start, edge::order);
+    for (PlanAction* start : find_actions(item, Task::start))
+      if (plan.nodes[std::size_t(forgotten->node)].online) add_edge(plan, *forgotten, *start, edge::order);
 }
 
 /// Without quorum, no-quorum-policy=demote demotes a promoted resource but leaves it on its node, so this comes last.

@@ -12,10 +12,6 @@ namespace systole::scheduler {
 
 namespace {
 
-void recheck(Plan& plan, std::int64_t when) {
-  if (!plan.recheck_at || when < *plan.recheck_at) plan.recheck_at = when;
-}
-
 /// Returns the last failure in the agent's words, or "".
 std::string reason_of_failure(const cib::NodeState& state, const ResourceId& resource) {
   const auto history = state.history.find(resource);
@@ -76,6 +72,10 @@ void count_failures(Plan& plan, Item& item, int node) {
 
 }  // namespace
 
+void recheck(Plan& plan, std::int64_t when) {
+  if (!plan.recheck_at || when < *plan.recheck_at) plan.recheck_at = when;
+}
+
 void ban_after_failures(Plan& plan) {
   for (Item& item : plan.items) {
     const Item* clone = clone_of(item);
@@ -92,8 +92,8 @@ void ban_unsupported(Plan& plan) {
     add_score(plan, item, nowhere, Score::minus_infinity(), why);
     if (item.instance <= 0) plan.problems.push_back(fmt::format("{} must not run: {}", item.id, why));
   };
-  for (const auto& [id, constraint] : plan.configuration.refused)
-    if (Item* const item = find_item(plan, id.value)) refuse(*item, "a part of " + constraint);
+  for (const auto& [id, what] : plan.configuration.refused)
+    if (Item* const item = find_item(plan, id.value)) refuse(*item, what);
   const auto may_ban = [](const cib::Location& location) {
     return std::ranges::any_of(location.rules, [](const cib::Rule& rule) {
       return !rule.unsupported.empty() && rule.score == Score::minus_infinity();
@@ -103,12 +103,6 @@ void ban_unsupported(Plan& plan) {
     for (const cib::Location& location : locations_of(plan))
       if (Item* const item = may_ban(location) ? find_item(plan, location.resource.value) : nullptr)
         refuse(*item, "a part of rsc_location " + location.id);
-  for (Item& item : plan.items) {
-    if (!item.leaf() || item.orphan) continue;
-    const cib::Primitive& agent = *item.primitive;
-    if (agent.provider == "pacemaker" && agent.type == "remote") refuse(item, "Pacemaker Remote");
-    if (agent.standard != "stonith" && meta_of(item, "requires", "") == "unfencing") refuse(item, "unfencing");
-  }
 }
 
 }  // namespace systole::scheduler

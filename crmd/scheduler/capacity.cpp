@@ -53,7 +53,9 @@ Amounts needs_with_companions(Item& item) {
     for (const PlanColocation* const colocation : each.this_with)
       if (binds(colocation)) open.push_back(colocation->primary);
     for (const PlanColocation* const colocation : each.with_this)  // others may choose another instance of a clone
-      if (binds(colocation) && (each.kind != Kind::clone || colocation->dependent->kind == Kind::clone))
+      if (binds(colocation) &&
+          (each.kind != Kind::clone ||
+           (within(item, each) ? each.all_colocations : colocation->dependent->kind == Kind::clone)))
         open.push_back(colocation->dependent);
   }
   return sum;
@@ -118,9 +120,10 @@ void order_by_capacity(Plan& plan) {
   for (Item* const root : roots) {
     for (Item* const item : leaves(*root)) {
       if (item->needs.empty() || !item->managed) continue;
-      for (const int node : item->running_on)
-        if (PlanAction* const stop = find_action(*item, Task::stop, node))
-          add_edge(plan, *stop, room_made_on(node), edge::order);
+      for (const std::vector<int>& places : {std::vector{item->arriving_on}, item->running_on, item->left_over_on})
+        for (const int node : places)
+          if (PlanAction* const stop = node == nowhere ? nullptr : find_action(*item, Task::stop, node))
+            add_edge(plan, *stop, room_made_on(node), edge::order);
       for (int node = 0; node < int(plan.nodes.size()); ++node) {
         if (!item->weights[std::size_t(node)].present) continue;
         PlanAction& point = room_made_on(node);

@@ -9,7 +9,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <tuple>
 
+#include "common/base/text.hpp"
 #include "crmd/scheduler/explain.hpp"
 #include "crmd/scheduler/plan.hpp"
 
@@ -19,7 +21,7 @@ namespace {
 
 enum class Effect { none, location, role };
 
-Effect effect_of(const PlanColocation& colocation, const Item& dependent, const Item& primary) {
+Effect effect_of(const Plan& plan, const PlanColocation& colocation, const Item& dependent, const Item& primary) {
   if (primary.provisional) return Effect::none;
   const Item* clone = clone_of(dependent);
   if (colocation.dependent_role && *colocation.dependent_role >= Role::unpromoted && clone != nullptr &&
@@ -28,9 +30,21 @@ Effect effect_of(const PlanColocation& colocation, const Item& dependent, const 
   }
   if (!dependent.provisional) return Effect::none;
   // While a promotable instance is being placed, its role is still open, so a constraint for a role does not count yet.
-  if (colocation.dependent_role && colocation.dependent_role != dependent.next_role) return Effect::none;
-  if (colocation.primary_role && colocation.primary_role != primary.next_role) return Effect::none;
+  const bool inverted = colocation.score.points < 0 && !plan.view.can.place_correctly;
+  if (colocation.dependent_role && (colocation.dependent_role == dependent.next_role) == inverted) return Effect::none;
+  if (colocation.primary_role && (colocation.primary_role == primary.next_role) == inverted) return Effect::none;
   return Effect::location;
+}
+
+/// Returns true if the two nodes count as one place for the colocation.
+bool is_same_place(const Plan& plan, const PlanColocation& colocation, int a, int b) {
+  if (a == b || colocation.attribute.empty()) return a == b;
+  const auto value = [&](int node) {
+    const cib::Pairs& attributes = plan.nodes[std::size_t(node)].attributes;
+    const auto found = attributes.find(colocation.attribute);
+    return found == attributes.end() ? std::nullopt : std::optional(lower(found->second));
+  };
+  return colocation.attribute != "#id" && value(a) == value(b);
 }
 
 std::string place_words(const Plan& plan, const Item& item) {
@@ -57,7 +71,7 @@ void to_weights(Plan& plan, Item& dependent, const Item& primary, const PlanColo
     Score change;
     if (place == nowhere) {
       change = -colocation.score;
-    } else if (int(node) == place) {
+    } else if (is_same_place(plan, colocation, int(node), place)) {
       if (colocation.score.points < Score::inf) change = colocation.score;
     } else if (colocation.score.points >= Score::inf) {
       change = Score::minus_infinity();
@@ -77,7 +91,7 @@ void to_weights(Plan& plan, Item& dependent, const Item& primary, const PlanColo
 
 void to_priority(Plan& plan, Item& dependent, const Item& primary, const PlanColocation& colocation) {
   if (primary.allocated == nowhere || dependent.allocated == nowhere) return;
-  if (primary.allocated != dependent.allocated) {
+  if (!is_same_place(plan, colocation, primary.allocated, dependent.allocated)) {
     if (colocation.score.points >= Score::inf && colocation.dependent_role == Role::promoted) {
       dependent.promotion = Score::minus_infinity();
       dependent.role_why = fmt::format("colocation {}: {}", colocation.id, place_words(plan, primary));
@@ -87,6 +101,10 @@ void to_priority(Plan& plan, Item& dependent, const Item& primary, const PlanCol
   if (colocation.primary_role && colocation.primary_role != primary.next_role) return;
   const Score score = colocation.dependent_role == Role::unpromoted ? -colocation.score : colocation.score;
   dependent.promotion = dependent.promotion + score;
+}
+
+bool is_blocked(Item& instance) {
+  return std::ranges::any_of(leaves(instance), &Item::blocked);
 }
 
 Item* instance_on(const Item& clone, int node, std::optional<Role> role) {
@@ -114,16 +132,18 @@ void bind_to_role(Plan& plan, Item& dependent, const Item& primary, const PlanCo
   for (const Item* child : primary.children) {
     const int node = location(*child);
     if (node == nowhere || state_next(*child) != *colocation.primary_role) continue;
-    places.insert(node);
-    if (must && both) continue;
     // What brought the primary here also counts for a dependent that must follow it.
     const Score change = must ? first_leaf(*child).weights[std::size_t(node)].value() : colocation.score;
-    if (change.points == 0) continue;
-    dependent.weights[std::size_t(node)].score = dependent.weights[std::size_t(node)].score + change;
-    note(dependent, node, change,
-         must ? fmt::format("from {}", child->id)
-              : fmt::format("colocation {}: {} is {} there", colocation.id, child->id,
-                            to_words(*colocation.primary_role)));
+    for (int near = 0; near < int(plan.nodes.size()); ++near) {
+      if (!is_same_place(plan, colocation, node, near)) continue;
+      places.insert(near);
+      if ((must && both) || change.points == 0) continue;
+      dependent.weights[std::size_t(near)].score = dependent.weights[std::size_t(near)].score + change;
+      note(dependent, near, change,
+           must ? fmt::format("from {}", child->id)
+                : fmt::format("colocation {}: {} is {} there", colocation.id, child->id,
+                              to_words(*colocation.primary_role)));
+    }
   }
   if (!must) return;
   bind(dependent, fmt::format("it must be where {} is {} (colocation {})", primary.id,
@@ -152,7 +172,7 @@ void with_promotable(Plan& plan, Item& dependent, Item& primary, const PlanColoc
 /// Returns the partner of an interleaved clone's instance: the one on the best node that has one.
 Item* partner_of(const Plan& plan, const Item& dependent, const Item& primary) {
   for (const int node : ranked_nodes(plan, dependent, nowhere))
-    if (Item* found = instance_on(primary, node, std::nullopt); found != nullptr && !found->blocked) return found;
+    if (Item* found = instance_on(primary, node, std::nullopt); found != nullptr && !is_blocked(*found)) return found;
   return nullptr;
 }
 
@@ -172,7 +192,9 @@ void with_clone(Plan& plan, Item& dependent, Item& primary, const PlanColocation
   if (colocation.score.points >= Score::inf) {
     std::set<int> places;
     for (Item* child : primary.children) {
-      if (!child->blocked) places.insert(location(*child));
+      const int node = is_blocked(*child) ? nowhere : location(*child);
+      for (int near = 0; node != nowhere && near < int(plan.nodes.size()); ++near)
+        if (is_same_place(plan, colocation, node, near)) places.insert(near);
     }
     bind(dependent, fmt::format("it must be with {} (colocation {})", primary.id, colocation.id));
     only_on(plan, dependent, places, fmt::format("colocation {}: no {} there", colocation.id, primary.id));
@@ -181,8 +203,19 @@ void with_clone(Plan& plan, Item& dependent, Item& primary, const PlanColocation
   for (Item* child : primary.children) apply_colocation(plan, dependent, *child, colocation);
 }
 
-Score own_score(const Plan& plan, const Item& item, std::size_t node) {
-  return plan.nodes[node].can_run() ? item.weights[node].value() : Score::minus_infinity();
+/// Returns the item's best score at the place of this node.
+Score own_score(const Plan& plan, const Item& item, const PlanColocation& via, std::size_t node) {
+  const auto on = [&](std::size_t at) {
+    return plan.nodes[at].can_run() ? item.weights[at].value() : Score::minus_infinity();
+  };
+  Score best = on(node);
+  for (std::size_t near = 0; !via.attribute.empty() && near < plan.nodes.size(); ++near)
+    if (is_same_place(plan, via, int(node), int(near))) best = std::max(best, on(near));
+  return best;
+}
+
+double factor_of(const PlanColocation& colocation, double sign) {
+  return sign * colocation.score.points / Score::inf;
 }
 
 Select made_active(Select select) {
@@ -193,10 +226,12 @@ Select made_active(Select select) {
 /// Marks a node whose score would have become negative by optional colocations; counts as 1 in the end.
 constexpr int barely = -13;
 
-void add_wish(const Plan& plan, const Item& item, Weights& work, double factor, Select select) {
+void add_wish(const Plan& plan, const Item& item, Weights& work, const PlanColocation& via, Select select,
+              double sign) {
+  const double factor = factor_of(via, sign);
   const bool nonnegative = select == Select::nonnegative || select == Select::active_nonnegative;
   for (std::size_t node = 0; node < work.size(); ++node) {
-    const Score score = own_score(plan, item, node);
+    const Score score = own_score(plan, item, via, node);
     // A resource that must keep apart does not attract the other to nodes that it avoids itself.
     if (factor < 0 && score.points < 0) continue;
     if (work[node].score.points == barely) continue;
@@ -224,7 +259,7 @@ void apply_colocation(Plan& plan, Item& dependent, Item& primary, const PlanColo
     Item& member = colocation.score.points >= Score::inf ? *primary.children.back() : *primary.children.front();
     return apply_colocation(plan, dependent, member, colocation);
   }
-  switch (effect_of(colocation, dependent, primary)) {
+  switch (effect_of(plan, colocation, dependent, primary)) {
     case Effect::none:
       break;
     case Effect::location:
@@ -251,14 +286,15 @@ void apply_this_with(Plan& plan, Item& item, const PlanColocation& colocation) {
 /// count, because a late decision is worse than a resource on its second-best node.
 constexpr std::size_t colocations_followed_max = 1'000'000;
 
-void add_colocated_scores(Plan& plan, Item& item, Weights& into, double factor, Select select) {
+void add_colocated_scores(Plan& plan, Item& item, Weights& into, const PlanColocation& via, Select select,
+                          double sign) {
   if (item.merging) return;
   item.merging = true;
   Weights work = into;
   if (item.kind == Kind::group) {  // the first member represents those that follow it
-    add_colocated_scores(plan, *item.children.front(), work, factor, select);
+    add_colocated_scores(plan, *item.children.front(), work, via, select, sign);
   } else {
-    add_wish(plan, item, work, factor, select);
+    add_wish(plan, item, work, via, select, sign);
   }
   if (!any_available(plan, work)) {
     if (select == made_active(select)) {
@@ -267,12 +303,11 @@ void add_colocated_scores(Plan& plan, Item& item, Weights& into, double factor, 
     }
   } else if (plan.colocations_followed < colocations_followed_max) {
     const Item& last = item.kind == Kind::group ? *item.children.back() : item;
-    const double sign = factor < 0 ? -1.0 : 1.0;
     const std::vector<const PlanColocation*> heard = all_heard(last);
     plan.colocations_followed += heard.size();
     for (const PlanColocation* colocation : heard)
-      add_colocated_scores(plan, *colocation->dependent, work, sign * colocation->score.points / Score::inf,
-                           made_active(select));
+      add_colocated_scores(plan, *colocation->dependent, work, *colocation, made_active(select),
+                           factor_of(via, sign) < 0 ? -1 : 1);
   }
   if (select == Select::nonnegative || select == Select::active_nonnegative) {
     for (Weight& weight : work) {
@@ -284,25 +319,25 @@ void add_colocated_scores(Plan& plan, Item& item, Weights& into, double factor, 
 }
 
 namespace {
-/// own: the item whose scores were requested; they are the starting point. Scores that leave no node are dropped.
-void add_primaries(Plan& plan, Item& item, Weights& into, double factor, bool own) {
+/// via: nullptr for the item whose scores were requested; they are the starting point. Scores that leave no node are
+/// dropped.
+void add_primaries(Plan& plan, Item& item, Weights& into, const PlanColocation* via, double sign) {
+  const bool own = via == nullptr;
   if (item.merging) return;
   item.merging = true;
   Weights work = into;
   if (item.kind == Kind::group) {
-    add_primaries(plan, own ? *item.children.back() : *item.children.front(), work, factor, own);
+    add_primaries(plan, own ? *item.children.back() : *item.children.front(), work, via, sign);
   } else if (own) {
     work = item.weights;
   } else {
-    add_wish(plan, item, work, factor, Select::active);
+    add_wish(plan, item, work, *via, Select::active, sign);
   }
   const bool possible = any_available(plan, work);
   if (possible && plan.colocations_followed < colocations_followed_max) {
     plan.colocations_followed += item.this_with.size();
-    for (const PlanColocation* colocation : item.this_with) {
-      const double weakened = (factor < 0 ? -1.0 : 1.0) * colocation->score.points / Score::inf;
-      add_primaries(plan, *colocation->primary, work, weakened, false);
-    }
+    for (const PlanColocation* colocation : item.this_with)
+      add_primaries(plan, *colocation->primary, work, colocation, !own && factor_of(*via, sign) < 0 ? -1 : 1);
   }
   if (possible || own) into = std::move(work);
   item.merging = false;
@@ -311,14 +346,13 @@ void add_primaries(Plan& plan, Item& item, Weights& into, double factor, bool ow
 
 Weights scores_with_primaries(Plan& plan, Item& item) {
   Weights scores = item.weights;
-  add_primaries(plan, item, scores, 1, true);
+  add_primaries(plan, item, scores, nullptr, 1);
   return scores;
 }
 
 void add_dependent_scores(Plan& plan, Item& item, const PlanColocation& colocation) {
-  const double factor = double(colocation.score.points) / Score::inf;
   const Weights before = item.weights;
-  add_colocated_scores(plan, *colocation.dependent, item.weights, factor,
+  add_colocated_scores(plan, *colocation.dependent, item.weights, colocation,
                        item.kind == Kind::clone ? Select::active_nonnegative : Select::active);
   for (std::size_t node = 0; node < before.size(); ++node) {
     const int change = item.weights[node].score.points - before[node].score.points;
@@ -356,15 +390,24 @@ void from_above(const Item& item, bool dependent, std::vector<const PlanColocati
 }
 }  // namespace
 
+void sort_by_importance(std::vector<const PlanColocation*>& colocations, Item* PlanColocation::*side) {
+  std::ranges::stable_sort(colocations, [&](const PlanColocation* one, const PlanColocation* other) {
+    const Item &a = *(one->*side), &b = *(other->*side);
+    return std::tie(b.priority, b.kind, b.promotable, a.id) < std::tie(a.priority, a.kind, a.promotable, b.id);
+  });
+}
+
 std::vector<const PlanColocation*> all_this_with(const Item& item) {
   std::vector<const PlanColocation*> found = item.this_with;
   from_above(item, true, found);
+  if (found.size() > item.this_with.size()) sort_by_importance(found, &PlanColocation::primary);
   return found;
 }
 
 std::vector<const PlanColocation*> all_heard(const Item& item) {
   std::vector<const PlanColocation*> found = item.heard;
   from_above(item, false, found);
+  if (found.size() > item.heard.size()) sort_by_importance(found, &PlanColocation::dependent);
   return found;
 }
 

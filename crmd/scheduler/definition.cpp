@@ -79,8 +79,10 @@ Changed changed_since(const Plan& plan, const Item& item, int node, const cib::O
   const cib::Pairs now = parameters_of(plan, item, node, operation);
   const auto timeout =
       once ? std::nullopt : std::optional(timeout_of(plan, {item, entry.operation, entry.interval, operation}));
-  const cib::Pairs fixed = then.restart_only.empty() ? now : only(now, then.restart_only, true);
-  const bool restarts = !then.restart.empty() && then.restart != cib::digest_of(fixed);
+  const bool restarts =
+      !then.restart.empty() &&
+      then.restart != (then.restart_only.empty() ? cib::digest_of(now, timeout)
+                                                 : cib::digest_of(only(now, then.restart_only, true)));
   if (!restarts && then.all == cib::digest_of(now, timeout)) return Changed::no;
   if (only_secrets(then, now, timeout) || as_at_start(plan, item, node, entry)) return Changed::no;
   // Parameters of the operation itself cannot be reloaded.

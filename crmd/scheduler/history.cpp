@@ -221,7 +221,8 @@ void check_histories(Plan& plan) {
   std::ranges::stable_sort(by_node, {}, &Seen::node);
   for (const Seen* seen : by_node) {
     const PlanNode& node = plan.nodes[std::size_t(seen->node)];
-    if (!node.can_run() && !node.maintenance && !(node.online && node.standby && plan.options.maintenance)) continue;
+    const bool rests = node.online && node.standby && plan.options.maintenance && plan.view.can.manage_nodes;
+    if (!node.can_run() && !node.maintenance && !rests) continue;
     check(plan, *seen);
     check_namesake(plan, *seen);
   }

@@ -31,9 +31,9 @@ int wished_for(Plan& plan, const Item& clone, int node) {
   Weights table(plan.nodes.size());
   table[std::size_t(node)].present = true;
   for (const PlanColocation* with : clone.this_with)
-    add_colocated_scores(plan, *with->primary, table, double(with->score.points) / Score::inf, Select::plain);
+    add_colocated_scores(plan, *with->primary, table, *with, Select::plain);
   for (const PlanColocation* with : clone.heard)
-    add_colocated_scores(plan, *with->dependent, table, double(with->score.points) / Score::inf, Select::nonnegative);
+    add_colocated_scores(plan, *with->dependent, table, *with, Select::nonnegative);
   return table[std::size_t(node)].score.points;
 }
 

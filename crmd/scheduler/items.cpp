@@ -261,7 +261,6 @@ Item& add_orphan_instance(Plan& plan, Item& clone) {
   Item& item = build_instance(plan, clone, std::get<cib::Clone>(*resource), static_cast<int>(clone.children.size()));
   item.orphan = true;
   for (Item* leaf : leaves(item)) leaf->orphan = true;
-  add_score(plan, item, nowhere, Score::minus_infinity(), fmt::format("clone-max of {} is reached", clone.id));
   return item;
 }
 

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <ranges>
 
 #include "common/base/text.hpp"
 #include "crmd/scheduler/plan.hpp"
@@ -75,12 +76,11 @@ class Migrations {
       before_[each.then->index].push_back(each);
       after_[each.first->index].push_back(each.then);
     }
-    for (const bool for_room : {false, true}) {
-      for (auto move = moves_.rbegin(); move != moves_.rend(); ++move) {
-        const std::vector<bool> later = all_after(*move->begin);
-        for (const PlanAction* const act : {move->stop, move->start}) inherit(*move->begin, *act, later, for_room);
-      }
+    for (auto move = moves_.rbegin(); move != moves_.rend(); ++move) {
+      const std::vector<bool> later = all_after(*move->begin);
+      for (const PlanAction* const act : {move->stop, move->start}) inherit(*move->begin, *act, later);
     }
+    wait_for_room();
   }
 
  private:
@@ -99,15 +99,31 @@ class Migrations {
     return found;
   }
 
-  void inherit(PlanAction& begin, const PlanAction& act, const std::vector<bool>& later, bool for_room) {
+  static bool is_room(const PlanAction& act) { return act.task == Task::boundary && act.node != nowhere; }
+
+  /// Of migrations that would wait for each other, those of the resources that are placed last do not wait.
+  void wait_for_room() {
+    std::vector<Edge> waits;
+    for (const Move& move : moves_)
+      for (const Edge& each : before_[move.start->index])
+        if (is_room(*each.first) && move.begin->task == Task::migrate_to) waits.push_back({each.first, move.begin});
+    for (const Edge& each : waits) after_[each.first->index].push_back(each.then);
+    for (const Edge& each : waits | std::views::reverse) {
+      if (all_after(*each.then)[each.first->index])
+        std::erase(after_[each.first->index], each.then);
+      else
+        plan_.edges.push_back(each);
+    }
+  }
+
+  void inherit(PlanAction& begin, const PlanAction& act, const std::vector<bool>& later) {
     for (const Edge& each : before_[act.index]) {
       PlanAction* first = each.first;
-      if (first->item == act.item->parent && later[first->index]) inherit(begin, *first, later, for_room);
+      if (first->item == act.item->parent && later[first->index]) inherit(begin, *first, later);
       if (first->item->migrates && first->task == Task::stop) continue;
       if (first->item->migrates && first->task == Task::start)
         first = find_action(*first->item, Task::migrate_from, nowhere);
-      const bool is_room = first->task == Task::boundary && first->node != nowhere;
-      if (later[first->index] || is_room != for_room) continue;
+      if (later[first->index] || is_room(*first)) continue;
       add_edge(plan_, *first, begin, each.flags & edge::loose);
       after_[first->index].push_back(&begin);
     }
@@ -157,8 +173,9 @@ bool refuse_migration(PlanAction& stop, const PlanAction& below) {
 
 void create_migrations(Plan& plan) {
   Migrations migrations(plan);
-  for (Item& item : plan.items)
-    if (item.migrates) migrations.add(item);
+  for (Item* const root : plan.roots)
+    for (Item* const item : leaves(*root))
+      if (item->migrates) migrations.add(*item);
   migrations.order();
 }
 

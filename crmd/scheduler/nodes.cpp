@@ -191,6 +191,10 @@ void judge_nodes(Plan& plan) {
       node.state = &state->second;
       for (const auto& [name, value] : state->second.transient) node.attributes[name] = value;
     }
+    if (const auto cluster = cib::property(plan.configuration, "cluster-name"))
+      node.attributes["#cluster-name"] = node.attributes["#site-name"] = *cluster;
+    if (const auto site = node.attributes.find("site-name"); site != node.attributes.end())
+      node.attributes["#site-name"] = site->second;
     judge(plan, node);
   }
 }

@@ -270,7 +270,7 @@ Replay replay_history(Plan& plan, Item& item, int node, const cib::ResourceHisto
   for (const OperationResult* result : ordered) keep_blocking(plan, item, node, *result);
   for (const OperationResult* result : ordered) {
     if (result->operation == "notify") continue;
-    if (!item.orphan) clear_old_failures(plan, item, node, history, *result);
+    if (!item.orphan || item.parent != nullptr) clear_old_failures(plan, item, node, history, *result);
     if (result->pending()) {
       take_pending(replay, *result, item);
       continue;
@@ -336,10 +336,12 @@ void too_many(Plan& plan, Item& item) {
   std::vector<std::string> names;
   for (const int node : item.running_on) names.push_back(plan.node_name(node));
   plan.problems.push_back(fmt::format("{} is active on {} nodes ({})", item.id, names.size(), fmt::join(names, ", ")));
+  if (!item.managed) return;
   if (item.multiple_active == "block") {
     block(plan, item, "multiple-active=block");
-    const bool member = item.parent != nullptr && item.parent->kind == Kind::group;
-    for (Item* sibling : member ? item.parent->children : std::vector<Item*>{})
+    const bool whole =
+        item.parent != nullptr && item.parent->kind == Kind::group && item.parent->multiple_active == "block";
+    for (Item* sibling : whole ? item.parent->children : std::vector<Item*>{})
       if (sibling != &item) block(plan, *sibling, fmt::format("{} is in its group", item.id));
   }
   if (item.multiple_active == "stop_only") {
@@ -380,6 +382,10 @@ Item& instance_for(Plan& plan, Item& clone, int node, const ResourceId& id) {
     surplus = surplus || taken;  // there is a second one on this node
     if (!active && idle == nullptr) idle = child;
   }
+  // What need not wait for the fencing of its node does not count towards clone-max meanwhile.
+  const PlanNode& facts = plan.nodes[std::size_t(node)];
+  if (idle != nullptr && (!facts.online || facts.unclean) && clone.clone_max != std::ssize(plan.nodes))
+    surplus = surplus || needs_of(plan, first_leaf(*idle)) != Needs::fencing;
   Item& instance = idle != nullptr && !surplus ? *idle : add_orphan_instance(plan, clone);
   for (Item* leaf : leaves(instance)) {
     if (leaf->history_id == id) return *leaf;
@@ -500,12 +506,12 @@ Migrated after_success(const Migration& migration, bool trusts) {
   return {.failed = !gone_on};
 }
 
-Migrated after_failure(const Migration& migration, bool at_source) {
+Migrated after_failure(const Migration& migration, bool at_source, bool trusts) {
   const Half &own = at_source ? migration.source() : migration.target(),
              &other = at_source ? migration.target() : migration.source();
   // A node without a history will be probed.
   if (migration.has_history(other) && !migration.known_better_since(other))
-    return migration.is_up(other) ? Migrated{.also_on = other.node, .failed = true} : Migrated{};
+    return migration.is_up(other) ? Migrated{.also_on = other.node, .failed = trusts} : Migrated{};
   return {.left_over = at_source && !migration.acted_since(own)};
 }
 
@@ -755,7 +761,7 @@ Migrated migrated(const Plan& plan, const Item& item, int node, const OperationR
   const Migration migration(plan, item, result, node);
   if (!migration.known()) return {};
   const bool at_source = result.operation == "migrate_to";
-  if (!succeeded(result)) return after_failure(migration, at_source);
+  if (!succeeded(result)) return after_failure(migration, at_source, plan.view.can.trust_history);
   return at_source ? after_success(migration, plan.view.can.trust_history) : Migrated{};
 }
 

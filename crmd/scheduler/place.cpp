@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 #include <algorithm>
 #include <numeric>
+#include <tuple>
 #include "crmd/scheduler/plan.hpp"
 
 namespace systole::scheduler {
@@ -104,8 +105,13 @@ void forbid(Item& item, std::size_t node) {
   for (Item* child : item.children) forbid(*child, node);
 }
 
+void ban_surplus(Plan& plan, const Item& clone, Item& instance) {
+  add_score(plan, instance, nowhere, Score::minus_infinity(), fmt::format("clone-max of {} is reached", clone.id));
+}
+
 /// Bans the instance from nodes that are full, that cannot run resources, or from which the clone is banned.
 void limit_nodes(Plan& plan, const Item& clone, Item& instance) {
+  if (instance.orphan) ban_surplus(plan, clone, instance);
   for (std::size_t node = 0; node < plan.nodes.size(); ++node) {
     const bool full = clone.counts[node] >= clone.clone_node_max;
     if (!full && plan.nodes[node].can_run() && clone.weights[node].value().points >= 0) continue;
@@ -136,6 +142,7 @@ bool place_instance(Plan& plan, Item& clone, Item& instance, int prefer) {
   assign(plan, instance, prefer);
   const int node = location(instance);
   if (prefer != nowhere && node != nowhere && node != prefer) {
+    if (!instance.leaf() && !plan.view.can.place_correctly) return false;  // it keeps the node, but is not counted
     unassign(plan, instance);
     std::size_t at = 0;
     for (Item* leaf : leaves(instance)) {
@@ -165,14 +172,16 @@ void place_instances(Plan& plan, Item& clone) {
   int placed = 0;
   for (Item* instance : clone.children) {
     const int here = running_node(*instance);
-    if (placed >= clone.clone_max || here == nowhere || !instance->provisional || any_failed(*instance)) continue;
+    if (placed >= clone.clone_max || here == nowhere || !instance->provisional || instance->failed) continue;
     if (!plan.nodes[std::size_t(here)].can_run() || clone.counts[std::size_t(here)] >= per_node) continue;
     if (place_instance(plan, clone, *instance, here)) ++placed;
+    if (instance->provisional && !plan.view.can.place_correctly)  // the clone's colocations then count twice
+      std::tie(instance->this_with, instance->heard) = std::pair(all_this_with(*instance), all_heard(*instance));
   }
   for (Item* instance : clone.children) {
     if (!instance->provisional) continue;
     if (placed >= clone.clone_max) {
-      add_score(plan, *instance, nowhere, Score::minus_infinity(), fmt::format("clone-max of {} is reached", clone.id));
+      ban_surplus(plan, clone, *instance);
       leave_out(plan, *instance);
       continue;
     }

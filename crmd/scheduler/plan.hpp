@@ -2,8 +2,8 @@
 // The Plan, which the scheduler's steps pass on. Each step is one file and one function, which reads what earlier steps
 // have written and adds its own part:
 //
-//   nodes → items → observe → score → node health → ban → tickets → history → place (capacity) → probe → act → fence
-//     → order → propagate → migrate → notify → prune → explain
+//   nodes → items → observe → score → node health → ban → tickets → shutdown locks → history → place (capacity)
+//     → probe → act → fence → order → propagate → migrate → notify → prune → explain
 //
 // A configured resource becomes one Item (primitive) or a tree of them (group, clone with its instances). Every
 // possible action becomes an PlanAction, necessary or not, and every ordering between two of them an Edge. Only at the
@@ -99,6 +99,7 @@ struct PlanColocation {
   Item* primary = nullptr;
   Score score;
   std::optional<Role> dependent_role, primary_role;  // nullopt: any
+  std::string attribute = {};                        // see cib::Colocation::node_attribute
   bool mandatory() const { return score.is_infinite(); }
 };
 
@@ -144,6 +145,7 @@ struct Item {
   std::vector<int> left_over_on;  // where a live migration left it: it must be stopped there in any case
   int arriving_on = nowhere;      // the target of a live migration of which only the first half is done
   std::set<int> known_on;
+  int locked_to = nowhere;     // shutdown-lock: it may run only there
   int promoted_elsewhere = 0;  // clones: instances that may be promoted on absent nodes
   bool failed = false;         // must be recovered by a stop and a start
   bool start_pending = false;
@@ -312,6 +314,8 @@ void ban_unstopped(Plan& plan);
 void ban_unsupported(Plan& plan);
 void apply_node_health(Plan& plan);
 void apply_tickets(Plan& plan);
+void read_shutdown_locks(Plan& plan);
+void apply_shutdown_locks(Plan& plan);
 void read_capacities(Plan& plan);
 void order_by_capacity(Plan& plan);
 /// Marks the moves that could be live migrations. propagate() refuses those that a dependency rules out.
@@ -341,6 +345,8 @@ Transition decide(Plan& plan);
 /// Sets and patterns are resolved to pairs of resources, and to single ones.
 std::vector<cib::Colocation> colocations_of(const Plan& plan);
 std::vector<cib::Location> locations_of(Plan& plan);
+/// Asks for a new decision at this time (seconds since 1970) at the latest.
+void recheck(Plan& plan, std::int64_t when);
 Item* find_item(const Plan& plan, std::string_view id);
 /// Returns all primitives and instances whose history has this id.
 const std::vector<Item*>& with_history(const Plan& plan, const ResourceId& id);
@@ -403,9 +409,13 @@ void apply_this_with(Plan& plan, Item& item, const PlanColocation& colocation);
 void add_dependent_scores(Plan& plan, Item& item, const PlanColocation& colocation);
 /// active: scores that leave no node are ignored. nonnegative: none makes a node's score negative.
 enum class Select { plain, nonnegative, active, active_nonnegative };
-void add_colocated_scores(Plan& plan, Item& item, Weights& into, double factor, Select select);
+/// Adds the scores of `item`, which is one side of the colocation. sign: -1 reverses the colocation's score.
+void add_colocated_scores(Plan& plan, Item& item, Weights& into, const PlanColocation& via, Select select,
+                          double sign = 1);
 /// Returns a resource's scores with those of the resources that it must be with, weakened by each constraint's score.
 Weights scores_with_primaries(Plan& plan, Item& item);
+/// Sorts by importance: by the priority of the item on that side, then clones before others, then by its id.
+void sort_by_importance(std::vector<const PlanColocation*>& colocations, Item* PlanColocation::*side);
 std::vector<const PlanColocation*> all_this_with(const Item& item);
 std::vector<const PlanColocation*> all_heard(const Item& item);
 

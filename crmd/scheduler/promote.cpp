@@ -129,13 +129,12 @@ void add_wishes(Plan& plan, Item& clone) {
   }
   for (const PlanColocation* colocation : clone.this_with) {
     if (colocation->dependent_role != Role::promoted) continue;
-    add_colocated_scores(plan, *colocation->primary, clone.weights, double(colocation->score.points) / Score::inf,
-                         colocation->mandatory() ? Select::plain : Select::active);
+    add_colocated_scores(plan, *colocation->primary, clone.weights, *colocation,
+                         colocation->score == Score::infinity() ? Select::plain : Select::active);
   }
   for (const PlanColocation* colocation : clone.heard) {
     if (colocation->primary_role != Role::promoted) continue;
-    add_colocated_scores(plan, *colocation->dependent, clone.weights, double(colocation->score.points) / Score::inf,
-                         Select::active_nonnegative);
+    add_colocated_scores(plan, *colocation->dependent, clone.weights, *colocation, Select::active_nonnegative);
   }
   for (Item* child : clone.children) {
     const int node = location(*child);

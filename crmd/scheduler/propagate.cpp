@@ -8,6 +8,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <ranges>
+#include <span>
 #include <utility>
 
 #include "common/base/text.hpp"
@@ -80,15 +82,14 @@ class Propagation {
         after_(plan.acts.size()),
         met_(plan.acts.size()),
         paired_(plan.edges.size()) {
-    const auto constraints = [&](bool of_collectives) {
-      for (std::size_t at = plan.edges.size(); at-- > plan.own_edges;) {
-        const Edge& each = plan.edges[at];
-        if ((is_pair(each) || !each.first->item->leaf()) == of_collectives) link(each);
-      }
-    };
-    constraints(true);
+    const auto constraints = std::span(plan.edges).subspan(plan.own_edges);
+    for (const Edge& each : constraints)
+      if (!each.first->item->leaf()) link(each);
+    for (const Edge& each : constraints | std::views::reverse)
+      if (each.first->item->leaf() && is_pair(each)) link(each);
     for (std::size_t at = plan.own_edges; at-- > 0;) link(plan.edges[at]);
-    constraints(false);
+    for (const Edge& each : constraints | std::views::reverse)
+      if (each.first->item->leaf() && !is_pair(each)) link(each);
   }
 
   void run() {
@@ -217,6 +218,17 @@ class Propagation {
     return changed;
   }
 
+  /// Without a node, an instance is paired with one on another node, whose action then counts as the cause.
+  void blame_other_partner(const Edge& each, Item& instance) {
+    const Item* const partner = partner_of(plan_, *each.first->item, instance, nowhere, beginning(each.first->task));
+    if (partner == nullptr) return;
+    PlanAction* const first =
+        find_action(*partner, partner->leaf() ? beginning(each.first->task) : each.first->task, nowhere);
+    if (first == nullptr || inspect(*first, nowhere).optional) return;
+    for (const Item* const leaf : leaves(instance))
+      if (PlanAction* const act = find_action(*leaf, each.then->task, nowhere)) blame(*act, "required", *first);
+  }
+
   Change apply_pairs(const Edge& each) {
     Change change;
     for (Item* instance : each.then->item->children) {
@@ -224,6 +236,7 @@ class Propagation {
       if ((each.flags & edge::partnered) != 0 &&
           partner_of(plan_, *each.first->item, *instance, node, beginning(each.first->task)) == nullptr) {
         const bool inhibited = node != nowhere && inhibit(plan_, *each.first->item, *instance);
+        if (inhibited) blame_other_partner(each, *instance);
         changes_ += inhibited ? 1 : 0;
         change.then = change.then || inhibited;
         continue;

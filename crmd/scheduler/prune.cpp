@@ -52,7 +52,7 @@ bool stays(const PlanAction& act) {
   if (act.task == Task::boundary) return true;
   if (!act.item->leaf()) return stays_whole(act);
   const bool checks = act.task == Task::monitor || act.task == Task::probe || act.task == Task::cancel;
-  if (!act.item->managed && !checks && act.task != Task::notify) return false;
+  if (!act.item->managed && !checks) return false;
   return (act.required() || act.always) && act.runnable;
 }
 
@@ -114,6 +114,7 @@ Pairs meta_of_action(const Plan& plan, const PlanAction& act, const cib::Operati
   if (act.interval != Duration{}) meta["interval"] = std::to_string(to_ms(act.interval));
   meta["on_node"] = plan.node_name(act.node);
   meta["on_node_uuid"] = plan.nodes[std::size_t(act.node)].id;
+  if (act.task == Task::stop && act.item->locked_to == act.node) meta[shutdown_lock_meta] = "true";
   clone_meta(*act.item, meta);
   if (act.task == Task::notify) {
     meta["notify_type"] = act.notify_type;

@@ -13,6 +13,7 @@ void observe(Plan& plan) {
   judge_nodes(plan);
   build_items(plan);
   observe_status(plan);
+  read_shutdown_locks(plan);
 }
 
 Transition decide(Plan& plan) {
@@ -23,14 +24,15 @@ Transition decide(Plan& plan) {
   ban_unstopped(plan);
   ban_unsupported(plan);
   apply_tickets(plan);
+  apply_shutdown_locks(plan);
   check_histories(plan);
   read_capacities(plan);
   place_all(plan);
   create_probes(plan);
   create_actions(plan);
   propose_migrations(plan);
-  order_by_capacity(plan);
   create_node_actions(plan);
+  order_by_capacity(plan);
   create_orders(plan);
   propagate(plan);
   create_migrations(plan);
@@ -81,7 +83,7 @@ std::vector<Active> observe_active(const View& view) {
       active.push_back({.resource = item.history_id,
                         .node = plan.nodes[std::size_t(node)].name,
                         .role = item.role,
-                        .failed = item.failed || !item.failure.empty(),
+                        .failed = item.failed || (!item.failure.empty() && (item.blocked || !item.failure_ignored)),
                         .pending = item.start_pending,
                         .managed = item.managed,
                         .failure = item.failure});

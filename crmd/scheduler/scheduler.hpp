@@ -29,8 +29,10 @@ struct Capabilities {
   bool avoid_churn = true;
   /// Groups and clones get no pseudo actions if no member can act.
   bool omit_empty_steps = true;
+  /// Without three defects of Pacemaker 2.1.5 that its later releases have corrected.
+  bool place_correctly = true;
 
-  static Capabilities of_pacemaker() { return {false, false, false, false, false}; }
+  static Capabilities of_pacemaker() { return {false, false, false, false, false, false}; }
 };
 
 /// Everything on which a decision may depend.
@@ -45,6 +47,9 @@ struct View {
   bool had_quorum = true;         // at least once; until then, no-quorum-policy=suicide means stop
   std::int64_t utc_offset_s = 0;  // of local time, which applies to rules without a time zone
 };
+
+/// In Action::meta of a stop after which the resource must wait for its node (shutdown-lock).
+inline constexpr const char* shutdown_lock_meta = "shutdown_lock";
 
 enum class ActionKind {
   operation,      // an agent call on a node
@@ -133,7 +138,7 @@ struct Active {
   ResourceId resource;  // primitive id (or "id:N")
   NodeName node;
   Role role = Role::stopped;
-  bool failed = false;   // its last result is a failure
+  bool failed = false;   // its last result is a failure, and on-fail does not ignore it
   bool pending = false;  // an operation is in progress
   bool managed = true;
   std::string failure;  // "monitor failed: not running (exit reason)"; "": none

@@ -21,10 +21,20 @@ std::optional<Role> parse_role(std::string_view text) {
   return std::nullopt;  // Started, or not set: any role
 }
 
+bool uses_parameters(const cib::Rule& rule) {
+  return std::ranges::count(rule.expressions, cib::Expression::Source::parameter, &cib::Expression::source) > 0 ||
+         std::ranges::any_of(rule.rules, uses_parameters);
+}
+
 /// Returns a rule's score for a node: its own, or the value of the attribute that it names. nullopt: the rule does not
 /// match.
-std::optional<Score> rule_score(const Plan& plan, const cib::Rule& rule, const PlanNode& node) {
-  if (!cib::matches(rule, subject_of(plan, node))) return std::nullopt;
+std::optional<Score> rule_score(const Plan& plan, const cib::Rule& rule, const Item& item, int at) {
+  const PlanNode& node = plan.nodes[std::size_t(at)];
+  const cib::Pairs parameters = uses_parameters(rule) ? parameters_of(plan, item, at, nullptr) : cib::Pairs{};
+  cib::RuleSubject subject = subject_of(plan, node);
+  subject.parameters = &parameters;
+  subject.meta = &item.meta;
+  if (!cib::matches(rule, subject)) return std::nullopt;
   if (rule.score_attribute.empty()) return rule.score;
   const auto found = node.attributes.find(rule.score_attribute);
   if (found == node.attributes.end()) return Score::minus_infinity();
@@ -70,7 +80,7 @@ void apply_locations(Plan& plan) {
     }
     for (const cib::Rule& rule : location.rules) {
       for (std::size_t node = 0; node < plan.nodes.size(); ++node) {
-        scores[node] = rule_score(plan, rule, plan.nodes[node]);
+        scores[node] = rule_score(plan, rule, *item, int(node));
       }
       apply_location(plan, location, *item, rule.role.empty() ? location.role : rule.role, scores, location.id);
     }
@@ -112,7 +122,7 @@ void read_colocations(Plan& plan) {
     }
     add_colocation(plan,
                    {colocation.id, dependent, primary, colocation.score, parse_role(colocation.resource_role),
-                    parse_role(colocation.with_role)},
+                    parse_role(colocation.with_role), colocation.node_attribute},
                    colocation.influence);
   }
   for (Item& item : plan.items) {  // each member of a group must be with the one before it
@@ -124,23 +134,11 @@ void read_colocations(Plan& plan) {
   }
 }
 
-/// Sorts constraints by importance: by the priority of the other resource, clones before others, then by id.
-bool before(const Item& a, const std::string& id_a, const Item& b, const std::string& id_b) {
-  if (a.priority != b.priority) return a.priority > b.priority;
-  if (a.kind != b.kind) return a.kind > b.kind;
-  if (a.promotable != b.promotable) return a.promotable;
-  return id_a < id_b;
-}
-
 void sort_colocations(Plan& plan) {
   for (Item& item : plan.items) {
-    std::ranges::stable_sort(item.this_with, [](const PlanColocation* a, const PlanColocation* b) {
-      return before(*a->primary, a->id, *b->primary, b->id);
-    });
-    for (auto* const colocations : {&item.with_this, &item.heard})
-      std::ranges::stable_sort(*colocations, [](const PlanColocation* a, const PlanColocation* b) {
-        return before(*a->dependent, a->id, *b->dependent, b->id);
-      });
+    sort_by_importance(item.this_with, &PlanColocation::primary);
+    sort_by_importance(item.with_this, &PlanColocation::dependent);
+    sort_by_importance(item.heard, &PlanColocation::dependent);
   }
 }
 

@@ -2,6 +2,8 @@
 // Splits constraints for many resources into ones for one or two: sets in colocations and locations, and patterns.
 #include <fmt/format.h>
 
+#include <span>
+
 #include "common/pattern/pattern.hpp"
 #include "crmd/scheduler/plan.hpp"
 
@@ -68,9 +70,14 @@ std::vector<Colocation> colocations_of(const Plan& plan) {
   Colocations pairs;
   for (const Colocation& colocation : plan.configuration.colocations) {
     if (colocation.sets.empty()) pairs.push_back(colocation);
+    const std::size_t first = pairs.size();
     for (std::size_t i = 0; i < colocation.sets.size(); ++i) {
       within_set(pairs, colocation, colocation.sets[i]);
       if (i > 0) between_sets(pairs, colocation, colocation.sets[i - 1], colocation.sets[i]);
+    }
+    for (Colocation& pair : std::span(pairs).subspan(first)) {
+      pair.influence = colocation.influence;
+      pair.node_attribute = colocation.node_attribute;
     }
   }
   return pairs;

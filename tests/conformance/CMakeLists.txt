@@ -19,7 +19,7 @@ add_test(NAME conformance_differential
 add_test(NAME conformance_events
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/differential --binary ${crm_simulate} --seeds 1..40 --events --floor 95 --floor-3 87)
 add_test(NAME conformance_random_production
-  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/differential --binary ${crm_simulate} --seeds 1..40 --production)
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/differential --binary ${crm_simulate} --seeds 1..40 --production --floor 95 --floor-3 87)
 set_tests_properties(conformance_differential conformance_events conformance_random_production PROPERTIES LABELS conformance TIMEOUT 900 SKIP_RETURN_CODE 77)
 # Configurations that people reported or posted, made smaller.
 add_test(NAME conformance_decisions COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/decisions --binary ${crm_simulate})

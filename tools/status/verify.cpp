@@ -195,7 +195,7 @@ void verify_cib(const std::string& cib, const VerifyOptions& options, Report& re
                           configuration.version.admin_epoch, configuration.version.epoch));
   if (const auto fit = cib::check_fully(cib); !fit) report.warning(fmt::format("{}: {}", name, fit.error().what));
   for (const std::string& part : configuration.unsupported)
-    report.warning(fmt::format("{}: '{}' is not supported by this version and has no effect", name, part));
+    report.warning(fmt::format("{}: '{}' is not supported and has no effect", name, part));
   verify_monitors(configuration, name, report);
   verify_units(configuration, options.units, report);
   verify_tools(configuration, options, report);

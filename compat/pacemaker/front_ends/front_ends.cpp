@@ -5,9 +5,8 @@
 #include <fmt/chrono.h>
 #include <fmt/format.h>
 #include <algorithm>
-#include <array>
 #include <ctime>
-#include "cib/model/cluster_options.hpp"
+#include "cib/model/options.hpp"
 #include "common/base/text.hpp"
 
 namespace systole::tools {
@@ -97,20 +96,6 @@ std::vector<std::string> map_of(const ipc::ClusterInfo& cluster) {
   return all;
 }
 
-using cib::ClusterOption;
-
-/// Parameters that every fencing device has, beside those of its agent.
-constexpr std::array fencing_parameters{
-    ClusterOption{"pcmk_host_argument", {}, "string", "port", "name of the agent's parameter for the node"},
-    ClusterOption{"pcmk_host_map", {}, "string", "", "what the device calls each node, such as n1:1;n2:2"},
-    ClusterOption{"pcmk_host_list", {}, "string", "", "the nodes that the device can fence"},
-    ClusterOption{"pcmk_host_check", {}, "string", "", "how to find these nodes: dynamic-list, static-list or status"},
-    ClusterOption{"pcmk_delay_max", {}, "time", "0s", "upper limit of a random delay before fencing"},
-    ClusterOption{"pcmk_delay_base", {}, "string", "0s", "fixed delay before fencing"},
-    ClusterOption{"pcmk_action_limit", {}, "integer", "1", "how many actions the device can do at once"},
-};
-constexpr std::array fencing_actions{"reboot", "off", "on", "list", "monitor", "status"};
-
 std::string parameter(std::string_view name, std::string_view type, std::string_view value, std::string_view brief,
                       std::string_view choices = {}) {
   std::string content = fmt::format("<content type=\"{}\"", type);
@@ -125,26 +110,17 @@ std::string parameter(std::string_view name, std::string_view type, std::string_
       name, brief, content);
 }
 
-std::string of_cluster() {
+std::string parameters_in(cib::Option::Scope scope) {
   std::string all;
-  for (const ClusterOption& each : cib::cluster_options()) {
-    const bool works = each.effect == ClusterOption::Effect::yes;
-    all += parameter(each.name, each.type, each.by_default,
-                     fmt::format("{}{}", each.brief, works ? "" : " (has no effect in Systole)"), each.choices);
-  }
-  return all;
-}
-
-std::string of_fencing_devices() {
-  std::string all;
-  for (const ClusterOption& each : fencing_parameters)
-    all += parameter(each.name, each.type, each.by_default, each.brief);
-  for (const std::string_view action : fencing_actions) {
-    all += parameter(fmt::format("pcmk_{}_action", action), "string", action,
-                     fmt::format("what to run instead of '{}'", action));
-    all += parameter(fmt::format("pcmk_{}_timeout", action), "time", "60s", fmt::format("timeout of '{}'", action));
-    all +=
-        parameter(fmt::format("pcmk_{}_retries", action), "integer", "2", fmt::format("how often to try '{}'", action));
+  for (const cib::Option& each : cib::all_options()) {
+    if (each.scope != scope) continue;
+    const std::string_view note = each.support == cib::Option::Support::yes ? "" : " (has no effect in Systole)";
+    const std::string one =
+        parameter(each.name, each.type, each.by_default, fmt::format("{}{}", each.brief, note), each.choices);
+    if (each.name.find('*') == std::string_view::npos)
+      all += one;
+    else
+      for (const std::string& action : words(cib::fencing_actions)) all += join(split(one, '*'), action);
   }
   return all;
 }
@@ -227,11 +203,11 @@ int pacemaker_controld(ToolContext& here) {
 }
 
 int pacemaker_schedulerd(ToolContext& here) {
-  return answer(here, "pacemaker-schedulerd", of_cluster());
+  return answer(here, "pacemaker-schedulerd", parameters_in(cib::Option::Scope::cluster));
 }
 
 int pacemaker_fenced(ToolContext& here) {
-  return answer(here, "pacemaker-fenced", of_fencing_devices());
+  return answer(here, "pacemaker-fenced", parameters_in(cib::Option::Scope::device));
 }
 
 }  // namespace systole::tools

@@ -14,7 +14,7 @@
 
 #include <sys/stat.h>
 #include "agents/kit/attributes.hpp"
-#include "cib/model/cluster_options.hpp"
+#include "cib/model/options.hpp"
 #include "cib/xml/cib_xml.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/base/lock_file.hpp"

@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 #include <sys/stat.h>
 #include <set>
-#include "cib/model/cluster_options.hpp"
+#include "cib/model/options.hpp"
 #include "cib/xml/cib_xml.hpp"
 #include "cib/xml/schema.hpp"
 #include "common/base/text.hpp"

@@ -21,7 +21,7 @@ state=/run/guest-$OCF_RESOURCE_INSTANCE
 case $1 in
 meta-data) exec echo "<resource-agent name='guest'><parameters><parameter name='level' reloadable='1'/>
   <parameter name='disk'/></parameters><actions><action name='reload-agent' timeout='20s'/></actions></resource-agent>";;
-monitor) test -f $state || exit 7; exit 0;;
+monitor) test -f $state || exit $(cat /run/fail-probe 2>/dev/null || echo 7); exec test ! -f /run/fail-monitor;;
 esac
 echo $1 $OCF_RESKEY_level $OCF_RESKEY_CRM_meta_migrate_target >>/var/log/$OCF_RESOURCE_INSTANCE.calls
 while [ -f /run/hold-$1 ]; do sleep 0.05; done
@@ -33,11 +33,11 @@ esac
 """
 
 
-def guest(name, kind="meta_attributes", **values):
+def guest(name, kind="meta_attributes", monitor='interval="10s"', **values):
     pairs = "".join(f'<nvpair id="{name}-{key}" name="{key.replace("_", "-")}" value="{value}"/>'
                     for key, value in values.items())
     return (f'<primitive id="{name}" class="ocf" provider="systole" type="guest"><{kind} id="{name}-set">{pairs}'
-            f'</{kind}><operations><op id="{name}-monitor" name="monitor" interval="10s" timeout="600s"/></operations>'
+            f'</{kind}><operations><op id="{name}-monitor" name="monitor" {monitor} timeout="600s"/></operations>'
             '</primitive>')
 
 
@@ -50,6 +50,7 @@ class Features(GatewayTest):
         for node in NODES:
             self.run_at(node, "sh", "-c", "rm -f /run/guest-* /run/fail-* /run/hold-* /var/log/*.calls")
         super().setUp()
+        self.addCleanup(self.run_at, "n1", "systole", "cleanup")  # fail counts outlast the daemons
         self.create("op_defaults", '<meta_attributes id="ops"><nvpair id="ops-t" name="timeout" value="600s"/>'
                                    '</meta_attributes>')
 
@@ -60,7 +61,8 @@ class Features(GatewayTest):
         return [node for node in NODES if self.run_at(node, "test", "-f", f"/run/guest-{name}")[0] == 0]
 
     def wait(self, condition, what):
-        return wait_until(condition, PATIENCE, what, 0.1, lambda: "".join(map(self.log_tail, NODES)))
+        return wait_until(condition, PATIENCE, what, 0.1,
+                          lambda: "".join(map(self.log_tail, NODES)) + self.run_at("n2", "systole", "why")[1])
 
     def settle(self, asked="n1", **places):
         self.wait(lambda: all(self.places(name) == nodes.split() for name, nodes in places.items()), f"{places}")
@@ -156,6 +158,7 @@ class Features(GatewayTest):
         self.works("attrd_updater", "--name", "#health-disk", "--update", "red")
         self.settle(vm="n2")
         self.assertIn("#health-disk is red", self.run_at("n1", "systole", "why", "vm")[1])
+        self.works("attrd_updater", "--name", "#health-disk", "--delete")
 
     def test_a_resource_waits_until_a_node_has_room(self):
         self.works("crm_attribute", "--name", "placement-strategy", "--update", "balanced")
@@ -168,6 +171,87 @@ class Features(GatewayTest):
     def test_the_status_names_an_agent_that_is_not_installed(self):
         self.create("resources", guest("vm").replace('"guest"', '"missing"'))
         self.wait(lambda: re.search("vm .*systole/missing", self.run_at("n1", "systole", "status")[1]), "the reason")
+
+    def test_a_locked_resource_waits_for_its_node(self):
+        self.start_on_n1(guest("vm", resource_stickiness=1))
+        self.works("crm_attribute", "--name", "shutdown-lock", "--update", "true")
+        self.create("constraints", '<rsc_location id="l" rsc="vm" node="n2" score="1"/>')
+        for returns in (True, False):
+            self.stop_crmd("n1")
+            self.wait(lambda: "vm starts when" in self.run_at("n2", "systole", "status")[1], "the reason")
+            self.assertEqual(self.calls("n2"), [])
+            if returns:
+                self.start_crmd("n1")
+                self.settle("n2", vm="n1")
+        self.run_at("n2", "systole", "cleanup", "vm")
+        self.settle("n2", vm="n2")
+
+    def status(self):
+        return json.loads(self.run_at("n1", "systole", "status", "--json")[1])
+
+    def wait_for_finding(self, kind, text):
+        self.wait(lambda: any(each["kind"] == kind and re.search(text, each["text"])
+                              for each in self.status()["findings"]), f"{kind}: {text}")
+
+    def test_on_fail_decides_what_a_failed_monitor_causes(self):
+        for on_fail, calls, places in (("restart", ["start", "stop", "start"], "n1"), ("block", ["start"], "n1"),
+                                       ("stop", ["start", "stop"], ""), ("standby", ["start", "stop"], "n2"),
+                                       ("fence", ["start", "stop"], "")):  # without fencing, that means stop
+            with self.subTest(on_fail):
+                self.start_on_n1(guest("vm", monitor=f'interval="1s" on-fail="{on_fail}"', resource_stickiness=1))
+                self.settle(vm="n1")
+                self.run_at("n1", "rm", "/run/guest-vm")
+                self.wait(lambda: "not running" in self.run_at("n1", "systole", "status")[1], "the failure")
+                self.wait(lambda calls=calls: len(self.calls("n1")) >= len(calls), "the reaction")
+                self.settle(vm="" if on_fail == "block" else places)
+                self.assertEqual(self.calls("n1"), calls)
+                self.works("crm_resource", "--resource", "vm", "--set-parameter", "target-role", "--meta",
+                           "--parameter-value", "Stopped")
+                self.works("crm_resource", "--cleanup")
+                self.settle(vm="")
+                self.works("cibadmin", "--delete", "--xpath", "//primitive")
+                self.run_at("n1", "rm", "/var/log/vm.calls")
+
+    def test_an_ignored_failure_is_a_problem_while_it_lasts(self):
+        self.start_on_n1(guest("vm", monitor='interval="1s" on-fail="ignore"', resource_stickiness=1))
+        self.run_at("n1", "touch", "/run/fail-monitor")
+        self.wait_for_finding("failure_ignored", "vm failed on n1")
+        self.assertEqual(self.status()["health"], "problems")
+        self.run_at("n1", "rm", "/run/fail-monitor")
+        self.wait(lambda: self.status()["health"] == "well", "the end of the problem")
+        self.assertEqual(self.calls("n1"), ["start"])
+
+    def test_a_failed_probe_or_start_elsewhere_ends_the_redundancy(self):
+        self.run_at("n2", "sh", "-c", "echo 5 >/run/fail-probe")
+        self.create("resources", guest("vm"))
+        self.wait_for_finding("no_failover", "vm could not be probed on n2.*not installed")
+        self.run_at("n2", "mv", "/run/fail-probe", "/run/fail-start")
+        self.works("crm_resource", "--cleanup")
+        self.wait(lambda: self.status()["health"] == "well", "the cleanup")
+        self.create("constraints", '<rsc_location id="l" rsc="vm" node="n2" score="100"/>')
+        self.wait_for_finding("no_failover", "vm could not be started on n2")
+        self.works("cibadmin", "--modify", "--xml-text", '<rsc_location id="l" score="-INFINITY"/>')
+        self.wait(lambda: self.status()["health"] == "well", "a ban to make the failure harmless")
+
+    def test_a_resource_that_keeps_moving_is_named(self):
+        self.start_on_n1(guest("vm", resource_stickiness=1))
+        self.works("crm_attribute", "--name", "node-health-strategy", "--update", "migrate-on-red")
+        for sick, sound in (NODES, NODES[::-1]) * 3:
+            self.works("attrd_updater", "--name", "#health-disk", "--update", "green", node=sound)
+            self.works("attrd_updater", "--name", "#health-disk", "--update", "red", node=sick)
+            self.settle(vm=sound)
+        self.wait_for_finding("manager_problem", "vm keeps moving")
+        self.works("attrd_updater", "--name", "#health-disk", "--delete", node="n2")
+
+    def test_crm_resource_fails_a_resource_with_pacemakers_exit_codes(self):
+        self.start_on_n1(guest("vm", resource_stickiness=1))
+        self.works("crm_resource", "--resource", "vm", "--fail", "--node", "n1")
+        self.wait(lambda: self.calls("n1") == ["start", "stop", "start"], "the recovery")
+        self.assertEqual(self.tool("crm_resource", "--resource", "none", "--fail", "--node", "n1")[0], 105)
+        self.run_at("n1", "touch", "/run/hold-stop")
+        self.migrate()
+        self.assertEqual(self.tool("crm_resource", "--wait", "--timeout", "1s")[0], 124)
+        self.run_at("n1", "rm", "/run/hold-stop")
 
     def test_a_restart_returns_when_it_is_done(self):
         self.start_on_n1(guest("vm"))

@@ -28,7 +28,7 @@
     <constraints>
       <rsc_location id="l" rsc-pattern="^a">
         <rule id="r" score="-INFINITY">
-          <expression id="e" attribute="#uname" operation="ne" value="x" value-source="meta"/>
+          <expression id="e" attribute="can-run-%0" operation="not_defined"/>
         </rule>
       </rsc_location>
     </constraints>

@@ -27,7 +27,7 @@ class Change {
   Change(const ShownResource& resource, Columns& columns) : it_(resource), columns_(columns) {
     if (!it_.running_on.empty()) from_ = it_.running_on.front();
     to_ = it_.next_node;
-    start_ = to_ ? act("start", to_) : nullptr;
+    start_ = act("start", to_);
     promote_ = to_ ? act("promote", to_) : nullptr;
     demote_ = act("demote", std::nullopt);
     reload_ = act("reload-agent", to_);

@@ -135,7 +135,11 @@ class Status {
     if (leaf.running_on.size() == 1) text += " " + leaf.running_on.front().value;
     if (leaf.running_on.empty() && !leaf.pending.empty() && leaf.pending_on) text += " " + leaf.pending_on->value;
     if (leaf.role == Role::stopped && !leaf.failed && !leaf.not_installed_on.empty()) text += " (not installed) ";
-    const auto flags = words_of_flags(leaf, promotable);
+    auto flags = words_of_flags(leaf, promotable);
+    if (leaf.locked_to) {
+      text += " " + leaf.locked_to->value;
+      flags.insert(flags.begin(), "LOCKED");
+    }
     if (!flags.empty()) text += fmt::format(" ({})", join(flags, ", "));
     if (several) text += fmt::format(" [ {}]", listed(leaf.running_on));
     return text;

@@ -68,6 +68,7 @@ ShownResource shown(const Plan& plan, const Item& item) {
   seen.failure_ignored = item.failure_ignored;
   seen.pending = item.pending;
   if (item.pending_on != nowhere) seen.pending_on = plan.nodes[std::size_t(item.pending_on)].name;
+  if (item.locked_to != nowhere) seen.locked_to = plan.nodes[std::size_t(item.locked_to)].name;
   seen.promotable = item.promotable;
   seen.unique = item.unique;
   seen.instances = item.clone_max;

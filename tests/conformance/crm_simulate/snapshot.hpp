@@ -28,7 +28,7 @@ struct ShownResource {
   std::vector<ShownResource> children;
   bool orphan = false, managed = true, blocked = false, failed = false, failure_ignored = false;
   std::string pending;  // the operation in progress; "": none
-  std::optional<NodeName> pending_on = {};
+  std::optional<NodeName> pending_on = {}, locked_to = {};
   bool promotable = false, unique = false;  // clones
   int instances = 0;                        // clones: clone-max
   std::string target_role;                  // as configured; "": not set

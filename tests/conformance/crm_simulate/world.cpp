@@ -104,6 +104,8 @@ std::string World::line_of(const Action& action) const {
   if (action.kind == ActionKind::shutdown)
     return fmt::format("  * Cluster action:  {} on {}", action.operation, action.node.value);
   const std::string resource = shown_name(action);
+  if (action.kind == ActionKind::forget && !status_.nodes.at(action.node).online)
+    return fmt::format("  * Cluster action:  lrm_delete for {} on {}", action.resource.value, action.node.value);
   if (action.kind == ActionKind::forget)
     return fmt::format("  * Resource action: {:<15} delete on {}", action.resource.value, action.node.value);
   if (action.kind == ActionKind::clear_failure)

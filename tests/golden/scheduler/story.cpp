@@ -342,7 +342,8 @@ class Reader {
   static void parameters(const std::string& text, cib::OperationResult& result) {
     const auto [all, fixed] = cut(text, '^');
     Pairs with, needing_restart;
-    for (const std::string_view pair : split(all, ',')) with.insert(cut(std::string(pair), '='));
+    for (const std::string_view pair : split(all, ','))
+      if (!pair.empty()) with.insert(cut(std::string(pair), '='));
     result.digests.all = cib::digest_of(with, result.interval, std::chrono::seconds(20));
     if (text.find('^') == std::string::npos) return;
     result.digests.restart_only = " ";

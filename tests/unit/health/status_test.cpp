@@ -63,11 +63,11 @@ TEST_F(StatusTest, names_configured_nodes_that_the_daemon_does_not_know) {
 
 TEST_F(StatusTest, names_properties_without_effect) {
   EXPECT_EQ(status_text(view(), false).find("but not supported"), std::string::npos);
-  set_properties(R"(<cluster_property_set id="more"><nvpair id="p" name="shutdown-lock" value="true"/>)"
+  set_properties(R"(<cluster_property_set id="more"><nvpair id="p" name="remove-after-stop" value="true"/>)"
                  R"(<nvpair id="q" name="no-quorum-polcy" value="ignore"/></cluster_property_set>)");
   const std::string text = status_text(view(), false);
   EXPECT_NE(text.find("In the configuration, but not supported"), std::string::npos) << text;
-  EXPECT_NE(text.find("property shutdown-lock=true"), std::string::npos) << text;
+  EXPECT_NE(text.find("property remove-after-stop=true"), std::string::npos) << text;
   EXPECT_NE(text.find("property no-quorum-polcy=ignore (did you mean no-quorum-policy?)"), std::string::npos) << text;
 }
 

@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include "cib/model/options.hpp"
 #include "tests/golden/facts.hpp"
 
 namespace systole::cib {
@@ -113,6 +114,11 @@ TEST(Properties, the_bootstrap_set_wins_over_any_score) {
   EXPECT_EQ(property(configuration, "x"), "mine");
   EXPECT_EQ(property(configuration, "y"), "other");
   EXPECT_FALSE(property(configuration, "z"));
+}
+
+std::vector<std::string> unsupported_properties(Configuration configuration) {
+  note_unsupported_options(configuration);
+  return configuration.unsupported;
 }
 
 TEST(Properties, without_effect_are_named_unless_they_are_at_their_default) {

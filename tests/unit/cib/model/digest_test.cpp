@@ -23,9 +23,9 @@ TEST(Digest, includes_the_timeout_sorted_by_its_name) {
   EXPECT_EQ(digest_of({{"Name", "x"}}, 20s), "0067c490093524dd0c001c51c23296fd");
 }
 
-TEST(Digest, ignores_internal_and_empty_parameters) {
-  EXPECT_EQ(digest_of({{"CRM_meta_timeout", "1"}, {"on_node", "n1"}, {"crm_feature_set", "3.16.1"}, {"nic", ""}}),
-            digest_of({}));
+TEST(Digest, ignores_internal_but_not_empty_parameters) {
+  EXPECT_EQ(digest_of({{"CRM_meta_timeout", "1"}, {"on_node", "n1"}, {"crm_feature_set", "3.16.1"}}), digest_of({}));
+  EXPECT_EQ(digest_of({{"fake", ""}}), "2969468f1eb9d1ac409af1daec35011a");  // from crm_resource --digests
 }
 
 TEST(Digest, characters_that_xml_reserves_are_escaped) {

@@ -168,7 +168,7 @@ TEST(Configuration, names_what_it_does_not_act_on) {
        .more = R"(<tags><tag id="tg"><obj_ref id="a"/></tag></tags><alerts><alert id="al" path="/x"/></alerts>)"});
   EXPECT_EQ(c.unsupported, (Strings{"primitive p (its template does not exist)", "bundle bu",
                                     "rsc_order o1 (p is out of reach)", "date_expression d"}));
-  EXPECT_EQ(c.refused, (std::map<ResourceId, std::string>{{ResourceId{"a"}, "rsc_order o1"}}));
+  EXPECT_EQ(c.refused, (std::map<ResourceId, std::string>{{ResourceId{"a"}, "a part of rsc_order o1"}}));
   EXPECT_EQ(c.locations.at(0).rules.at(0).unsupported, "date_expression d");
   EXPECT_EQ(primitives_of(c).size(), 2U);
 }

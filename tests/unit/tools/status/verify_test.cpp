@@ -98,13 +98,13 @@ TEST(Verify, warns_of_two_monitors_with_one_interval_whatever_their_roles) {
 TEST(Verify, names_properties_without_effect) {
   FakeDaemon daemon;
   daemon.change(R"(<crm_config><cluster_property_set id="b"><nvpair id="s" name="stonith-enabled" value="false"/>
-                   <nvpair id="p" name="shutdown-lock" value="true"/>
+                   <nvpair id="p" name="remove-after-stop" value="true"/>
                    <nvpair id="q" name="no-quorum-polcy" value="ignore"/></cluster_property_set></crm_config>)",
                 "crm_config");
   ToolContext here;
   here.daemon = &daemon;
   verify(here, {"/nonexistent/cluster.conf", "", ""});
-  EXPECT_TRUE(has_facts(here.out, {"shutdown-lock=true", "no-quorum-polcy=ignore", "no-quorum-policy?"}));
+  EXPECT_TRUE(has_facts(here.out, {"remove-after-stop=true", "no-quorum-polcy=ignore", "no-quorum-policy?"}));
 }
 
 TEST(Verify, finds_nothing_wrong_with_the_examples_that_users_copy) {
