@@ -92,6 +92,8 @@ void sort_instances(Plan& plan, Item& clone, bool by_promotion) {
   };
   std::vector<Ranked> ranked;
   for (Item* child : clone.children) ranked.push_back({child, claim_of(plan, clone, *child), state_now(*child)});
+  if (by_promotion)
+    for (Ranked& each : ranked) each.claim.priority = each.instance->promotion.points;
   std::ranges::stable_sort(ranked, [&](const Ranked& a, const Ranked& b) {
     if (by_promotion && a.instance->sort_index != b.instance->sort_index)
       return a.instance->sort_index > b.instance->sort_index;

@@ -224,8 +224,8 @@ void add_promotion_scores(Plan& plan, Item& clone) {
 void choose_promoted(Plan& plan, Item& clone) {
   for (Item* child : clone.children) weigh(plan, clone, *child);
   add_wishes(plan, clone);
-  sort_instances(plan, clone, true);
   std::ranges::fill(clone.counts, 0);
+  sort_instances(plan, clone, true);
   int promoted = 0;
   for (Item* child : clone.children) {
     const int at = location(*child);

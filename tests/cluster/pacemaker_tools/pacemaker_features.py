@@ -201,7 +201,7 @@ class Features(GatewayTest):
                 self.start_on_n1(guest("vm", monitor=f'interval="1s" on-fail="{on_fail}"', resource_stickiness=1))
                 self.settle(vm="n1")
                 self.run_at("n1", "rm", "/run/guest-vm")
-                self.wait(lambda: "not running" in self.run_at("n1", "systole", "status")[1], "the failure")
+                self.wait(lambda: "failure: vm" in self.run_at("n1", "systole", "why")[1], "the failure")
                 self.wait(lambda calls=calls: len(self.calls("n1")) >= len(calls), "the reaction")
                 self.settle(vm="" if on_fail == "block" else places)
                 self.assertEqual(self.calls("n1"), calls)
