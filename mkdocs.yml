@@ -16,6 +16,8 @@ nav:
       - Everyday commands: everyday-commands.md
       - Recovery: recovery.md
       - Changing a running cluster: changing-a-cluster.md
+      - Unattended setup: unattended.md
+      - Clouds and rented servers: clouds.md
       - Upgrading: upgrading.md
       - Fencing: fencing.md
       - Alerts: alerts.md

@@ -40,6 +40,7 @@ constexpr AboutKind about_kinds[] = {
     {Kind::no_failover, "no_failover", Health::no_redundancy},
     {Kind::manager_problem, "manager_problem", Health::problems},
     {Kind::configuration_problem, "configuration_problem", Health::problems},
+    {Kind::split_brain_possible, "split_brain_possible", Health::problems},
     {Kind::link_degraded, "link_degraded", Health::problems},
     {Kind::agent_warning, "agent_warning", Health::problems},
     {Kind::failure_ignored, "failure_ignored", Health::problems},

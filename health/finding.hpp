@@ -45,6 +45,7 @@ enum class Kind {
   // Other problems.
   manager_problem,        // as reported by crmd
   configuration_problem,  // in cluster.conf
+  split_brain_possible,   // the mode allows it, and the administrator has not accepted that
   link_degraded,
   agent_warning,    // a monitor has returned "degraded"
   failure_ignored,  // an operation fails, and on-fail=ignore

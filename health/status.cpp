@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <algorithm>
 #include <ctime>
+#include "cib/model/options.hpp"
 #include "common/base/exit_codes.hpp"
 #include "common/base/limits.hpp"
 #include "common/base/names.hpp"
@@ -481,6 +482,17 @@ void judge_certificates(const Situation& now, Findings& findings) {
   }
 }
 
+void judge_mode(const Situation& now, Findings& findings) {
+  const auto accepted = cib::property(now.configuration, cib::split_brain_accepted);
+  if ((now.cluster.mode != "none" && now.cluster.mode != "ping") || parse_bool(accepted.value_or("")).value_or(true))
+    return;
+  findings.add(
+      {Kind::split_brain_possible, "", "",
+       fmt::format("if the network between the nodes fails, both can become active, and the writes of one are "
+                   "lost. Add a witness ('systole node add'), or accept that: systole config set {}=true --yes",
+                   cib::split_brain_accepted)});
+}
+
 /// For a node that knows what the others do.
 void judge_cluster(const Situation& situation, StatusView& view) {
   Findings& findings = view.findings;
@@ -504,6 +516,7 @@ void judge_cluster(const Situation& situation, StatusView& view) {
   add_failures(situation, endings, view);
   add_complaints(situation, findings);
   judge_certificates(situation, findings);
+  judge_mode(situation, findings);
   for (const auto& [node, value] : situation.web)
     if (!parse_int<std::int64_t>(value))
       findings.add({Kind::web_failed, node, "", fmt::format("the web page cannot start on {}: {}", node, value)});

@@ -17,7 +17,7 @@
 %bcond_with     check
 
 Name:           systole
-Version:        0.1.0
+Version:        1.0.0
 Release:        1%{?dist}
 Summary:        Compact cluster resource manager for two or three servers
 License:        GPL-2.0-or-later
@@ -293,6 +293,7 @@ fi
 %endif
 %{sbin}/systole
 %{_datadir}/bash-completion/completions/systole
+%{_datadir}/zsh/site-functions/_systole
 %{_mandir}/man8/systole.8*
 %{_mandir}/man8/systole-import.8*
 %{_mandir}/man8/systole-mysql-endpoint.8*
@@ -309,5 +310,5 @@ fi
 %{_docdir}/systole/examples
 
 %changelog
-* Sat Dec 19 2026 The Systole developers <systole@example.org> - 0.1.0-1
+* Tue Dec 29 2026 The Systole developers <systole@example.org> - 1.0.0-1
 - First packages.

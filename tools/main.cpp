@@ -26,9 +26,13 @@
 #include "services/control/commands.hpp"
 #include "services/control/what_if.hpp"
 #include "tools/agent/verbs.hpp"
+#include "tools/cluster/config_command.hpp"
 #include "tools/cluster/fence.hpp"
 #include "tools/cluster/founding.hpp"
+#include "tools/cluster/members.hpp"
+#include "tools/cluster/one_command.hpp"
 #include "tools/cluster/services.hpp"
+#include "tools/cluster/standing_invitation.hpp"
 #include "tools/mysql/commands.hpp"
 #include "tools/report/report.hpp"
 #include "tools/resources/add.hpp"
@@ -66,11 +70,21 @@ void check_cluster_conf(health::StatusView& view) {
     view.findings.add({health::Kind::configuration_problem, view.cluster.self, "", std::move(unread)});
 }
 
+/// Adds to the cluster's status what only this machine's files show.
+Result<health::StatusView> status_here(DaemonLink& daemon) {
+  const auto situation = control::gather_situation(daemon);
+  if (!situation) return situation.error();
+  health::StatusView view = health::make_status(*situation);
+  check_cluster_conf(view);
+  for (std::string& problem : missing_tools(situation->configuration, {}))
+    view.findings.add({health::Kind::configuration_problem, view.cluster.self, "", std::move(problem)});
+  return view;
+}
+
 int status(ToolContext& here, bool json, bool watch) {
   const bool terminal = ::isatty(STDOUT_FILENO) == 1;
   for (;;) {
-    auto view = control::gather_status(*here.daemon);
-    if (view) check_cluster_conf(*view);
+    const auto view = status_here(*here.daemon);
     std::string text;
     int code = 0;
     if (view) {
@@ -105,6 +119,9 @@ struct Command {
   InitOptions init;
   InviteOptions invite;
   JoinOptions join;
+  OneCommandOptions setup;
+  ConfigOptions config;
+  bool yes = false, serve = false, rotate_key = false;
   AgentOptions agent;
   MysqlOptions mysql;
   int deadtime_ms = 1000, expires_after_s = 900;
@@ -225,10 +242,39 @@ void describe_import(CLI::App& app, ImportOptions& options) {
   import->add_option("--config", options.paths.config, "the cluster's configuration")->capture_default_str();
 }
 
+void describe_members(CLI::App& app, CLI::App& init, CLI::App& join, Command& command) {
+  OneCommandOptions& setup = command.setup;
+  auto* const database =
+      init.add_option("--database", setup.database,
+                      "also start the cluster, hand this machine's database over to it with this address for clients "
+                      "(ADDRESS/PREFIX, or 'none'), and invite the other machines");
+  database->excludes("--config", "--state-dir");
+  join.add_flag("--witness", setup.witness, "join as a witness, which votes but runs no resources");
+  join.add_flag("--later", setup.later)->group("");
+  join.add_option("--timeout", setup.timeout_s, "seconds to wait for the inviting node")
+      ->check(CLI::Range(1, 86'400))
+      ->capture_default_str();
+  auto* const node = app.add_subcommand("node", "add or remove members of the running cluster");
+  node->require_subcommand(1);
+  auto* const add = node->add_subcommand("add", "print the commands with which a node and a witness can join");
+  add->add_flag("--serve", command.serve)->group("");
+  auto* const remove = node->add_subcommand("remove", "take a node or a witness out of the cluster");
+  remove->add_option("node", command.node, "its name")->required();
+  remove->add_flag("--yes", command.yes, "do it; otherwise the command only says what it would do");
+  node->add_subcommand("secret", "print a random secret for --secret");
+  for (auto* const verb : {&init, add})
+    verb->add_option("--secret", setup.secret,
+                     "the token is ADDRESS/SECRET ('-': read it from standard input; default: a random one)");
+  for (auto* const verb : {&init, &join, add}) verb->add_flag("--json", setup.json, "print the result as JSON");
+  for (const char* const option : {"--secret", "--json"}) init.get_option(option)->needs(database);
+  describe_config(app, command.config);
+}
+
 void describe_founding(CLI::App& app, Command& command) {
   config::Founding& founding = command.init.founding;
   auto* const init = app.add_subcommand("init", "create a cluster with this machine as its first node");
-  init->add_option("--name", founding.cluster_name, "name of the cluster")->required();
+  founding.cluster_name = "systole";
+  init->add_option("--name", founding.cluster_name, "name of the cluster")->capture_default_str();
   init->add_option("--address", founding.addresses, "the address of this machine; one for each link")
       ->delimiter(',')
       ->allow_extra_args(false);
@@ -262,8 +308,11 @@ void describe_founding(CLI::App& app, Command& command) {
   invite->add_option("--node", command.invite.node, "name of this node");
   describe_paths(*invite, command.invite.paths);
   auto* const join = app.add_subcommand("join", "make this machine a node of the cluster that invited it");
-  join->add_option("host", command.join.host, "ADDRESS:PORT of the node that runs 'systole invite'")->required();
-  join->add_option("token", command.join.token, "the token that was printed there (default: read from standard input)");
+  join->add_option("host", command.join.host,
+                   "the token of 'systole init' or 'systole node add' ('-': read it from standard input), or "
+                   "ADDRESS:PORT of the node that runs 'systole invite'")
+      ->required();
+  join->add_option("token", command.join.token, "the token of 'systole invite' (default: read from standard input)");
   join->add_option("--name", command.join.name, "name of this node (default: the host name)");
   join->add_option(
           "--address", command.join.addresses,
@@ -271,6 +320,7 @@ void describe_founding(CLI::App& app, Command& command) {
       ->delimiter(',')
       ->allow_extra_args(false);
   describe_paths(*join, command.join.paths);
+  describe_members(app, *init, *join, command);
   describe_import(app, command.import);
 }
 
@@ -289,14 +339,17 @@ void describe_grow(CLI::App& app, GrowOptions& options) {
 /// Returns the command `remove`.
 CLI::App* describe_add(CLI::App& app, Command& command) {
   AddOptions& add = command.add;
-  auto* const verb = app.add_subcommand("add", "add an address or a service that the cluster keeps running");
+  auto* const verb = app.add_subcommand("add", "add a resource that the cluster keeps running");
   verb->require_subcommand(1);
   auto* const address = verb->add_subcommand("address", "an IP address that the cluster keeps active on one node");
   address->add_option("address", add.what, "ADDRESS[/PREFIX]")->required();
   auto* const service = verb->add_subcommand("service", "a systemd service or an init script");
   service->add_option("service", add.what, "its name, as in 'systemctl status NAME'")->required();
-  for (auto* const each : {address, service}) {
-    each->add_option("--name", add.name, "the name of the resource (default: derived from the address or the service)");
+  auto* const agent = verb->add_subcommand("agent", "any OCF resource agent");
+  agent->add_option("type", add.what, "ocf:PROVIDER:TYPE")->required();
+  agent->add_option("parameters", add.parameters, "NAME=VALUE; 'systole agent info' lists them");
+  for (auto* const each : {address, service, agent}) {
+    each->add_option("--name", add.name, "the name of the resource (default: derived from the first argument)");
     each->add_option("--timeout", command.timeout_s, "seconds to wait until it runs")->capture_default_str();
   }
   auto* const with = address->add_option("--with", add.with, "run where this resource runs (a database: its primary)");
@@ -305,10 +358,12 @@ CLI::App* describe_add(CLI::App& app, Command& command) {
                    "for clients that only read this database: active on a replica's node if possible")
       ->excludes(with);
   address->add_option("--nic", add.nic, "the network interface (default: the one with an address in the same network)");
-  service->add_option("--with", add.with, "run where this resource runs (a database: its primary)");
-  service->add_flag("--everywhere", add.everywhere, "run the service on every node");
-  service->add_flag("--guardian-can-stop", add.guardian_can_stop,
-                    "the service consists only of its processes, so it may fail over without fencing");
+  for (auto* const each : {service, agent}) {
+    each->add_option("--with", add.with, "run where this resource runs (a database: its primary)");
+    each->add_flag("--everywhere", add.everywhere, "run it on every node");
+    each->add_flag("--guardian-can-stop", add.guardian_can_stop,
+                   "what outlasts its processes does no harm, so it may fail over without fencing");
+  }
   auto* const remove = app.add_subcommand("remove", "stop a resource and take it out of the configuration");
   remove->add_option("resource", command.resource, "the resource")->required();
   return remove;
@@ -336,6 +391,24 @@ void describe_queries(CLI::App& app, Command& command) {
   auto* const why = app.add_subcommand("why", "explain why each resource runs where it does");
   why->add_option("resource", command.resource, "explain only this resource");
   why->add_option("--not", command.node, "explain why the resource does not run on this node")->type_name("NODE");
+}
+
+void describe_keygen(CLI::App& app, Command& command) {
+  auto* const keygen = app.add_subcommand("keygen", "create or change the cluster's key");
+  keygen->add_option("file", command.key_file, "the key file")->capture_default_str();
+  auto* const add = keygen->add_flag("--add", command.add_key, "add a new key, which the nodes accept but do not use");
+  auto* const use =
+      keygen->add_flag("--use-new", command.use_new_key, "use the new key, once every node has it")->excludes(add);
+  auto* const drop =
+      keygen->add_flag("--drop-old", command.drop_old_keys, "remove the old keys, once every node uses the new one")
+          ->excludes(add)
+          ->excludes(use);
+  keygen->add_flag("--for-witness", command.witness_keys, "print the key file of this cluster's witness")
+      ->excludes(add)
+      ->excludes(use)
+      ->excludes(drop);
+  keygen->add_flag("--rotate", command.rotate_key, "replace the key on all members of the running cluster")
+      ->excludes("--add", "--use-new", "--drop-old", "--for-witness", "file");
 }
 
 void describe(CLI::App& app, Command& command) {
@@ -381,19 +454,7 @@ void describe(CLI::App& app, Command& command) {
   probe->add_option("resource", command.resource, "the resource")->required();
   probe->add_option("node", command.node, "the node")->required();
   app.add_subcommand("reload", "make crmd on this node read cluster.conf and the keys again, without a restart");
-  auto* const keygen = app.add_subcommand("keygen", "create or change the cluster's key");
-  keygen->add_option("file", command.key_file, "the key file")->capture_default_str();
-  auto* const add = keygen->add_flag("--add", command.add_key, "add a new key, which the nodes accept but do not use");
-  auto* const use =
-      keygen->add_flag("--use-new", command.use_new_key, "use the new key, once every node has it")->excludes(add);
-  auto* const drop =
-      keygen->add_flag("--drop-old", command.drop_old_keys, "remove the old keys, once every node uses the new one")
-          ->excludes(add)
-          ->excludes(use);
-  keygen->add_flag("--for-witness", command.witness_keys, "print the key file of this cluster's witness")
-      ->excludes(add)
-      ->excludes(use)
-      ->excludes(drop);
+  describe_keygen(app, command);
   auto* const wait = app.add_subcommand(
       "wait", "wait until the cluster is idle and its replicas are in sync (exit codes as for status)");
   app.add_subcommand("maintenance", "leave all resources as they are, or manage them again (--off)")
@@ -414,9 +475,30 @@ int found(const std::string& verb, Command& command) {
   for (FoundingPaths* const paths : {&command.init.paths, &command.invite.paths, &command.join.paths})
     if (verb == "invite" || paths->config == config::default_cluster_conf)  // a witness may run other daemons
       paths->run_directory = SocketLink::default_run_directory();
-  if (verb == "init") return init(console, command.init);
-  if (verb == "invite") return invite(console, command.invite);
-  return join_cluster(console, command.join);
+  if (verb == "invite") return tools::invite(console, command.invite);
+  const OneCommandOptions& setup = command.setup;
+  put_own_tools_into_path();
+  if (verb == "init")
+    return setup.database.empty() ? init(console, command.init) : init_with_database(console, command.init, setup);
+  if (setup.later) return join_later(console, command.join);
+  const std::string& host = command.join.host;
+  if (host != "-" && host.find('/') == std::string::npos && !setup.witness && !setup.json)
+    return join_cluster(console, command.join);
+  if (command.join.paths.config != config::default_cluster_conf)
+    return fail(console, {Errc::invalid, "--config needs an invitation by 'systole invite'"});
+  return join_with_token(console, command.join, setup);
+}
+
+/// The commands that change all members.
+int change_members(const CLI::App& verb, const Command& command) {
+  const Console console = own_console();
+  SocketLink daemon;
+  if (verb.get_name() == "keygen") return rotate_key(daemon, console);
+  const std::string what = verb.get_subcommands().front()->get_name();
+  if (verb.get_name() == "config") return config_command(daemon, console, what, command.config);
+  if (what == "remove") return remove_member(daemon, console, command.node, command.yes);
+  if (what == "secret") return print_secret(console);
+  return command.serve ? serve_invitation(console) : add_member(console, command.setup);
 }
 
 KeyStep key_step(const Command& command) {
@@ -432,11 +514,14 @@ int perform(const CLI::App& app, Command& command, ToolContext& here) {
   command.move.lasts = std::chrono::seconds(command.move_lasts_s);
   command.move.timeout = command.standby.timeout = command.add.timeout = timeout;
   const bool founds = verb == "init" || verb == "invite" || verb == "join";
-  if (const auto live =
-          founds || verb == "mysql" || verb == "grow" || verb == "import" ? check_no_sandbox() : Result<void>{};
+  const bool changes_members = verb == "node" || verb == "config" || command.rotate_key;
+  if (const auto live = founds || changes_members || verb == "mysql" || verb == "grow" || verb == "import"
+                            ? check_no_sandbox()
+                            : Result<void>{};
       !live)
     return fail(here, "systole", live.error());
   if (founds) return found(verb, command);
+  if (changes_members) return change_members(*app.get_subcommands().front(), command);
   if (verb == "grow") return grow(own_console(), command.grow);
   if (verb == "import") return import_heartbeat(here, command.import);
   if (verb == "agent") return agent(here, *app.get_subcommands().front(), command.agent);
@@ -468,8 +553,8 @@ int perform(const CLI::App& app, Command& command, ToolContext& here) {
   if (verb == "standby") return control::standby(here, command.standby, pause);
   if (verb == "maintenance") return control::maintenance(here, command.off);
   if (verb == "add") {
-    const bool address = app.get_subcommands().front()->get_subcommands().front()->get_name() == "address";
-    return address ? add_address(here, command.add, pause) : add_service(here, command.add, pause);
+    const std::string kind = app.get_subcommands().front()->get_subcommands().front()->get_name();
+    return (kind == "address" ? add_address : kind == "service" ? add_service : add_agent)(here, command.add, pause);
   }
   if (verb == "remove") return remove_resource(here, command.resource, timeout, pause);
   if (verb == "cleanup") return control::cleanup(here, command.resource, command.node);

@@ -14,6 +14,8 @@ using enum Option::Scope;
 using enum Option::Support;
 
 constexpr Option options[]{
+    {cluster, split_brain_accepted, yes, "boolean", "true",
+     "only in Systole: whether the status is well for a pair without witness or fencing; 'systole init' sets false"},
     {cluster, "batch-limit", ignored, "integer", "0", "how many actions may run at once"},
     {cluster, "cluster-delay", ignored, "time", "60s", "longest delay of a message between nodes"},
     {cluster, "cluster-infrastructure", yes, "string", "", "the program that connects the nodes"},

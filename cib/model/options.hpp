@@ -39,6 +39,8 @@ inline constexpr std::string_view fencing_actions = "reboot off on list monitor 
 /// Only Systole has this option. `systole grow` uses it to hand the resources over to Pacemaker.
 inline constexpr std::string_view shutdown_keeps_resources = "shutdown-keeps-resources";
 
+inline constexpr std::string_view split_brain_accepted = "accept-split-brain";
+
 /// Adds to `unsupported` and `refused` the options that are not supported, unless they have their default value, and
 /// cluster options that are probably misspelled. Unsupported elements are not in the model, so their reader adds them.
 void note_unsupported_options(Configuration& configuration);

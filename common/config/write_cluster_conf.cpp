@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 
 #include "common/base/limits.hpp"
 #include "common/base/text.hpp"
@@ -78,12 +79,16 @@ class Lines {
   void comment_out(int number, std::string_view why) {
     lines_[index(number)] = fmt::format("{}# {}: {}", indent(number), why, trim(at(number)));
   }
+  void remove(int first, int last) {
+    for (int number = first; number <= last; ++number) removed_.insert(index(number));
+  }
   /// `lines` must end with a line feed.
   void insert_after(int number, const std::string& lines) { after_[index(number)] += lines; }
 
   std::string done() const {
     std::string text;
     for (std::size_t i = 0; i < lines_.size(); ++i) {
+      if (removed_.contains(i)) continue;
       text += lines_[i];
       if (i + 1 < lines_.size() || !after_[i].empty()) text += '\n';
       text += after_[i];
@@ -96,6 +101,7 @@ class Lines {
   const std::string& at(int number) const { return lines_[index(number)]; }
 
   std::vector<std::string> lines_, after_;
+  std::set<std::size_t> removed_;
 };
 
 /// Indents the node like the last one in the list.
@@ -129,6 +135,42 @@ std::string change_to_witness(Lines& lines, const Section* quorum) {
 void count_votes(Lines& lines, const Section* quorum, std::size_t nodes) {
   if (const Word* const votes = find_word(quorum, "expected_votes"))
     lines.replace(votes->line, "expected_votes", fmt::format("{}", nodes));
+}
+
+std::string_view section_of(std::string_view word) {
+  return word == "mode" || word == "ping_target" || word == "wait_for_all" ? "quorum" : "totem";
+}
+
+/// Returns the lines that set the word, also by its name in corosync.conf.
+std::vector<const Word*> lines_of_word(const Section& tree, std::string_view key) {
+  std::vector<const Word*> found;
+  if (const Section* const section = find_section(tree, section_of(key)))
+    for (const Word& word : section->words)
+      if (word.key == key || (key == "deadtime" && word.key == "token") || (key == "mode" && word.key == "two_node"))
+        found.push_back(&word);
+  return found;
+}
+
+Result<std::string> with_word(const std::string& text, const std::string& key, const std::string& value,
+                              std::string_view path) {
+  if (!has(words(shared_words), key) || value.find_first_of("\n\r{}#") != std::string::npos)
+    return Error{Errc::invalid, fmt::format("'{}' cannot be set to '{}'", key, value)};
+  const auto tree = read_tree(text, path);
+  if (!tree) return tree.error();
+  const Section* const section = find_section(*tree, section_of(key));
+  if (section == nullptr)
+    return value.empty() ? text : fmt::format("{}\n{} {{\n    {}: {}\n}}\n", text, section_of(key), key, value);
+  Lines lines(text);
+  const std::vector<const Word*> found = lines_of_word(*tree, key);
+  for (const Word* const word : found)
+    if (word == found.front() && !value.empty())
+      lines.replace(word->line, key, value);
+    else
+      lines.remove(word->line, word->line);
+  if (found.empty() && !value.empty())
+    lines.insert_after(section->words.empty() ? section->line : section->words.back().line,
+                       fmt::format("    {}: {}\n", key, value));
+  return lines.done();
 }
 
 // ---- checks
@@ -178,11 +220,9 @@ Result<void> check_fit(const ClusterConf& conf, const Newcomer& newcomer, const 
                     "invite --witness), or change 'mode' in {}",
                     path)};
   if (!newcomer.witness && conf.nodes.size() == 2 && conf.mode != QuorumMode::majority)
-    return Error{Errc::refused,
-                 fmt::format("mode {} is for two nodes, and '{}' would be the third: write 'mode: majority' into {} on "
-                             "every node, restart crmd there, and invite again; or invite it as a witness (systole "
-                             "invite --witness)",
-                             name_of(conf.mode), newcomer.name, path)};
+    return Error{Errc::refused, fmt::format("mode {} is for two nodes, and '{}' would be the third: run 'systole "
+                                            "config set mode=majority' first, or add it as a witness",
+                                            name_of(conf.mode), newcomer.name)};
   return {};
 }
 
@@ -201,7 +241,7 @@ Result<std::string> first_cluster_conf(const Founding& founding, std::string_vie
   const NodeConf node{.id = NodeId{1}, .name = founding.node_name, .addresses = founding.addresses};
   std::string text = fmt::format(
       "# The cluster '{}'. The same file on every node; crmd reads it when it starts and at 'systole reload'.\n"
-      "# Syntax and words are corosync.conf's.\n# 'systole verify' checks it; 'systole invite' adds a node to it.\n",
+      "# Syntax and words are corosync.conf's.\n# 'systole config' and 'systole node' change it on all nodes.\n",
       founding.cluster_name);
   text += totem_lines(founding);
   text += "nodelist {\n    # A second network between the nodes: give each of them a ring1_addr\n" +
@@ -250,6 +290,42 @@ Result<Grown> with_node(std::string_view text, const Newcomer& newcomer, std::st
   if (read_back->nodes.size() != conf->nodes.size() + 1 || last.name != node.name || last.addresses != node.addresses)
     return Error{Errc::refused, fmt::format("'{}' is not a valid node name", newcomer.name)};
   return grown;
+}
+
+Result<std::string> without_node(std::string_view text, const std::string& name, std::string_view path) {
+  const auto conf = parse_cluster_conf(text, path);
+  const auto tree = conf ? read_tree(text, path) : conf.error();
+  if (!tree) return tree.error();
+  const auto gone = std::ranges::find(conf->nodes, name, &NodeConf::name);
+  if (gone == conf->nodes.end()) return std::string(text);
+  Lines lines(text);
+  for (const Section& node : find_section(*tree, "nodelist")->sections)
+    if (node.line == gone->line) lines.remove(node.line, node.end_line);
+  count_votes(lines, find_section(*tree, "quorum"), conf->nodes.size() - 1);
+  const bool is_last_witness = gone->witness && std::ranges::count(conf->nodes, true, &NodeConf::witness) == 1;
+  if (!is_last_witness) return lines.done();
+  return with_word(lines.done(), "mode", conf->nodes.size() > 3 ? "majority" : "none", path);
+}
+
+Result<Words> words_in(std::string_view text, std::string_view path) {
+  const auto tree = read_tree(text, path);
+  if (!tree) return tree.error();
+  Words all;
+  for (const std::string& key : words(shared_words)) {
+    std::vector<std::string> values;
+    for (const Word* const word : lines_of_word(*tree, key))
+      if (word->key != "two_node" || word->value == "1")
+        values.push_back(word->key == "two_node" ? "none" : word->value);
+    if (!values.empty()) all.emplace_back(key, key == "ping_target" ? join(values, ", ") : values.front());
+  }
+  return all;
+}
+
+Result<std::string> with_words(std::string_view text, const Words& changes, std::string_view path) {
+  Result<std::string> changed = std::string(text);
+  for (const auto& [key, value] : changes)
+    if (changed) changed = with_word(*changed, key, value, path);
+  return changed;
 }
 
 }  // namespace systole::config

@@ -5,6 +5,7 @@
 
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "common/config/cluster_conf.hpp"
@@ -43,5 +44,18 @@ struct Grown {
 /// The text must be valid. Errc::exists: another node has the name or an address. Errc::refused: the cluster cannot
 /// have this node as it is; the text says what to change.
 Result<Grown> with_node(std::string_view text, const Newcomer& newcomer, std::string_view path);
+
+/// Returns the text without the node; unchanged if it does not list it. Without its last witness, a pair gets mode
+/// none.
+Result<std::string> without_node(std::string_view text, const std::string& name, std::string_view path);
+
+/// The words that all members must agree on, and that `systole config` can change. Times are in milliseconds.
+inline constexpr std::string_view shared_words = "deadtime initdead keepalive lease mode ping_target wait_for_all";
+using Words = std::vector<std::pair<std::string, std::string>>;
+
+/// Returns the shared words that the text sets.
+Result<Words> words_in(std::string_view text, std::string_view path);
+/// Sets shared words, or removes those whose value is "". The result is not checked.
+Result<std::string> with_words(std::string_view text, const Words& changes, std::string_view path);
 
 }  // namespace systole::config

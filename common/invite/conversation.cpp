@@ -7,7 +7,6 @@
 namespace systole::invite {
 namespace {
 
-constexpr Duration timeout = 30s;
 constexpr std::uint32_t message_bytes_max = 4 << 20;
 
 Error lost(const Error& error) {
@@ -22,12 +21,12 @@ net::PresharedKey key_of(const Token& token) {
 
 Result<void> Conversation::send(const Message& message) {
   const std::string body = wire::encode(message), frame = wire::encode(static_cast<std::uint32_t>(body.size())) + body;
-  const auto sent = channel_.send(std::as_bytes(std::span(frame)), Deadline::in(timeout));
+  const auto sent = channel_.send(std::as_bytes(std::span(frame)), Deadline::in(timeout_));
   return sent ? sent : lost(sent.error());
 }
 
 Result<Message> Conversation::receive_any() {
-  const Deadline deadline = Deadline::in(timeout);
+  const Deadline deadline = Deadline::in(timeout_);
   const Error invalid{Errc::protocol,
                       "the other side sent an invalid message: install the same version of Systole on both"};
   std::string bytes(sizeof(std::uint32_t), '\0');

@@ -52,16 +52,48 @@ struct Prepared {};
 struct Committed {};
 struct Arrived {};
 
-using Message = std::variant<Request, Offer, Refused, Prepared, Committed, Arrived>;
+// With a standing invitation (ADR 65), the host changes the running cluster, and the guest starts its daemon:
+//
+//   guest  Application ──▶    instead of Request
+//          ◀── Offer
+//   guest  Prepared ──▶       it listens on the cluster's UDP port
+//          ◀── Knocked        the host has sent datagrams there
+//   guest  Prepared ──▶       they have arrived, and the guest has sent some if it was asked to
+//          ◀── Committed      for a node: all members know it
+//   guest  Arrived ──▶        its daemon runs
+//          ◀── Committed      for a witness: all members know it. They may need its vote at once
+
+struct Application {
+  Request request;
+  std::string proof;  // a node shows the token; a witness has none, or one that cannot admit a node
+  template <class Archive>
+  void fields(Archive& a) {
+    a(request)(proof);
+  }
+};
+
+struct Knocked {
+  bool knock_back = false;
+  bool is_too_early = false;     // for a witness: there is only one node. The next Committed only ends the exchange
+  bool witness_follows = false;  // for a node: a witness has come too early, and is about to apply again
+  template <class Archive>
+  void fields(Archive& a) {
+    a(knock_back)(is_too_early)(witness_follows);
+  }
+};
+
+using Message = std::variant<Request, Offer, Refused, Prepared, Committed, Arrived, Application, Knocked>;
 
 /// A token has 128 random bits and cannot be guessed, so no password-authenticated key exchange is needed.
 net::PresharedKey key_of(const Token& token);
 
-/// Each call has a timeout of 30 s.
+/// Each call has a timeout of 30 s, unless another one is set.
 class Conversation {
  public:
   explicit Conversation(net::TlsChannel channel) : channel_(std::move(channel)) {}
   const net::TlsChannel& channel() const { return channel_; }
+
+  void set_timeout(Duration timeout) { timeout_ = timeout; }
 
   Result<void> send(const Message& message);
   /// Errors: refused (with the other side's reason), protocol (another message), timeout, not_connected.
@@ -83,6 +115,7 @@ class Conversation {
  private:
   Result<Message> receive_any();
   net::TlsChannel channel_;
+  Duration timeout_ = 30s;
 };
 
 }  // namespace systole::invite

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 #include <sodium.h>
+#include <sys/random.h>
 
 #include <cctype>
 #include <optional>
@@ -42,6 +43,21 @@ Error mistyped(std::string_view what) {
 }
 
 }  // namespace
+
+Result<Token> random_token() {
+  Token token{};
+  if (::getrandom(token.data(), token.size(), 0) != static_cast<ssize_t>(token.size()))
+    return errno_error("cannot get random bytes from the kernel");
+  return token;
+}
+
+Token token_for_witness(const Token& token) {
+  constexpr std::string_view purpose = "systole witness";
+  Token derived{};
+  crypto_generichash(derived.data(), derived.size(), reinterpret_cast<const unsigned char*>(purpose.data()),
+                     purpose.size(), token.data(), token.size());
+  return derived;
+}
 
 std::string to_text(const Token& token) {
   const Checked all = with_check(token);

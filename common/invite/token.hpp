@@ -15,6 +15,10 @@ namespace systole::invite {
 inline constexpr std::size_t token_bytes = 16;
 using Token = std::array<unsigned char, token_bytes>;
 
+Result<Token> random_token();
+/// Returns a token that admits only a witness. It does not reveal the other one.
+Token token_for_witness(const Token& token);
+
 /// "XXXX-XXXX-XXXX-XXXX-XXXX-XXXX-XXXX".
 std::string to_text(const Token& token);
 

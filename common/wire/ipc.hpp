@@ -162,8 +162,28 @@ struct Fence {
   }
 };
 
-using Request = std::variant<QueryCib, ChangeCib, SetAttribute, QueryAttribute, QueryCluster, Why, Cleanup, ConfirmLost,
-                             Reexec, Reload, ActAs, ReportFailure, QueryChronicle, WriteChronicle, QueryRights, Fence>;
+/// Changes cluster.conf and the key file of one member, which then reloads them or re-executes itself (ADR 65). Only
+/// root on a node may ask. Repeating it does no harm. Exit code 0: all is in force there; needs_force: not yet.
+struct EditSettings {
+  enum class KeyStep : std::uint8_t { none, accept, use, keep_only };
+  std::string member = {};  // "": this one
+  bool dry_run = false;
+  std::vector<std::pair<std::string, std::string>> words = {};  // of config::shared_words; "" removes one
+  std::string added = {};                                       // a new member, with the next two fields
+  std::vector<std::string> addresses = {};
+  bool is_witness = false;
+  std::string removed = {};  // if this is `member` itself, its daemon sets the file aside and ends
+  KeyStep key_step = KeyStep::none;
+  std::string key = {};  // the text of a key file
+  template <class Archive>
+  void fields(Archive& a) {
+    a(member)(dry_run)(words)(added)(addresses)(is_witness)(removed)(key_step)(key);
+  }
+};
+
+using Request =
+    std::variant<QueryCib, ChangeCib, SetAttribute, QueryAttribute, QueryCluster, Why, Cleanup, ConfirmLost, Reexec,
+                 Reload, ActAs, ReportFailure, QueryChronicle, WriteChronicle, QueryRights, Fence, EditSettings>;
 
 /// Round-trip times of the latest packets: out over the fastest link, back over this one.
 struct RoundTripInfo {

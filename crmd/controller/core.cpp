@@ -102,6 +102,8 @@ struct Core::Impl {
   void ask(Now now, const ClientRequest& asked);
   void forwarded(Now now, NodeId from, const Forward& forward);
   void confirm_lost(Now now, const ClientRequest& request, const std::string& name);
+  void edit_settings(const ClientRequest& request, const wire::ipc::EditSettings& edit);
+  void settings_answered(NodeId from, const SettingsAnswered& answer);
   void set_attribute(std::uint64_t client, const wire::ipc::SetAttribute& wanted);
   void get_attribute(std::uint64_t client, const wire::ipc::QueryAttribute& wanted);
   void reply(std::uint64_t client, int code, std::string text) {
@@ -197,6 +199,7 @@ struct Core::Impl {
   bool may_have_remains = false;    // the guardian has dropped resources, but it cannot undo a mount, for example
   std::map<std::uint64_t, std::pair<Term, std::uint64_t>> device_calls;  // by call: who asked, and its id there
   std::uint64_t last_device_call = 1ULL << 62;                           // above the calls of the executor
+  std::map<std::uint64_t, NodeId> settings_asked;  // by client: the member whose answer it waits for
   std::vector<Effect> out;
 };
 
@@ -235,6 +238,8 @@ void Core::Impl::take(Now now, std::vector<membership::Effect> effects) {
                      run(now, reexec, Reexec::MembersChanged{});
                      // The peer may be up again by the end of this step, but the replica must learn that it was gone.
                      record_lost(now, lost);
+                     for (const auto& [client, asked] : std::map(settings_asked))
+                       settings_answered(lost.peer, {client, exit_code::not_connected, "the contact was lost"});
                      std::set<NodeId> without = members.up();
                      without.erase(lost.peer);
                      take(now, documents.members(without));
@@ -394,6 +399,10 @@ void Core::Impl::handle(Now now, NodeId from, const Message& message) {
                    if (promise.term == members.term()) run(now, reexec, Reexec::Agreed{from, promise.number});
                  },
                  [&](const Forward& forward) { forwarded(now, from, forward); },
+                 [&](const SettingsWanted& wanted) {
+                   if (!is_witness(from)) out.push_back(ApplySettings{from, wanted.client, wanted.edit});
+                 },
+                 [&](const SettingsAnswered& answer) { settings_answered(from, answer); },
                  [&](const ForwardReply& answer) { run(now, forwarder, answer); },
                  [&](const ChronicleExtent& theirs) {
                    run(now, past, ChronicleExchange::ExtentFrom{from, theirs.extent});
@@ -535,6 +544,10 @@ void Core::Impl::step(Now now, const Event& event) {
                  [&](const ClientRequest& request) { ask(now, request); },
                  [&](const Reconfigure& wanted) { reconfigure(now, wanted.nodes); },
                  [&](const CarrierChecked& checked) { known.has_carrier = checked.has_carrier; },
+                 [&](const SettingsApplied& done) {
+                   if (members.up().contains(done.asker))
+                     send(done.asker, SettingsAnswered{done.client, done.reply.exit_code, done.reply.text});
+                 },
                  [&](const Shutdown&) { shut_down(now); },
                  [&](const Decided& decided) { lead(now, decided); },
                  [&](const ChangeChecked& tried) { lead(now, tried); },
@@ -647,6 +660,7 @@ void Core::Impl::ask(Now now, const ClientRequest& request) {
                  [&](const wire::ipc::QueryChronicle& query) { send_chronicle(request.client, query); },
                  [&](const wire::ipc::WriteChronicle& write) { write_chronicle(now, request.client, write.entry); },
                  [&](const wire::ipc::ConfirmLost& lost) { confirm_lost(now, request, lost.node); },
+                 [&](const wire::ipc::EditSettings& edit) { edit_settings(request, edit); },
                  [&](const wire::ipc::Reexec&) {
                    run(now, reexec, Reexec::Request{request.client, members.restart_lease(), leaving, lapsed});
                  },
@@ -668,6 +682,25 @@ void Core::Impl::ask(Now now, const ClientRequest& request) {
                  },  // ChangeCib, Why, Cleanup
              },
              request.request);
+}
+
+void Core::Impl::edit_settings(const ClientRequest& request, const wire::ipc::EditSettings& edit) {
+  if (request.user != "root") return reply(request.client, exit_code::permission, "only root may change the settings");
+  const auto& nodes = config.membership.nodes;
+  const std::string name = edit.member.empty() ? self_name().value : edit.member;
+  const auto member = std::ranges::find(nodes, name, &membership::Member::name);
+  if (member == nodes.end())
+    return reply(request.client, exit_code::no_host, fmt::format("there is no node '{}'", name));
+  if (!members.up().contains(member->id)) return reply(request.client, exit_code::not_connected, "it is offline");
+  settings_asked[request.client] = member->id;
+  send(member->id, SettingsWanted{request.client, edit});
+}
+
+void Core::Impl::settings_answered(NodeId from, const SettingsAnswered& answer) {
+  const auto asked = settings_asked.find(answer.client);
+  if (asked == settings_asked.end() || asked->second != from) return;
+  settings_asked.erase(asked);
+  reply(answer.client, answer.exit_code, without_controls(answer.text));
 }
 
 void Core::Impl::forwarded(Now now, NodeId from, const Forward& forward) {

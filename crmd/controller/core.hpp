@@ -94,9 +94,15 @@ struct WatchEnded {
 struct CarrierChecked {
   bool has_carrier = true;
 };
+/// The answer to ApplySettings.
+struct SettingsApplied {
+  NodeId asker;
+  std::uint64_t client = 0;
+  wire::ipc::Reply reply;
+};
 using Event = std::variant<membership::Tick, membership::PacketIn, membership::VoteStored, membership::PingAnswered,
                            DocumentStored, DocumentStoreFailed, AgentDone, WatchEnded, ClientRequest, Inherited,
-                           Dropped, Reconfigure, Shutdown, Decided, ChangeChecked, CarrierChecked>;
+                           Dropped, Reconfigure, Shutdown, Decided, ChangeChecked, CarrierChecked, SettingsApplied>;
 
 // ---- effects, besides those of membership and of the executor (except Report), Decide and CheckChange
 /// Write the document durably, then report DocumentStored or DocumentStoreFailed.
@@ -150,6 +156,12 @@ struct ReplaceProcess {
 struct Reconfigured {
   std::optional<std::string> refused;  // why the list was refused; nothing has changed then
 };
+/// Edit this machine's files and put them into force, then report SettingsApplied.
+struct ApplySettings {
+  NodeId asker;
+  std::uint64_t client = 0;
+  wire::ipc::EditSettings edit;
+};
 /// The orderly shutdown is complete; the process may exit.
 struct Ended {
   std::string reason;
@@ -157,7 +169,7 @@ struct Ended {
 using Effect = std::variant<membership::Transmit, membership::StoreVote, membership::Note, executor::RunAgent,
                             executor::KillAgent, executor::BeginWatch, executor::EndWatch, StoreDocument, KeepAside,
                             KeepDecision, KeepAttributes, KeepChronicle, Guard, RenewLease, Reply, ReplyCib,
-                            Reconfigured, ReplaceProcess, Ended, Decide, CheckChange>;
+                            Reconfigured, ReplaceProcess, Ended, Decide, CheckChange, ApplySettings>;
 
 class Core {
  public:

@@ -317,10 +317,29 @@ struct Farewell {};
 /// To each node that comes up: this node has watchdog_fencing, so its watchdog resets it when its lease ends.
 struct ResetsItself {};
 
+/// Node to any member: root on this node wants the member's settings changed.
+struct SettingsWanted {
+  std::uint64_t client = 0;
+  wire::ipc::EditSettings edit;
+  template <class Archive>
+  void fields(Archive& a) {
+    a(client)(edit);
+  }
+};
+struct SettingsAnswered {
+  std::uint64_t client = 0;
+  std::int32_t exit_code = 0;
+  std::string text;
+  template <class Archive>
+  void fields(Archive& a) {
+    a(client)(exit_code)(text);
+  }
+};
+
 using Message = std::variant<JoinOffer, JoinRequest, Welcome, RunOperation, ResultOf, Updates, AttributesWanted, Forget,
                              Forward, ForwardReply, Leaving, MayLeave, Expelled, replica::Message, Restarting,
                              RestartAgreed, Forgotten, ChronicleExtent, ChronicleEntries, CallDevice, DeviceAnswered,
-                             Emptied, Farewell, ResetsItself, StoppedHere>;
+                             Emptied, Farewell, ResetsItself, StoppedHere, SettingsWanted, SettingsAnswered>;
 
 /// A private attribute that the leader sets for a node or witness that cannot write to its disk.
 inline constexpr const char* disk_attribute = "systole-disk";

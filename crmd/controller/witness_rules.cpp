@@ -22,6 +22,7 @@ bool is_change(const wire::ipc::Request& request) {
   return std::visit(Overloaded{
                         [](const wire::ipc::ChangeCib&) { return true; },
                         [](const wire::ipc::SetAttribute&) { return true; },
+                        [](const wire::ipc::EditSettings&) { return true; },
                         [](const wire::ipc::Cleanup&) { return true; },
                         [](const wire::ipc::Fence&) { return true; },
                         [](const wire::ipc::ReportFailure&) { return true; },
@@ -60,6 +61,7 @@ bool WitnessRules::may_say(NodeId from, const Message& message) const {
                         [](const Leaving&) { return true; },
                         [](const Forgotten&) { return true; },
                         [](const Forward&) { return true; },  // refusal_of() refuses changes with a reason
+                        [](const SettingsAnswered&) { return true; },
                         [](const RestartAgreed&) { return true; },
                         [](const replica::Message&) { return true; },
                         [](const auto&) { return false; },

@@ -1,4 +1,4 @@
-systole_program(crmd shell SOURCES main.cpp acl.cpp chronicle_keeper.cpp companion.cpp daemon.cpp deciders.cpp decision_keeper.cpp queries.cpp reload.cpp startup.cpp
+systole_program(crmd shell SOURCES main.cpp acl.cpp chronicle_keeper.cpp companion.cpp daemon.cpp deciders.cpp decision_keeper.cpp queries.cpp reload.cpp settings_files.cpp startup.cpp
   USES io guardian_acts controller cib_xml cib_store config net log)
 target_compile_definitions(crmd PRIVATE SYSTOLE_VERSION="${PROJECT_VERSION}")
 systole_link(crmd dynamic)

@@ -51,6 +51,7 @@ std::optional<Need> need_of(const ipc::Request& request) {
           [&](const ipc::Fence& fence) { return fence.action == "devices" ? see_all_resources : change_all; },
           [&](const ipc::Reexec&) { return change_all; },
           [&](const ipc::Reload&) { return change_all; },
+          [&](const ipc::EditSettings&) { return change_all; },
           [&](const ipc::ActAs&) { return change_all; },
       },
       request);

@@ -328,7 +328,7 @@ void Daemon::wait_for_signal() {
 void Daemon::signalled(int number) {
   if (number == SIGHUP) {
     log_.notice("SIGHUP: reloading {} and the keys", options_.config);
-    reload({});
+    reload([](const ipc::Reply&) {});
     return;
   }
   if (leaving_) {
@@ -505,7 +505,8 @@ void Daemon::asked(std::uint64_t client, ipc::Request request, std::string user)
 }
 
 void Daemon::admit(std::uint64_t client, ipc::Request request, std::string user) {
-  if (std::holds_alternative<ipc::Reload>(request)) return reload(client);
+  if (std::holds_alternative<ipc::Reload>(request))
+    return reload([this, client](const ipc::Reply& reply) { tools_->reply(client, reply); });
   controller::ClientRequest asks{client, std::move(request), std::move(user)};
   if (!std::holds_alternative<ipc::Reexec>(asks.request)) return put(std::move(asks));
   // Check first that the new program can start: after a failed start, no process would be left to report the reason.

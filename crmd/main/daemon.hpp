@@ -26,6 +26,7 @@
 #include "crmd/main/companion.hpp"
 #include "crmd/main/deciders.hpp"
 #include "crmd/main/decision_keeper.hpp"
+#include "crmd/main/settings_files.hpp"
 #include "crmd/main/startup.hpp"
 
 namespace systole {
@@ -64,6 +65,7 @@ class Daemon {
   void perform(const controller::ReplyCib& effect);
   void perform(const controller::ReplaceProcess& effect);
   void perform(const controller::Reconfigured& effect);
+  void perform(const controller::ApplySettings& effect);
   void perform(const controller::Ended& effect);
   void perform(const controller::Decide& question) { deciders_->ask(question); }
   void perform(const controller::CheckChange& question) { deciders_->ask(question); }
@@ -87,14 +89,16 @@ class Daemon {
   void run_accepted();
 
   // ---- reload.cpp
+  using Answer = std::function<void(const wire::ipc::Reply&)>;
   struct Proposal {
-    std::optional<std::uint64_t> client;  // none: requested by a signal
+    Answer answer;
     Setting setting;
     std::vector<std::string> news;
   };
-  void reload(std::optional<std::uint64_t> client);
-  void refuse_reload(std::optional<std::uint64_t> client, const Failure& why);
-  void propose(std::optional<std::uint64_t> client, const Setting& read);
+  void reload(Answer answer);
+  void refuse_reload(const Answer& answer, const Failure& why);
+  void propose(const Answer& answer, const Setting& read);
+  void put_into_force(const SettingsFiles& before, const Setting& wanted, const Answer& answer);
   void take_over(const Setting& wanted);
 
   Options options_;

@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Reads cluster.conf and the keys again, after a SIGHUP or `systole reload`. The worker reads the files; then the core
 // says whether the list of nodes may change; only then are the changes applied, all of them.
+// Also edits these files for the tools of any node (ADR 65).
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+
+#include <csignal>
 
 #include "common/base/exit_codes.hpp"
 #include "common/base/result.hpp"
@@ -13,35 +16,35 @@ namespace systole {
 
 namespace ipc = wire::ipc;
 
-void Daemon::reload(std::optional<std::uint64_t> client) {
-  worker_.run([this, client]() -> io::Worker::AtHome {
-    return [this, client, read = read_again(options_)] {
-      if (!read) return refuse_reload(client, read.error());
-      propose(client, *read);
+void Daemon::reload(Answer answer) {
+  worker_.run([this, answer]() -> io::Worker::AtHome {
+    return [this, answer, read = read_again(options_)] {
+      if (!read) return refuse_reload(answer, read.error());
+      propose(answer, *read);
     };
   });
 }
 
-void Daemon::refuse_reload(std::optional<std::uint64_t> client, const Failure& why) {
+void Daemon::refuse_reload(const Answer& answer, const Failure& why) {
   log_.warning("reload: {}; nothing was changed", why.what);
-  if (client) tools_->reply(*client, ipc::Reply{why.exit_code, why.what + "; nothing was changed", {}, {}});
+  answer(ipc::Reply{why.exit_code, why.what + "; nothing was changed", {}, {}});
 }
 
 /// Checks the new configuration and proposes it to the core. If a single change needs a restart, all changes are
 /// refused, because the administrator has not written a configuration with only a part of them.
-void Daemon::propose(std::optional<std::uint64_t> client, const Setting& read) {
+void Daemon::propose(const Answer& answer, const Setting& read) {
   const config::NodeConf& self = setting_.conf.nodes[setting_.self];
   const config::Differences differences = config::compare(setting_.conf, read.conf, self.id);
   if (!differences.need_restart.empty())
     return refuse_reload(
-        client, {exit_code::configuration,
+        answer, {exit_code::configuration,
                  fmt::format("{} cannot be reloaded, because it changes {}. Restart crmd on one node after the other",
                              options_.config, fmt::join(differences.need_restart, ", "))});
   // Do everything that may fail before the core applies the list of nodes.
   if (pinger_)
     if (const auto done = pinger_->set_targets(read.conf.ping_targets); !done)
-      return refuse_reload(client, {exit_code::permission, done.error().what});
-  Proposal proposal{client, read, differences.live};
+      return refuse_reload(answer, {exit_code::permission, done.error().what});
+  Proposal proposal{answer, read, differences.live};
   proposal.setting.timing = setting_.timing;
   if (read.keys != setting_.keys)
     proposal.news.push_back(read.keys.front() == setting_.keys.front()
@@ -57,14 +60,63 @@ void Daemon::perform(const controller::Reconfigured& effect) {
   proposals_.pop_front();
   if (effect.refused) {
     if (pinger_) ensure(pinger_->set_targets(setting_.conf.ping_targets).has_value());
-    return refuse_reload(proposal.client, {exit_code::error, *effect.refused});
+    return refuse_reload(proposal.answer, {exit_code::error, *effect.refused});
   }
   take_over(proposal.setting);
   const std::string text = proposal.news.empty()
                                ? fmt::format("{} and its keys have not changed", options_.config)
                                : fmt::format("{} was reloaded: {}", options_.config, fmt::join(proposal.news, "; "));
   log_.notice("reload: {}", text);
-  if (proposal.client) tools_->reply(*proposal.client, ipc::Reply{exit_code::ok, text, {}, {}});
+  proposal.answer(ipc::Reply{exit_code::ok, text, {}, {}});
+}
+
+void Daemon::perform(const controller::ApplySettings& effect) {
+  const Answer answer = [this, asker = effect.asker, client = effect.client](const ipc::Reply& reply) {
+    put(controller::SettingsApplied{asker, client, reply});
+  };
+  worker_.run([this, answer, edit = effect.edit, running = setting_]() -> io::Worker::AtHome {
+    const auto says = [&](int code, std::string text) -> io::Worker::AtHome {
+      return [answer, code, text] { answer({code, text, {}, {}}); };
+    };
+    const auto failed = [&](const Error& error) { return says(exit_code::configuration, error.what); };
+    if (edit.removed == running.conf.nodes[running.self].name) {
+      if (edit.dry_run) return says(exit_code::needs_force, "");
+      if (const auto done = set_settings_aside(options_.config); !done) return failed(done.error());
+      return [this, answer] {
+        answer({exit_code::needs_force, "", {}, {}});
+        if (!leaving_) signalled(SIGTERM);
+      };
+    }
+    const auto before = SettingsFiles::read(options_.config);
+    const auto after = before ? before->edited(edit) : before;
+    if (!after) return failed(after.error());
+    if (*after == *before && after->are_in_force(running)) return says(exit_code::ok, "");
+    if (edit.dry_run) return says(exit_code::needs_force, "");
+    if (const auto written = after->write(); !written) return failed(written.error());
+    const auto wanted = read_again(options_);
+    const auto fit = wanted ? try_successor(options_.command_line) : Error{Errc::invalid, wanted.error().what};
+    if (fit) return [this, answer, before = *before, wanted = *wanted] { put_into_force(before, wanted, answer); };
+    const auto restored = before->write();
+    return failed(restored ? fit.error() : restored.error());
+  });
+}
+
+/// Files that a reload refuses are restored: the next start would take them without its checks.
+void Daemon::put_into_force(const SettingsFiles& before, const Setting& wanted, const Answer& answer) {
+  const NodeId self = setting_.conf.nodes[setting_.self].id;
+  if (!config::compare(setting_.conf, wanted.conf, self).need_restart.empty()) {
+    answer({exit_code::needs_force, "", {}, {}});
+    return put(controller::ClientRequest{0, ipc::Reexec{}, "root"});
+  }
+  propose(
+      [this, before, answer](const ipc::Reply& reply) {
+        if (reply.exit_code == exit_code::ok) return answer(reply);
+        worker_.run([before, answer, reply]() -> io::Worker::AtHome {
+          const auto restored = before.write();
+          return [=] { answer(restored ? reply : ipc::Reply{exit_code::io, restored.error().what, {}, {}}); };
+        });
+      },
+      wanted);
 }
 
 void Daemon::take_over(const Setting& wanted) {

@@ -29,7 +29,9 @@ Changing the key does not change the password of an existing database. To change
 
 # CHANGING THE KEY
 
-You can change the key while the cluster runs. After each of these commands, copy the file to every node and run *systole reload* on each.
+*systole keygen --rotate* changes the key on all members while the cluster runs.
+
+You can also do that by hand. After each of these commands, copy the file to every node and run *systole reload* on each.
 Run the next command only when all nodes have reloaded the file.
 
 ```

@@ -119,12 +119,12 @@ _/usr/share/doc/systole_
 
 # EXAMPLES
 
-Create a cluster of two machines:
+Create a database on two servers, with a witness:
 
 ```
-n1# systole init --name shop --address 192.0.2.1
-n1# systole invite
-n2# echo TOKEN | systole join 192.0.2.1:5408
+db1# systole init --database 192.0.2.100/24
+db2# systole join TOKEN
+mon# systole join --witness TOKEN
 ```
 
 # SEE ALSO

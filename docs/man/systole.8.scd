@@ -294,6 +294,13 @@ each node, and disable it there, so that only the cluster starts it. After a fai
 *--timeout* _SECONDS_
 	How long to wait until the service runs. Default: 120.
 
+## systole add agent TYPE [NAME=VALUE...]
+
+Adds a resource of the OCF agent _TYPE_, such as _ocf:heartbeat:awsvip_, with these parameters. It is monitored every 10 seconds.
+
+*--with* _RESOURCE_, *--everywhere*, *--guardian-can-stop*, *--name* _NAME_, *--timeout* _SECONDS_
+	As for *systole add service*.
+
 ## systole remove RESOURCE
 
 Stops a resource and removes it from the configuration, together with its constraints. To remove a database, use *systole mysql leave*.
@@ -546,11 +553,19 @@ Answers the health checks of load balancers over HTTP or HTTPS. See *systole-mys
 Creates a cluster with this machine as its first node: writes _cluster.conf_, the key and the initial CIB. It never overwrites existing
 files.
 
+*--database* _ADDRESS_/_PREFIX_ | *none*
+	Also start the cluster, hand this machine's database over to it, and print the commands for the other server and the witness. Clients
+	will connect to _ADDRESS_. The command can be repeated, and does only what is missing.
+
+*--secret* _SECRET_, *--json*
+	With *--database*: as for *systole node add*.
+
 *--name* _NAME_
-	The name of the cluster. Required.
+	The name of the cluster. Default: _systole_.
 
 *--address* _ADDRESS_
-	The address of this machine. If there are several links, give one address for each, separated by commas. Required.
+	The address of this machine. If there are several links, give one address for each, separated by commas. With *--database*, the
+	default is its address in the clients' network, or else its only one.
 
 *--node* _NAME_
 	The name of this node. Default: the host name.
@@ -573,9 +588,74 @@ files.
 *--state-dir* _DIRECTORY_
 	The directory in which *crmd* will store the CIB. It must not contain data of another cluster. Default: _/var/lib/systole_.
 
+## systole node add
+
+Prints the commands with which one more node and one witness can join the running cluster within an hour. No resource moves.
+
+*--secret* _SECRET_
+	Use a secret from *systole node secret*; *-* reads it from standard input. The token is this node's address, a slash and the secret.
+
+*--json*
+	Print the progress to standard error, and an object with _result_, _join_ and _join_witness_ to standard output.
+
+## systole node secret
+
+Prints a random secret for *--secret*. It needs no cluster.
+
+## systole node remove NODE
+
+Takes a node or a witness out of the running cluster. If it is online, it stops its resources first. If it is offline, make sure that it
+stays off.
+
+*--yes*
+	Do it. Otherwise the command only says what it would do.
+
+## systole config show
+
+Prints the settings of the whole cluster as lines _NAME_=_VALUE_. A name is a word of _cluster.conf_ that all members share (*mode*,
+*ping_target*, *wait_for_all*, *deadtime*, *keepalive*, *lease*, *initdead*), a cluster option, _RESOURCE_._PARAMETER_, or
+_RESOURCE_.meta._ATTRIBUTE_. Passwords are hidden.
+
+*--json*
+	Print one object.
+
+## systole config get NAME
+
+Prints one value, or exits with status 105 if it is not set.
+
+## systole config set NAME=VALUE...
+
+Shows what would change, and what the resources would do. An empty value removes a setting. For a word of _cluster.conf_, all members must
+be online.
+
+*--yes*
+	Make the change.
+
+*--json*
+	Print an object whose _result_ is _changed_, _unchanged_ or _dry run_.
+
+## systole config edit
+
+Opens the settings in *VISUAL* or *EDITOR*, shows what would change, and asks.
+
+*--yes*
+	Do not ask.
+
+## systole config diff [FILE]
+
+Shows what must change to get the settings in _FILE_, which has the format of *show*. Without a file, shows what *undo* would do. Exits with
+status 1 if there is a difference.
+
+## systole config undo
+
+Takes back the last change that *systole config* has made from this node.
+
+*--yes*
+	Do it. Otherwise the command only says what it would do.
+
 ## systole invite
 
-Lets another machine join the cluster. The command prints the line to run on that machine, and waits for it. The line contains a secret
+Lets another machine join the cluster, but changes only the files of these two; see also *systole node add*. The command prints the line to run on that machine, and waits for it. The line contains a secret
 token that works only once.
 
 *--witness*
@@ -599,10 +679,24 @@ token that works only once.
 *--config* _FILE_, *--state-dir* _DIRECTORY_
 	The same as for *systole init*.
 
-## systole join ADDRESS:PORT [TOKEN]
+## systole join TOKEN
 
-Makes this machine a node of the cluster that invited it. If you omit _TOKEN_, it is read from standard input. This is safer, because
-other local users can see the arguments of running programs and might use the token first.
+Makes this machine a member of the cluster whose *systole init --database* or *systole node add* has printed the token, and starts it. If
+the cluster has a database, a node copies it and waits until it is in sync. The command can be repeated, and does only what is missing.
+
+After *systole invite*, the arguments are _ADDRESS_:_PORT_ and its token instead, and the command only writes the files.
+
+If the token is *-* or missing, it is read from standard input. This is safer, because other local users can see the arguments of running
+programs and might use the token first.
+
+*--witness*
+	Join as a witness, which votes but runs no resources.
+
+*--timeout* _SECONDS_
+	How long to wait for the inviting node. Default: 300.
+
+*--json*
+	Print the progress to standard error, and an object whose _result_ is _changed_ or _unchanged_ to standard output.
 
 *--name* _NAME_
 	The name of this node. Default: the host name.
@@ -616,8 +710,11 @@ other local users can see the arguments of running programs and might use the to
 
 ## systole keygen [FILE]
 
-Creates the cluster's key in _FILE_, by default _/etc/systole/authkey_. It never overwrites an existing key. To change the key, use the
-first three options one after the other, as described in *systole-authkey*(5).
+Creates the cluster's key in _FILE_, by default _/etc/systole/authkey_. It never overwrites an existing key. To change the key, use
+*--rotate*, or the next three options one after the other, as described in *systole-authkey*(5).
+
+*--rotate*
+	Replace the key on all members of the running cluster. All of them must be online.
 
 *--add*
 	Add a new key, which the nodes accept but do not use yet.
@@ -766,6 +863,9 @@ _/etc/systole/cluster.conf_
 
 _/etc/systole/authkey_
 	The cluster's key, see *systole-authkey*(5).
+
+_/etc/systole/invitation_
+	The secret of the open invitation. Deleting the file ends the invitation.
 
 _/run/systole/crmd.sock_
 	The daemon's socket.

@@ -9,6 +9,7 @@ The class FaultsAreFound shows that these checks find a fault in a page."""
 import os
 import pathlib
 import re
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -209,6 +210,24 @@ class Completion(unittest.TestCase):
         self.assertEqual({"none", "ping", "fencing", "witness", "majority"}, self.complete("init", "--mode", ""))
         self.assertEqual(set(), self.complete("move", ""))
         self.assertEqual(set(), self.complete("why", "--not", ""))
+
+    def test_zsh_offers_the_same(self):
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        for source, place in (("bash-completion/systole", "bash-completion/completions"),
+                              ("zsh/_systole", "zsh/site-functions")):
+            (folder / place).mkdir(parents=True)
+            shutil.copy(ROOT / "system" / source, folder / place)
+        script = """fpath=($1); shift; autoload -U _systole; words=("$@") CURRENT=$# PREFIX=$@[-1]
+                    compadd() { print ${(P)2} }; _files() { print files }; _systole"""
+        path = f"{os.path.dirname(program_named('systole'))}:{os.environ['PATH']}"
+
+        def complete(*words):
+            return set(subprocess.run(["zsh", "-fc", script, "zsh", folder / "zsh/site-functions", "systole", *words],
+                                      capture_output=True, text=True, timeout=60, check=True,
+                                      env={**os.environ, "PATH": path, "SYSTOLE_RUNDIR": folder}).stdout.split())
+        for words in ([""], ["config", "s"], ["join", "--"], ["init", "--mode", ""]):
+            self.assertEqual(self.complete(*words), complete(*words))
+        self.assertEqual({"files"}, complete("verify", "--cib", ""))
 
 
 class FaultsAreFound(unittest.TestCase):

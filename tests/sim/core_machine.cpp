@@ -262,6 +262,7 @@ class WholeCore final : public Machine {
               [&](const controller::Reconfigured& done) {
                 out_.push_back(Reloaded{reloading_, done.refused});
               },
+              [&](const controller::ApplySettings&) { ensure(false); },  // the administrator reloads files instead
               [&](const controller::Ended& ended) { out_.push_back(Left{ended.reason}); },
           },
           effect);

@@ -46,6 +46,12 @@ set_tests_properties(shop_confined PROPERTIES COST 500 LABELS full TIMEOUT 3600 
 add_test(NAME shop_month COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/month_test.py ${product})
 set_tests_properties(shop_month PROPERTIES COST 900 LABELS full TIMEOUT 7200 SKIP_RETURN_CODE 77)
 
+foreach(way Readme Released Cloud)
+  string(TOLOWER setup_${way} name)
+  add_test(NAME ${name} COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/setup_test.py ${product} ${way})
+  set_tests_properties(${name} PROPERTIES COST 300 LABELS full TIMEOUT 3600 SKIP_RETURN_CODE 77)
+endforeach()
+
 add_test(NAME shop_mysql COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/mysql_test.py ${product})
 set_tests_properties(shop_mysql PROPERTIES COST 600 LABELS full TIMEOUT 7200 SKIP_RETURN_CODE 77)
 

@@ -66,6 +66,19 @@ int import_heartbeat(ToolContext& here, const ImportOptions& options);
 
 // ---- shared by these commands
 
+/// What the local node passes on to a guest.
+struct OwnCluster {
+  std::string conf_text;
+  config::ClusterConf conf;
+  std::size_t self = 0;
+  std::string keys, first_cib;  // the keys are those for the kind of guest that the options name
+
+  const config::NodeConf& here() const { return conf.nodes[self]; }
+};
+Result<OwnCluster> read_own_cluster(const InviteOptions& options);
+/// Writes the files of a new cluster.
+Result<void> found_cluster(const InitOptions& options);
+
 /// Returns Errc::exists if this machine has files or the running daemon of a cluster. The error names all of them and
 /// the commands that remove them.
 Result<void> belongs_to_no_cluster(const FoundingPaths& paths);

@@ -23,7 +23,7 @@ namespace {
 
 // Finds what the translation must know about this machine.
 
-constexpr Duration timeout = 5s;
+constexpr Duration import_timeout = 5s;
 constexpr const char* server_socket = "/run/mysqld/mysqld.sock";
 
 std::vector<std::string> programs_in(const std::string& folder) {
@@ -49,7 +49,7 @@ bool is_unit(const std::string& name) {
 
 std::vector<std::string> addresses_of(const std::string& name) {
   std::vector<std::string> addresses;
-  const auto lines = run_tool({"getent", "ahosts", name}, timeout);
+  const auto lines = run_tool({"getent", "ahosts", name}, import_timeout);
   for (const std::string& line : split(lines ? *lines : "", '\n'))
     if (const auto fields = words(line); !fields.empty() && !has(addresses, fields.front()))
       addresses.push_back(fields.front());
@@ -61,7 +61,7 @@ HaMachine::Replication replication() {
   const bool is_mariadb = find_in_path("mariadb", process_environment()).has_value();
   const MysqlClient client(
       {.socket = server_socket, .product = is_mariadb ? mysql::Product::mariadb : mysql::Product::mysql});
-  const auto version = client.ask("SELECT VERSION(), @@version_comment", timeout);
+  const auto version = client.ask("SELECT VERSION(), @@version_comment", import_timeout);
   if (!version || version->empty()) return HaMachine::Replication::unknown;
   const auto dialect = mysql::Dialect::of(version->front().front(), version->front().back());
   if (!dialect) return HaMachine::Replication::unknown;
@@ -69,7 +69,7 @@ HaMachine::Replication replication() {
        {std::string((*dialect)[mysql::Phrase::show_connections]),
         fmt::format("SELECT ID FROM {} WHERE COMMAND = 'Binlog Dump'", (*dialect)[mysql::Phrase::sessions]),
         std::string("SELECT 1 FROM mysql.user WHERE Repl_slave_priv = 'Y' AND Super_priv = 'N' AND @@log_bin")}) {
-    const auto rows = client.ask(question, timeout);
+    const auto rows = client.ask(question, import_timeout);
     if (!rows) return HaMachine::Replication::unknown;
     if (!rows->empty()) return HaMachine::Replication::yes;
   }

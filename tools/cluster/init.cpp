@@ -50,15 +50,6 @@ std::string next_steps(const InitOptions& options) {
       options.founding.port, start_command(), what_mode_means(options.founding.mode));
 }
 
-Result<void> write_all_files(const InitOptions& options) {
-  const FoundingPaths& paths = options.paths;
-  const std::string first = first_cib(options.founding.cluster_name);
-  if (const auto sound = cib::parse_configuration(first); !sound) return sound.error();
-  const auto conf = config::first_cluster_conf(options.founding, paths.config);
-  if (!conf) return conf.error();
-  return write_first_files(paths, *conf, first);
-}
-
 Result<std::string> next_text(KeyStep step, const std::string& content, const std::string& path) {
   switch (step) {
     case KeyStep::add: {
@@ -110,20 +101,29 @@ std::string_view words_of(KeyStep step) {
 
 }  // namespace
 
+Result<void> found_cluster(const InitOptions& options) {
+  const config::Founding& founding = options.founding;
+  const FoundingPaths& paths = options.paths;
+  if (const auto kernel = check_kernel(); !kernel) return kernel;
+  if (founding.addresses.empty())
+    return Error{
+        Errc::invalid,
+        fmt::format("choose the address of this machine that the cluster shall use with --address; available: {}",
+                    fmt::join(net::local_addresses(), ", "))};
+  if (const auto here = all_local(founding.addresses); !here) return here;
+  if (const auto none = belongs_to_no_cluster(paths); !none) return none;
+  const std::string first = first_cib(founding.cluster_name);
+  if (const auto sound = cib::parse_configuration(first); !sound) return sound.error();
+  const auto conf = config::first_cluster_conf(founding, paths.config);
+  if (!conf) return conf.error();
+  return write_first_files(paths, *conf, first);
+}
+
 int init(const Console& console, InitOptions options) {
   config::Founding& founding = options.founding;
   const FoundingPaths& paths = options.paths;
-  if (const auto kernel = check_kernel(); !kernel) return fail(console, kernel.error());
   if (founding.node_name.empty()) founding.node_name = host_name();
-  if (founding.addresses.empty())
-    return fail(
-        console,
-        {Errc::invalid,
-         fmt::format("choose the address of this machine that the cluster shall use with --address; available: {}",
-                     fmt::join(net::local_addresses(), ", "))});
-  if (const auto here = all_local(founding.addresses); !here) return fail(console, here.error());
-  if (const auto none = belongs_to_no_cluster(paths); !none) return fail(console, none.error());
-  if (const auto done = write_all_files(options); !done) return fail(console, done.error());
+  if (const auto done = found_cluster(options); !done) return fail(console, done.error());
   console.out(
       fmt::format("Created cluster '{}' with this machine as node '{}':\n  {}\n  {}  (secret; mode 0400)\n  {}\n",
                   founding.cluster_name, founding.node_name, paths.config, config::key_file_beside(paths.config),
@@ -205,6 +205,9 @@ std::string first_cib(std::string_view cluster_name) {
       "        <nvpair id=\"cib-bootstrap-options-stonith-enabled\" name=\"stonith-enabled\" value=\"false\"/>\n"
       "        <!-- A start is tried again on the same node, as often as migration-threshold says. -->\n"
       "        <nvpair id=\"cib-bootstrap-options-start-failure-is-fatal\" name=\"start-failure-is-fatal\" "
+      "value=\"false\"/>\n"
+      "        <!-- The status warns of a pair without witness or fencing. -->\n"
+      "        <nvpair id=\"cib-bootstrap-options-accept-split-brain\" name=\"accept-split-brain\" "
       "value=\"false\"/>\n");
 }
 

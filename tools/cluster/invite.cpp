@@ -4,7 +4,6 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <sys/file.h>
-#include <sys/random.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -27,56 +26,14 @@ namespace {
 
 constexpr std::size_t first_cib_bytes_max = 2 << 20;  // all files must fit into one frame
 
-/// What the local node passes on to the guest.
-struct Cluster {
-  std::string conf_text;
-  config::ClusterConf conf;
-  std::size_t self = 0;
-  std::string keys, first_cib;
-
-  const config::NodeConf& here() const { return conf.nodes[self]; }
-};
-
 /// A node that joins again is a witness if it was one.
-bool joins_as_witness(const Cluster& cluster, const InviteOptions& options) {
+bool joins_as_witness(const OwnCluster& cluster, const InviteOptions& options) {
   const auto known = std::ranges::find(cluster.conf.nodes, options.again, &config::NodeConf::name);
   return known == cluster.conf.nodes.end() ? options.witness : known->witness;
 }
 
-Result<Cluster> read_cluster(const InviteOptions& options) {
-  const std::string& path = options.paths.config;
-  Cluster cluster;
-  auto parsed = config::read_cluster_conf(path);
-  if (!parsed && parsed.error().code == Errc::not_found)
-    return Error{Errc::not_found, parsed.error().what + "; run 'systole init' to create a cluster"};
-  if (!parsed) return parsed.error();
-  auto text = read_whole(path);
-  if (!text) return text.error();
-  auto keys = config::read_key_text(parsed->key_file);
-  if (!keys) return keys.error();
-  const auto self = config::find_self(*parsed, options.node, host_name(), net::local_addresses());
-  if (!self) return Error{self.error().code, fmt::format("{}: {}", path, self.error().what)};
-  cluster.conf_text = std::move(*text);
-  cluster.conf = std::move(*parsed);
-  cluster.self = *self;
-  if (joins_as_witness(cluster, options)) {
-    const auto of_nodes = config::parse_keys(*keys, cluster.conf.key_file);
-    if (!of_nodes) return of_nodes.error();
-    *keys = config::witness_key_text(*of_nodes);
-  }
-  cluster.keys = std::move(*keys);
-  if (::access(options.paths.first_cib().c_str(), F_OK) != 0) return cluster;
-  auto first = read_whole(options.paths.first_cib());
-  if (!first) return first.error();
-  cluster.first_cib = std::move(*first);
-  if (cluster.first_cib.size() > first_cib_bytes_max)
-    return Error{Errc::too_big, fmt::format("{}: {} bytes; at most {} can be sent", options.paths.first_cib(),
-                                            cluster.first_cib.size(), first_cib_bytes_max)};
-  return cluster;
-}
-
 /// Checks before the invitation whether cluster.conf can take another node of this kind.
-Result<void> check_room(const Cluster& cluster, const InviteOptions& options) {
+Result<void> check_room(const OwnCluster& cluster, const InviteOptions& options) {
   if (!options.again.empty()) {
     const bool listed =
         std::ranges::find(cluster.conf.nodes, options.again, &config::NodeConf::name) != cluster.conf.nodes.end();
@@ -102,7 +59,7 @@ Result<void> notify_daemon(const std::string& run_directory) {
 /// Serves guests that have the token, one after the other, until one has joined.
 class Invitation {
  public:
-  Invitation(const Console& console, const InviteOptions& options, Cluster cluster)
+  Invitation(const Console& console, const InviteOptions& options, OwnCluster cluster)
       : console_(console), options_(options), cluster_(std::move(cluster)) {}
 
   /// Returns whether the guest was added.
@@ -116,7 +73,7 @@ class Invitation {
 
   const Console& console_;
   const InviteOptions& options_;
-  Cluster cluster_;
+  OwnCluster cluster_;
   config::Newcomer newcomer_;
   config::Grown grown_;
 };
@@ -233,6 +190,38 @@ Result<void> wait_for_guest(const InviteOptions& options, Invitation& invitation
 
 }  // namespace
 
+Result<OwnCluster> read_own_cluster(const InviteOptions& options) {
+  const std::string& path = options.paths.config;
+  OwnCluster cluster;
+  auto parsed = config::read_cluster_conf(path);
+  if (!parsed && parsed.error().code == Errc::not_found)
+    return Error{Errc::not_found, parsed.error().what + "; run 'systole init' to create a cluster"};
+  if (!parsed) return parsed.error();
+  auto text = read_whole(path);
+  if (!text) return text.error();
+  auto keys = config::read_key_text(parsed->key_file);
+  if (!keys) return keys.error();
+  const auto self = config::find_self(*parsed, options.node, host_name(), net::local_addresses());
+  if (!self) return Error{self.error().code, fmt::format("{}: {}", path, self.error().what)};
+  cluster.conf_text = std::move(*text);
+  cluster.conf = std::move(*parsed);
+  cluster.self = *self;
+  if (joins_as_witness(cluster, options)) {
+    const auto of_nodes = config::parse_keys(*keys, cluster.conf.key_file);
+    if (!of_nodes) return of_nodes.error();
+    *keys = config::witness_key_text(*of_nodes);
+  }
+  cluster.keys = std::move(*keys);
+  if (::access(options.paths.first_cib().c_str(), F_OK) != 0) return cluster;
+  auto first = read_whole(options.paths.first_cib());
+  if (!first) return first.error();
+  cluster.first_cib = std::move(*first);
+  if (cluster.first_cib.size() > first_cib_bytes_max)
+    return Error{Errc::too_big, fmt::format("{}: {} bytes; at most {} can be sent", options.paths.first_cib(),
+                                            cluster.first_cib.size(), first_cib_bytes_max)};
+  return cluster;
+}
+
 std::optional<pid_t> running_daemon(const std::string& run_directory) {
   const Fd fd(::open((run_directory + "/crmd.pid").c_str(), O_RDONLY | O_CLOEXEC));
   if (!fd || ::flock(fd.get(), LOCK_SH | LOCK_NB) == 0 || errno != EWOULDBLOCK) return {};
@@ -242,15 +231,14 @@ std::optional<pid_t> running_daemon(const std::string& run_directory) {
 }
 
 int invite(const Console& console, const InviteOptions& options) {
-  auto cluster = read_cluster(options);
+  auto cluster = read_own_cluster(options);
   if (!cluster) return fail(console, cluster.error());
   if (const auto room = check_room(*cluster, options); !room) return fail(console, room.error());
   const auto at = net::parse_endpoint(options.address.empty() ? cluster->here().addresses.front() : options.address,
                                       options.port != 0 ? options.port : port_above(cluster->conf.links.front().port));
   if (!at) return fail(console, at.error());
-  invite::Token token{};
-  if (::getrandom(token.data(), token.size(), 0) != static_cast<ssize_t>(token.size()))
-    return fail(console, errno_error("cannot get random bytes from the kernel"));
+  const auto token = invite::random_token();
+  if (!token) return fail(console, token.error());
   const auto listener = net::listen_on(*at);
   if (!listener) {
     console.err(fmt::format(
@@ -263,10 +251,10 @@ int invite(const Console& console, const InviteOptions& options) {
   console.err(fmt::format("Waiting for the new {}. Run this there within {} (it connects to TCP port {} here):\n\n",
                           options.witness ? "witness" : "node", systole::to_text(options.timeout), at->port));
   // Other users can read a program's arguments, but not those of the shell's built-in 'echo'.
-  console.out(fmt::format("echo {} | systole join {}\n", invite::to_text(token), to_text(*at)));
+  console.out(fmt::format("echo {} | systole join {}\n", invite::to_text(*token), to_text(*at)));
   console.err("\n");
   Invitation invitation(console, options, std::move(*cluster));
-  if (const auto joined = wait_for_guest(options, invitation, *listener, token); !joined)
+  if (const auto joined = wait_for_guest(options, invitation, *listener, *token); !joined)
     return fail(console, joined.error());
   invitation.say_what_is_left();
   return exit_code::ok;

@@ -413,10 +413,11 @@ void say_next(const Creation& it) {
   std::vector<std::string> others;
   for (const std::string& node : it.cluster.cib.nodes)
     if (!has(it.cluster.cib.databases, node) && node != it.cluster.self) others.push_back(node);
-  say(fmt::format(
-      "There is ONLY ONE COPY of the data until another node has joined. Next, on {}:\n  systole mysql join{}{}\n",
-      others.empty() ? "a further node" : join(others, " or "), it.names.resource == "db" ? "" : " ",
-      it.names.resource == "db" ? "" : it.names.resource));
+  if (!it.options.is_one_step)
+    say(fmt::format(
+        "There is ONLY ONE COPY of the data until another node has joined. Next, on {}:\n  systole mysql join{}{}\n",
+        others.empty() ? "a further node" : join(others, " or "), it.names.resource == "db" ? "" : " ",
+        it.names.resource == "db" ? "" : it.names.resource));
   const mysql::Settings& settings = it.server.settings;
   say(it.server.is_mysql() ? fmt::format("Open TCP port {} between the nodes.\n", settings.replication_port)
                            : fmt::format("Open TCP ports {}, {} and {} between the nodes.\n", settings.replication_port,

@@ -54,14 +54,17 @@ Result<void> fetch_copy(const std::string& resource) {
   const Command command{.argv = {request->agent.program, request->action}, .environment = environment_of(*request)};
   Time reported_at = boot_time();
   std::string last_line;
+  const bool is_terminal = ::isatty(STDOUT_FILENO) == 1;  // then one line is redrawn, and must not wrap
+  constexpr std::string_view erase_line = "\r\033[K";
   const auto ran = run_watched(command, [&](const std::string& line) {
-    if (line != last_line && boot_time() - reported_at >= report_every) {
+    if (line != last_line && (is_terminal || boot_time() - reported_at >= report_every)) {
       reported_at = boot_time();
       last_line = line;
-      say(fmt::format("     {}\n", line));
+      say(is_terminal ? fmt::format("{}\033[?7l     {}\033[?7h", erase_line, line) : fmt::format("     {}\n", line));
     }
     return not_interrupted();
   });
+  if (is_terminal) say(erase_line);
   if (ran && ran->code == 0) return {};
   // The agent withdraws its request itself, unless it was killed.
   const Environment env = process_environment();

@@ -35,7 +35,7 @@ void print(std::FILE* to, std::string_view text) {
 Error no_manager(const Error& why) {
   return {Errc::not_connected,
           fmt::format("no cluster manager is running on this node ({}). Start one on every node: Systole with {} "
-                      "(create the cluster with 'systole init', 'systole invite' and 'systole join'), or Pacemaker. "
+                      "(create the cluster with 'systole init' and 'systole join'), or Pacemaker. "
                       "The cluster manager's tools must be in PATH; Systole's are in /usr/lib/systole/bin",
                       why.what, start_command())};
 }

@@ -138,6 +138,48 @@ std::string objection(const cib::Resource& top, const std::string& name) {
   return fmt::format("{} is a database: run 'systole mysql leave' on each of its nodes instead", name);
 }
 
+Result<std::string> parameters_xml(const std::string& id, const std::vector<std::string>& parameters) {
+  std::vector<WantedPair> pairs;
+  for (const std::string_view each : parameters) {
+    const std::string_view name = each.substr(0, each.find('='));
+    if (name == each || name != safe_id(std::string(name)))
+      return Error{Errc::invalid, fmt::format("'{}' is not NAME=VALUE", each)};
+    pairs.push_back({name, name, each.substr(name.size() + 1)});
+  }
+  return pairs.empty() ? "" : pairs_xml("instance_attributes", id + "-params", pairs);
+}
+
+/// `standard` has the XML attributes that belong to the type.
+int add_primitive(ToolContext& here, const AddOptions& options, const std::string& standard, const std::string& type,
+                  const control::Pause& pause) {
+  const auto situation = control::gather_situation(*here.daemon);
+  if (!situation) return fail(here, add_tool, situation.error());
+  const auto id = free_id(situation->configuration, options.name, safe_id(type));
+  const auto parameters = id ? parameters_xml(*id, options.parameters) : id;
+  if (!parameters) return fail(here, add_tool, parameters.error());
+  std::string constraints;
+  const std::string top = options.everywhere ? *id + "-clone" : *id;
+  if (!options.with.empty()) {
+    const auto leader = find_leader(situation->configuration, options.with);
+    if (!leader) return fail(here, add_tool, leader.error());
+    constraints = following_xml(top, *leader);
+  }
+  std::vector<WantedPair> meta{failures_expire};
+  if (options.guardian_can_stop) meta.push_back({"guardian", cib::guardian_can_stop, "true"});
+  std::string resource =
+      fmt::format(R"(<primitive id="{}" {} type="{}">)", *id, standard, escape_xml(type)) + *parameters +
+      pairs_xml("meta_attributes", *id + "-meta", meta) +
+      operations_xml(*id, {{"start", "0", "100s"}, {"stop", "0", "100s"}, {"monitor", "10s", "60s"}}) + "</primitive>";
+  if (options.everywhere) resource = fmt::format(R"(<clone id="{}">{}</clone>)", top, resource);
+  const int code = start(here, top, resource, constraints, options.timeout, pause);
+  if (const auto added = control::gather_situation(*here.daemon); added && health::waits_for_confirmation(*added))
+    for (const cib::Lasting& each : cib::lasting_resources(added->configuration))
+      if (each.id.value == *id && each.moves)
+        here.out += fmt::format("{} cannot fail over by itself: {}.\nTo change that: {}.\n", *id,
+                                health::why_lasting_waits, health::how_to_end_lasting);
+  return code;
+}
+
 }  // namespace
 
 int add_address(ToolContext& here, const AddOptions& options, const control::Pause& pause) {
@@ -172,35 +214,20 @@ int add_service(ToolContext& here, const AddOptions& options, const control::Pau
   constexpr std::string_view suffix = ".service";
   const std::string unit =
       options.what.ends_with(suffix) ? options.what.substr(0, options.what.size() - suffix.size()) : options.what;
-  const auto situation = control::gather_situation(*here.daemon);
-  if (!situation) return fail(here, add_tool, situation.error());
-  const auto id = free_id(situation->configuration, options.name, safe_id(unit));
-  if (!id) return fail(here, add_tool, id.error());
-  std::string constraints;
-  const std::string top = options.everywhere ? *id + "-clone" : *id;
-  if (!options.with.empty()) {
-    const auto leader = find_leader(situation->configuration, options.with);
-    if (!leader) return fail(here, add_tool, leader.error());
-    constraints = following_xml(top, *leader);
-  }
   const bool systemd = ::access("/run/systemd/system", F_OK) == 0;
-  std::vector<WantedPair> meta{failures_expire};
-  if (options.guardian_can_stop) meta.push_back({"guardian", cib::guardian_can_stop, "true"});
-  std::string resource =
-      fmt::format(R"(<primitive id="{}" class="{}" type="{}">)", *id, systemd ? "systemd" : "lsb", escape_xml(unit)) +
-      pairs_xml("meta_attributes", *id + "-meta", meta) +
-      operations_xml(*id, {{"start", "0", "100s"}, {"stop", "0", "100s"}, {"monitor", "10s", "60s"}}) + "</primitive>";
-  if (options.everywhere) resource = fmt::format(R"(<clone id="{}">{}</clone>)", top, resource);
-  const int code = start(here, top, resource, constraints, options.timeout, pause);
+  const int code = add_primitive(here, options, systemd ? R"(class="systemd")" : R"(class="lsb")", unit, pause);
   if (code == exit_code::ok && systemd)
     here.out +=
         fmt::format("The cluster starts and stops it from now on. On each node run: systemctl disable {}\n", unit);
-  if (const auto added = control::gather_situation(*here.daemon); added && health::waits_for_confirmation(*added))
-    for (const cib::Lasting& each : cib::lasting_resources(added->configuration))
-      if (each.id.value == *id && each.moves)
-        here.out += fmt::format("{} cannot fail over by itself: {}.\nTo change that: {}.\n", *id,
-                                health::why_lasting_waits, health::how_to_end_lasting);
   return code;
+}
+
+int add_agent(ToolContext& here, const AddOptions& options, const control::Pause& pause) {
+  const std::vector<std::string> parts = split(options.what.substr(options.what.starts_with("ocf:") ? 4 : 0), ':');
+  if (parts.size() != 2 || has(parts, ""))
+    return usage(here, add_tool, fmt::format("'{}' is not an agent, such as ocf:heartbeat:awsvip", options.what));
+  return add_primitive(here, options, fmt::format(R"(class="ocf" provider="{}")", escape_xml(parts[0])), parts[1],
+                       pause);
 }
 
 int remove_resource(ToolContext& here, const std::string& name, Duration timeout, const control::Pause& pause) {

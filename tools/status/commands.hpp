@@ -6,6 +6,9 @@
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
+#include <vector>
+
+#include "cib/model/configuration.hpp"
 #include "common/client/tool.hpp"
 #include "common/wire/ipc.hpp"
 
@@ -36,5 +39,7 @@ struct VerifyOptions {
   std::string agents = "/usr/lib/ocf/resource.d", pacemaker_tools = "/usr/sbin";
 };
 int verify(ToolContext& here, const VerifyOptions& options);
+/// Returns a sentence for each of Pacemaker's tools that an agent calls, and this machine lacks.
+std::vector<std::string> missing_tools(const cib::Configuration& configuration, const VerifyOptions& options);
 
 }  // namespace systole::tools

@@ -156,22 +156,6 @@ void verify_units(const cib::Configuration& configuration, const std::string& fo
   }
 }
 
-void verify_tools(const cib::Configuration& configuration, const VerifyOptions& options, Report& report) {
-  for (const cib::Primitive* primitive : cib::primitives_of(configuration)) {
-    if (primitive->standard != "ocf") continue;
-    const auto script =
-        read_file(fmt::format("{}/{}/{}", options.agents, primitive->provider, primitive->type), 1 << 20);
-    if (!script || !script->starts_with("#!")) continue;
-    for (const std::string tool : {"crm_failcount", "crm_mon", "crm_resource", "crm_simulate", "stonith_admin"})
-      if (std::error_code code; script->find(tool) != std::string::npos &&
-                                !std::filesystem::exists(options.pacemaker_tools + "/" + tool, code))
-        report.warning(
-            fmt::format("{}: its agent uses {}, which this machine lacks: install pacemaker-cli-utils (rpm: "
-                        "pacemaker-cli)",
-                        primitive->id.value, tool));
-  }
-}
-
 void verify_lasting(const cib::Configuration& configuration, const VerifyOptions& options, Report& report) {
   const auto conf = config::read_cluster_conf(options.config);
   if (fencer::is_enabled(configuration) || (conf && (conf->fences || conf->nodes.size() == 1))) return;
@@ -198,7 +182,7 @@ void verify_cib(const std::string& cib, const VerifyOptions& options, Report& re
     report.warning(fmt::format("{}: '{}' is not supported and has no effect", name, part));
   verify_monitors(configuration, name, report);
   verify_units(configuration, options.units, report);
-  verify_tools(configuration, options, report);
+  for (const std::string& problem : missing_tools(configuration, options)) report.warning(problem);
   verify_lasting(configuration, options, report);
   scheduler::View view;
   view.configuration = &configuration;
@@ -211,6 +195,24 @@ void verify_cib(const std::string& cib, const VerifyOptions& options, Report& re
 }
 
 }  // namespace
+
+std::vector<std::string> missing_tools(const cib::Configuration& configuration, const VerifyOptions& options) {
+  std::vector<std::string> problems;
+  for (const cib::Primitive* primitive : cib::primitives_of(configuration)) {
+    if (primitive->standard != "ocf" || primitive->provider == "systole") continue;
+    const auto script =
+        read_file(fmt::format("{}/{}/{}", options.agents, primitive->provider, primitive->type), 1 << 20);
+    if (!script || !script->starts_with("#!")) continue;
+    for (const std::string tool : {"crm_failcount", "crm_mon", "crm_resource", "crm_simulate", "stonith_admin"})
+      if (std::error_code code; script->find(tool) != std::string::npos &&
+                                !std::filesystem::exists(options.pacemaker_tools + "/" + tool, code))
+        problems.push_back(
+            fmt::format("{}: its agent uses {}, which this machine lacks: install pacemaker-cli-utils (rpm: "
+                        "pacemaker-cli)",
+                        primitive->id.value, tool));
+  }
+  return problems;
+}
 
 int verify(ToolContext& here, const VerifyOptions& options) {
   Report report(here);

@@ -64,8 +64,10 @@ void CopyTaker::report_progress(std::uint64_t bytes, std::uint64_t all, Time beg
   const double rate = seconds > 0 ? static_cast<double>(bytes) / seconds : 0;
   const double left = rate > 0 && all > bytes ? static_cast<double>(all - bytes) / rate : 0;
   constexpr double slow_start = 5;  // s in which the rate says nothing about the rest
-  from_.notify(fmt::format("copying from {}: {} of about {}, {:.0f} MB/s{}", from_.donor, size_in_words(bytes),
-                           size_in_words(std::max(all, bytes)), rate / (1 << 20),
+  constexpr std::uint64_t bar_width = 20;
+  const std::string bar(bar_width * bytes / std::max<std::uint64_t>({all, bytes, 1}), '#');
+  from_.notify(fmt::format("copying from {}: [{:.<{}}] {} of about {}, {:.0f} MB/s{}", from_.donor, bar, bar_width,
+                           size_in_words(bytes), size_in_words(std::max(all, bytes)), rate / (1 << 20),
                            seconds < slow_start ? "" : fmt::format(", about {:.0f} s left", left)));
 }
 

@@ -283,7 +283,7 @@ class GoesWrong(Founding):
         self.assertEqual(self.join("n2", Invitation(self, "n1").line)[0], 0)
         code, said = Invitation(self, "n1").end()
         self.assertEqual(code, 1, said)
-        self.assertIn("write 'mode: majority'", said)
+        self.assertIn("config set mode=majority", said)
 
 
 def check_of(token):

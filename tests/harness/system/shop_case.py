@@ -93,25 +93,15 @@ class ShopCase(unittest.TestCase):
         """Two machines become a pair, and the customer begins to order."""
         for name in ("db1", "db2"):
             self.at(name, f"{INSTALL} /packages/*.deb")
-        self.at("db1", f"systole init --name shop --address 10.20.0.11 --deadtime {DEADTIME_MS}")
-        self.join_cluster("db1", [], "db2")
-        for name in ("db1", "db2"):
-            self.at(name, "systemctl start systole")
-        self.at("db1", "systole wait")
-        self.at("db1", f"systole mysql create --ip {ADDRESS}/24 --yes")
+        said = self.at("db1", f"systole init --name shop --database {ADDRESS}/24 --deadtime {DEADTIME_MS}")
         self.until_status("db1", 1, "REDUNDANCY IS GONE", "Promoted db1")
-        self.at("db2", "systole mysql join --yes")
+        self.at("db2", re.search(r"systole join \S+", said)[0])
+        self.at("db2", "systole config set accept-split-brain=true --yes")
         self.until_well("db1")
         self.shop.write("db1")
         self.until_ordered()
 
     def add_witness(self):
         self.at("mon", f"{INSTALL} --no-install-recommends /packages/*.deb")
-        joined = self.join_cluster("db1", ["--witness"], "mon")
-        self.at("mon", re.search(r"systemctl .*systole-witness.*", joined)[0])
-        self.shop.machine("db2").write("/etc/systole/cluster.conf", self.at("db1", "cat /etc/systole/cluster.conf"))
-        self.at("db2", "sync")  # a copy by hand is not on the disk yet, and the power may fail
-        for name in ("db2", "db1"):
-            self.at(name, "systemctl restart systole")
-            self.at(name, f"systole wait --timeout {PATIENCE}")
+        self.at("mon", re.search(r"systole join --witness \S+", self.at("db1", "systole node add"))[0])
         self.assertIn("mode witness", self.until_status("db1", 0, "mon +online"))

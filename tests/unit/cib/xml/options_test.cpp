@@ -76,8 +76,9 @@ TEST_F(OptionsOfPacemaker, the_table_has_each_parameter_of_the_daemons) {
   EXPECT_EQ(listed(Scope::device), parameters_of("fenced"));
   const Names theirs = parameters_of("based controld schedulerd");
   EXPECT_EQ(without(theirs, listed(Scope::cluster)), Names{});
-  EXPECT_EQ(without(listed(Scope::cluster), theirs), (Names{"default-action-timeout", "default-resource-stickiness",
-                                                            "last-lrm-refresh", "shutdown-keeps-resources"}));
+  EXPECT_EQ(without(listed(Scope::cluster), theirs),
+            (Names{"accept-split-brain", "default-action-timeout", "default-resource-stickiness", "last-lrm-refresh",
+                   "shutdown-keeps-resources"}));
 }
 
 /// Returns a configuration in which the resource "a" has the option, with another value than its default.

@@ -154,5 +154,30 @@ TEST(WithNode, accepts_crlf_and_a_missing_final_line_break) {
   EXPECT_EQ(parse_cluster_conf(done->text, "cluster.conf")->nodes.size(), 3u);
 }
 
+TEST(WithoutNode, takes_back_what_with_node_did) {
+  const std::string pair = grown(*first_cluster_conf(shop(), "cluster.conf"), {"n2", {"192.0.2.2"}});
+  const std::string three = grown(pair, {"w", {"192.0.2.3"}, true});
+  const auto conf = parse_cluster_conf(*without_node(three, "w", "cluster.conf"), "cluster.conf");
+  ASSERT_TRUE(conf) << conf.error().what;
+  EXPECT_EQ(conf->nodes.size(), 2U);
+  EXPECT_EQ(conf->mode, QuorumMode::none);
+  EXPECT_EQ(*without_node(three, "stranger", "cluster.conf"), three);
+}
+
+TEST(WithWords, replaces_the_names_that_corosync_uses) {
+  const std::string text = "# mine\ntotem {\n  token: 3000\n}\nquorum {\n  two_node: 1\n}\n";
+  EXPECT_EQ(*words_in(text, "f"), (Words{{"deadtime", "3000"}, {"mode", "none"}}));
+  const auto changed = with_words(text, {{"deadtime", "2000"}, {"mode", ""}, {"lease", "900"}}, "f");
+  ASSERT_TRUE(changed) << changed.error().what;
+  EXPECT_EQ(*words_in(*changed, "f"), (Words{{"deadtime", "2000"}, {"lease", "900"}}));
+  EXPECT_TRUE(changed->starts_with("# mine\n"));
+}
+
+TEST(WithWords, cannot_write_anything_but_a_shared_word) {
+  const std::string text = "totem {\n}\n";
+  EXPECT_FALSE(with_words(text, {{"keyfile", "/etc/shadow"}}, "f"));
+  EXPECT_FALSE(with_words(text, {{"deadtime", "1000\nkeyfile: /etc/shadow"}}, "f"));
+}
+
 }  // namespace
 }  // namespace systole::config

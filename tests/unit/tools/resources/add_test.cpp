@@ -114,6 +114,27 @@ TEST_F(Add, a_service_that_cannot_start_does_not_move_the_database) {
   for (const scheduler::Action& action : plan.actions) EXPECT_NE(action.operation, "demote") << action.node.value;
 }
 
+TEST_F(Add, an_agent_gets_its_parameters) {
+  follow_plans();
+  ASSERT_EQ(add_agent(here, {.what = "ocf:heartbeat:awsvip", .with = "db", .parameters = {"ip=<a=b>"}}, without_pause),
+            0)
+      << here.err;
+  const cib::Configuration added = configuration();
+  const cib::Primitive* const primitive = cib::find_primitive(added, ResourceId{"awsvip"});
+  ASSERT_NE(primitive, nullptr);
+  EXPECT_EQ(primitive->provider, "heartbeat");
+  EXPECT_EQ(cib::value_of(primitive->instance, "ip"), "<a=b>");
+}
+
+TEST_F(Add, invalid_agents_and_parameters_change_nothing) {
+  const std::string before = daemon.document;
+  for (const char* const agent : {"awsvip", "ocf:awsvip", "lsb:a:b", "a:", ""})
+    EXPECT_NE(add_agent(here, {.what = agent}, without_pause), 0) << agent;
+  for (const char* const parameter : {"ip", "=1", "a\"b=1"})
+    EXPECT_NE(add_agent(here, {.what = "a:b", .parameters = {parameter}}, without_pause), 0) << parameter;
+  EXPECT_EQ(daemon.document, before);
+}
+
 TEST_F(Add, what_is_removed_leaves_nothing_behind) {
   const std::string before = daemon.document;
   const auto constraints = configuration().colocations.size();

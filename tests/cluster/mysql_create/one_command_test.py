@@ -1,0 +1,228 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""One command on each of three machines makes a pair with a witness. Afterwards its members, times and key are changed
+while clients write, and the primary must stay where it is.
+
+usage: one_command_test.py BUILD_FOLDER [unittest's arguments]"""
+import itertools
+import json
+import os
+import re
+import unittest
+
+from harness.cases import CONF, KEY
+from harness.cluster import VIP, Cluster
+from harness.debian import USER_SQL, Debian
+from harness.mariadb import MARIADB
+from harness.programs import SOURCES, build_folder
+from harness.waiting import wait_until
+
+BUILD = build_folder()
+PATIENCE = 180  # s
+INIT = ("init", "--database", f"{VIP}/24", "--deadtime", "5000")  # the nodes must not lose each other on a busy machine
+
+
+class BareMachines(Debian, Cluster):
+    """n1 and n2 have MariaDB. n3 and n4 can become witnesses."""
+
+    def write_settings(self, node, number, key):
+        super().write_settings(node, number, key)
+        for path in (CONF, KEY):
+            self.rig.disk(node, path).unlink()
+        script = self.rig.disk(node, "etc/init.d/systole")
+        script.write_text((SOURCES / "system/systole.init").read_text()
+                          .replace("/usr/lib/systole/crmd", "/opt/systole/bin/crmd")
+                          .replace("PATH=", "PATH=/opt/systole/bin:")
+                          .replace('"$daemon" </dev/null >/dev/null', '"$daemon" </dev/null >>/var/log/systole.log'))
+        script.chmod(0o755)
+
+
+class Case(unittest.TestCase):
+    """The tests run in the order of their names. Each begins with the state that the previous one left."""
+
+    @classmethod
+    def setUpClass(cls):
+        cls.pair = BareMachines(BUILD, f"oc{os.getpid() % 10000}", BUILD / f"{cls.__name__.lower()}-logs", nodes=4,
+                                deadtime=5000)
+        cls.addClassCleanup(cls.pair.stop)
+        cls.pair.lay_out("", "")
+        for node in cls.pair.names:
+            cls.pair.rig.poweron(node)
+        cls.pair.at_once(lambda node: node in ("n1", "n2") and cls.pair.install(node))
+        cls.pair.at("n1", *MARIADB, data=USER_SQL)
+
+    def systole(self, node, *words, code=0, **more):
+        done = self.pair.at(node, "timeout", PATIENCE, "systole", *words, check=False, **more)
+        self.assertEqual(done.returncode, code, f"{node}# systole {' '.join(words)}\n{done.stdout}{done.stderr}")
+        return done.stdout if code == 0 else done.stdout + done.stderr
+
+    def result(self, node, *words):
+        return json.loads(self.systole(node, *words, "--json"))["result"]
+
+    def tokens(self, node, *words):
+        answer = json.loads(self.systole(node, *words, "--json"))
+        return answer["join"], answer["join_witness"]
+
+    def until_status(self, *facts):
+        def said():
+            return self.pair.at("n1", "systole", "status", check=False).stdout
+        wait_until(lambda: all(re.search(each, text) for text in [said()] for each in facts), PATIENCE,
+                   f"a status with {facts}", 0.3, said)
+
+    def until_lossless(self):
+        self.until_status("All is well", "mode witness", "durability lossless", "Promoted n1")
+
+
+class Story(Case):
+    def assert_nothing_moved(self):
+        self.assertEqual(self.pair.server("n1"), self.server)
+        self.assertEqual(self.pair.primary(), "n1")
+        self.assertEqual(self.pair.lineage()["e"], self.epoch)
+
+    def test_a_init_adopts_the_server_and_can_be_repeated(self):
+        self.systole("n1", "init", "--database", "nonsense", code=65)
+        self.assertIsNone(self.pair.file("n1", CONF))
+        said = self.systole("n1", *INIT)
+        type(self).node, type(self).witness = re.findall(r"systole join (?:--witness )?(\S+)", said)
+        type(self).server, type(self).epoch = self.pair.server("n1"), self.pair.lineage()["e"]
+        self.assertEqual(self.tokens("n1", *INIT), (self.node, self.witness))
+        self.assertEqual(self.result("n1", *INIT), "unchanged")
+        self.assertIn("another address", self.systole("n1", "init", "--database", "10.77.0.101/24", code=108))
+        self.pair.start_writers(rate=40, writers=2)
+
+    def test_b_wrong_tokens_admit_no_node(self):
+        other = "10.77.0.1/" + self.systole("n2", "node", "secret").strip()
+        self.assertIn("does not know this token", self.systole("n2", "join", other, code=1))
+        self.assertIn("--witness", self.systole("n2", "join", self.witness, code=65))
+        self.systole("n2", "join", self.witness.replace("witness-", ""), code=1)
+        self.assertIsNone(self.pair.file("n2", KEY))
+
+    def test_c_a_closed_port_is_named_before_anything_changes(self):
+        before = self.pair.file("n1", CONF)
+        for closed in ("n1", "n3"):
+            self.pair.at(closed, "nft", "-f", "-", data="table inet wall { chain in { type filter hook input "
+                                                        "priority 0; udp dport 5407 drop; }; }\n")
+            said = self.systole("n3", "join", "--witness", self.witness, code=1)
+            self.assertIn(f"open UDP port 5407 in the firewall of {closed}", said)
+            self.pair.at(closed, "nft", "delete", "table", "inet", "wall")
+        self.assertEqual(self.pair.file("n1", CONF), before)
+        self.assertIsNone(self.pair.file("n3", KEY))
+
+    def test_d_the_witness_may_come_first(self):
+        self.assertEqual(self.result("n3", "join", "--witness", self.witness), "changed")
+        self.assertNotIn("n3", self.pair.file("n1", CONF), "the only node must not depend on a witness")
+        self.assertIn("has used this token", self.systole("n4", "join", "--witness", self.witness, code=1))
+        said = self.systole("n2", "join", "-", data=self.node)
+        for fact in ("Mode witness", VIP, "systole alert add", "systole web enable"):
+            self.assertIn(fact, said)
+        self.assertNotIn("WARNING", said)
+        self.assertNotIn(self.pair.file("n1", KEY).split()[-1], self.pair.file("n3", KEY))
+        self.until_lossless()
+        self.assert_nothing_moved()
+
+    def test_e_a_second_run_changes_nothing(self):
+        wait_until(lambda: self.pair.file("n1", "etc/systole/invitation") is None, PATIENCE, "the invitation to end")
+        self.assertEqual([self.result("n1", *INIT), self.result("n2", "join", self.node),
+                          self.result("n3", "join", "--witness", self.witness)], ["unchanged"] * 3)
+
+    def test_f_times_change_on_all_members_and_back(self):
+        said = self.systole("n2", "config", "set", "deadtime=7000", code=107)
+        self.assertIn("+deadtime=7000", said)
+        self.assertEqual(self.systole("n2", "config", "get", "deadtime"), "5000\n")
+        self.assertEqual(self.result("n2", "config", "set", "deadtime=7000", "--yes"), "changed")
+        self.assertEqual(self.result("n1", "config", "set", "deadtime=7000", "--yes"), "unchanged")
+        for node in ("n1", "n2", "n3"):
+            self.assertIn("deadtime: 7000", self.pair.file(node, CONF))
+        self.assertIn("+deadtime=5000", self.systole("n2", "config", "diff", code=1))
+        self.systole("n2", "config", "undo", "--yes")
+        self.assertIn("deadtime: 5000", self.pair.file("n3", CONF))
+        self.assert_nothing_moved()
+
+    def test_g_invalid_settings_and_a_witness_change_nothing(self):
+        before = self.systole("n1", "config", "show")
+        for node, setting in (("n1", "deadtime=1"), ("n1", "mode=nonsense"), ("n1", "deadtme=2000"),
+                              ("n1", "db.no_such=1"), ("n1", "stonith-enabled=perhaps"), ("n1", "lease=9000"),
+                              ("n3", "deadtime=6000"), ("n3", "maintenance-mode=true")):
+            done = self.pair.at(node, "systole", "config", "set", setting, "--yes", check=False)
+            self.assertNotEqual(done.returncode, 0, setting)
+        self.assertEqual(self.systole("n1", "config", "show"), before)
+
+    def test_h_parameters_are_edited_without_xml(self):
+        self.assertIn("db-vip", self.systole("n2", "config", "set", "db-vip.cidr_netmask=25", code=107).split("\n\n")[1])
+        self.pair.at("n2", "env", "EDITOR=sed -i $adb-vip.meta.priority=3", "systole", "config", "edit", "--yes")
+        self.assertEqual(self.systole("n1", "config", "get", "db-vip.meta.priority"), "3\n")
+        self.systole("n2", "config", "undo", "--yes")
+        self.systole("n1", "config", "get", "db-vip.meta.priority", code=105)
+
+    def test_i_the_key_is_replaced(self):
+        before = {node: self.pair.file(node, KEY).split()[-1] for node in ("n1", "n2", "n3")}
+        self.systole("n2", "keygen", "--rotate")
+        for node, old in before.items():
+            self.assertNotIn(old, self.pair.file(node, KEY))
+        self.until_lossless()
+        self.assert_nothing_moved()
+
+    def test_j_without_its_witness_the_pair_is_warned_once(self):
+        self.systole("n2", "node", "remove", "n3", code=107)
+        self.systole("n2", "node", "remove", "n3", "--yes")
+        self.assertIsNone(self.pair.file("n3", CONF))
+        self.until_status("mode none", "accept-split-brain", "2 usable copies")
+        self.systole("n1", "config", "set", "accept-split-brain=true", "--yes")
+        self.until_status("mode none", "All is well")
+        self.assert_nothing_moved()
+
+    def test_k_the_witness_may_come_last(self):
+        secret = self.systole("n4", "node", "secret").strip()
+        self.systole("n2", "node", "add", "--secret", secret)
+        self.systole("n4", "join", "--witness", f"10.77.0.2/{secret}")
+        self.until_lossless()
+        self.assert_nothing_moved()
+
+    def test_l_nothing_changes_while_a_member_is_off(self):
+        self.pair.rig.poweroff("n4")
+        self.until_status("n4 +(is )?(OFFLINE|offline)")
+        before = self.pair.file("n1", CONF)
+        self.systole("n1", "config", "set", "deadtime=6000", "--yes", code=124)
+        self.assertEqual(self.pair.file("n1", CONF), before)
+        self.systole("n1", "node", "remove", "n4", "--yes")
+        self.until_status("mode none", "All is well")
+        self.assert_nothing_moved()
+
+    def test_m_the_replica_leaves(self):
+        self.assertIn("mysql leave", self.systole("n1", "node", "remove", "n2", "--yes", code=1))
+        self.systole("n2", "mysql", "leave", "--yes")
+        self.systole("n1", "node", "remove", "n2", "--yes")
+        self.assertNotIn("n2", self.pair.file("n1", CONF))
+        self.assert_nothing_moved()
+
+
+class Killed(Case):
+    def kill_at_each_step(self, node, *words):
+        """Kills the command at its first, second … flush, start of a program and message, until it gets through."""
+        kills = 0
+        for number in itertools.count(1):
+            points = ("fsync", "vfork", "clone", "clone3", "sendto")
+            done = self.pair.at(node, "timeout", PATIENCE, "strace", "-o", "/dev/null", "-e", ",".join(points), "-e",
+                                f"inject={','.join(points)}:signal=KILL:when={number}", "systole", *words, check=False)
+            if done.returncode not in (-9, 137):
+                break
+            kills += 1
+        self.assertEqual(done.returncode, 0, f"after {kills} kills: {done.stdout}{done.stderr}")
+        self.assertGreater(kills, 3)
+        print(f"{kills} kills", flush=True)
+
+    def test_each_command_continues_after_a_kill(self):
+        self.kill_at_each_step("n1", *INIT)
+        node, witness = self.tokens("n1", *INIT)
+        self.kill_at_each_step("n2", "join", node)
+        self.kill_at_each_step("n3", "join", "--witness", witness)
+        self.until_lossless()
+        server = self.pair.server("n1")
+        self.kill_at_each_step("n2", "config", "set", "deadtime=6000", "--yes")
+        self.kill_at_each_step("n2", "keygen", "--rotate")
+        self.until_lossless()
+        self.assertEqual(self.pair.server("n1"), server)
+
+
+if __name__ == "__main__":
+    unittest.main(failfast=True, verbosity=2)

@@ -1,0 +1,401 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "tools/cluster/config_command.hpp"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <CLI/CLI.hpp>
+#include <algorithm>
+#include <array>
+#include <cstdlib>
+#include <iostream>
+
+#include "cib/model/options.hpp"
+#include "cib/xml/cib_xml.hpp"
+#include "common/base/exit_codes.hpp"
+#include "common/base/text.hpp"
+#include "common/client/cib_file.hpp"
+#include "common/client/json.hpp"
+#include "common/client/manager.hpp"
+#include "common/os/child.hpp"
+#include "common/os/files.hpp"
+#include "services/control/what_if.hpp"
+#include "tools/cluster/members.hpp"
+
+namespace systole::tools {
+namespace {
+
+using cib::Pairs;
+
+/// The last change on this node: [name, value before, value after] for each setting.
+constexpr const char* last_change_file = "/var/lib/systole/last-change.json";
+constexpr std::string_view hidden_value = "********";
+
+bool is_shared_word(const std::string& name) {
+  return has(words(config::shared_words), name);
+}
+
+std::string value_in(const Pairs& settings, const std::string& name) {
+  const auto found = settings.find(name);
+  return found == settings.end() ? "" : found->second;
+}
+
+std::string for_display(const std::string& name, const std::string& value) {
+  const auto is_in_name = [&](std::string_view part) {
+    return lower(name).find(part, name.rfind('.') + 1) != std::string::npos;
+  };
+  const bool is_secret = std::ranges::any_of(std::array{"passw", "secret", "token"}, is_in_name);
+  return is_secret && !value.empty() ? std::string(hidden_value) : without_controls(value);
+}
+
+Result<Pairs> parse_settings(const std::vector<std::string>& lines) {
+  Pairs all;
+  for (const std::string& line : lines) {
+    if (trim(line).empty() || trim(line).starts_with('#')) continue;
+    const std::size_t equals = line.find('=');
+    if (equals == std::string::npos) return Error{Errc::invalid, fmt::format("'{}' is not NAME=VALUE", line)};
+    all[std::string(trim(line.substr(0, equals)))] = trim(line.substr(equals + 1));
+  }
+  return all;
+}
+
+Result<void> check_option(cib::Option::Scope scope, const std::string& name, const std::string& value) {
+  std::vector<std::string> known =
+      scope == cib::Option::Scope::cluster ? words(config::shared_words) : std::vector<std::string>{};
+  for (const cib::Option& option : cib::all_options()) {
+    if (option.scope != scope) continue;
+    known.emplace_back(option.name);
+    if (option.name != name) continue;
+    if (option.support != cib::Option::Support::yes) return Error{Errc::invalid, name + " is not supported"};
+    const bool fits = option.type == "boolean"   ? parse_bool(value).has_value()
+                      : option.type == "integer" ? parse_score(value).has_value()
+                      : option.type == "time"    ? parse_duration(value).has_value()
+                                                 : option.type != "select" || has(words(option.choices), value);
+    if (fits) return {};
+    return Error{Errc::invalid, fmt::format("{}={} is invalid; expected: {}", name, value,
+                                            option.choices.empty() ? option.type : option.choices)};
+  }
+  const std::string meant = nearest(name, known);
+  return Error{Errc::not_found,
+               fmt::format("there is no setting '{}'{}", name, meant.empty() ? "" : "; did you mean " + meant + "?")};
+}
+
+/// A misspelled parameter would restart the resource, and have no effect.
+Result<void> check_parameter(const cib::Primitive* resource, const std::string& name) {
+  if (resource == nullptr || resource->standard != "ocf") return {};
+  const auto meta_data =
+      run_tool({"env", "OCF_ROOT=/usr/lib/ocf",
+                fmt::format("/usr/lib/ocf/resource.d/{}/{}", resource->provider, resource->type), "meta-data"});
+  if (!meta_data) return meta_data.error();
+  const std::size_t root = meta_data->find("<resource-agent");
+  const auto known = cib::select(meta_data->substr(std::min(root, meta_data->size())), "//parameter", "name");
+  if (has(known, name)) return {};
+  const std::string meant = nearest(name, known);
+  return Error{Errc::not_found, fmt::format("{} has no parameter '{}'{}", resource->id.value, name,
+                                            meant.empty() ? "" : "; did you mean " + meant + "?")};
+}
+
+/// The settings as this node has them.
+class Settings {
+ public:
+  static Result<Settings> read(DaemonLink& daemon) {
+    Settings read;
+    const auto reply = daemon.ask(wire::ipc::QueryCib{});
+    if (!reply || reply->exit_code != exit_code::ok) return reply ? refusal(*reply) : reply.error();
+    const auto document = cib::to_document(reply->text);
+    const auto configuration = document ? cib::parse_configuration(*document) : document.error();
+    if (!configuration) return configuration.error();
+    const auto conf = read_whole(std::string(config::default_cluster_conf));
+    const auto shared = conf ? config::words_in(*conf, config::default_cluster_conf) : conf.error();
+    if (!shared) return shared.error();
+    read.document = *document;
+    read.conf = *conf;
+    read.configuration_ = *configuration;
+    read.values.insert(shared->begin(), shared->end());
+    for (const cib::Option& option : cib::all_options())
+      if (const auto value =
+              option.scope == cib::Option::Scope::cluster ? cib::property(*configuration, option.name) : std::nullopt)
+        if (!has({"dc-version", "cluster-infrastructure", "last-lrm-refresh"}, option.name))
+          read.values.emplace(option.name, *value);
+    for (const cib::Resource& resource : configuration->resources) read.add(resource);
+    return read;
+  }
+
+  /// Returns the document with this setting of the CIB.
+  Result<std::string> with(const std::string& before, const std::string& name, const std::string& value) const {
+    const Place place = place_of(name);
+    const auto literal = xpath_literal(place.name);
+    const std::string pairs = fmt::format("{}/nvpair[@name={}]", place.sets, literal.value_or("''"));
+    cib::Change change{.kind = cib::ChangeKind::erase, .xpath = pairs, .force = true, .all_matches = true};
+    if (!value.empty()) {
+      if (const auto valid = check(place, value); !valid) return valid.error();
+      const auto present = cib::select(before, pairs, "id");
+      if (present.size() > 1) return Error{Errc::refused, name + " is set several times: change it with cibadmin"};
+      const auto sets = cib::select(before, place.sets, "id");
+      const std::string set = sets.empty() ? place.new_set : sets.front();
+      const std::string pair = fmt::format(R"(<nvpair id="{}" name="{}" value="{}"/>)",
+                                           present.empty() ? safe_id(set + "-" + place.name) : present.front(),
+                                           escape_xml(place.name), escape_xml(value));
+      change = {.xml = present.empty() ? fmt::format(R"({0}<{1} id="{2}">{3}</{1}>{4})", place.opening, place.set_tag,
+                                                     set, pair, place.closing)
+                                       : pair,
+                .allow_create = true};
+    }
+    const auto changed = cib::apply(before, {}, {}, change, 0);
+    if (!changed) return changed.error();
+    return changed->document;
+  }
+
+  Pairs values;
+  std::string document, conf;
+
+ private:
+  /// Where a setting is in the CIB.
+  struct Place {
+    std::string name, resource;
+    std::string sets;  // XPath
+    std::string opening, closing, set_tag, new_set;
+  };
+
+  Place place_of(const std::string& name) const {
+    for (auto each = tags_.rbegin(); each != tags_.rend(); ++each) {  // "a.b" before "a"
+      const auto& [id, tag] = *each;
+      if (!name.starts_with(id + ".")) continue;
+      const std::string rest = name.substr(id.size() + 1);
+      const std::string set = rest.starts_with("meta.") ? "meta_attributes" : "instance_attributes";
+      return {rest.starts_with("meta.") ? rest.substr(5) : rest,
+              id,
+              fmt::format("//{}[@id='{}']/{}[not(rule) and @id]", tag, id, set),
+              fmt::format(R"(<{} id="{}">)", tag, id),
+              fmt::format("</{}>", tag),
+              set,
+              id + "-" + set};
+    }
+    const std::string standard = "cib-bootstrap-options";
+    const bool is_set = values.contains(name);
+    return {name,
+            "",
+            is_set ? "//cluster_property_set[not(rule)]" : "//cluster_property_set[@id='" + standard + "']",
+            "<crm_config>",
+            "</crm_config>",
+            "cluster_property_set",
+            standard};
+  }
+
+  Result<void> check(const Place& place, const std::string& value) const {
+    if (place.set_tag == "instance_attributes")
+      return check_parameter(cib::find_primitive(configuration_, ResourceId{place.resource}), place.name);
+    return check_option(place.resource.empty() ? cib::Option::Scope::cluster : cib::Option::Scope::resource, place.name,
+                        value);
+  }
+
+  void add(const cib::Resource& any) {
+    std::visit([this](const auto& each) { add(each); }, any);
+  }
+  void add(const cib::Primitive& primitive) { add_own(primitive, "primitive"); }
+  void add(const cib::Group& group) {
+    add_own(group, "group");
+    for (const cib::Primitive& member : group.members) add(member);
+  }
+  void add(const cib::Clone& clone) {
+    add_own(clone, clone.legacy_master ? "master" : "clone");
+    std::visit([this](const auto& each) { add(each); }, clone.child);
+  }
+  void add_own(const auto& resource, const char* tag) {
+    const std::string& id = resource.id.value;
+    tags_[id] = tag;
+    for (const auto& [name, value] : cib::all_values(resource.instance)) values[id + "." + name] = value;
+    for (const auto& [name, value] : cib::all_values(resource.meta)) values[id + ".meta." + name] = value;
+  }
+
+  cib::Configuration configuration_;
+  Pairs tags_;  // by the id of each resource
+};
+
+class ConfigCommand {
+ public:
+  ConfigCommand(SocketLink& daemon, const Console& console, const ConfigOptions& options, Settings now)
+      : daemon_(daemon),
+        console_(console),
+        options_(options),
+        now_(std::move(now)),
+        tell_(options.json ? console.err : console.out) {}
+
+  int run(const std::string& verb) {
+    if (verb == "show") console_.out(options_.json ? printed(Json(shown())) : listing());
+    if (verb == "show") return exit_code::ok;
+    if (verb == "get") return get();
+    const auto wanted = verb == "set"                              ? parse_settings(options_.settings)
+                        : verb == "edit"                           ? edited()
+                        : verb == "diff" && !options_.file.empty() ? changes_to(read_whole(options_.file))
+                                                                   : undone();
+    if (!wanted) return fail(console_, wanted.error());
+    const auto code = change(*wanted, verb);
+    return code ? *code : fail(console_, code.error());
+  }
+
+ private:
+  Pairs shown() const {
+    Pairs all;
+    for (const auto& [name, value] : now_.values) all[name] = for_display(name, value);
+    return all;
+  }
+
+  std::string listing() const {
+    std::string of_conf, of_cluster, of_resources;
+    for (const auto& [name, value] : shown())
+      (is_shared_word(name)                  ? of_conf
+       : name.find('.') == std::string::npos ? of_cluster
+                                             : of_resources) += name + "=" + value + "\n";
+    return fmt::format("# cluster.conf; times are in milliseconds\n{}\n# Cluster options\n{}\n# Resources\n{}", of_conf,
+                       of_cluster, of_resources);
+  }
+
+  int get() const {
+    const auto found = now_.values.find(options_.name);
+    if (found == now_.values.end()) return fail(console_, {Errc::not_found, options_.name + " is not set"});
+    console_.out(found->second + "\n");
+    return exit_code::ok;
+  }
+
+  /// Returns what must change so that `show` prints this text.
+  Result<Pairs> changes_to(const Result<std::string>& text) const {
+    auto wanted = text ? parse_settings(split(*text, '\n')) : text.error();
+    if (!wanted) return wanted;
+    for (const auto& [name, value] : shown())
+      if (wanted->try_emplace(name).first->second == trim(value)) wanted->erase(name);
+    return wanted;
+  }
+
+  Result<Pairs> edited() const {
+    std::string path = SocketLink::default_run_directory() + "/settings-XXXXXX";
+    const Fd file(::mkstemp(path.data()));
+    if (!file) return errno_error("cannot create " + path);
+    const auto written = write_all(file.get(), path, listing());
+    // The editor needs the terminal.
+    const int status = written ? std::system(fmt::format("${{VISUAL:-${{EDITOR:-vi}}}} '{}'", path).c_str()) : 0;
+    const auto text = written ? read_whole(path) : written.error();
+    ::unlink(path.c_str());
+    if (status != 0) return Error{Errc::refused, "the editor failed; nothing was changed"};
+    return changes_to(text);
+  }
+
+  Result<Pairs> undone() const {
+    const auto text = read_file(last_change_file);
+    if (!text && text.error().code == Errc::not_found)
+      return Error{Errc::not_found, "'systole config' has changed nothing from this node yet"};
+    if (!text) return text.error();
+    const Json all = Json::parse(*text, nullptr, false);
+    const auto is_valid = [](const Json& row) {
+      return row.is_array() && row.size() == 3 && std::ranges::all_of(row, &Json::is_string);
+    };
+    if (!all.is_array() || !std::ranges::all_of(all, is_valid))
+      return Error{Errc::invalid, std::string(last_change_file) + " is damaged"};
+    Pairs wanted;
+    for (const Json& row : all) {
+      const std::string name = row[0], before = row[1], after = row[2], present = value_in(now_.values, name);
+      if (present != before && present != after)
+        return Error{Errc::refused, name + " has been changed again since; nothing was undone"};
+      wanted[name] = before;
+    }
+    return wanted;
+  }
+
+  /// Prints what the resources would do.
+  Result<void> preview(const std::string& document) const {
+    const auto file = SecretText::of(document);
+    if (!file) return file.error();
+    ToolContext here;
+    here.daemon = &daemon_;
+    const int code = control::what_if(here, {.steps = {{control::Step::What::apply, file->path()}}});
+    tell_("\n" + here.out);
+    return here.err.empty() || code == exit_code::ok ? Result<void>() : Error{Errc::refused, here.err};
+  }
+
+  bool is_confirmed(const std::string& verb) const {
+    if (options_.yes || verb != "edit" || ::isatty(STDIN_FILENO) != 1) return options_.yes;
+    console_.err("Apply this? [y/N] ");
+    std::string answer;
+    std::getline(std::cin, answer);
+    return parse_bool(trim(answer)).value_or(false);
+  }
+
+  Result<void> commit(const std::string& document, const config::Words& shared, const Json& record) const {
+    if (const auto kept = record.empty() ? Result<void>() : write_file(last_change_file, printed(record), true, 0600);
+        !kept)
+      return kept;
+    if (const auto done = shared.empty() ? false : Members(daemon_, console_).set_words(now_.conf, shared, false);
+        !done)
+      return done.error();
+    if (document == now_.document) return {};
+    const auto patch = cib::diff(now_.document, document, false);
+    const auto reply =
+        patch ? daemon_.ask(wire::ipc::ChangeCib{{.kind = cib::ChangeKind::patch, .xml = *patch, .client = "systole"}})
+              : patch.error();
+    if (!reply) return reply.error();
+    return reply->exit_code == exit_code::ok ? Result<void>() : refusal(*reply);
+  }
+
+  Result<int> change(const Pairs& wanted, const std::string& verb) const {
+    Result<std::string> document = now_.document;
+    config::Words shared;
+    Json record = Json::array();
+    std::string lines;
+    for (const auto& [name, value] : wanted) {
+      // Another member may lack a word that this node has.
+      if (is_shared_word(name)) shared.emplace_back(name, value);
+      const std::string before = value_in(now_.values, name);
+      if (before == value) continue;
+      if (!is_shared_word(name) && !(document = now_.with(*document, name, value))) return document.error();
+      record.push_back(Json::array({name, before, value}));
+      if (!before.empty()) lines += fmt::format("-{}={}\n", name, for_display(name, before));
+      if (!value.empty()) lines += fmt::format("+{}={}\n", name, for_display(name, value));
+    }
+    tell_(lines);
+    if (verb == "diff") return lines.empty() ? exit_code::ok : exit_code::error;
+    const auto concerns_members =
+        shared.empty() ? false : Members(daemon_, console_).set_words(now_.conf, shared, true);
+    if (!concerns_members) return concerns_members.error();
+    if (*concerns_members) tell_("\nEach member changes its cluster.conf in turn. The resources keep running.\n");
+    if (const auto seen = *document == now_.document ? Result<void>() : preview(*document); !seen) return seen.error();
+    const bool changes = *concerns_members || !record.empty(), applies = changes && is_confirmed(verb);
+    if (const auto done = applies ? commit(*document, shared, record) : Result<void>(); !done) return done.error();
+    tell_(!changes  ? "Nothing had to be changed.\n"
+          : applies ? "\nChanged. To take it back: systole config undo\n"
+                    : "\nNothing was changed. To do it, add --yes.\n");
+    if (options_.json) console_.out(printed({{"result", !changes ? "unchanged" : applies ? "changed" : "dry run"}}));
+    return changes && !applies ? exit_code::needs_force : exit_code::ok;
+  }
+
+  SocketLink& daemon_;
+  const Console& console_;
+  const ConfigOptions& options_;
+  const Settings now_;
+  const std::function<void(std::string_view)> tell_;
+};
+
+}  // namespace
+
+void describe_config(CLI::App& app, ConfigOptions& options) {
+  auto* const config = app.add_subcommand("config", "show or change the settings of the whole cluster");
+  config->require_subcommand(1);
+  auto* const show = config->add_subcommand("show", "print all settings as NAME=VALUE");
+  config->add_subcommand("get", "print one value")->add_option("name", options.name, "the setting")->required();
+  auto* const set = config->add_subcommand("set", "change settings");
+  set->add_option("settings", options.settings, "NAME=VALUE; an empty value removes the setting")->required();
+  auto* const edit = config->add_subcommand("edit", "change the settings in an editor");
+  config->add_subcommand("diff", "compare the settings with a file (exit 1: they differ)")
+      ->add_option("file", options.file, "in the format of 'show' (default: the settings before the last change)");
+  auto* const undo = config->add_subcommand("undo", "take back the last change that was made from this node");
+  for (auto* const verb : {set, edit, undo})
+    verb->add_flag("--yes", options.yes, "do it; otherwise the command only says what it would do");
+  for (auto* const verb : {show, set}) verb->add_flag("--json", options.json, "print JSON");
+}
+
+int config_command(SocketLink& daemon, const Console& console, const std::string& verb, const ConfigOptions& options) {
+  auto now = Settings::read(daemon);
+  if (!now) return fail(console, now.error());
+  return ConfigCommand(daemon, console, options, std::move(*now)).run(verb);
+}
+
+}  // namespace systole::tools

@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// `systole config` shows and changes the settings of the whole cluster as lines NAME=VALUE:
+//
+//   deadtime, mode, …      the shared words of cluster.conf
+//   stonith-timeout, …     cluster options
+//   RESOURCE.NAME          a parameter of the resource's agent
+//   RESOURCE.meta.NAME     a meta attribute
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "common/client/daemon_link.hpp"
+#include "common/client/tool.hpp"
+
+namespace CLI {
+class App;
+}
+
+namespace systole::tools {
+
+struct ConfigOptions {
+  std::string name;                   // get
+  std::vector<std::string> settings;  // set: NAME=VALUE; an empty value removes the setting
+  std::string file;                   // diff: in the format of `show`; "" shows what `undo` would do
+  bool yes = false, json = false;
+};
+
+void describe_config(CLI::App& app, ConfigOptions& options);
+/// Without `yes`, a change is only shown, and the exit code is needs_force.
+int config_command(SocketLink& daemon, const Console& console, const std::string& verb, const ConfigOptions& options);
+
+}  // namespace systole::tools

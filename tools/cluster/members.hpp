@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Changes cluster.conf and the key on all members of a running cluster, one member after the other, while the resources
+// keep running (ADR 65). Each function can be called again after an interruption, and continues.
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include "common/client/daemon_link.hpp"
+#include "common/client/tool.hpp"
+#include "common/config/write_cluster_conf.hpp"
+#include "common/wire/ipc.hpp"
+
+namespace systole::tools {
+
+class Members {
+ public:
+  Members(SocketLink& daemon, Console console) : daemon_(daemon), console_(std::move(console)) {}
+
+  Result<wire::ipc::ClusterInfo> cluster();
+  /// Waits until there is a leader, and all members but `except` have joined it.
+  Result<wire::ipc::ClusterInfo> await_all(Duration timeout, const std::string& except = {});
+
+  /// Returns whether a member lacks the edit. Fails if one is offline, or could not apply it.
+  Result<bool> is_needed(const wire::ipc::EditSettings& edit);
+  /// Returns whether anything has changed. The member that the edit adds or removes is left out.
+  Result<bool> apply(const wire::ipc::EditSettings& edit);
+
+  /// `own` is this node's cluster.conf. A new deadtime takes two rounds, so that no lease is ever too long for a
+  /// member.
+  Result<bool> set_words(const std::string& own, config::Words words, bool dry_run);
+  Result<void> rotate_key();
+  Result<bool> remove(const std::string& name);
+
+ private:
+  using Edits = std::function<wire::ipc::EditSettings(const wire::ipc::NodeInfo& member)>;
+  Result<bool> apply_each(const Edits& edit_for, const std::string& except);
+  Result<bool> is_in_force(wire::ipc::EditSettings edit);
+  Result<void> put_into_force(const wire::ipc::EditSettings& edit);
+
+  SocketLink& daemon_;
+  Console console_;
+};
+
+/// `systole node remove`.
+int remove_member(SocketLink& daemon, const Console& console, const std::string& name, bool yes);
+/// `systole keygen --rotate`.
+int rotate_key(SocketLink& daemon, const Console& console);
+
+}  // namespace systole::tools

@@ -1,0 +1,228 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "tools/cluster/one_command.hpp"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <iostream>
+
+#include "common/base/exit_codes.hpp"
+#include "common/base/text.hpp"
+#include "common/client/json.hpp"
+#include "common/client/manager.hpp"
+#include "common/net/local_network.hpp"
+#include "common/net/tcp.hpp"
+#include "common/os/clock.hpp"
+#include "common/os/files.hpp"
+#include "common/os/process.hpp"
+#include "services/control/commands.hpp"
+#include "tools/cluster/members.hpp"
+#include "tools/cluster/standing_invitation.hpp"
+#include "tools/mysql/setup.hpp"
+
+namespace systole::tools {
+namespace {
+
+constexpr std::string_view no_address = "none";
+
+/// The steps print to standard output. With --json, that goes to standard error instead.
+class Outcome {
+ public:
+  Outcome(const Console& console, bool json) : console_(console), result_(json ? ::dup(STDOUT_FILENO) : -1) {
+    if (json) ::dup2(STDERR_FILENO, STDOUT_FILENO);
+  }
+
+  int end(bool changed, const std::optional<JoinTokens>& tokens = {}) const {
+    if (!changed) console_.out("\nNothing had to be changed.\n");
+    const Json all{{"result", changed ? "changed" : "unchanged"},
+                   {"join", tokens ? Json(tokens->for_node) : Json()},
+                   {"join_witness", tokens ? Json(tokens->for_witness) : Json()}};
+    const auto written = result_ ? write_all(result_.get(), "standard output", printed(all)) : Result<void>();
+    return written ? exit_code::ok : fail(console_, written.error());
+  }
+
+ private:
+  const Console& console_;
+  const Fd result_;
+};
+
+std::string or_from_input(const std::string& argument) {
+  std::string line = argument;
+  if (argument == "-") std::getline(std::cin, line);
+  return std::string(trim(line));
+}
+
+Result<std::optional<invite::Token>> chosen_secret(const OneCommandOptions& more) {
+  if (more.secret.empty()) return std::optional<invite::Token>();
+  const auto secret = invite::parse_token(or_from_input(more.secret));
+  if (!secret) return secret.error();
+  return std::optional(*secret);
+}
+
+/// Returns this machine's address in the network of the clients' one, or else its only one. Empty if it is not obvious.
+std::vector<std::string> obvious_address(const std::string& clients) {
+  std::vector<net::LocalAddress> all = addresses_with_networks();
+  std::erase_if(all, [&](const net::LocalAddress& each) {
+    return to_text(each.address.ip) == clients || !each.address.zone.empty();
+  });
+  if (const auto near = network_of(all, clients)) return {to_text(near->address.ip)};
+  const auto is_ipv6 = [](const net::LocalAddress& each) {
+    return to_text(each.address.ip).find(':') != std::string::npos;
+  };
+  if (!std::ranges::all_of(all, is_ipv6)) std::erase_if(all, is_ipv6);
+  return all.size() == 1 ? std::vector{to_text(all.front().address.ip)} : std::vector<std::string>{};
+}
+
+Result<ClusterSeen> see_database() {
+  Log log;
+  const SetupOptions options;
+  ClusterSeen seen = check_cluster(options, SetupNames{options.resource}, log);
+  if (!seen.answers) return Error{Errc::not_connected, join(seen.faults, "; ")};
+  return seen;
+}
+
+void print_commands(const Console& console, const JoinTokens& tokens, bool for_node, bool for_witness) {
+  console.out("\nWithin an hour, in any order:\n");
+  if (for_node) console.out(fmt::format("  on the other server:        systole join {}\n", tokens.for_node));
+  if (for_witness)
+    console.out(fmt::format("  on a small third machine:   systole join --witness {}\n", tokens.for_witness));
+}
+
+void print_summary(const Console& console, const std::string& address) {
+  SocketLink daemon;
+  const auto situation = control::gather_situation(daemon);
+  if (!situation) return void(fail(console, situation.error()));
+  const health::StatusView view = health::make_status(*situation);
+  std::string text = fmt::format("\nMode {}: {}.\n", view.cluster.mode, view.cluster.guarantee);
+  if (!address.empty()) text += fmt::format("Clients connect to {}.\n", address);
+  for (const health::DatabaseView& each : view.databases)
+    text += fmt::format("{}: {}; {}.\n", each.resource, each.summary, each.risk);
+  for (const std::string& problem : view.findings.texts(health::Health::problems))
+    text += fmt::format("Warning: {}\n", problem);
+  const auto page = cib::property(situation->configuration, "systole-web-listen");
+  text += fmt::format(
+      "\nOn a database server:\n  the state:    systole status\n  the page:     {}\n"
+      "  to get mail:  systole alert add you@example.org\n",
+      page ? "it is enabled, see 'systole web enable'" : "systole web enable   (then https://NODE:7630)");
+  console.out(text);
+}
+
+/// Clouds and rented servers deliver packets only for the addresses that they have assigned to a machine.
+void try_clients_address(const Console& console, const std::string& address) {
+  auto at = net::parse_address(address);
+  if (!at) return;
+  at->port = static_cast<std::uint16_t>(check_server(SetupNames{"db"}.credentials_file()).settings.replication_port);
+  if (net::connect_to(*at, Deadline::in(5s))) return;
+  console.out(fmt::format(
+      "\nWARNING: this machine reaches the primary, but not at {}. This network probably does not let machines move an "
+      "address by ARP, so clients cannot use it either. clouds.md in the documentation has the alternatives.\n",
+      address));
+}
+
+/// Returns the exit code. A member that joins meanwhile replaces this node's daemon, which can make a step fail.
+int join_database(const Console& console) {
+  SocketLink daemon;
+  Members members(daemon, console);
+  const auto count = [&] {
+    const auto cluster = members.cluster();
+    return cluster ? cluster->nodes.size() : 0;
+  };
+  SetupOptions options;
+  options.yes = true;
+  const std::size_t before = count();
+  static_cast<void>(control::wait_until_idle(true, 30s));  // join says what is missing
+  const int code = mysql_join(options);
+  if (code == exit_code::ok || count() == before || !members.await_all(30s)) return code;
+  console.out("\nAnother member has joined meanwhile. Trying again.\n");
+  static_cast<void>(control::wait_until_idle(true, 30s));
+  return mysql_join(options);
+}
+
+}  // namespace
+
+int init_with_database(const Console& console, InitOptions options, const OneCommandOptions& more) {
+  const Outcome outcome(console, more.json);
+  const auto wanted = parse_wanted_address(more.database);
+  if (!wanted && more.database != no_address)
+    return fail(console, {Errc::invalid, "--database needs an unused address, as in 192.0.2.100/24, or 'none'"});
+  const auto secret = chosen_secret(more);
+  if (!secret) return fail(console, secret.error());
+  config::Founding& founding = options.founding;
+  const bool is_new = ::access(options.paths.config.c_str(), F_OK) != 0;
+  if (founding.node_name.empty()) founding.node_name = host_name();
+  if (founding.addresses.empty()) founding.addresses = obvious_address(wanted ? wanted->ip : "");
+  if (const auto founded = is_new ? found_cluster(options) : Result<void>(); !founded)
+    return fail(console, founded.error());
+  const auto own = read_own_cluster({});
+  if (!own) return fail(console, own.error());
+  if (own->here().witness) return fail(console, belongs_to_no_cluster(options.paths).error());
+  if (is_new)
+    console.out(fmt::format("Created cluster '{}' with the node {}.\n", founding.cluster_name, title_of(own->here())));
+  const auto started = start_daemon(false);
+  const auto idle = started ? control::wait_until_idle(true, 2min) : started.error();
+  const auto before = idle ? see_database() : idle.error();
+  if (!before) return fail(console, before.error());
+  if (before->cib.resource && before->cib.address != (wanted ? wanted->ip : ""))
+    return fail(console, {Errc::exists, fmt::format("the database has another address already: {}",
+                                                    before->cib.address.empty() ? no_address : before->cib.address)});
+  const bool creates = !before->cib.resource || !before->view.record.exists();
+  SetupOptions setup;
+  setup.ip = wanted ? more.database : "";
+  setup.yes = setup.is_one_step = true;
+  if (const int code = creates ? mysql_create(setup) : exit_code::ok; code != exit_code::ok) return code;
+  const bool lacks_node = before->cib.databases.size() < 2,
+             lacks_witness = own->conf.nodes.size() < 3 && !own->conf.has_witness();
+  const bool invites = lacks_node || lacks_witness;
+  const std::string no_secret = own->here().addresses.front() + "/";  // enough for those that have joined
+  const auto tokens = invites ? open_invitation(*secret) : JoinTokens{no_secret, no_secret};
+  if (!tokens) return fail(console, tokens.error());
+  if (!lacks_node) print_summary(console, before->cib.address);
+  if (lacks_node) console.out("There is ONLY ONE COPY of the data until the other server has joined.\n");
+  if (invites) print_commands(console, *tokens, lacks_node, lacks_witness);
+  return outcome.end(is_new || *started || creates, *tokens);
+}
+
+int join_with_token(const Console& console, JoinOptions options, const OneCommandOptions& more) {
+  const Outcome outcome(console, more.json);
+  options.host = or_from_input(options.host);
+  const auto joined = become_member(console, options, more.witness, std::chrono::seconds(more.timeout_s));
+  if (!joined) return fail(console, joined.error());
+  if (*joined == Joined::later) {
+    console.out("This machine becomes the witness as soon as the second server joins, if that is within an hour.\n");
+    return outcome.end(true);
+  }
+  if (more.witness) {
+    console.out("This machine is a witness: it votes, but runs no resources.\n");
+    print_summary(console, "");
+    return outcome.end(*joined == Joined::now);
+  }
+  const auto seen = see_database();
+  if (!seen) return fail(console, seen.error());
+  const bool is_primary_here = seen->view.record.primary == seen->self;
+  const bool is_whole =
+      has(seen->cib.databases, seen->self) && (is_primary_here || seen->view.is_replicating(seen->self));
+  const bool copies = seen->cib.resource && !is_whole;
+  if (const int code = copies ? join_database(console) : exit_code::ok; code != exit_code::ok) return code;
+  print_summary(console, seen->cib.address);
+  if (copies) try_clients_address(console, seen->cib.address);
+  return outcome.end(*joined == Joined::now || copies);
+}
+
+int add_member(const Console& console, const OneCommandOptions& more) {
+  const Outcome outcome(console, more.json);
+  const auto secret = chosen_secret(more);
+  const auto tokens = secret ? open_invitation(*secret) : secret.error();
+  if (!tokens) return fail(console, tokens.error());
+  print_commands(console, *tokens, true, true);
+  return outcome.end(true, *tokens);
+}
+
+int print_secret(const Console& console) {
+  const auto secret = invite::random_token();
+  if (!secret) return fail(console, secret.error());
+  console.out(invite::to_text(*secret) + "\n");
+  return exit_code::ok;
+}
+
+}  // namespace systole::tools

@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// One command on each machine makes a pair with a witness: `systole init --database`, `systole join TOKEN` and
+// `systole join --witness TOKEN`. They run the single steps one after the other, and skip those that are done.
+#pragma once
+
+#include <string>
+
+#include "tools/cluster/founding.hpp"
+
+namespace systole::tools {
+
+struct OneCommandOptions {
+  std::string database;  // init: the clients' ADDRESS[/PREFIX], or "none"
+  std::string secret;    // init, node add: made in advance; "-" reads it from standard input
+  bool witness = false;  // join
+  bool later = false;    // join: this is the background process of a witness that has come too early
+  bool json = false;     // only the result goes to standard output
+  int timeout_s = 300;   // join: how long to wait for the inviting node
+};
+
+int init_with_database(const Console& console, InitOptions options, const OneCommandOptions& more);
+/// `options.host` is the token; "-" reads it from standard input.
+int join_with_token(const Console& console, JoinOptions options, const OneCommandOptions& more);
+/// `systole node add` prints the commands for one more node and witness.
+int add_member(const Console& console, const OneCommandOptions& more);
+/// `systole node secret`.
+int print_secret(const Console& console);
+
+}  // namespace systole::tools

@@ -1,0 +1,503 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "tools/cluster/standing_invitation.hpp"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <poll.h>
+#include <sodium.h>
+#include <sys/file.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <ctime>
+#include <filesystem>
+
+#include "common/base/exit_codes.hpp"
+#include "common/base/text.hpp"
+#include "common/client/manager.hpp"
+#include "common/config/key_file.hpp"
+#include "common/invite/conversation.hpp"
+#include "common/net/address.hpp"
+#include "common/net/tcp.hpp"
+#include "common/os/child.hpp"
+#include "common/os/clock.hpp"
+#include "common/os/files.hpp"
+#include "common/os/launch.hpp"
+#include "common/os/process.hpp"
+#include "common/os/staged_files.hpp"
+#include "tools/cluster/members.hpp"
+
+namespace systole::tools {
+namespace {
+
+/// The first line is the secret. Each further one says who has used it: "node NAME" or "witness NAME".
+/// On a witness that has come too early, the file has its token.
+constexpr const char* invitation_file = "/etc/systole/invitation";
+constexpr std::int64_t invitation_lasts_s = 3600;
+constexpr std::string_view witness_mark = "witness-";
+constexpr Duration change_timeout = 10min, knock_timeout = 3s;
+
+bool has_systemd() {
+  return is_folder("/run/systemd/system");
+}
+
+// ---- the test of the firewalls
+
+Result<Fd> udp_socket_at(net::Address address, std::uint16_t port) {
+  address.port = port;
+  const auto at = net::SocketAddress::of(address);
+  if (!at) return at.error();
+  Fd socket(::socket(at->get()->sa_family, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+  if (!socket || ::bind(socket.get(), at->get(), at->size) != 0)
+    return errno_error(fmt::format("cannot use UDP at {}", to_text(address)));
+  return socket;
+}
+
+/// Sends datagrams that mean nothing. The receiver notices whether any arrives.
+void knock(const Fd& socket, const config::NodeConf& node, std::uint16_t port) {
+  net::Address address = net::parse_address(node.addresses.front()).value_or(net::Address{});
+  address.port = port;
+  const auto to = net::SocketAddress::of(address);
+  const std::string nothing(100, '\0');
+  for (int count = 0; to && count < 3; ++count)
+    ::sendto(socket.get(), nothing.data(), nothing.size(), 0, to->get(), to->size);
+}
+
+Result<Fd> udp_socket_of(const config::NodeConf& node, std::uint16_t port) {
+  return udp_socket_at(net::parse_address(node.addresses.front()).value_or(net::Address{}), port);
+}
+
+Error blocked(const std::string& from, const std::string& to, std::uint16_t port) {
+  return {Errc::refused,
+          fmt::format("datagrams from {0} do not reach {1}: open UDP port {2} in the firewall of {1}", from, to, port)};
+}
+
+// ---- the host
+
+struct OpenInvitation {
+  invite::Token secret{};
+  std::vector<std::string> lines;
+
+  std::string guest(std::string_view kind) const {
+    for (const std::string& line : lines)
+      if (const auto parts = words(line); parts.size() == 2 && parts[0] == kind) return parts[1];
+    return {};
+  }
+  Result<void> save() const { return write_file(invitation_file, join(lines, "\n") + "\n", true, 0600); }
+};
+
+/// Errc::not_found: there is none, or it has expired.
+Result<OpenInvitation> read_invitation() {
+  const auto text = read_file(invitation_file);
+  if (!text) return text.error();
+  struct stat about {};
+  if (::stat(invitation_file, &about) != 0 || std::abs(std::time(nullptr) - about.st_mtime) > invitation_lasts_s)
+    return Error{Errc::not_found, "the invitation has expired"};
+  const std::vector<std::string> lines = split(trim(*text), '\n');
+  const auto secret = invite::parse_token(lines.empty() ? "" : lines.front());
+  if (!secret) return secret.error();
+  return OpenInvitation{*secret, lines};
+}
+
+Result<net::Address> invitation_address() {
+  const auto own = read_own_cluster({});
+  if (!own) return own.error();
+  if (own->here().witness) return Error{Errc::permission, "this machine is a witness: run this command on a node"};
+  auto at = net::parse_address(own->here().addresses.front()).value_or(net::Address{});
+  at.port = port_above(own->conf.links.front().port);
+  return at;
+}
+
+net::PresharedKey channel_key(const invite::Token& secret) {
+  return invite::key_of(invite::token_for_witness(secret));
+}
+
+/// A process that is talking to another guest accepts the connection, but does not answer.
+bool is_served(const net::Address& at, const invite::Token& secret) {
+  const auto connection = net::TlsChannel::connect(at, channel_key(secret), Deadline::in(2s));
+  return connection || connection.error().code == Errc::timeout;
+}
+
+/// Runs this program with the arguments, in the background.
+Result<void> start_detached(std::vector<std::string> argv) {
+  std::error_code code;
+  argv.insert(argv.begin(), std::filesystem::read_symlink("/proc/self/exe", code));
+  if (has_systemd()) {  // otherwise it might end with the administrator's session
+    argv.insert(argv.begin(), {"systemd-run", "--quiet", "--collect", "--description=Systole invitation"});
+    const auto started = run_tool(argv);
+    return started ? Result<void>() : started.error();
+  }
+  const Fd nowhere(::open("/dev/null", O_RDWR | O_CLOEXEC));
+  std::vector<std::string> variables = assignments(process_environment());
+  const std::vector<char*> arguments = c_strings(argv), environment = c_strings(variables);
+  const Launched child = launch_and_wait({.program = arguments.front(),
+                                          .arguments = arguments.data(),
+                                          .environment = environment.data(),
+                                          .standard = {nowhere.get(), nowhere.get(), nowhere.get()},
+                                          .group = Launch::Group::own_session});
+  return child.error == 0 ? Result<void>() : errno_error("cannot run " + argv.front(), child.error);
+}
+
+class Reception {
+ public:
+  Reception(const Console& console, OpenInvitation invitation, invite::Conversation& guest)
+      : invitation_(std::move(invitation)), guest_(guest), members_(daemon_, console) {}
+
+  /// Returns false for a witness that must apply again later.
+  Result<bool> admit(const invite::Application& application) {
+    const invite::Request& request = application.request;
+    const wire::ipc::EditSettings edit{
+        .added = request.name, .addresses = request.addresses, .is_witness = application.proof.empty()};
+    if (const auto allowed = check(application, edit); !allowed) return allowed.error();
+    const auto own =
+        read_own_cluster({.paths = {}, .node = {}, .address = {}, .again = {}, .witness = edit.is_witness});
+    if (!own) return own.error();
+    const auto grown =
+        config::with_node(own->conf_text, {edit.added, edit.addresses, edit.is_witness}, config::default_cluster_conf);
+    if (!grown) return grown.error();
+    if (const auto ready =
+            guest_.ask<invite::Prepared>(invite::Offer{own->here().name, grown->text, own->keys, own->first_cib});
+        !ready)
+      return ready.error();
+    const bool is_alone = own->conf.nodes.size() == 1;
+    const invite::Knocked knocked{is_alone, is_alone && edit.is_witness,
+                                  is_alone && !edit.is_witness && !invitation_.guest("witness").empty()};
+    if (const auto open = test_firewalls(*own, {.id = {}, .name = edit.added, .addresses = edit.addresses}, knocked);
+        !open)
+      return open.error();
+    if (const std::string kind = edit.is_witness ? "witness" : "node"; invitation_.guest(kind).empty()) {
+      invitation_.lines.push_back(kind + " " + edit.added);
+      if (const auto saved = invitation_.save(); !saved) return saved.error();
+    }
+    if (const auto known = knocked.is_too_early ? Result<void>() : introduce(edit); !known) return known.error();
+    if (const auto sent = guest_.send(invite::Committed{}); !sent) return sent.error();
+    return !knocked.is_too_early;
+  }
+
+ private:
+  Result<void> introduce(const wire::ipc::EditSettings& edit) {
+    // A node that the others do not know could start resources a second time.
+    if (const auto known = edit.is_witness ? false : members_.apply(edit); !known) return known.error();
+    if (const auto runs = guest_.ask<invite::Arrived>(invite::Committed{}); !runs) return runs.error();
+    if (const auto known = edit.is_witness ? members_.apply(edit) : false; !known) return known.error();
+    return {};
+  }
+
+  Result<void> check(const invite::Application& application, const wire::ipc::EditSettings& edit) {
+    const auto refused = [](std::string why) { return Error{Errc::refused, std::move(why)}; };
+    if (application.request.program != SYSTOLE_VERSION)
+      return refused(fmt::format("the cluster has Systole {}: install the same version", SYSTOLE_VERSION));
+    const auto shown = invite::parse_token(application.proof);
+    if (!edit.is_witness && (!shown || sodium_memcmp(shown->data(), invitation_.secret.data(), shown->size()) != 0))
+      return refused("this token admits only a witness");
+    const std::string earlier = invitation_.guest(edit.is_witness ? "witness" : "node");
+    if (!earlier.empty() && earlier != edit.added)
+      return refused(fmt::format("{} has used this token: run 'systole node add' for a new one", earlier));
+    if (const auto possible = members_.is_needed(edit); !possible) return possible.error();
+    const auto cluster = members_.cluster();
+    if (!cluster) return cluster.error();
+    if (std::ranges::any_of(cluster->nodes, [&](const auto& node) { return node.name == edit.added && node.up; }))
+      return refused(fmt::format("a member '{}' is online already", edit.added));
+    return {};
+  }
+
+  Result<std::uint64_t> dropped_datagrams() {
+    const auto cluster = members_.cluster();
+    if (!cluster) return cluster.error();
+    std::uint64_t sum = 0;
+    for (const auto& [why, count] : cluster->dropped_packets) sum += count;
+    return sum;
+  }
+
+  /// Once this node has a peer, its own port is known to be open.
+  Result<void> test_firewalls(const OwnCluster& own, const config::NodeConf& newcomer, const invite::Knocked& knocked) {
+    const std::uint16_t port = own.conf.links.front().port;
+    const auto socket = udp_socket_of(own.here(), 0);
+    const auto before = socket ? dropped_datagrams() : socket.error();
+    if (!before) return before.error();
+    knock(*socket, newcomer, port);
+    if (const auto heard = guest_.ask<invite::Prepared>(knocked); !heard) return heard.error();
+    const auto has_arrived = [&] {
+      const auto now = dropped_datagrams();
+      return now && *now > *before;
+    };
+    for (const Deadline deadline = Deadline::in(knock_timeout); knocked.knock_back && !has_arrived();)
+      if (!pause_for(50ms, deadline.at())) return blocked(newcomer.name, own.here().name, port);
+    return {};
+  }
+
+  OpenInvitation invitation_;
+  invite::Conversation& guest_;
+  SocketLink daemon_;
+  Members members_;
+};
+
+bool is_used_up(const OpenInvitation& invitation, const Console& console) {
+  SocketLink daemon;
+  if (invitation.guest("node").empty() || invitation.guest("witness").empty()) return false;
+  const auto cluster = Members(daemon, console).await_all({});
+  const auto is_member = [&](std::string_view kind) {
+    return std::ranges::count(cluster->nodes, invitation.guest(kind), &wire::ipc::NodeInfo::name) > 0;
+  };
+  return cluster && is_member("node") && is_member("witness");
+}
+
+// ---- the guest
+
+class Candidate {
+ public:
+  Candidate(const Console& console, JoinOptions options, bool as_witness)
+      : console_(console), options_(std::move(options)), as_witness_(as_witness) {}
+
+  /// Returns what the host has said.
+  Result<invite::Knocked> apply(const net::Address& host, std::string_view secret_text, Deadline deadline) {
+    const bool is_for_witness = secret_text.starts_with(witness_mark);
+    if (is_for_witness && !as_witness_) return Error{Errc::invalid, "this token is for a witness: add --witness"};
+    const auto secret = invite::parse_token(secret_text.substr(is_for_witness ? witness_mark.size() : 0));
+    if (!secret) return secret.error();
+    auto channel = connect(host, is_for_witness ? invite::key_of(*secret) : channel_key(*secret), deadline);
+    if (!channel) return channel.error();
+    if (options_.addresses.empty()) options_.addresses.push_back(to_text(channel->own().ip));
+    invite::Conversation conversation(std::move(*channel));
+    conversation.set_timeout(change_timeout);
+    const auto done = talk(conversation, as_witness_ ? "" : invite::to_text(*secret));
+    if (!done) static_cast<void>(conversation.send(invite::Refused{done.error().what}));
+    return done;
+  }
+
+ private:
+  Result<net::TlsChannel> connect(const net::Address& host, const net::PresharedKey& key, Deadline deadline) const {
+    for (bool first = true;; first = false) {
+      auto channel = net::TlsChannel::connect(host, key, deadline.within(5s));
+      if (channel) return channel;
+      if (channel.error().code == Errc::permission)
+        return Error{Errc::refused,
+                     fmt::format("{} does not know this token: run 'systole node add' there", to_text(host.ip))};
+      const std::string advice = fmt::format(
+          "TCP port {} must be open there. A token lasts an hour; 'systole node add' makes a new one", host.port);
+      if (!pause_for(500ms, deadline.at())) return Error{Errc::timeout, channel.error().what + ". " + advice};
+      if (first) console_.err(fmt::format("Waiting for {}. {}.\n", to_text(host.ip), advice));
+    }
+  }
+
+  /// Removes what an interrupted attempt has left. Its key shows that it was meant for this cluster.
+  Result<void> make_room(const invite::Offer& offer, const config::ClusterConf& conf) const {
+    const FoundingPaths& paths = options_.paths;
+    if (const auto keys = config::read_key_text(conf.key_file); !keys || *keys != offer.keys)
+      return belongs_to_no_cluster(paths);
+    if (running_daemon(paths.run_directory)) {
+      const auto stopped =
+          run_tool(has_systemd() ? std::vector<std::string>{"systemctl", "stop", "systole", "systole-witness"}
+                                 : std::vector<std::string>{"/etc/init.d/systole", "stop"},
+                   change_timeout);
+      if (!stopped) return stopped.error();
+    }
+    for (const std::string& path : {paths.config, paths.first_cib(), conf.key_file})
+      if (::unlink(path.c_str()) != 0 && errno != ENOENT) return errno_error("cannot remove " + path);
+    return {};
+  }
+
+  Result<void> stage(const invite::Offer& offer, const config::ClusterConf& conf) {
+    if (const auto keys = config::parse_keys(offer.keys, conf.key_file); !keys) return keys.error();
+    if (const auto room = make_room(offer, conf); !room) return room;
+    if (const auto done = files_.add_new(conf.key_file, offer.keys, 0400); !done) return done;
+    if (!offer.first_cib.empty())
+      if (const auto done = files_.add_new(options_.paths.first_cib(), offer.first_cib, 0644); !done) return done;
+    return files_.add_new(options_.paths.config, offer.cluster_conf, 0644);
+  }
+
+  Result<invite::Knocked> answer_knock(invite::Conversation& host, const config::ClusterConf& conf,
+                                       const std::string& host_name) const {
+    const auto self = std::ranges::find(conf.nodes, options_.name, &config::NodeConf::name),
+               other = std::ranges::find(conf.nodes, host_name, &config::NodeConf::name);
+    if (self == conf.nodes.end() || other == conf.nodes.end() || self->addresses != options_.addresses)
+      return Error{Errc::protocol, "the cluster's configuration does not list this machine"};
+    const std::uint16_t port = conf.links.front().port;
+    const auto socket = udp_socket_of(*self, port);
+    const auto knocked = socket ? host.ask<invite::Knocked>(invite::Prepared{}) : socket.error();
+    if (!knocked) return knocked.error();
+    if (!net::wait_for(socket->get(), POLLIN, Deadline::in(knock_timeout))) return blocked(host_name, self->name, port);
+    if (knocked->knock_back) knock(*socket, *other, port);
+    return knocked;
+  }
+
+  Result<invite::Knocked> talk(invite::Conversation& host, const std::string& proof) {
+    const auto offer =
+        host.ask<invite::Offer>(invite::Application{{SYSTOLE_VERSION, options_.name, options_.addresses}, proof});
+    const auto conf = offer ? config::parse_cluster_conf(offer->cluster_conf, options_.paths.config) : offer.error();
+    if (!conf) return conf.error();
+    if (const auto staged = stage(*offer, *conf); !staged) return staged.error();
+    const auto heard = answer_knock(host, *conf, offer->host_name);
+    if (!heard) return heard;
+    if (!heard->is_too_early)
+      console_.out(fmt::format("Joining cluster '{}' as {} {}.\n", conf->cluster_name, as_witness_ ? "witness" : "node",
+                               options_.name));
+    if (const auto committed = host.ask<invite::Committed>(invite::Prepared{}); !committed) return committed.error();
+    if (heard->is_too_early) return heard;
+    if (const auto placed = files_.put(); !placed) return placed.error();
+    if (const auto started = start_daemon(as_witness_); !started) return started.error();
+    const auto known = host.ask<invite::Committed>(invite::Arrived{});
+    return known ? heard : known.error();
+  }
+
+  const Console& console_;
+  JoinOptions options_;
+  const bool as_witness_;
+  StagedFiles files_;
+};
+
+/// Waits until this machine's daemon is in a cluster with others.
+Result<void> await_membership(Members& members, Duration timeout) {
+  for (const Deadline deadline = Deadline::in(timeout);;) {
+    const auto now = members.cluster();
+    const auto is_in = [](const wire::ipc::NodeInfo& node) { return node.up && (node.joined || node.witness); };
+    if (now && !now->leader.empty() && now->configuration != Stamp{} && std::ranges::count_if(now->nodes, is_in) > 1 &&
+        is_in(*std::ranges::find(now->nodes, now->self, &wire::ipc::NodeInfo::name)))
+      return {};
+    if (!pause_for(100ms, deadline.at()))
+      return Error{Errc::timeout, "this machine has not found the others; 'systole status' says more"};
+  }
+}
+
+/// If it does not come, the summary warns.
+void await_witness(Members& members) {
+  for (const Deadline deadline = Deadline::in(1min); pause_for(200ms, deadline.at());)
+    if (const auto all = members.await_all({}); all && all->mode == "witness") return;
+}
+
+Result<Joined> try_to_join(const Console& console, JoinOptions options, bool as_witness, Duration timeout) {
+  const std::size_t slash = options.host.find('/');
+  if (slash == std::string::npos)
+    return Error{Errc::invalid, "this is not a token: copy the line that 'systole init' or 'systole node add' printed"};
+  const auto host = net::parse_endpoint(options.host.substr(0, slash), port_above(config::default_port));
+  if (!host) return host.error();
+  if (const auto kernel = check_kernel(); !kernel) return kernel.error();
+  if (const auto here = all_local(options.addresses); !here) return here.error();
+  if (options.name.empty()) options.name = host_name();
+  const Fd one_at_a_time(::open(folder_of(invitation_file).c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  for (const Deadline deadline = Deadline::in(timeout);
+       one_at_a_time && ::flock(one_at_a_time.get(), LOCK_EX | LOCK_NB) != 0;)
+    if (!pause_for(100ms, deadline.at())) return Error{Errc::timeout, "another 'systole join' is running"};
+  SocketLink daemon;
+  Members members(daemon, console);
+  const auto own = read_own_cluster({.paths = {}, .node = options.name, .address = {}, .again = {}});
+  const auto is_host = [&](const config::NodeConf& node) { return has(node.addresses, to_text(host->ip)); };
+  if (own && own->here().witness == as_witness && std::ranges::any_of(own->conf.nodes, is_host)) {
+    const auto started = start_daemon(as_witness);
+    // The others know a node before it has its files. They learn of a witness only afterwards.
+    const auto found = started ? await_membership(members, as_witness ? 10s : timeout) : started.error();
+    if (found) return *started ? Joined::now : Joined::before;
+    if (!as_witness) return found.error();
+  } else if (::access(options.paths.config.c_str(), F_OK) == 0) {
+    return belongs_to_no_cluster(options.paths).error();
+  }
+  const std::string secret = options.host.substr(slash + 1);
+  const auto heard = Candidate(console, options, as_witness).apply(*host, secret, Deadline::in(timeout));
+  if (!heard) return heard.error();
+  if (heard->is_too_early) return Joined::later;
+  if (const auto found = await_membership(members, timeout); !found) return found.error();
+  if (heard->witness_follows) await_witness(members);
+  return Joined::now;
+}
+
+}  // namespace
+
+Result<JoinTokens> open_invitation(const std::optional<invite::Token>& secret) {
+  const auto at = invitation_address();
+  if (!at) return at.error();
+  auto invitation = read_invitation();
+  SocketLink daemon;
+  if (const auto runs = Members(daemon, {}).cluster(); !runs) return runs.error();
+  if (!invitation || (secret && *secret != invitation->secret)) {
+    const auto fresh = secret ? *secret : invite::random_token();
+    if (!fresh) return fresh.error();
+    invitation = OpenInvitation{*fresh, {}};
+  }
+  invitation->lines = {invite::to_text(invitation->secret)};
+  if (const auto saved = invitation->save(); !saved) return saved.error();
+  // A process with another secret ends within a second.
+  for (const Deadline deadline = Deadline::in(30s); !is_served(*at, invitation->secret);) {
+    if (net::listen_on(*at))
+      if (const auto started = start_detached({"node", "add", "--serve"}); !started) return started.error();
+    if (!pause_for(300ms, deadline.at()))
+      return Error{Errc::exists, fmt::format("cannot listen on {}: another program uses this port", to_text(*at))};
+  }
+  net::Address shown = *at;
+  if (shown.port == port_above(config::default_port)) shown.port = 0;
+  return JoinTokens{fmt::format("{}/{}", to_text(shown), invitation->lines.front()),
+                    fmt::format("{}/{}{}", to_text(shown), witness_mark,
+                                invite::to_text(invite::token_for_witness(invitation->secret)))};
+}
+
+int serve_invitation(const Console& console) {
+  const auto first = read_invitation();
+  const auto at = first ? invitation_address() : first.error();
+  const auto listener = at ? net::listen_on(*at) : at.error();
+  if (!listener) return fail(console, listener.error());
+  net::TlsAcceptor acceptor(*listener, channel_key(first->secret), 3s);
+  for (;;) {
+    auto channel = acceptor.accept(Deadline::in(1s));
+    if (!channel && channel.error().code != Errc::timeout) return fail(console, channel.error());
+    const auto invitation = read_invitation();
+    if (invitation && invitation->secret != first->secret) return exit_code::ok;
+    if (!invitation || is_used_up(*invitation, console)) break;
+    if (!channel) continue;
+    invite::Conversation guest(std::move(*channel));
+    const auto application = guest.receive<invite::Application>();
+    if (!application) continue;
+    guest.set_timeout(2min);
+    const auto admitted = Reception(console, *invitation, guest).admit(*application);
+    if (!admitted) static_cast<void>(guest.send(invite::Refused{admitted.error().what}));
+    if (admitted && !*admitted) continue;
+    console.err(
+        without_controls(fmt::format("{} at {}: {}", application->request.name, to_text(guest.channel().peer().ip),
+                                     admitted ? "admitted" : admitted.error().what)) +
+        "\n");
+  }
+  ::unlink(invitation_file);
+  return exit_code::ok;
+}
+
+Result<Joined> become_member(const Console& console, const JoinOptions& options, bool as_witness, Duration timeout) {
+  const auto joined = try_to_join(console, options, as_witness, timeout);
+  if (!joined || *joined != Joined::later) return joined;
+  if (const auto kept = write_file(invitation_file, options.host, true, 0600); !kept) return kept.error();
+  std::vector<std::string> arguments{"join", "--witness", "--later", "-"};
+  if (!options.name.empty()) arguments.push_back("--name=" + options.name);
+  if (!options.addresses.empty()) arguments.push_back("--address=" + join(options.addresses, ","));
+  const auto started = start_detached(arguments);
+  return started ? joined : started.error();
+}
+
+int join_later(const Console& console, JoinOptions options) {
+  for (const Deadline deadline = Deadline::in(std::chrono::seconds(invitation_lasts_s));
+       pause_for(1s, deadline.at());) {
+    const auto token = read_file(invitation_file);
+    if (!token) return exit_code::ok;  // another process has done it
+    options.host = *token;
+    const auto joined = try_to_join(console, options, true, 30s);
+    if (joined && *joined != Joined::later) break;
+    if (!joined) {
+      fail(console, joined.error());
+      pause_for(10s, deadline.at());
+    }
+  }
+  ::unlink(invitation_file);
+  return exit_code::ok;
+}
+
+Result<bool> start_daemon(bool witness) {
+  const bool runs = running_daemon(SocketLink::default_run_directory()).has_value();
+  if (!runs)
+    if (const auto started = run_tool(words(start_command(witness)), 2min); !started) return started.error();
+  SocketLink daemon;
+  for (const Deadline deadline = Deadline::in(30s);;) {
+    const auto answer = Members(daemon, {}).cluster();
+    if (answer) return !runs;
+    if (!pause_for(100ms, deadline.at())) return answer.error();
+  }
+}
+
+}  // namespace systole::tools

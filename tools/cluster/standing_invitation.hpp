@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// An invitation that a background process keeps open for an hour, for one node and one witness (ADR 65). The guest
+// becomes a member of the running cluster, and no file is copied by hand.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "common/invite/token.hpp"
+#include "tools/cluster/founding.hpp"
+
+namespace systole::tools {
+
+/// The arguments of `systole join`: "ADDRESS[:PORT]/SECRET".
+struct JoinTokens {
+  std::string for_node, for_witness;
+};
+
+/// Opens an invitation, or renews the one that is open. Without `secret`, that one keeps its own.
+Result<JoinTokens> open_invitation(const std::optional<invite::Token>& secret);
+/// The background process. Returns its exit code.
+int serve_invitation(const Console& console);
+
+enum class Joined {
+  before,
+  now,
+  later  // a single node would stop without its witness, so a background process waits for the second node
+};
+/// Makes this machine a member, and starts its daemon. `options.host` is a token. `timeout` applies to each wait.
+Result<Joined> become_member(const Console& console, const JoinOptions& options, bool as_witness, Duration timeout);
+/// That background process. Returns its exit code.
+int join_later(const Console& console, JoinOptions options);
+
+/// Starts this machine's crmd, now and at boot, and waits until it answers. Returns false if it was running.
+Result<bool> start_daemon(bool witness);
+
+}  // namespace systole::tools
