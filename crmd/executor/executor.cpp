@@ -63,6 +63,7 @@ cib::Pairs Executor::environment_of(const Request& request) const {
   env["OCF_RESOURCE_TYPE"] = request.type;
   env["OCF_RESOURCE_PROVIDER"] = request.provider;
   env["OCF_EXIT_REASON_PREFIX"] = "ocf-exit-reason:";
+  env["OCF_OUTPUT_FORMAT"] = "text";
   env["OCF_RESKEY_crm_feature_set"] = feature_set;
   for (const auto& [name, value] : all_parameters(request)) {
     env[name == "OCF_CHECK_LEVEL" ? name : "OCF_RESKEY_" + name] = value;

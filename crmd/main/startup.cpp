@@ -299,7 +299,7 @@ controller::Config core_config(const Setting& setting, const Options& options) {
   core.version = "2.1.5 (Systole " SYSTOLE_VERSION ")";  // as cibadmin prints it
   if (conf.logging.to_syslog) core.agent_environment["HA_LOGFACILITY"] = conf.logging.facility;
   if (conf.logging.to_logfile) core.agent_environment["HA_LOGFILE"] = conf.logging.logfile;
-  if (conf.logging.debug) core.agent_environment["HA_debug"] = "1";
+  core.agent_environment["HA_debug"] = conf.logging.debug ? "1" : "0";
   return core;
 }
 

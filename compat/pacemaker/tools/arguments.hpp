@@ -57,5 +57,7 @@ int crm_attribute(ToolContext& here);
 int crm_master(ToolContext& here);
 int attrd_updater(ToolContext& here);
 int crm_node(ToolContext& here);
+/// This tool only prints the version. Without it, shell agents take the host's name for that of the node.
+int pacemakerd(ToolContext& here);
 
 }  // namespace systole::tools

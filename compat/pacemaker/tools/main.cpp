@@ -43,11 +43,12 @@ int crm_master_anywhere(int argc, char** argv) {
 }  // namespace
 
 int main(int argc, char** argv) {
-  constexpr std::array<Applet, 4> applets{{
+  constexpr std::array<Applet, 5> applets{{
       {"attrd_updater", run_as<attrd_updater>},
       {"crm_attribute", crm_attribute_anywhere},
       {"crm_master", crm_master_anywhere},
       {"crm_node", run_as<crm_node>},
+      {"pacemakerd", run_as<pacemakerd>},
   }};
   return run_applet(applets, argc, argv);
 }

@@ -74,6 +74,7 @@ TEST(Executor, an_agent_gets_the_environment_of_the_ocf_interface) {
   EXPECT_EQ(env.at("OCF_RESKEY_CRM_meta_timeout"), "20000");
   EXPECT_EQ(env.at("OCF_RESKEY_crm_feature_set"), "3.16.1");
   EXPECT_EQ(env.at("OCF_EXIT_REASON_PREFIX"), "ocf-exit-reason:");
+  EXPECT_EQ(env.at("OCF_OUTPUT_FORMAT"), "text");
   EXPECT_EQ(env.at("OCF_CHECK_LEVEL"), "10") << "exported without a prefix";
   EXPECT_EQ(env.at("HA_LOGFACILITY"), "daemon");
 }

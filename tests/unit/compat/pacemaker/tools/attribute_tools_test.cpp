@@ -161,6 +161,12 @@ TEST(CrmNode, its_output_is_what_agents_parse) {
   EXPECT_EQ(run(crm_node, daemon, {"-N", "2"}).out, "n2\n");
 }
 
+TEST(Pacemakerd, prints_the_version_and_starts_nothing) {
+  FakeDaemon daemon;
+  EXPECT_TRUE(run(pacemakerd, daemon, {"-$"}).out.starts_with("Pacemaker 2.1.5 "));
+  EXPECT_EQ(run(pacemakerd, daemon, {}).code, exit_code::usage);
+}
+
 TEST(CrmNode, removes_a_node_only_after_cluster_conf_has_lost_it) {
   FakeDaemon daemon;
   daemon.change(R"(<nodes><node id="1" uname="n1"/><node id="2" uname="n2"/><node id="3" uname="n3"/></nodes>)",
