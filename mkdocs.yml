@@ -26,6 +26,13 @@ nav:
       - From Heartbeat: from-heartbeat.md
       - From Pacemaker's shell agents: from-shell-agents.md
       - Growing into Pacemaker: growing-into-pacemaker.md
+  - Recipes:
+      - Recipes for other services: recipes.md
+      - A web server on a shared disk: recipe-web-server.md
+      - PostgreSQL: recipe-postgresql.md
+      - Redis: recipe-redis.md
+      - HAProxy in front of two backends: recipe-haproxy.md
+      - A virtual machine: recipe-virtual-machine.md
   - Reference:
       - Platforms: platforms.md
       - Resource agents: agents.md
