@@ -14,8 +14,8 @@ Pacemaker's command-line tools, such as *crm_mon* and *crm_resource*, talk to Pa
 the place of these daemons. It passes the tools' requests on to *crmd*(8), which applies the cluster's access control lists to the user who
 runs the tool.
 
-The service _systole-pacemaker-ipc_ starts together with _systole_ if Pacemaker's tools are installed. It runs as the user _hacluster_. If
-it stops, only these tools stop working.
+The service _systole-pacemaker-ipc_ starts before _systole_ and stops after it, if Pacemaker's tools are installed. It runs as the user
+_hacluster_. If it stops, only these tools stop working, and agents that call them.
 
 Any local user can take the names of the sockets while they are free. systemd keeps them while this program restarts. If a name is taken
 at the start, the program logs by whom, and waits until it is free. The shared memory of each connection is open to its user only, which
