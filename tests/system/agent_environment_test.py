@@ -158,7 +158,7 @@ class AgentEnvironment(unittest.TestCase):
 
     def test_the_tools_answer_alike(self):
         self.assertEqual(self.ours.answers, self.theirs.answers)
-        self.assertEqual(re.findall(r"^exit code (\d+)", self.ours.answers, re.M), ["0"] * USES.count("\n"),
+        self.assertEqual(re.findall(r"exit code (\d+)", self.ours.answers), ["0"] * USES.count("\n"),
                          self.ours.answers)
 
 
