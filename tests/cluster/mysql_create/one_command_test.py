@@ -19,6 +19,7 @@ from harness.waiting import wait_until
 
 BUILD = build_folder()
 PATIENCE = 180  # s
+LOG_TO_FILE = r"s|to_syslog: yes|to_logfile: yes\n    logfile: /var/log/systole.log|"
 INIT = ("init", "--database", f"{VIP}/24", "--deadtime", "5000")  # the nodes must not lose each other on a busy machine
 
 
@@ -33,7 +34,7 @@ class BareMachines(Debian, Cluster):
         script.write_text((SOURCES / "system/systole.init").read_text()
                           .replace("/usr/lib/systole/crmd", "/opt/systole/bin/crmd")
                           .replace("PATH=", "PATH=/opt/systole/bin:")
-                          .replace('"$daemon" </dev/null >/dev/null', '"$daemon" </dev/null >>/var/log/systole.log'))
+                          .replace("  setsid ", f'  sed -i "{LOG_TO_FILE}" "$conf"\n  setsid '))
         script.chmod(0o755)
 
 
