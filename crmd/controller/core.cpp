@@ -1063,7 +1063,6 @@ void Core::Impl::may_leave(Now now, NodeId from, const MayLeave& leave) {
 /// A leader waits for its successor, which needs its vote. Otherwise the cluster would have no leader for a deadtime.
 void Core::Impl::check_departure(Now now) {
   if (!departs_since || ended || ((stops_rest || lapsed) && !runner.idle())) return;
-  if (leader && members.up().size() > 1 && now.at < successor_at) return;
   if (now.at < depart_at() && !led_by_another(now)) return;
   end(now, "all resources have left this node");
 }
@@ -1121,10 +1120,11 @@ void Core::Impl::check_reexec(Now now) {
   if (reexec.is_pending()) settle(now);
 }
 
-/// Returns true for a node that is alone, too. A leader resigns, and again if it is elected again.
+/// Returns true for a node that is alone, too. A leader resigns once it can have a successor, and again if it is
+/// elected again.
 bool Core::Impl::led_by_another(Now now) {
   if (members.up().size() == 1) return true;
-  if (leader) {
+  if (leader && now.at >= successor_at) {
     resign();
     settle(now);
   }

@@ -46,7 +46,9 @@ void Reexec::on(Now now, const Check& node) {
   if (config_.fences && node.up.size() == 1)
     return waits_for("in mode fencing, a new process would manage nothing until the other node is back",
                      successor_timeout);
-  if (!node.is_led_by_another) return waits_for("no other node has become the leader", successor_timeout);
+  if (!node.is_led_by_another)
+    return waits_for("no other node has become the leader",
+                     successor_timeout + config_.deadtime + config_.takeover_delay);
   if (node.runs_agents) return waits_for("agents were running all the time", pause_timeout);
   if (!all_agreed(now, node)) return waits_for("not all members have agreed to wait for this node", pause_timeout);
   out_.add(ReplaceProcess{*client_});

@@ -225,16 +225,18 @@ int what_if(ToolContext& here, const WhatIfOptions& options) {
   auto cluster = read_cluster(here, options.cib_file);
   if (!cluster) return fail(here, "systole", cluster.error());
   if (options.quorum) cluster->set_quorum(*options.quorum);
-  here.out += "Before any event:\n";
-  bool rests = react(*cluster, here.out);
+  std::string left_out;
+  std::string& frame = options.is_brief ? left_out : here.out;
+  frame += "Before any event:\n";
+  bool rests = react(*cluster, frame);
   int number = 0;
   for (const Step& step : options.steps) {
-    here.out += fmt::format("\n{}. {}:\n", ++number, title_of(step));
-    if (const auto done = happen(*cluster, step, here.out); !done) return fail(here, "systole", done.error());
+    frame += fmt::format("\n{}. {}:\n", ++number, title_of(step));
+    if (const auto done = happen(*cluster, step, frame); !done) return fail(here, "systole", done.error());
     rests = react(*cluster, here.out) && rests;
     if (step.what == Step::What::node_leaves) cluster->gone(NodeName{step.value});
   }
-  here.out += "\n" + outcome(*cluster);
+  frame += "\n" + outcome(*cluster);
   const auto loses = [](const Step& step) {
     return step.what == Step::What::node_dies || step.what == Step::What::node_leaves;
   };

@@ -23,6 +23,7 @@ struct WhatIfOptions {
   std::string cib_file = {};  // "" is the CIB of the running cluster
   std::vector<Step> steps = {};
   std::optional<bool> quorum = {};  // overrides the CIB for all steps
+  bool is_brief = false;            // prints only the actions that the steps cause
 };
 int what_if(ToolContext& here, const WhatIfOptions& options);
 

@@ -307,8 +307,8 @@ class ConfigCommand {
     if (!file) return file.error();
     ToolContext here;
     here.daemon = &daemon_;
-    const int code = control::what_if(here, {.steps = {{control::Step::What::apply, file->path()}}});
-    tell_("\n" + here.out);
+    const int code = control::what_if(here, {.steps = {{control::Step::What::apply, file->path()}}, .is_brief = true});
+    tell_("\nWhat the cluster would do:\n" + here.out);
     return here.err.empty() || code == exit_code::ok ? Result<void>() : Error{Errc::refused, here.err};
   }
 

@@ -199,6 +199,14 @@ std::string first_cib(std::string_view cluster_name) {
   constexpr std::string_view end_of_properties = "</cluster_property_set>";
   const std::size_t end = text.find(end_of_properties);
   if (end == std::string::npos) return text;  // the template has no properties if the cluster has no name
+  text.insert(text.rfind('\n', text.find("</configuration>")) + 1,
+              R"(    <rsc_defaults>
+      <meta_attributes id="rsc-options">
+        <nvpair id="rsc-options-migration-threshold" name="migration-threshold" value="3"/>
+        <nvpair id="rsc-options-failure-timeout" name="failure-timeout" value="10min"/>
+      </meta_attributes>
+    </rsc_defaults>
+)");
   return text.insert(
       text.rfind('\n', end) + 1,
       "        <!-- Without a fencing device nothing starts unless this is false; the default is true. -->\n"

@@ -35,8 +35,13 @@ std::vector<ipc::NodeInfo> in_turn(const ipc::ClusterInfo& cluster, const std::s
   return all;
 }
 
-/// Returns times that are safe beside members with the old ones, and beside members with the new ones.
-Result<config::Words> bridging_times(const std::string& own, const config::Words& words) {
+/// Times that are safe beside members with the old ones, and beside members with the new ones.
+struct Bridge {
+  config::Words words;    // empty if a silent member is lost after the same time
+  Duration difference{};  // of these times
+};
+
+Result<Bridge> bridging_times(const std::string& own, const config::Words& words) {
   const std::string path(config::default_cluster_conf);
   const auto text = config::with_words(own, words, path);
   if (!text) return text.error();
@@ -44,17 +49,20 @@ Result<config::Words> bridging_times(const std::string& own, const config::Words
   if (!before || !after) return before ? after.error() : before.error();
   const auto old_timing = config::timing_of(*before, true), new_timing = config::timing_of(*after, true);
   if (!old_timing || !new_timing) return old_timing ? new_timing.error() : old_timing.error();
-  if (before->deadtime == after->deadtime) return config::Words{};
-  const auto ms = [](Duration time) { return std::to_string(to_ms(time)); };
+  if (old_timing->lost_after == new_timing->lost_after) return Bridge{};
+  const auto ms = [](Duration time) {
+    return std::to_string(std::chrono::ceil<std::chrono::milliseconds>(time).count());
+  };
   // Without real-time priority, a lease must be shorter.
   const auto shortest_lease = [](const config::ClusterConf& conf, const config::Timing& otherwise) {
     const auto timing = config::timing_of(conf, false);
     return timing ? timing->lease : otherwise.lease;
   };
   const Duration lease = std::min(shortest_lease(*before, *old_timing), shortest_lease(*after, *new_timing));
-  return config::Words{{"deadtime", ms(std::max(before->deadtime, after->deadtime))},
-                       {"keepalive", ms(std::min(before->keepalive, after->keepalive))},
-                       {"lease", ms(lease)}};
+  return Bridge{{{"deadtime", ms(std::max(old_timing->lost_after, new_timing->lost_after))},
+                 {"keepalive", ms(std::min(before->keepalive, after->keepalive))},
+                 {"lease", ms(lease)}},
+                std::chrono::abs(old_timing->lost_after - new_timing->lost_after)};
 }
 
 /// Says why the member must not be removed now; "" if it may.
@@ -146,6 +154,7 @@ Result<bool> Members::apply_each(const Edits& edit_for, const std::string& excep
     if (const auto done = whole ? put_into_force(edit) : whole.error(); !done)
       return Error{done.error().code, done.error().what + ". Fix that, then run this command again"};
     console_.err(fmt::format("  - {} has the change\n", member.name));
+    pause_for(pause_, never);
   }
   return true;
 }
@@ -164,7 +173,8 @@ Result<bool> Members::set_words(const std::string& own, config::Words words, boo
   const auto bridge = bridging_times(own, words);
   if (!bridge) return bridge.error();
   if (const auto needed = is_needed({.words = words}); dry_run || !needed || !*needed) return needed;
-  if (const auto bridged = bridge->empty() ? false : apply({.words = *bridge}); !bridged) return bridged;
+  pause_ = bridge->difference;
+  if (const auto bridged = bridge->words.empty() ? false : apply({.words = bridge->words}); !bridged) return bridged;
   if (const auto done = apply({.words = words}); !done) return done;
   if (const auto whole = await_all(gathering_timeout); !whole) return whole.error();
   return true;

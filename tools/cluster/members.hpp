@@ -40,6 +40,8 @@ class Members {
 
   SocketLink& daemon_;
   Console console_;
+  Duration
+      pause_{};  // after each member. A new daemon does not vote for its own deadtime, which the others may not know
 };
 
 /// `systole node remove`.

@@ -139,17 +139,29 @@ class Story(Case):
         self.assertIn("deadtime: 5000", self.pair.file("n3", CONF))
         self.assert_nothing_moved()
 
+    def test_fa_no_lease_ever_outlasts_another_members_patience(self):
+        self.systole("n1", "config", "set", "lease=6001", "--yes")
+        starts = sorted((line[:15], node, int(found[1]), int(found[2])) for node in ("n1", "n2", "n3")
+                        for line in self.pair.file(node, "var/log/systole.log").splitlines()
+                        if (found := re.search(r"timing check passed: lease (\d+)ms.* = (\d+)ms", line)))
+        self.assertEqual(starts[-1][2], 6001)
+        leases, patience = {}, {}
+        for _, node, leases[node], patience[node] in starts:
+            self.assertLess(max(leases.values()), min(patience.values()), starts)
+        self.assert_nothing_moved()
+
     def test_g_invalid_settings_and_a_witness_change_nothing(self):
         before = self.systole("n1", "config", "show")
         for node, setting in (("n1", "deadtime=1"), ("n1", "mode=nonsense"), ("n1", "deadtme=2000"),
-                              ("n1", "db.no_such=1"), ("n1", "stonith-enabled=perhaps"), ("n1", "lease=9000"),
+                              ("n1", "db.no_such=1"), ("n1", "stonith-enabled=perhaps"), ("n1", "lease=1"),
                               ("n3", "deadtime=6000"), ("n3", "maintenance-mode=true")):
             done = self.pair.at(node, "systole", "config", "set", setting, "--yes", check=False)
             self.assertNotEqual(done.returncode, 0, setting)
         self.assertEqual(self.systole("n1", "config", "show"), before)
 
     def test_h_parameters_are_edited_without_xml(self):
-        self.assertIn("db-vip", self.systole("n2", "config", "set", "db-vip.cidr_netmask=25", code=107).split("\n\n")[1])
+        said = self.systole("n2", "config", "set", "db-vip.cidr_netmask=25", code=107)
+        self.assertRegex(said, r"would do:\n.*db-vip")
         self.pair.at("n2", "env", "EDITOR=sed -i $adb-vip.meta.priority=3", "systole", "config", "edit", "--yes")
         self.assertEqual(self.systole("n1", "config", "get", "db-vip.meta.priority"), "3\n")
         self.systole("n2", "config", "undo", "--yes")

@@ -360,6 +360,37 @@ TEST(Core, that_is_to_reexec_hands_its_leadership_over_first) {
   EXPECT_EQ(cluster.reexecuted.size(), 1U);
 }
 
+TEST(Core, that_is_to_reexec_leads_until_the_others_can_vote) {
+  Cores cluster(3, membership::Mode::majority, {3});
+  cluster.run(3s);
+  const std::uint32_t leader = cluster.leader();
+  cluster.start(3 - leader);
+  cluster.start(3);
+  cluster.run(100ms);
+  cluster.step(leader, ClientRequest{1, wire::ipc::Reexec{}, "root"});
+  cluster.run(700ms);
+  EXPECT_EQ(cluster.leader(), leader);
+  cluster.run(2s);
+  EXPECT_TRUE(cluster.reexecuted.contains(leader));
+}
+
+TEST(Core, takes_edits_of_its_settings_only_from_a_nodes_root) {
+  Cores cluster(3, membership::Mode::majority, {3});
+  cluster.run(3s);
+  const wire::ipc::EditSettings edit{.member = "n2", .words = {{"deadtime", "2000"}}};
+  cluster.step(3, ClientRequest{1, edit, "root"});
+  cluster.step(1, ClientRequest{2, edit, "hacluster"});
+  cluster.run(1s);
+  EXPECT_TRUE(cluster.edited.empty());
+  EXPECT_EQ(cluster.replies.at(2).exit_code, exit_code::permission);
+  cluster.step(1, ClientRequest{3, edit, "root"});
+  cluster.run(1s);
+  EXPECT_EQ(cluster.edited, std::set{2U});
+  cluster.kill(2);
+  cluster.run(2s);
+  EXPECT_EQ(cluster.replies.at(3).exit_code, exit_code::not_connected);
+}
+
 TEST(Core, reexec_with_active_resources_waits_for_all_members_to_agree) {
   Cores cluster(3);
   cluster.run(3s);

@@ -131,6 +131,7 @@ class Cores {
                      [&](const Guard& guard) { guarded[id] = guard.active.size(); },
                      [&](const KeepAttributes& keep) { kept_attributes[id] = keep.values; },
                      [&](const ReplaceProcess&) { reexecuted.insert(id); },
+                     [&](const ApplySettings&) { edited.insert(id); },
                      [&](const Ended&) {
                        ended[id] = now;
                        later(id, Gone{}, last_words);
@@ -189,7 +190,7 @@ class Cores {
   cib::Configuration configuration;                   // the result of parsing any document
   std::map<std::uint64_t, wire::ipc::Reply> replies;  // by client
   std::map<std::uint32_t, std::string> reported;      // log messages, by node
-  std::set<std::uint32_t> reexecuted;
+  std::set<std::uint32_t> reexecuted, edited;
   Duration decision_time = 1ms;
   bool is_split = false;                          // all packets are lost
   bool pings = false;                             // daemons that start have a ping_target
