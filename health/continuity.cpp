@@ -474,6 +474,9 @@ Situation without_node(Situation now, const std::string& node) {
   state.join = "down";
   state.transient = std::move(unstopped);
   now.cluster.quorate = keeps_quorum_without(now.cluster, node);
+  // In these modes a minority gets no lease, so that its resources stop whatever the policy says.
+  if (!now.cluster.quorate && (now.cluster.mode == "majority" || now.cluster.mode == "witness"))
+    for (cib::AttributeSet& set : now.configuration.cluster_properties) set.pairs.erase("no-quorum-policy");
   return now;
 }
 
