@@ -534,6 +534,32 @@ std::vector<std::string> permanent_moves(const cib::Configuration& configuration
   return moves;
 }
 
+/// Returns the resources with a parameter `ip` that must run where another resource is promoted.
+std::vector<AddressView> clients_addresses(const cib::Configuration& configuration, const StatusView& view) {
+  std::vector<AddressView> all;
+  const auto is_named = [](const ResourceView& resource, const ResourceId& id) {
+    return resource.id == id.value || resource.parent == id.value;
+  };
+  for (const cib::Colocation& each : configuration.colocations) {
+    const auto database =
+        std::ranges::find_if(view.resources, [&](const auto& one) { return is_named(one, each.with); });
+    if (database == view.resources.end() || each.score != Score::infinity() ||
+        cib::modern_role(each.with_role) != "Promoted")
+      continue;
+    for (const ResourceView& resource : view.resources) {
+      const cib::Primitive* const primitive = cib::find_primitive(configuration, ResourceId{resource.id});
+      if (!is_named(resource, each.resource) || primitive == nullptr) continue;
+      const auto ip = cib::value_of(primitive->instance, "ip");
+      if (!ip) continue;
+      all.push_back({ip->substr(0, ip->find('/')), resource.id, database->id});
+      for (const InstanceView& instance : resource.instances)
+        if (instance.role == "Started" && !instance.failed && !view.knows_only_itself())
+          all.back().node = instance.node;
+    }
+  }
+  return all;
+}
+
 }  // namespace
 
 StatusView make_status(const Situation& situation) {
@@ -577,6 +603,7 @@ StatusView make_status(const Situation& situation) {
   else
     judge_cluster(situation, view);
   for (Finding& each : degraded_links(cluster)) view.findings.add(std::move(each));
+  view.addresses = clients_addresses(situation.configuration, view);
   return view;
 }
 

@@ -50,11 +50,18 @@ struct DatabaseView {
   std::string versions = {};        // "MariaDB 11.8.9"; "": unknown
 };
 
+/// An address that follows the primary of a database.
+struct AddressView {
+  std::string address, resource, database;
+  std::string node = {};  // that has it now; "": none, or unknown
+};
+
 struct StatusView {
   wire::ipc::ClusterInfo cluster;
   std::vector<NodeView> nodes;
   std::vector<ResourceView> resources;
   std::vector<DatabaseView> databases;  // those that have a working primary
+  std::vector<AddressView> addresses;
   Findings findings;
   std::vector<std::string> unsupported;
   std::vector<std::string> moves;  // constraints of `systole move` that are still in force

@@ -100,6 +100,10 @@ Json database_json(const DatabaseView& database) {
           {"failover_s", database.failover_s}};
 }
 
+Json address_json(const AddressView& each) {
+  return {{"address", each.address}, {"resource", each.resource}, {"database", each.database}, {"node", each.node}};
+}
+
 Json resource_json(const ResourceView& resource) {
   return {{"id", resource.id},
           {"agent", resource.agent},
@@ -221,6 +225,12 @@ std::string status_text(const StatusView& view, bool colours) {
   text += "\nResources\n";
   if (view.resources.empty()) text += "  none are configured\n";
   for (const ResourceView& resource : view.resources) text += resource_text(view, resource, colours);
+  if (!view.addresses.empty()) text += "\nClients connect to\n";
+  for (const AddressView& each : view.addresses)
+    text += fmt::format("  {:<20} for {}{}\n", each.address, each.database,
+                        !each.node.empty()         ? ", now on " + each.node
+                        : view.knows_only_itself() ? ""
+                                                   : ", now on no node");
   if (!view.databases.empty()) text += "\nData\n";
   for (const DatabaseView& database : view.databases) {
     text += fmt::format("  {}: {}{}\n    {}\n", database.resource, database.summary,
@@ -254,6 +264,8 @@ std::string status_json(const StatusView& view) {
                   {"nodes", array(view.nodes, node_json)},
                   {"resources", array(view.resources, resource_json)},
                   {"databases", array(view.databases, database_json)},
+                  {"addresses", array(view.addresses, address_json)},
+                  {"maintenance", view.maintenance},
                   {"health", to_words(view.health())},
                   {"under_way", cluster.under_way},
                   {"findings", array(view.findings.all(), to_json)},

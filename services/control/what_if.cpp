@@ -5,7 +5,9 @@
 #include <fmt/format.h>
 #include <algorithm>
 #include <ctime>
+#include <iterator>
 #include <map>
+#include <set>
 #include "common/base/text.hpp"
 #include "common/client/cib_file.hpp"
 #include "health/simulated_cluster.hpp"
@@ -151,13 +153,84 @@ Result<void> happen(health::SimulatedCluster& cluster, const Step& step, std::st
   return {};
 }
 
+/// The nodes on which a resource runs.
+struct Placement {
+  std::set<std::string> nodes;
+  std::string primary;
+};
+
+std::map<std::string, Placement> placements_in(const scheduler::View& view) {
+  std::map<std::string, Placement> all;
+  for (const scheduler::Active& active : scheduler::observe_active(view)) {
+    if (active.role == scheduler::Role::stopped || active.failed) continue;
+    Placement& placement = all[health::without_number(active.resource.value)];
+    placement.nodes.insert(active.node.value);
+    if (active.role == scheduler::Role::promoted) placement.primary = active.node.value;
+  }
+  return all;
+}
+
+/// Says what the clients of a working database would notice. `lost` is the node that fails; "" for a planned change.
+std::vector<std::string> effects_on_database(const health::DatabaseView& database, const Placement& before,
+                                             const Placement& after, const std::string& lost) {
+  const std::string& id = database.resource;
+  if (after.primary.empty()) return {fmt::format("Clients cannot write to {}, because it has no primary.", id)};
+  std::vector<std::string> effects;
+  const auto remains = [&](const std::string& node) { return after.nodes.contains(node); };
+  if (database.primary == lost) {
+    effects = {fmt::format("Clients of {} lose their connections, and must connect again.", id),
+               fmt::format("I{}.", database.risk.substr(1))};
+  } else if (after.primary != database.primary) {
+    effects = {
+        fmt::format("Clients of {} are disconnected, and their open transactions are rolled back.", id),
+        fmt::format("They can write again as soon as {} is the primary, usually within seconds.", after.primary)};
+    if (has(database.copies, after.primary)) effects.emplace_back("No acknowledged write is lost.");
+  } else if (!std::ranges::all_of(database.copies, remains)) {
+    effects = {fmt::format("Clients of {} stay connected. Their writes may pause for a few seconds.", id)};
+  }
+  if (after.nodes.size() == 1 && before.nodes.size() > 1)
+    effects.push_back(fmt::format("Afterwards {} runs only on {}, and cannot fail over.", id, after.primary));
+  return effects;
+}
+
+/// Compares the present with the end of a simulation. An address moves with its database, and is not mentioned.
+std::vector<std::string> effects_on_clients(const health::Situation& now, const health::SimulatedCluster& end,
+                                            const std::string& lost) {
+  const health::StatusView status = health::make_status(now);
+  auto before = placements_in(health::view_of(now)), after = placements_in(end.view());
+  std::vector<std::string> effects;
+  for (const health::ResourceView& resource : status.resources) {
+    const std::string& id = resource.id;
+    const Placement &was = before[id], &is = after[id];
+    const bool is_address = std::ranges::count(status.addresses, id, &health::AddressView::resource) > 0;
+    const auto database = std::ranges::find(status.databases, id, &health::DatabaseView::resource);
+    if (database != status.databases.end()) {
+      std::ranges::move(effects_on_database(*database, was, is, lost), std::back_inserter(effects));
+    } else if (resource.agent.starts_with("stonith:")) {
+      continue;
+    } else if (is.nodes.empty() != was.nodes.empty()) {
+      effects.push_back(fmt::format("{} {}.", id, is.nodes.empty() ? "stops" : "starts"));
+    } else if (is.primary != was.primary && !is.primary.empty()) {
+      effects.push_back(fmt::format("{} is promoted on {}.", id, is.primary));
+    } else if (is.nodes != was.nodes && resource.instances_wanted == 1 && !is_address) {
+      effects.push_back(fmt::format("{} is interrupted while it moves to {}.", id, *is.nodes.begin()));
+    }
+  }
+  if (effects.empty()) effects.emplace_back("Nothing changes for clients.");
+  return effects;
+}
+
 /// Prints what the cluster would do in this situation, and where its resources would run in the end.
-int show_reaction(ToolContext& here, const health::Situation& situation) {
+int show_reaction(ToolContext& here, const health::Situation& situation, std::vector<std::string>& effects,
+                  const std::string& lost = "") {
+  const auto now = gather_situation(*here.daemon);
+  if (!now) return fail(here, "systole", now.error());
   health::SimulatedCluster cluster = health::SimulatedCluster::of(situation);
   here.out += "The cluster would:\n";
   const bool rests = react(cluster, here.out, false);
   here.out += "\nActive afterwards:\n";
   for (const auto& [place, role] : places(cluster)) here.out += fmt::format("  {} ({})\n", place, role);
+  effects = effects_on_clients(*now, cluster, lost);
   return rests ? exit_code::ok : exit_code::error;
 }
 
@@ -165,7 +238,7 @@ int show_reaction(ToolContext& here, const health::Situation& situation) {
 constexpr Duration switch_over_lasts = 120s;
 
 /// The scheduler alone cannot know whether a database agent would accept the promotion.
-int predict_loss(ToolContext& here, const std::string& node) {
+int predict_loss(ToolContext& here, const std::string& node, std::vector<std::string>& effects) {
   const auto now = gather_situation(*here.daemon);
   if (!now) return fail(here, "systole", now.error());
   if (std::ranges::count(now->cluster.nodes, node, &wire::ipc::NodeInfo::name) == 0)
@@ -180,7 +253,7 @@ int predict_loss(ToolContext& here, const std::string& node) {
   const std::vector<health::Ending> endings = health::endings_without(*now, node);
   if (endings.empty()) {
     here.out += fmt::format("If {} fails now, the running services continue.\n\n", node);
-    return show_reaction(here, health::without_node(*now, node));
+    return show_reaction(here, health::without_node(*now, node), effects, node);
   }
   here.out += fmt::format("If {} fails now, a service stops.\n", node);
   for (const health::Ending& ending : endings) {
@@ -190,15 +263,26 @@ int predict_loss(ToolContext& here, const std::string& node) {
   return exit_code::ok;
 }
 
-int run_interaction(ToolContext& here, const Interaction& wanted, bool confirmed) {
+int predict_end_of_maintenance(ToolContext& here, std::vector<std::string>& effects) {
+  auto after = gather_situation(*here.daemon);
+  if (!after) return fail(here, "systole", after.error());
+  for (cib::AttributeSet& set : after->configuration.cluster_properties) set.pairs.erase("maintenance-mode");
+  const int code = show_reaction(here, *after, effects);
+  effects.emplace_back(
+      "This assumes that nothing has failed or was stopped during the maintenance. Otherwise the cluster recovers it "
+      "now, which can mean a failover.");
+  return code;
+}
+
+int run_interaction(ToolContext& here, const Interaction& wanted, bool confirmed, std::vector<std::string>& effects) {
   using Kind = Interaction::Kind;
   const DryRun dry_run =
-      confirmed ? DryRun() : [&](const health::Situation& after) { return show_reaction(here, after); };
+      confirmed ? DryRun() : [&](const health::Situation& after) { return show_reaction(here, after, effects); };
   switch (wanted.kind) {
     case Kind::why:
       return why(here, wanted.resource);
     case Kind::loss:
-      return predict_loss(here, wanted.node);
+      return predict_loss(here, wanted.node, effects);
     case Kind::standby:
     case Kind::online:
       return standby(here, {.node = wanted.node, .off = wanted.kind == Kind::online, .dry_run = dry_run}, {});
@@ -214,7 +298,17 @@ int run_interaction(ToolContext& here, const Interaction& wanted, bool confirmed
       if (confirmed) return cleanup(here, wanted.resource, "");
       here.out += fmt::format("The cluster would forget the failures of {}, and try again where it has failed.\n",
                               wanted.resource);
+      effects = {"The cleanup itself disconnects no client.",
+                 fmt::format("If {} prefers a node on which it has failed, it may move back there.", wanted.resource)};
       return exit_code::ok;
+    case Kind::maintenance:
+      if (confirmed) return maintenance(here, false);
+      here.out += "The cluster would leave all resources as they are, and no longer start, stop or monitor them.\n";
+      effects = {"Clients stay connected.",
+                 "There is no failover until you end the maintenance: if a server fails, its clients have no service."};
+      return exit_code::ok;
+    case Kind::end_maintenance:
+      return confirmed ? maintenance(here, true) : predict_end_of_maintenance(here, effects);
   }
   return exit_code::usage;
 }
@@ -274,8 +368,9 @@ InteractionResult interact(DaemonLink& daemon, const Interaction& interaction, b
   ToolContext here;
   here.environment = own_environment;
   here.daemon = &daemon;
-  const int code = run_interaction(here, interaction, confirmed);
-  return {code == exit_code::ok, here.out + here.err};
+  std::vector<std::string> effects;
+  const int code = run_interaction(here, interaction, confirmed, effects);
+  return {code == exit_code::ok, here.out + here.err, std::move(effects)};
 }
 
 }  // namespace systole::control

@@ -41,6 +41,8 @@ struct Interaction {
     switch_over,  // makes `node` the primary of the database `resource`
     move,         // keeps `resource` on `node` until the move is cleared
     cleanup,      // forgets the failures of `resource`
+    maintenance,  // of the whole cluster
+    end_maintenance,
   };
   Kind kind = Kind::why;
   std::string resource = {}, node = {};
@@ -50,7 +52,8 @@ struct Interaction {
 
 struct InteractionResult {
   bool ok = false;
-  std::string text = {};  // for people
+  std::string text = {};                  // for people
+  std::vector<std::string> effects = {};  // of a dry run or a loss: sentences that say what clients would notice
 };
 
 /// Changes nothing unless `confirmed`. Does not wait until the cluster has reacted.

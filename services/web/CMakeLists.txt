@@ -1,5 +1,5 @@
 # The web page, the metrics and the health checks. What needs neither a socket nor root is apart, for tests.
-systole_library(web_answers KIND outer SOURCES answers.cpp database_sampler.cpp frame.cpp history.cpp metrics.cpp
+systole_library(web_answers KIND outer SOURCES answers.cpp database_sampler.cpp frame.cpp history.cpp load.cpp metrics.cpp
   USES control mysql_replication Threads::Threads)
 systole_library(web_server KIND shell SOURCES http_server.cpp server_certificate.cpp site.cpp supervisor.cpp worker_link.cpp
   USES web_answers libsodium net tls)

@@ -5,12 +5,14 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 
 #include "health/incidents.hpp"
 #include "health/outages.hpp"
 #include "health/status.hpp"
 #include "services/control/commands.hpp"
 #include "services/control/what_if.hpp"
+#include "services/web/load.hpp"
 
 namespace systole::web {
 namespace {
@@ -51,7 +53,16 @@ Json statement_json(const health::Statement& statement) {
   return {{"title", statement.title}, {"reasons", statement.reasons}};
 }
 
-Json databases_json(const health::Situation& situation) {
+template <class T>
+Json value_or_null(const std::optional<T>& value) {
+  return value ? Json(*value) : Json();
+}
+
+Json disk_json(const std::optional<DiskSpace>& disk) {
+  return disk ? Json{{"free_bytes", disk->free_bytes}, {"size_bytes", disk->size_bytes}} : Json();
+}
+
+Json databases_json(const health::Situation& situation, Loads loads) {
   Json all = Json::array();
   for (const auto& [resource, facts] : situation.databases) {
     Json nodes = Json::array();
@@ -59,7 +70,10 @@ Json databases_json(const health::Situation& situation) {
       nodes.push_back({{"node", node},
                        {"kind", name_of(notice.kind)},
                        {"streams", notice.streams},
-                       {"behind_s", mysql::lag_of(facts, node)},
+                       {"lag_s", value_or_null(known_lag_s(notice))},
+                       {"writes_per_s", value_or_null(loads[{resource, node}].writes_per_s)},
+                       {"disk", disk_json(loads[{resource, node}].disk)},
+                       {"disk_nearly_full", notice.disk_nearly_full},
                        {"stalled", notice.stalled}});
     all.push_back({{"resource", resource},
                    {"primary", facts.record.primary},
@@ -74,24 +88,30 @@ Json outages_json(const std::vector<ChronicleEntry>& entries) {
   for (const health::Outage& each : health::outages_of(entries))
     all.push_back({{"resource", each.resource},
                    {"from_ms", each.from_ms},
-                   {"to_ms", each.to_ms ? Json(*each.to_ms) : Json(nullptr)},
+                   {"to_ms", value_or_null(each.to_ms)},
                    {"unwatched_ms", each.unwatched_ms}});
   return all;
 }
 
 Reply interact(DaemonLink& daemon, const Json& body, bool asks) {
   using Kind = control::Interaction::Kind;
-  static const std::map<std::string, Kind> kinds{
-      {"why", Kind::why},       {"loss", Kind::loss},          {"standby", Kind::standby},
-      {"online", Kind::online}, {"switch", Kind::switch_over}, {"cleanup", Kind::cleanup}};
+  static const std::map<std::string, Kind> kinds{{"why", Kind::why},
+                                                 {"loss", Kind::loss},
+                                                 {"standby", Kind::standby},
+                                                 {"online", Kind::online},
+                                                 {"switch", Kind::switch_over},
+                                                 {"cleanup", Kind::cleanup},
+                                                 {"maintenance", Kind::maintenance},
+                                                 {"end-maintenance", Kind::end_maintenance}};
   const auto kind = kinds.find(text_in(body, asks ? "question" : "action"));
   if (kind == kinds.end()) return refusal(400, "unknown question or action");
   const control::Interaction wanted{kind->second, text_in(body, "resource"), text_in(body, "node")};
   const bool of_resource = wanted.kind == Kind::why || wanted.kind == Kind::cleanup;
-  if (wanted.is_question() != asks || (of_resource ? wanted.resource : wanted.node).empty())
+  const bool of_cluster = wanted.kind == Kind::maintenance || wanted.kind == Kind::end_maintenance;
+  if (wanted.is_question() != asks || (!of_cluster && (of_resource ? wanted.resource : wanted.node).empty()))
     return refusal(400, "invalid question or action");
   const auto result = control::interact(daemon, wanted, body.contains("really") && body["really"] == true);
-  return {200, printed({{"ok", result.ok}, {"text", result.text}}, Layout::one_line)};
+  return {200, printed({{"ok", result.ok}, {"text", result.text}, {"effects", result.effects}}, Layout::one_line)};
 }
 
 }  // namespace
@@ -112,7 +132,7 @@ Reply Answers::state(std::int64_t now_ms) {
                   {"now_ms", now_ms},
                   {"health", name_of(view.health())},
                   {"verdict", array(health::statements_of(view), statement_json)},
-                  {"databases", databases_json(*situation)}};
+                  {"databases", databases_json(*situation, read_loads(daemon_, *situation))}};
   std::string text = printed(head, Layout::one_line);
   text.erase(text.rfind('}'));
   return {200, fmt::format(R"({},"status":{},"incidents":{},"outages":{}}})", text, health::status_json(view),

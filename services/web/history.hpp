@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Keeps the replication lag and the round-trip times of the last seven days for the page's plots: the highest value of
-// each quarter of an hour. Pure.
+// Keeps writes per second, replication lag, disk space and round-trip times for the page's plots: the highest value of
+// each step of time. Pure.
 #pragma once
 
 #include <cstdint>
@@ -10,20 +10,24 @@
 #include <vector>
 
 #include "health/continuity.hpp"
+#include "services/web/load.hpp"
 
 namespace systole::web {
 
 class History {
  public:
-  static constexpr std::int64_t step_ms = 15 * 60'000;
-  static constexpr std::size_t points_max = 7 * 24 * 4, series_max = 64;
+  struct Span {
+    std::int64_t step_ms, steps;
+  };
+  static constexpr Span week{15 * 60'000LL, 7 * 24 * 4LL}, hour{10'000, 6 * 60LL};
+  static constexpr std::size_t series_max = 64;
 
   /// `saved` is a result of saved(). Anything else gives an empty history.
-  explicit History(std::string_view saved = {});
+  explicit History(Span span, std::string_view saved = {});
   std::string saved() const;
 
-  /// Returns true if a new quarter of an hour has begun, which is a good time to save.
-  bool add(const health::Situation& now, std::int64_t now_ms);
+  /// Returns true if a new step has begun, which is a good time to save.
+  bool add(const health::Situation& now, const Loads& loads, std::int64_t now_ms);
   /// Returns the series as JSON.
   std::string text() const;
 
@@ -38,8 +42,9 @@ class History {
   };
   void add(const std::string& name, const char* unit, std::int64_t now_ms, double value);
 
+  Span span_;
   std::map<std::string, Series> all_;
-  std::int64_t step_ = 0;  // number of the latest quarter of an hour
+  std::int64_t step_ = 0;  // number of the latest step
 };
 
 }  // namespace systole::web

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // systole-web serves the web page, the metrics and the health checks. It begins as root and becomes two processes: the
 // supervisor, which keeps root's rights only to start workers, and the server, which has none and can see no files.
+// For the page, a further process measures the load of this node's databases.
 //
 // usage: systole-web ADDRESS [WHY]     crmd runs it while the page is enabled. stdin listens on the address, or WHY
 // says why crmd cannot listen there.
@@ -36,6 +37,7 @@
 #include "common/os/process.hpp"
 #include "common/tls/certificate.hpp"
 #include "services/web/database_sampler.hpp"
+#include "services/web/load.hpp"
 #include "services/web/site.hpp"
 #include "services/web/supervisor.hpp"
 #include "services/web/workers.hpp"
@@ -165,6 +167,17 @@ Result<void> run(Service& service, const std::function<bool()>& continues) {
   return {};
 }
 
+/// The supervisor starts this process by itself and gives it no socket, so that the server cannot influence it. If that
+/// fails, the page shows the values as unknown.
+void start_measuring(Service& service) {
+  const pid_t parent = ::getpid();
+  if (::fork() != 0) return;
+  service.listeners.clear();
+  ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+  if (::getppid() != parent) ::_exit(exit_code::ok);
+  measure_loads();
+}
+
 int serve_page() {
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   if (::geteuid() != 0) return fail({Errc::permission, "needs root's rights to let users log in; crmd starts it"});
@@ -177,6 +190,7 @@ int serve_page() {
   auto page = read_page();
   if (!page) return fail(page.error());
   service.page = std::move(*page);
+  start_measuring(service);
   // The server cannot read a renewed certificate, so all processes end then, and crmd starts them again.
   const auto ran = run(service, [version] { return http::version_of_file(given_certificate) == version; });
   return ran ? exit_code::ok : fail(ran.error());

@@ -97,7 +97,8 @@ void Site::answer(const Request& request, const Receiver& receiver) {
   if (!path.starts_with("/api/")) return receiver(response_of(refusal(404, "there is no such page")));
   if (!request.headers.contains("x-systole"))
     return receiver(response_of(refusal(403, "the header X-Systole is missing")));
-  if (reads != (path == "/api/state" || path == "/api/history"))
+  const bool is_plot = path == "/api/history" || path == "/api/recent";
+  if (reads != (path == "/api/state" || is_plot))
     return receiver(response_of(refusal(405, "this method is not allowed")));
   if (path == "/api/login") return log_in(request, receiver);
   const auto session = sessions_.find(token);
@@ -108,7 +109,7 @@ void Site::answer(const Request& request, const Receiver& receiver) {
     return receiver({.body = "{}", .headers = {{"Set-Cookie", cookie("")}}});
   }
   session->second.used = boot_time();
-  if (path == "/api/history") return ask_metrics(request, receiver);
+  if (is_plot) return ask_metrics(request, receiver);
   session->second.worker->ask(request_text({path, request.body}),
                               [receiver](Reply reply) { receiver(response_of(std::move(reply))); });
 }

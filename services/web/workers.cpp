@@ -23,6 +23,7 @@
 #include "services/web/database_sampler.hpp"
 #include "services/web/frame.hpp"
 #include "services/web/history.hpp"
+#include "services/web/load.hpp"
 #include "services/web/metrics.hpp"
 #include "services/web/server_certificate.hpp"
 
@@ -71,7 +72,7 @@ Result<ProcessUser> log_in(const std::string& user, std::string& password, const
   return Error{Errc::permission, "the user name or the password is wrong, or the user is not in the group haclient"};
 }
 
-constexpr Duration daemon_timeout = 10s, sample_every = 15s, account_check_every = 30s;
+constexpr Duration daemon_timeout = 10s, sample_every = 5s, account_check_every = 30s;
 /// Strangers may ask for the metrics as often as they like, without keeping crmd busy.
 constexpr Duration metrics_valid = 1s;
 constexpr unsigned login_timeout_s = 60;
@@ -86,7 +87,7 @@ bool is_unchanged(const std::string& name, const ProcessUser& before) {
 class Collector {
  public:
   Collector(Fd file, std::string_view saved, std::int64_t certificate_end_s)
-      : file_(std::move(file)), history_(saved), state_(std::to_string(certificate_end_s)) {
+      : file_(std::move(file)), history_(History::week, saved), state_(std::to_string(certificate_end_s)) {
     daemon_.set_timeout(daemon_timeout);
   }
 
@@ -94,7 +95,9 @@ class Collector {
     auto situation = control::gather_situation(daemon_);
     if (!situation) return;
     if (situation->web[situation->cluster.self] != state_) publish_state(daemon_, state_);
-    if (!history_.add(*situation, epoch_ms())) return;
+    const Loads loads = read_loads(daemon_, *situation);
+    recent_.add(*situation, loads, epoch_ms());
+    if (!history_.add(*situation, loads, epoch_ms())) return;
     // After a crash in the middle of this, the plots start empty.
     const std::string bytes = history_.saved();
     if (::pwrite(file_.get(), bytes.data(), bytes.size(), 0) != std::ssize(bytes) ||
@@ -104,6 +107,7 @@ class Collector {
 
   Reply answer(const std::string& path) {
     if (path == "/api/history") return {200, history_.text()};
+    if (path == "/api/recent") return {200, recent_.text()};
     if (boot_time() < metrics_until_) return metrics_;
     const auto situation = control::gather_situation(daemon_);
     const auto read = situation ? control::update_chronicle(daemon_, chronicle_) : situation.error();
@@ -115,7 +119,7 @@ class Collector {
  private:
   SocketLink daemon_;
   Fd file_;
-  History history_;
+  History history_, recent_{History::hour};
   std::string state_;
   wire::ipc::ChronicleReply chronicle_;
   Reply metrics_;

@@ -13,8 +13,8 @@ namespace systole::web {
 /// The first request has a name and a password. Then it works as that user until the server closes the socket.
 void serve_user(const Fd& server);
 
-/// Works as user hacluster: collects values for the plots all the time, and answers /metrics and /api/history.
-/// `certificate_end_s` is for web_attribute.
+/// Works as user hacluster: collects values for the plots all the time, and answers /metrics, /api/history and
+/// /api/recent. `certificate_end_s` is for web_attribute.
 void serve_metrics(const Fd& server, std::int64_t certificate_end_s);
 
 /// Stays root, and answers each request with the public state of this node's database. It logs each change of that

@@ -54,6 +54,10 @@ std::string title_of(const Interaction& wanted) {
       return fmt::format("Move {} to {}?", wanted.resource, wanted.node);
     case Kind::cleanup:
       return fmt::format("Forget the failures of {}?", wanted.resource);
+    case Kind::maintenance:
+      return "Begin maintenance?";
+    case Kind::end_maintenance:
+      return "End the maintenance?";
   }
   return {};
 }

@@ -17,6 +17,7 @@ export interface ClusterNode {
   up: boolean;
   joined: boolean;
   witness: boolean;
+  stores: boolean;  // it can write to its disk
   standby: boolean;
   maintenance: boolean;
   unclean: boolean;
@@ -44,6 +45,8 @@ export interface Resource {
 
 export interface Finding {
   kind: string;
+  node: string;
+  resource: string;
   severity: "well" | "problems" | "no redundancy" | "out of service";
   text: string;
 }
@@ -59,6 +62,8 @@ export interface Status {
   nodes: ClusterNode[];
   resources: Resource[];
   databases: {resource: string; copies: string[]; since_s: number; risk: string}[];
+  addresses: {address: string; resource: string; database: string; node: string}[];
+  maintenance: boolean;
   cut_off: boolean;
   under_way: string[];
   failures: string[];
@@ -69,11 +74,15 @@ export interface Status {
   version: string;
 }
 
+/** Values that are not measured are null. */
 export interface DatabaseNode {
   node: string;
   kind: "primary" | "replica" | "down";
   streams: boolean;
-  behind_s: number;
+  lag_s: number | null;
+  writes_per_s: number | null;
+  disk: {free_bytes: number; size_bytes: number} | null;
+  disk_nearly_full: boolean;
   stalled: boolean;
 }
 
@@ -115,13 +124,20 @@ export interface Series {
   points: [number, number][];
 }
 
+/** Each point has the highest value of one step. */
+export interface History {
+  step_ms: number;
+  series: Series[];
+}
+
 export interface Answer {
   ok: boolean;
   text: string;
+  effects?: string[];  // what clients would notice
 }
 
 export interface Action {
-  action: "standby" | "online" | "switch" | "cleanup";
+  action: "standby" | "online" | "switch" | "cleanup" | "maintenance" | "end-maintenance";
   node: string;
   resource: string;
 }
@@ -159,6 +175,7 @@ async function request<T>(path: string, timeoutMs: number, body?: object): Promi
 export const login = (user: string, password: string) => request<object>("/api/login", 15_000, {user, password});
 export const logout = () => request<object>("/api/logout", 5_000, {});
 export const getState = () => request<State>("/api/state", 8_000);
-export const getHistory = () => request<{series: Series[]}>("/api/history", 20_000);
+export const getWeek = () => request<History>("/api/history", 20_000);
+export const getHour = () => request<History>("/api/recent", 8_000);
 export const ask = (question: Question) => request<Answer>("/api/ask", 60_000, question);
 export const act = (action: Action, really: boolean) => request<Answer>("/api/act", 120_000, {...action, really});

@@ -60,12 +60,22 @@ export class AnswerDialog extends Component<Props, DialogState> {
     const {step, answer} = this.state;
     const mayConfirm = "action" in prompt && (step === "asking" || step === "answered" && answer?.ok);
     const introduction = this.introduction();
+    const effects = answer?.ok && answer.effects || [];
+    const hasWarning = answer?.text.includes("\n  ! ");  // as the scheduler marks its problems
+    const text = answer?.text && <pre tabIndex={0}>{answer.text.trimEnd()}</pre>;
     return (
       <dialog ref={(element) => { this.element = element; }} aria-labelledby="dialog-title" onClose={onClose}>
         <h2 id="dialog-title">{prompt.title}</h2>
         <div class="answer" aria-live="polite" aria-busy={step === "asking" || step === "acting" ? "true" : "false"}>
           {introduction && <p class={answer && !answer.ok ? "refused" : ""}>{introduction}</p>}
-          {answer?.text && <pre tabIndex={0}>{answer.text.trimEnd()}</pre>}
+          {effects.length > 0 && (
+            <div class="effects">
+              <h3>What clients will notice</h3>
+              <ul>{effects.map((each) => <li key={each}>{each}</li>)}</ul>
+            </div>
+          )}
+          {effects.length === 0 ? text
+            : <details open={hasWarning}><summary>What the cluster would do</summary>{text}</details>}
         </div>
         <div class="buttons">
           <button type="button" ref={(element) => { this.closeButton = element; }}

@@ -3,6 +3,9 @@
 
 import {h} from "preact";
 import {Health, State} from "./api";
+import {Prompt} from "./dialog";
+import {Button} from "./parts";
+import {cleanupPrompt, hasFailures} from "./resources";
 
 const exclamationMark = "M16 8v10M16 23.5v.1";
 const questionMark = "M12 12.5a4 4 0 1 1 5.5 3.7q-1.5.8-1.5 2.8M16 23.5v.1";
@@ -34,12 +37,15 @@ const List = ({items}: {items: string[]}) => <ul>{items.map((item) => <li key={i
 const Notes = ({title, items}: {title: string; items: string[]}) =>
   items.length === 0 ? null : <div class="notes"><h3>{title}</h3><List items={items} /></div>;
 
-export function HealthStatement({state}: {state: State}) {
+export function HealthStatement({state, onOpen}: {state: State; onOpen: (prompt: Prompt) => void}) {
   const [{title, reasons}, ...others] = state.verdict;
-  const more = others.map((each) => sentenceCase(each.title) + (each.reasons.length ? `: ${each.reasons.join("; ")}` : ""));
+  const more = others.map((each) =>
+    sentenceCase(each.title) + (each.reasons.length ? `: ${each.reasons.join("; ")}` : ""));
   const status = state.status;
   const advice = state.health === "well" || state.health === "problems" ? [] : status.advice;
   const problems = status.findings.filter(({severity}) => severity === "problems").map(({text}) => text);
+  const offersCleanup = state.may_act && (state.health !== "well" || status.failures.length > 0);
+  const failed = offersCleanup ? status.resources.filter(({instances}) => instances.some(hasFailures)) : [];
   return (
     <section class={`health ${state.health}`} aria-labelledby="health">
       <svg class="sign" viewBox="0 0 32 32" aria-hidden="true">
@@ -53,6 +59,12 @@ export function HealthStatement({state}: {state: State}) {
       {advice.length > 0 && <div class="advice"><h3>What to do</h3><List items={advice} /></div>}
       <Notes title="Problems" items={problems} />
       <Notes title="Failures" items={status.failures} />
+      {failed.length > 0 && (
+        <div class="buttons">
+          {failed.map(({id}) =>
+            <Button text={`Clean up ${id}`} about="(has failed)" onClick={() => onOpen(cleanupPrompt(id))} />)}
+        </div>
+      )}
       <Notes title="Under way" items={status.under_way} />
       <Notes title="Moves that apply until they are cleared" items={status.moves} />
       <Notes title="In the configuration, but not supported" items={status.unsupported} />

@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The resources: where each runs and why, its failures, and the switchover of databases.
+// The resources: where each runs and why, and its failures.
 
 import {h} from "preact";
 import {Instance, Resource, State} from "./api";
 import {Prompt} from "./dialog";
 import {Badge, Button, Tone} from "./parts";
+import {knowsCluster} from "./topology";
 
 const hasFailCount = ({fail_count}: Instance) => fail_count !== "" && fail_count !== "0";
-const hasFailures = (instance: Instance) => instance.failed || instance.failure !== "" || hasFailCount(instance);
+export const hasFailures = (instance: Instance) =>
+  instance.failed || instance.failure !== "" || hasFailCount(instance);
 
 function InstanceBadge({instance}: {instance: Instance}) {
   const {node, role, failed, pending} = instance;
@@ -29,6 +31,11 @@ const Failure = ({instance}: {instance: Instance}) => (
   </p>
 );
 
+export const cleanupPrompt = (resource: string): Prompt => ({
+  title: `Forget the failures of ${resource}?`, confirm: `Clean up ${resource}`,
+  action: {action: "cleanup", node: "", resource},
+});
+
 interface RowProps {
   resource: Resource;
   state: State;
@@ -38,11 +45,7 @@ interface RowProps {
 function ResourceRow({resource, state, onOpen}: RowProps) {
   const {id} = resource;
   const failures = resource.instances.filter(hasFailures);
-  const database = state.databases.find((each) => each.resource === id);
-  const next = database && database.in_sync !== database.primary ? database.in_sync : "";
-  // A node that is cut off or has just started does not know what runs elsewhere.
-  const isKnown =
-    !state.status.findings.some(({kind}) => ["cut_off", "leaderless", "joining", "starting"].includes(kind));
+  const isKnown = knowsCluster(state.status);
   const isRunning = !isKnown || resource.instances_running > 0;
   return (
     <li class="resource">
@@ -62,12 +65,7 @@ function ResourceRow({resource, state, onOpen}: RowProps) {
         <Button text={isRunning ? "Why here?" : "Why stopped?"} about={`(${id})`} onClick={() => onOpen({
           title: isRunning ? `Why does ${id} run there?` : `Why is ${id} stopped?`,
           question: {question: "why", resource: id}})} />
-        {state.may_act && failures.length > 0 && <Button text="Clean up" about={`(${id})`} onClick={() => onOpen({
-          title: `Forget the failures of ${id}?`, confirm: `Clean up ${id}`,
-          action: {action: "cleanup", node: "", resource: id}})} />}
-        {state.may_act && next && <Button text="Switch over" about={`(${id})`} onClick={() => onOpen({
-          title: `Make ${next} the primary of ${id}?`, confirm: `Switch over to ${next}`,
-          action: {action: "switch", node: next, resource: id}})} />}
+        {state.may_act && <Button text="Clean up" about={`(${id})`} onClick={() => onOpen(cleanupPrompt(id))} />}
       </div>
     </li>
   );

@@ -1,25 +1,37 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The outages of the last hours or days as bars, and measured values as plots below, on one time axis. The pointer or
+// The outages of the last minutes or days as bars, and measured values as plots below, on one time axis. The pointer or
 // the arrow keys select a moment; the values of that moment are then shown beside the names.
 
 import {ComponentChildren, Component, h} from "preact";
-import {Outage, Series} from "./api";
+import {History, Outage, Series} from "./api";
 import {ShowAll} from "./parts";
-import {curveOf, scaleOf, valueAt, viewBoxOf} from "./series";
-import {dayAndTimeOf, dayOf, duration, number, timeOf} from "./words";
+import {pathOf, scaleOf, valueAt, viewBoxOf, withUnit} from "./series";
+import {dayAndTimeOf, dayOf, duration, exactTimeOf, timeOf} from "./words";
 
-const hour = 3600_000;
-const firstPlots = 6;
+const minute = 60_000, hour = 60 * minute, day = 24 * hour;
+const ranges = [
+  {name: "10 min", ms: 10 * minute, tickMinutes: 2},
+  {name: "1 hour", ms: hour, tickMinutes: 10},
+  {name: "24 hours", ms: day, tickMinutes: 6 * 60},
+  {name: "7 days", ms: 7 * day, tickMinutes: 24 * 60},
+];
+type Range = typeof ranges[0];
+
+/** The plots are in the order of their units. Round trips, which come last, are shown on request. */
+const units = ["/s", "s", "%", "ms"];
+/** The server samples every 5 s, and the page asks every 10 s or every minute. */
+const lateMs = (stepMs: number) => stepMs < minute ? 20_000 : 2 * minute;
 
 interface Props {
   now: number;
   resources: string[];
   outages: Outage[];
-  series: Series[];
+  lastHour: History;
+  lastWeek: History;
 }
 
 interface TimelineState {
-  days: number;
+  range: Range;
   cursor: number | null;  // the selected moment as a fraction of the axis
   showsAll: boolean;
 }
@@ -31,16 +43,18 @@ interface Axis {
   cursor: number | null;
 }
 
-/** Marks each midnight, or every six hours. */
-function axisOf(to: number, days: number, cursor: number | null): Axis {
-  const from = to - days * 24 * hour;
+/** Marks round times of the browser's time zone. */
+function axisOf(to: number, range: Range, cursor: number | null): Axis {
+  const from = to - range.ms;
   const ticks: Axis["ticks"] = [];
   const tick = new Date(from);
   tick.setHours(0, 0, 0, 0);
   while (tick.getTime() < to) {
     const ms = tick.getTime();
-    if (ms >= from) ticks.push({ms, label: days > 1 ? dayOf(ms).split(" ")[0] : timeOf(ms)});
-    tick.setHours(tick.getHours() + (days > 1 ? 24 : 6));
+    if (ms >= from) ticks.push({ms, label: range.ms > day ? dayOf(ms).split(" ")[0] : timeOf(ms)});
+    // Short steps use the absolute time, because an hour of local time occurs twice when summer time ends.
+    if (range.ms < day) tick.setTime(ms + range.tickMinutes * minute);
+    else tick.setMinutes(tick.getMinutes() + range.tickMinutes);
   }
   return {from, to, ticks, cursor: cursor === null ? null : from + cursor * (to - from)};
 }
@@ -99,26 +113,29 @@ function outageRow(axis: Axis, resource: string, outages: Outage[]) {
   );
 }
 
-function plotRow(axis: Axis, series: Series) {
+const valueOn = ({cursor, to}: Axis, series: Series, stepMs: number) =>
+  valueAt(series, stepMs, cursor ?? to, to - (cursor ?? to) < lateMs(stepMs) ? lateMs(stepMs) : 0);
+
+function plotRow(axis: Axis, series: Series, stepMs: number) {
   const most = scaleOf(series, axis.from);
   return (
-    <Row key={`plot ${series.name}`} name={series.name} value={valueAt(series, axis.cursor)}>
+    <Row key={`plot ${series.name}`} name={series.name} value={valueOn(axis, series, stepMs)}>
       <div class="plot">
         {track(axis, "values", [
           <line class="grid" x1="0" x2="100%" y1="17" y2="17" />,
           <svg viewBox={viewBoxOf(series, axis.from, axis.to, most)} preserveAspectRatio="none"
             y="17" width="100%" height="42">
-            <path d={curveOf(series).path} vector-effect="non-scaling-stroke" />
+            <path d={pathOf(series, stepMs)} vector-effect="non-scaling-stroke" />
           </svg>,
         ])}
-        <span class="scale">{number(most)} {series.unit}</span>
+        <span class="scale">{withUnit(most, series.unit)}</span>
       </div>
     </Row>
   );
 }
 
 export class Timeline extends Component<Props, TimelineState> {
-  state: TimelineState = {days: 7, cursor: null, showsAll: false};
+  state: TimelineState = {range: ranges[0], cursor: null, showsAll: false};
 
   private readonly point = (event: PointerEvent) => {
     const area = (event.currentTarget as Element).getBoundingClientRect();
@@ -137,35 +154,32 @@ export class Timeline extends Component<Props, TimelineState> {
     this.setState({cursor: clamp(next)});
   };
 
-  private rangeButton(days: number, text: string) {
-    const isChosen = this.state.days === days;
-    return (
-      <button type="button" aria-pressed={isChosen ? "true" : "false"} onClick={() => this.setState({days})}>
-        {text}
-      </button>
-    );
-  }
+  private readonly rangeButton = (range: Range) => (
+    <button type="button" aria-pressed={this.state.range === range ? "true" : "false"}
+      onClick={() => this.setState({range})}>{range.name}</button>
+  );
 
   render() {
-    const {now, resources, outages, series} = this.props;
-    const {days, cursor, showsAll} = this.state;
+    const {now, resources, outages, lastHour, lastWeek} = this.props;
+    const {range, cursor, showsAll} = this.state;
+    const {series: all, step_ms} = range.ms > hour ? lastWeek : lastHour;
+    const series = [...all].sort((a, b) => units.indexOf(a.unit) - units.indexOf(b.unit));
     if (resources.length + outages.length + series.length === 0) return null;
-    const axis = axisOf(now, days, cursor);
+    const axis = axisOf(now, range, cursor);
     const recent = outages.filter(({to_ms}) => to_ms === null || to_ms > axis.from);
     const failed = [...new Set(recent.map((outage) => outage.resource))];
     const steady = resources.filter((name) => !failed.includes(name));
-    const shown = showsAll ? series : series.slice(0, firstPlots);
+    const shown = showsAll ? series : series.filter(({unit}) => unit !== "ms").slice(0, 6);
     const outagesOf = (name: string) => recent.filter(({resource}) => resource === name);
-    const moment = axis.cursor === null ? "" : dayAndTimeOf(axis.cursor);
+    const moment = axis.cursor === null ? "" : (range.ms > hour ? dayAndTimeOf : exactTimeOf)(axis.cursor);
     const values = [...failed.map((name) => `${name} ${outageWords(axis, outagesOf(name))}`),
-      ...shown.map((each) => `${each.name} ${valueAt(each, axis.cursor)}`)];
+      ...shown.map((each) => `${each.name} ${valueOn(axis, each, step_ms)}`)];
     return (
       <section aria-labelledby="timeline">
         <div class="title">
           <h2 id="timeline">Timeline</h2>
           <div class="choice" role="group" aria-label="Period">
-            {this.rangeButton(1, "24 hours")}
-            {this.rangeButton(7, "7 days")}
+            {ranges.map(this.rangeButton)}
           </div>
         </div>
         <div class="card">
@@ -174,13 +188,16 @@ export class Timeline extends Component<Props, TimelineState> {
             onPointerDown={this.point} onPointerMove={this.point} onPointerLeave={this.leave} onKeyDown={this.step}
             onFocus={() => this.setState((state) => ({cursor: state.cursor ?? 1}))}
             onBlur={() => this.setState({cursor: null})}>
-            <p class="moment">{moment || (days > 1 ? "Last 7 days" : "Last 24 hours")}</p>
+            <p class="moment">
+              {moment || `Last ${range.ms === hour ? "hour" : range.name}`}
+              {step_ms > 0 && <span class="quiet"> highest value of each {duration(step_ms)}</span>}
+            </p>
             {failed.map((name) => outageRow(axis, name, outagesOf(name)))}
             {steady.length > 0 && <Row key="steady" value="no outages" name={steady.length < 5 ? steady.join(", ")
               : `${steady.length}${failed.length > 0 ? " other" : ""} resources`}>
               {track(axis, "outages", null)}
             </Row>}
-            {shown.map((each) => plotRow(axis, each))}
+            {shown.map((each) => plotRow(axis, each, step_ms))}
             <svg class="track labels" aria-hidden="true">
               {axis.ticks.filter(({ms}) => ms < axis.to - (axis.to - axis.from) / 10).map(({ms, label}) =>
                 <text x={place(axis, ms)} y="12">{label}</text>)}

@@ -29,3 +29,9 @@ export function duration(ms: number): string {
 
 /** "0.42", "3.5", "120": with two digits. */
 export const number = (value: number) => String(Number(value.toFixed(value < 1 ? 2 : value < 10 ? 1 : 0)));
+
+/** "512 MiB", "3.5 GiB". */
+export function bytes(count: number): string {
+  const power = Math.min(4, Math.floor(Math.log2(Math.max(count, 1)) / 10));
+  return `${number(count / 1024 ** power)} ${["B", "KiB", "MiB", "GiB", "TiB"][power]}`;
+}

@@ -15,7 +15,7 @@ from selenium.webdriver.common.keys import Keys
 def start():
     options = webdriver.ChromeOptions()
     for word in ("--headless=new", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage",
-                 "--disable-background-networking", "--disable-component-update"):
+                 "--disable-background-networking", "--disable-component-update", "--hide-scrollbars"):
         options.add_argument(word)
     options.accept_insecure_certs = True
     options.set_capability("goog:loggingPrefs", {"browser": "ALL"})

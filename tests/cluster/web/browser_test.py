@@ -8,6 +8,7 @@ import re
 import subprocess
 import unittest
 
+from harness.cluster import VIP
 from harness.page import PASSWORD, PORT, PageCluster
 from harness.programs import SOURCES, build_folder
 from harness.waiting import wait_until
@@ -78,21 +79,30 @@ class BrowserTest(unittest.TestCase):
         wait_until(lambda: "error" not in browser.do("write", "user", "ann"), PATIENCE, "the form", 0.2)
         browser.do("write", "password", PASSWORD)
         browser.do("press", "ENTER")
-        browser.wait_for("All is well", f"2 usable copies ({self.primary}, {self.other})")
+        browser.wait_for("All is well", f"2 usable copies ({self.primary}, {self.other})", "can write", VIP,
+                         f"on {self.primary}", "in sync", "% used")
         browser.do("show", 1280, 1600, "light", shots / "well.png")
 
         browser.click(f"What if it fails? ({self.primary})")
-        browser.wait_for(f"promote db on {self.other}")
+        browser.wait_for("lose their connections", f"{self.other} takes over")
         browser.do("press", "ESCAPE")
         browser.click(f"Standby ({self.other})")
-        browser.wait_for("Dry run: nothing has been changed yet.")
+        browser.wait_for("Dry run: nothing has been changed yet.", "stay connected")
         browser.do("show", 1280, 900, "light", shots / "dry-run.png")
         browser.click("Cancel")
+        for button, confirm, effect in (("Maintenance", "Begin it now", "no failover"),
+                                        ("End maintenance", "End it now", "Nothing changes")):
+            browser.click(button)
+            browser.wait_for(effect)
+            browser.click(confirm)
+            browser.wait_for("Done.")
+            browser.click("Close")
+        browser.wait_for("All is well")
         self.wait_for_series("systole_health == 0")
 
         self.cluster.rig.poweroff(self.primary)
         browser.wait_for("Redundancy is gone", f"check {self.primary}", "Clients are not affected now.",
-                         f"{self.primary} was lost")
+                         f"{self.primary} was lost", "no replication", f"Lag of {self.primary}\nunknown")
         self.assertIn("no redundancy", browser.do("look")["title"])
         browser.do("show", 1280, 1600, "dark", shots / "lost.png")
         self.assertFalse(browser.do("show", 390, 1900, "light", shots / "phone.png")["wide"], "it scrolls sideways")
@@ -103,7 +113,7 @@ class BrowserTest(unittest.TestCase):
         self.cluster.rig.poweron(self.primary)
         browser.wait_for("All is well")
         browser.click("Switch over (db)")
-        browser.wait_for(f"promote db on {self.primary}")
+        browser.wait_for("are disconnected", f"as soon as {self.primary} is the primary")
         browser.click(f"Switch over to {self.primary}")
         browser.wait_for("Done.")
         browser.do("press", "ESCAPE")

@@ -121,6 +121,8 @@ class WebTest(unittest.TestCase):
         browser = Browser(self.cluster, "n1")
         self.assertEqual(browser.ask("/api/state")[0], 401)
         self.assertEqual(browser.ask("/api/act", {"action": "standby", "node": "n1", "really": True})[0], 401)
+        self.assertEqual(browser.ask("/api/act", {"action": "maintenance", "really": True})[0], 401)
+        self.assertEqual(browser.ask("/api/recent")[0], 401)
         self.assertEqual(browser.log_in("ann", "wrong")[0], 403)
         self.assertEqual(browser.log_in("root")[0], 403)
         self.assertEqual(browser.log_in("eve")[0], 403, "she is not in haclient")
@@ -211,6 +213,21 @@ class WebTest(unittest.TestCase):
         self.assertEqual(status, 200)
         self.assertIn("n1 to n2, link 0: round trip", json.dumps(history))
 
+    def test_every_node_shows_the_writes_and_disks_of_all(self):
+        browser = self.browser(self.cluster.other(self.primary))
+        self.cluster.start_writers(writers=1, rate=30)
+        self.addCleanup(self.cluster.end_children, "writers")
+
+        def nodes():
+            return {each["node"]: each for each in browser.ask("/api/state")[1]["databases"][0]["nodes"]}
+        wait_until(lambda: (nodes()[self.primary]["writes_per_s"] or 0) > 5, PATIENCE, "the writes", 0.5, nodes)
+        wait_until(lambda: all(each["disk"] for each in nodes().values()), PATIENCE, "the disks", 0.5, nodes)
+        used, free = map(int, self.cluster.at("n1", "df", "-B1", "--output=used,avail", "/var/lib/mysql").stdout
+                         .split()[-2:])
+        self.assertAlmostEqual(nodes()["n1"]["disk"]["size_bytes"] / (used + free), 1, delta=0.05)
+        self.assertIsNone(nodes()[self.cluster.other(self.primary)]["writes_per_s"])
+        wait_until(lambda: "db: writes" in browser.send("/api/recent")[2], PATIENCE, "their plot", 0.5)
+
     def test_a_reader_cannot_act_and_loses_access_with_the_group(self):
         self.cluster.at("n1", "groupadd", "watchers")
         self.cluster.add_user("n1", "bob", "-G", "haclient,watchers")
@@ -219,9 +236,13 @@ class WebTest(unittest.TestCase):
         self.addCleanup(self.cluster.at, "n1", "crm_attribute", "-n", "enable-acl", "-D")
         browser, other = self.browser(user="bob"), self.cluster.other(self.primary)
         self.assertFalse(browser.ask("/api/state")[1]["may_act"])
-        for action in ("standby", "switch", "cleanup"):
+        for action in ("standby", "switch", "cleanup", "maintenance"):
             answer = browser.ask("/api/act", {"action": action, "node": other, "resource": "db", "really": True})[1]
             self.assertEqual((answer["ok"], "ACL" in answer["text"]), (False, True), answer)
+        self.cluster.at("n1", "systole", "maintenance")
+        self.addCleanup(self.cluster.at, "n1", "systole", "maintenance", "--off")
+        answer = browser.ask("/api/act", {"action": "end-maintenance", "really": True})[1]
+        self.assertEqual((answer["ok"], self.cluster.status("n1")["maintenance"]), (False, True), answer)
         self.cluster.at("n1", "gpasswd", "-d", "bob", "haclient")
         self.assertNotEqual(browser.ask("/api/ask", {"question": "why", "resource": "db"})[0], 200)
         self.assertEqual(browser.ask("/api/state")[0], 401)

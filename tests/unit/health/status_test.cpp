@@ -29,6 +29,26 @@ TEST_F(StatusTest, a_healthy_cluster_ends_with_0_and_says_so) {
   EXPECT_EQ(text.find('\033'), std::string::npos);
 }
 
+TEST_F(StatusTest, names_the_clients_address_and_its_node) {
+  daemon.change(R"(<primitive id="vip" class="ocf" provider="systole" type="IPaddr"><instance_attributes id="p">)"
+                R"(<nvpair id="p-ip" name="ip" value="192.0.2.100/24"/></instance_attributes></primitive>)",
+                "");
+  EXPECT_TRUE(tests::has_facts(status_text(view(), false), {"192.0.2.100 ", "for db, now on n1"}));
+  lose("n1");
+  EXPECT_EQ(Json::parse(status_json(view()))["addresses"],
+            Json::parse(R"([{"address": "192.0.2.100", "resource": "vip", "database": "db", "node": ""}])"));
+}
+
+TEST_F(StatusTest, promises_no_takeover_without_quorum_whatever_the_policy) {
+  record("n2");
+  daemon.change(R"(<cluster_property_set id="b"><nvpair id="q" name="no-quorum-policy" value="ignore"/>)"
+                "</cluster_property_set>",
+                "");
+  daemon.cluster.mode = "witness";
+  daemon.cluster.nodes.push_back({3, "w", false, false, true, {}});
+  EXPECT_TRUE(tests::has_facts(view().databases.at(0).risk, {"the service stops"}));
+}
+
 TEST_F(StatusTest, says_beforehand_that_a_mount_would_not_be_taken_over) {
   daemon.change(R"(<primitive id="vip" class="ocf" provider="heartbeat" type="Filesystem"/>)", "");
   daemon.status.nodes[NodeName{"n1"}].history[ResourceId{"vip"}].type = "Filesystem";

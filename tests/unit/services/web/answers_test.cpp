@@ -2,6 +2,7 @@
 // Tests what the page gets, with a fake daemon.
 #include "services/web/answers.hpp"
 
+#include "tests/golden/facts.hpp"
 #include "tests/unit/health/shop.hpp"
 
 namespace systole::web {
@@ -59,10 +60,40 @@ TEST_F(AnswersTest, say_so_if_crmd_does_not_answer) {
 
 TEST_F(AnswersTest, change_nothing_in_a_dry_run) {
   const std::string before = shop_.daemon.document;
-  for (const char* const action : {"standby", "online", "switch", "cleanup"})
+  for (const char* const action : {"standby", "online", "switch", "cleanup", "maintenance", "end-maintenance"})
     EXPECT_FALSE(ask("/api/act", {{"action", action}, {"node", "n2"}, {"resource", "db"}})["text"].empty()) << action;
   EXPECT_EQ(shop_.daemon.document, before);
   for (const auto& each : shop_.daemon.asked) EXPECT_FALSE(std::holds_alternative<wire::ipc::ChangeCib>(each));
+}
+
+TEST_F(AnswersTest, say_what_clients_would_notice) {
+  const auto effects = [&](const char* verb, const char* node) {
+    const bool asks = std::string_view(verb) == "loss";
+    const Json body{{asks ? "question" : "action", verb}, {"node", node}, {"resource", "db"}};
+    return ask(asks ? "/api/ask" : "/api/act", body)["effects"].dump();
+  };
+  EXPECT_TRUE(tests::has_facts(effects("switch", "n2"), {"disconnected", "n2", "No acknowledged write"}));
+  EXPECT_TRUE(tests::has_facts(effects("standby", "n1"), {"disconnected", "only on n2"}));
+  EXPECT_TRUE(tests::has_facts(effects("standby", "n2"), {"stay connected", "only on n1"}));
+  EXPECT_TRUE(tests::has_facts(effects("loss", "n1"), {"lose their connections", "n2 takes over"}));
+  EXPECT_TRUE(tests::has_facts(effects("online", "n2"), {"Nothing changes"}));
+  EXPECT_TRUE(tests::has_facts(effects("maintenance", ""), {"no failover"}));
+}
+
+TEST_F(AnswersTest, begin_and_end_the_maintenance) {
+  for (const bool begins : {true, false}) {
+    EXPECT_EQ(ask("/api/act", {{"action", begins ? "maintenance" : "end-maintenance"}, {"really", true}})["ok"], true);
+    EXPECT_EQ(ask("/api/state")["status"]["maintenance"], begins);
+  }
+  ask("/api/ask", {{"question", "maintenance"}, {"really", true}}, 400);
+}
+
+TEST_F(AnswersTest, give_null_for_what_is_not_measured) {
+  shop_.notify("n2", "replica 3.7");
+  const Json nodes = ask("/api/state")["databases"][0]["nodes"];
+  ASSERT_EQ(nodes.size(), 2U);
+  for (const Json& node : nodes)
+    for (const char* const name : {"lag_s", "writes_per_s", "disk"}) EXPECT_TRUE(node.at(name).is_null()) << name;
 }
 
 /// The body can be anything.

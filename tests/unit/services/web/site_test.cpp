@@ -67,6 +67,7 @@ class SiteTest : public testing::Test {
 TEST_F(SiteTest, answers_only_those_who_have_logged_in) {
   EXPECT_EQ(ask({.target = "/"}).body, "the page");
   EXPECT_EQ(status(""), 401U);
+  EXPECT_EQ(status("", "GET", "/api/recent"), 401U);
   EXPECT_EQ(log_in("wrong"), "");
   const std::string token = log_in();
   EXPECT_EQ(token.size(), 64U);
