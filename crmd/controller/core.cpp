@@ -103,6 +103,7 @@ struct Core::Impl {
   void forwarded(Now now, NodeId from, const Forward& forward);
   void confirm_lost(Now now, const ClientRequest& request, const std::string& name);
   void edit_settings(const ClientRequest& request, const wire::ipc::EditSettings& edit);
+  void settings_wanted(NodeId from, const SettingsWanted& wanted);
   void settings_answered(NodeId from, const SettingsAnswered& answer);
   void set_attribute(std::uint64_t client, const wire::ipc::SetAttribute& wanted);
   void get_attribute(std::uint64_t client, const wire::ipc::QueryAttribute& wanted);
@@ -399,9 +400,7 @@ void Core::Impl::handle(Now now, NodeId from, const Message& message) {
                    if (promise.term == members.term()) run(now, reexec, Reexec::Agreed{from, promise.number});
                  },
                  [&](const Forward& forward) { forwarded(now, from, forward); },
-                 [&](const SettingsWanted& wanted) {
-                   if (!is_witness(from)) out.push_back(ApplySettings{from, wanted.client, wanted.edit});
-                 },
+                 [&](const SettingsWanted& wanted) { settings_wanted(from, wanted); },
                  [&](const SettingsAnswered& answer) { settings_answered(from, answer); },
                  [&](const ForwardReply& answer) { run(now, forwarder, answer); },
                  [&](const ChronicleExtent& theirs) {
@@ -694,6 +693,10 @@ void Core::Impl::edit_settings(const ClientRequest& request, const wire::ipc::Ed
   if (!members.up().contains(member->id)) return reply(request.client, exit_code::not_connected, "it is offline");
   settings_asked[request.client] = member->id;
   send(member->id, SettingsWanted{request.client, edit});
+}
+
+void Core::Impl::settings_wanted(NodeId from, const SettingsWanted& wanted) {
+  if (!is_witness(from)) out.push_back(ApplySettings{from, wanted.client, wanted.edit});
 }
 
 void Core::Impl::settings_answered(NodeId from, const SettingsAnswered& answer) {

@@ -83,7 +83,8 @@ class Released(Case):
         try:
             subprocess.run(["gpg", "--quiet", "--batch", "--passphrase", "", "--quick-generate-key", "test@example.org",
                             "rsa3072", "sign"], env=env, check=True)
-            subprocess.run([SOURCES / "system/make_release", "test@example.org", cls.release, both], env=env, check=True)
+            subprocess.run([SOURCES / "system/make_release", "test@example.org", cls.release, both], env=env,
+                           check=True)
         finally:
             subprocess.run(["gpgconf", "--kill", "all"], env=env)
 

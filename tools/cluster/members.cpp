@@ -208,8 +208,9 @@ Result<bool> Members::remove(const std::string& name) {
   };
   auto now = cluster();
   if (now && is_up(*now)) {
-    if (const auto told = is_in_force({.member = name, .removed = name}); !told && told.error().code == Errc::refused)
-      return told;
+    if (const auto asked = is_in_force({.member = name, .removed = name});
+        !asked && asked.error().code == Errc::refused)
+      return asked;
     console_.err(fmt::format("  - {} leaves the cluster\n", name));
     for (const Deadline deadline = Deadline::in(30min); now && is_up(*now); now = cluster())
       if (!pause_for(poll_interval, deadline.at())) return Error{Errc::timeout, name + " has not left"};

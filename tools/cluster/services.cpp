@@ -123,8 +123,8 @@ int enable_web(ToolContext& here, const std::string& listen) {
     here.out += fmt::format(
         "The web page is on port {} of {}, as in https://{}:{}\n"
         "Members of the group haclient can log in with their password for this machine.\n",
-        at->port, everywhere ? "every node" : "the node with that address", everywhere ? "NODE" : to_text(at->ip),
-        at->port);
+        at->port, everywhere ? "every node but a witness" : "the node with that address",
+        everywhere ? "NODE" : to_text(at->ip), at->port);
   return code;
 }
 

@@ -124,7 +124,7 @@ TEST(WithNode, name_and_address_of_another_node_are_refused) {
 
 TEST(WithNode, an_unsuitable_node_is_refused_with_advice) {
   EXPECT_TRUE(has_facts(grown(two_nodes, {.name = "n3", .addresses = {"192.0.2.3", "2001:db8::3"}}),
-                        {"'n3'", "'mode: majority'", "systole invite --witness"}));
+                        {"'n3'", "mode=majority", "witness"}));
   EXPECT_TRUE(has_facts(grown(two_nodes, {.name = "w", .addresses = {"192.0.2.3"}, .witness = true}),
                         {"'w'", "2 link(s)", "--address"}));
   Founding founding = shop();

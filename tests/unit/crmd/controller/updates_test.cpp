@@ -102,7 +102,9 @@ TEST(Messages, every_kind_survives_the_wire) {
       Emptied{},
       StoppedHere{{}, {ResourceId{"fs"}}},
       Farewell{},
-      ResetsItself{}};
+      ResetsItself{},
+      SettingsWanted{7, {.member = "n2", .words = {{"deadtime", "2000"}}}},
+      SettingsAnswered{7, 78, "invalid"}};
   EXPECT_EQ(all.size(), std::variant_size_v<Message>);
   for (const Message& message : all) {
     const std::string bytes = wire::encode(message);
