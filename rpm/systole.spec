@@ -70,8 +70,8 @@ Conflicts:      heartbeat < 1:99
 Requires(pre):  /usr/sbin/groupadd
 Requires(pre):  /usr/sbin/useradd
 Requires:       systemd
-Recommends:     (mariadb-server unless (mysql-server or mysql-community-server or percona-server-server))
-Recommends:     (mariadb-backup unless (mysql-server or mysql-community-server or percona-server-server))
+Recommends:     (mariadb-server or mysql-server or mysql-community-server or percona-server-server)
+Recommends:     (mariadb-backup or mysql-server or mysql-community-server or percona-server-server)
 
 %description
 Keeps databases, addresses and services running when a machine fails. It has

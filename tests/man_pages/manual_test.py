@@ -218,7 +218,7 @@ class Completion(unittest.TestCase):
             (folder / place).mkdir(parents=True)
             shutil.copy(ROOT / "system" / source, folder / place)
         script = """fpath=($1); shift; autoload -U _systole; words=("$@") CURRENT=$# PREFIX=$@[-1]
-                    compadd() { print ${(P)2} }; _files() { print files }; _systole"""
+                    compadd() { print -r -- ${(P)2} }; _files() { print files }; _systole"""
         path = f"{os.path.dirname(program_named('systole'))}:{os.environ['PATH']}"
 
         def complete(*words):

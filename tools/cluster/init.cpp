@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <sys/utsname.h>
+#include <unistd.h>
 #include <algorithm>
 #include <filesystem>
 #include "cib/xml/cib_xml.hpp"
@@ -10,6 +11,7 @@
 #include "common/base/text.hpp"
 #include "common/config/key_file.hpp"
 #include "common/net/address.hpp"
+#include "common/os/files.hpp"
 #include "common/os/process.hpp"
 #include "common/os/staged_files.hpp"
 #include "tools/cluster/founding.hpp"
@@ -48,6 +50,14 @@ std::string next_steps(const InitOptions& options) {
       "  4. check the cluster:                systole status\n\n"
       "{}",
       options.founding.port, start_command(), what_mode_means(options.founding.mode));
+}
+
+/// The first CIB is written first, and cluster.conf last. No daemon has used what an interruption between them leaves.
+void remove_unfinished_cluster(const FoundingPaths& paths, const std::string& first) {
+  const auto is_missing = [](const std::string& path) { return ::access(path.c_str(), F_OK) != 0 && errno == ENOENT; };
+  const auto found = read_file(paths.first_cib());
+  if (!found || *found != first || !is_missing(paths.config) || !is_missing(paths.state_directory + "/term")) return;
+  for (const std::string& path : {config::key_file_beside(paths.config), paths.first_cib()}) ::unlink(path.c_str());
 }
 
 Result<std::string> next_text(KeyStep step, const std::string& content, const std::string& path) {
@@ -111,8 +121,9 @@ Result<void> found_cluster(const InitOptions& options) {
         fmt::format("choose the address of this machine that the cluster shall use with --address; available: {}",
                     fmt::join(net::local_addresses(), ", "))};
   if (const auto here = all_local(founding.addresses); !here) return here;
-  if (const auto none = belongs_to_no_cluster(paths); !none) return none;
   const std::string first = first_cib(founding.cluster_name);
+  remove_unfinished_cluster(paths, first);
+  if (const auto none = belongs_to_no_cluster(paths); !none) return none;
   if (const auto sound = cib::parse_configuration(first); !sound) return sound.error();
   const auto conf = config::first_cluster_conf(founding, paths.config);
   if (!conf) return conf.error();
@@ -174,9 +185,9 @@ Result<void> write_first_files(const FoundingPaths& paths, std::string_view conf
   const auto key = config::random_key();
   if (!key) return key.error();
   StagedFiles files;
+  if (const auto done = files.add_new(paths.first_cib(), cib, 0644); !done) return done;
   if (const auto done = files.add_new(config::key_file_beside(paths.config), config::first_key_text(*key), 0400); !done)
     return done;
-  if (const auto done = files.add_new(paths.first_cib(), cib, 0644); !done) return done;
   if (const auto done = files.add_new(paths.config, conf, 0644); !done) return done;
   return files.put();
 }
