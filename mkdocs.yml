@@ -15,6 +15,7 @@ nav:
   - How-to guides:
       - Everyday commands: everyday-commands.md
       - Recovery: recovery.md
+      - Backups: backups.md
       - Changing a running cluster: changing-a-cluster.md
       - Unattended setup: unattended.md
       - Clouds and rented servers: clouds.md

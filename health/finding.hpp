@@ -50,6 +50,7 @@ enum class Kind {
   agent_warning,    // a monitor has returned "degraded"
   failure_ignored,  // an operation fails, and on-fail=ignore
   database_warning,
+  backup_too_old,
   certificate_expires,
   web_failed,
   // Only shown; it does not change the verdict.

@@ -76,6 +76,10 @@ struct StatusView {
 
 /// Adds what a database's own reports show. That needs no crmd, so `systole mysql status` uses it under Pacemaker, too.
 void judge_database(const std::string& resource, const mysql::DatabaseFacts& facts, Findings& findings);
+/// The set of cluster properties with the time of the last daily backup of each database, in seconds since 1970.
+inline constexpr std::string_view backup_properties = "systole-backups";
+/// What the name of such a property begins with; the resource follows.
+inline constexpr std::string_view backup_property = "last-backup-";
 /// Runs all checks. Each is a function judge_…() that adds findings; a new check goes there, too.
 StatusView make_status(const Situation& situation);
 

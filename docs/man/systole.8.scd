@@ -436,6 +436,39 @@ release series of MariaDB.
 	Replace the database even if no fault is known. The primary's database is never replaced. Without this option, the command says in
 	this case what it would do, and exits with code 107.
 
+## systole mysql backup [RESOURCE]
+
+Takes a physical backup of this node's database while clients write, starts a server on it to test it, and archives the transactions since
+the previous backup. Run it on the replica; it also works on the primary.
+
+*--to* _DIR_
+	The directory of the backups. Only root must be able to write to it. It is created if it is missing.
+
+*--keep* _NUMBER_
+	Remove older backups when the new one is complete, so that this many remain. Default: 7.
+
+*--daily*
+	Take a backup only if the newest one is a day old or its archive has ended, and install the timer *systole-backup-*_RESOURCE_, which
+	repeats this command every 5 minutes. From now on, *systole status* warns if the last backup is older than 36 hours.
+
+## systole mysql restore [RESOURCE]
+
+Brings the database on all nodes back to an earlier moment, and makes this node the primary. Each node keeps the database that is replaced.
+A damaged or incomplete backup is refused before any server is stopped. If the command is interrupted, run it again.
+
+*--from* _DIR_
+	The directory of the backups. To begin with a particular backup, name its folder in that directory.
+
+*--until* _TIME_|_GTID_
+	Leave out the first transaction at or after this time, or the one with this GTID, and all later ones. A time has the form
+	_2027-01-31 14:05:00_, and is local unless it ends with _Z_. Default: apply the whole archive.
+
+*--beside*
+	Leave the cluster as it is, and run a read-only server with the database of that moment until Ctrl-C.
+
+*--yes*
+	Replace the databases. Without this option, the command checks the backup, shows its plan, and exits with code 107.
+
 ## systole mysql create [RESOURCE]
 
 Makes the MariaDB server on this node, with its data, the primary of a new database in the cluster.

@@ -27,6 +27,7 @@
 #include "common/os/files.hpp"
 #include "health/status.hpp"
 #include "services/web/check_options.hpp"
+#include "tools/mysql/backup.hpp"
 #include "tools/mysql/check.hpp"
 #include "tools/mysql/own_server.hpp"
 #include "tools/mysql/setup.hpp"
@@ -321,6 +322,24 @@ void describe_setup(CLI::App& verb, SetupOptions& options) {
   }
 }
 
+void describe_backups(CLI::App& verb, MysqlOptions& options) {
+  BackupOptions& own = options.backup;
+  auto* const backup = verb.add_subcommand("backup", "back up this node's database, and archive its binary logs");
+  backup->add_option("--to", own.folder, "the directory of the backups")->required();
+  backup->add_option("--keep", own.keep, "how many backups to keep")
+      ->capture_default_str()
+      ->check(CLI::Range(1U, 10000U));
+  backup->add_flag("--daily", own.daily, "from now on, take a backup every day and archive the logs every 5 minutes");
+  auto* const restore = verb.add_subcommand("restore", "bring the database on all nodes back to an earlier moment");
+  restore->add_option("--from", own.folder, "the directory of the backups, or one backup in it")->required();
+  restore->add_option("--until", own.until,
+                      "stop before this time ('2027-01-31 14:05:00') or GTID (default: apply the whole archive)");
+  restore->add_flag("--beside", own.beside, "leave the cluster as it is, and run a read-only server until Ctrl-C");
+  restore->add_flag("--yes", options.yes, "apply the changes (default: only show them)");
+  for (auto* const each : {backup, restore})
+    each->add_option("resource", options.resource, "the database's resource (default: the only one)");
+}
+
 }  // namespace
 
 Result<bool> is_switched_on(const Result<std::string>& value) {
@@ -520,6 +539,7 @@ void describe_mysql(CLI::App& app, MysqlOptions& options) {
   reseed->add_flag("--yes", options.yes, "replace the database even if no fault is known");
   reseed->add_option("resource", options.resource, "the database's resource (default: the only one)");
   describe_setup(*verb, options.setup);
+  describe_backups(*verb, options);
   endpoint::describe(
       *verb->add_subcommand("endpoint", "answer the health checks of load balancers over HTTP, in the foreground"),
       options.endpoint);
@@ -560,6 +580,8 @@ int mysql_command(ToolContext& here, const CLI::App& verb, const MysqlOptions& o
   if (name == "force") return force(here, with_evidence(read_view(), env, log), options, env, log);
   if (name == "switch") return mysql_switch(here, options, read_view(), read_view);
   if (name == "restart") return mysql_restart(here, options, read_view(), read_view);
+  if (name == "backup") return mysql_backup(options.backup, read_view());
+  if (name == "restore") return mysql_restore(options, read_view, log);
   if (name == "upgrade") return mysql_upgrade(here, options, read_view);
   MysqlView view = read_view();
   // Writers also wait for a moment when the replica reconnects. That needs no action.

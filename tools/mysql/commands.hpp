@@ -41,6 +41,15 @@ struct SetupOptions {
   bool again = false;         // join: the cluster manages this server already, and keeps doing so if the copy fails
 };
 
+/// For `backup` and `restore`; see backup.hpp.
+struct BackupOptions {
+  std::string folder;
+  unsigned keep = 7;    // backup: how many backups stay
+  bool daily = false;   // backup
+  std::string until;    // restore: a time or a GTID; "" is the end of the archive
+  bool beside = false;  // restore
+};
+
 struct MysqlOptions {
   std::string resource;  // "" is the only one
   std::string to;        // switch: the new primary; "" is the replica in sync
@@ -49,6 +58,7 @@ struct MysqlOptions {
   bool begin = false;     // upgrade: take this node out of service although no node has a newer series
   bool restored = false;  // force: accept a database that is not the recorded one
   SetupOptions setup;
+  BackupOptions backup;
   endpoint::Options endpoint;
 };
 

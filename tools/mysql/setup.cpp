@@ -201,7 +201,8 @@ Result<LockFile> lock_setup() {
   // Not in /run/lock, where every user can create files.
   auto lock = LockFile::take("/run/systole-mysql-setup.lock");
   if (!lock && lock.error().code == Errc::exists)
-    return Error{Errc::refused, "another 'systole mysql create', 'join' or 'upgrade' is running on this machine"};
+    return Error{Errc::refused,
+                 "another 'systole mysql create', 'join', 'upgrade' or 'restore' is running on this machine"};
   return lock;
 }
 

@@ -45,6 +45,8 @@ class Fields {
   bool is_whole_ = true;
 };
 
+}  // namespace
+
 std::optional<GtidSet> gtid_in(const LogEvent& event) {
   const bool is_tagged = event.type == event_tagged_gtid;
   Fields fields(event.body);
@@ -72,6 +74,19 @@ std::optional<GtidSet> gtid_in(const LogEvent& event) {
   auto gtid = GtidSet::parse(fmt::format("{}:{}", text, number));
   return fields.is_whole() && is_in_order && gtid && gtid->count() == 1 ? gtid : std::nullopt;
 }
+
+std::optional<std::int64_t> commit_time_in(const LogEvent& event) {
+  constexpr std::size_t before_times = 42, time_bytes = 7;
+  constexpr std::uint64_t original_follows = 1ULL << 55;
+  Fields fields(event.body);
+  fields.take(before_times);
+  std::uint64_t microseconds = fields.fixed(time_bytes);
+  if ((microseconds & original_follows) != 0) microseconds = fields.fixed(time_bytes);
+  if (event.type != event_mysql_gtid || !fields.is_whole() || microseconds == 0) return std::nullopt;
+  return static_cast<std::int64_t>(microseconds / 1'000'000);
+}
+
+namespace {
 
 /// The status variables are in ascending order, except that some of those before the XID are swapped.
 bool is_atomic_ddl(const LogEvent& event) {

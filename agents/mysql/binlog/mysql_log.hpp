@@ -3,7 +3,8 @@
 // are cut from the binary log (ADR 60). Pure.
 //
 // Format (MySQL's source documentation, "Binary Log Events" and "Serialization"), besides log_events.hpp:
-//   GTID event (33)         {flags 1, UUID 16, number 8, …}
+//   GTID event (33)         {flags 1, UUID 16, number 8, order 17, commit time 7 in microseconds}. If the highest
+//                           bit of that time is set, the time on the first server follows.
 //   tagged GTID event (42)  {version, size, last required field}, then {field's id, value} for flags, UUID, number and
 //                           tag. Each integer, and each byte of the UUID, has a variable length: the trailing ones of
 //                           its first byte count the further bytes.
@@ -20,6 +21,12 @@ namespace systole::mysql {
 /// `files` are binary logs or relay logs, oldest first. `obstacle` says why the log must not be cut at `begin`.
 /// Errors: corrupt: a file is not a log, or has a damaged GTID; invalid: it is encrypted.
 Result<ErrantTransactions> find_errant(std::span<const LogFile> files, const GtidSet& primary);
+
+/// Returns the GTID of a GTID event, with or without a tag; nullopt: the event is damaged.
+std::optional<GtidSet> gtid_in(const LogEvent& event);
+/// Returns when the first server committed the transaction of a GTID event, in seconds since 1970; nullopt: the event
+/// has a tag, or no such time.
+std::optional<std::int64_t> commit_time_in(const LogEvent& event);
 
 /// Returns whether the server has not closed this binary log, so that its next start runs crash recovery.
 bool is_in_use(const LogFile& file);

@@ -102,7 +102,7 @@ std::string CopyPlaces::replaced_name(unsigned number) const {
 std::vector<std::string> CopyPlaces::hidden_folders() const {
   std::vector<std::string> names;
   if (!mounted_) return names;
-  for (const std::string& path : {incoming(), ready(), named("leaving"), named("entering")})
+  for (const std::string& path : {incoming(), ready(), restoring(), named("leaving"), named("entering")})
     names.push_back(last_part(path));
   for (unsigned number = 1; number <= replaced_max; ++number) names.push_back(last_part(replaced_name(number)));
   return names;
@@ -144,6 +144,22 @@ Result<bool> CopyPlaces::adopt() const {
   }
   const auto done = exchange_contents();
   return done ? Result<bool>(true) : done.error();
+}
+
+Result<void> CopyPlaces::adopt_restored() const {
+  if (auto unmarked = unmark_as_kept(); !unmarked) return unmarked;
+  if (mounted_) {
+    if (auto named = rename_to(restoring(), ready()); !named) return named;
+    const auto adopted = adopt();
+    return adopted ? Result<void>() : adopted.error();
+  }
+  // The former database never has the name restoring(), which the next restore deletes.
+  const auto old = free_name();
+  if (!old) return old.error();
+  if (auto named = rename_to(restoring(), *old); !named) return named;
+  if (::renameat2(AT_FDCWD, old->c_str(), AT_FDCWD, datadir_.c_str(), RENAME_EXCHANGE) != 0)
+    return errno_error(fmt::format("putting the restored database '{}' in the place of '{}'", *old, datadir_));
+  return flush_folder(folder_of(datadir_));
 }
 
 Result<void> CopyPlaces::exchange_folders(const std::string& old) const {

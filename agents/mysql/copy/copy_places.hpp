@@ -4,6 +4,7 @@
 //   incoming     an incomplete copy
 //   copy         a complete copy, ready to be started
 //   old, old-2…  a replaced database
+//   restore      a backup that is being restored
 //   leaving      a database that is being deleted
 //   entering     if the datadir is a mount point: the rest of a copy that is being moved into it
 // The existing names show which step comes next, so an interrupted exchange can be continued.
@@ -25,6 +26,7 @@ class CopyPlaces {
   const std::string& datadir() const { return datadir_; }
   std::string incoming() const { return named("incoming"); }
   std::string ready() const { return named("copy"); }
+  std::string restoring() const { return named("restore"); }
   /// Names in the datadir that the server must not treat as databases.
   std::vector<std::string> hidden_folders() const;
 
@@ -34,6 +36,11 @@ class CopyPlaces {
   Result<void> make_ready() const;
   /// Moves a complete copy to the datadir, if there is one, and returns whether it did. The server must not be running.
   Result<bool> adopt() const;
+  /// Does the same with the database in restoring(), and keeps the former one. If it is interrupted, adopt() leaves
+  /// one of the two in the datadir.
+  Result<void> adopt_restored() const;
+  /// Returns the name for the next database that is replaced. Errc::exists: all names are in use.
+  Result<std::string> free_name() const;
 
   struct Replaced {
     std::string path;
@@ -52,7 +59,6 @@ class CopyPlaces {
  private:
   std::string named(const std::string& name) const;
   std::string replaced_name(unsigned number) const;
-  Result<std::string> free_name() const;
   Result<void> exchange_folders(const std::string& old) const;
   Result<void> exchange_contents() const;
 

@@ -211,6 +211,32 @@ Result<void> give_copy(net::TlsChannel& channel, const Settings& settings, const
   return ended;
 }
 
+Result<void> copy_locally(const Settings& settings, const std::string& folder, const std::string& scratch,
+                          Time deadline) {
+  const Owner owner(settings);
+  const auto user = owner.user();
+  if (!user) return user.error();
+  if (auto given = owner.provide_folder(scratch, 0700); !given) return given;
+  const auto relay = LoginRelay::open(settings, scratch);
+  if (!relay) return relay.error();
+  const auto text = backup_options(settings, relay->socket());
+  const auto options = text ? SecretText::of(*text, *user) : text.error();
+  if (!options) return options.error();
+  const auto messages = make_message_file();
+  if (!messages) return messages.error();
+  const Fd null(::open("/dev/null", O_RDWR | O_CLOEXEC));
+  const Command command{
+      .argv = {"mariadb-backup", "--defaults-file=" + options->path(), "--backup", "--target-dir=" + folder},
+      .inherits = {options->fd()},
+      .as = *user};
+  Child backup;
+  if (const auto begun = backup.begin(command, {null.get(), null.get(), messages->get()}); !begun)
+    return not_started(command.argv.front(), begun.error());
+  if (!backup.ended_by(deadline)) return Error{Errc::timeout, "mariadb-backup did not finish in time"};
+  const int code = backup.reap();
+  return code == 0 ? Result<void>() : failure(command.argv.front(), code, *messages);
+}
+
 Result<std::uint64_t> take_copy(net::TlsChannel& channel, const Settings& settings, const std::string& folder,
                                 const CopyWatch& watch) {
   const auto line = receive_line(channel);

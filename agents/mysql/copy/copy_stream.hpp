@@ -36,6 +36,11 @@ std::optional<CopyHead> parse_copy_head(std::string_view line);
 Result<void> give_copy(net::TlsChannel& channel, const Settings& settings, const CopyHead& head,
                        const std::string& scratch, const std::function<void()>& while_silent = {});
 
+/// Writes this server's database into `folder` instead, which must be empty and belong to the server's user. The files
+/// are like those of take_copy().
+Result<void> copy_locally(const Settings& settings, const std::string& folder, const std::string& scratch,
+                          Time deadline);
+
 struct CopyWatch {
   /// Called once, before anything is written. An error refuses the copy.
   std::function<Result<void>(const CopyHead&)> begin;

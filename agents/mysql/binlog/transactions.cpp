@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// A transaction reaches from its GTID event to the next one. It is complete if its last event ends it: a crash can
+// leave a part of a transaction at the end of a file, whose number the server then uses again.
+#include "agents/mysql/binlog/transactions.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "agents/mysql/binlog/mysql_log.hpp"
+
+namespace systole::mysql {
+namespace {
+
+class Splitter {
+ public:
+  Splitter(const LogFile& file, const std::function<bool(const LoggedTransaction&)>& take) : file_(file), take_(take) {}
+
+  Result<LogHead> run() {
+    const auto end = read_events(file_, [&](const LogEvent& event) { return read(event); });
+    if (!end) return end.error();
+    if (is_damaged_)
+      return Error{Errc::corrupt, fmt::format("'{}' has an incident or an invalid GTID at {}", file_.path, *end)};
+    close();
+    return head_;
+  }
+
+ private:
+  static constexpr std::uint8_t event_incident = 26;
+  static constexpr std::size_t sum_bytes = 4;
+
+  bool read(const LogEvent& event) {
+    const bool begins = event.type == event_gtid || event.type == event_mysql_gtid || event.type == event_tagged_gtid;
+    if ((begins || ties_files(event)) && !close()) return false;
+    if (event.type == event_incident || event.type == event_anonymous_gtid)
+      is_damaged_ = true;
+    else if (begins)
+      is_damaged_ = !begin(event);
+    else if (open_)
+      add(event);
+    else
+      is_damaged_ = !read_head(event);
+    return !is_damaged_;
+  }
+
+  bool read_head(const LogEvent& event) {
+    if (event.type == event_format && head_.bytes.empty()) {
+      head_.bytes = file_.bytes.first(event.offset + whole_event(file_, event).size());
+      has_sums_ = event.body.size() > sum_bytes && event.body[event.body.size() - sum_bytes - 1] != std::byte{0};
+    }
+    if (event.type != event_gtid_list) return true;
+    const auto list = gtid_list_of(event);
+    if (list) head_.before = *list;
+    return list.has_value();
+  }
+
+  bool begin(const LogEvent& event) {
+    begin_ = event.offset;
+    is_complete_ = false;
+    if (event.type == event_gtid) {
+      const auto begun = gtid_of(event);
+      if (!begun) return false;
+      open_ = LoggedTransaction{.gtid = GtidList{begun->gtid}, .time_s = event.time_s};
+      is_single_ = begun->standalone;
+      return true;
+    }
+    const auto gtid = gtid_in(event);
+    if (!gtid) return false;
+    open_ = LoggedTransaction{.gtid = *gtid, .time_s = commit_time_in(event).value_or(0)};
+    is_single_ = true;
+    return true;
+  }
+
+  void add(const LogEvent& event) {
+    std::string_view text;
+    if (event.type == event_query) text = statement_of(event).text;
+    if (event.type == event_annotate_rows) text = {reinterpret_cast<const char*>(event.body.data()), event.body.size()};
+    if (has_sums_) text.remove_suffix(std::min(text.size(), sum_bytes));
+    // MySQL's GTID event does not say whether more than one statement follows.
+    if (text == "BEGIN" || text.starts_with("XA START") ||
+        (!open_->gtid.set.empty() && text.ends_with(" START TRANSACTION")))
+      is_single_ = false;
+    else if (open_->statement.empty())
+      open_->statement = text;
+    const bool is_statement = event.type == event_query || event.type == event_query_compressed;
+    is_complete_ = ends_transaction(event) || event.type == event_payload || (is_single_ && is_statement);
+    if (open_->time_s == 0) open_->time_s = event.time_s;
+    open_->bytes = file_.bytes.subspan(begin_, event.offset + whole_event(file_, event).size() - begin_);
+  }
+
+  /// Returns whether to continue.
+  bool close() {
+    const auto ended = std::exchange(open_, std::nullopt);
+    return !ended || !is_complete_ || take_(*ended);
+  }
+
+  const LogFile& file_;
+  const std::function<bool(const LoggedTransaction&)>& take_;
+  LogHead head_;
+  std::optional<LoggedTransaction> open_;
+  std::uint64_t begin_ = 0;
+  bool has_sums_ = false, is_single_ = false, is_complete_ = false, is_damaged_ = false;
+};
+
+}  // namespace
+
+Result<LogHead> read_transactions(const LogFile& file, const std::function<bool(const LoggedTransaction&)>& take) {
+  return Splitter(file, take).run();
+}
+
+}  // namespace systole::mysql

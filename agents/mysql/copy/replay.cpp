@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "agents/mysql/copy/replay.hpp"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <sys/mman.h>
+
+#include "agents/mysql/server/owner.hpp"
+#include "agents/mysql/server/private_server.hpp"
+#include "common/base/text.hpp"
+#include "common/os/child.hpp"
+#include "common/os/clock.hpp"
+#include "common/os/files.hpp"
+#include "common/os/interrupt.hpp"
+
+namespace systole::mysql {
+namespace {
+
+constexpr Duration replay_timeout = 24h;
+
+Result<void> await_program(Child& child, const std::string& name, const Fd& messages, Deadline deadline) {
+  while (!child.ended_by(deadline.within(200ms).at())) {
+    if (InterruptMark::is_set()) return Error{Errc::refused, "interrupted"};
+    if (deadline.over()) return Error{Errc::timeout, fmt::format("'{}' did not finish in time", name)};
+  }
+  const int code = child.reap();
+  if (code == 0) return {};
+  const auto said = read_file(fmt::format("/proc/self/fd/{}", messages.get()), 64 << 20);
+  return Error{Errc::io, fmt::format("'{}' exited with code {}: {}", name, code,
+                                     said ? without_controls(utf8_prefix(last_error_line(*said), 300)) : "")};
+}
+
+/// The program that decodes the log runs as the server's user, who has written it. That user cannot open the archive.
+Result<void> decode_log(const Settings& settings, const ReplayedLog& log, const Fd& into, Deadline deadline) {
+  const auto user = Owner(settings).user();
+  if (!user) return user.error();
+  const Fd file(::open(log.path.c_str(), O_RDONLY | O_CLOEXEC)), messages(::memfd_create("messages", MFD_CLOEXEC));
+  if (!file || !messages) return errno_error(fmt::format("cannot read '{}'", log.path));
+  const std::string program = program_of(settings.product, Tool::binlog);
+  auto part = make_pipe();
+  if (!part) return part.error();
+  Child reader, decoder;  // MySQL's decoder cannot stop at a position of its standard input
+  const Command read{.argv = {"head", "-c", std::to_string(log.end)}, .as = *user};
+  if (auto begun = reader.begin(read, {file.get(), part->write.get(), messages.get()}); !begun) return begun;
+  const Command decode{.argv = {program, "--no-defaults", "-"}, .as = *user};
+  if (auto begun = decoder.begin(decode, {part->read.get(), into.get(), messages.get()}); !begun) return begun;
+  part->read.reset();
+  part->write.reset();
+  const auto decoded = await_program(decoder, program, messages, deadline);
+  return decoded ? await_program(reader, "head", messages, deadline) : decoded;
+}
+
+}  // namespace
+
+Result<void> replay_logs(const Settings& settings, const std::string& login, const std::vector<ReplayedLog>& logs) {
+  const auto options = SecretText::of(login);
+  if (!options) return options.error();
+  auto pipe = make_pipe();
+  if (!pipe) return pipe.error();
+  const Fd null(::open("/dev/null", O_WRONLY | O_CLOEXEC)), messages(::memfd_create("messages", MFD_CLOEXEC));
+  if (!null || !messages) return errno_error("cannot open a file for the client's messages");
+  Environment env = without_secrets(process_environment());
+  env["MYSQL_TEST_LOGIN_FILE"] = "/dev/null";
+  const std::string program = program_of(settings.product, Tool::client);
+  const Command command{
+      .argv = {program, "--defaults-file=" + options->path(), "--batch", "--binary-mode", "--skip-reconnect",
+               "--comments", "--max-allowed-packet=1G", fmt::format("--init-command={}", sql::session_settings)},
+      .inherits = {options->fd()},
+      .environment = assignments(env)};
+  Child client;
+  if (auto begun = client.begin(command, {pipe->read.get(), null.get(), messages.get()}); !begun) return begun;
+  pipe->read.reset();
+  const Deadline deadline = Deadline::in(replay_timeout);
+  Result<void> decoded;
+  for (auto log = logs.begin(); decoded && log != logs.end(); ++log)
+    decoded = decode_log(settings, *log, pipe->write, deadline);
+  pipe->write.reset();
+  // If the client has failed, the decoder fails, too.
+  const auto applied = await_program(client, program, messages, deadline);
+  return applied ? decoded : applied;
+}
+
+}  // namespace systole::mysql

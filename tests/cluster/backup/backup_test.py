@@ -1,0 +1,339 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Backs up a pair while clients write, drops their table, and restores it with `systole mysql restore`.
+
+usage: backup_test.py BUILD_FOLDER [unittest's arguments]"""
+import os
+import secrets
+import shutil
+import signal
+import subprocess
+import time
+import unittest
+
+from harness import mysql
+from harness.cluster import VIP
+from harness.debian import USER_SQL, DebianPair
+from harness.mariadb import MARIADB
+from harness.programs import build_folder
+from harness.waiting import wait_until
+
+BUILD = build_folder()
+DIR = "/var/backups/db"
+JOURNAL = "/var/lib/systole/restore-db"
+SYSTEMCTL = """#!/bin/sh
+[ "$1" = enable ] || exit 0
+mkdir -p /etc/systemd/system/timers.target.wants && ln -sf ../$3 /etc/systemd/system/timers.target.wants
+"""
+
+
+class SmallPair(DebianPair):
+    """The databases are stopped, and have small logs."""
+    mounted = False  # whether the datadir of n2 is a mount point
+
+    def write_settings(self, node, number, key):
+        super().write_settings(node, number, key)
+        etc = self.rig.disk(node, "etc")
+        (etc / "init.d/mariadb").unlink()
+        small = f"basedir = {mysql.prefix()}\n{mysql.SMALL}" if self.is_mysql else "innodb-log-file-size = 16M\n"
+        (etc / "mysql/mariadb.conf.d/50-server.cnf").write_text(
+            f"[mysqld]\npid-file = /run/mysqld/mysqld.pid\ndatadir = /var/lib/mysql\n"
+            f"socket = /run/mysqld/mysqld.sock\n{small}")
+
+    def set_up(self, statements):
+        """Makes a pair with a new key, whose first database has run the statements."""
+        self.database_sql = statements
+        self.lay_out("/opt/systole/bin/crmd", secrets.token_hex(32))
+        self.make_databases()
+        for each in self.rig.disk("n2", "var/lib/mysql").iterdir():
+            shutil.rmtree(each) if each.is_dir() else each.unlink()
+        for node in self.names:
+            self.rig.poweron(node)
+        self.names = [node for node in self.names if node != self.witness]
+        if self.mounted:
+            self.at("n2", "mount", "--bind", "/var/lib/mysql", "/var/lib/mysql")
+        wait_until(lambda: 'uname="n2"' in self.at("n1", "cibadmin", "--query", check=False).stdout, 60, "both nodes")
+        no_fencing = ("crm_attribute", "--type", "crm_config", "--name", "stonith-enabled", "--update", "false")
+        wait_until(lambda: self.at("n1", *no_fencing, check=False).returncode == 0, 60, "a leader", 0.2)
+        for node, words in (("n1", ("create", "--ip", f"{VIP}/24")), ("n2", ("join",))):
+            code, said = self.systole(node, *words, "--yes")
+            assert code == 0, said
+
+
+class Case(unittest.TestCase):
+    """The tests run in the order of their names. Each begins with the state that the previous one left."""
+    product, witness = "mariadb", None
+
+    @classmethod
+    def setUpClass(cls):
+        cls.new_pair(USER_SQL)
+        cls.addClassCleanup(lambda: cls.pair.stop())
+
+    @classmethod
+    def new_pair(cls, statements, mounted=False):
+        cls.pair = SmallPair(BUILD, f"bk{os.getpid() % 10000}", BUILD / f"backup-{cls.__name__.lower()}-logs",
+                             nodes=3 if cls.witness else 2, keepalive=500, deadtime=5000)
+        if cls.witness:
+            cls.pair.witness, cls.pair.quorum = cls.witness, "    mode: witness\n"
+        cls.pair.product, cls.pair.mounted = cls.product, mounted
+        try:
+            cls.pair.set_up(statements)
+        except BaseException:
+            cls.pair.stop()
+            raise
+
+    def systole(self, node, *words, code=0):
+        found, said = self.pair.systole(node, *words)
+        with open(self.pair.logs / "commands", "a") as log:
+            print(f"{node}# systole mysql", *words, f"\n{said}", file=log)
+        self.assertEqual(found, code, said)
+        return said
+
+    def sql(self, node, statement):
+        return self.pair.at(node, *MARIADB, "-BNe", statement).stdout.strip()
+
+    def backups(self):
+        return sorted(self.pair.rig.disk("n2", DIR).glob("0*"))
+
+    def await_pair(self):
+        return wait_until(self.pair.redundant, 180, "a replica in sync", 0.3, self.pair.summary)
+
+    def await_writes(self):
+        begin = time.monotonic()
+        wait_until(lambda: sum(at > begin for at in self.pair.acknowledged()) > 20, 60, "acknowledged writes")
+
+    def start_writers(self):
+        self.pair.start_writers(writers=2, rate=40)
+        self.await_writes()
+
+    def drop_table(self):
+        """Chooses a moment, lets the clients write for a while longer, and drops their table. Notes which writes were
+        acknowledged before that moment, and which began after it."""
+        self.await_writes()
+        second = int(time.time()) + 2
+        moment = time.monotonic() + second - time.time()
+        wait_until(lambda: time.monotonic() > moment, 5, "the moment")
+        self.await_writes()
+        primary = self.await_pair()
+        self.sql(primary, "DROP TABLE demo.ledger")
+        self.pair.end_children("writers")
+        replica = self.pair.other(primary)
+        wait_until(lambda: not self.sql(replica, "SHOW TABLES FROM demo LIKE 'ledger'"), 60, "the drop")
+        lines = (line.split() for line in self.pair.ledger.read_text().splitlines())
+        acknowledged = {(int(w[1]), int(w[2])): int(w[3]) / 1e9 for w in lines if w[0] == "A"}
+        cls = type(self)
+        cls.until = time.strftime("%Y-%m-%d %H:%M:%SZ", time.gmtime(second))
+        cls.earlier = {key for key, at in acknowledged.items() if at < moment}
+        cls.later = {(writer, seq + 1) for (writer, seq), at in acknowledged.items() if at > moment}
+        cls.written = set(acknowledged)
+        self.assertTrue(cls.earlier and cls.later & cls.written)
+
+    def rows(self, node, *socket):
+        said = self.pair.at(node, *MARIADB, *socket, "-BNe", "SELECT writer, seq FROM demo.ledger").stdout
+        rows = [tuple(map(int, line.split())) for line in said.splitlines()]
+        self.assertEqual(len(rows), len(set(rows)), "a write was applied twice")
+        return set(rows)
+
+    def assert_moment(self, rows):
+        self.assertEqual(self.earlier - rows, set(), "earlier writes are missing")
+        self.assertEqual(self.later & rows, set(), "later writes are there")
+
+    def assert_restored(self, primary):
+        self.assertEqual(self.await_pair(), primary)
+        for node in self.pair.names:
+            self.assert_moment(self.rows(node))
+            self.assertTrue(list(self.pair.rig.disk(node, "var/lib").glob("**/*.systole-old*/demo")), node)
+            self.systole(node, "status")
+        self.assertNotIn("db-restore", self.pair.cib())
+        self.assertIsNone(self.pair.file(primary, JOURNAL))
+        name = "after" + secrets.token_hex(4)
+        self.sql(primary, f"CREATE DATABASE {name}")
+        wait_until(lambda: name in self.sql(self.pair.other(primary), "SHOW DATABASES"), 30, "replication")
+
+
+class Short(Case):
+    def test_dropped_table_is_back_after_a_switchover(self):
+        self.start_writers()
+        self.systole("n2", "backup", "--to", DIR)
+        self.systole("n1", "switch", "--yes")
+        self.drop_table()
+        self.systole("n2", "restore", "--from", DIR, "--until", self.until, "--yes")
+        self.assert_restored("n2")
+
+
+class Story(Case):
+    witness = "n3"
+
+    def test_a_only_the_newest_backups_are_kept(self):
+        self.start_writers()
+        killed = self.pair.at("n2", "strace", "-o", "/dev/null", "-P", f"{DIR}/work/backup", "-e",
+                              "inject=/^rename:signal=KILL", "systole", "mysql", "backup", "--to", DIR, check=False)
+        self.assertIn("a server starts on the copy", killed.stdout)
+        self.systole("n2", "restore", "--from", DIR, code=1)
+        for _ in range(3):
+            self.assertIn("a server starts on the copy", self.systole("n2", "backup", "--to", DIR, "--keep", "2"))
+        self.assertEqual([each.name[:6] for each in self.backups()], ["000002", "000003"])
+        for user in ("mysql", "nobody"):
+            for path in (DIR, f"{DIR}/{self.backups()[0].name}"):
+                done = self.pair.at("n2", "setpriv", "--reuid", user, "--clear-groups", "--regid", "65534", "ls", path,
+                                    check=False)
+                self.assertEqual(done.returncode, 2, f"{user} can read {path}")
+        self.systole("n2", "backup", "--to", "/var/lib/mysql/backups", code=1)
+
+    def test_aa_tables_outside_the_datadir_are_refused(self):
+        if self.pair.is_mysql:
+            outside = "ENGINE=MyISAM"
+        else:
+            outside = "DATA DIRECTORY='/var/outside'"
+            self.pair.at("n1", "install", "-d", "-o", "mysql", "/var/outside")
+        self.sql("n1", f"SET sql_log_bin=0; CREATE TABLE demo.odd (id INT PRIMARY KEY) {outside}")
+        self.assertIn("odd", self.systole("n1", "backup", "--to", DIR, code=1))
+        self.sql("n1", "SET sql_log_bin=0; DROP TABLE demo.odd")
+
+    def test_b_daily_installs_a_timer_and_watches_the_age(self):
+        (self.pair.stage / "bin/systemctl").write_text(SYSTEMCTL)
+        (self.pair.stage / "bin/systemctl").chmod(0o755)
+        self.pair.at("n2", "mkdir", "-p", "/run/systemd/system", "/etc/systemd/system")
+        self.assertIn("systole-backup-db.timer", self.systole("n2", "backup", "--to", DIR, "--daily"))
+        unit = "/etc/systemd/system/systole-backup-db"
+        if shutil.which("systemd-analyze"):
+            self.pair.at("n2", "systemd-analyze", "verify", "--recursive-errors=no", f"{unit}.timer", f"{unit}.service")
+        command = self.pair.file("n2", f"{unit}.service").split("ExecStart=")[1].split()
+        self.pair.at("n1", "crm_attribute", "--type", "crm_config", "--set-name", "systole-backups", "--name",
+                     "last-backup-db", "--update", int(time.time()) - 2 * 86400)
+
+        def warns():
+            return "backup_too_old" in self.pair.at("n2", "systole", "status", "--json", check=False).stdout
+        wait_until(warns, 10, "the warning")
+        self.assertNotIn("timer", self.pair.at("n2", *command).stdout)
+        wait_until(lambda: not warns(), 10, "the end of the warning")
+        self.assertEqual(len(self.backups()), 2)
+        self.pair.at("n2", "rm", "-r", "/run/systemd")
+
+    def test_c_the_archive_continues_across_power_failures(self):
+        self.pair.rig.poweroff("n1")
+        wait_until(lambda: self.pair.primary() == "n2", 90, "the failover", 0.3, self.pair.summary)
+        self.await_writes()
+        self.assertIn("archived", self.systole("n2", "backup", "--to", DIR, "--daily"))
+        self.assertEqual(len(self.backups()), 2)
+        self.pair.rig.poweron("n1")
+        self.await_pair()
+        self.pair.rig.poweroff("n2")
+        wait_until(lambda: self.pair.primary() == "n1", 90, "the failover", 0.3, self.pair.summary)
+        self.await_writes()
+        self.pair.rig.poweron("n2")
+        self.await_pair()
+        self.drop_table()
+
+    def test_d_without_yes_it_only_shows_the_plan(self):
+        said = self.systole("n2", "restore", "--from", DIR, "--until", self.until, code=107)
+        self.assertIn(self.backups()[-1].name, said)
+        for until in ("2001-01-01 00:00:00", "2101-01-01 00:00:00", "0-7-99999999", "yesterday"):
+            self.systole("n2", "restore", "--from", DIR, "--until", until, "--yes", code=1)
+
+    def test_e_damaged_or_incomplete_backups_are_refused(self):
+        servers = [self.pair.server(node) for node in self.pair.names]
+        newest = self.backups()[-1]
+        for file in (newest / "manifest", newest / "data/demo/ledger.ibd", newest / "logs/log.000001"):
+            sound = file.read_bytes()
+            middle = len(sound) // 2
+            for harm in (lambda: file.write_bytes(sound[:middle] + bytes([sound[middle] ^ 1]) + sound[middle + 1:]),
+                         file.unlink):
+                harm()
+                said = self.systole("n2", "restore", "--from", DIR, "--until", self.until, "--yes", code=1)
+                self.assertIn(file.name, said)
+            file.write_bytes(sound)
+        self.assertEqual([self.pair.server(node) for node in self.pair.names], servers)
+        self.assertFalse(self.pair.rig.disk("n2", "var/lib/mysql.systole-restore").exists())
+
+    def restore_up_to(self, line, *words):
+        """Starts a restore on n2, and returns its output when that has the line."""
+        self.pair.background("restore", "n2", "systole", "mysql", "restore", "--from", *words)
+        out, err = self.pair.logs / "restore.out", self.pair.logs / "restore.err"
+        wait_until(lambda: line in out.read_text() or err.read_text(), 300, line)
+        self.assertIn(line, out.read_text(), err.read_text())
+        return out.read_text()
+
+    def test_f_beside_serves_an_older_backup_up_to_a_gtid(self):
+        logs = f"{DIR}/{self.backups()[-1].name}/logs"
+        decoder = "mysqlbinlog" if self.pair.is_mysql else "mariadb-binlog"
+        found = self.pair.at("n2", "sh", "-c", f"for log in {logs}/*; do {decoder} --no-defaults $log; done | "
+                             "grep -aE 'GTID [0-9]+-|GTID_NEXT= .[0-9a-f]|^DROP TABLE.*ledger' | grep -B1 ^DROP").stdout
+        gtid = found.split("'")[1] if self.pair.is_mysql else found.split("GTID ")[1].split()[0]
+        said = self.restore_up_to("--socket=", f"{DIR}/{self.backups()[0].name}", "--until", gtid, "--beside")
+        self.assertIn("DROP TABLE", said)
+        socket = ("-S", said.split("--socket=")[1].split()[0])
+        self.assertEqual(self.written - self.rows("n2", *socket), set())
+        deleted = self.pair.at("n2", *MARIADB, *socket, "-e", "DELETE FROM demo.ledger", check=False)
+        self.assertEqual(deleted.returncode, 1)
+        if not self.pair.is_mysql:
+            self.assertIn("INSERT INTO", self.pair.at("n2", "mariadb-dump", *socket, "demo", "ledger").stdout)
+        self.pair.end_children("restore", seconds=60)
+        wait_until(lambda: not self.pair.rig.disk("n2", f"{DIR}/beside").exists(), 30, "its files to be removed")
+        self.await_pair()
+
+    def kill_at(self, node, calls, path, number=1):
+        """Runs the restore, and kills it just before one of these system calls on the path."""
+        done = self.pair.at(node, "sh", "-c", 'exec "$@" >/var/log/restore 2>&1', "-", "strace", "-o", "/dev/null",
+                            *(("-P", path) if path else ()), "-e", f"inject={calls}:signal=KILL:when={number}",
+                            "systole", "mysql", "restore", "--from", DIR, "--until", self.until, "--yes", check=False)
+        said = self.pair.file(node, "var/log/restore")
+        self.assertIn(done.returncode, (-signal.SIGKILL, 128 + signal.SIGKILL), f"{calls} {path}: {said}")
+        return said
+
+    def test_g_restore_survives_a_kill_at_each_step(self):
+        renames, staged = "/^rename", "/var/lib/mysql.systole-restore"
+        self.kill_at("n2", "fsync", f"{staged}/.new/data/demo/ledger.ibd")
+        self.kill_at("n2", "sync", None)
+        self.assertEqual(self.pair.redundant(), "n1", "clients must not notice the first steps")
+        self.assertIn("stopping", self.kill_at("n2", "mkdir,mkdirat", os.path.dirname(JOURNAL)))
+        self.assertIsNone(self.pair.file("n2", JOURNAL))
+        self.kill_at("n2", renames, staged)
+        self.assertIn("continues", self.kill_at("n2", "renameat2", "/var/lib/mysql"))
+        self.assertIn("is in", self.kill_at("n2", "unlink,unlinkat", "/var/lib/systole/lineage/db"))
+        self.systole("n2", "restore", "--from", DIR, "--yes", code=1)
+        self.kill_at("n2", "unlink,unlinkat", "/var/lib/systole/lineage/db.forced")
+        self.kill_at("n2", "write", "/var/log/restore", 3)
+        self.assertEqual([self.pair.server(node) for node in self.pair.names], [None, None])
+        self.kill_at("n2", "write", "/var/log/restore", 4)
+        wait_until(lambda: self.pair.primary() == "n2", 120, "the primary", 0.3, self.pair.summary)
+        self.sql("n2", "CREATE DATABASE meanwhile")
+        self.systole("n2", "restore", "--from", DIR, "--until", self.until, "--yes")
+        self.assert_restored("n2")
+        self.assertIn("meanwhile", self.sql("n2", "SHOW DATABASES"), "the last run has restored the backup again")
+
+    def test_h_after_a_restore_daily_takes_a_new_backup(self):
+        self.systole("n2", "backup", "--to", DIR, "--daily")
+        self.assertEqual(len(self.backups()), 3)
+
+    def test_ha_it_works_when_no_server_starts(self):
+        for node in self.pair.names:
+            self.pair.at(node, "sh", "-c", "head -c 100000 /dev/urandom >/var/lib/mysql/x; mv /var/lib/mysql/x "
+                         "/var/lib/mysql/ibdata1")
+        for server in [self.pair.server(node) for node in self.pair.names]:
+            os.kill(server, signal.SIGKILL)
+        wait_until(lambda: not any(map(self.pair.holds_address, self.pair.names)), 60, "the end of the service")
+        self.restore_up_to("clients can use", DIR, "--until", self.until, "--yes")
+        self.systole("n1", "reseed")
+        self.assertEqual(self.pair.children.pop("restore").wait(300), 0, (self.pair.logs / "restore.err").read_text())
+        self.assert_restored("n2")
+
+    def test_i_new_machines_get_the_database(self):
+        saved = subprocess.run(["tar", "-cC", self.pair.rig.disk("n2", "var"), "backups/db"], capture_output=True,
+                               check=True).stdout
+        self.pair.stop()
+        self.new_pair("CREATE DATABASE demo;\n", mounted=True)
+        subprocess.run(["tar", "-xpC", self.pair.rig.disk("n2", "var")], input=saved, check=True)
+        self.kill_at("n2", "/^rename", "/var/lib/mysql/.systole-copy")  # the datadir is empty at this moment
+        self.assertIn("continues", self.systole("n2", "restore", "--from", DIR, "--until", self.until, "--yes"))
+        self.assert_restored("n2")
+        self.systole("n2", "switch", "--yes")
+        self.assertEqual(self.await_pair(), "n1")
+
+
+class OnMysql(Story):
+    product = "mysql"
+
+
+if __name__ == "__main__":
+    unittest.main(failfast=True, verbosity=2, warnings="ignore")

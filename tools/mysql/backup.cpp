@@ -1,0 +1,307 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// `systole mysql backup`. The copy is made and tested in DIR/work/data, which belongs to the server's user. Root then
+// moves it to files of its own, so that an intruder in the server can neither read nor change earlier backups.
+#include "tools/mysql/backup.hpp"
+
+#include <fmt/format.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <ctime>
+#include <filesystem>
+#include <optional>
+#include <utility>
+
+#include "agents/kit/attributes.hpp"
+#include "agents/mysql/copy/copy_stream.hpp"
+#include "agents/mysql/server/datadir_mark.hpp"
+#include "agents/mysql/server/options.hpp"
+#include "common/base/exit_codes.hpp"
+#include "common/base/text.hpp"
+#include "common/client/manager.hpp"
+#include "common/os/clock.hpp"
+#include "common/os/files.hpp"
+#include "health/status.hpp"
+#include "tools/mysql/backup_server.hpp"
+#include "tools/mysql/setup.hpp"
+
+namespace systole::tools {
+namespace {
+
+constexpr Duration backup_timeout = 24h, table_check_timeout = 1h;
+constexpr std::int64_t backup_every_s = 24 * 3600;
+
+/// Returns why this node's database may differ from the cluster's; "" if it does not.
+std::string why_no_backup(const MysqlView& view) {
+  if (view.unknown) return "the state of the database is unknown: " + view.unknown->what;
+  if (view.cut_off) return view.self + " is cut off from the cluster";
+  const mysql::Notice own = view.notice_of(view.self);
+  if (view.record.primary == view.self && is_primary(view)) return {};
+  if (view.is_replicating(view.self) && own.why_incomplete.empty() && !view.rejoin) return {};
+  return fmt::format("{} is neither the primary nor a working replica: see 'systole mysql status'", view.self);
+}
+
+class BackupRun {
+ public:
+  BackupRun(const BackupOptions& options, const MysqlView& view, const OwnServer& server, std::string folder)
+      : options_(options), view_(view), server_(server), owner_(server.settings), folder_(std::move(folder)) {}
+
+  Result<void> run() {
+    if (auto made = make_folder(folder_of(folder_)); !made) return made;
+    // The server's user must reach the folder work/data, but must not list or lock this one.
+    if (::mkdir(folder_.c_str(), 0700) == 0 ? ::chmod(folder_.c_str(), 0711) != 0 : errno != EEXIST)
+      return errno_error(fmt::format("cannot create '{}'", folder_));
+    const auto lock = lock_backups(folder_, owner_);
+    if (!lock) return lock.error();
+    if (auto gone = remove_tree(work_); !gone) return gone;
+    if (auto found = find_newest(); !found) return found;
+    Result<void> archived = continue_archive(std::nullopt);  // its failure must not prevent a backup
+    const std::int64_t age_s = newest_ ? std::time(nullptr) - newest_->time_s : -1;
+    if (!options_.daily || age_s < 0 || age_s >= backup_every_s || newest_->series != product_series(server_)) {
+      auto taken = take();
+      if (taken) taken = remove_old();
+      const auto gone = remove_tree(work_);
+      if (!taken || !gone) return taken ? gone : taken;
+      if (!archived) say(fmt::format("Note: {}.\n", std::exchange(archived, {}).error().what));
+    }
+    if (!archived) return archived;
+    return options_.daily ? schedule() : Result<void>();
+  }
+
+ private:
+  Result<void> find_newest() {
+    auto all = backups_in(folder_);
+    if (!all) return all.error();
+    all_ = std::move(*all);
+    if (all_.empty()) return {};
+    auto newest = read_backup(all_.back());
+    if (!newest && newest.error().code != Errc::corrupt) return newest.error();
+    if (!newest) say(fmt::format("Note: {}\n", newest.error().what));
+    if (newest && newest->resource != view_.resource)
+      return Error{Errc::refused, fmt::format("'{}' has the backups of '{}': use another directory for '{}'", folder_,
+                                              newest->resource, view_.resource)};
+    if (newest) newest_ = std::move(*newest);
+    return {};
+  }
+
+  /// Forgets the newest backup if its archive has ended, so that a new one is taken.
+  Result<void> continue_archive(const std::optional<mysql::History>& up_to) {
+    if (!newest_) return {};
+    auto log = ask_server_log(server_, view_.record.rewinds);
+    if (!log) return log.error();
+    if (up_to) log->committed = *up_to;
+    const auto count = archive_log(*log, owner_, *newest_);
+    if (!count && count.error().code != Errc::refused) return count.error();
+    if (!count) {
+      say(fmt::format("Note: {}.\n", count.error().what));
+      newest_.reset();
+    } else if (!up_to) {
+      say(fmt::format("  - archived {}, up to GTID {}\n", plural(*count, "transaction"), to_string(newest_->archived)));
+    }
+    return {};
+  }
+
+  Result<void> take() {
+    if (::mkdir(work_.c_str(), 0700) != 0 || ::chmod(work_.c_str(), 0711) != 0)
+      return errno_error(fmt::format("cannot create '{}'", work_));
+    if (auto fit = check_server_files(); !fit) return fit;
+    Backup backup{.path = work_ + "/backup",
+                  .resource = view_.resource,
+                  .series = product_series(server_),
+                  .rewinds = view_.record.rewinds};
+    say(fmt::format("  - copying the database on {}\n", view_.self));
+    if (auto copied = server_.is_mysql() ? clone_mysql(backup) : copy_mariadb(backup); !copied) return copied;
+    if (auto proven = prove(backup); !proven) return proven;
+    backup.archived = backup.position;
+    if (auto stored = store_data(data_, owner_, backup); !stored) return stored;
+    if (auto written = write_manifest(backup); !written) return written;
+    if (const auto archived = continue_archive(backup.position); !archived)
+      say(fmt::format("Note: the archive of the previous backup is incomplete: {}.\n", archived.error().what));
+    const std::string path = folder_ + "/" + next_backup_name(all_, backup.time_s);
+    if (::rename(backup.path.c_str(), path.c_str()) != 0) return errno_error(fmt::format("cannot create '{}'", path));
+    if (auto flushed = flush_folder(folder_); !flushed) return flushed;
+    backup.path = path;
+    newest_ = backup;
+    say(fmt::format("The backup '{}' is complete: {} as of {}, GTID {}.\n", path, size_in_words(backup.bytes()),
+                    time_in_words(backup.time_s), to_string(backup.position)));
+    // A log that cannot be archived must show now, and not when it is needed.
+    if (auto archived = continue_archive(std::nullopt); !archived) return archived;
+    return newest_ ? Result<void>() : Error{Errc::refused, "the binary log cannot be archived; see above"};
+  }
+
+  /// A server on the copy would open the files of a table with DATA DIRECTORY, which the running server is using.
+  Result<void> check_server_files() const {
+    const std::string_view question =
+        server_.is_mysql() ? "SELECT CONCAT(TABLE_SCHEMA, '.', TABLE_NAME) FROM information_schema.TABLES WHERE "
+                             "TABLE_TYPE = 'BASE TABLE' AND ENGINE NOT IN ('InnoDB', 'MEMORY', 'BLACKHOLE') AND "
+                             "TABLE_SCHEMA NOT IN ('mysql', 'performance_schema') UNION SELECT FILE_NAME FROM "
+                             "information_schema.FILES WHERE FILE_NAME LIKE '/%' LIMIT 1"
+                           : "SELECT NAME FROM information_schema.INNODB_SYS_TABLESPACES WHERE FILENAME LIKE '/%' AND "
+                             "LOCATE(@@global.datadir, FILENAME) <> 1 LIMIT 1";
+    const auto table = MysqlClient(control_login(server_)).value(question, table_check_timeout);
+    if (!table) return table.error();
+    if (!table->empty())
+      return Error{Errc::refused, fmt::format("{} cannot be backed up: it is outside of the datadir{}", *table,
+                                              server_.is_mysql() ? ", or does not use InnoDB" : "")};
+    if (auto fits = need_room(folder_, mysql::size_of_database(server_.settings)); !fits) return fits;
+    const auto rights = owner_.rights();
+    if (!rights) return rights.error();
+    if (::eaccess(work_.c_str(), X_OK) == 0) return {};
+    return Error{Errc::permission, fmt::format("the user '{}' cannot reach '{}': run 'chmod o+x' on it and on the "
+                                               "directories above it",
+                                               server_.settings.user, folder_)};
+  }
+
+  Result<void> copy_mariadb(Backup& backup) const {
+    const Time deadline = boot_time() + backup_timeout;
+    if (auto made = owner_.provide_folder(data_, 0700); !made) return made;
+    if (auto labelled = mysql::copy_label(server_.settings.datadir, data_); !labelled) return labelled;
+    if (auto copied = mysql::copy_locally(server_.settings, data_, "/run/systole-mysql-" + purpose_, deadline); !copied)
+      return copied;
+    backup.time_s = std::time(nullptr);
+    const auto place = mysql::place_of_backup(server_.settings, data_);
+    if (!place) return place.error();
+    const auto text = MysqlClient(control_login(server_))
+                          .value(fmt::format("SELECT CONCAT(BINLOG_GTID_POS({}, {}), ';', @@global.gtid_binlog_state)",
+                                             sql_literal(place->file), place->position),
+                                 table_check_timeout);
+    if (!text) return text.error();
+    const std::vector<std::string> parts = split(*text, ';');
+    const auto position = parts.size() == 2 ? mysql::parse_gtids(parts[0]) : std::nullopt;
+    const auto known = parts.size() == 2 ? mysql::parse_gtids(parts[1]) : std::nullopt;
+    if (!position || !known) return Error{Errc::invalid, "the server does not know the position of the copy"};
+    backup.position = mysql::position_of(*position);
+    backup.state = mysql::state_up_to(backup.position.list, *known);
+    return mysql::prepare_copy(server_.settings, data_, deadline);
+  }
+
+  /// The server creates the folder itself.
+  Result<void> clone_mysql(Backup& backup) const {
+    const std::string home = data_ + "/.clone";
+    if (auto made = owner_.provide_folder(data_, 0700); !made) return made;
+    if (auto labelled = mysql::copy_label(server_.settings.datadir, data_); !labelled) return labelled;
+    if (auto made = owner_.provide_folder(home, 0700); !made) return made;
+    const std::string statement = "CLONE LOCAL DATA DIRECTORY = " + sql_literal(home + "/data");
+    if (auto cloned = MysqlClient(control_login(server_)).run(statement, backup_timeout); !cloned) return cloned;
+    backup.time_s = std::time(nullptr);
+    const auto moved = mysql::move_up(home + "/data", data_, owner_);
+    return moved ? Result<void>() : moved.error();
+  }
+
+  /// Starts a server on the copy, which must be able to open each table. The copy forgets which server it came from.
+  Result<void> prove(Backup& backup) const {
+    auto side = SideServer::start(server_, data_, purpose_);
+    if (!side) return side.error();
+    const auto rows =
+        MysqlClient(side->login)
+            .ask(
+                fmt::format("{}; SELECT COUNT(*), COALESCE(MAX(IF(ENGINE IS NULL, CONCAT(TABLE_SCHEMA, '.', "
+                            "TABLE_NAME), NULL)), "
+                            "''), {} FROM information_schema.TABLES WHERE TABLE_TYPE <> 'VIEW' AND TABLE_SCHEMA NOT IN "
+                            "('information_schema', 'performance_schema')",
+                            server_.dialect[mysql::Phrase::forget_replication],
+                            server_.is_mysql() ? "@@global.gtid_executed" : sql_literal(to_string(backup.position))),
+                table_check_timeout);
+    if (!rows) return rows.error();
+    const bool is_row = rows->size() == 1 && rows->front().size() == 3;
+    const auto position = is_row ? mysql::parse_history(rows->front()[2]) : std::nullopt;
+    if (!position) return Error{Errc::invalid, "the server on the copy does not report its position"};
+    if (const std::string& table = rows->front()[1]; !table.empty())
+      return Error{Errc::corrupt, fmt::format("the table {} cannot be opened in the copy", table)};
+    backup.position = *position;
+    if (auto stopped = side->stop(); !stopped) return stopped;
+    say(fmt::format("  - a server starts on the copy, and finds {} tables\n", rows->front()[0]));
+    mysql::Settings copy = server_.settings;
+    copy.datadir = data_;
+    if (auto gone = mysql::remove_marks(copy); !gone) return gone;
+    return owner_.remove_file(data_ + "/auto.cnf");
+  }
+
+  /// A backup loses its name first, so that a part of it is never taken for a backup.
+  Result<void> remove_old() const {
+    for (std::size_t number = 0; number + options_.keep <= all_.size(); ++number) {
+      const std::string& old = all_[number];
+      const std::string leaving = fmt::format("{}/old-{}", work_, number);
+      if (::rename(old.c_str(), leaving.c_str()) != 0) return errno_error(fmt::format("cannot remove '{}'", old));
+      say(fmt::format("  - removed the old backup '{}'\n", old));
+    }
+    return flush_folder(folder_);
+  }
+
+  /// Makes the status watch the age of the backups, and systemd repeat this command.
+  Result<void> schedule() const {
+    const Environment env = process_environment();
+    const agents::Attributes attributes(env);
+    const std::string name = std::string(health::backup_property) + view_.resource, set(health::backup_properties);
+    const auto known = attributes.property(name, set, boot_time() + tool_timeout);
+    if (!known && known.error().code != Errc::not_found) return known.error();
+    // Another node may have a newer backup.
+    const std::int64_t known_s = known ? parse_int<std::int64_t>(*known).value_or(0) : 0;
+    if (newest_ && (known_s < newest_->time_s || known_s > std::time(nullptr) + backup_every_s))
+      if (auto done = attributes.set_property(name, std::to_string(newest_->time_s), set, boot_time() + tool_timeout);
+          !done)
+        return done;
+    if (is_folder("/run/systemd/system")) return install_timer();
+    if (::isatty(STDOUT_FILENO) != 0) say("Note: systemd is not running. Let cron run this command every 5 minutes.\n");
+    return {};
+  }
+
+  Result<void> install_timer() const {
+    std::error_code none;
+    const std::string unit = "systole-backup-" + view_.resource, path = "/etc/systemd/system/" + unit;
+    const std::string head =
+        fmt::format("# Written by 'systole mysql backup --daily'.\n[Unit]\nDescription=Backup of the database {}\n",
+                    view_.resource);
+    const std::string service = fmt::format(
+        "{0}After=systole.service pacemaker.service\nRequiresMountsFor={1}\n\n[Service]\nType=oneshot\n"
+        "ExecStart={2} mysql backup --to {1} --keep {3} --daily {4}\n",
+        head, folder_, std::filesystem::read_symlink("/proc/self/exe", none).string(), options_.keep, view_.resource);
+    const std::string timer = head + "\n[Timer]\nOnCalendar=*:0/5\n\n[Install]\nWantedBy=timers.target\n";
+    const auto present = read_file(path + ".service");
+    const bool is_enabled = ::access(("/etc/systemd/system/timers.target.wants/" + unit + ".timer").c_str(), F_OK) == 0;
+    if (present && *present == service && is_enabled) return {};
+    if (auto written = write_file(path + ".timer", timer, true); !written) return written;
+    if (auto written = write_file(path + ".service", service, true); !written) return written;
+    if (const auto done = run_tool({"systemctl", "daemon-reload"}); !done) return done.error();
+    if (const auto done = run_tool({"systemctl", "enable", "--now", unit + ".timer"}); !done) return done.error();
+    say(fmt::format("{}.timer now archives the binary logs every 5 minutes, and takes a backup every day.\n", unit));
+    return {};
+  }
+
+  const BackupOptions& options_;
+  const MysqlView& view_;
+  const OwnServer& server_;
+  const mysql::Owner owner_;
+  const std::string folder_, work_ = folder_ + "/work", data_ = work_ + "/data";
+  const std::string purpose_ = "backup-" + view_.resource;
+  std::vector<std::string> all_;  // before this run
+  std::optional<Backup> newest_;
+};
+
+}  // namespace
+
+int mysql_backup(const BackupOptions& options, const MysqlView& view) {
+  OwnServer server = server_for_backups(view.resource);
+  if (std::string why = why_no_backup(view); !why.empty()) server.faults.push_back(std::move(why));
+  if (mysql::is_switched_on(server.options, server.is_mysql() ? "binlog-encryption" : "encrypt-binlog"))
+    server.faults.emplace_back("the server encrypts its binary log, which cannot be archived then");
+  const std::string folder = whole_path(options.folder);
+  if (folder.find_first_of(" \t\n\"'\\%$;") != std::string::npos)
+    server.faults.push_back(fmt::format("'{}' must not contain spaces, quotes or any of \\ % $ ;", folder));
+  if ((folder + "/").starts_with(whole_path(server.settings.datadir) + "/"))
+    server.faults.push_back(fmt::format("'{}' is inside the datadir: use another directory", folder));
+  if (!server.faults.empty()) return refuse("backup", server.faults);
+  // The servers that test the backups of a database have the same socket.
+  const auto alone = LockFile::take(fmt::format("/run/systole-mysql-backup-{}.lock", view.resource));
+  if (!alone)
+    return refuse("backup", {alone.error().code == Errc::exists ? "another backup of this database is running here"
+                                                                : alone.error().what});
+  const auto done = BackupRun(options, view, server, folder).run();
+  if (done) return exit_code::ok;
+  complain(fmt::format("systole mysql backup: {}\n", done.error().what));
+  return exit_code::error;
+}
+
+}  // namespace systole::tools

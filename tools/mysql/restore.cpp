@@ -1,0 +1,469 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// `systole mysql restore`. The database is rebuilt beside the datadir while clients still work. Then a constraint stops
+// all servers, the datadir is exchanged, and a new primary record names the restored database. Its rewind makes the
+// other nodes fetch a new copy and keep their former database. The constraint is removed last.
+#include <fmt/format.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <optional>
+
+#include "agents/kit/attributes.hpp"
+#include "agents/kit/values.hpp"
+#include "agents/mysql/controller/records.hpp"
+#include "agents/mysql/copy/copy_places.hpp"
+#include "agents/mysql/record/cluster_manager.hpp"
+#include "agents/mysql/record/own_copy.hpp"
+#include "agents/mysql/server/datadir_mark.hpp"
+#include "agents/mysql/server/options.hpp"
+#include "common/base/exit_codes.hpp"
+#include "common/base/text.hpp"
+#include "common/client/manager.hpp"
+#include "common/os/clock.hpp"
+#include "common/os/files.hpp"
+#include "common/os/interrupt.hpp"
+#include "services/control/commands.hpp"
+#include "tools/mysql/backup.hpp"
+#include "tools/mysql/backup_server.hpp"
+#include "tools/mysql/datadir.hpp"
+#include "tools/mysql/steps.hpp"
+
+namespace systole::tools {
+namespace {
+
+constexpr Duration servers_stop_timeout = 10min, restored_start_timeout = 10min, new_copy_timeout = 3min;
+constexpr Duration beside_timeout = 24h;
+
+/// Exists from the moment at which all servers are stopped until the command ends, so that it can be continued.
+struct RestoreJournal {
+  std::string from, until;
+  std::string identity;                  // of the restored database
+  std::uint64_t epoch = 0, rewinds = 0;  // of its primary record
+};
+
+std::string plan_in_words(const RestorePlan& plan) {
+  std::string text = fmt::format("  backup      '{}' of {}\n  then        {}\n", plan.backup.path,
+                                 time_in_words(plan.backup.time_s), plural(plan.transactions, "archived transaction"));
+  if (!plan.last.empty()) text += fmt::format("  the last    {}\n", plan.last);
+  return text + fmt::format("  left out    {}\n", plan.left_out.empty() ? "all that is not in the archive"
+                                                                        : plan.left_out + ", and all later ones");
+}
+
+class RestoreRun {
+ public:
+  RestoreRun(const MysqlOptions& options, const ViewReader& read_view, Log& log)
+      : options_(options), read_view_(read_view), view_(read_view()), shared_(env_, log, view_.resource) {}
+
+  int run() {
+    if (!server_.faults.empty()) return refuse("restore", server_.faults);
+    if (options_.backup.beside) return run_beside();
+    const auto alone = lock_setup();
+    if (!alone) return refuse("restore", {alone.error().what});
+    if (const auto fit = check_cluster_state(); !fit) return refuse("restore", {fit.error().what});
+    const auto continues = find_interrupted();
+    if (!continues) return refuse("restore", {continues.error().what});
+    if (*continues) {
+      say("This restore was interrupted, and continues where it was.\n");
+    } else {
+      if (const auto planned = plan(); !planned) return refuse("restore", {planned.error().what});
+      show_steps();
+    }
+    if (!options_.yes) return end_dry_run("restore");
+    const InterruptMark mark;
+    const TerminalMayGo terminal;
+    if (const auto ready = *continues ? Result<void>() : prepare(); !ready) return give_up(ready.error());
+    const auto done = replace();
+    if (done) return exit_code::ok;
+    complain(
+        fmt::format("systole mysql restore: {}\nThe restore is not complete. Fix the cause, then run this command "
+                    "again: it continues where it was.\n",
+                    done.error().what));
+    return InterruptMark::is_set() ? interrupted_exit_code : exit_code::error;
+  }
+
+ private:
+  // --- before anything changes
+
+  /// Each server that may have acknowledged writes must be known to have stopped.
+  Result<void> check_members(const MysqlView& view) const {
+    if (view.unknown) return Error{view.unknown->code, "the state of the database is unknown: " + view.unknown->what};
+    if (view.cut_off) return Error{Errc::refused, view.self + " is cut off from the cluster"};
+    const auto members = shared_.members(boot_time() + tool_timeout);
+    if (!members) return members.error();
+    for (const std::string& node : {view.record.primary, view.record.in_sync})
+      if (!node.empty() && !has(*members, node))
+        return Error{Errc::refused, fmt::format("{} is offline, and its server may still be running: switch it on, or "
+                                                "run 'systole mysql force' here if it is gone for good",
+                                                node)};
+    return {};
+  }
+
+  Result<void> check_cluster_state() {
+    if (auto known = check_members(view_); !known) return known;
+    const auto cib = query_cib("/cib/configuration");
+    if (!cib) return cib.error();
+    const CibFacts facts = read_cib(*cib, names_);
+    nodes_ = facts.databases;
+    if (!facts.resource || !has(nodes_, view_.self) || !view_.record.exists())
+      return Error{Errc::refused, fmt::format("{} has no database '{}' that 'systole mysql create' or 'join' has set "
+                                              "up: do that first, or use --beside",
+                                              view_.self, view_.resource)};
+    const Time deadline = boot_time() + tool_timeout;
+    for (const auto& on :
+         {is_in_maintenance(env_, deadline), is_switched_on(attributes_.permanent("standby", view_.self, deadline))})
+      if (!on || *on)
+        return on ? Error{Errc::refused, "the cluster is in maintenance, or this node is in standby: end that first"}
+                  : on.error();
+    for (const std::string& node : facts.nodes) {
+      const auto ban = query_cib(ban_path(node));
+      if (!ban && ban.error().code != Errc::not_found) return ban.error();
+      if (ban && node != view_.self)
+        return Error{Errc::refused, fmt::format("a restore on {} is not complete: run it there again. If that node is "
+                                                "gone for good, run: cibadmin --delete --xpath \"{}\"",
+                                                node, ban_path(node))};
+      is_banned_ = is_banned_ || ban;
+    }
+    return {};
+  }
+
+  /// Returns whether this command continues an earlier one.
+  Result<bool> find_interrupted() {
+    const auto text = read_file(journal_path_);
+    if (!text) return text.error().code == Errc::not_found ? Result<bool>(false) : text.error();
+    const std::vector<std::string> lines = split(*text, '\n');
+    const auto number = [&](std::size_t line) {
+      return parse_int<std::uint64_t>(line < lines.size() ? lines[line] : "");
+    };
+    if (!number(3) || !number(4)) return Error{Errc::corrupt, fmt::format("'{}' is damaged: remove it", journal_path_)};
+    journal_ = {.from = lines[0], .until = lines[1], .identity = lines[2], .epoch = *number(3), .rewinds = *number(4)};
+    const bool is_same = journal_.from == from_ && journal_.until == options_.backup.until;
+    if (!is_banned_) return is_same && is_in_place() && view_.record.rewinds == journal_.rewinds;
+    const bool is_moving = is_folder(places_.ready()) || mysql::DatadirMark(server_.settings, "exchange").may_be_set();
+    if (is_same) return is_moving || is_in_place() || identity_in(places_.restoring()) == journal_.identity;
+    if (!is_moving && !is_in_place()) return false;
+    return Error{Errc::refused,
+                 fmt::format("an interrupted restore must be completed first: systole mysql restore --from {}{} --yes",
+                             journal_.from, journal_.until.empty() ? "" : " --until '" + journal_.until + "'")};
+  }
+
+  /// The newest transactions are still in this node's binary log only, if its server runs.
+  void archive_newest(const std::string& path) const {
+    auto backup = read_backup(path);
+    if (!backup || backup->resource != view_.resource) return;
+    const auto log = ask_server_log(server_, view_.record.rewinds);
+    const auto count = log ? archive_log(*log, owner_, *backup) : log.error();
+    if (!count) say(fmt::format("Note: nothing was added to the archive: {}.\n", count.error().what));
+  }
+
+  Result<void> plan() {
+    const auto target = parse_target(options_.backup.until);
+    if (!target) return target.error();
+    const std::string first = is_backup_name(last_part(from_)) ? from_ : "";
+    folder_ = first.empty() ? from_ : folder_of(from_);
+    auto lock = lock_backups(folder_, owner_);
+    if (!lock) return lock.error();
+    lock_ = std::move(*lock);
+    const auto all = backups_in(folder_);
+    if (!all) return all.error();
+    if (all->empty()) return Error{Errc::not_found, fmt::format("'{}' contains no complete backup", folder_)};
+    archive_newest(all->back());
+    auto planned = plan_restore(*all, first, *target);
+    if (planned && planned->backup.series != product_series(server_))
+      return Error{Errc::refused, fmt::format("'{}' is a backup of {}, but this node has {}: install the same series",
+                                              planned->backup.path, planned->backup.series, product_series(server_))};
+    if (planned && planned->backup.resource != view_.resource)
+      say(fmt::format("Note: this is a backup of '{}', not of '{}'.\n", planned->backup.resource, view_.resource));
+    // With --yes, the files are checked while they are copied.
+    const bool is_dry = !options_.yes && !options_.backup.beside;
+    const auto sound = !planned ? planned.error() : is_dry ? check_data_of(planned->backup) : Result<void>();
+    if (!sound) return with_advice(sound.error());
+    plan_ = std::move(*planned);
+    say(fmt::format("Restore of '{}' on {}:\n{}", view_.resource, view_.self, plan_in_words(*plan_)));
+    return {};
+  }
+
+  Error with_advice(Error error) const {
+    if (error.code == Errc::corrupt)
+      error.what += fmt::format(". To begin with an older backup, name it: --from {}/NAME", folder_);
+    return error;
+  }
+
+  void show_steps() const {
+    say("Steps:\n" +
+        numbered(
+            {"the database is rebuilt beside the present one, while clients still work",
+             fmt::format("the servers on {} are stopped", join(nodes_, " and ")),
+             fmt::format("{} becomes the primary with the restored database: clients no longer see any later write",
+                         view_.self),
+             "each other node gets a new copy; the present databases are kept as DATADIR.systole-old"}));
+  }
+
+  // --- rebuilding; the cluster can still continue as it was
+
+  Result<void> prepare() {
+    if (const auto name = places_.free_name(); !name) return name.error();
+    if (auto built = build(); !built) return with_advice(built.error());
+    lock_.reset();
+    if (auto allowed = not_interrupted(); !allowed) return allowed;
+    if (auto known = check_members(read_view_()); !known) return known;
+    if (auto gone = forget_journal(); !gone) return gone;
+    say(fmt::format("  - stopping the servers on {}\n", join(nodes_, " and ")));
+    has_banned_ = true;
+    const std::string ban = fmt::format(
+        R"(<rsc_location id="{0}" rsc="{1}"><rule id="{0}-rule" score="-INFINITY"><expression id="{0}-all" )"
+        R"(attribute="#uname" operation="defined"/></rule></rsc_location>)",
+        ban_id(view_.self), names_.clone());
+    if (auto added = add_to_cib("constraints", ban); !added) return added;
+    is_banned_ = true;
+    if (auto stopped = await_stopped(); !stopped) return stopped;
+    journal_.from = from_;
+    journal_.until = options_.backup.until;
+    journal_.epoch = std::max(journal_.epoch, view_.record.epoch) + 1;
+    journal_.rewinds = view_.record.rewinds + 1;
+    if (auto made = make_folder(folder_of(journal_path_)); !made) return made;
+    return write_file(journal_path_,
+                      fmt::format("{}\n{}\n{}\n{}\n{}\n", journal_.from, journal_.until, journal_.identity,
+                                  journal_.epoch, journal_.rewinds),
+                      true, 0600);
+  }
+
+  Result<void> build() {
+    mysql::Settings restored = server_.settings;
+    restored.datadir = places_.restoring();
+    auto side = rebuild(server_, *plan_, restored.datadir, "restore");
+    if (!side) return side.error();
+    const MysqlClient client(side->login);
+    if (auto adapted = adapt_accounts(client); !adapted) return adapted;
+    // On new machines, the database has seen higher epochs than the cluster. MySQL marks each epoch with a GTID.
+    const auto row = client.value("SELECT record FROM systole.lineage WHERE id = 1", tool_timeout);
+    if (!row) return row.error();
+    journal_.epoch = mysql::parse_record(*row).value_or(mysql::Record{}).epoch;
+    if (auto stopped = side->stop(); !stopped) return stopped;
+    if (const auto moved = mysql::move_up(rebuilt_in(restored.datadir), restored.datadir, owner_); !moved)
+      return moved.error();
+    if (auto kept = keep_settings_of_node(restored.datadir); !kept) return kept;
+    if (auto marked = mysql::mark_as_copied(restored, restored.datadir, plan_->state); !marked) return marked;
+    ::sync();  // before the identity says that the database is complete
+    const auto identity = mysql::give_identity(restored);
+    if (!identity) return identity.error();
+    journal_.identity = *identity;
+    if (*identity != mysql::no_database) return {};
+    return Error{Errc::io, fmt::format("cannot write to '{}'", restored.datadir)};
+  }
+
+  /// The replicas must be able to log in from today's network, and with today's password.
+  Result<void> adapt_accounts(const MysqlClient& restored) const {
+    const sql::Account& account = server_.settings.replication;
+    if (account.password.empty())
+      return Error{Errc::not_found, fmt::format("'{}' has no replication password", names_.credentials_file())};
+    const std::string question = fmt::format("SELECT Host FROM {} WHERE User = {}",
+                                             server_.dialect[mysql::Phrase::accounts], sql_literal(account.user));
+    auto hosts = restored.ask(question, tool_timeout);
+    auto present = MysqlClient(control_login(server_)).ask(question, tool_timeout);
+    if (!present && present.error().code == Errc::not_connected) present = Rows{};  // the server may be damaged
+    if (!hosts || !present) return (hosts ? present : hosts).error();
+    hosts->insert(hosts->end(), present->begin(), present->end());
+    std::string statements = "SET SESSION sql_mode='';\n";
+    for (const auto& row : *hosts) {
+      const std::string name = fmt::format("{}@{}", sql_literal(account.user), sql_literal(row.front()));
+      statements +=
+          fmt::format("CREATE USER IF NOT EXISTS {0} IDENTIFIED BY {1};\nALTER USER {0} IDENTIFIED BY {1}{2};\n{3}",
+                      name, sql_literal(account.password), mysql::configures_tls(server_.options) ? "" : " REQUIRE SSL",
+                      replication_rights(name, server_.dialect));
+    }
+    return restored.run(statements, 6 * tool_timeout);
+  }
+
+  /// These are the mode of the datadir, and what SET PERSIST has written on MySQL.
+  Result<void> keep_settings_of_node(const std::string& restored) const {
+    struct stat present {};
+    if (::stat(places_.datadir().c_str(), &present) != 0)
+      return errno_error(fmt::format("cannot read '{}'", places_.datadir()));
+    if (auto given = owner_.provide_folder(restored, present.st_mode & 07777U); !given) return given;
+    const auto persisted = owner_.read_file(places_.datadir() + "/mysqld-auto.cnf");
+    if (!persisted) return persisted.error().code == Errc::not_found ? Result<void>() : persisted.error();
+    const auto rights = owner_.rights();
+    return rights ? write_file(restored + "/mysqld-auto.cnf", *persisted, true, 0640) : rights.error();
+  }
+
+  Result<void> await_stopped() {
+    const auto are_down = [&](const MysqlView& view) {
+      const auto is_down = [](const auto& each) { return each.second.kind == mysql::Notice::Kind::down; };
+      return !view.unknown && std::ranges::all_of(view.notices, is_down);
+    };
+    if (auto down = await_cluster(names_, servers_stop_timeout, read_view_, are_down, "stop"); !down) return down;
+    if (auto idle = control::wait_until_idle(crmd_answers(), servers_stop_timeout); !idle) return idle;
+    view_ = read_view_();
+    if (auto known = check_members(view_); !known) return known;
+    const auto process = mysql::ServerProcess::find(server_.settings.place());
+    if (is_absent(process) && are_down(view_)) return {};
+    return Error{Errc::refused, "the cluster has not stopped all servers: see 'systole status'"};
+  }
+
+  int give_up(const Error& why) {
+    complain(fmt::format("systole mysql restore: {}\n", why.what));
+    auto undone = has_banned_ ? lift_ban() : Result<void>();
+    if (undone) undone = remove_tree(places_.restoring());
+    if (!undone) complain(fmt::format("systole mysql restore: {}\n", undone.error().what));
+    complain("No database was changed.\n");
+    if (is_banned_)
+      complain(
+          fmt::format("The servers stay stopped until a restore succeeds, or until you run: cibadmin --delete "
+                      "--xpath \"{}\"\n",
+                      ban_path(view_.self)));
+    return InterruptMark::is_set() ? interrupted_exit_code : exit_code::error;
+  }
+
+  // --- replacing; each step can be repeated
+
+  Result<void> replace() {
+    if (is_banned_) {
+      const auto done = run_steps({[&] { return await_stopped(); }, [&] { return exchange(); },
+                                   [&] { return write_record(); }, [&] { return lift_ban(); }});
+      if (!done) return done;
+    }
+    say(fmt::format("  - waiting until {} is the primary; the other nodes will report that they need a new copy\n",
+                    view_.self));
+    const auto serves = [&](const MysqlView& view) { return is_primary(view) && view.record.epoch > journal_.epoch; };
+    if (auto up = await_cluster(names_, restored_start_timeout, read_view_, serves); !up) return up;
+    say("  - clients can use the restored database\n");
+    const auto is_redundant = [&](const MysqlView& view) {
+      return is_primary(view) && (nodes_.size() == 1 || !view.record.in_sync.empty());
+    };
+    if (nodes_.size() > 1) say("  - waiting until a replica has its new copy\n");
+    const auto redundant = await_cluster(names_, new_copy_timeout, read_view_, is_redundant);
+    if (auto gone = forget_journal(); !gone) return gone;
+    say(
+        fmt::format("\nThe database is restored.{} The replaced databases are kept on each node, here in: {}\n"
+                    "Take a new backup now, unless the daily one is set up.\n\n{}",
+                    redundant ? "" : " No replica is in sync yet.", join(old_databases(places_.datadir()), ", "),
+                    mysql_status_text(read_view_())));
+    return {};
+  }
+
+  Result<void> exchange() const {
+    // This completes an interrupted exchange. It also takes away a replica's new copy, which the next start would use.
+    if (!is_in_place() || mysql::DatadirMark(server_.settings, "exchange").may_be_set())
+      if (const auto adopted = places_.adopt(); !adopted) return adopted.error();
+    if (!is_in_place()) {
+      if (identity_in(places_.restoring()) != journal_.identity)
+        return Error{Errc::not_found, fmt::format("'{}' no longer has the restored database", places_.restoring())};
+      if (auto adopted = places_.adopt_restored(); !adopted) return adopted;
+    }
+    for (const std::string_view option : {"log-bin", "relay-log"})
+      if (const auto log = mysql::option_value(server_.options, option);
+          log && log->starts_with('/') && has_old_logs(*log))
+        if (auto moved = move_logs_aside(*log, time_for_names()); !moved) return moved;
+    say(fmt::format("  - the restored database is in '{}'\n", places_.datadir()));
+    return {};
+  }
+
+  /// No server runs, so nothing else changes the record. It is written even if it seems to be there, because only an
+  /// answer to the write shows that the cluster has stored it.
+  Result<void> write_record() {
+    const Time deadline = boot_time() + 3 * tool_timeout;
+    const auto before = shared_.record(deadline);
+    if (!before) return before.error();
+    const mysql::Record next{
+        .epoch = journal_.epoch, .primary = view_.self, .primary_id = journal_.identity, .rewinds = journal_.rewinds};
+    if (before->epoch >= next.epoch && *before != next)
+      return Error{Errc::refused,
+                   fmt::format("the primary record has changed during the restore ({}). To begin from the "
+                               "start, remove '{}'",
+                               mysql::record_words(*before), journal_path_)};
+    // The former primary keeps its score while it is stopped, and the cluster would try to promote it.
+    for (const std::string& node : nodes_)
+      if (auto gone = attributes_.delete_transient("master-" + view_.resource, node, deadline); !gone) return gone;
+    if (auto stored = mysql::share_record(shared_, *before, next, deadline); !stored) return stored;
+    const mysql::OwnCopy own(agents::paths_from(env_), view_.resource);
+    if (auto gone = own.remove(); !gone) return gone;
+    if (auto kept = own.keep(next); !kept) return kept;
+    say(fmt::format("  - the primary record names the restored database on {}\n", view_.self));
+    return forget_failures(names_, crmd_answers());
+  }
+
+  Result<void> lift_ban() {
+    const auto present = query_cib(ban_path(view_.self));
+    if (!present && present.error().code != Errc::not_found) return present.error();
+    if (auto gone = present ? delete_from_cib(ban_path(view_.self)) : Result<void>(); !gone) return gone;
+    is_banned_ = false;
+    return {};
+  }
+
+  // --- --beside
+
+  int run_beside() {
+    const auto alone = LockFile::take("/run/systole-mysql-beside.lock");
+    if (!alone)
+      return refuse("restore", {alone.error().code == Errc::exists ? "another 'restore --beside' is running here"
+                                                                   : alone.error().what});
+    if (const auto planned = plan(); !planned) return refuse("restore", {planned.error().what});
+    const InterruptMark mark;
+    const std::string home = folder_ + "/beside";
+    const auto served = serve(home);
+    const auto gone = remove_tree(home);
+    if (served && gone) return exit_code::ok;
+    complain(fmt::format("systole mysql restore: {}\n", with_advice((served ? gone : served).error()).what));
+    return exit_code::error;
+  }
+
+  Result<void> serve(const std::string& home) {
+    auto writable = rebuild(server_, *plan_, home, "beside");
+    if (!writable) return writable.error();
+    if (auto stopped = writable->stop(); !stopped) return stopped;
+    lock_.reset();
+    // MariaDB's read_only does not apply to root.
+    const auto side =
+        SideServer::start(server_, rebuilt_in(home), "beside",
+                          {"--read-only=ON", server_.is_mysql() ? "--super-read-only=ON" : "--innodb-read-only=ON"});
+    if (!side) return side.error();
+    say(fmt::format(
+        "\nA read-only server has the database of that moment. In another terminal, run:\n  {} --socket={}\n"
+        "Ctrl-C stops the server and deletes its files. That also happens after 24 hours.\n",
+        program_of(server_.settings.product, mysql::Tool::client), side->login.socket));
+    for (const Time end = boot_time() + beside_timeout; !InterruptMark::is_set() && pause_for(100ms, end);) continue;
+    return {};
+  }
+
+  std::string identity_in(const std::string& datadir) const {
+    mysql::Settings settings = server_.settings;
+    settings.datadir = datadir;
+    return mysql::database_identity(settings);
+  }
+  bool is_in_place() const { return identity_in(places_.datadir()) == journal_.identity; }
+  std::string ban_id(const std::string& node) const { return view_.resource + "-restore-" + safe_id(node); }
+  std::string ban_path(const std::string& node) const { return fmt::format("//rsc_location[@id='{}']", ban_id(node)); }
+  Result<void> forget_journal() const {
+    const auto gone = remove_tree(journal_path_);
+    return gone && is_folder(folder_of(journal_path_)) ? flush_folder(folder_of(journal_path_)) : gone;
+  }
+
+  const MysqlOptions& options_;
+  const ViewReader& read_view_;
+  const Environment env_ = process_environment();
+  const agents::Attributes attributes_{env_};
+  MysqlView view_;
+  const mysql::ClusterManager shared_;
+  const SetupNames names_{view_.resource};
+  const OwnServer server_ = server_for_backups(view_.resource);
+  const mysql::Owner owner_{server_.settings};
+  const mysql::CopyPlaces places_{server_.settings};
+  const std::string from_ = whole_path(options_.backup.folder);
+  const std::string journal_path_ = fmt::format("{}/restore-{}", agents::paths_from(env_).kept, view_.resource);
+  std::string folder_;              // of all backups
+  Fd lock_;                         // on it
+  std::vector<std::string> nodes_;  // that have the database
+  std::optional<RestorePlan> plan_;
+  RestoreJournal journal_;
+  bool is_banned_ = false;   // the constraint that stops all servers exists
+  bool has_banned_ = false;  // this run may have added it
+};
+
+}  // namespace
+
+int mysql_restore(const MysqlOptions& options, const ViewReader& read_view, Log& log) {
+  return RestoreRun(options, read_view, log).run();
+}
+
+}  // namespace systole::tools
