@@ -1,5 +1,6 @@
 - name: Install the packages
-  ansible.builtin.include_tasks: "{{ 'apt' if ansible_facts.pkg_mgr == 'apt' else 'dnf' }}.yml"
+  ansible.builtin.include_tasks:
+    file: "{{ 'apt' if ansible_facts.pkg_mgr == 'apt' else 'dnf' }}.yml"
 
 - name: Create the cluster and hand the database over to it
   ansible.builtin.command:
