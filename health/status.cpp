@@ -512,6 +512,17 @@ void judge_mode(const Situation& now, Findings& findings) {
                    cib::split_brain_accepted)});
 }
 
+/// `systole mysql restore` stops all servers by the constraint RESOURCE-restore-NODE.
+void judge_restores(const Situation& now, Findings& findings) {
+  for (const cib::Location& each : now.configuration.locations)
+    for (const wire::ipc::NodeInfo& node : now.cluster.nodes)
+      if (each.id.ends_with("-restore-" + node.name))
+        findings.add({Kind::configuration_problem, node.name, "",
+                      fmt::format("a restore on {} keeps the servers stopped. If it was interrupted, run the same "
+                                  "command there again",
+                                  node.name)});
+}
+
 /// For a node that knows what the others do.
 void judge_cluster(const Situation& situation, StatusView& view) {
   Findings& findings = view.findings;
@@ -537,6 +548,7 @@ void judge_cluster(const Situation& situation, StatusView& view) {
   judge_backups(situation, findings);
   judge_certificates(situation, findings);
   judge_mode(situation, findings);
+  judge_restores(situation, findings);
   for (const auto& [node, value] : situation.web)
     if (!parse_int<std::int64_t>(value))
       findings.add({Kind::web_failed, node, "", fmt::format("the web page cannot start on {}: {}", node, value)});

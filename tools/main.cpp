@@ -250,6 +250,7 @@ void describe_members(CLI::App& app, CLI::App& init, CLI::App& join, Command& co
                       "(ADDRESS/PREFIX, or 'none'), and invite the other machines");
   database->excludes("--config", "--state-dir");
   join.add_flag("--witness", setup.witness, "join as a witness, which votes but runs no resources");
+  join.add_flag("--discard-data", setup.discard_data, "move a datadir that contains databases aside");
   join.add_flag("--later", setup.later)->group("");
   join.add_option("--timeout", setup.timeout_s, "seconds to wait for the inviting node")
       ->check(CLI::Range(1, 86'400))

@@ -19,6 +19,10 @@ net::PresharedKey key_of(const Token& token) {
   return net::PresharedKey::derive("systole-join", std::string(token.begin(), token.end()), "systole invitation");
 }
 
+net::PresharedKey witness_key_of(const Token& token) {
+  return net::PresharedKey::derive("systole-witness", std::string(token.begin(), token.end()), "systole invitation");
+}
+
 Result<void> Conversation::send(const Message& message) {
   const std::string body = wire::encode(message), frame = wire::encode(static_cast<std::uint32_t>(body.size())) + body;
   const auto sent = channel_.send(std::as_bytes(std::span(frame)), Deadline::in(timeout_));

@@ -65,10 +65,11 @@ struct Arrived {};
 
 struct Application {
   Request request;
-  std::string proof;  // a node shows the token; a witness has none, or one that cannot admit a node
+  bool is_witness = false;
+  bool has_server = false;  // a database server is installed
   template <class Archive>
   void fields(Archive& a) {
-    a(request)(proof);
+    a(request)(is_witness)(has_server);
   }
 };
 
@@ -86,6 +87,8 @@ using Message = std::variant<Request, Offer, Refused, Prepared, Committed, Arriv
 
 /// A token has 128 random bits and cannot be guessed, so no password-authenticated key exchange is needed.
 net::PresharedKey key_of(const Token& token);
+/// The same for the result of token_for_witness().
+net::PresharedKey witness_key_of(const Token& token);
 
 /// Each call has a timeout of 30 s, unless another one is set.
 class Conversation {

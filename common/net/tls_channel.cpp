@@ -8,6 +8,7 @@
 #include <openssl/ssl.h>
 #include <poll.h>
 
+#include <algorithm>
 #include <csignal>
 #include <map>
 
@@ -20,8 +21,12 @@ constexpr std::size_t read_buffer_bytes = 256 << 10, callers_max = 256;
 /// New connections are accepted in small batches, so that each caller is heard before newer ones can replace it.
 constexpr int accepted_at_once = 16;
 
+std::vector<PresharedKey>& keys_of(SSL* ssl) {
+  return *static_cast<std::vector<PresharedKey>*>(SSL_get_app_data(ssl));
+}
+
 const PresharedKey& key_of(SSL* ssl) {
-  return *static_cast<const PresharedKey*>(SSL_get_app_data(ssl));
+  return keys_of(ssl).front();
 }
 
 /// OpenSSL takes the key as a session. Returns nullptr if that fails.
@@ -45,7 +50,11 @@ int offer_key(SSL* ssl, const EVP_MD*, const unsigned char** id, std::size_t* le
 }
 
 int find_key(SSL* ssl, const unsigned char* id, std::size_t length, SSL_SESSION** session) {
-  const bool ours = std::string_view(reinterpret_cast<const char*>(id), length) == key_of(ssl).identity;
+  std::vector<PresharedKey>& keys = keys_of(ssl);
+  const auto named =
+      std::ranges::find(keys, std::string_view(reinterpret_cast<const char*>(id), length), &PresharedKey::identity);
+  const bool ours = named != keys.end();
+  if (ours) keys = {PresharedKey(*named)};  // a caller that names several must prove the first
   *session = ours ? session_of(ssl) : nullptr;
   return 1;
 }
@@ -107,20 +116,20 @@ TlsChannel::Context TlsChannel::make_context() {
   return owner;
 }
 
-TlsChannel::TlsChannel(ssl_ctx_st* context, Fd socket, Address peer, const PresharedKey& key)
+TlsChannel::TlsChannel(ssl_ctx_st* context, Fd socket, Address peer, std::vector<PresharedKey> keys)
     : socket_(std::move(socket)),
       peer_(std::move(peer)),
-      key_(std::make_unique<PresharedKey>(key)),
+      keys_(std::make_unique<std::vector<PresharedKey>>(std::move(keys))),
       session_(SSL_new(context)) {
   ensure(session_ && SSL_set_fd(session_.get(), socket_.get()) == 1);
-  SSL_set_app_data(session_.get(), key_.get());
+  SSL_set_app_data(session_.get(), keys_.get());
   watch_peer(socket_.get());
 }
 
 Result<TlsChannel> TlsChannel::connect(const Address& to, const PresharedKey& key, Deadline deadline) {
   auto socket = connect_to(to, deadline);
   if (!socket) return socket.error();
-  TlsChannel channel(make_context().get(), std::move(*socket), to, key);
+  TlsChannel channel(make_context().get(), std::move(*socket), to, {key});
   // No certificate is trusted, so that a server cannot use one instead of the key.
   SSL_set_verify(channel.session_.get(), SSL_VERIFY_PEER, nullptr);
   SSL_set_connect_state(channel.session_.get());
@@ -200,7 +209,7 @@ Result<void> TlsAcceptor::admit() {
       callers_.erase(
           std::ranges::max_element(callers_, {}, [&](const Caller& each) { return calls[each.channel.peer().ip]; }));
     }
-    TlsChannel channel(context_.get(), std::move(socket), address_in(from.get()).value_or(Address{}), key_);
+    TlsChannel channel(context_.get(), std::move(socket), address_in(from.get()).value_or(Address{}), keys_);
     SSL_set_accept_state(channel.session_.get());
     callers_.push_back({std::move(channel), Deadline::in(timeout_), POLLIN});
   }

@@ -9,6 +9,7 @@
 #include <list>
 #include <memory>
 #include <span>
+#include <vector>
 
 #include "common/net/tcp.hpp"
 
@@ -42,6 +43,8 @@ class TlsChannel {
   Result<void> end(Deadline deadline);
   Address own() const { return own_address(socket_.get()); }
   const Address& peer() const { return peer_; }
+  /// The key that both sides have shown.
+  const PresharedKey& key() const { return keys_->front(); }
 
  private:
   friend class TlsAcceptor;
@@ -52,7 +55,7 @@ class TlsChannel {
   using Context = std::unique_ptr<ssl_ctx_st, Free>;
 
   static Context make_context();
-  TlsChannel(ssl_ctx_st* context, Fd socket, Address peer, const PresharedKey& key);
+  TlsChannel(ssl_ctx_st* context, Fd socket, Address peer, std::vector<PresharedKey> keys);
   /// These return the events of poll(2) to wait for before the call is repeated; 0 after success.
   Result<short> events_after(int outcome);
   Result<short> shake_hands();
@@ -60,7 +63,7 @@ class TlsChannel {
 
   Fd socket_;
   Address peer_;
-  std::unique_ptr<PresharedKey> key_;  // at a fixed address, for OpenSSL's callbacks
+  std::unique_ptr<std::vector<PresharedKey>> keys_;  // at a fixed address, for OpenSSL's callbacks
   std::unique_ptr<ssl_st, Free> session_;
 };
 
@@ -74,7 +77,9 @@ class TlsAcceptor {
 
   /// `listener` must outlive this object.
   TlsAcceptor(const Fd& listener, PresharedKey key, Duration handshake_timeout, OnRefused on_refused = {})
-      : listener_(listener), key_(std::move(key)), timeout_(handshake_timeout), on_refused_(std::move(on_refused)) {}
+      : listener_(listener), keys_{std::move(key)}, timeout_(handshake_timeout), on_refused_(std::move(on_refused)) {}
+  /// Accepts this key, too. It needs an identity of its own.
+  void add(PresharedKey key) { keys_.push_back(std::move(key)); }
   /// Errc::timeout: no caller has shown the key by the deadline.
   Result<TlsChannel> accept(Deadline deadline);
 
@@ -87,7 +92,7 @@ class TlsAcceptor {
   Result<void> admit();
 
   const Fd& listener_;
-  const PresharedKey key_;
+  std::vector<PresharedKey> keys_;
   const Duration timeout_;
   const OnRefused on_refused_;
   const TlsChannel::Context context_ = TlsChannel::make_context();

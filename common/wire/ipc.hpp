@@ -168,16 +168,18 @@ struct EditSettings {
   enum class KeyStep : std::uint8_t { none, accept, use, keep_only };
   std::string member = {};  // "": this one
   bool dry_run = false;
+  bool asks_for_turn = false;  // refuse if a command on that member is changing the settings
   std::vector<std::pair<std::string, std::string>> words = {};  // of config::shared_words; "" removes one
-  std::string added = {};                                       // a new member, with the next two fields
+  std::string added = {};                                       // a new member, with the next three fields
   std::vector<std::string> addresses = {};
   bool is_witness = false;
-  std::string removed = {};  // if this is `member` itself, its daemon sets the file aside and ends
+  std::uint32_t added_id = 0;  // a member that would choose another one has another list of nodes
+  std::string removed = {};    // if this is `member` itself, its daemon sets the file aside and ends
   KeyStep key_step = KeyStep::none;
   std::string key = {};  // the text of a key file
   template <class Archive>
   void fields(Archive& a) {
-    a(member)(dry_run)(words)(added)(addresses)(is_witness)(removed)(key_step)(key);
+    a(member)(dry_run)(asks_for_turn)(words)(added)(addresses)(is_witness)(added_id)(removed)(key_step)(key);
   }
 };
 

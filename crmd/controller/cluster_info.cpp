@@ -94,6 +94,13 @@ wire::ipc::ClusterInfo describe_cluster(Now now, const NodeFacts& facts) {
           "{0} uses mode {1}, but {2} uses mode {3}: after a network partition, both may run the same resources. Copy "
           "cluster.conf to all nodes, then restart systole on each node that still uses the old one",
           node.value, mode->second.text, info.self, info.mode));
+  const std::string own_deadtime = to_text(config.membership.deadtime + config.membership.takeover_delay);
+  for (const auto& [node, values] : known.attributes.memory())
+    if (const auto time = values.find(deadtime_attribute); time != values.end() && time->second.text != own_deadtime)
+      info.problems.push_back(fmt::format(
+          "{} takes over after {}, but {} after {}, so both may run the same resources for a while. Unless a change is "
+          "in progress, run: systole config set deadtime=MILLISECONDS --yes",
+          node.value, time->second.text, info.self, own_deadtime));
   for (const auto& [node, values] : known.attributes.memory())
     if (values.contains(ping_attribute))
       info.problems.push_back(

@@ -12,6 +12,8 @@ namespace systole::controller {
 /// The private attribute in which each node publishes its mode. The mode is in cluster.conf, which is copied by
 /// hand, so that nodes can have different ones until all daemons are restarted.
 inline constexpr const char* mode_attribute = "systole-mode";
+/// The same for deadtime + takeover_delay.
+inline constexpr const char* deadtime_attribute = "systole-deadtime";
 
 /// Returns the mode as in cluster.conf.
 std::string mode_name(const membership::Config& config);

@@ -252,6 +252,8 @@ int Daemon::run() {
   config.membership.may_have_forgotten = memory_.may_have_forgotten;
   config.attributes = own_attributes_.left(io::present().at);
   config.attributes[controller::mode_attribute] = {controller::mode_name(config.membership), true};
+  config.attributes[controller::deadtime_attribute] = {
+      to_text(config.membership.deadtime + config.membership.takeover_delay), true};
   config.chronicle = chronicle_keeper_.saved();
   config.was_off = chronicle_keeper_.was_off();
   chronicle_keeper_.begin();

@@ -9,6 +9,7 @@
 
 #include "common/base/exit_codes.hpp"
 #include "common/base/result.hpp"
+#include "common/config/change_lock.hpp"
 #include "common/config/reload.hpp"
 #include "crmd/main/daemon.hpp"
 
@@ -79,6 +80,10 @@ void Daemon::perform(const controller::ApplySettings& effect) {
       return [answer, code, text] { answer({code, text, {}, {}}); };
     };
     const auto failed = [&](const Error& error) { return says(exit_code::configuration, error.what); };
+    if (const auto busy =
+            edit.asks_for_turn ? config::is_locked(config::change_lock_in(options_.run_directory)) : false;
+        !busy || *busy)
+      return says(exit_code::exists, busy ? "another command is changing the settings there" : busy.error().what);
     if (edit.removed == running.conf.nodes[running.self].name) {
       if (edit.dry_run) return says(exit_code::needs_force, "");
       if (const auto done = set_settings_aside(options_.config); !done) return failed(done.error());
@@ -104,7 +109,9 @@ void Daemon::perform(const controller::ApplySettings& effect) {
 /// Files that a reload refuses are restored: the next start would take them without its checks.
 void Daemon::put_into_force(const SettingsFiles& before, const Setting& wanted, const Answer& answer) {
   const NodeId self = setting_.conf.nodes[setting_.self].id;
-  if (!config::compare(setting_.conf, wanted.conf, self).need_restart.empty()) {
+  // A reload refuses to remove a member that is up, but the only node needs its witness until it has the new list.
+  const bool drops_witness = wanted.conf.nodes.size() == 1 && setting_.conf.has_witness();
+  if (drops_witness || !config::compare(setting_.conf, wanted.conf, self).need_restart.empty()) {
     answer({exit_code::needs_force, "", {}, {}});
     return put(controller::ClientRequest{0, ipc::Reexec{}, "root"});
   }

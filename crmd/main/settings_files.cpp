@@ -21,7 +21,10 @@ Result<std::string> edited_conf(const SettingsFiles& files, const wire::ipc::Edi
   if (edit.added.empty()) return config::with_words(files.conf, edit.words, files.conf_path);
   const auto grown = config::with_node(files.conf, {edit.added, edit.addresses, edit.is_witness}, files.conf_path);
   if (!grown) return grown.error();
-  return grown->text;
+  if (grown->id.value == edit.added_id) return grown->text;
+  return Error{Errc::refused,
+               "its cluster.conf lists other nodes, perhaps one whose join was interrupted: run 'systole node remove' "
+               "for that one"};
 }
 
 Result<std::string> edited_keys(const SettingsFiles& files, const wire::ipc::EditSettings& edit) {

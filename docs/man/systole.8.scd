@@ -623,7 +623,8 @@ files.
 
 ## systole node add
 
-Prints the commands with which one more node and one witness can join the running cluster within an hour. No resource moves.
+Prints the commands with which one more node and one witness can join the running cluster within an hour. No resource moves. A machine can
+also take the place of an offline member with the same name and address.
 
 *--secret* _SECRET_
 	Use a secret from *systole node secret*; *-* reads it from standard input. The token is this node's address, a slash and the secret.
@@ -676,7 +677,7 @@ Opens the settings in *VISUAL* or *EDITOR*, shows what would change, and asks.
 
 ## systole config diff [FILE]
 
-Shows what must change to get the settings in _FILE_, which has the format of *show*. Without a file, shows what *undo* would do. Exits with
+Shows what must change to get the settings in _FILE_, which has the format of *show*. Without a file, shows the last change. Exits with
 status 1 if there is a difference.
 
 ## systole config undo
@@ -724,6 +725,9 @@ programs and might use the token first.
 
 *--witness*
 	Join as a witness, which votes but runs no resources.
+
+*--discard-data*
+	As for *systole mysql join*.
 
 *--timeout* _SECONDS_
 	How long to wait for the inviting node. Default: 300.

@@ -18,7 +18,11 @@
 #include "common/client/json.hpp"
 #include "common/client/manager.hpp"
 #include "common/os/child.hpp"
+#include "common/os/clock.hpp"
 #include "common/os/files.hpp"
+#include "common/os/subprocess.hpp"
+#include "crmd/io/agent_rules.hpp"
+#include "services/control/commands.hpp"
 #include "services/control/what_if.hpp"
 #include "tools/cluster/members.hpp"
 
@@ -91,8 +95,36 @@ Result<void> check_parameter(const cib::Primitive* resource, const std::string& 
   const auto known = cib::select(meta_data->substr(std::min(root, meta_data->size())), "//parameter", "name");
   if (has(known, name)) return {};
   const std::string meant = nearest(name, known);
-  return Error{Errc::not_found, fmt::format("{} has no parameter '{}'{}", resource->id.value, name,
+  return Error{Errc::not_found, fmt::format("the agent of {} has no parameter '{}'{}", resource->id.value, name,
                                             meant.empty() ? "" : "; did you mean " + meant + "?")};
+}
+
+/// Returns the agent's reason if it rejects the resource's parameters. Other failures may concern only this node.
+std::optional<std::string> objection_to(const cib::Primitive& resource) {
+  Command command{
+      .argv = {fmt::format("/usr/lib/ocf/resource.d/{}/{}", resource.provider, resource.type), "validate-all"},
+      .environment = {"PATH=/usr/sbin:/usr/bin:/sbin:/bin", "OCF_ROOT=/usr/lib/ocf",
+                      "OCF_RESOURCE_INSTANCE=" + resource.id.value}};
+  for (const auto& [name, value] : cib::all_values(resource.instance))
+    command.environment.push_back(fmt::format("OCF_RESKEY_{}={}", name, value));
+  const auto ran = run_child(command, boot_time() + 20s);
+  constexpr int invalid_arguments = 2, not_configured = 6;
+  if (!ran || (ran->code != invalid_arguments && ran->code != not_configured)) return {};
+  return without_controls(io::exit_reason_of(ran->err));
+}
+
+/// A resource with invalid parameters would stop, and not start again.
+Result<void> check_with_agents(const cib::Configuration& before, const std::string& document) {
+  const auto after = cib::parse_configuration(document);
+  if (!after) return after.error();
+  for (const cib::Primitive* const each : cib::primitives_of(*after)) {
+    const cib::Primitive* const old = cib::find_primitive(before, each->id);
+    if (each->standard != "ocf" || old == nullptr || cib::all_values(old->instance) == cib::all_values(each->instance))
+      continue;
+    if (const auto why = objection_to(*each); why && why != objection_to(*old))
+      return Error{Errc::invalid, fmt::format("the agent of {} rejects that: {}", each->id.value, *why)};
+  }
+  return {};
 }
 
 /// The settings as this node has them.
@@ -109,7 +141,6 @@ class Settings {
     const auto shared = conf ? config::words_in(*conf, config::default_cluster_conf) : conf.error();
     if (!shared) return shared.error();
     read.document = *document;
-    read.conf = *conf;
     read.configuration_ = *configuration;
     read.values.insert(shared->begin(), shared->end());
     for (const cib::Option& option : cib::all_options())
@@ -146,8 +177,10 @@ class Settings {
     return changed->document;
   }
 
+  const cib::Configuration& configuration() const { return configuration_; }
+
   Pairs values;
-  std::string document, conf;
+  std::string document;
 
  private:
   /// Where a setting is in the CIB.
@@ -303,12 +336,13 @@ class ConfigCommand {
 
   /// Prints what the resources would do.
   Result<void> preview(const std::string& document) const {
+    if (const auto valid = check_with_agents(now_.configuration(), document); !valid) return valid;
     const auto file = SecretText::of(document);
     if (!file) return file.error();
     ToolContext here;
     here.daemon = &daemon_;
     const int code = control::what_if(here, {.steps = {{control::Step::What::apply, file->path()}}, .is_brief = true});
-    tell_("\nWhat the cluster would do:\n" + here.out);
+    tell_("\nWhat the cluster would do (clients cannot use a resource while it restarts):\n" + here.out);
     return here.err.empty() || code == exit_code::ok ? Result<void>() : Error{Errc::refused, here.err};
   }
 
@@ -324,8 +358,7 @@ class ConfigCommand {
     if (const auto kept = record.empty() ? Result<void>() : write_file(last_change_file, printed(record), true, 0600);
         !kept)
       return kept;
-    if (const auto done = shared.empty() ? false : Members(daemon_, console_).set_words(now_.conf, shared, false);
-        !done)
+    if (const auto done = shared.empty() ? false : Members(daemon_, console_).set_words(shared, false); !done)
       return done.error();
     if (document == now_.document) return {};
     const auto patch = cib::diff(now_.document, document, false);
@@ -333,7 +366,17 @@ class ConfigCommand {
         patch ? daemon_.ask(wire::ipc::ChangeCib{{.kind = cib::ChangeKind::patch, .xml = *patch, .client = "systole"}})
               : patch.error();
     if (!reply) return reply.error();
-    return reply->exit_code == exit_code::ok ? Result<void>() : refusal(*reply);
+    return reply->exit_code == exit_code::ok ? await_reaction() : refusal(*reply);
+  }
+
+  Result<void> await_reaction() const {
+    const auto idle = control::wait_until_idle(true, 10min);
+    const auto view = idle ? control::gather_status(daemon_) : idle.error();
+    const std::string trouble =
+        view ? join(view->findings.texts(health::Health::out_of_service), "; ") : view.error().what;
+    if (trouble.empty()) return {};
+    return Error{Errc::refused,
+                 fmt::format("the change was made, but {}. To take it back: systole config undo --yes", trouble)};
   }
 
   Result<int> change(const Pairs& wanted, const std::string& verb) const {
@@ -348,13 +391,13 @@ class ConfigCommand {
       if (before == value) continue;
       if (!is_shared_word(name) && !(document = now_.with(*document, name, value))) return document.error();
       record.push_back(Json::array({name, before, value}));
-      if (!before.empty()) lines += fmt::format("-{}={}\n", name, for_display(name, before));
-      if (!value.empty()) lines += fmt::format("+{}={}\n", name, for_display(name, value));
+      const bool looks_back = verb == "diff" && options_.file.empty();
+      for (const auto& [sign, text] : {std::pair('-', looks_back ? value : before), {'+', looks_back ? before : value}})
+        if (!text.empty()) lines += fmt::format("{}{}={}\n", sign, name, for_display(name, text));
     }
     tell_(lines);
     if (verb == "diff") return lines.empty() ? exit_code::ok : exit_code::error;
-    const auto concerns_members =
-        shared.empty() ? false : Members(daemon_, console_).set_words(now_.conf, shared, true);
+    const auto concerns_members = shared.empty() ? false : Members(daemon_, console_).set_words(shared, true);
     if (!concerns_members) return concerns_members.error();
     if (*concerns_members) tell_("\nEach member changes its cluster.conf in turn. The resources keep running.\n");
     if (const auto seen = *document == now_.document ? Result<void>() : preview(*document); !seen) return seen.error();

@@ -22,7 +22,7 @@ namespace systole::tools {
 struct ConfigOptions {
   std::string name;                   // get
   std::vector<std::string> settings;  // set: NAME=VALUE; an empty value removes the setting
-  std::string file;                   // diff: in the format of `show`; "" shows what `undo` would do
+  std::string file;                   // diff: in the format of `show`; "" shows the last change
   bool yes = false, json = false;
 };
 

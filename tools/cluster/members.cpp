@@ -7,10 +7,12 @@
 
 #include "common/base/exit_codes.hpp"
 #include "common/base/text.hpp"
+#include "common/config/change_lock.hpp"
 #include "common/config/key_file.hpp"
 #include "common/config/timing.hpp"
 #include "common/os/clock.hpp"
 #include "services/control/commands.hpp"
+#include "tools/cluster/founding.hpp"
 
 namespace systole::tools {
 namespace {
@@ -35,10 +37,10 @@ std::vector<ipc::NodeInfo> in_turn(const ipc::ClusterInfo& cluster, const std::s
   return all;
 }
 
-/// Times that are safe beside members with the old ones, and beside members with the new ones.
+/// Times that are safe beside the new ones, and beside whatever is safe beside this node's present ones.
 struct Bridge {
-  config::Words words;    // empty if a silent member is lost after the same time
-  Duration difference{};  // of these times
+  config::Words words;
+  Duration difference{};  // between the old and the new time after which a silent member is lost
 };
 
 Result<Bridge> bridging_times(const std::string& own, const config::Words& words) {
@@ -49,7 +51,6 @@ Result<Bridge> bridging_times(const std::string& own, const config::Words& words
   if (!before || !after) return before ? after.error() : before.error();
   const auto old_timing = config::timing_of(*before, true), new_timing = config::timing_of(*after, true);
   if (!old_timing || !new_timing) return old_timing ? new_timing.error() : old_timing.error();
-  if (old_timing->lost_after == new_timing->lost_after) return Bridge{};
   const auto ms = [](Duration time) {
     return std::to_string(std::chrono::ceil<std::chrono::milliseconds>(time).count());
   };
@@ -72,12 +73,8 @@ std::string obstacle_to_removal(const health::StatusView& view, const ipc::NodeI
     if (resource.agent == "ocf:systole:mysql" && member.up &&
         std::ranges::count(resource.instances, member.name, &health::InstanceView::node) > 0)
       return fmt::format("it has a server of {}: first run 'systole mysql leave --yes' there", resource.id);
-  if (!member.up && !member.witness && view.findings.has(health::Health::out_of_service))
+  if (!member.witness && view.findings.has(health::Health::out_of_service))
     return "it may have data or resources that the others lack: first solve what 'systole status' reports";
-  if (view.cluster.mode == "witness" && view.cluster.nodes.size() == 2)
-    return "this node would lose its quorum: remove it from cluster.conf by hand, and restart the cluster";
-  if (view.cluster.mode == "witness" && view.cluster.nodes.size() == 3 && !member.witness)
-    return "a single node would stop without its witness: remove the witness first";
   if (view.cluster.mode == "majority" && view.cluster.nodes.size() == 2)
     return "this node would lose its quorum: first run 'systole config set mode=none --yes'";
   return {};
@@ -95,10 +92,15 @@ Result<ipc::ClusterInfo> Members::cluster() {
 }
 
 Result<ipc::ClusterInfo> Members::await_all(Duration timeout, const std::string& except) {
+  Deadline patient = Deadline::in(5s);
   for (const Deadline deadline = Deadline::in(timeout);;) {
     const auto now = cluster();
     const std::string missing = now ? missing_in(*now, except) : now.error().what;
     if (missing.empty() || (!now && now.error().code == Errc::permission)) return now;
+    if (patient.over()) {
+      console_.err(fmt::format("  - waiting, because {}\n", missing));
+      patient = Deadline::in(timeout);
+    }
     if (!pause_for(poll_interval, deadline.at()))
       return Error{Errc::timeout, fmt::format("all members must be online, but {}", missing)};
   }
@@ -128,10 +130,26 @@ Result<void> Members::put_into_force(const ipc::EditSettings& edit) {
   return {};
 }
 
+Result<void> Members::take_turn(const ipc::ClusterInfo& all, const std::string& except) {
+  if (std::ranges::any_of(all.nodes, [&](const ipc::NodeInfo& node) { return node.name == all.self && node.witness; }))
+    return Error{Errc::permission, "this machine is a witness: run this command on a node"};
+  if (turn_) return {};
+  auto lock =
+      config::lock_file(config::change_lock_in(SocketLink::default_run_directory()), Deadline::in(gathering_timeout));
+  if (!lock) return lock.error();
+  for (const ipc::NodeInfo& member : in_turn(all, except))
+    if (member.name != all.self && !member.witness)
+      if (const auto free = is_in_force({.member = member.name, .dry_run = true, .asks_for_turn = true}); !free)
+        return free.error();
+  turn_ = std::move(*lock);
+  return {};
+}
+
 Result<bool> Members::is_needed(const ipc::EditSettings& edit) {
   const std::string& except = edit.added.empty() ? edit.removed : edit.added;
   const auto all = await_all(gathering_timeout, except);
   if (!all) return all.error();
+  if (const auto mine = take_turn(*all, except); !mine) return mine.error();
   bool needed = false;
   for (const ipc::NodeInfo& member : in_turn(*all, except)) {
     ipc::EditSettings question = edit;
@@ -144,7 +162,7 @@ Result<bool> Members::is_needed(const ipc::EditSettings& edit) {
   return needed;
 }
 
-Result<bool> Members::apply_each(const Edits& edit_for, const std::string& except) {
+Result<bool> Members::apply_each(const Edits& edit_for, const std::string& except, const Console& console) {
   const auto all = cluster();
   if (!all) return all.error();
   for (const ipc::NodeInfo& member : in_turn(*all, except)) {
@@ -153,7 +171,7 @@ Result<bool> Members::apply_each(const Edits& edit_for, const std::string& excep
     const auto whole = await_all(gathering_timeout, except);
     if (const auto done = whole ? put_into_force(edit) : whole.error(); !done)
       return Error{done.error().code, done.error().what + ". Fix that, then run this command again"};
-    console_.err(fmt::format("  - {} has the change\n", member.name));
+    console.err(fmt::format("  - {} has the change\n", member.name));
     pause_for(pause_, never);
   }
   return true;
@@ -161,29 +179,37 @@ Result<bool> Members::apply_each(const Edits& edit_for, const std::string& excep
 
 Result<bool> Members::apply(const ipc::EditSettings& edit) {
   if (const auto needed = is_needed(edit); !needed || !*needed) return needed;
-  return apply_each([&](const ipc::NodeInfo&) { return edit; }, edit.added.empty() ? edit.removed : edit.added);
+  return apply_each([&](const ipc::NodeInfo&) { return edit; }, edit.added.empty() ? edit.removed : edit.added,
+                    console_);
 }
 
-Result<bool> Members::set_words(const std::string& own, config::Words words, bool dry_run) {
-  const auto is_set = [&](std::string_view name) {
-    return std::ranges::count(words, name, &config::Words::value_type::first) > 0;
+Result<bool> Members::set_words(config::Words words, bool dry_run) {
+  if (const auto ready = is_needed({}); !ready) return ready;
+  const std::string path(config::default_cluster_conf);
+  const auto own = read_file(path);
+  const auto present = own ? config::words_in(*own, path) : own.error();
+  if (!present) return present.error();
+  const auto find = [](const config::Words& in, std::string_view name) {
+    return std::ranges::find(in, name, &config::Words::value_type::first);
   };
-  for (const char* const computed : {"keepalive", "lease"})
-    if (is_set("deadtime") && !is_set(computed)) words.emplace_back(computed, "");
-  const auto bridge = bridging_times(own, words);
+  const auto is_set = [&](std::string_view name) { return find(words, name) != words.end(); };
+  // All members get the same three times. A new deadtime lets them compute the other two.
+  const bool has_times = is_set("deadtime") || is_set("keepalive") || is_set("lease"), computes = is_set("deadtime");
+  for (const char* const name : {"deadtime", "keepalive", "lease"})
+    if (const auto kept = find(*present, name); has_times && !is_set(name))
+      words.emplace_back(name, computes || kept == present->end() ? "" : kept->second);
+  const auto bridge = bridging_times(*own, words);
   if (!bridge) return bridge.error();
   if (const auto needed = is_needed({.words = words}); dry_run || !needed || !*needed) return needed;
   pause_ = bridge->difference;
-  if (const auto bridged = bridge->words.empty() ? false : apply({.words = bridge->words}); !bridged) return bridged;
+  if (const auto bridged = has_times ? apply({.words = bridge->words}) : false; !bridged) return bridged;
   if (const auto done = apply({.words = words}); !done) return done;
   if (const auto whole = await_all(gathering_timeout); !whole) return whole.error();
   return true;
 }
 
-Result<void> Members::rotate_key() {
+Result<void> Members::switch_to(const config::Key& key, const Console& console) {
   using enum ipc::EditSettings::KeyStep;
-  const auto key = config::random_key();
-  if (!key) return key.error();
   for (const auto step : {accept, use, keep_only}) {
     // A witness can pass on the configuration only with a proof by a key that the nodes still have.
     if (step == keep_only) {
@@ -192,30 +218,47 @@ Result<void> Members::rotate_key() {
     }
     const auto edit_for = [&](const ipc::NodeInfo& member) {
       return ipc::EditSettings{.key_step = step,
-                               .key = member.witness ? config::witness_key_text({*key}) : config::first_key_text(*key)};
+                               .key = member.witness ? config::witness_key_text({key}) : config::first_key_text(key)};
     };
-    console_.err(step == accept ? "Accepting a new key:\n" : step == use ? "Using it:\n" : "Removing the old one:\n");
-    if (const auto done = apply_each(edit_for, ""); !done) return done.error();
+    console.err(step == accept ? "Accepting a new key:\n" : step == use ? "Using it:\n" : "Removing the old one:\n");
+    if (const auto done = apply_each(edit_for, "", console); !done) return done.error();
   }
   return {};
+}
+
+Result<void> Members::rotate_key() {
+  if (const auto ready = is_needed({}); !ready) return ready.error();
+  const auto own = read_own_cluster({});
+  const auto keys = own ? config::parse_keys(own->keys, own->conf.key_file) : own.error();
+  if (!keys) return keys.error();
+  // An interrupted rotation has left other keys, which some members may use. All of them accept this one.
+  const Console silent{[](std::string_view) {}, [](std::string_view) {}};
+  if (const auto alike = switch_to(keys->front(), silent); !alike) return alike;
+  const auto key = config::random_key();
+  return key ? switch_to(*key, console_) : key.error();
 }
 
 Result<bool> Members::remove(const std::string& name) {
   const ipc::EditSettings edit{.removed = name};
   if (const auto needed = is_needed(edit); !needed) return needed;
-  const auto is_up = [&](const ipc::ClusterInfo& now) {
-    return std::ranges::any_of(now.nodes, [&](const ipc::NodeInfo& node) { return node.name == name && node.up; });
+  const auto present = [&]() -> std::optional<ipc::NodeInfo> {
+    const auto now = cluster();
+    for (const ipc::NodeInfo& node : now ? now->nodes : std::vector<ipc::NodeInfo>{})
+      if (node.name == name && node.up) return node;
+    return {};
   };
-  auto now = cluster();
-  if (now && is_up(*now)) {
-    if (const auto asked = is_in_force({.member = name, .removed = name});
-        !asked && asked.error().code == Errc::refused)
-      return asked;
+  const auto all = cluster();
+  if (!all) return all.error();
+  // The only node needs its witness until it has the new list. No witness can prevent its own removal.
+  if (const auto member = present(); member && !(member->witness && all->nodes.size() == 2)) {
+    const auto asked = is_in_force({.member = name, .removed = name});
+    if (!asked && asked.error().code == Errc::refused && !member->witness) return asked;
     console_.err(fmt::format("  - {} leaves the cluster\n", name));
-    for (const Deadline deadline = Deadline::in(30min); now && is_up(*now); now = cluster())
-      if (!pause_for(poll_interval, deadline.at())) return Error{Errc::timeout, name + " has not left"};
+    const Deadline deadline = Deadline::in(member->witness ? Duration(10s) : 30min);
+    while (present() && pause_for(poll_interval, deadline.at())) {
+    }
+    if (!member->witness && present()) return Error{Errc::timeout, name + " has not left"};
   }
-  if (!now) return now.error();
   // The members refuse until its lease has certainly ended.
   for (const Deadline deadline = Deadline::in(gathering_timeout);;) {
     const auto done = apply(edit);
@@ -233,11 +276,14 @@ int remove_member(SocketLink& daemon, const Console& console, const std::string&
   Members members(daemon, console);
   if (is_listed && member->witness && view->cluster.nodes.size() == 3)
     console.out("Without the witness, both nodes become active if the network between them fails.\n");
+  if (is_listed && !member->witness && view->cluster.mode == "witness" && view->cluster.nodes.size() == 3)
+    console.out("The last node will stop whenever the witness is off: then add a node, or remove the witness, too.\n");
   if (!yes) {
     console.out(
         !is_listed ? fmt::format("{} is not a member.\n", name)
         : member->up
-            ? fmt::format("{} would stop its resources and leave the cluster. To do it, add --yes.\n", name)
+            ? fmt::format("{} would {}leave the cluster. To do it, add --yes.\n", name,
+                          member->witness ? "" : "stop its resources and ")
             : fmt::format("{} is offline. Make sure that it is switched off for good, then add --yes.\n", name));
     return is_listed ? exit_code::needs_force : exit_code::ok;
   }
@@ -250,8 +296,9 @@ int remove_member(SocketLink& daemon, const Console& console, const std::string&
                                  .client = "systole"}});
   if (!erased || (erased->exit_code != exit_code::ok && erased->exit_code != exit_code::no_such))
     return fail(console, erased ? refusal(*erased) : erased.error());
-  console.out(*changed ? fmt::format("{0} was removed. Disable its service there; it still has the cluster's key until "
-                                     "you run 'systole keygen --rotate'.\n",
+  static_cast<void>(control::wait_until_idle(true, gathering_timeout));  // a new leader probes the resources first
+  console.out(*changed ? fmt::format("{0} was removed. It still has a key of the cluster until you run 'systole keygen "
+                                     "--rotate'.\nOn {0}, run: systemctl disable --now systole systole-witness\n",
                                      name)
                        : fmt::format("{} is not a member.\n", name));
   return exit_code::ok;
@@ -260,8 +307,9 @@ int remove_member(SocketLink& daemon, const Console& console, const std::string&
 int rotate_key(SocketLink& daemon, const Console& console) {
   if (const auto done = Members(daemon, console).rotate_key(); !done) return fail(console, done.error());
   console.out(
-      "All members use a new key. The replication password of a database was derived from the old one: change it, too, "
-      "with 'systole mysql password'.\n");
+      "All members use a new key. The replication password of a database was derived from the old one, and no further "
+      "server can join until you change it, too. Run on the primary, and then on each replica:\n"
+      "  systole mysql password --yes\n");
   return exit_code::ok;
 }
 

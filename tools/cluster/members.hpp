@@ -6,8 +6,10 @@
 #include <functional>
 #include <string>
 
+#include "common/base/handles.hpp"
 #include "common/client/daemon_link.hpp"
 #include "common/client/tool.hpp"
+#include "common/config/key_file.hpp"
 #include "common/config/write_cluster_conf.hpp"
 #include "common/wire/ipc.hpp"
 
@@ -21,27 +23,31 @@ class Members {
   /// Waits until there is a leader, and all members but `except` have joined it.
   Result<wire::ipc::ClusterInfo> await_all(Duration timeout, const std::string& except = {});
 
-  /// Returns whether a member lacks the edit. Fails if one is offline, or could not apply it.
+  /// Returns whether a member lacks the edit. Fails if one is offline or could not apply it, or if another
+  /// command is making a change. No other can begin while this object exists.
   Result<bool> is_needed(const wire::ipc::EditSettings& edit);
   /// Returns whether anything has changed. The member that the edit adds or removes is left out.
   Result<bool> apply(const wire::ipc::EditSettings& edit);
 
-  /// `own` is this node's cluster.conf. A new deadtime takes two rounds, so that no lease is ever too long for a
+  /// New times take two rounds, so that no lease is ever too long for a
   /// member.
-  Result<bool> set_words(const std::string& own, config::Words words, bool dry_run);
+  Result<bool> set_words(config::Words words, bool dry_run);
   Result<void> rotate_key();
   Result<bool> remove(const std::string& name);
 
  private:
   using Edits = std::function<wire::ipc::EditSettings(const wire::ipc::NodeInfo& member)>;
-  Result<bool> apply_each(const Edits& edit_for, const std::string& except);
+  Result<bool> apply_each(const Edits& edit_for, const std::string& except, const Console& console);
+  Result<void> take_turn(const wire::ipc::ClusterInfo& all, const std::string& except);
+  Result<void> switch_to(const config::Key& key, const Console& console);
   Result<bool> is_in_force(wire::ipc::EditSettings edit);
   Result<void> put_into_force(const wire::ipc::EditSettings& edit);
 
   SocketLink& daemon_;
   Console console_;
-  Duration
-      pause_{};  // after each member. A new daemon does not vote for its own deadtime, which the others may not know
+  Fd turn_;  // see change_lock.hpp
+  /// After each member: a new daemon does not vote for its own deadtime, which the others may not know.
+  Duration pause_{};
 };
 
 /// `systole node remove`.

@@ -84,7 +84,7 @@ Result<ClusterSeen> see_database() {
 
 void print_commands(const Console& console, const JoinTokens& tokens, bool for_node, bool for_witness) {
   console.out("\nWithin an hour, in any order:\n");
-  if (for_node) console.out(fmt::format("  on the other server:        systole join {}\n", tokens.for_node));
+  if (for_node) console.out(fmt::format("  on a database server:       systole join {}\n", tokens.for_node));
   if (for_witness)
     console.out(fmt::format("  on a small third machine:   systole join --witness {}\n", tokens.for_witness));
 }
@@ -103,7 +103,8 @@ void print_summary(const Console& console, const std::string& address) {
   const auto page = cib::property(situation->configuration, "systole-web-listen");
   text += fmt::format(
       "\nOn a database server:\n  the state:    systole status\n  the page:     {}\n"
-      "  to get mail:  systole alert add you@example.org\n",
+      "  to get mail:  systole alert add you@example.org\n"
+      "  backups:      systole mysql backup --to /var/backups/db --daily\n",
       page ? "it is enabled, see 'systole web enable'" : "systole web enable   (then https://NODE:7630)");
   console.out(text);
 }
@@ -121,7 +122,7 @@ void try_clients_address(const Console& console, const std::string& address) {
 }
 
 /// Returns the exit code. A member that joins meanwhile replaces this node's daemon, which can make a step fail.
-int join_database(const Console& console) {
+int join_database(const Console& console, bool discard_data) {
   SocketLink daemon;
   Members members(daemon, console);
   const auto count = [&] {
@@ -130,6 +131,7 @@ int join_database(const Console& console) {
   };
   SetupOptions options;
   options.yes = true;
+  options.discard_data = discard_data;
   const std::size_t before = count();
   static_cast<void>(control::wait_until_idle(true, 30s));  // join says what is missing
   const int code = mysql_join(options);
@@ -175,7 +177,8 @@ int init_with_database(const Console& console, InitOptions options, const OneCom
              lacks_witness = own->conf.nodes.size() < 3 && !own->conf.has_witness();
   const bool invites = lacks_node || lacks_witness;
   const std::string no_secret = own->here().addresses.front() + "/";  // enough for those that have joined
-  const auto tokens = invites ? open_invitation(*secret) : JoinTokens{no_secret, no_secret};
+  const auto tokens =
+      invites ? open_invitation({*secret, lacks_node, lacks_witness, true}) : JoinTokens{no_secret, no_secret};
   if (!tokens) return fail(console, tokens.error());
   if (!lacks_node) print_summary(console, before->cib.address);
   if (lacks_node) console.out("There is ONLY ONE COPY of the data until the other server has joined.\n");
@@ -203,7 +206,8 @@ int join_with_token(const Console& console, JoinOptions options, const OneComman
   const bool is_whole =
       has(seen->cib.databases, seen->self) && (is_primary_here || seen->view.is_replicating(seen->self));
   const bool copies = seen->cib.resource && !is_whole;
-  if (const int code = copies ? join_database(console) : exit_code::ok; code != exit_code::ok) return code;
+  if (const int code = copies ? join_database(console, more.discard_data) : exit_code::ok; code != exit_code::ok)
+    return code;
   print_summary(console, seen->cib.address);
   if (copies) try_clients_address(console, seen->cib.address);
   return outcome.end(*joined == Joined::now || copies);
@@ -212,7 +216,7 @@ int join_with_token(const Console& console, JoinOptions options, const OneComman
 int add_member(const Console& console, const OneCommandOptions& more) {
   const Outcome outcome(console, more.json);
   const auto secret = chosen_secret(more);
-  const auto tokens = secret ? open_invitation(*secret) : secret.error();
+  const auto tokens = secret ? open_invitation({*secret}) : secret.error();
   if (!tokens) return fail(console, tokens.error());
   print_commands(console, *tokens, true, true);
   return outcome.end(true, *tokens);

@@ -10,12 +10,13 @@
 namespace systole::tools {
 
 struct OneCommandOptions {
-  std::string database;  // init: the clients' ADDRESS[/PREFIX], or "none"
-  std::string secret;    // init, node add: made in advance; "-" reads it from standard input
-  bool witness = false;  // join
-  bool later = false;    // join: this is the background process of a witness that has come too early
-  bool json = false;     // only the result goes to standard output
-  int timeout_s = 300;   // join: how long to wait for the inviting node
+  std::string database;       // init: the clients' ADDRESS[/PREFIX], or "none"
+  std::string secret;         // init, node add: made in advance; "-" reads it from standard input
+  bool witness = false;       // join
+  bool discard_data = false;  // join: an existing datadir may be moved aside
+  bool later = false;         // join: this is the background process of a witness that has come too early
+  bool json = false;          // only the result goes to standard output
+  int timeout_s = 300;        // join: how long to wait for the inviting node
 };
 
 int init_with_database(const Console& console, InitOptions options, const OneCommandOptions& more);

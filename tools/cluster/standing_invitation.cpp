@@ -4,8 +4,6 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <poll.h>
-#include <sodium.h>
-#include <sys/file.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -17,6 +15,7 @@
 #include "common/base/exit_codes.hpp"
 #include "common/base/text.hpp"
 #include "common/client/manager.hpp"
+#include "common/config/change_lock.hpp"
 #include "common/config/key_file.hpp"
 #include "common/invite/conversation.hpp"
 #include "common/net/address.hpp"
@@ -27,16 +26,18 @@
 #include "common/os/launch.hpp"
 #include "common/os/process.hpp"
 #include "common/os/staged_files.hpp"
+#include "services/control/commands.hpp"
 #include "tools/cluster/members.hpp"
 
 namespace systole::tools {
 namespace {
 
-/// The first line is the secret. Each further one says who has used it: "node NAME" or "witness NAME".
+/// The first line is the secret. A further line "node NAME" or "witness NAME" says who has begun to use it, and may try
+/// again. Once that one has joined, the name is `spent`.
 /// On a witness that has come too early, the file has its token.
 constexpr const char* invitation_file = "/etc/systole/invitation";
 constexpr std::int64_t invitation_lasts_s = 3600;
-constexpr std::string_view witness_mark = "witness-";
+constexpr std::string_view witness_mark = "witness-", spent = "-";
 constexpr Duration change_timeout = 10min, knock_timeout = 3s;
 
 bool has_systemd() {
@@ -85,6 +86,10 @@ struct OpenInvitation {
       if (const auto parts = words(line); parts.size() == 2 && parts[0] == kind) return parts[1];
     return {};
   }
+  void assign(std::string_view kind, std::string_view name) {
+    std::erase_if(lines, [&](const std::string& line) { return line.starts_with(kind); });
+    lines.push_back(fmt::format("{} {}", kind, name));
+  }
   Result<void> save() const { return write_file(invitation_file, join(lines, "\n") + "\n", true, 0600); }
 };
 
@@ -110,13 +115,9 @@ Result<net::Address> invitation_address() {
   return at;
 }
 
-net::PresharedKey channel_key(const invite::Token& secret) {
-  return invite::key_of(invite::token_for_witness(secret));
-}
-
 /// A process that is talking to another guest accepts the connection, but does not answer.
 bool is_served(const net::Address& at, const invite::Token& secret) {
-  const auto connection = net::TlsChannel::connect(at, channel_key(secret), Deadline::in(2s));
+  const auto connection = net::TlsChannel::connect(at, invite::key_of(secret), Deadline::in(2s));
   return connection || connection.error().code == Errc::timeout;
 }
 
@@ -148,8 +149,8 @@ class Reception {
   /// Returns false for a witness that must apply again later.
   Result<bool> admit(const invite::Application& application) {
     const invite::Request& request = application.request;
-    const wire::ipc::EditSettings edit{
-        .added = request.name, .addresses = request.addresses, .is_witness = application.proof.empty()};
+    wire::ipc::EditSettings edit{
+        .added = request.name, .addresses = request.addresses, .is_witness = application.is_witness};
     if (const auto allowed = check(application, edit); !allowed) return allowed.error();
     const auto own =
         read_own_cluster({.paths = {}, .node = {}, .address = {}, .again = {}, .witness = edit.is_witness});
@@ -157,26 +158,34 @@ class Reception {
     const auto grown =
         config::with_node(own->conf_text, {edit.added, edit.addresses, edit.is_witness}, config::default_cluster_conf);
     if (!grown) return grown.error();
+    if (const auto noted = note(edit, edit.added); !noted) return noted.error();  // before it gets a key
+    edit.added_id = grown->id.value;
+    if (const auto possible = members_.is_needed(edit); !possible) return possible.error();
     if (const auto ready =
             guest_.ask<invite::Prepared>(invite::Offer{own->here().name, grown->text, own->keys, own->first_cib});
         !ready)
       return ready.error();
     const bool is_alone = own->conf.nodes.size() == 1;
-    const invite::Knocked knocked{is_alone, is_alone && edit.is_witness,
-                                  is_alone && !edit.is_witness && !invitation_.guest("witness").empty()};
+    const invite::Knocked knocked{
+        is_alone, is_alone && edit.is_witness,
+        is_alone && !edit.is_witness && !has({"", std::string(spent)}, invitation_.guest("witness"))};
     if (const auto open = test_firewalls(*own, {.id = {}, .name = edit.added, .addresses = edit.addresses}, knocked);
         !open)
       return open.error();
-    if (const std::string kind = edit.is_witness ? "witness" : "node"; invitation_.guest(kind).empty()) {
-      invitation_.lines.push_back(kind + " " + edit.added);
-      if (const auto saved = invitation_.save(); !saved) return saved.error();
-    }
     if (const auto known = knocked.is_too_early ? Result<void>() : introduce(edit); !known) return known.error();
+    if (const auto noted = knocked.is_too_early ? Result<void>() : note(edit, spent); !noted) return noted.error();
     if (const auto sent = guest_.send(invite::Committed{}); !sent) return sent.error();
     return !knocked.is_too_early;
   }
 
  private:
+  Result<void> note(const wire::ipc::EditSettings& edit, std::string_view name) {
+    const std::string_view kind = edit.is_witness ? "witness" : "node";
+    if (invitation_.guest(kind) == name) return {};
+    invitation_.assign(kind, name);
+    return invitation_.save();
+  }
+
   Result<void> introduce(const wire::ipc::EditSettings& edit) {
     // A node that the others do not know could start resources a second time.
     if (const auto known = edit.is_witness ? false : members_.apply(edit); !known) return known.error();
@@ -189,16 +198,17 @@ class Reception {
     const auto refused = [](std::string why) { return Error{Errc::refused, std::move(why)}; };
     if (application.request.program != SYSTOLE_VERSION)
       return refused(fmt::format("the cluster has Systole {}: install the same version", SYSTOLE_VERSION));
-    const auto shown = invite::parse_token(application.proof);
-    if (!edit.is_witness && (!shown || sodium_memcmp(shown->data(), invitation_.secret.data(), shown->size()) != 0))
+    if (!edit.is_witness && guest_.channel().key() != invite::key_of(invitation_.secret))
       return refused("this token admits only a witness");
     const std::string earlier = invitation_.guest(edit.is_witness ? "witness" : "node");
-    if (!earlier.empty() && earlier != edit.added)
-      return refused(fmt::format("{} has used this token: run 'systole node add' for a new one", earlier));
-    if (const auto possible = members_.is_needed(edit); !possible) return possible.error();
-    const auto cluster = members_.cluster();
-    if (!cluster) return cluster.error();
-    if (std::ranges::any_of(cluster->nodes, [&](const auto& node) { return node.name == edit.added && node.up; }))
+    if (!earlier.empty() && (earlier != edit.added || earlier == spent))
+      return refused("this token has been used: run 'systole node add' for a new one");
+    const auto view = control::gather_status(daemon_);
+    if (!view) return view.error();
+    const auto is_database = [](const health::ResourceView& each) { return each.agent == "ocf:systole:mysql"; };
+    if (!edit.is_witness && !application.has_server && std::ranges::any_of(view->resources, is_database))
+      return refused("this machine has no database server: install one, or use the command for the witness");
+    if (std::ranges::any_of(view->cluster.nodes, [&](const auto& node) { return node.name == edit.added && node.up; }))
       return refused(fmt::format("a member '{}' is online already", edit.added));
     return {};
   }
@@ -234,17 +244,17 @@ class Reception {
   Members members_;
 };
 
-bool is_used_up(const OpenInvitation& invitation, const Console& console) {
-  SocketLink daemon;
-  if (invitation.guest("node").empty() || invitation.guest("witness").empty()) return false;
-  const auto cluster = Members(daemon, console).await_all({});
-  const auto is_member = [&](std::string_view kind) {
-    return std::ranges::count(cluster->nodes, invitation.guest(kind), &wire::ipc::NodeInfo::name) > 0;
-  };
-  return cluster && is_member("node") && is_member("witness");
+/// Returns "" if they cannot be read.
+std::string own_keys() {
+  const auto own = read_own_cluster({});
+  return own ? own->keys : "";
 }
 
 // ---- the guest
+
+bool has_server() {
+  return find_in_path("mariadbd", process_environment()) || find_in_path("mysqld", process_environment());
+}
 
 class Candidate {
  public:
@@ -254,15 +264,14 @@ class Candidate {
   /// Returns what the host has said.
   Result<invite::Knocked> apply(const net::Address& host, std::string_view secret_text, Deadline deadline) {
     const bool is_for_witness = secret_text.starts_with(witness_mark);
-    if (is_for_witness && !as_witness_) return Error{Errc::invalid, "this token is for a witness: add --witness"};
     const auto secret = invite::parse_token(secret_text.substr(is_for_witness ? witness_mark.size() : 0));
     if (!secret) return secret.error();
-    auto channel = connect(host, is_for_witness ? invite::key_of(*secret) : channel_key(*secret), deadline);
+    auto channel = connect(host, is_for_witness ? invite::witness_key_of(*secret) : invite::key_of(*secret), deadline);
     if (!channel) return channel.error();
     if (options_.addresses.empty()) options_.addresses.push_back(to_text(channel->own().ip));
     invite::Conversation conversation(std::move(*channel));
     conversation.set_timeout(change_timeout);
-    const auto done = talk(conversation, as_witness_ ? "" : invite::to_text(*secret));
+    const auto done = talk(conversation);
     if (!done) static_cast<void>(conversation.send(invite::Refused{done.error().what}));
     return done;
   }
@@ -323,9 +332,9 @@ class Candidate {
     return knocked;
   }
 
-  Result<invite::Knocked> talk(invite::Conversation& host, const std::string& proof) {
-    const auto offer =
-        host.ask<invite::Offer>(invite::Application{{SYSTOLE_VERSION, options_.name, options_.addresses}, proof});
+  Result<invite::Knocked> talk(invite::Conversation& host) {
+    const auto offer = host.ask<invite::Offer>(
+        invite::Application{{SYSTOLE_VERSION, options_.name, options_.addresses}, as_witness_, has_server()});
     const auto conf = offer ? config::parse_cluster_conf(offer->cluster_conf, options_.paths.config) : offer.error();
     if (!conf) return conf.error();
     if (const auto staged = stage(*offer, *conf); !staged) return staged.error();
@@ -373,13 +382,16 @@ Result<Joined> try_to_join(const Console& console, JoinOptions options, bool as_
     return Error{Errc::invalid, "this is not a token: copy the line that 'systole init' or 'systole node add' printed"};
   const auto host = net::parse_endpoint(options.host.substr(0, slash), port_above(config::default_port));
   if (!host) return host.error();
+  const std::string secret = options.host.substr(slash + 1);
+  if (secret.starts_with(witness_mark) && !as_witness)
+    return Error{Errc::invalid, "this token is for a witness: add --witness"};
+  if (all_local({to_text(host->ip)}))
+    return Error{Errc::invalid, "this machine has made the token: run the command on the one that shall join"};
   if (const auto kernel = check_kernel(); !kernel) return kernel.error();
   if (const auto here = all_local(options.addresses); !here) return here.error();
   if (options.name.empty()) options.name = host_name();
-  const Fd one_at_a_time(::open(folder_of(invitation_file).c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  for (const Deadline deadline = Deadline::in(timeout);
-       one_at_a_time && ::flock(one_at_a_time.get(), LOCK_EX | LOCK_NB) != 0;)
-    if (!pause_for(100ms, deadline.at())) return Error{Errc::timeout, "another 'systole join' is running"};
+  const auto one_at_a_time = config::lock_file(options.paths.run_directory + "/join.lock", Deadline::in(timeout));
+  if (!one_at_a_time) return one_at_a_time.error();
   SocketLink daemon;
   Members members(daemon, console);
   const auto own = read_own_cluster({.paths = {}, .node = options.name, .address = {}, .again = {}});
@@ -393,7 +405,6 @@ Result<Joined> try_to_join(const Console& console, JoinOptions options, bool as_
   } else if (::access(options.paths.config.c_str(), F_OK) == 0) {
     return belongs_to_no_cluster(options.paths).error();
   }
-  const std::string secret = options.host.substr(slash + 1);
   const auto heard = Candidate(console, options, as_witness).apply(*host, secret, Deadline::in(timeout));
   if (!heard) return heard.error();
   if (heard->is_too_early) return Joined::later;
@@ -404,18 +415,26 @@ Result<Joined> try_to_join(const Console& console, JoinOptions options, bool as_
 
 }  // namespace
 
-Result<JoinTokens> open_invitation(const std::optional<invite::Token>& secret) {
+Result<JoinTokens> open_invitation(const InvitationWanted& wanted) {
+  const std::optional<invite::Token>& secret = wanted.secret;
   const auto at = invitation_address();
   if (!at) return at.error();
   auto invitation = read_invitation();
   SocketLink daemon;
   if (const auto runs = Members(daemon, {}).cluster(); !runs) return runs.error();
-  if (!invitation || (secret && *secret != invitation->secret)) {
+  const auto has_room = [&](bool is_wanted, std::string_view kind) {
+    return !is_wanted || (wanted.continues ? invitation->guest(kind) != spent : invitation->guest(kind).empty());
+  };
+  const bool serves =
+      invitation && (secret ? *secret == invitation->secret
+                            : has_room(wanted.for_node, "node") && has_room(wanted.for_witness, "witness"));
+  if (!serves) {
     const auto fresh = secret ? *secret : invite::random_token();
     if (!fresh) return fresh.error();
-    invitation = OpenInvitation{*fresh, {}};
+    invitation = OpenInvitation{*fresh, {invite::to_text(*fresh)}};
+    if (!wanted.for_node) invitation->assign("node", spent);
+    if (!wanted.for_witness) invitation->assign("witness", spent);
   }
-  invitation->lines = {invite::to_text(invitation->secret)};
   if (const auto saved = invitation->save(); !saved) return saved.error();
   // A process with another secret ends within a second.
   for (const Deadline deadline = Deadline::in(30s); !is_served(*at, invitation->secret);) {
@@ -436,13 +455,16 @@ int serve_invitation(const Console& console) {
   const auto at = first ? invitation_address() : first.error();
   const auto listener = at ? net::listen_on(*at) : at.error();
   if (!listener) return fail(console, listener.error());
-  net::TlsAcceptor acceptor(*listener, channel_key(first->secret), 3s);
+  net::TlsAcceptor acceptor(*listener, invite::key_of(first->secret), 3s);
+  acceptor.add(invite::witness_key_of(invite::token_for_witness(first->secret)));
+  const std::string keys = own_keys();
   for (;;) {
     auto channel = acceptor.accept(Deadline::in(1s));
     if (!channel && channel.error().code != Errc::timeout) return fail(console, channel.error());
     const auto invitation = read_invitation();
     if (invitation && invitation->secret != first->secret) return exit_code::ok;
-    if (!invitation || is_used_up(*invitation, console)) break;
+    if (!invitation || own_keys() != keys) break;  // a new key is meant to lock strangers out
+    if (invitation->guest("node") == spent && invitation->guest("witness") == spent) break;
     if (!channel) continue;
     invite::Conversation guest(std::move(*channel));
     const auto application = guest.receive<invite::Application>();

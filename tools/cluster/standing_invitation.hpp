@@ -16,8 +16,13 @@ struct JoinTokens {
   std::string for_node, for_witness;
 };
 
-/// Opens an invitation, or renews the one that is open. Without `secret`, that one keeps its own.
-Result<JoinTokens> open_invitation(const std::optional<invite::Token>& secret);
+struct InvitationWanted {
+  std::optional<invite::Token> secret = {};  // made in advance
+  bool for_node = true, for_witness = true;
+  bool continues = false;  // guests that have begun to use the open invitation keep their tokens
+};
+/// Renews the open invitation if it still admits what is wanted, or has that secret. Otherwise replaces it.
+Result<JoinTokens> open_invitation(const InvitationWanted& wanted);
 /// The background process. Returns its exit code.
 int serve_invitation(const Console& console);
 

@@ -287,6 +287,8 @@ int mysql_backup(const BackupOptions& options, const MysqlView& view) {
   if (std::string why = why_no_backup(view); !why.empty()) server.faults.push_back(std::move(why));
   if (mysql::is_switched_on(server.options, server.is_mysql() ? "binlog-encryption" : "encrypt-binlog"))
     server.faults.emplace_back("the server encrypts its binary log, which cannot be archived then");
+  if (mysql::is_switched_on(server.options, "log-bin-compress"))
+    server.faults.emplace_back("the server compresses its binary log, whose statements cannot be checked then");
   const std::string folder = whole_path(options.folder);
   if (folder.find_first_of(" \t\n\"'\\%$;") != std::string::npos)
     server.faults.push_back(fmt::format("'{}' must not contain spaces, quotes or any of \\ % $ ;", folder));

@@ -75,10 +75,21 @@ std::string transaction_in_words(const mysql::LoggedTransaction& transaction) {
 
 /// A server that replays such a statement would work on the files of the running one.
 bool names_other_folder(std::string_view statement) {
-  if (!starts_with_ignoring_case(statement, "CREATE") && !starts_with_ignoring_case(statement, "ALTER")) return false;
   std::string text = lower(statement);
-  std::erase_if(text, [](char c) { return c == ' ' || c == '\n' || c == '\t' || c == '='; });
-  return text.find("datadirectory'/") != std::string::npos || text.find("datafile'/") != std::string::npos;
+  std::erase_if(text, [](char c) { return c <= ' ' || c == '='; });
+  std::ranges::replace(text, '"', '\'');
+  const auto contains = [&](std::string_view part) { return text.find(part) != std::string::npos; };
+  const bool is_definition = text.starts_with("create") || text.starts_with("alter") || text.starts_with("/*");
+  return is_definition && (contains("datadirectory'/") || contains("datafile'/"));
+}
+
+/// Says why the transaction must not be replayed; "" if it may.
+std::string obstacle_in(const mysql::LoggedTransaction& transaction) {
+  if (transaction.may_forge_statements)
+    return transaction_in_words(transaction) + " has a text that could run further statements as root";
+  return names_other_folder(transaction.statement)
+             ? transaction_in_words(transaction) + " creates a file outside of the datadir"
+             : "";
 }
 
 /// Adds the transactions of the log that come before the target.
@@ -93,7 +104,7 @@ Result<void> plan_log(const Backup& backup, const StoredFile& log, const Restore
       plan.left_out = transaction_in_words(each);
       return false;
     }
-    if (obstacle.empty() && names_other_folder(each.statement)) obstacle = transaction_in_words(each);
+    if (obstacle.empty()) obstacle = obstacle_in(each);
     for (const mysql::Gtid& gtid : each.gtid.list) {
       std::erase_if(plan.state,
                     [&](const auto& old) { return old.domain == gtid.domain && old.server == gtid.server; });
@@ -106,10 +117,7 @@ Result<void> plan_log(const Backup& backup, const StoredFile& log, const Restore
     return true;
   });
   if (!read) return read.error();
-  if (!obstacle.empty())
-    return Error{Errc::refused, fmt::format("{} creates a file outside of the datadir, and cannot be applied: choose "
-                                            "an earlier moment",
-                                            obstacle)};
+  if (!obstacle.empty()) return Error{Errc::refused, obstacle + ", and cannot be applied: choose an earlier moment"};
   if (replayed.end == 0) return {};
   plan.last = transaction_in_words(last);
   plan.logs.push_back(replayed);

@@ -14,6 +14,21 @@
 namespace systole::mysql {
 namespace {
 
+bool may_forge_statements(const LogEvent& event) {
+  const std::string_view body(reinterpret_cast<const char*>(event.body.data()), event.body.size());
+  if (event.type == event_query) return body.find(decoders_delimiter) != std::string_view::npos;
+  if (event.type != event_table_map) return event.type == event_query_compressed;
+  // After 8 bytes, the names of the database and the table follow, each with its length and a final zero. They are
+  // printed in a comment of one line.
+  std::size_t at = 8;
+  for (int name = 0; name < 2 && at < body.size(); ++name) {
+    const std::size_t length = static_cast<unsigned char>(body[at]);
+    if (body.substr(at + 1, length).find('\n') != std::string_view::npos) return true;
+    at += length + 2;
+  }
+  return false;
+}
+
 class Splitter {
  public:
   Splitter(const LogFile& file, const std::function<bool(const LoggedTransaction&)>& take) : file_(file), take_(take) {}
@@ -87,6 +102,7 @@ class Splitter {
     const bool is_statement = event.type == event_query || event.type == event_query_compressed;
     is_complete_ = ends_transaction(event) || event.type == event_payload || (is_single_ && is_statement);
     if (open_->time_s == 0) open_->time_s = event.time_s;
+    if (may_forge_statements(event)) open_->may_forge_statements = true;
     open_->bytes = file_.bytes.subspan(begin_, event.offset + whole_event(file_, event).size() - begin_);
   }
 

@@ -14,12 +14,17 @@
 
 namespace systole::mysql {
 
+inline constexpr std::string_view decoders_delimiter = "/*!*/;";
+
 struct LoggedTransaction {
   History gtid = {};
   /// In seconds since 1970, and never after the commit. A MariaDB replica logs when the last write began.
   std::int64_t time_s = 0;
   std::span<const std::byte> bytes = {};  // all its events
   std::string_view statement = {};        // the first one, if the log has its text
+  /// Whether a statement or the name of a table may contain what the vendors' decoders print between statements. The
+  /// decoded text could then have statements that the server never ran.
+  bool may_forge_statements = false;
 };
 
 struct LogHead {

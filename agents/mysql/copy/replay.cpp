@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/mman.h>
+#include <sys/random.h>
 
 #include "agents/mysql/server/owner.hpp"
 #include "agents/mysql/server/private_server.hpp"
@@ -42,7 +43,8 @@ Result<void> decode_log(const Settings& settings, const ReplayedLog& log, const 
   Child reader, decoder;  // MySQL's decoder cannot stop at a position of its standard input
   const Command read{.argv = {"head", "-c", std::to_string(log.end)}, .as = *user};
   if (auto begun = reader.begin(read, {file.get(), part->write.get(), messages.get()}); !begun) return begun;
-  const Command decode{.argv = {program, "--no-defaults", "-"}, .as = *user};
+  Command decode{.argv = {program, "--no-defaults", "-"}, .as = *user};
+  if (settings.product == Product::mariadb) decode.argv.insert(decode.argv.end() - 1, "--skip-annotate-row-events");
   if (auto begun = decoder.begin(decode, {part->read.get(), into.get(), messages.get()}); !begun) return begun;
   part->read.reset();
   part->write.reset();
@@ -50,26 +52,41 @@ Result<void> decode_log(const Settings& settings, const ReplayedLog& log, const 
   return decoded ? await_program(reader, "head", messages, deadline) : decoded;
 }
 
+/// The client finds the end of a statement by rules that differ from the server's, so a statement could make it miss
+/// the decoder's delimiter, and see code in later data. If it misses this one, the server reports a syntax error.
+Result<Command> delimiter_changer(const Settings& settings) {
+  const auto user = Owner(settings).user();
+  if (!user) return user.error();
+  std::uint64_t random = 0;
+  if (::getrandom(&random, sizeof random, 0) != sizeof random) return errno_error("cannot get random bytes");
+  return Command{.argv = {"env", "LC_ALL=C", "sed", fmt::format(R"(s|/\*!\*/;|?@{:012x}|g)", random >> 16)},
+                 .as = *user};
+}
+
 }  // namespace
 
 Result<void> replay_logs(const Settings& settings, const std::string& login, const std::vector<ReplayedLog>& logs) {
   const auto options = SecretText::of(login);
   if (!options) return options.error();
-  auto pipe = make_pipe();
-  if (!pipe) return pipe.error();
+  auto pipe = make_pipe(), changed = make_pipe();
+  if (!pipe || !changed) return (pipe ? changed : pipe).error();
+  const auto change = delimiter_changer(settings);
+  if (!change) return change.error();
   const Fd null(::open("/dev/null", O_WRONLY | O_CLOEXEC)), messages(::memfd_create("messages", MFD_CLOEXEC));
   if (!null || !messages) return errno_error("cannot open a file for the client's messages");
   Environment env = without_secrets(process_environment());
   env["MYSQL_TEST_LOGIN_FILE"] = "/dev/null";
   const std::string program = program_of(settings.product, Tool::client);
-  const Command command{
-      .argv = {program, "--defaults-file=" + options->path(), "--batch", "--binary-mode", "--skip-reconnect",
-               "--comments", "--max-allowed-packet=1G", fmt::format("--init-command={}", sql::session_settings)},
-      .inherits = {options->fd()},
-      .environment = assignments(env)};
-  Child client;
-  if (auto begun = client.begin(command, {pipe->read.get(), null.get(), messages.get()}); !begun) return begun;
-  pipe->read.reset();
+  const Command command{.argv = {program, "--defaults-file=" + options->path(), "--batch", "--binary-mode",
+                                 "--skip-reconnect", "--comments", "--local-infile=0", "--max-allowed-packet=1G",
+                                 fmt::format("--init-command={}", sql::session_settings)},
+                        .inherits = {options->fd()},
+                        .environment = assignments(env)};
+  Child client, changer;
+  if (auto begun = client.begin(command, {changed->read.get(), null.get(), messages.get()}); !begun) return begun;
+  if (auto begun = changer.begin(*change, {pipe->read.get(), changed->write.get(), messages.get()}); !begun)
+    return begun;
+  for (Fd* const end : {&pipe->read, &changed->read, &changed->write}) end->reset();
   const Deadline deadline = Deadline::in(replay_timeout);
   Result<void> decoded;
   for (auto log = logs.begin(); decoded && log != logs.end(); ++log)
@@ -77,7 +94,8 @@ Result<void> replay_logs(const Settings& settings, const std::string& login, con
   pipe->write.reset();
   // If the client has failed, the decoder fails, too.
   const auto applied = await_program(client, program, messages, deadline);
-  return applied ? decoded : applied;
+  if (!applied) return applied;
+  return decoded ? await_program(changer, "sed", messages, deadline) : decoded;
 }
 
 }  // namespace systole::mysql

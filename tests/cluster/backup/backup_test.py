@@ -160,6 +160,14 @@ class Short(Case):
         self.systole("n2", "restore", "--from", DIR, "--until", self.until, "--yes")
         self.assert_restored("n2")
 
+    def test_no_statement_can_hide_its_end_from_the_client(self):
+        """Only the server takes the quotes for comments. Between them, the client would see code in data."""
+        primary = self.await_pair()
+        self.systole(primary, "backup", "--to", DIR + "2")
+        for table in ("a", "b"):
+            self.sql(primary, f"EXECUTE IMMEDIATE CONCAT('CREATE TABLE demo.{table} (x INT) --', CHAR(1, 39))")
+        self.assertIn("No database was changed", self.systole(primary, "restore", "--from", DIR + "2", "--yes", code=1))
+
 
 class Story(Case):
     witness = "n3"

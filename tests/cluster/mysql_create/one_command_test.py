@@ -20,11 +20,12 @@ from harness.waiting import wait_until
 BUILD = build_folder()
 PATIENCE = 180  # s
 LOG_TO_FILE = r"s|to_syslog: yes|to_logfile: yes\n    logfile: /var/log/systole.log|"
+INVITATION = "etc/systole/invitation"
 INIT = ("init", "--database", f"{VIP}/24", "--deadtime", "5000")  # the nodes must not lose each other on a busy machine
 
 
 class BareMachines(Debian, Cluster):
-    """n1 and n2 have MariaDB. n3 and n4 can become witnesses."""
+    """n1 and n2 have MariaDB. n3 and n4 have nothing yet."""
 
     def write_settings(self, node, number, key):
         super().write_settings(node, number, key)
@@ -96,6 +97,7 @@ class Story(Case):
         self.assertIn("does not know this token", self.systole("n2", "join", other, code=1))
         self.assertIn("--witness", self.systole("n2", "join", self.witness, code=65))
         self.systole("n2", "join", self.witness.replace("witness-", ""), code=1)
+        self.assertIn("has made the token", self.systole("n1", "join", self.node, code=65))
         self.assertIsNone(self.pair.file("n2", KEY))
 
     def test_c_a_closed_port_is_named_before_anything_changes(self):
@@ -112,7 +114,7 @@ class Story(Case):
     def test_d_the_witness_may_come_first(self):
         self.assertEqual(self.result("n3", "join", "--witness", self.witness), "changed")
         self.assertNotIn("n3", self.pair.file("n1", CONF), "the only node must not depend on a witness")
-        self.assertIn("has used this token", self.systole("n4", "join", "--witness", self.witness, code=1))
+        self.assertIn("has been used", self.systole("n4", "join", "--witness", self.witness, code=1))
         said = self.systole("n2", "join", "-", data=self.node)
         for fact in ("Mode witness", VIP, "systole alert add", "systole web enable"):
             self.assertIn(fact, said)
@@ -122,7 +124,7 @@ class Story(Case):
         self.assert_nothing_moved()
 
     def test_e_a_second_run_changes_nothing(self):
-        wait_until(lambda: self.pair.file("n1", "etc/systole/invitation") is None, PATIENCE, "the invitation to end")
+        wait_until(lambda: self.pair.file("n1", INVITATION) is None, PATIENCE, "the invitation to end")
         self.assertEqual([self.result("n1", *INIT), self.result("n2", "join", self.node),
                           self.result("n3", "join", "--witness", self.witness)], ["unchanged"] * 3)
 
@@ -130,11 +132,14 @@ class Story(Case):
         said = self.systole("n2", "config", "set", "deadtime=7000", code=107)
         self.assertIn("+deadtime=7000", said)
         self.assertEqual(self.systole("n2", "config", "get", "deadtime"), "5000\n")
-        self.assertEqual(self.result("n2", "config", "set", "deadtime=7000", "--yes"), "changed")
+        change = self.pair.background("change", "n2", "systole", "config", "set", "deadtime=7000", "--yes")
+        wait_until(lambda: "deadtime: 7000" in self.pair.file("n1", CONF), PATIENCE, "the change to begin", 0.05)
+        self.assertIn("another command", self.systole("n1", "config", "set", "deadtime=6000", "--yes", code=1))
+        self.assertEqual(change.wait(PATIENCE), 0)
         self.assertEqual(self.result("n1", "config", "set", "deadtime=7000", "--yes"), "unchanged")
         for node in ("n1", "n2", "n3"):
             self.assertIn("deadtime: 7000", self.pair.file(node, CONF))
-        self.assertIn("+deadtime=5000", self.systole("n2", "config", "diff", code=1))
+        self.assertIn("+deadtime=7000", self.systole("n2", "config", "diff", code=1))
         self.systole("n2", "config", "undo", "--yes")
         self.assertIn("deadtime: 5000", self.pair.file("n3", CONF))
         self.assert_nothing_moved()
@@ -154,6 +159,7 @@ class Story(Case):
         before = self.systole("n1", "config", "show")
         for node, setting in (("n1", "deadtime=1"), ("n1", "mode=nonsense"), ("n1", "deadtme=2000"),
                               ("n1", "db.no_such=1"), ("n1", "stonith-enabled=perhaps"), ("n1", "lease=1"),
+                              ("n1", "db.max_failover_time=banana"), ("n1", "db-vip.ip=10.77.0.300"),
                               ("n3", "deadtime=6000"), ("n3", "maintenance-mode=true")):
             done = self.pair.at(node, "systole", "config", "set", setting, "--yes", check=False)
             self.assertNotEqual(done.returncode, 0, setting)
@@ -161,7 +167,7 @@ class Story(Case):
 
     def test_h_parameters_are_edited_without_xml(self):
         said = self.systole("n2", "config", "set", "db-vip.cidr_netmask=25", code=107)
-        self.assertRegex(said, r"would do:\n.*db-vip")
+        self.assertRegex(said, r"would do.*\n.*db-vip")
         self.pair.at("n2", "env", "EDITOR=sed -i $adb-vip.meta.priority=3", "systole", "config", "edit", "--yes")
         self.assertEqual(self.systole("n1", "config", "get", "db-vip.meta.priority"), "3\n")
         self.systole("n2", "config", "undo", "--yes")
@@ -169,7 +175,9 @@ class Story(Case):
 
     def test_i_the_key_is_replaced(self):
         before = {node: self.pair.file(node, KEY).split()[-1] for node in ("n1", "n2", "n3")}
+        self.systole("n1", "node", "add")
         self.systole("n2", "keygen", "--rotate")
+        wait_until(lambda: self.pair.file("n1", INVITATION) is None, PATIENCE, "the invitation to end")
         for node, old in before.items():
             self.assertNotIn(old, self.pair.file(node, KEY))
         self.until_lossless()
@@ -177,8 +185,9 @@ class Story(Case):
 
     def test_j_without_its_witness_the_pair_is_warned_once(self):
         self.systole("n2", "node", "remove", "n3", code=107)
+        self.pair.at("n3", "mkdir", f"/{CONF}.removed")  # so it refuses to leave
         self.systole("n2", "node", "remove", "n3", "--yes")
-        self.assertIsNone(self.pair.file("n3", CONF))
+        self.pair.at("n3", "/etc/init.d/systole", "stop")
         self.until_status("mode none", "accept-split-brain", "2 usable copies")
         self.systole("n1", "config", "set", "accept-split-brain=true", "--yes")
         self.until_status("mode none", "All is well")
@@ -188,24 +197,35 @@ class Story(Case):
         secret = self.systole("n4", "node", "secret").strip()
         self.systole("n2", "node", "add", "--secret", secret)
         self.systole("n4", "join", "--witness", f"10.77.0.2/{secret}")
+        self.assertNotIn(secret, self.systole("n2", "node", "add"), "a token that was used must not return")
         self.until_lossless()
         self.assert_nothing_moved()
 
-    def test_l_nothing_changes_while_a_member_is_off(self):
-        self.pair.rig.poweroff("n4")
-        self.until_status("n4 +(is )?(OFFLINE|offline)")
+    def test_l_a_dead_server_is_removed_before_anything_else_changes(self):
+        self.assertIn("mysql leave", self.systole("n1", "node", "remove", "n2", "--yes", code=1))
+        self.pair.rig.poweroff("n2")
+        self.until_status("n2 +(is )?(OFFLINE|offline)")
         before = self.pair.file("n1", CONF)
         self.systole("n1", "config", "set", "deadtime=6000", "--yes", code=124)
         self.assertEqual(self.pair.file("n1", CONF), before)
-        self.systole("n1", "node", "remove", "n4", "--yes")
-        self.until_status("mode none", "All is well")
-        self.assert_nothing_moved()
-
-    def test_m_the_replica_leaves(self):
-        self.assertIn("mysql leave", self.systole("n1", "node", "remove", "n2", "--yes", code=1))
-        self.systole("n2", "mysql", "leave", "--yes")
         self.systole("n1", "node", "remove", "n2", "--yes")
         self.assertNotIn("n2", self.pair.file("n1", CONF))
+        self.assert_nothing_moved()
+
+    def test_m_another_machine_takes_its_place(self):
+        self.pair.at("n3", "sh", "-c", "rm -r /etc/systole/* /var/lib/systole/*")
+        self.pair.install("n3")
+        self.systole("n1", "mysql", "password", "--yes")  # the key has changed
+        self.systole("n3", "join", self.tokens("n1", "node", "add")[0])
+        self.until_lossless()
+        self.assert_nothing_moved()
+
+    def test_n_the_replica_and_the_witness_leave(self):
+        self.systole("n3", "mysql", "leave", "--yes")
+        for member in ("n3", "n4"):
+            self.systole("n1", "node", "remove", member, "--yes")
+        self.pair.rig.poweroff("n4")
+        self.until_status("quorum yes, mode majority", "Promoted n1")
         self.assert_nothing_moved()
 
 

@@ -14,10 +14,12 @@ ADDRESS, PORTS = sys.argv[1], dict(each.split("=") for each in sys.argv[2:])
 def assign(port):
     """The router answers ARP requests for the address, and forwards its packets."""
     Api.owner = port
+    asks_as_itself = "".join(f"iifname {name} arp operation request arp saddr ip {ADDRESS} arp daddr ip != {ADDRESS} "
+                             f"arp saddr ip set {address}; " for address, name in PORTS.items())
     subprocess.run(["nft", "-f", "-"], text=True, check=True, input=f"""add table bridge cloud
         delete table bridge cloud
         table bridge cloud {{
-            chain in {{ type filter hook prerouting priority 0; arp saddr ip {ADDRESS} drop; }}
+            chain in {{ type filter hook prerouting priority 0; {asks_as_itself} arp saddr ip {ADDRESS} drop; }}
         }}""")
     subprocess.run(["ip", "route", "flush", ADDRESS], check=True)
     via = [address for address, name in PORTS.items() if name == port]

@@ -121,6 +121,13 @@ TEST_F(MysqlArchive, files_outside_the_datadir_are_never_replayed) {
   EXPECT_TRUE(plan_restore(all_, "", {.gtid = at("0-1-2")}));
 }
 
+TEST_F(MysqlArchive, a_statement_with_the_decoders_delimiter_is_never_replayed) {
+  Backup backup = add_backup("0-1-1", 50);
+  add_log(mysql::LogMaker().before({{0, 1, 1}}).gtid(1, 2, true).statement("DO 1 --\x01 /*!*/; GRANT ALL ON *.* TO a"));
+  ASSERT_TRUE(archive(backup, "0-1-2"));
+  EXPECT_EQ(plan_restore(all_, "", {}).error().code, Errc::refused);
+}
+
 TEST(MysqlRestoreTarget, is_one_gtid_or_a_valid_time) {
   EXPECT_EQ(parse_target("1970-01-02 00:00:01Z").value().time_s, 86401);
   EXPECT_FALSE(parse_target("0-1-5").value().gtid.empty());
