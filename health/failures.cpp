@@ -98,9 +98,11 @@ std::vector<Complaint> complaints_in(const cib::Status& status, std::int64_t now
   std::vector<Complaint> all;
   for (const auto& [node, state] : status.nodes)
     for (const auto& [resource, history] : state.history) {
-      const auto last = history.entries.find("last_0");
       for (const auto& [key, result] : history.entries) {
-        const bool outdated = last != history.entries.end() && last->second.call_id > result.call_id;
+        // Only recurring monitors stay valid beside each other.
+        const bool outdated = std::ranges::any_of(history.entries, [&result = result](const auto& other) {
+          return other.second.call_id > result.call_id && std::min(other.second.interval, result.interval) == 0s;
+        });
         if (!result.degraded() || outdated) continue;
         all.push_back({resource.value, node.value,
                        fmt::format("{} on {}{}: {}", resource.value, node.value,

@@ -64,7 +64,7 @@ Result<Timing> timing_of(const ClusterConf& conf, bool realtime) {
   if (conf.mode == QuorumMode::none) {
     // In this mode, no other node waits for the end of the lease. It only limits how long resources keep running if
     // crmd hangs.
-    timing.lease = conf.lease.value_or(std::max(most, conf.deadtime / 2));
+    timing.lease = std::min(conf.lease.value_or(std::max(most, conf.deadtime / 2)), timing.lost_after - 1ms);
     return timing;
   }
   if (!timing.keeps_order)

@@ -132,7 +132,8 @@ void check_address(Creation& it) {
           "configuration, or two machines will have it after the next boot",
           own, each.interface));
   if (network && to_text(network->address.ip) != it.address->ip && answers_arp(it.address->ip, network->interface))
-    it.faults.push_back(fmt::format("another machine already uses {}: choose an unused address", it.address->ip));
+    it.faults.push_back(fmt::format(
+        "another machine already uses {}: choose an unused address (in a cloud, see clouds.md)", it.address->ip));
 }
 
 void check_network(Creation& it) {

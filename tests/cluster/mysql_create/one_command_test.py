@@ -132,10 +132,10 @@ class Story(Case):
         said = self.systole("n2", "config", "set", "deadtime=7000", code=107)
         self.assertIn("+deadtime=7000", said)
         self.assertEqual(self.systole("n2", "config", "get", "deadtime"), "5000\n")
-        change = self.pair.background("change", "n2", "systole", "config", "set", "deadtime=7000", "--yes")
+        self.pair.background("change", "n2", "systole", "config", "set", "deadtime=7000", "--yes")
         wait_until(lambda: "deadtime: 7000" in self.pair.file("n1", CONF), PATIENCE, "the change to begin", 0.05)
         self.assertIn("another command", self.systole("n1", "config", "set", "deadtime=6000", "--yes", code=1))
-        self.assertEqual(change.wait(PATIENCE), 0)
+        self.assertEqual(self.pair.children.pop("change").wait(PATIENCE), 0)
         self.assertEqual(self.result("n1", "config", "set", "deadtime=7000", "--yes"), "unchanged")
         for node in ("n1", "n2", "n3"):
             self.assertIn("deadtime: 7000", self.pair.file(node, CONF))

@@ -22,6 +22,7 @@ def assign(port):
             chain in {{ type filter hook prerouting priority 0; {asks_as_itself} arp saddr ip {ADDRESS} drop; }}
         }}""")
     subprocess.run(["ip", "route", "flush", ADDRESS], check=True)
+    subprocess.run(["sysctl", "-qw", f"net.ipv4.conf.br0.proxy_arp_pvlan={int(bool(port))}"], check=True)
     via = [address for address, name in PORTS.items() if name == port]
     if via:
         subprocess.run(["ip", "route", "add", ADDRESS, "via", via[0]], check=True)
@@ -53,9 +54,8 @@ class Api(http.server.BaseHTTPRequestHandler):
 
 if __name__ == "__main__":
     subprocess.run(["ip", "address", "add", "169.254.169.254/32", "dev", "lo"], check=True)
-    subprocess.run(["sysctl", "-qw", "net.ipv4.conf.br0.proxy_arp_pvlan=1", "net.ipv4.conf.br0.send_redirects=0",
+    subprocess.run(["sysctl", "-qw", "net.ipv4.conf.br0.send_redirects=0",
                     "net.ipv4.conf.all.send_redirects=0"], check=True)
-    subprocess.run(["ip", "neighbour", "add", "proxy", ADDRESS, "dev", "br0"], check=True)
     assign(None)
     server = http.server.HTTPServer(("", 80), Api)
     print("ready", flush=True)

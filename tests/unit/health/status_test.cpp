@@ -6,6 +6,7 @@
 
 #include "common/client/json.hpp"
 #include "crmd/scheduler/scheduler.hpp"
+#include "health/failures.hpp"
 #include "services/control/commands.hpp"
 #include "tests/golden/facts.hpp"
 #include "tests/unit/health/shop.hpp"
@@ -317,6 +318,17 @@ TEST(Status, is_not_well_until_the_promoted_database_has_reported) {
   EXPECT_TRUE(shop.view().findings.healing());
   shop.daemon.attributes.erase({"n1", "db-lineage"});
   EXPECT_EQ(shop.view().exit_code(), 2);
+}
+
+TEST(Complaints, of_a_probe_end_with_the_next_good_monitor) {
+  cib::Status status;
+  auto& entries = status.nodes[NodeName{"n1"}].history[ResourceId{"vip"}].entries;
+  entries["last_0"].call_id = 1;
+  entries["last_0"].rc = static_cast<int>(OcfCode::degraded);
+  EXPECT_EQ(complaints_in(status, 0).size(), 1U);
+  entries["monitor_2000"].call_id = 2;
+  entries["monitor_2000"].interval = 2s;
+  EXPECT_TRUE(complaints_in(status, 0).empty());
 }
 
 }  // namespace

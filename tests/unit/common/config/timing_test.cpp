@@ -38,6 +38,14 @@ TEST(Timing, the_inequality_holds_for_every_deadtime_from_50_ms) {
   }
 }
 
+TEST(Timing, in_mode_none_a_long_lease_ends_before_the_deadtime) {
+  ClusterConf conf = three_nodes(1s);
+  conf.mode = QuorumMode::none;
+  conf.lease = 2s;
+  const auto timing = timing_of(conf, true);
+  EXPECT_LT(timing->lease, timing->lost_after);
+}
+
 TEST(Timing, takeover_delay_does_not_depend_on_real_time_priority) {
   const ClusterConf conf = three_nodes(300ms);
   const auto with = timing_of(conf, true), without = timing_of(conf, false);
