@@ -265,7 +265,7 @@ class Judge {
       return fmt::format("{} was moved away from {}, and must not return before that move is cleared", id, node);
     }
     if (!runs)
-      for (const Failure& failure : failures_in(now_.status, now_.now_s)) {
+      for (const Failure& failure : failures_in(now_.configuration, now_.status, now_.now_s)) {
         if (failure.resource != id || failure.node != node) continue;
         const Recovery recovery = recovery_of(now_, failure);
         ending.advice.insert(ending.advice.end(), recovery.advice.begin(), recovery.advice.end());
@@ -351,7 +351,7 @@ bool keeps_quorum_without(const wire::ipc::ClusterInfo& cluster, const std::stri
 
 /// Returns the resources that could fail over only after a cleanup.
 std::vector<Ending> endings_by_failures(const Situation& now, const Places& places) {
-  const std::vector<Failure> failures = failures_in(now.status, now.now_s);
+  const std::vector<Failure> failures = failures_in(now.configuration, now.status, now.now_s);
   if (failures.empty()) return {};
   Situation cleaned = now;
   std::set<std::string> hosts;

@@ -67,13 +67,16 @@ std::string since_words(std::int64_t time_s, std::int64_t now_s) {
   return when.empty() ? when : " since" + when.substr(3);
 }
 
-std::vector<Failure> failures_in(const cib::Status& status, std::int64_t now_s) {
+std::vector<Failure> failures_in(const cib::Configuration& configuration, const cib::Status& status,
+                                 std::int64_t now_s) {
   std::vector<Failure> all;
   for (const auto& [node, state] : status.nodes)
     for (const auto& [resource, history] : state.history) {
       const auto last = history.entries.find("last_failure_0");
       if (last == history.entries.end()) continue;
       const cib::OperationResult& result = last->second;
+      const ResourceId primitive{resource.value.substr(0, resource.value.find(':'))};
+      if (result.operation != "stop" && cib::find_top(configuration, primitive) == nullptr) continue;
       const bool lasts = is_still_failing(history, result);
       const bool is_probe = result.operation == "monitor" && result.interval == Duration{};  // it has no fail count
       if (is_probe ? !lasts : cib::fail_count(state, resource).points <= 0) continue;

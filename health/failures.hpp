@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "cib/model/configuration.hpp"
 #include "cib/model/status.hpp"
 
 namespace systole::health {
@@ -29,9 +30,10 @@ struct Failure {
   bool was_not_running = false;
   bool lasts = false;  // it is still the latest result of its operation
 };
-/// Returns the failures of resources with a fail count, and failed probes after which nothing was done. Those that are
-/// older than a day at `now_s` include the date.
-std::vector<Failure> failures_in(const cib::Status& status, std::int64_t now_s);
+/// Returns the failures of resources with a fail count, and failed probes after which nothing was done. Of a resource
+/// that was deleted, or that ACLs hide, only a failed stop counts. Those older than a day at `now_s` include the date.
+std::vector<Failure> failures_in(const cib::Configuration& configuration, const cib::Status& status,
+                                 std::int64_t now_s);
 
 /// What an agent reports for a running resource. A later report with the same exit code does not replace it, so the
 /// reason may be outdated.

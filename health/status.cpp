@@ -136,7 +136,8 @@ std::map<std::string, std::vector<std::string>> reasons_to_stay_stopped(const Si
       if (std::ranges::any_of(view.nodes, is_fit) && !has(reasons, why)) reasons.push_back(why);
     }
   }
-  for (const Failure& failure : failures_in(situation.status, situation.now_s)) all.erase(failure.resource);
+  for (const Failure& failure : failures_in(situation.configuration, situation.status, situation.now_s))
+    all.erase(failure.resource);
   return all;
 }
 
@@ -440,7 +441,7 @@ void forget_own_instances(StatusView& view) {
 
 /// Omits the failures that one of the `endings` names as its reason.
 void add_failures(const Situation& situation, const std::vector<Ending>& endings, StatusView& view) {
-  for (const Failure& failure : failures_in(situation.status, situation.now_s)) {
+  for (const Failure& failure : failures_in(situation.configuration, situation.status, situation.now_s)) {
     const auto stands_by = [&](const NodeView& node) { return node.standby && node.info.name == failure.node; };
     const auto names_it = [&](const Ending& ending) {
       return ending.resource == failure.resource && has(ending.failed_on, failure.node);

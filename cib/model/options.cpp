@@ -115,8 +115,7 @@ constexpr Option options[]{
     {resource, "restart-type", yes, "select", "ignore", "whether optional orderings restart it", "ignore restart"},
     {resource, "target-role", yes, "select", "Started", "its highest role", "Stopped Started Unpromoted Promoted"},
 
-    {agent, "class", yes, "select", "", "the kind of agent", "ocf lsb systemd service stonith"},
-    {agent, "class=heartbeat", refused, "", "", "an agent of Heartbeat 1", "", "use its OCF agent"},
+    {agent, "class", yes, "select", "", "the kind of agent", "ocf lsb systemd service stonith heartbeat"},
     {agent, "class=nagios", refused, "", "", "a Nagios check"},
     {agent, "class=upstart", refused, "", "", "an Upstart job"},
     {agent, "agent=ocf:pacemaker:remote", refused, "", "", "the connection to a remote node"},

@@ -119,6 +119,11 @@ bool shows_inactive(const NodeState& node) {
       node.history, [](const auto& each) { return each.second.standard == "stonith" || shows_inactive(each.second); });
 }
 
+void forget_results(NodeState& node) {
+  std::erase_if(node.history, [](const auto& each) { return each.second.locked_s == 0; });
+  for (auto& [resource, locked] : node.history) locked.entries.clear();
+}
+
 std::string fail_count_name(const ResourceId& resource, std::string_view operation, Duration interval) {
   return "fail-count-" + resource.value + "#" + std::string(operation) + "_" + std::to_string(to_ms(interval));
 }

@@ -125,6 +125,9 @@ struct NodeState {
 /// Returns true if the history shows no active resource. Fencing devices do not count, because they have no process.
 bool shows_inactive(const NodeState& node);
 
+/// Clears the history of a node except for its shutdown locks, which outlast a restart.
+void forget_results(NodeState& node);
+
 /// The attributes of each <ticket_state>, such as granted and standby, by the name of the ticket.
 using Tickets = std::map<std::string, Pairs>;
 

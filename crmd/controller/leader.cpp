@@ -616,15 +616,17 @@ cib::Status Leader::status_for_decisions() const {
   for (const membership::Member& node : state_.config.membership.nodes)
     if (node.witness) status.nodes.erase(NodeName{node.name});
   for (const auto& [id, peer] : state_.peers) {
-    if ((peer.leaving && !state_.is_witness(id)) || fencing_.awaits_unfencing(state_.name_of(id)))
-      status.nodes[state_.name_of(id)].transient["standby"] = "on";
+    const NodeName name = state_.name_of(id);
+    const bool leaves = peer.leaving && !state_.is_witness(id);
+    if (leaves) status.nodes[name].transient[scheduler::leaving_attribute] = "true";
+    if (leaves || fencing_.awaits_unfencing(name)) status.nodes[name].transient["standby"] = "on";
   }
   for (auto& [node, attributes] : absent_.unstopped()) status.nodes[node].transient.merge(attributes);
   if (!state_.fencing_is_enabled()) return status;
   // To the scheduler, a node without a status was never seen (startup-fencing).
   std::erase_if(status.nodes, [](const auto& node) { return node.second.expected.empty(); });
   for (auto& [name, node] : status.nodes)
-    if (!node.online && node.expected == "down") node.history.clear();
+    if (!node.online && node.expected == "down") cib::forget_results(node);
   return status;
 }
 

@@ -12,10 +12,9 @@ namespace {
 
 void take_in(Known& known, const NodeJoined& joined) {
   cib::NodeState& node = known.status.nodes[joined.node];
-  for (auto& [resource, before] : std::exchange(node.history, joined.history)) {
-    before.entries.clear();  // a lock outlasts the restart of its node, but the resource must be probed again
-    if (before.locked_s != 0) node.history.try_emplace(resource, before).first->second.locked_s = before.locked_s;
-  }
+  cib::forget_results(node);
+  for (const auto& [resource, locked] : std::exchange(node.history, joined.history))
+    node.history.try_emplace(resource, locked).first->second.locked_s = locked.locked_s;
   node.transient.clear();
   for (const auto& [name, value] : joined.attributes) {
     if (!value.is_private) node.transient[name] = value.text;

@@ -48,6 +48,10 @@ struct View {
   std::int64_t utc_offset_s = 0;  // of local time, which applies to rules without a time zone
 };
 
+/// A node attribute: the node is in standby because its crmd is leaving. Pacemaker's attribute "shutdown" does not fit,
+/// because a node that has it is not fenced when it is lost.
+inline constexpr const char* leaving_attribute = "systole-leaving";
+
 /// In Action::meta of a stop after which the resource must wait for its node (shutdown-lock).
 inline constexpr const char* shutdown_lock_meta = "shutdown_lock";
 

@@ -48,7 +48,8 @@ void apply_shutdown_locks(Plan& plan) {
   for (Item& item : plan.items) {
     if (can_be_locked(item) && item.running_on.size() == 1) {
       const PlanNode& host = plan.nodes[std::size_t(item.running_on.front())];
-      if (host.leaving && !host.unclean) item.locked_to = item.running_on.front();
+      const bool leaves = host.leaving || host.attributes.contains(leaving_attribute);
+      if (leaves && !host.unclean) item.locked_to = item.running_on.front();
     }
     for (int node = 0; item.locked_to != nowhere && node < std::ssize(plan.nodes); ++node)
       if (node != item.locked_to)

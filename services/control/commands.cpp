@@ -383,7 +383,8 @@ int why(ToolContext& here, const std::string& resource) {
     const cib::Resource* const top = cib::find_top(situation->configuration, ResourceId{id});
     return resource.empty() || id == resource || (top != nullptr && cib::id_of(*top).value == resource);
   };
-  for (const health::Failure& failure : health::failures_in(situation->status, situation->now_s))
+  for (const health::Failure& failure :
+       health::failures_in(situation->configuration, situation->status, situation->now_s))
     if (is_meant(failure.resource)) {
       const health::Recovery recovery = health::recovery_of(*situation, failure);
       say(here, "failure", recovery.text, recovery.advice);
@@ -435,7 +436,7 @@ Result<health::Situation> gather_situation(DaemonLink& daemon) {
                               .now_s = now};
   // The scheduler counts what ran on a lost node as active until the node is fenced. For clients, it is gone.
   for (auto& [name, node] : situation.status.nodes)
-    if (!node.online) node.history.clear();
+    if (!node.online) cib::forget_results(node);
   situation.databases = health::recorded_databases(situation.configuration);
   for (auto& [resource, facts] : situation.databases) {
     const auto notices = reported(daemon, mysql::notice_attribute(resource));

@@ -9,6 +9,7 @@ import unittest
 
 from harness.cluster import Cluster
 from harness.mariadb import DATABASE_SQL, MARIADB
+from harness.programs import logs_of
 from harness.waiting import wait_until
 
 MY_CNF = """[client-server]
@@ -139,7 +140,7 @@ class PairTest(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         # The nodes must not lose each other on a busy machine.
-        cls.pair = DebianPair(cls.build, f"cr{os.getpid() % 10000}", cls.build / f"{cls.__name__.lower()}-logs",
+        cls.pair = DebianPair(cls.build, f"cr{os.getpid() % 10000}", logs_of(cls, cls.build),
                               keepalive=500, deadtime=5000)
         cls.addClassCleanup(cls.pair.stop)
         cls.pair.prepare()

@@ -15,6 +15,12 @@ def build_folder(default="build/quick"):
     return pathlib.Path(sys.argv.pop(1)).resolve() if len(sys.argv) > 1 else SOURCES / default
 
 
+def logs_of(test_class, build):
+    """Returns a folder that no other test shares: it also holds the ledger of acknowledged writes."""
+    script = pathlib.Path(sys.argv[0]).resolve()
+    return build / f"{script.parent.name}-{script.stem}-{test_class.__name__.lower()}-logs"
+
+
 def find_program(build, name):
     for folder, folders, files in os.walk(build):
         folders[:] = [f for f in folders if f not in ("CMakeFiles", "_deps", ".cmake", "Testing")]

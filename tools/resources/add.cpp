@@ -87,7 +87,8 @@ int start(ToolContext& here, const std::string& id, const std::string& resource,
     return exit_code::ok;
   }
   here.err += fmt::format("{}: {} was added, but does not run\n", add_tool, id);
-  for (const health::Failure& failure : health::failures_in(situation->status, situation->now_s))
+  for (const health::Failure& failure :
+       health::failures_in(situation->configuration, situation->status, situation->now_s))
     if (failure.resource == id || id == failure.resource + "-clone")
       here.err += fmt::format("  {}\n", health::recovery_of(*situation, failure).text);
   here.err += fmt::format("'systole why {0}' says more. To undo: systole remove {0}\n", id);

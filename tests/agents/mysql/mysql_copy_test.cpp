@@ -112,7 +112,7 @@ Result<std::uint64_t> take(
 TEST(MysqlCopy, matches_the_donor_under_writes_and_knows_its_position) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(make_pair_with_tables(rig));
-  rig.kill_server("n2");
+  ASSERT_EQ(rig.call("n2", "stop").code, 0);  // also the agent's helpers, which write to the datadir
   Writer writer(rig, "n1", 10'000);
   auto listener = listen_for_copy(rig.address("n2"), 0);
   ASSERT_TRUE(listener);

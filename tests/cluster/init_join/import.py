@@ -136,7 +136,8 @@ class Scripts(ClusterTest):
             self.assertEqual(self.run_at(node, "sh", "-c", install, data=SCRIPT)[0], 0)
         self.create("crm_config", NO_FENCING)
         self.create("resources", RESOURCE)
-        wait_until(self.running, PATIENCE, "the service to start", 0.1, lambda: self.log_tail("n1"))
+        wait_until(self.running, PATIENCE, "the service to start", 0.1,
+                   lambda: self.log_tail("n1") + self.run_at("n1", "systole", "why")[1])
         first = self.running()
         self.run_at(first[0], "kill", "-9", first[1])
         wait_until(lambda: self.running() not in (None, first), PATIENCE, "the service to be restarted", 0.1)

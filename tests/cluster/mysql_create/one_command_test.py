@@ -14,7 +14,7 @@ from harness.cases import CONF, KEY
 from harness.cluster import VIP, Cluster
 from harness.debian import USER_SQL, Debian
 from harness.mariadb import MARIADB
-from harness.programs import SOURCES, build_folder
+from harness.programs import SOURCES, build_folder, logs_of
 from harness.waiting import wait_until
 
 BUILD = build_folder()
@@ -44,7 +44,7 @@ class Case(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls):
-        cls.pair = BareMachines(BUILD, f"oc{os.getpid() % 10000}", BUILD / f"{cls.__name__.lower()}-logs", nodes=4,
+        cls.pair = BareMachines(BUILD, f"oc{os.getpid() % 10000}", logs_of(cls, BUILD), nodes=4,
                                 deadtime=5000)
         cls.addClassCleanup(cls.pair.stop)
         cls.pair.lay_out("", "")

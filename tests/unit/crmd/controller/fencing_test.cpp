@@ -164,6 +164,19 @@ TEST_F(ModeFencing, takes_nothing_over_while_fencing_is_disabled) {
   EXPECT_EQ(calls, Calls{"start by n2"});
 }
 
+TEST_F(ModeFencing, a_locked_resource_waits_for_its_node_through_a_shutdown) {
+  begin({{"shutdown-lock", "true"}});
+  for (int times = 0; times < 2; ++times) {  // the first shutdown changes the leader
+    cores.step(1, Shutdown{});
+    cores.run(60s);
+    ASSERT_EQ(cores.ended.erase(1), 1U);
+    EXPECT_EQ(calls, Calls{});
+    cores.start(1);
+    cores.run(20s);
+    EXPECT_EQ(std::exchange(calls, {}), Calls{"start by n1"});
+  }
+}
+
 TEST_F(ModeFencing, does_not_fence_a_node_that_shuts_down) {
   begin();
   cores.decision_time = 500ms;  // a leader that leaves is gone before its successor has decided anything
