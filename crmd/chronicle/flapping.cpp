@@ -6,6 +6,7 @@
 #include <map>
 #include <ranges>
 #include <set>
+#include <span>
 
 #include "common/base/text.hpp"
 
@@ -16,7 +17,7 @@ std::vector<std::string> flapping_in(const std::vector<wire::ChronicleEntry>& en
   constexpr std::int64_t window_ms = 3'600'000;
   constexpr std::size_t moves_min = 4;
   std::map<std::string, std::vector<std::string>> stations;  // by resource
-  for (const wire::ChronicleEntry& entry : entries | std::views::reverse) {
+  for (const wire::ChronicleEntry& entry : std::span(entries) | std::views::reverse) {
     if (entry.at_ms < now_ms - window_ms || entry.what == Happened::configured || entry.what == Happened::shuts_down)
       break;
     if (entry.what != Happened::in_service && (entry.what != Happened::done || entry.operation != "migrate_from"))

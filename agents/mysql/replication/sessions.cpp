@@ -188,8 +188,10 @@ Result<void> SessionGuard::refuse_all(LocalServer& server, Duration span, Deadli
     return written;
   auto seen = read(server, deadline);
   if (!seen) return seen.error();
+  // A session that is still logging in (on MySQL it has no user) may be ours. If not, it will meet the refusal.
   for (const Session& session : seen->all)
-    if (session.kind == Session::Kind::client && !session.like_ours && session.user != "system user")
+    if (session.kind == Session::Kind::client && !session.like_ours &&
+        !has({"system user", "unauthenticated user", ""}, session.user))
       std::ignore = server.run(fmt::format("KILL CONNECTION {}", session.id), deadline);  // it may have ended already
   return {};
 }

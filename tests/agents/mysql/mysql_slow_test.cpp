@@ -2,11 +2,14 @@
 // Work that takes longer than the timeouts. A stored function keeps a read-only server busy until the test lets it go.
 #include <fmt/format.h>
 #include <gtest/gtest.h>
+#include <sys/socket.h>
+#include <sys/un.h>
 
 #include <filesystem>
 #include <fstream>
 
 #include "agents/mysql/failover/notice.hpp"
+#include "common/base/handles.hpp"
 #include "common/os/child.hpp"
 #include "common/os/clock.hpp"
 #include "tests/agents/mysql/rig.hpp"
@@ -19,6 +22,14 @@ constexpr int degraded = 190, degraded_promoted = 191, promoted = 8;
 auto connect_as(Rig& rig, const std::string& user, const std::string& node) {
   return sql::Connection::open({.socket = rig.folder(node) + "/run/socket", .host = {}, .port = 0, .tls = {}},
                                {.user = user, .password = {}}, Deadline::in(2min));
+}
+
+Fd connect_without_login(const std::string& path) {
+  Fd socket(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  sockaddr_un address{.sun_family = AF_UNIX, .sun_path = {}};
+  path.copy(address.sun_path, sizeof address.sun_path - 1);
+  EXPECT_EQ(::connect(socket.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address), 0);
+  return socket;
 }
 
 class Slow : public testing::TestWithParam<Product> {
@@ -98,7 +109,14 @@ TEST_P(Slow, a_promotion_outlasts_its_action_and_keeps_clients_out) {
   ASSERT_NO_FATAL_FAILURE(lose_primary_after_slow_write());
   auto early = connect_as(*rig, "app", "n2");
   ASSERT_TRUE(early);
+  ASSERT_EQ(rig->sql("n2", "SET GLOBAL connect_timeout=3600"), "");
+  const Fd logs_in = connect_without_login(rig->folder("n2") + "/run/socket");
+  const auto logins = [&] {
+    return rig->sql("n2", "SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE USER = 'unauthenticated user'");
+  };
+  ASSERT_TRUE(eventually([&] { return logins() == "1"; }));
   ASSERT_EQ(hurried("n2", "promote"), 0);
+  EXPECT_NE(logins(), "0") << "it may be a process of the agent";
   EXPECT_EQ(monitor("n2"), degraded_promoted);
   EXPECT_FALSE(early->query("SELECT COUNT(*) FROM d.t", Deadline::in(2min)));
   EXPECT_FALSE(as("app", "n2", {"SELECT COUNT(*) FROM d.t"})) << "it lacks acknowledged rows";
