@@ -4,9 +4,7 @@
 #include <fmt/format.h>
 
 #include <map>
-#include <ranges>
 #include <set>
-#include <span>
 
 #include "common/base/text.hpp"
 
@@ -17,7 +15,8 @@ std::vector<std::string> flapping_in(const std::vector<wire::ChronicleEntry>& en
   constexpr std::int64_t window_ms = 3'600'000;
   constexpr std::size_t moves_min = 4;
   std::map<std::string, std::vector<std::string>> stations;  // by resource
-  for (const wire::ChronicleEntry& entry : std::span(entries) | std::views::reverse) {
+  for (auto each = entries.rbegin(); each != entries.rend(); ++each) {
+    const wire::ChronicleEntry& entry = *each;
     if (entry.at_ms < now_ms - window_ms || entry.what == Happened::configured || entry.what == Happened::shuts_down)
       break;
     if (entry.what != Happened::in_service && (entry.what != Happened::done || entry.operation != "migrate_from"))

@@ -6,7 +6,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <ranges>
 
 #include "common/base/text.hpp"
 #include "crmd/scheduler/plan.hpp"
@@ -108,7 +107,8 @@ class Migrations {
       for (const Edge& each : before_[move.start->index])
         if (is_room(*each.first) && move.begin->task == Task::migrate_to) waits.push_back({each.first, move.begin});
     for (const Edge& each : waits) after_[each.first->index].push_back(each.then);
-    for (const Edge& each : waits | std::views::reverse) {
+    std::ranges::reverse(waits);
+    for (const Edge& each : waits) {
       if (all_after(*each.then)[each.first->index])
         std::erase(after_[each.first->index], each.then);
       else

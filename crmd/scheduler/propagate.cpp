@@ -8,7 +8,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <ranges>
 #include <span>
 #include <utility>
 
@@ -85,11 +84,11 @@ class Propagation {
     const auto constraints = std::span(plan.edges).subspan(plan.own_edges);
     for (const Edge& each : constraints)
       if (!each.first->item->leaf()) link(each);
-    for (const Edge& each : constraints | std::views::reverse)
-      if (each.first->item->leaf() && is_pair(each)) link(each);
+    for (auto each = constraints.rbegin(); each != constraints.rend(); ++each)
+      if (each->first->item->leaf() && is_pair(*each)) link(*each);
     for (std::size_t at = plan.own_edges; at-- > 0;) link(plan.edges[at]);
-    for (const Edge& each : constraints | std::views::reverse)
-      if (each.first->item->leaf() && !is_pair(each)) link(each);
+    for (auto each = constraints.rbegin(); each != constraints.rend(); ++each)
+      if (each->first->item->leaf() && !is_pair(*each)) link(*each);
   }
 
   void run() {

@@ -33,7 +33,7 @@ std::string missing_in(const ipc::ClusterInfo& cluster, const std::string& excep
 std::vector<ipc::NodeInfo> in_turn(const ipc::ClusterInfo& cluster, const std::string& except) {
   std::vector<ipc::NodeInfo> all = cluster.nodes;
   std::erase_if(all, [&](const ipc::NodeInfo& node) { return node.name == except; });
-  std::ranges::stable_partition(all, [&](const ipc::NodeInfo& node) { return node.name != cluster.self; });
+  std::stable_partition(all.begin(), all.end(), [&](const ipc::NodeInfo& node) { return node.name != cluster.self; });
   return all;
 }
 

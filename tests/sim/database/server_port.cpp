@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <ranges>
 #include <span>
 
 #include "tests/sim/database/process.hpp"
@@ -159,8 +158,8 @@ Result<mysql::History> Process::history(Time deadline) {
 
 Result<Record> Process::stored_record(Time deadline) {
   return call(Port::server, "stored_record", deadline, [&]() -> Result<Record> {
-    for (const Trx& trx : database().log | std::views::take(database().committed) | std::views::reverse)
-      if (const auto row = world_.rows_.find(trx.id); row != world_.rows_.end()) return row->second;
+    for (std::size_t at = std::min<std::size_t>(database().committed, database().log.size()); at-- > 0;)
+      if (const auto row = world_.rows_.find(database().log[at].id); row != world_.rows_.end()) return row->second;
     return Record{};
   });
 }
