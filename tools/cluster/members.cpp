@@ -116,6 +116,14 @@ Result<bool> Members::is_in_force(ipc::EditSettings edit) {
                fmt::format("{}: {}", edit.member, reply->text)};
 }
 
+Result<bool> Members::inquire(ipc::EditSettings question) {
+  question.dry_run = true;
+  for (const Deadline deadline = Deadline::in(gathering_timeout);;) {
+    const auto answer = is_in_force(question);
+    if (answer || answer.error().code == Errc::refused || !pause_for(poll_interval, deadline.at())) return answer;
+  }
+}
+
 Result<void> Members::put_into_force(const ipc::EditSettings& edit) {
   ipc::EditSettings question = edit;
   question.dry_run = true;
@@ -139,8 +147,7 @@ Result<void> Members::take_turn(const ipc::ClusterInfo& all, const std::string& 
   if (!lock) return lock.error();
   for (const ipc::NodeInfo& member : in_turn(all, except))
     if (member.name != all.self && !member.witness)
-      if (const auto free = is_in_force({.member = member.name, .dry_run = true, .asks_for_turn = true}); !free)
-        return free.error();
+      if (const auto free = inquire({.member = member.name, .asks_for_turn = true}); !free) return free.error();
   turn_ = std::move(*lock);
   return {};
 }
@@ -154,8 +161,7 @@ Result<bool> Members::is_needed(const ipc::EditSettings& edit) {
   for (const ipc::NodeInfo& member : in_turn(*all, except)) {
     ipc::EditSettings question = edit;
     question.member = member.name;
-    question.dry_run = true;
-    const auto done = is_in_force(question);
+    const auto done = inquire(question);
     if (!done) return done;
     needed = needed || !*done;
   }
@@ -163,7 +169,7 @@ Result<bool> Members::is_needed(const ipc::EditSettings& edit) {
 }
 
 Result<bool> Members::apply_each(const Edits& edit_for, const std::string& except, const Console& console) {
-  const auto all = cluster();
+  const auto all = await_all(gathering_timeout, except);
   if (!all) return all.error();
   for (const ipc::NodeInfo& member : in_turn(*all, except)) {
     ipc::EditSettings edit = edit_for(member);
@@ -213,6 +219,7 @@ Result<void> Members::switch_to(const config::Key& key, const Console& console) 
   for (const auto step : {accept, use, keep_only}) {
     // A witness can pass on the configuration only with a proof by a key that the nodes still have.
     if (step == keep_only) {
+      if (const auto whole = await_all(gathering_timeout); !whole) return whole.error();
       const auto reply = daemon_.ask(ipc::ChangeCib{{.kind = cib::ChangeKind::bump, .client = "systole"}});
       if (!reply || reply->exit_code != exit_code::ok) return reply ? refusal(*reply) : reply.error();
     }

@@ -41,6 +41,8 @@ class Members {
   Result<void> take_turn(const wire::ipc::ClusterInfo& all, const std::string& except);
   Result<void> switch_to(const config::Key& key, const Console& console);
   Result<bool> is_in_force(wire::ipc::EditSettings edit);
+  /// The same as a dry run, which is repeated while a daemon is being replaced, as after an interrupted command.
+  Result<bool> inquire(wire::ipc::EditSettings question);
   Result<void> put_into_force(const wire::ipc::EditSettings& edit);
 
   SocketLink& daemon_;
