@@ -11,6 +11,7 @@
 #include "common/config/key_file.hpp"
 #include "common/config/timing.hpp"
 #include "common/os/clock.hpp"
+#include "common/os/files.hpp"
 #include "services/control/commands.hpp"
 #include "tools/cluster/founding.hpp"
 
