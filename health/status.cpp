@@ -503,6 +503,10 @@ void judge_certificates(const Situation& now, Findings& findings) {
 }
 
 void judge_mode(const Situation& now, Findings& findings) {
+  if (std::ranges::count(now.cluster.nodes, false, &wire::ipc::NodeInfo::witness) == 1)
+    for (const auto& [id, facts] : now.databases)
+      findings.add({Kind::database_warning, "", id,
+                    fmt::format("{} has no second server: 'systole node add' prints the command for one", id)});
   const auto accepted = cib::property(now.configuration, cib::split_brain_accepted);
   if ((now.cluster.mode != "none" && now.cluster.mode != "ping") || parse_bool(accepted.value_or("")).value_or(true))
     return;

@@ -120,6 +120,7 @@ class Confined(ShopCase):
     def test_d_the_pair_works_behind_the_firewalls(self):
         self.firewalls()
         self.at("db2", "systole mysql join --yes")
+        self.at("db2", "systole config set accept-split-brain=true --yes")
         self.until_well("db1")
         self.all_are_labelled("db2")
         self.shop.write("db1")

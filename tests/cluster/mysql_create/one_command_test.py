@@ -90,6 +90,7 @@ class Story(Case):
         self.assertEqual(self.tokens("n1", *INIT), (self.node, self.witness))
         self.assertEqual(self.result("n1", *INIT), "unchanged")
         self.assertIn("another address", self.systole("n1", "init", "--database", "10.77.0.101/24", code=108))
+        self.assertIn("db has no second server", self.systole("n1", "status"))
         self.pair.start_writers(rate=40, writers=2)
 
     def test_b_wrong_tokens_admit_no_node(self):

@@ -94,7 +94,7 @@ class ShopCase(unittest.TestCase):
         for name in ("db1", "db2"):
             self.at(name, f"{INSTALL} /packages/*.deb")
         said = self.at("db1", f"systole init --name shop --database {ADDRESS}/24 --deadtime {DEADTIME_MS}")
-        self.until_status("db1", 1, "REDUNDANCY IS GONE", "Promoted db1")
+        self.until_status("db1", 0, "db has no second server", "Promoted db1")
         self.at("db2", re.search(r"systole join \S+", said)[0])
         self.at("db2", "systole config set accept-split-brain=true --yes")
         self.until_well("db1")
