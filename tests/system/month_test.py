@@ -139,11 +139,7 @@ class Month(ShopCase):
                           f"Promoted {other}")
         self.until_ordered()
         self.at(primary, "rm /var/full")
-        # The last writes may have stayed on the full server. They were never acknowledged, so they are removed there.
-        said = self.until_status(other, 0, rf"All is well\.|run 'systole mysql receipts' on {primary}")
-        if "receipts" in said:
-            self.at(primary, "systole mysql receipts")
-        self.until_well(other)
+        self.until_rejoined(primary, other)
 
     def test_h_the_primarys_cable_is_pulled(self):
         primary, other = self.until_well()

@@ -101,7 +101,7 @@ class OnMysql(ShopCase):
         self.until_status(other, 1, f"Promoted {other}")
         self.until_ordered()
         self.shop.plug_in([primary])
-        self.until_well(other)
+        self.until_rejoined(primary, other)
         self.assertEqual(self.at(primary, identity), before)
 
     def test_e_the_replica_gets_a_new_copy(self):

@@ -72,6 +72,13 @@ class ShopCase(unittest.TestCase):
         primary = re.search(r"Promoted (\w+)", text)[1]
         return primary, "db1" if primary == "db2" else "db2"
 
+    def until_rejoined(self, former, primary):
+        """The last writes may have stayed on the former primary. They were never acknowledged, and are removed."""
+        removed = f"writes on {former} that the primary never had"
+        if removed in self.until_status(primary, 0, rf"All is well\.|{removed}"):
+            self.at(former, "systole mysql receipts")
+        self.until_well(primary)
+
     def until_ordered(self):
         """Waits until an order is acknowledged that begins now."""
         begun = time.time()
