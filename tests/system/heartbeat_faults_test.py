@@ -49,6 +49,7 @@ class Faults(HeartbeatPair):
         self.at("db2", "systemctl start systole")
         self.at("db1", f"systole wait --timeout {PATIENCE}; systole mysql create --ip {ADDRESS} --home db1 --yes")
         self.at("db2", "systole mysql join --discard-data --yes")
+        self.at("db2", "systole config set accept-split-brain=true --yes")
         self.until_well("db1")
         self.until_ordered()
 

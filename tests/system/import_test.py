@@ -63,6 +63,7 @@ class FromHeartbeat(HeartbeatPair):
         self.at("db1", f"systole mysql create --ip {ADDRESS} --home db1 --yes")
         self.until_ordered()
         self.at("db2", "systole mysql join --discard-data --yes")
+        self.at("db2", "systole config set accept-split-brain=true --yes")
         self.until_well("db1")
         self.shop.machine("db1").pull_plug()
         self.until_ordered()
