@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// `systole mysql backup`. The copy is made and tested in DIR/work/data, which belongs to the server's user. Root then
+// `systole mysql backup`. The copy is made and tested in DIR/next/data, which belongs to the server's user. Root then
 // moves it to files of its own, so that an intruder in the server can neither read nor change earlier backups.
 #include "tools/mysql/backup.hpp"
 
@@ -50,19 +50,19 @@ class BackupRun {
 
   Result<void> run() {
     if (auto made = make_folder(folder_of(folder_)); !made) return made;
-    // The server's user must reach the folder work/data, but must not list or lock this one.
+    // The server's user must reach the folder next/data, but must not list or lock this one.
     if (::mkdir(folder_.c_str(), 0700) == 0 ? ::chmod(folder_.c_str(), 0711) != 0 : errno != EEXIST)
       return errno_error(fmt::format("cannot create '{}'", folder_));
     const auto lock = lock_backups(folder_, owner_);
     if (!lock) return lock.error();
-    if (auto gone = remove_tree(work_); !gone) return gone;
+    if (auto gone = remove_tree(next_); !gone) return gone;
     if (auto found = find_newest(); !found) return found;
     Result<void> archived = continue_archive(std::nullopt);  // its failure must not prevent a backup
     const std::int64_t age_s = newest_ ? std::time(nullptr) - newest_->time_s : -1;
     if (!options_.daily || age_s < 0 || age_s >= backup_every_s || newest_->series != product_series(server_)) {
       auto taken = take();
       if (taken) taken = remove_old();
-      const auto gone = remove_tree(work_);
+      const auto gone = remove_tree(next_);
       if (!taken || !gone) return taken ? gone : taken;
       if (!archived) say(fmt::format("Note: {}.\n", std::exchange(archived, {}).error().what));
     }
@@ -104,10 +104,10 @@ class BackupRun {
   }
 
   Result<void> take() {
-    if (::mkdir(work_.c_str(), 0700) != 0 || ::chmod(work_.c_str(), 0711) != 0)
-      return errno_error(fmt::format("cannot create '{}'", work_));
+    if (::mkdir(next_.c_str(), 0700) != 0 || ::chmod(next_.c_str(), 0711) != 0)
+      return errno_error(fmt::format("cannot create '{}'", next_));
     if (auto fit = check_server_files(); !fit) return fit;
-    Backup backup{.path = work_ + "/backup",
+    Backup backup{.path = next_ + "/backup",
                   .resource = view_.resource,
                   .series = product_series(server_),
                   .rewinds = view_.record.rewinds};
@@ -148,7 +148,7 @@ class BackupRun {
     if (auto fits = need_room(folder_, mysql::size_of_database(server_.settings)); !fits) return fits;
     const auto rights = owner_.rights();
     if (!rights) return rights.error();
-    if (::eaccess(work_.c_str(), X_OK) == 0) return {};
+    if (::eaccess(next_.c_str(), X_OK) == 0) return {};
     return Error{Errc::permission, fmt::format("the user '{}' cannot reach '{}': run 'chmod o+x' on it and on the "
                                                "directories above it",
                                                server_.settings.user, folder_)};
@@ -223,7 +223,7 @@ class BackupRun {
   Result<void> remove_old() const {
     for (std::size_t number = 0; number + options_.keep <= all_.size(); ++number) {
       const std::string& old = all_[number];
-      const std::string leaving = fmt::format("{}/old-{}", work_, number);
+      const std::string leaving = fmt::format("{}/old-{}", next_, number);
       if (::rename(old.c_str(), leaving.c_str()) != 0) return errno_error(fmt::format("cannot remove '{}'", old));
       say(fmt::format("  - removed the old backup '{}'\n", old));
     }
@@ -274,7 +274,7 @@ class BackupRun {
   const MysqlView& view_;
   const OwnServer& server_;
   const mysql::Owner owner_;
-  const std::string folder_, work_ = folder_ + "/work", data_ = work_ + "/data";
+  const std::string folder_, next_ = folder_ + "/next", data_ = next_ + "/data";
   const std::string purpose_ = "backup-" + view_.resource;
   std::vector<std::string> all_;  // before this run
   std::optional<Backup> newest_;

@@ -174,7 +174,7 @@ class Story(Case):
 
     def test_a_only_the_newest_backups_are_kept(self):
         self.start_writers()
-        killed = self.pair.at("n2", "strace", "-o", "/dev/null", "-P", f"{DIR}/work/backup", "-e",
+        killed = self.pair.at("n2", "strace", "-o", "/dev/null", "-P", f"{DIR}/next/backup", "-e",
                               "inject=/^rename:signal=KILL", "systole", "mysql", "backup", "--to", DIR, check=False)
         self.assertIn("a server starts on the copy", killed.stdout)
         self.systole("n2", "restore", "--from", DIR, code=1)
