@@ -19,6 +19,7 @@ The changes of a mutant are made in order. A change that matches nothing, or mor
 """
 import argparse
 import functools
+import hashlib
 import os
 import pathlib
 import re
@@ -33,7 +34,7 @@ TOKEN = re.compile(r"""
     \s+ | //[^\n]* | /\*.*?\*/ | \#(?:\\\n|[^\n])*    # skipped: blanks, comments and directives
     | (?P<word> R"([^(\s]*)\(.*?\)\2" | "(?:\\.|[^"\\])*" | [A-Za-z_]\w* | \d[\w.']* | '(?:\\.|[^'\\])+'
               | :: | -> | && | \|\| | \+\+ | -- | [-+*/%&|^=!<>]= | . )""", re.DOTALL | re.VERBOSE)
-SECONDS_MAX = 2  # for each seed, on average; a mutant that takes longer is hanging and counts as caught
+SECONDS_MAX = 2  # of processor time for each seed; a mutant that takes longer is hanging and counts as caught
 HUGE_PAGES = {"GLIBC_TUNABLES": "glibc.malloc.hugetlb=1"}  # as in CMakePresets.json
 CLOSING = {"(": ")", "[": "]", "{": "}"}
 CONTROL = ("if", "for", "while", "switch")
@@ -203,9 +204,13 @@ class Program:
             includes_it = unit.endswith("_cxx.cxx") and f'#include "{ROOT / file}"' in pathlib.Path(unit).read_text()
             if unit != str(ROOT / file) and not includes_it:
                 continue
+            # ccache knows a mutant again only if its path is the same.
+            source = self.build / "mutants" / f"{hashlib.sha256(text.encode()).hexdigest()}.cpp"
+            source.parent.mkdir(exist_ok=True)
             (folder / "unit.cpp").write_text(text)
+            (folder / "unit.cpp").replace(source)  # both simulators have some mutants
             object_file = compiler[compiler.index("-o") + 1]
-            changed = {object_file: folder / "unit.o", unit: folder / "unit.cpp",
+            changed = {object_file: folder / "unit.o", unit: source,
                        compiler[compiler.index("-MF") + 1]: folder / "unit.d"}
             if not (folder / "unit.o").exists():  # otherwise it was compiled for another program
                 # A broken guard may leave a variable unused.
@@ -231,11 +236,8 @@ class Program:
 def first_failure(command, first, last):
     """Returns None, or (the first seed that failed, the reason). The seed is None after a crash or a hang."""
     command = [*command, "--seeds", f"{first}..{last}", "--no-rare", "--until-failure"]
-    timeout = 100 + (last - first) * SECONDS_MAX
-    try:
-        done = subprocess.run(command, capture_output=True, text=True, timeout=timeout)
-    except subprocess.TimeoutExpired:
-        return None, f"it did not end within {timeout} s"
+    limit = ["prlimit", f"--cpu={100 + (last - first) * SECONDS_MAX}"]
+    done = subprocess.run([*limit, *command], capture_output=True, text=True)
     if done.returncode not in (0, 1):
         return None, f"exit code {done.returncode}: " + (done.stderr.strip().splitlines() or ["no message"])[0]
     found = re.findall(r"^FAILED at [^:]*: (.*)\n  seed (\d+):", done.stdout, re.M)
@@ -245,7 +247,7 @@ def first_failure(command, first, last):
 def failed_unit_test(program):
     """Returns None, or the first test that failed."""
     command = [program, "--gtest_brief=1", "--gtest_fail_fast"]  # a later test may never end with the mutant
-    done = subprocess.run(command, capture_output=True, text=True, timeout=900)
+    done = subprocess.run(["prlimit", "--cpu=900", *command], capture_output=True, text=True)
     failed = re.search(r"^\[  FAILED  \] (\S+?),? ", done.stdout, re.M)
     return failed.group(1) if failed else f"exit code {done.returncode}" if done.returncode != 0 else None
 
@@ -272,7 +274,7 @@ class Hunt:
     def __init__(self, build, simulator):
         self.program = functools.cache(lambda target: Program(build, target))
         self.failure_of_unchanged = functools.cache(lambda target: failed_unit_test(self.program(target).path))
-        self.simulator = simulator
+        self.build, self.simulator = build, simulator
 
     def attempt(self, way, build):
         """Returns None, or (the way, narrowed to one seed; the reason). build(target) returns the broken program."""
@@ -290,7 +292,7 @@ class Hunt:
     def catch(self, file, changes, ways):
         """Returns the result of the first attempt that catches the mutant, or None."""
         text = mutated(file, changes)
-        with tempfile.TemporaryDirectory(prefix="systole-mutant-") as folder:
+        with tempfile.TemporaryDirectory(prefix="mutant-", dir=self.build) as folder:
             build = functools.cache(lambda target: self.program(target).build_with(text, file, pathlib.Path(folder)))
             return next(filter(None, (self.attempt(way, build) for way in ways)), None)
 

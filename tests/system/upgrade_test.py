@@ -23,7 +23,7 @@ import unittest
 
 from harness.programs import SOURCES, build_folder
 from harness.system import shop_ledger
-from harness.system.packages import alone, host_release, make_packages, newer
+from harness.system.packages import TREES, alone, host_release, make_packages, newer
 from harness.system.shop_case import ADDRESS, DEADTIME_MS, INSTALL, PATIENCE, ShopCase
 from harness.waiting import wait_until
 
@@ -55,13 +55,14 @@ def earlier_packages():
     if found.returncode != 0:
         print(f"this repository lacks the revision {EARLIER}: fetch it, or use --earlier")
         sys.exit(77)
-    tree = SOURCES / "build/earlier" / found.stdout.strip()
+    tree = TREES / f"revision-{found.stdout.strip()}"
     with alone(tree):
         if not (tree / "dist/SHA256SUMS").exists():
             shutil.rmtree(tree, ignore_errors=True)
             subprocess.run(["git", "clone", "--quiet", "--shared", "--no-checkout", SOURCES, tree], check=True)
-            subprocess.run(["git", "checkout", "--quiet", tree.name], cwd=tree, check=True)
-            subprocess.run(["./run", "package", "deb"], cwd=tree, check=True)
+            subprocess.run(["git", "checkout", "--quiet", found.stdout.strip()], cwd=tree, check=True)
+            subprocess.run(["nice", "./run", "package", "deb"], cwd=tree, check=True)
+            shutil.rmtree(tree / "build")
     return tree / "dist"
 
 

@@ -3,5 +3,5 @@ add_test(NAME alerts COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/alerts_test.
 set_tests_properties(alerts PROPERTIES LABELS cluster TIMEOUT 900)
 add_test(NAME alerts_outages COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/alerts_test.py ${product} -k outages)
 set_tests_properties(alerts_outages PROPERTIES LABELS full TIMEOUT 1800)
-add_test(NAME incidents COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/incidents.py ${product})
-set_tests_properties(incidents PROPERTIES COST 400 LABELS full TIMEOUT 3600)
+add_test(NAME alerts_incidents COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/incidents.py ${product})
+set_tests_properties(alerts_incidents PROPERTIES COST 400 LABELS full TIMEOUT 3600)

@@ -20,5 +20,5 @@ set_tests_properties(${sim_tests} PROPERTIES LABELS sim TIMEOUT 900
   ENVIRONMENT "ASAN_OPTIONS=malloc_context_size=3:quarantine_size_mb=16")
 
 add_test(NAME sim_database_mutants_texts COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/mutants --build ${product} --texts)
-add_test(NAME sim_database_mutants COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/mutants --build ${product})
-set_tests_properties(sim_database_mutants PROPERTIES COST 1000 LABELS full TIMEOUT 7200)
+add_test(NAME sim_database_mutants COMMAND nice ${CMAKE_CURRENT_SOURCE_DIR}/mutants --build ${product})
+set_tests_properties(sim_database_mutants PROPERTIES COST 1000 LABELS full TIMEOUT 14400)
