@@ -249,23 +249,23 @@ Result<void> Members::rotate_key() {
 Result<bool> Members::remove(const std::string& name) {
   const ipc::EditSettings edit{.removed = name};
   if (const auto needed = is_needed(edit); !needed) return needed;
-  const auto present = [&]() -> std::optional<ipc::NodeInfo> {
+  const auto is_it_up = [&](const ipc::NodeInfo& node) { return node.name == name && node.up; };
+  const auto has_left = [&] {
     const auto now = cluster();
-    for (const ipc::NodeInfo& node : now ? now->nodes : std::vector<ipc::NodeInfo>{})
-      if (node.name == name && node.up) return node;
-    return {};
+    return now && std::ranges::none_of(now->nodes, is_it_up);
   };
   const auto all = cluster();
   if (!all) return all.error();
   // The only node needs its witness until it has the new list. No witness can prevent its own removal.
-  if (const auto member = present(); member && !(member->witness && all->nodes.size() == 2)) {
+  if (const auto member = std::ranges::find_if(all->nodes, is_it_up);
+      member != all->nodes.end() && !(member->witness && all->nodes.size() == 2)) {
     const auto asked = is_in_force({.member = name, .removed = name});
     if (!asked && asked.error().code == Errc::refused && !member->witness) return asked;
     console_.err(fmt::format("  - {} leaves the cluster\n", name));
     const Deadline deadline = Deadline::in(member->witness ? Duration(10s) : 30min);
-    while (present() && pause_for(poll_interval, deadline.at())) {
+    while (!has_left() && pause_for(poll_interval, deadline.at())) {
     }
-    if (!member->witness && present()) return Error{Errc::timeout, name + " has not left"};
+    if (!member->witness && !has_left()) return Error{Errc::timeout, name + " has not left"};
   }
   // The members refuse until its lease has certainly ended.
   for (const Deadline deadline = Deadline::in(gathering_timeout);;) {
