@@ -100,10 +100,6 @@ Result<cib::AgentMetaData> read_meta_data(const lsb::FoundAgent& agent, const Ag
   return cib::parse_agent_meta_data(answer.output, fmt::format("the meta-data of {}", agent.id()));
 }
 
-Result<cib::AgentMetaData> ask_meta_data(const lsb::FoundAgent& agent) {
-  return read_meta_data(agent, call_agent(meta_data_request(agent)));
-}
-
 /// If the agent has meta-data, it provides the timeout and the valid parameter names.
 Result<AgentRequest> request_of(ToolContext& here, const AgentOptions& options) {
   auto found = find_named(options.name);
@@ -221,6 +217,10 @@ Result<AgentRequest> request_for_resource(const std::string& agent, const std::s
   request.meta["on_node"] = agents::Attributes(env).local_node(boot_time() + tool_timeout);
   request.tools_folder = default_tools_folder();
   return request;
+}
+
+Result<cib::AgentMetaData> ask_meta_data(const lsb::FoundAgent& agent) {
+  return read_meta_data(agent, call_agent(meta_data_request(agent)));
 }
 
 Duration timeout_of(const cib::AgentMetaData& data, std::string_view action) {

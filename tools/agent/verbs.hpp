@@ -37,6 +37,9 @@ Result<AgentRequest> request_for_resource(const std::string& agent, const std::s
 
 // The meta-data of an agent, and checks of the user's parameters against it.
 
+/// Runs the agent. The error names it and says what it did instead of printing valid meta-data.
+Result<cib::AgentMetaData> ask_meta_data(const lsb::FoundAgent& agent);
+
 /// Returns the first timeout that the meta-data gives for this action, or 20 s.
 Duration timeout_of(const cib::AgentMetaData& data, std::string_view action);
 bool offers(const cib::AgentMetaData& data, std::string_view action);

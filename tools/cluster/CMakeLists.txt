@@ -2,5 +2,5 @@
 systole_library(cluster_commands KIND outer
   SOURCES config_command.cpp fence.cpp import.cpp init.cpp invite.cpp join.cpp members.cpp one_command.cpp services.cpp
           standing_invitation.cpp
-  USES control heartbeat invite mysql_commands)
+  USES agent_commands control heartbeat invite mysql_commands)
 target_compile_definitions(cluster_commands PRIVATE SYSTOLE_WEB=$<BOOL:${SYSTOLE_WEB}>)

@@ -18,12 +18,10 @@
 #include "common/client/json.hpp"
 #include "common/client/manager.hpp"
 #include "common/os/child.hpp"
-#include "common/os/clock.hpp"
 #include "common/os/files.hpp"
-#include "common/os/subprocess.hpp"
-#include "crmd/io/agent_rules.hpp"
 #include "services/control/commands.hpp"
 #include "services/control/what_if.hpp"
+#include "tools/agent/verbs.hpp"
 #include "tools/cluster/members.hpp"
 
 namespace systole::tools {
@@ -84,47 +82,49 @@ Result<void> check_option(cib::Option::Scope scope, const std::string& name, con
                fmt::format("there is no setting '{}'{}", name, meant.empty() ? "" : "; did you mean " + meant + "?")};
 }
 
+Result<AgentRequest> validation_of(const cib::Primitive& resource) {
+  auto request = request_for_resource(fmt::format("ocf:{}:{}", resource.provider, resource.type), resource.id.value,
+                                      "validate-all");
+  if (request) request->parameters = cib::all_values(resource.instance);
+  return request;
+}
+
 /// A misspelled parameter would restart the resource, and have no effect.
-Result<void> check_parameter(const cib::Primitive* resource, const std::string& name) {
+Result<void> check_parameter(const cib::Primitive* resource, const std::string& name, const std::string& value) {
   if (resource == nullptr || resource->standard != "ocf") return {};
-  const auto meta_data =
-      run_tool({"env", "OCF_ROOT=/usr/lib/ocf",
-                fmt::format("/usr/lib/ocf/resource.d/{}/{}", resource->provider, resource->type), "meta-data"});
+  const auto request = validation_of(*resource);
+  const auto meta_data = request ? ask_meta_data(request->agent) : request.error();
   if (!meta_data) return meta_data.error();
-  const std::size_t root = meta_data->find("<resource-agent");
-  const auto known = cib::select(meta_data->substr(std::min(root, meta_data->size())), "//parameter", "name");
-  if (has(known, name)) return {};
-  const std::string meant = nearest(name, known);
-  return Error{Errc::not_found, fmt::format("the agent of {} has no parameter '{}'{}", resource->id.value, name,
-                                            meant.empty() ? "" : "; did you mean " + meant + "?")};
+  const auto faults = unknown_parameters(*meta_data, {{name, value}});
+  return faults.empty() ? Result<void>() : Error{Errc::not_found, faults.front()};
 }
 
-/// Returns the agent's reason if it rejects the resource's parameters. Other failures may concern only this node.
-std::optional<std::string> objection_to(const cib::Primitive& resource) {
-  Command command{
-      .argv = {fmt::format("/usr/lib/ocf/resource.d/{}/{}", resource.provider, resource.type), "validate-all"},
-      .environment = {"PATH=/usr/sbin:/usr/bin:/sbin:/bin", "OCF_ROOT=/usr/lib/ocf",
-                      "OCF_RESOURCE_INSTANCE=" + resource.id.value}};
-  for (const auto& [name, value] : cib::all_values(resource.instance))
-    command.environment.push_back(fmt::format("OCF_RESKEY_{}={}", name, value));
-  const auto ran = run_child(command, boot_time() + 20s);
-  constexpr int invalid_arguments = 2, not_configured = 6;
-  if (!ran || (ran->code != invalid_arguments && ran->code != not_configured)) return {};
-  return without_controls(io::exit_reason_of(ran->err));
-}
-
-/// A resource with invalid parameters would stop, and not start again.
-Result<void> check_with_agents(const cib::Configuration& before, const std::string& document) {
+/// A resource with invalid parameters would stop, and not start again. Returns a warning for each resource whose
+/// parameters cannot be checked, because its agent fails on this node also with the present ones.
+Result<std::string> check_with_agents(const cib::Configuration& before, const std::string& document) {
   const auto after = cib::parse_configuration(document);
   if (!after) return after.error();
+  std::string warnings;
   for (const cib::Primitive* const each : cib::primitives_of(*after)) {
     const cib::Primitive* const old = cib::find_primitive(before, each->id);
     if (each->standard != "ocf" || old == nullptr || cib::all_values(old->instance) == cib::all_values(each->instance))
       continue;
-    if (const auto why = objection_to(*each); why && why != objection_to(*old))
-      return Error{Errc::invalid, fmt::format("the agent of {} rejects that: {}", each->id.value, *why)};
+    auto request = validation_of(*each);
+    if (!request) return request.error();
+    const AgentAnswer wanted = call_agent(*request);
+    if (wanted.code == 0) continue;
+    request->parameters = cib::all_values(old->instance);
+    const AgentAnswer present = call_agent(*request);
+    const std::string& reason = wanted.outcome.exit_reason;
+    const std::string why = wanted.code && !reason.empty() ? without_controls(reason) : wanted.in_words();
+    constexpr int invalid_arguments = 2, not_configured = 6;
+    const bool is_new_objection =
+        (wanted.code == invalid_arguments || wanted.code == not_configured) && reason != present.outcome.exit_reason;
+    if (present.code == 0 || is_new_objection)
+      return Error{Errc::invalid, fmt::format("the agent of {} does not accept that: {}", each->id.value, why)};
+    warnings += fmt::format("\nWarning: the agent of {} cannot check that on this node: {}\n", each->id.value, why);
   }
-  return {};
+  return warnings;
 }
 
 /// The settings as this node has them.
@@ -217,7 +217,7 @@ class Settings {
 
   Result<void> check(const Place& place, const std::string& value) const {
     if (place.set_tag == "instance_attributes")
-      return check_parameter(cib::find_primitive(configuration_, ResourceId{place.resource}), place.name);
+      return check_parameter(cib::find_primitive(configuration_, ResourceId{place.resource}), place.name, value);
     return check_option(place.resource.empty() ? cib::Option::Scope::cluster : cib::Option::Scope::resource, place.name,
                         value);
   }
@@ -336,7 +336,9 @@ class ConfigCommand {
 
   /// Prints what the resources would do.
   Result<void> preview(const std::string& document) const {
-    if (const auto valid = check_with_agents(now_.configuration(), document); !valid) return valid;
+    const auto warnings = check_with_agents(now_.configuration(), document);
+    if (!warnings) return warnings.error();
+    tell_(*warnings);
     const auto file = SecretText::of(document);
     if (!file) return file.error();
     ToolContext here;

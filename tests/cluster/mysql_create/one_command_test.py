@@ -22,6 +22,14 @@ PATIENCE = 180  # s
 LOG_TO_FILE = r"s|to_syslog: yes|to_logfile: yes\n    logfile: /var/log/systole.log|"
 INVITATION = "etc/systole/invitation"
 INIT = ("init", "--database", f"{VIP}/24", "--deadtime", "5000")  # the nodes must not lose each other on a busy machine
+AGENTS = "/usr/lib/ocf/resource.d/heartbeat"
+MOODY = """#!/bin/sh
+case $1 in
+  meta-data) echo '<resource-agent name="Moody"><parameters><parameter name="check"/></parameters></resource-agent>' ;;
+  validate-all) eval "$OCF_RESKEY_check" ;;
+  monitor) exit 7 ;;
+esac
+"""
 
 
 class BareMachines(Debian, Cluster):
@@ -173,6 +181,23 @@ class Story(Case):
         self.assertEqual(self.systole("n1", "config", "get", "db-vip.meta.priority"), "3\n")
         self.systole("n2", "config", "undo", "--yes")
         self.systole("n1", "config", "get", "db-vip.meta.priority", code=105)
+
+    def test_h_parameters_that_the_agent_fails_on_are_refused(self):
+        for node in ("n1", "n2"):
+            self.pair.at(node, "sh", "-c", f"mount -t tmpfs none {AGENTS} && install /dev/stdin {AGENTS}/Moody",
+                         data=MOODY)
+        self.pair.at("n1", "cibadmin", "--create", "--scope", "resources", "--xml-text",
+                     '<primitive id="moody" class="ocf" provider="heartbeat" type="Moody"><meta_attributes id="m">'
+                     '<nvpair id="off" name="target-role" value="Stopped"/></meta_attributes></primitive>')
+        for check in ("exit 1", "exit 5", "kill -9 $$"):
+            said = self.systole("n1", "config", "set", f"moody.check={check}", "--yes", code=65)
+            self.assertIn("does not accept", said)
+        self.assertNotIn("Warning", self.systole("n1", "config", "set", "moody.check=exit 0", code=107))
+        self.pair.at("n1", "cibadmin", "--modify", "--xml-text", '<primitive id="moody"><instance_attributes id="i">'
+                     '<nvpair id="check" name="check" value="exit 5"/></instance_attributes></primitive>')
+        self.assertIn("cannot check", self.systole("n1", "config", "set", "moody.check=exit 1", code=107))
+        self.pair.at("n1", "cibadmin", "--delete", "--xml-text", '<primitive id="moody"/>')
+        self.until_lossless()
 
     def test_i_the_key_is_replaced(self):
         before = {node: self.pair.file(node, KEY).split()[-1] for node in ("n1", "n2", "n3")}
