@@ -4,8 +4,8 @@
 
 usage: slow_test.py BUILD_FOLDER [unittest's arguments]"""
 import os
-import re
 import signal
+import time
 import unittest
 
 from harness.lossless.grounds import CrmdGrounds, PacemakerGrounds
@@ -44,8 +44,9 @@ class Slow(unittest.TestCase):
         server = self.pair.server(self.replica)
         self.pair.rig.poweroff(self.primary)
         notice = ("attrd_updater", "--query", "--name", "db-lineage", "--node", self.replica)
-        self.wait(lambda: re.search(r"writes~for~\d\d", self.pair.at(self.replica, *notice, check=False).stdout),
-                  "the second attempt in the background")
+        self.wait(lambda: "is~applying" in self.pair.at(self.replica, *notice, check=False).stdout,
+                  "the promotion to continue in the background")
+        time.sleep(35)  # longer than the timeout, and than an attempt in the background
         self.assertIsNone(self.pair.primary())
         self.pair.sql(self.replica, "SET GLOBAL max_error_count=77", PATIENCE)
         self.wait(self.pair.primary, "the promotion to end")
