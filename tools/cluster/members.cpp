@@ -129,9 +129,13 @@ Result<void> Members::put_into_force(const ipc::EditSettings& edit) {
   ipc::EditSettings question = edit;
   question.dry_run = true;
   Result<bool> done = is_in_force(edit);
+  // A member refuses another list of members while it stores a change, and while a lease that it removes may last.
+  const auto is_refused = [&] { return !done && done.error().code == Errc::refused; };
+  const Deadline patience = Deadline::in(edit.added.empty() && edit.removed.empty() ? Duration{} : gathering_timeout);
+  while (is_refused() && pause_for(1s, patience.at())) done = is_in_force(edit);
   // No answer may mean that a daemon is being replaced.
   for (const Deadline deadline = Deadline::in(member_timeout); !(done && *done); done = is_in_force(question)) {
-    if (!done && done.error().code == Errc::refused) return done.error();
+    if (is_refused()) return done.error();
     if (!pause_for(poll_interval, deadline.at()))
       return Error{Errc::timeout,
                    fmt::format("{0} has not put the change into force; the log of crmd on {0} says why", edit.member)};
@@ -267,11 +271,7 @@ Result<bool> Members::remove(const std::string& name) {
     }
     if (!member->witness && !has_left()) return Error{Errc::timeout, name + " has not left"};
   }
-  // The members refuse until its lease has certainly ended.
-  for (const Deadline deadline = Deadline::in(gathering_timeout);;) {
-    const auto done = apply(edit);
-    if (done || done.error().code != Errc::refused || !pause_for(1s, deadline.at())) return done;
-  }
+  return apply(edit);
 }
 
 int remove_member(SocketLink& daemon, const Console& console, const std::string& name, bool yes) {
