@@ -86,7 +86,7 @@ int enable(ToolContext& here, const health::Situation& now) {
     return fail(here, fence_tool, done ? Error{Errc::refused, done->text} : done.error());
   here.out += "Fencing is enabled. Try it on each node before you need it: systole fence reboot NODE\n";
   if (now.cluster.mode == "none" || now.cluster.mode == "ping")
-    here.out += "Databases rely on fencing only with 'mode: fencing' in cluster.conf.\n";
+    here.out += "Databases rely on fencing only after: systole config set mode=fencing --yes\n";
   return exit_code::ok;
 }
 

@@ -16,5 +16,7 @@ add_test(NAME incidents COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/incidents
 set_tests_properties(incidents PROPERTIES COST 600 LABELS full RUN_SERIAL ON TIMEOUT 3600)
 add_test(NAME one_command COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/one_command_test.py ${product} Story)
 set_tests_properties(one_command PROPERTIES COST 200 LABELS cluster TIMEOUT 1800)
+add_test(NAME one_command_modes COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/one_command_test.py ${product} Modes)
+set_tests_properties(one_command_modes PROPERTIES COST 150 LABELS full TIMEOUT 1800)
 add_test(NAME one_command_killed COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/one_command_test.py ${product} Killed)
 set_tests_properties(one_command_killed PROPERTIES COST 400 LABELS full TIMEOUT 3600)

@@ -13,6 +13,7 @@ import unittest
 from harness.cases import CONF, KEY
 from harness.cluster import VIP, Cluster
 from harness.debian import USER_SQL, Debian
+from harness.fencing import Fenced
 from harness.mariadb import MARIADB
 from harness.programs import SOURCES, build_folder, logs_of
 from harness.waiting import wait_until
@@ -32,7 +33,7 @@ esac
 """
 
 
-class BareMachines(Debian, Cluster):
+class BareMachines(Fenced, Debian, Cluster):
     """n1 and n2 have MariaDB. n3 and n4 have nothing yet."""
 
     def write_settings(self, node, number, key):
@@ -79,16 +80,16 @@ class Case(unittest.TestCase):
         wait_until(lambda: all(re.search(each, text) for text in [said()] for each in facts), PATIENCE,
                    f"a status with {facts}", 0.3, said)
 
-    def until_lossless(self):
-        self.until_status("All is well", "mode witness", "durability lossless", "Promoted n1")
-
-
-class Story(Case):
     def assert_nothing_moved(self):
         self.assertEqual(self.pair.server("n1"), self.server)
         self.assertEqual(self.pair.primary(), "n1")
         self.assertEqual(self.pair.lineage()["e"], self.epoch)
 
+    def until_lossless(self):
+        self.until_status("All is well", "mode witness", "durability lossless", "Promoted n1")
+
+
+class Story(Case):
     def test_a_init_adopts_the_server_and_can_be_repeated(self):
         self.systole("n1", "init", "--database", "nonsense", code=65)
         self.assertIsNone(self.pair.file("n1", CONF))
@@ -252,6 +253,47 @@ class Story(Case):
             self.systole("n1", "node", "remove", member, "--yes")
         self.pair.rig.poweroff("n4")
         self.until_status("quorum yes, mode majority", "Promoted n1")
+        self.assert_nothing_moved()
+
+
+class Modes(Case):
+    def change_mode(self, mode, *more, verdict="All is well"):
+        self.systole("n2", "config", "set", f"mode={mode}", *more, "--yes")
+        self.assertNotIn("probe", self.pair.at("n1", "systole", "status", check=False).stdout)
+        self.until_status(verdict, f"mode {mode}", "2 usable copies")
+        self.assert_nothing_moved()
+
+    def test_a_a_pair_begins_without_a_witness(self):
+        self.assertIn("accept-split-brain", self.systole("n2", "join", self.tokens("n1", *INIT)[0]))
+        self.systole("n1", "config", "set", "accept-split-brain=true", "--yes")
+        type(self).server, type(self).epoch = self.pair.server("n1"), self.pair.lineage()["e"]
+        self.pair.start_writers(rate=40, writers=2)
+
+    def test_b_what_a_mode_lacks_is_named(self):
+        for mode, missing in (("ping", "ping_target"), ("witness", "witness")):
+            self.assertIn(missing, self.systole("n2", "config", "set", f"mode={mode}", "--yes", code=65))
+        self.change_mode("ping", "ping_target=10.77.0.99", verdict="cannot reach any ping_target")
+        self.change_mode("fencing", verdict="fencing is not enabled")
+
+    def test_c_ping(self):
+        self.change_mode("ping", f"ping_target={self.pair.rig.address('gw')}")
+        self.change_mode("none", "ping_target=")
+
+    def test_d_fencing(self):
+        for node in ("n1", "n2"):
+            self.systole("n1", "fence", "add", node, "fence_systole_test")
+        self.assertIn("config set mode=fencing", self.systole("n1", "fence", "enable"))
+        self.change_mode("fencing")
+        self.until_status("durability lossless")
+        self.assertEqual(self.pair.switch.cut, [])
+
+    def test_e_majority_and_a_third_server(self):
+        self.change_mode("majority", verdict="loses its quorum")
+        self.pair.install("n3")
+        self.systole("n3", "join", self.tokens("n2", "node", "add")[0])
+        self.systole("n1", "fence", "add", "n3", "fence_systole_test")
+        self.until_status("All is well", "mode majority", "durability lossless", "Unpromoted.*n3")
+        self.assertEqual(self.pair.switch.cut, [])
         self.assert_nothing_moved()
 
 
