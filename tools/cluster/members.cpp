@@ -131,8 +131,8 @@ Result<void> Members::put_into_force(const ipc::EditSettings& edit) {
   Result<bool> done = is_in_force(edit);
   // A member refuses another list of members while it stores a change, and while a lease that it removes may last.
   const auto is_refused = [&] { return !done && done.error().code == Errc::refused; };
-  const Deadline patience = Deadline::in(edit.added.empty() && edit.removed.empty() ? Duration{} : gathering_timeout);
-  while (is_refused() && pause_for(1s, patience.at())) done = is_in_force(edit);
+  const Deadline last_try = Deadline::in(edit.added.empty() && edit.removed.empty() ? Duration{} : gathering_timeout);
+  while (is_refused() && pause_for(1s, last_try.at())) done = is_in_force(edit);
   // No answer may mean that a daemon is being replaced.
   for (const Deadline deadline = Deadline::in(member_timeout); !(done && *done); done = is_in_force(question)) {
     if (is_refused()) return done.error();
