@@ -4,6 +4,8 @@ writes were acknowledged.
 
 The demo, the benchmarks and other tests use it. It gets the state of the cluster from the databases, the kernel and the
 network, not only from `systole status`."""
+import fcntl
+import itertools
 import json
 import os
 import pathlib
@@ -88,7 +90,7 @@ class Cluster(Machines):
 
     def __init__(self, build, prefix, logs, nodes=2, keepalive=200, deadtime=1000):
         super().__init__(build, prefix, nodes)
-        self.logs = pathlib.Path(logs).resolve()
+        self.logs, self.logs_lock = pathlib.Path(logs).resolve(), None
         self.count, self.keepalive, self.deadtime = nodes, keepalive, deadtime
         self.children = {}
         self.quorum = "    mode: none\n"
@@ -114,11 +116,24 @@ class Cluster(Machines):
         command; the key is written into its settings."""
         self.rig.lock()
         self.rig.down()
-        shutil.rmtree(self.logs, ignore_errors=True)
-        self.logs.mkdir(parents=True)
+        self.claim_logs()
         self.create(command)
         for number, node in enumerate(self.names, 1):
             self.write_settings(node, number, key)
+
+    def claim_logs(self):
+        """Empties the folder, or takes NAME-2, NAME-3 … if another cluster uses it: it also holds the ledger."""
+        self.logs.parent.mkdir(parents=True, exist_ok=True)
+        for name in itertools.chain([self.logs.name], (f"{self.logs.name}-{n}" for n in itertools.count(2))):
+            self.logs_lock = open(self.logs.with_name(f".{name}.lock"), "w")
+            try:
+                fcntl.flock(self.logs_lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+                break
+            except BlockingIOError:
+                self.logs_lock.close()
+        self.logs = self.logs.with_name(name)
+        shutil.rmtree(self.logs, ignore_errors=True)
+        self.logs.mkdir()
 
     def write_settings(self, node, number, key):
         etc = self.rig.disk(node, "etc")
@@ -375,3 +390,5 @@ class Cluster(Machines):
             return
         self.rig.down()
         self.rig.unlock()
+        if self.logs_lock:
+            self.logs_lock.close()

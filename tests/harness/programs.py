@@ -16,7 +16,7 @@ def build_folder(default="build/quick"):
 
 
 def logs_of(test_class, build):
-    """Returns a folder that no other test shares: it also holds the ledger of acknowledged writes."""
+    """Returns a folder that is named after the script and the class."""
     script = pathlib.Path(sys.argv[0]).resolve()
     return build / f"{script.parent.name}-{script.stem}-{test_class.__name__.lower()}-logs"
 
