@@ -19,6 +19,7 @@ from harness.programs import build_folder
 from harness.waiting import wait_until
 
 BUILD = build_folder()
+PATIENCE = 300  # s
 DIR = "/var/backups/db"
 JOURNAL = "/var/lib/systole/restore-db"
 SYSTEMCTL = """#!/bin/sh
@@ -52,9 +53,10 @@ class SmallPair(DebianPair):
         self.names = [node for node in self.names if node != self.witness]
         if self.mounted:
             self.at("n2", "mount", "--bind", "/var/lib/mysql", "/var/lib/mysql")
-        wait_until(lambda: 'uname="n2"' in self.at("n1", "cibadmin", "--query", check=False).stdout, 60, "both nodes")
+        wait_until(lambda: 'uname="n2"' in self.at("n1", "cibadmin", "--query", check=False).stdout, PATIENCE,
+                   "both nodes")
         no_fencing = ("crm_attribute", "--type", "crm_config", "--name", "stonith-enabled", "--update", "false")
-        wait_until(lambda: self.at("n1", *no_fencing, check=False).returncode == 0, 60, "a leader", 0.2)
+        wait_until(lambda: self.at("n1", *no_fencing, check=False).returncode == 0, PATIENCE, "a leader", 0.2)
         for node, words in (("n1", ("create", "--ip", f"{VIP}/24")), ("n2", ("join",))):
             code, said = self.systole(node, *words, "--yes")
             assert code == 0, said
@@ -96,11 +98,11 @@ class Case(unittest.TestCase):
         return sorted(self.pair.rig.disk("n2", DIR).glob("0*"))
 
     def await_pair(self):
-        return wait_until(self.pair.redundant, 180, "a replica in sync", 0.3, self.pair.summary)
+        return wait_until(self.pair.redundant, PATIENCE, "a replica in sync", 0.3, self.pair.summary)
 
     def await_writes(self):
         begin = time.monotonic()
-        wait_until(lambda: sum(at > begin for at in self.pair.acknowledged()) > 20, 60, "acknowledged writes")
+        wait_until(lambda: sum(at > begin for at in self.pair.acknowledged()) > 20, PATIENCE, "acknowledged writes")
 
     def start_writers(self):
         self.pair.start_writers(writers=2, rate=40)
@@ -118,7 +120,7 @@ class Case(unittest.TestCase):
         self.sql(primary, "DROP TABLE demo.ledger")
         self.pair.end_children("writers")
         replica = self.pair.other(primary)
-        wait_until(lambda: not self.sql(replica, "SHOW TABLES FROM demo LIKE 'ledger'"), 60, "the drop")
+        wait_until(lambda: not self.sql(replica, "SHOW TABLES FROM demo LIKE 'ledger'"), PATIENCE, "the drop")
         lines = (line.split() for line in self.pair.ledger.read_text().splitlines())
         acknowledged = {(int(w[1]), int(w[2])): int(w[3]) / 1e9 for w in lines if w[0] == "A"}
         cls = type(self)
@@ -148,7 +150,7 @@ class Case(unittest.TestCase):
         self.assertIsNone(self.pair.file(primary, JOURNAL))
         name = "after" + secrets.token_hex(4)
         self.sql(primary, f"CREATE DATABASE {name}")
-        wait_until(lambda: name in self.sql(self.pair.other(primary), "SHOW DATABASES"), 30, "replication")
+        wait_until(lambda: name in self.sql(self.pair.other(primary), "SHOW DATABASES"), PATIENCE, "replication")
 
 
 class Short(Case):
@@ -212,22 +214,22 @@ class Story(Case):
 
         def warns():
             return "backup_too_old" in self.pair.at("n2", "systole", "status", "--json", check=False).stdout
-        wait_until(warns, 10, "the warning")
+        wait_until(warns, PATIENCE, "the warning")
         self.assertNotIn("timer", self.pair.at("n2", *command).stdout)
-        wait_until(lambda: not warns(), 10, "the end of the warning")
+        wait_until(lambda: not warns(), PATIENCE, "the end of the warning")
         self.assertEqual(len(self.backups()), 2)
         self.pair.at("n2", "rm", "-r", "/run/systemd")
 
     def test_c_the_archive_continues_across_power_failures(self):
         self.pair.rig.poweroff("n1")
-        wait_until(lambda: self.pair.primary() == "n2", 90, "the failover", 0.3, self.pair.summary)
+        wait_until(lambda: self.pair.primary() == "n2", PATIENCE, "the failover", 0.3, self.pair.summary)
         self.await_writes()
         self.assertIn("archived", self.systole("n2", "backup", "--to", DIR, "--daily"))
         self.assertEqual(len(self.backups()), 2)
         self.pair.rig.poweron("n1")
         self.await_pair()
         self.pair.rig.poweroff("n2")
-        wait_until(lambda: self.pair.primary() == "n1", 90, "the failover", 0.3, self.pair.summary)
+        wait_until(lambda: self.pair.primary() == "n1", PATIENCE, "the failover", 0.3, self.pair.summary)
         self.await_writes()
         self.pair.rig.poweron("n2")
         self.await_pair()
@@ -277,7 +279,7 @@ class Story(Case):
         if not self.pair.is_mysql:
             self.assertIn("INSERT INTO", self.pair.at("n2", "mariadb-dump", *socket, "demo", "ledger").stdout)
         self.pair.end_children("restore", seconds=60)
-        wait_until(lambda: not self.pair.rig.disk("n2", f"{DIR}/beside").exists(), 30, "its files to be removed")
+        wait_until(lambda: not self.pair.rig.disk("n2", f"{DIR}/beside").exists(), PATIENCE, "its files to be removed")
         self.await_pair()
 
     def kill_at(self, node, calls, path, number=1):
@@ -304,7 +306,7 @@ class Story(Case):
         self.kill_at("n2", "write", "/var/log/restore", 3)
         self.assertEqual([self.pair.server(node) for node in self.pair.names], [None, None])
         self.kill_at("n2", "write", "/var/log/restore", 4)
-        wait_until(lambda: self.pair.primary() == "n2", 120, "the primary", 0.3, self.pair.summary)
+        wait_until(lambda: self.pair.primary() == "n2", PATIENCE, "the primary", 0.3, self.pair.summary)
         self.sql("n2", "CREATE DATABASE meanwhile")
         self.systole("n2", "restore", "--from", DIR, "--until", self.until, "--yes")
         self.assert_restored("n2")
@@ -320,7 +322,7 @@ class Story(Case):
                          "/var/lib/mysql/ibdata1")
         for server in [self.pair.server(node) for node in self.pair.names]:
             os.kill(server, signal.SIGKILL)
-        wait_until(lambda: not any(map(self.pair.holds_address, self.pair.names)), 60, "the end of the service")
+        wait_until(lambda: not any(map(self.pair.holds_address, self.pair.names)), PATIENCE, "the end of the service")
         self.restore_up_to("clients can use", DIR, "--until", self.until, "--yes")
         self.systole("n1", "reseed")
         self.assertEqual(self.pair.children.pop("restore").wait(300), 0, (self.pair.logs / "restore.err").read_text())

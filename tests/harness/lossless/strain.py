@@ -10,7 +10,6 @@ from harness.waiting import wait_until
 
 BUSY = 15.0  # s
 STARTED = 40.0  # s
-FORGOTTEN = 90.0  # additional s for a node whose start has failed
 CONNECTIONS = 220  # more than the server allows
 MOVES_SHORT, MOVES_FULL = 3, 50
 KILL_STEP, KILL_SPAN = 0.037, 0.8  # s; each switchover is disturbed at another moment
@@ -107,5 +106,4 @@ def disk_full(trial):
     trial.someone_serves(trial.cluster.names)
     trial.hold(BUSY)
     small_var.free(trial.cluster.rig, trial.primary)
-    trial.patience += FORGOTTEN  # its start has failed; after the retry it has to apply the writes of a minute
     trial.healed()

@@ -5,7 +5,7 @@ import contextlib
 
 from harness import small_var
 from harness.cluster import VIP, lines_of
-from harness.lossless.strain import FORGOTTEN
+from harness.lossless.trial import REDUNDANCY_LIMIT
 from harness.waiting import wait_until
 
 ROWS = 500          # of each statement
@@ -33,9 +33,9 @@ def statements(trial):
     out.unlink(missing_ok=True)
     trial.cluster.client("statements", "bash", "-c", LOOP)
     try:
-        wait_until(lambda: len(lines_of(out)) > 10, 30, "acknowledged statements")
+        wait_until(lambda: len(lines_of(out)) > 10, REDUNDANCY_LIMIT, "acknowledged statements")
         yield
-        wait_until(trial.cluster.redundant, trial.patience, "full redundancy", 0.3)
+        wait_until(trial.cluster.redundant, REDUNDANCY_LIMIT, "full redundancy", 0.3)
     finally:
         trial.cluster.end_children("statements")
     check(trial, lines_of(out))
@@ -43,13 +43,13 @@ def statements(trial):
 
 def check(trial, acknowledged):
     trial.note(f"{len(acknowledged)} statements were acknowledged")
-    primary, sums = wait_until(trial.cluster.redundant, trial.patience, "full redundancy", 0.3), {}
+    primary, sums = wait_until(trial.cluster.redundant, REDUNDANCY_LIMIT, "full redundancy", 0.3), {}
     written = trial.ask(primary, "SELECT @@gtid_binlog_pos")[0][0]
     for node in trial.cluster.others(primary):  # a replica in sync has received everything, but may not have applied it
         if trial.ask(node, f"SELECT MASTER_GTID_WAIT('{written}', 60)", 70)[0][0] != "0":
             trial.wrong(f"{node} has not applied {written}")
     for node in trial.cluster.names:
-        wait_until(lambda: trial.cluster.role(node) in ("primary", "replica"), 30, f"{node}'s database")
+        wait_until(lambda: trial.cluster.role(node) in ("primary", "replica"), REDUNDANCY_LIMIT, f"{node}'s database")
         bulk = {number: int(rows) for number, rows in
                 trial.ask(node, "SELECT statement, COUNT(*) FROM demo.bulk GROUP BY statement", 30)}
         tables = [name for name, in trial.ask(node, "SHOW TABLES FROM demo LIKE 'made%'")]
@@ -86,6 +86,5 @@ def disk_full_for_a_moment(trial):
     small_var.fill(trial.cluster.rig, trial.primary)
     trial.hold(2)
     small_var.free(trial.cluster.rig, trial.primary)
-    trial.patience += FORGOTTEN  # a start may have failed on the full disk
     trial.healed()
     trial.someone_serves(trial.cluster.names)

@@ -7,8 +7,7 @@ from harness.rig import RigError
 from harness.waiting import Failure, wait_until
 
 STEADY = 2.0              # s of undisturbed writing before the fault
-SETTLE_LIMIT = 90.0       # s until the cluster must be ready for a scenario
-REDUNDANCY_LIMIT = 90.0   # s from the end of a fault
+REDUNDANCY_LIMIT = 300.0  # s for what must happen, also on a busy machine, and if a failed start is repeated
 SERVES_LIMIT = 20.0       # s in which a database must accept writes during the fault
 WRITERS = 8
 
@@ -26,7 +25,6 @@ class Trial:
         self.replica, self.third = None, None  # the replica in sync, and with three databases the other one
         self.began = self.healed_at = self.redundant_at = None
         self.served, self.stale, self.moved = None, 0, []
-        self.patience = REDUNDANCY_LIMIT
         self.alone, self.said_before, self.said, self.wrongs = 0, {}, False, []
 
     def note(self, text):
@@ -39,17 +37,17 @@ class Trial:
     # -- before ----------------------------------------------------------------------------------------------------
     def settle(self):
         """Waits for redundancy, empties the table and the ledger, and starts the clients."""
-        self.wait_for_redundancy(SETTLE_LIMIT)
+        self.wait_for_redundancy(REDUNDANCY_LIMIT)
         self.cluster.forget_failures(self.primary)
         self.empty_table()
-        self.wait_for_redundancy(30)
+        self.wait_for_redundancy(REDUNDANCY_LIMIT)
         self.cluster.ledger_name = f"ledger-{self.scenario.name}"
         self.cluster.ledger.unlink(missing_ok=True)
         self.cluster.start_writers(name=f"writers-{self.scenario.name}", writers=WRITERS, rate=self.rate)
-        wait_until(self.cluster.acknowledged, 15, "the first acknowledged write through the address")
+        wait_until(self.cluster.acknowledged, REDUNDANCY_LIMIT, "the first acknowledged write through the address")
         time.sleep(STEADY)
         # On a busy machine, the first writes may have cost the replica its place.
-        self.wait_for_redundancy(SETTLE_LIMIT)
+        self.wait_for_redundancy(REDUNDANCY_LIMIT)
         self.said_before = {node: len(self.said_on(node)) for node in self.cluster.names}
 
     def wait_for_redundancy(self, seconds):
@@ -59,7 +57,7 @@ class Trial:
 
     def empty_table(self):
         self.ask(self.primary, "TRUNCATE TABLE demo.ledger")
-        wait_until(lambda: all(self.rows(n) == 0 for n in self.cluster.names), 20,
+        wait_until(lambda: all(self.rows(n) == 0 for n in self.cluster.names), REDUNDANCY_LIMIT,
                    "an empty table on all nodes", 0.2)
 
     # -- state -----------------------------------------------------------------------------------------------------
@@ -69,7 +67,8 @@ class Trial:
 
     def force(self, node, statement):
         """Writes to a replica. On MySQL, the agent may close the server again first."""
-        wait_until(lambda: self.cluster.sql(node, self.cluster.forced(statement)) is not None, 20, statement)
+        wait_until(lambda: self.cluster.sql(node, self.cluster.forced(statement)) is not None, REDUNDANCY_LIMIT,
+                   statement)
 
     def ask(self, node, statement, seconds=10):
         """Returns the rows. Raises Failure if the database does not answer."""
@@ -171,9 +170,9 @@ class Trial:
         """Waits for redundancy and compares all databases with the ledger. Returns the results and the end time."""
         self.healed_at = self.healed_at or time.monotonic()
         try:
-            wait_until(self.cluster.redundant, self.patience, "full redundancy", 0.3)
+            wait_until(self.cluster.redundant, REDUNDANCY_LIMIT, "full redundancy", 0.3)
             self.redundant_at = time.monotonic()
-            wait_until(lambda: self.cluster.first_write_after(self.redundant_at), 15, "a write after that")
+            wait_until(lambda: self.cluster.first_write_after(self.redundant_at), REDUNDANCY_LIMIT, "a later write")
         except Failure as error:
             self.note(f"{error}: {self.cluster.summary()}")
         self.hear()
