@@ -23,7 +23,7 @@ set(in_trixie ${CMAKE_CURRENT_SOURCE_DIR}/system/in_release trixie)
 # `./run test --full` fetches these releases of MySQL, and `./run test` the first.
 set(mysql_releases 8.4.2 8.0.33 9.6.0)
 function(needs_mysql test release)
-  set_tests_properties(${test} PROPERTIES LABELS full TIMEOUT 7200 ENVIRONMENT SYSTOLE_TEST_MYSQL=/opt/systole-mysql/${release}
+  set_tests_properties(${test} PROPERTIES COST 400 LABELS full TIMEOUT 7200 ENVIRONMENT SYSTOLE_TEST_MYSQL=/opt/systole-mysql/${release}
     SKIP_REGULAR_EXPRESSION "MySQL is not installed")
 endfunction()
 

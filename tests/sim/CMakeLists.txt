@@ -10,7 +10,7 @@ systole_program(sim simulator SOURCES main.cpp USES sim_world Threads::Threads)
 function(sim_seeds name program short all)
   add_test(NAME ${name} COMMAND ${program} ${ARGN} --seeds 1..${short} --no-rare)
   add_test(NAME ${name}_all COMMAND ${program} ${ARGN} --seeds 1..${all})
-  set_tests_properties(${name}_all PROPERTIES LABELS full TIMEOUT 3600)
+  set_tests_properties(${name}_all PROPERTIES COST 300 LABELS full TIMEOUT 3600)
 endfunction()
 
 set(sim_tests)

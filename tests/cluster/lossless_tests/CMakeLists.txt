@@ -18,18 +18,23 @@ add_test(NAME lossless_notices_shell_agent COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/.
 set_tests_properties(lossless_notices_no_drain lossless_notices_shell_agent PROPERTIES LABELS full TIMEOUT 900
   SKIP_REGULAR_EXPRESSION "\n  skipped: not installed")
 
+# Many of these at once would starve each other and all other tests. So there are three queues, whose cost lets them begin at once.
+function(in_turn test queue)
+  set_tests_properties(${test} PROPERTIES COST 3000 RESOURCE_LOCK lossless_${queue})
+endfunction()
+
 # All scenarios with a witness. For the other kinds of cluster, only those whose outcome depends on the cluster manager or
 # its quorum. Each runs on this machine's Debian, and as NAME_trixie on Debian 13.
 function(lossless_test name)
   add_test(NAME lossless_${name} COMMAND ${lossless} ${product}
     --prefix test-l-${name} --logs ${CMAKE_BINARY_DIR}/lossless-${name} --page ${CMAKE_BINARY_DIR}/lossless-${name}.md ${ARGN})
-  set_tests_properties(lossless_${name} PROPERTIES COST 300 LABELS full TIMEOUT 7200 SKIP_REGULAR_EXPRESSION "\n  skipped: not installed")
+  set_tests_properties(lossless_${name} PROPERTIES LABELS full TIMEOUT 7200 SKIP_REGULAR_EXPRESSION "\n  skipped: not installed")
   add_test(NAME lossless_${name}_trixie COMMAND ${in_trixie} ${lossless} ${product} --prefix test-t-${name}
     --logs ${CMAKE_BINARY_DIR}/lossless-${name}-trixie --page ${CMAKE_BINARY_DIR}/lossless-${name}-trixie.md ${ARGN})
-  set_tests_properties(lossless_${name}_trixie PROPERTIES COST 300 LABELS full TIMEOUT 7200 SKIP_RETURN_CODE 77
+  set_tests_properties(lossless_${name}_trixie PROPERTIES LABELS full TIMEOUT 7200 SKIP_RETURN_CODE 77
     FAIL_REGULAR_EXPRESSION "\n  skipped: not installed")
-  # Their clients write as fast as they can, so ten of them at once would starve each other and all other tests.
-  set_tests_properties(lossless_${name} lossless_${name}_trixie PROPERTIES PROCESSORS 3)
+  in_turn(lossless_${name} host)
+  in_turn(lossless_${name}_trixie trixie)
 endfunction()
 lossless_test(witness --mode witness)
 lossless_test(switchovers --mode witness --full --only switch-over switch-over-helpers-killed)
@@ -44,7 +49,6 @@ lossless_test(fencing --manager pacemaker --mode fencing --only power-primary cu
 lossless_test(crmd_fencing --mode fencing --only power-primary power-replica cut-all cut-replication-then-kill switch-over)
 # Three databases: the replica in sync loses its place behind a cut, and comes back.
 lossless_test(three --mode majority --databases 3 --only returning-in-sync)
-set_tests_properties(lossless_witness lossless_witness_trixie lossless_switchovers PROPERTIES COST 1200)
 
 # All scenarios on the first release of MySQL, and a sample on the others.
 set(only)
@@ -53,7 +57,7 @@ foreach(release ${mysql_releases})
   add_test(NAME lossless_mysql_${release} COMMAND ${lossless} ${product} --server mysql --rate 100 --prefix test-y-${digits}
     --logs ${CMAKE_BINARY_DIR}/lossless-mysql-${release} --page ${CMAKE_BINARY_DIR}/lossless-mysql-${release}.md ${only})
   needs_mysql(lossless_mysql_${release} ${release})
-  set_tests_properties(lossless_mysql_${release} PROPERTIES COST 1200 PROCESSORS 3)
+  in_turn(lossless_mysql_${release} mysql)
   set(only --only kill-server power-primary drain kill-both cut-all switch-over empty-disk)
 endforeach()
 
