@@ -24,10 +24,10 @@ import unittest
 from harness.programs import SOURCES, build_folder
 from harness.system import shop_ledger
 from harness.system.packages import TREES, alone, host_release, make_packages, newer
-from harness.system.shop_case import ADDRESS, DEADTIME_MS, INSTALL, PATIENCE, ShopCase
+from harness.system.shop_case import PATIENCE, ShopCase
 from harness.waiting import wait_until
 
-EARLIER = "23c02377"  # the last revision whose agent publishes no versions
+EARLIER = "dd11fbf8"  # it has the protocol of 1.0.0, which later versions must keep; earlier ones were never released
 if "--earlier" in sys.argv:
     at = sys.argv.index("--earlier")
     _, EARLIER = sys.argv.pop(at), sys.argv.pop(at)
@@ -182,33 +182,6 @@ class Upgrade(ShopCase):
                 self.at(primary, "systole mysql switch")
                 self.until_well(other)
 
-    def make_pair(self):
-        """The earlier version has no setup with one command."""
-        for name in ("db1", "db2"):
-            self.at(name, f"{INSTALL} /packages/*.deb")
-        self.at("db1", f"systole init --name shop --address 10.20.0.11 --deadtime {DEADTIME_MS}")
-        self.join_cluster("db1", [], "db2")
-        for name in ("db1", "db2"):
-            self.at(name, "systemctl start systole")
-        self.at("db1", "systole wait")
-        self.at("db1", f"systole mysql create --ip {ADDRESS}/24 --yes")
-        self.until_status("db1", 1, "REDUNDANCY IS GONE", "Promoted db1")
-        self.at("db2", "systole mysql join --yes")
-        self.until_well("db1")
-        self.shop.write("db1")
-        self.until_ordered()
-
-    def add_witness(self):
-        self.at("mon", f"{INSTALL} --no-install-recommends /packages/*.deb")
-        joined = self.join_cluster("db1", ["--witness"], "mon")
-        self.at("mon", re.search(r"systemctl .*systole-witness.*", joined)[0])
-        self.shop.machine("db2").write("/etc/systole/cluster.conf", self.at("db1", "cat /etc/systole/cluster.conf"))
-        self.at("db2", "sync")  # a copy by hand is not on the disk yet, and the power may fail
-        for name in ("db2", "db1"):
-            self.at(name, "systemctl restart systole")
-            self.at(name, f"systole wait --timeout {PATIENCE}")
-        self.assertIn("mode witness", self.until_status("db1", 0, "mon +online"))
-
     def test_a_the_cluster_has_earlier_packages(self):
         self.make_pair()
         self.add_witness()
@@ -226,7 +199,7 @@ class Upgrade(ShopCase):
     def test_b_old_and_new_systole_work_together(self):
         server = self.at("db2", "pidof mariadbd")
         self.type(guide("Systole")[0])
-        self.until_status("db2", 0, r"MariaDB \(unknown\) on db1, 10\.11\.\d+ on db2")
+        self.until_status("db2", 0, r"MariaDB 10\.11\.\d+\n")
         self.assertEqual(self.at("db2", "pidof mariadbd"), server)
         self.switch_there_and_back()
         self.assertRegex(self.until_in_sync("db1"), r"version +MariaDB 10\.11\.\d+\n")
