@@ -362,7 +362,6 @@ class ConfigCommand {
       return kept;
     if (const auto done = shared.empty() ? false : Members(daemon_, console_).set_words(shared, false); !done)
       return done.error();
-    if (!shared.empty()) static_cast<void>(control::wait_until_idle(true, 30s));  // a new leader probes the resources
     if (document == now_.document) return {};
     const auto patch = cib::diff(now_.document, document, false);
     const auto reply =

@@ -107,6 +107,11 @@ Result<ipc::ClusterInfo> Members::await_all(Duration timeout, const std::string&
   }
 }
 
+void Members::await_probes() const {
+  if (!control::wait_until_idle(true, gathering_timeout))
+    console_.err("  - the change is made, but the cluster has not settled yet: see 'systole status'\n");
+}
+
 Result<bool> Members::is_in_force(ipc::EditSettings edit) {
   daemon_.disconnect();
   const auto reply = daemon_.ask(edit);
@@ -216,6 +221,7 @@ Result<bool> Members::set_words(config::Words words, bool dry_run) {
   if (const auto bridged = has_times ? apply({.words = bridge->words}) : false; !bridged) return bridged;
   if (const auto done = apply({.words = words}); !done) return done;
   if (const auto whole = await_all(gathering_timeout); !whole) return whole.error();
+  await_probes();
   return true;
 }
 
@@ -304,7 +310,7 @@ int remove_member(SocketLink& daemon, const Console& console, const std::string&
                                  .client = "systole"}});
   if (!erased || (erased->exit_code != exit_code::ok && erased->exit_code != exit_code::no_such))
     return fail(console, erased ? refusal(*erased) : erased.error());
-  static_cast<void>(control::wait_until_idle(true, gathering_timeout));  // a new leader probes the resources first
+  members.await_probes();
   console.out(*changed ? fmt::format("{0} was removed. It still has a key of the cluster until you run 'systole keygen "
                                      "--rotate'.\nOn {0}, run: systemctl disable --now systole systole-witness\n",
                                      name)

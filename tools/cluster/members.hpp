@@ -22,6 +22,8 @@ class Members {
   Result<wire::ipc::ClusterInfo> cluster();
   /// Waits until there is a leader, and all members but `except` have joined it.
   Result<wire::ipc::ClusterInfo> await_all(Duration timeout, const std::string& except = {});
+  /// After a change: waits until a new leader has probed the resources. Warns if that takes too long.
+  void await_probes() const;
 
   /// Returns whether a member lacks the edit. Fails if one is offline or could not apply it, or if another
   /// command is making a change. No other can begin while this object exists.
@@ -29,8 +31,7 @@ class Members {
   /// Returns whether anything has changed. The member that the edit adds or removes is left out.
   Result<bool> apply(const wire::ipc::EditSettings& edit);
 
-  /// New times take two rounds, so that no lease is ever too long for a
-  /// member.
+  /// New times take two rounds, so that no lease is ever too long for a member.
   Result<bool> set_words(config::Words words, bool dry_run);
   Result<void> rotate_key();
   Result<bool> remove(const std::string& name);
