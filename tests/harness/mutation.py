@@ -233,11 +233,17 @@ class Program:
             sys.exit("mutants: the build failed\n" + done.stderr[-3000:])
 
 
+def run_limited(command, processor_seconds):
+    """Kills a program that loops. One that blocks proves nothing, because a busy machine looks the same: that raises
+    subprocess.TimeoutExpired."""
+    return subprocess.run(["prlimit", f"--cpu={processor_seconds}", *command], capture_output=True, text=True,
+                          timeout=processor_seconds + 3600)
+
+
 def first_failure(command, first, last):
     """Returns None, or (the first seed that failed, the reason). The seed is None after a crash or a hang."""
     command = [*command, "--seeds", f"{first}..{last}", "--no-rare", "--until-failure"]
-    limit = ["prlimit", f"--cpu={100 + (last - first) * SECONDS_MAX}"]
-    done = subprocess.run([*limit, *command], capture_output=True, text=True)
+    done = run_limited(command, 100 + (last - first) * SECONDS_MAX)
     if done.returncode not in (0, 1):
         return None, f"exit code {done.returncode}: " + (done.stderr.strip().splitlines() or ["no message"])[0]
     found = re.findall(r"^FAILED at [^:]*: (.*)\n  seed (\d+):", done.stdout, re.M)
@@ -247,7 +253,7 @@ def first_failure(command, first, last):
 def failed_unit_test(program):
     """Returns None, or the first test that failed."""
     command = [program, "--gtest_brief=1", "--gtest_fail_fast"]  # a later test may never end with the mutant
-    done = subprocess.run(["prlimit", "--cpu=900", *command], capture_output=True, text=True)
+    done = run_limited(command, 900)
     failed = re.search(r"^\[  FAILED  \] (\S+?),? ", done.stdout, re.M)
     return failed.group(1) if failed else f"exit code {done.returncode}" if done.returncode != 0 else None
 

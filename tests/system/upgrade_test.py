@@ -23,7 +23,7 @@ import unittest
 
 from harness.programs import SOURCES, build_folder
 from harness.system import shop_ledger
-from harness.system.packages import TREES, alone, host_release, make_packages, newer
+from harness.system.packages import QUICK_PACKAGES, TREES, alone, host_release, make_packages, newer
 from harness.system.shop_case import PATIENCE, ShopCase
 from harness.waiting import wait_until
 
@@ -34,6 +34,11 @@ if "--earlier" in sys.argv:
 FOLDER = build_folder("build/release")
 PACKAGES = ("resource-agents-systole", "systole-tools", "systole")
 NODES = {"n1": "db1", "n2": "db2"}
+# The earlier packages are made like the present ones, so ccache knows all code that has not changed since.
+BUILD_PACKAGES = """cmake -P cmake/fetch_preact.cmake
+cmake --preset quick -DBUILD_TESTING=OFF
+cmake --build --preset quick --parallel 2
+system/make_packages deb build/quick dist"""
 APT_SECONDS = 3600
 # The administrator accepts every default. Without its flushes, dpkg is several times faster.
 ANSWERS = """APT::Get::Assume-Yes "true";
@@ -61,7 +66,7 @@ def earlier_packages():
             shutil.rmtree(tree, ignore_errors=True)
             subprocess.run(["git", "clone", "--quiet", "--shared", "--no-checkout", SOURCES, tree], check=True)
             subprocess.run(["git", "checkout", "--quiet", found.stdout.strip()], cwd=tree, check=True)
-            subprocess.run(["nice", "./run", "package", "deb"], cwd=tree, check=True)
+            subprocess.run(["nice", "sh", "-ec", BUILD_PACKAGES], cwd=tree, check=True, env=os.environ | QUICK_PACKAGES)
             shutil.rmtree(tree / "build")
     return tree / "dist"
 

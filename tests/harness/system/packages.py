@@ -25,6 +25,7 @@ BASE = ("systemd", "systemd-sysv", "dbus", "ifupdown", "iproute2", "iputils-ping
         "nftables", "less", "nano")
 MARIADB = ("mariadb-server", "mariadb-backup")
 INSTALL = "apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y"
+QUICK_PACKAGES = {"DEB_BUILD_OPTIONS": "noautodbgsym", "DPKG_DEB_COMPRESSOR_TYPE": "none"}
 
 
 @contextlib.contextmanager
@@ -57,9 +58,8 @@ def make_packages(kind, build):
                 if old.is_dir() and old.stat().st_mtime < time.time() - 6 * 3600:
                     shutil.rmtree(old)
             to.mkdir(parents=True, exist_ok=True)
-            env = os.environ | {"DEB_BUILD_OPTIONS": "noautodbgsym", "DPKG_DEB_COMPRESSOR_TYPE": "none"}
-            subprocess.run([SOURCES / "system/make_packages", kind, build, to], env=env, check=True,
-                           stdout=subprocess.DEVNULL)
+            subprocess.run([SOURCES / "system/make_packages", kind, build, to], env=os.environ | QUICK_PACKAGES,
+                           check=True, stdout=subprocess.DEVNULL)
     return to
 
 
