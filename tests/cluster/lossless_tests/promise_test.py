@@ -1,10 +1,12 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Shows that promise.py finds each kind of broken promise, and accepts correct results."""
+import types
 import unittest
 
 from harness.lossless import catalogue, page, promise
 from harness.lossless.idle_clients import token
+from harness.lossless.trial import Trial
 
 SOUND = {"lost": 0, "duplicated": 0, "extra": 0, "altered": 0}
 
@@ -143,6 +145,27 @@ class Client(unittest.TestCase):
         self.assertEqual(token(b"", b"x" * 20), b"")
         answers = {token(b"app", b"x" * 20), token(b"app", b"y" * 20), token(b"apq", b"x" * 20)}
         self.assertEqual((len(answers), {len(a) for a in answers}), (3, {20}))
+
+
+class Steady(unittest.TestCase):
+    def moved(self, roles, holders=("n1",), pid=10):
+        answers = iter(roles)
+        cluster = types.SimpleNamespace(names=["n1", "n2"], server=lambda _: pid, role=lambda _: next(answers),
+                                        holds_address=lambda node: node in holders)
+        trial = Trial(cluster, None, 0, False)
+        trial.primary = "n1"
+        trial.steady_since({"n1": 10})
+        return trial.moved
+
+    def test_a_refused_question_is_asked_again(self):
+        self.assertEqual(self.moved(["down", "down", "primary"]), [])
+        self.assertTrue(self.moved(["down", "alone", "primary"]))
+
+    def test_each_change_is_noted(self):
+        self.assertTrue(self.moved(["replica"]))
+        self.assertTrue(self.moved(["primary"], holders=()))
+        self.assertTrue(self.moved(["primary"], holders=("n1", "n2")))
+        self.assertEqual(self.moved([], pid=11), ["n1's server was restarted"])
 
 
 if __name__ == "__main__":

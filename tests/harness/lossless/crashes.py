@@ -40,20 +40,19 @@ def power_off_replica(trial):
 
 
 def freeze_replica_server(trial):
-    before = trial.servers()
+    before = trial.servers(trial.primary)
     trial.harm()
     with harm.frozen_server(trial, trial.replica):
         trial.hold(1)
         trial.someone_serves([trial.primary], AWAY)
         trial.hold(max(0.0, trial.began + AWAY - time.monotonic()))
     trial.healed()
-    if trial.servers()[trial.primary] != before[trial.primary] or trial.cluster.primary() != trial.primary:
-        trial.moved.append(f"{trial.primary} is no longer the primary, or its server was restarted")
+    trial.steady_since(before)
 
 
 def flap_replica_server(trial):
     """Kills the server five times in 20 s: every 4 s, or as soon as it runs again."""
-    before = trial.servers()[trial.primary]
+    before = trial.servers(trial.primary)
     trial.harm()
     kills, due = 0, trial.began
     while time.monotonic() < trial.began + 20:
@@ -63,8 +62,7 @@ def flap_replica_server(trial):
         trial.hold(0.1)
     trial.healed()
     trial.note(f"killed {kills} times")
-    if trial.cluster.server(trial.primary) != before:
-        trial.moved.append(f"{trial.primary}'s server was restarted")
+    trial.steady_since(before)
 
 
 def freeze_primary_server(trial):

@@ -75,7 +75,7 @@ def donor_pid(trial):
 
 def empty_disk(trial):
     """The replica's machine gets an empty disk. The node must get a new copy automatically."""
-    before = trial.servers()[trial.primary]
+    before = trial.servers(trial.primary)
     trial.harm()
     trial.power_off(trial.replica)
     trial.hold(5)
@@ -85,7 +85,7 @@ def empty_disk(trial):
     trial.power_on(trial.replica)
     trial.healed()
     wait_until(trial.cluster.redundant, REDUNDANCY_LIMIT, "full redundancy", 0.3)
-    stayed(trial, before)
+    trial.steady_since(before)
     nothing_beside(trial)
 
 
@@ -120,16 +120,11 @@ def nothing_beside(trial):
 
 
 def write_to_replica(trial, statements):
-    before = trial.servers()[trial.primary]
+    before = trial.servers(trial.primary)
     trial.harm()
     trial.force(trial.replica, "; ".join(statements))
     wait_until(lambda: trial.cluster.role(trial.replica) != "replica", NOTICED_LIMIT,
                f"{trial.replica}'s applier to stop", 0.1)
     trial.healed()
     wait_until(trial.cluster.redundant, REDUNDANCY_LIMIT, "full redundancy", 0.3)
-    stayed(trial, before)
-
-
-def stayed(trial, before):
-    if trial.servers()[trial.primary] != before or trial.cluster.primary() != trial.primary:
-        trial.moved.append(f"{trial.primary} is no longer the primary, or its server was restarted")
+    trial.steady_since(before)

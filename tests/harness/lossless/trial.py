@@ -91,8 +91,9 @@ class Trial:
             self.note(f"reported: {heard[0].strip()[-150:]}")
         self.said = self.said or bool(heard)
 
-    def servers(self):
-        return {node: self.cluster.server(node) for node in self.cluster.names}
+    def servers(self, *nodes):
+        """Returns the PID of the server of each of these nodes (default: all)."""
+        return {node: self.cluster.server(node) for node in nodes or self.cluster.names}
 
     def serves(self, nodes, since):
         """Returns the primary if it is one of the nodes and has acknowledged a write since then, otherwise None."""
@@ -149,12 +150,17 @@ class Trial:
                 self.cluster.rig.poweron(node)
 
     def steady_since(self, before):
-        """Notes a changed primary and restarted servers."""
-        now = self.servers()
-        self.moved += [f"{n}'s server was restarted" for n in now if now[n] != before[n]]
-        primary = self.cluster.primary()
-        if primary != self.primary:
-            self.moved.append(f"the primary was {self.primary} and is {primary}")
+        """Notes a changed primary, and which of the servers in `before` were restarted."""
+        restarted = [node for node, pid in self.servers(*before).items() if pid != before[node]]
+        self.moved += [f"{node}'s server was restarted" for node in restarted]
+        if self.primary in restarted:
+            return
+        # A busy or full server refuses a client now and then, which says nothing about its role.
+        role = wait_until(lambda: (said := self.cluster.role(self.primary)) != "down" and said, REDUNDANCY_LIMIT,
+                          f"an answer from {self.primary}'s server")
+        holders = [node for node in self.cluster.names if self.cluster.holds_address(node)]
+        if role != "primary" or holders != [self.primary]:
+            self.moved.append(f"the primary {self.primary} is now {role}, and the address is on {holders}")
 
     # -- end -------------------------------------------------------------------------------------------------------
     def undo(self):
