@@ -82,7 +82,7 @@ bool Leader::run(Now now, Machine& machine, typename Machine::Event event) {
         status_.mark_down(down.node);
         absent_.rule_out_all(down.node);
         fruitless_ = 0;
-        ensure_nodes_are_configured(now);  // a first leader that is alone could not do it earlier
+        ensure_nodes_are_configured(now);  // it was refused while that node was neither here nor down
       },
       [&](ChangeQueue::StatusEdited& edit) {
         status_.take_edit(edit.before, edit.after);
@@ -356,10 +356,12 @@ void Leader::join(Now now, NodeId from, const JoinRequest& request) {
       status_.publish(tickets);
   }
   if (from != state_.self()) {
+    const bool has_led_alone = !replica_.is_restamped();
     out_.add_all(replica_.restamp());
     out_.send(from,
               Welcome{state_.term, known_.status, known_.attributes.memory(), known_.num_updates, known_.tickets});
     out_.send(from, Updates{state_.term, {known_.progress}});
+    if (has_led_alone) ensure_nodes_are_configured(now);
   }
   out_.note(Level::notice, fmt::format("{} {} joined", state_.is_witness(from) ? "witness" : "node", name.value));
   chronicle_.record_join(name);
@@ -531,8 +533,7 @@ void Leader::ensure_nodes_are_configured(Now now) {
 }
 
 void Leader::publish_version(Now now) {
-  if (state_.config.version.empty() || !replica_.is_restamped() ||
-      cib::property(*state_.configuration, "dc-version") == state_.config.version)
+  if (state_.config.version.empty() || cib::property(*state_.configuration, "dc-version") == state_.config.version)
     return;
   const auto pair = [](std::string_view name, std::string_view value) {
     return fmt::format(R"(<nvpair id="cib-bootstrap-options-{0}" name="{0}" value="{1}"/>)", name, value);
@@ -544,6 +545,8 @@ void Leader::publish_version(Now now) {
 }
 
 void Leader::submit_own(Now now, cib::Change change) {
+  // No entry of ours is worth a new stamp, with which an outdated document would replace the other node's.
+  if (!replica_.is_restamped()) return;
   change.origin = state_.self_name().value;
   change.client = "crmd";
   change.user = "root";

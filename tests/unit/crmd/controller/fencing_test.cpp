@@ -268,6 +268,30 @@ TEST_P(Survivor, keeps_its_changes_if_the_other_was_started_alone) {
   expect_the_change();
 }
 
+TEST_P(Survivor, keeps_its_changes_if_the_other_lacks_node_entries) {
+  fence_n2_and_change();
+  cores.kill(1);
+  const auto entries = std::exchange(cores.configuration.nodes, {});
+  cores.start(2);
+  confirm_n1();
+  EXPECT_EQ(calls, Calls{"start by n2"});
+  cores.configuration.nodes = entries;
+  cores.start(1);
+  expect_the_change();
+}
+
+TEST_F(ModeFencing, adds_node_entries_when_the_other_joins) {
+  begin();
+  cores.configuration.nodes.clear();
+  cores.kill(cores.leader());
+  cores.run(20s);
+  const std::uint32_t survivor = cores.leader();
+  EXPECT_EQ(cores.stored(survivor).document, "");
+  cores.start(3 - survivor);
+  cores.run(10s);
+  EXPECT_EQ(cores.stored(survivor).document, R"(<node id="1" uname="n1"/><node id="2" uname="n2"/>)");
+}
+
 TEST_F(ModeFencing, acknowledges_no_change_that_the_unfenced_node_lacks) {
   begin();
   failing = {"reboot", "off"};
