@@ -66,7 +66,7 @@ def earlier_packages():
             shutil.rmtree(tree, ignore_errors=True)
             subprocess.run(["git", "clone", "--quiet", "--shared", "--no-checkout", SOURCES, tree], check=True)
             subprocess.run(["git", "checkout", "--quiet", found.stdout.strip()], cwd=tree, check=True)
-            subprocess.run(["nice", "sh", "-ec", BUILD_PACKAGES], cwd=tree, check=True, env=os.environ | QUICK_PACKAGES)
+            subprocess.run(["sh", "-ec", BUILD_PACKAGES], cwd=tree, check=True, env=os.environ | QUICK_PACKAGES)
             shutil.rmtree(tree / "build")
     return tree / "dist"
 
