@@ -525,18 +525,41 @@ Result<void> convert_position(LocalServer& server, const Settings& settings, con
   return {};
 }
 
+struct Compared {
+  Variables own;
+  PeerHistory peer;
+};
+
+/// Fails if this server has a transaction that the primary never had. The primary is asked last, because replication
+/// from it may be running.
+Result<Compared> compare_histories(LocalServer& server, const Settings& settings, const PrimaryAddress& primary,
+                                   Deadline deadline) {
+  auto own = server.variables(deadline);
+  if (!own) return own.error();
+  auto peer = ask_primary(settings, primary, deadline);
+  if (!peer) return peer.error();
+  if (const auto errant = diverged(own->position(), peer->state)) return divergence(*errant, primary);
+  // Also check what was written here since the start: transactions of the primary may have been applied after it.
+  for (const Gtid& last : own->binlog_state)
+    if (last.server == own->server_id && !has_transaction(peer->state.list, last))
+      return divergence(to_string(last), primary);
+  return Compared{std::move(*own), std::move(*peer)};
+}
+
 /// Applies what was received from the old primary, if the new primary has it too: if that one dies before it has sent
 /// it again, this may be the last copy. What the new primary does not have is saved in a receipt.
-Result<void> settle_received(LocalServer& server, const Settings& settings, const PeerHistory& peer,
-                             const PrimaryAddress& primary, const ReceiptPlace& receipts, Deadline deadline, Log& log) {
+Result<void> settle_received(LocalServer& server, const Settings& settings, const PrimaryAddress& primary,
+                             const ReceiptPlace& receipts, Deadline deadline, Log& log) {
   const auto received = received_here(server, settings, deadline);
   if (!received) return received.error();
   const auto applied = server.applied(deadline);
   if (!applied) return applied.error();
   if (contains(*applied, *received)) return {};
-  if (const auto foreign = diverged(*received, peer.state.list)) {
+  const auto peer = ask_primary(settings, primary, deadline);  // last, see compare_histories()
+  if (!peer) return peer.error();
+  if (const auto foreign = diverged(*received, peer->state.list)) {
     if (const auto gone = server.stop_receiver(deadline); !gone) return gone;
-    const auto kept = keep_received(server, settings, peer, primary.host, receipts, deadline);
+    const auto kept = keep_received(server, settings, *peer, primary.host, receipts, deadline);
     // A copy keeps the old database, and with it the relay log that cannot be read.
     if (!kept && (kept.error().code == Errc::invalid || kept.error().code == Errc::corrupt))
       return needs_copy(settings, fmt::format("it has received transaction {}, which the primary never had: {}",
@@ -562,30 +585,21 @@ Result<GtidList> follow(LocalServer& server, const Settings& settings, const Pri
   if (is_ours)
     if (const auto converted = convert_position(server, settings, primary, deadline, log); !converted)
       return converted.error();
-  const auto peer = ask_primary(settings, primary, deadline);
-  if (!peer) return peer.error();
-  const auto variables = server.variables(deadline);
-  if (!variables) return variables.error();
-  if (const auto errant = diverged(variables->position(), peer->state)) return divergence(*errant, primary);
-  // Also check what was written here since the start: transactions of the primary may have been applied after it.
-  for (const Gtid& own : variables->binlog_state)
-    if (own.server == variables->server_id && !has_transaction(peer->state.list, own))
-      return divergence(to_string(own), primary);
-  if (const auto fit = check_series(server, *peer, primary, deadline); !fit) return fit.error();
+  const auto first = compare_histories(server, settings, primary, deadline);
+  if (!first) return first.error();
+  if (const auto fit = check_series(server, first->peer, primary, deadline); !fit) return fit.error();
   if (const auto fit = check_versioned_tables(server, settings, deadline); !fit) return fit.error();
 
-  if (const auto done = settle_received(server, settings, *peer, primary, receipts, deadline, log); !done)
-    return done.error();
+  if (const auto done = settle_received(server, settings, primary, receipts, deadline, log); !done) return done.error();
   if (const auto gone = server.stop_receiver(deadline); !gone) return gone.error();
   if (const auto stopped = server.run("STOP SLAVE", deadline); !stopped) return stopped.error();
-  const auto settled = server.variables(deadline);
-  if (!settled) return settled.error();
-  // The applier may have continued until now.
-  if (const auto errant = diverged(settled->position(), peer->state)) return divergence(*errant, primary);
+  const auto last = compare_histories(server, settings, primary, deadline);  // the applier may have continued until now
+  if (!last) return last.error();
+  const auto& [settled, peer] = *last;
   // What this server wrote as a primary counts as replicated. MASTER_DEMOTE_TO_SLAVE would count only transactions with
   // the present server_id, which is a new one after each start.
-  if (!contains(settled->replicated, settled->binlog_position)) {
-    const std::string position = to_string(settled->applied());
+  if (!contains(settled.replicated, settled.binlog_position)) {
+    const std::string position = to_string(settled.applied());
     const auto set = server.run(fmt::format("SET GLOBAL gtid_slave_pos={}", server.quoted(position)), deadline);
     if (!set) return set.error();
   }
@@ -603,17 +617,17 @@ Result<GtidList> follow(LocalServer& server, const Settings& settings, const Pri
   if (!changed) return changed.error();
   if (const auto flushed = flush_replication_settings(settings); !flushed) return flushed.error();
   // No monitor sets up a replication again that works, so nothing that the mark needs may come after its start.
-  if (const auto set = MustFollow(settings).set_target(peer->logged); !set) return set.error();
+  if (const auto set = MustFollow(settings).set_target(peer.logged); !set) return set.error();
   // Not earlier, because the helper revokes the right while an old connection is up; and not later: the replica in sync
   // never acknowledges what it has received without the right, and after two such commits the primary's writers would
   // wait forever.
   if (is_ours)
     if (const auto set = server.set_may_acknowledge(*acknowledges, deadline); !set) return set.error();
   if (const auto started = server.run("START SLAVE", deadline); !started) return started.error();
-  const std::string position = to_string(settled->applied());
+  const std::string position = to_string(settled.applied());
   log.info("replicating from {}:{}, starting {}", primary.host, primary.port,
            position.empty() ? "at the beginning" : "after GTID " + position);
-  return peer->logged.list;
+  return peer.logged.list;
 }
 
 std::string change_primary(LocalServer& server, const Settings& settings, const PrimaryAddress& primary,

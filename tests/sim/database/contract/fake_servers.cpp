@@ -65,6 +65,8 @@ class FakeServers final : public contract::Servers {
       case ByHand::lock_tables:
         server.is_locked = true;
         return;
+      case ByHand::write_many_rows:  // nothing can happen in the middle of a call here
+        return void(begin_insert(n));
     }
   }
 

@@ -5,6 +5,7 @@
 
 #include <array>
 #include <future>
+#include <thread>
 
 #include "agents/ocf/mysql/sql_server.hpp"
 #include "common/os/clock.hpp"
@@ -77,6 +78,13 @@ class RealServers final : public Servers {
         return void(ask(n, "SET GLOBAL read_only=0"));
       case ByHand::kill_waiting_query:
         return void(ask(n, "KILL QUERY " + ask(n, "SELECT ID FROM information_schema.PROCESSLIST WHERE USER = 'app'")));
+      case ByHand::write_many_rows:
+        writer_ = std::jthread([client = connect(n, "app").value()](const std::stop_token& stop) mutable {
+          constexpr int rows = 1000;  // so that a slow replica catches up
+          for (int key = -1; key >= -rows && !stop.stop_requested(); --key)
+            if (!client.query(fmt::format("INSERT INTO d.t VALUES ({})", key), Deadline::in(5min))) return;
+        });
+        return;
       case ByHand::lock_tables:
         locker_.emplace(connect(n, "app").value());
         EXPECT_TRUE(locker_->query("LOCK TABLES d.t READ", Deadline::in(30s)));
@@ -102,6 +110,7 @@ class RealServers final : public Servers {
   std::array<std::unique_ptr<Agent>, 2> agents_;
   std::vector<std::shared_future<bool>> inserts_;
   std::optional<sql::Connection> locker_;
+  std::jthread writer_;
 };
 
 }  // namespace

@@ -350,6 +350,15 @@ TEST_P(ServerContract, a_former_primary_follows_only_without_errant_transactions
   EXPECT_TRUE(fails_with(Errc::refused, port(primary).follow(Servers::name(replica), false, within())));
 }
 
+/// As after a restart of the primary, to which the receiver has reconnected by itself.
+TEST_P(ServerContract, what_arrives_during_the_comparison_with_the_primary_is_not_errant) {
+  start_primary();
+  start(replica);
+  follow(replica, primary, false);
+  servers->run(primary, ByHand::write_many_rows);
+  for (int i = 0; i < 3; ++i) ASSERT_NO_FATAL_FAILURE(follow(replica, primary, false));
+}
+
 TEST_P(ServerContract, only_a_writable_server_is_followed_and_replicas_are_closed) {
   start(primary);
   start(replica);

@@ -14,7 +14,15 @@ namespace systole::contract {
 enum class Commit { waits, acknowledged, failed };
 
 /// What an administrator or a client does behind the cluster's back.
-enum class ByHand { stop_applier, reset_replica, reset_master, set_writable, kill_waiting_query, lock_tables };
+enum class ByHand {
+  stop_applier,
+  reset_replica,
+  reset_master,
+  set_writable,
+  kill_waiting_query,
+  lock_tables,
+  write_many_rows
+};
 
 /// The servers are numbered 0 and 1. At first they are not running, and have equal databases and empty binary logs.
 class Servers {
