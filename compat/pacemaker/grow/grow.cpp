@@ -41,7 +41,7 @@ constexpr const char* kept_cib = "/var/lib/systole/grow/cib.xml";
 constexpr const char* kept_runs = "/var/lib/systole/grow/runs";
 
 constexpr Duration tool_timeout = 20s, others_timeout = 1h, stop_timeout = 10min, start_timeout = 5min;
-constexpr Duration apt_timeout = 15min;
+constexpr Duration apt_timeout = 15min;  // any of apt's tools may first have to read all package lists
 
 struct Manager {
   const char* name;
@@ -412,8 +412,8 @@ class Growing {
       say(fmt::format("{} is installed", to_.name));
     }
     // They were dependencies of a package that is gone, and apt-get autoremove would remove them.
-    if (auto marked = run_tool({"apt-mark", "manual", "resource-agents-systole", "systole-tools"}); !marked)
-      return marked.error();
+    const auto marked = run_tool({"apt-mark", "manual", "resource-agents-systole", "systole-tools"}, apt_timeout);
+    if (!marked) return marked.error();
     const bool runs = !run_tool({"systemctl", "is-active", to_.services.back()}).has_error();
     if (!runs && grows())
       if (auto written = write_pacemakers_files(); !written) return written;
