@@ -89,11 +89,13 @@ class FromHeartbeat(HeartbeatPair):
     def test_f_the_way_back(self):
         """See docs/from-heartbeat.md: the replica leaves first, and Heartbeat starts on the primary first."""
         self.until_well("db1")
-        for name in ("db2", "db1"):
-            self.at(name, f"systole mysql leave --yes{f'; ip address add {ADDRESS}/24 dev eth0' * (name == 'db1')}")
+        self.at("db2", "systole mysql leave --yes")
+        self.at("db1", f"systole mysql leave --yes; ip address add {ADDRESS}/24 dev eth0 label eth0:0")
         self.until_ordered()
         self.at("db1", f"{INSTALL} --no-install-recommends heartbeat")
         self.at("db1", "until [ \"$(cl_status rscstatus)\" = all ]; do sleep 1; done")
+        self.at("db1", f"/etc/ha.d/resource.d/IPaddr {ADDRESS} status")  # Heartbeat can release it
+        self.shop.machine("db2").write("/etc/ha.d/haresources", self.at("db1", "cat /etc/ha.d/haresources"))
         self.at("db2", f"{INSTALL} --no-install-recommends heartbeat")
         self.at("db2", "until [ \"$(cl_status rscstatus)\" = local ]; do sleep 1; done")
         self.assertEqual("db1", self.owner())
