@@ -193,27 +193,38 @@ TEST(EachCall, of_sql_may_fail_in_a_monitor) {
   }
 }
 
-TEST(EachCall, of_sql_may_fail_in_a_switchover) {
+TEST(EachCall, of_sql_may_fail_in_a_demotion) {
+  Rig rig({"n1", "n2"});
+  ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
+  FailingProxy proxy(rig, "n1");
+  for (int calls = 0; calls == proxy.failures(); ++calls) {
+    ASSERT_EQ(rig.sql("n1", "SET GLOBAL read_only=0"), "");
+    proxy.arm();
+    const Answer demoted = rig.call("n1", "demote", proxy.as_socket());
+    EXPECT_TRUE(demoted.code == 1 || (demoted.code == 0 && rig.sql("n1", "SELECT @@read_only") == "1")) << demoted.err;
+  }
+  EXPECT_GT(proxy.failures(), 2);
+}
+
+/// No demotion may fail before. It would leave a new helper beside a writable server, which takes the rig's replica for
+/// an outsider, because that connects from 127.0.0.1. The replica could then lose its place in sync.
+TEST(EachCall, of_sql_may_fail_in_a_promotion) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
   ASSERT_NO_FATAL_FAILURE(run_each(rig, "n2", {"STOP SLAVE SQL_THREAD"}));
   ASSERT_NO_FATAL_FAILURE(run_each(rig, "n1", {"INSERT INTO d.t VALUES (1)", "INSERT INTO d.t VALUES (2)"}));
   ASSERT_TRUE(eventually([&] { return rig.slave("n2", "Gtid_IO_Pos") == rig.sql("n1", "SELECT @@gtid_binlog_pos"); }));
-  FailingProxy former(rig, "n1"), next(rig, "n2");
-  for (int calls = 0; calls == former.failures(); ++calls) {
-    ASSERT_EQ(rig.sql("n1", "SET GLOBAL read_only=0"), "");
-    former.arm();
-    const Answer demoted = rig.call("n1", "demote", former.as_socket());
-    EXPECT_TRUE(demoted.code == 1 || (demoted.code == 0 && rig.sql("n1", "SELECT @@read_only") == "1")) << demoted.err;
-  }
+  ASSERT_EQ(rig.call("n1", "demote").code, 0);
   rig.kill_server("n1");
-  for (int calls = 0; calls == next.failures(); ++calls) {
-    next.arm();
-    const Answer promoted = rig.call("n2", "promote", next.as_socket(Rig::promotion("n2", "n2")));
+  FailingProxy proxy(rig, "n2");
+  for (int calls = 0; calls == proxy.failures(); ++calls) {
+    proxy.arm();
+    const Answer promoted = rig.call("n2", "promote", proxy.as_socket(Rig::promotion("n2", "n2")));
     EXPECT_EQ(rig.sql("n2", "SELECT @@read_only"), promoted.code == 0 ? "0" : "1") << promoted.err;
   }
-  EXPECT_EQ(rig.sql("n2", "SELECT @@read_only, COUNT(*) FROM d.t"), "0 2");
-  EXPECT_GT(former.failures() + next.failures(), 10);
+  EXPECT_EQ(rig.sql("n2", "SELECT @@read_only"), "0");
+  EXPECT_EQ(rig.sql("n2", "SELECT COUNT(*) FROM d.t"), "2");
+  EXPECT_GT(proxy.failures(), 2);
 }
 
 TEST(EachCall, of_sql_may_fail_in_a_rejoin) {
