@@ -194,6 +194,7 @@ TEST_P(Slow, a_resuming_primary_waits_for_its_starting_replica) {
 /// every second.
 TEST_P(Slow, writers_are_slowed_down_for_a_weak_replica) {
   const Extra limit{{"max_failover_time", "6s"}};
+  rig->end_background("n1");  // or it would release n2 when a busy machine delays one acknowledgement for a second
   rig->end_background("n2");
   ASSERT_EQ(rig->call("n2", "monitor", limit).code, 0);
   ASSERT_TRUE(rig->has_in_sync("n2"));
