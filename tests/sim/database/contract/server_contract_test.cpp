@@ -351,7 +351,7 @@ TEST_P(ServerContract, a_former_primary_follows_only_without_errant_transactions
 }
 
 /// As after a restart of the primary, to which the receiver has reconnected by itself.
-TEST_P(ServerContract, what_arrives_during_the_comparison_with_the_primary_is_not_errant) {
+TEST_P(ServerContract, what_arrives_during_a_comparison_is_not_errant) {
   start_primary();
   start(replica);
   follow(replica, primary, false);
