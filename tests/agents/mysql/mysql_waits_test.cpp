@@ -51,12 +51,15 @@ class Pair : public testing::Test {
                                       "XA END 'x'; XA PREPARE 'x'; XA COMMIT 'x'; END",
                                       "SET STATEMENT foreign_key_checks=0 FOR INSERT INTO d.m VALUES (1)"}));
     const std::string position = rig.sql("n1", "SELECT @@gtid_binlog_pos");
+    const fs::path last = logs("n2", "relay-bin").back();
+    const auto size_before = fs::file_size(last);
     ASSERT_EQ(rig.sql("n1", "INSERT INTO d.t VALUES (500)"), "");
     lose_power("n2");
     lose_power("n1");
-    const fs::path last = logs("n2", "relay-bin").back();
     ASSERT_EQ(text_of(last).find("INSERT") == std::string::npos, is_encrypted);
-    fs::resize_file(last, fs::file_size(last) - 5);  // the last transaction is torn
+    // The last transaction is torn. It need not be the end of the file: a binary log checkpoint may follow.
+    ASSERT_GT(fs::file_size(last), size_before + 100);
+    fs::resize_file(last, size_before + 100);
     ASSERT_EQ(rig.call("n2", "start", {{"CRM_meta_notify_start_uname", "n2"}}).code, 0);
     EXPECT_EQ(rig.sql("n2", "SELECT @@gtid_slave_pos"), position);
     EXPECT_EQ(rig.sql("n2", "SELECT COUNT(*), MAX(k) FROM d.t"), "304 400");
