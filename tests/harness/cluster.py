@@ -20,7 +20,7 @@ from harness import mariadb, mysql
 from harness.ledger import Account
 from harness.machines import Machines
 from harness.programs import SOURCES, find_program
-from harness.waiting import wait_until
+from harness.waiting import Failure, wait_until
 
 VIP = "10.77.0.100"
 EXAMPLES = SOURCES / "docs/examples"
@@ -340,6 +340,16 @@ class Cluster(Machines):
         return self.client(name, program, "write", "--ledger", self.ledger, "--host", host, "--writers", writers,
                            "--rate", rate, "--first-writer", first, "--probe-ms", self.probe_ms,
                            "--limit-ms", 10 * self.probe_ms)
+
+    def switch_over(self, systole, source, target):
+        """Moves the primary under writers. On a busy machine the replica may not keep up with them, and the command
+        refuses. Then this insists, which must not lose a write either."""
+        command = ("timeout", "90", systole, "mysql", "switch", "--to", target)
+        done = self.at(source, *command, check=False)
+        if re.search("nothing was changed: .*(wait until it has applied them|try again under less load)", done.stderr):
+            done = self.at(source, *command, "--yes", check=False)
+        if done.returncode != 0:
+            raise Failure(f"the switchover to {target} exited with {done.returncode}: {done.stdout}{done.stderr}")
 
     def start_watch(self):
         return self.client("owners", find_program(self.build, "owner_watch"), "eth0", VIP, self.watch_ms)

@@ -38,6 +38,7 @@ class Grounds:
     databases = 2
     small_disk = False
     ledger_name = "ledger"
+    tool = "systole"
     settings = {}         # additional parameters of the database's agent
 
     @property
@@ -53,6 +54,12 @@ class Grounds:
         for node in (*self.names, *([self.voter] if self.voter else [])):
             self.rig.poweron(node)
         self.load_configuration()
+
+    def move(self, source, target):
+        self.switch_over(self.tool, source, target)
+
+    def move_is_over(self, node):
+        """Does nothing, because `systole mysql switch` leaves no constraint behind."""
 
     def configuration_tree(self, nodes):
         tree = xml.fromstring(configuration(nodes))
@@ -130,12 +137,6 @@ class CrmdGrounds(Grounds, Cluster):
         done = self.at(node, "timeout", "5", "systole", "status", check=False)
         return done.stdout + done.stderr
 
-    def move(self, source, target):
-        self.at(source, "timeout", "90", "systole", "mysql", "switch", "--to", target)
-
-    def move_is_over(self, node):
-        """Does nothing, because `systole mysql switch` leaves no constraint behind."""
-
     def forget_failures(self, node):
         self.at(node, "timeout", "20", "systole", "cleanup", check=False)
 
@@ -167,12 +168,6 @@ class PacemakerGrounds(Grounds, PacemakerCluster):
 
     def words_of_manager(self, node):
         return self.at(node, "timeout", "5", "crm_mon", "-1", "-A", check=False).stdout
-
-    def move(self, source, target):
-        self.at(source, "timeout", "90", self.tool, "mysql", "switch", "--to", target)
-
-    def move_is_over(self, node):
-        """Does nothing, because `systole mysql switch` leaves no constraint behind."""
 
     def forget_failures(self, node):
         self.at(node, "timeout", "30", "crm_resource", "--cleanup", check=False)
