@@ -147,11 +147,12 @@ Result<void> let_both_in(const Renewal& it) {
   return client.run(statements, tool_timeout);
 }
 
-/// Waits until everything received is applied. Starting both threads deletes the rest, and possibly no other node has
-/// it.
-Result<void> wait_until_applied(const MysqlClient& client) {
+/// Stops MariaDB's receiver and waits until everything received is applied. Starting both threads deletes the rest, and
+/// possibly no other node has it.
+Result<void> drain(const MysqlClient& client, const mysql::Dialect& dialect) {
   const Time deadline = boot_time() + apply_timeout;
   for (;;) {
+    if (const auto stopped = client.run(dialect[mysql::Phrase::stop_receiver], tool_timeout); !stopped) return stopped;
     const auto busy = client.value(
         "SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE (COMMAND = 'Slave_SQL' AND STATE NOT LIKE 'Slave "
         "has "
@@ -171,18 +172,18 @@ Result<void> check_applier_runs(const MysqlClient& client) {
   return *state == "ON" ? Result<void>() : Error{Errc::refused, "the replica's applier has stopped"};
 }
 
-/// A replica in sync keeps acknowledging, so that the primary's commits wait only for a moment.
+/// A replica in sync keeps acknowledging, so that the primary's commits wait only for a moment. A monitor that finds
+/// the receiver stopped starts it, so each step that needs it stopped stops it itself.
 Result<void> renew_receiver(const Renewal& it) {
   using enum mysql::Phrase;
   const mysql::Dialect& dialect = it.server.dialect;
   const MysqlClient client(control_login(it.server));
-  if (const auto stopped = client.run(dialect[stop_receiver], tool_timeout); !stopped) return stopped;
-  if (const auto safe = dialect.is_mysql() ? check_applier_runs(client) : wait_until_applied(client); !safe) {
+  if (const auto safe = dialect.is_mysql() ? check_applier_runs(client) : drain(client, dialect); !safe) {
     static_cast<void>(client.run(dialect[start_receiver], tool_timeout));
     return safe;
   }
   std::vector<std::string> statements;
-  if (!dialect.is_mysql()) statements.emplace_back(dialect[stop_both]);
+  statements.emplace_back(dialect[dialect.is_mysql() ? stop_receiver : stop_both]);
   const std::string tls = it.at_primary.tls.required
                               ? ", " + mysql::tls_options(it.at_primary.tls, dialect[option_prefix], sql_literal)
                               : "";
