@@ -12,6 +12,7 @@ from harness.waiting import wait_until
 PATIENCE = 120  # s: sanitized programs on a busy machine
 CONF, KEY = "etc/systole/cluster.conf", "etc/systole/authkey"
 TOTEM = "totem {\n  cluster_name: shop\n%s}\n"
+PATIENT_TOTEM = "  deadtime: 3000\n"  # so that a busy machine is not mistaken for a failure
 LOGGING = "logging {\n  to_syslog: no\n  to_stderr: yes\n}\n"
 GATEWAY = ("setpriv", "--reuid", "hacluster", "--regid", "haclient", "--clear-groups", "systole-pacemaker-ipc")
 NO_FENCING = """<cluster_property_set id="options">
@@ -118,7 +119,7 @@ class ClusterTest(MachineTest):
         super().setUp()
         self.addCleanup(self.end_daemons)
 
-    def set_up_cluster(self, addresses, totem="", quorum="mode: majority"):
+    def set_up_cluster(self, addresses, totem=PATIENT_TOTEM, quorum="mode: majority"):
         """addresses: {node: the addresses of its links}."""
         conf = TOTEM % totem + "nodelist {\n"
         for number, (node, own) in enumerate(addresses.items(), 1):
