@@ -41,7 +41,7 @@ class UnderPacemaker(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls):
-        cls.pair = PacemakerPair(BUILD, f"cr{os.getpid() % 10000}", BUILD / "create-pacemaker-logs")
+        cls.pair = PacemakerPair(BUILD, f"cr{os.getpid() % 10000}", BUILD / "create-pacemaker-logs", deadtime=3000)
         cls.addClassCleanup(cls.pair.stop)
         cls.pair.prepare()
         for node in cls.pair.names:

@@ -57,7 +57,8 @@ class UnitPair(DebianPair):
 class Three(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.pair = UnitPair(BUILD, f"cr{os.getpid() % 10000}", BUILD / "create-three-logs", nodes=3)
+        cls.pair = UnitPair(BUILD, f"cr{os.getpid() % 10000}", BUILD / "create-three-logs", nodes=3,
+                            keepalive=500, deadtime=3000)
         cls.pair.quorum = "    mode: majority\n"
         cls.addClassCleanup(cls.pair.stop)
         cls.pair.prepare()
