@@ -27,6 +27,13 @@ function(needs_mysql test release)
     SKIP_REGULAR_EXPRESSION "MySQL is not installed")
 endfunction()
 
+# add_computing_test(NAME COMMAND...): a long test that only computes, on all processors. Such tests run one after another from the
+# start, at a low priority: they take one place among the running tests, and the time that the clusters leave idle.
+function(add_computing_test name)
+  add_test(NAME ${name} COMMAND nice ${ARGN})
+  set_tests_properties(${name} PROPERTIES COST 4000 LABELS full TIMEOUT 14400 RESOURCE_LOCK processors)
+endfunction()
+
 # The longest tests have a COST, their time in seconds: ctest starts them first. It knows the others only from earlier runs.
 # Each test folder that has a CMakeLists.txt is added; nothing is registered by hand.
 file(GLOB_RECURSE test_lists CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} */CMakeLists.txt)

@@ -9,8 +9,7 @@ systole_program(sim simulator SOURCES main.cpp USES sim_world Threads::Threads)
 # branch, which the simulator checks.
 function(sim_seeds name program short all)
   add_test(NAME ${name} COMMAND ${program} ${ARGN} --seeds 1..${short} --no-rare)
-  add_test(NAME ${name}_all COMMAND ${program} ${ARGN} --seeds 1..${all})
-  set_tests_properties(${name}_all PROPERTIES COST 300 LABELS full TIMEOUT 3600)
+  add_computing_test(${name}_all ${program} ${ARGN} --seeds 1..${all})
 endfunction()
 
 set(sim_tests)
@@ -35,5 +34,4 @@ set_tests_properties(${sim_tests} PROPERTIES LABELS sim TIMEOUT 900 PROCESSORS 2
   ENVIRONMENT "ASAN_OPTIONS=malloc_context_size=3:quarantine_size_mb=16")
 
 add_test(NAME sim_mutants_texts COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/mutants --build ${product} --texts)
-add_test(NAME sim_mutants COMMAND nice ${CMAKE_CURRENT_SOURCE_DIR}/mutants --build ${product})
-set_tests_properties(sim_mutants PROPERTIES COST 1000 LABELS full TIMEOUT 14400)
+add_computing_test(sim_mutants ${CMAKE_CURRENT_SOURCE_DIR}/mutants --build ${product})
