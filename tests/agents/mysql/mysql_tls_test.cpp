@@ -236,9 +236,12 @@ TEST_F(MysqlTls, comes_to_a_running_pair_one_node_after_the_other) {
   ASSERT_EQ(rig.sql("n1", "ALTER USER repl@'127.%' REQUIRE SSL"), "");
   wire.lead_to(rig.address("n1"));
   EXPECT_TRUE(eventually([&] { return rig.slave("n2", "Last_IO_Errno") == "1045"; }));
-  EXPECT_EQ(rig.call("n2", "monitor").code, 0);
+  // The monitor recurs, as in a cluster: a single one may see the connection that was cut instead of the refused login.
+  EXPECT_TRUE(eventually([&] {
+    EXPECT_EQ(rig.call("n2", "monitor").code, 0);
+    return rig.slave("n2", "Master_SSL_Allowed") == "Yes";
+  }));
   EXPECT_TRUE(follows()) << rig.slave("n2", "Last_IO_Error");
-  EXPECT_EQ(rig.slave("n2", "Master_SSL_Allowed"), "Yes");
 }
 
 TEST_F(MysqlTls, never_keeps_a_server_from_starting) {
