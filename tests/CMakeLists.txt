@@ -27,11 +27,11 @@ function(needs_mysql test release)
     SKIP_REGULAR_EXPRESSION "MySQL is not installed")
 endfunction()
 
-# add_computing_test(NAME COMMAND...): a long test that only computes, on all processors. Such tests run one after another from the
-# start, at a low priority: they take one place among the running tests, and the time that the clusters leave idle.
-function(add_computing_test name)
+# add_computing_test(NAME TIMEOUT COMMAND...): a long test that only computes, on all processors. Such tests run one after another
+# from the start, at a low priority: they take one place among the running tests, and the time that the clusters leave idle.
+function(add_computing_test name timeout)
   add_test(NAME ${name} COMMAND nice ${ARGN})
-  set_tests_properties(${name} PROPERTIES COST 4000 LABELS full TIMEOUT 14400 RESOURCE_LOCK processors)
+  set_tests_properties(${name} PROPERTIES COST 4000 LABELS full TIMEOUT ${timeout} RESOURCE_LOCK processors)
 endfunction()
 
 # The longest tests have a COST, their time in seconds: ctest starts them first. It knows the others only from earlier runs.

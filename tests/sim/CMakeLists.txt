@@ -9,7 +9,7 @@ systole_program(sim simulator SOURCES main.cpp USES sim_world Threads::Threads)
 # branch, which the simulator checks.
 function(sim_seeds name program short all)
   add_test(NAME ${name} COMMAND ${program} ${ARGN} --seeds 1..${short} --no-rare)
-  add_computing_test(${name}_all ${program} ${ARGN} --seeds 1..${all})
+  add_computing_test(${name}_all 3600 ${program} ${ARGN} --seeds 1..${all})
 endfunction()
 
 set(sim_tests)
@@ -34,4 +34,4 @@ set_tests_properties(${sim_tests} PROPERTIES LABELS sim TIMEOUT 900 PROCESSORS 2
   ENVIRONMENT "ASAN_OPTIONS=malloc_context_size=3:quarantine_size_mb=16")
 
 add_test(NAME sim_mutants_texts COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/mutants --build ${product} --texts)
-add_computing_test(sim_mutants ${CMAKE_CURRENT_SOURCE_DIR}/mutants --build ${product})
+add_computing_test(sim_mutants 14400 ${CMAKE_CURRENT_SOURCE_DIR}/mutants --build ${product})

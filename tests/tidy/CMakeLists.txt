@@ -2,6 +2,6 @@ add_test(NAME tidy COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/tidy.py ${CMAK
 add_test(NAME tidy_test COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/tidy_test.py)
 set_tests_properties(tidy tidy_test PROPERTIES LABELS unit TIMEOUT 900)
 if(CMAKE_UNITY_BUILD AND CMAKE_CXX_COMPILER_ID STREQUAL Clang)
-  add_computing_test(includes ${CMAKE_CURRENT_SOURCE_DIR}/clang_checks.py includes ${CMAKE_BINARY_DIR})
-  add_computing_test(clang_tidy ${CMAKE_CURRENT_SOURCE_DIR}/clang_checks.py tidy ${CMAKE_BINARY_DIR})
+  add_computing_test(includes 14400 ${CMAKE_CURRENT_SOURCE_DIR}/clang_checks.py includes ${CMAKE_BINARY_DIR})
+  add_computing_test(clang_tidy 14400 ${CMAKE_CURRENT_SOURCE_DIR}/clang_checks.py tidy ${CMAKE_BINARY_DIR})
 endif()
