@@ -34,7 +34,9 @@ Reply demote(const Instance& it, const Request& request);
 /// Adds to this node's notice how far an operation is that continues in the background.
 void publish_progress(const Instance& it, const std::string& text);
 
-/// Publishes this server's history before the promotion of any node.
+/// Runs on every node before the promotion of any, and after the fencing that the promotion needs.
+void prepare_promotion(const Instance& it, const Request& request);
+/// Publishes this server's history for the election.
 void announce_history(const Instance& it, const Request& request);
 
 /// Returns the node that the newest known record names as the primary; "" if that is this one, or none, or unknown.

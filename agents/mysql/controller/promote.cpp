@@ -286,6 +286,17 @@ Result<History> history_for_election(const Instance& it, Time deadline) {
   return it.server.history(deadline);
 }
 
+/// The manager reports a node as fenced only until it joins again. If it joins before this call, it is probed before
+/// the promotion. If it joins later, its probe waits for the promotion, which then has only this sighting.
+void note_fencing(const Instance& it, const Request& request) {
+  const auto own = it.state.read();
+  const std::string other = own ? other_node(*own, it.self()) : std::string{};
+  if (other.empty() || has(request.live, other)) return;
+  const Time deadline = it.within(tool_timeout, request.deadline);
+  if (const auto guards = it.manager.safeguards(deadline); !guards || guards->fencing)
+    check_cluster(it.manager, it.state, deadline);
+}
+
 }  // namespace
 
 Reply promote(const Instance& it, const Request& request) {
@@ -298,6 +309,11 @@ void publish_progress(const Instance& it, const std::string& text) {
   Notice notice = notices->at(it.self());
   notice.progress = words_for_notice(text);
   it.warn_unless(it.manager.publish(notice, it.within(tool_timeout)), "the progress cannot be published");
+}
+
+void prepare_promotion(const Instance& it, const Request& request) {
+  announce_history(it, request);
+  note_fencing(it, request);
 }
 
 void announce_history(const Instance& it, const Request& request) {

@@ -200,7 +200,7 @@ OcfCode MysqlAgent::notify(Call& call) {
   if (call.meta().notify_type() == "pre") {
     Request request = here.request();
     request.deadline = here.ports().within(2 * settings.sql_timeout, request.deadline);
-    operations::announce_history(here.ports(), request);
+    operations::prepare_promotion(here.ports(), request);
   } else if (const auto promoted = call.meta().notify_nodes("promote");
              !promoted.empty() && !has(promoted, here.cluster.self())) {
     follow_beside(call, settings, promoted.front());

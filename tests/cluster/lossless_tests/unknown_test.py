@@ -11,6 +11,7 @@ from xml.etree import ElementTree
 
 from harness import fencing
 from harness.cluster import Cluster
+from harness.lossless.harm import HELPER_FILE
 from harness.programs import build_folder
 from harness.waiting import wait_until
 
@@ -30,7 +31,9 @@ if [[ "$0 $*" = $pattern ]]; then
 fi
 exec /opt/systole/real/${0##*/} "$@"
 """
-AGENT = """#!/bin/sh
+# /run/hold delays a promotion. The helper is killed first, so that it does not see what happens meanwhile.
+AGENT = f"""#!/bin/sh
+[ "$1" = notify ] && [ -e /run/hold ] && kill -9 $(cut -d' ' -f1 {HELPER_FILE})
 while [ "$1" = promote ] && [ -e /run/hold ]; do touch /run/held; sleep 0.2; done
 exec /opt/systole/real/mysql "$@"
 """

@@ -71,7 +71,7 @@ mysql::Reply Process::act(const executor::RunAgent& run) {
   if (meta_of(run, "notify_operation") != "promote") return {};
   const std::vector<std::string> promoted = notified(run, "promote");
   if (meta_of(run, "notify_type") == "pre") {
-    operations::announce_history(ports_, request);
+    operations::prepare_promotion(ports_, request);
   } else if (!promoted.empty() && !has(promoted, here().name)) {
     Process& follower = *(here().follower = std::make_shared<Process>(world_, n_, "follow"));
     follower.begin(
