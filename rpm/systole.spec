@@ -310,5 +310,5 @@ fi
 %{_docdir}/systole/examples
 
 %changelog
-* Tue Dec 29 2026 The Systole developers <systole@example.org> - 1.0.0-1
+* Wed Dec 30 2026 The Systole developers <systole@example.org> - 1.0.0-1
 - First packages.
