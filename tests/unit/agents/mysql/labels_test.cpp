@@ -23,7 +23,8 @@ std::string label_at(const std::string& path) {
 
 TEST(Labels, a_copy_gets_the_datadirs_label_but_links_do_not) {
   namespace fs = std::filesystem;
-  const std::string top = testing::TempDir() + "/labels", label = "system_u:object_r:mysqld_db_t:s0";
+  const std::string top = testing::TempDir() + "systole-labels-" + std::to_string(::getpid());
+  const std::string label = "system_u:object_r:mysqld_db_t:s0";
   fs::remove_all(top);
   for (const char* const folder : {"/data", "/copy/shop", "/outside"}) fs::create_directories(top + folder);
   for (const char* const file : {"/copy/shop/t.ibd", "/outside/file", "/outside/of-root"}) std::ofstream{top + file};

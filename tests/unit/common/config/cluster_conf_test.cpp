@@ -3,6 +3,7 @@
 #include "common/config/cluster_conf.hpp"
 
 #include <gtest/gtest.h>
+#include <unistd.h>
 
 #include <cstdio>
 #include <fstream>
@@ -240,7 +241,7 @@ TEST(ClusterConf, a_missing_file_is_reported_with_its_path) {
 }
 
 TEST(ClusterConf, an_empty_file_is_called_empty) {
-  const std::string path = ::testing::TempDir() + "empty-cluster.conf";
+  const std::string path = ::testing::TempDir() + "systole-empty-conf-" + std::to_string(::getpid());
   for (const std::string& text : {std::string(), std::string("\n"), std::string(4096, '\0')}) {
     std::ofstream(path) << text;
     const auto conf = read_cluster_conf(path);

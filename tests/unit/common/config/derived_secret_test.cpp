@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <fstream>
@@ -32,7 +33,7 @@ TEST(DerivedSecret, can_stand_in_option_files_and_statements_without_quotes) {
 }
 
 TEST(ForeignKey, must_be_private_to_its_owner_and_long_enough) {
-  const std::string path = testing::TempDir() + "/foreign-key";
+  const std::string path = testing::TempDir() + "systole-foreign-key-" + std::to_string(::getpid());
   std::ofstream(path) << std::string(128, 'x');
   ASSERT_EQ(::chmod(path.c_str(), 0400), 0);
   EXPECT_EQ(read_foreign_key(path).value(), std::string(128, 'x'));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Tests what `systole mysql create` and `join` write, and how they interpret what already exists.
 #include <gtest/gtest.h>
+#include <unistd.h>
 
 #include <filesystem>
 #include <fstream>
@@ -26,6 +27,10 @@ using Kind = OwnService::Kind;
 
 const SetupNames names{"db"};
 const WantedAddress address{.ip = "192.0.2.100", .prefix = 24};
+
+std::string scratch_path(const std::string& name) {
+  return testing::TempDir() + "systole-setup-" + std::to_string(::getpid()) + "-" + name;
+}
 
 /// Returns a CIB with the sections of this configuration.
 std::string cib_with(std::string configuration, const std::string& properties = "") {
@@ -208,7 +213,7 @@ TEST(MysqlDropIn, files_outside_of_the_datadir_are_named) {
 }
 
 TEST(MysqlDataDir, logs_of_an_earlier_life_are_seen_beside_it) {
-  const std::string folder = testing::TempDir() + "/old-logs";
+  const std::string folder = scratch_path("old-logs");
   std::filesystem::create_directories(folder);
   EXPECT_FALSE(has_old_logs(folder + "/mysql-bin.log"));
   std::ofstream(folder + "/mysql-bin.index") << "x";
@@ -223,7 +228,7 @@ TEST(MysqlDataDir, logs_of_an_earlier_life_are_seen_beside_it) {
 }
 
 TEST(MysqlDataDir, what_is_moved_aside_comes_back_as_it_was) {
-  const std::string folder = testing::TempDir() + "/aside";
+  const std::string folder = scratch_path("aside");
   std::filesystem::create_directories(folder + "/data/shop");
   const auto aside = move_aside(folder + "/data", "T");
   ASSERT_TRUE(aside) << aside.error().what;
@@ -237,7 +242,7 @@ TEST(MysqlDataDir, what_is_moved_aside_comes_back_as_it_was) {
 }
 
 TEST(MysqlDataDir, old_databases_are_found_beside_and_inside_it) {
-  const std::string folder = std::filesystem::path(testing::TempDir() + "left").lexically_normal();
+  const std::string folder = std::filesystem::path(scratch_path("left")).lexically_normal();
   const std::vector<std::string> old{folder + "/mysql.before-systole-20260101-120000", folder + "/mysql.systole-old",
                                      folder + "/mysql/.systole-old-2"};
   for (const std::string& each : old) std::filesystem::create_directories(each);
@@ -247,7 +252,7 @@ TEST(MysqlDataDir, old_databases_are_found_beside_and_inside_it) {
 }
 
 TEST(MysqlDataDir, the_agents_mark_beside_databases_does_not_make_them_ours) {
-  const std::string folder = testing::TempDir() + "/marked";
+  const std::string folder = scratch_path("marked");
   std::filesystem::create_directories(folder + "/shop");
   std::ofstream(unfinished_mark(folder)).flush();
   EXPECT_EQ(check_datadir(folder).state, State::in_use);
