@@ -341,6 +341,29 @@ class Cluster(Machines):
                            "--rate", rate, "--first-writer", first, "--probe-ms", self.probe_ms,
                            "--limit-ms", 10 * self.probe_ms)
 
+    def sessions(self, node):
+        """Returns the IDs of the application's sessions, or None if the server does not answer."""
+        found = self.sql(node, "SELECT id FROM information_schema.processlist WHERE user = 'app'")
+        return found and [number for number, in found]
+
+    def empty_ledger(self, primary, seconds):
+        """Removes all traces of writers that have ended, so that the next ones can use the same keys.
+
+        Their sessions are ended first. If a writer gave up a statement behind a cut link, its kernel keeps sending it
+        for more than a minute, and the server would run it among the next writes."""
+        def has_no_session(node):
+            found = self.sessions(node)
+            for number in found or []:
+                self.sql(node, f"KILL {number}")
+            return found == []
+
+        wait_until(lambda: all(map(has_no_session, self.names)), seconds, "the end of earlier writers' sessions", 0.2)
+        if self.sql(primary, "TRUNCATE TABLE demo.ledger", seconds) is None:
+            raise Failure(f"{primary}'s database did not empty the ledger's table")
+        wait_until(lambda: all(self.sql(node, "SELECT COUNT(*) FROM demo.ledger") == [["0"]] for node in self.names),
+                   seconds, "an empty table on all nodes", 0.2)
+        self.ledger.unlink(missing_ok=True)
+
     def switch_over(self, systole, source, target):
         """Moves the primary under writers. On a busy machine the replica may not keep up with them, and the command
         refuses. Then this insists, which must not lose a write either."""

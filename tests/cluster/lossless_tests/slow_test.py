@@ -10,6 +10,7 @@ import unittest
 
 from harness.lossless.grounds import CrmdGrounds, PacemakerGrounds
 from harness.programs import build_folder
+from harness.sql_session import Session
 from harness.waiting import wait_until
 
 BUILD = build_folder()
@@ -72,6 +73,19 @@ class Slow(unittest.TestCase):
                               for node in self.pair.names), "the neighbour's start")
         self.pair.signal_server(self.primary, signal.SIGKILL)
         self.assertEqual(self.wait(self.pair.redundant, "a failover and a rejoin"), self.replica)
+
+    def test_a_write_that_was_given_up_does_not_reach_the_next_scenario(self):
+        self.begin(CrmdGrounds, "witness", 3000, 2)
+        session = Session(self.pair, self.primary, "app", port=3306)
+        self.pair.rig.block("cl", self.primary)
+        session.send(0, b"\x03INSERT INTO demo.ledger (writer, seq, mark) VALUES (1, 1, 1)")
+        session.close()
+        self.pair.empty_ledger(self.primary, PATIENCE)
+        self.pair.rig.unblock()
+        self.wait(lambda: not self.pair.rig.at("cl", "ss", "-Ht", "state", "connected", "exclude", "time-wait").stdout,
+                  "the client's kernel to send what it has kept")
+        self.wait(lambda: self.pair.sessions(self.primary) == [], "the session to end")
+        self.assertEqual(self.pair.sql(self.primary, "SELECT COUNT(*) FROM demo.ledger", PATIENCE), [["0"]])
 
 
 if __name__ == "__main__":

@@ -107,8 +107,7 @@ class UnknownTest(unittest.TestCase):
         self.assertEqual(self.restore(), node)
 
     def start_writers(self):
-        self.pair.ledger.unlink(missing_ok=True)
-        self.assertIsNotNone(self.pair.sql(self.restore(), "DELETE FROM demo.ledger", 60))
+        self.pair.empty_ledger(self.restore(), PATIENCE)
         self.pair.start_writers(writers=2, rate=10)
         wait_until(self.pair.acknowledged, PATIENCE, "a write", 0.5)
 

@@ -39,10 +39,9 @@ class Trial:
         """Waits for redundancy, empties the table and the ledger, and starts the clients."""
         self.wait_for_redundancy(REDUNDANCY_LIMIT)
         self.cluster.forget_failures(self.primary)
-        self.empty_table()
-        self.wait_for_redundancy(REDUNDANCY_LIMIT)
         self.cluster.ledger_name = f"ledger-{self.scenario.name}"
-        self.cluster.ledger.unlink(missing_ok=True)
+        self.cluster.empty_ledger(self.primary, REDUNDANCY_LIMIT)
+        self.wait_for_redundancy(REDUNDANCY_LIMIT)
         self.cluster.start_writers(name=f"writers-{self.scenario.name}", writers=WRITERS, rate=self.rate)
         wait_until(self.cluster.acknowledged, REDUNDANCY_LIMIT, "the first acknowledged write through the address")
         time.sleep(STEADY)
@@ -54,11 +53,6 @@ class Trial:
         self.primary = wait_until(self.cluster.redundant, seconds, "full redundancy", 0.2, self.cluster.summary)
         self.replica = self.cluster.in_sync(self.primary)
         self.third = next((n for n in self.cluster.others(self.primary) if n != self.replica), None)
-
-    def empty_table(self):
-        self.ask(self.primary, "TRUNCATE TABLE demo.ledger")
-        wait_until(lambda: all(self.rows(n) == 0 for n in self.cluster.names), REDUNDANCY_LIMIT,
-                   "an empty table on all nodes", 0.2)
 
     # -- state -----------------------------------------------------------------------------------------------------
     def rows(self, node):
