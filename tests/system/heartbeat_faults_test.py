@@ -4,7 +4,6 @@
 lost. Systole must be at least as good in every row, and lose nothing.
 
 usage: heartbeat_faults_test.py FOLDER, with the packages or with a build; exits with 77 without a Debian."""
-import re
 import sys
 import time
 import unittest
@@ -14,7 +13,6 @@ from harness.system.heartbeat_pair import PACKAGES, HeartbeatPair
 from harness.system.packages import INSTALL, make_packages
 from harness.system.shop import ADDRESS, ROUTER
 from harness.system.shop_case import PATIENCE
-from harness.waiting import wait_until
 
 FOLDER = build_folder("build/release")
 NOISE = 2  # s: a busy machine
@@ -55,12 +53,12 @@ class Faults(HeartbeatPair):
 
     def rests(self, systole):
         """Waits until db1 serves again and is not about to change that."""
-        self.until_owner("db1")
         if systole:
+            self.until_owner("db1")
             self.until_well("db1")
         else:
-            wait_until(lambda: all(re.search("local", self.shop.machine(name).run("cl_status", "rscstatus", check=False)
-                                             .stdout) for name in ("db1", "db2")), PATIENCE, "both nodes to be well", 1)
+            self.until_failed_back()
+            self.until_owner("db1")
         self.until_ordered()
 
     def outcome(self, systole, fault):

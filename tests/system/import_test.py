@@ -97,7 +97,7 @@ class FromHeartbeat(HeartbeatPair):
         self.at("db1", f"/etc/ha.d/resource.d/IPaddr {ADDRESS} status")  # Heartbeat can release it
         self.shop.machine("db2").write("/etc/ha.d/haresources", self.at("db1", "cat /etc/ha.d/haresources"))
         self.at("db2", f"{INSTALL} --no-install-recommends heartbeat")
-        self.at("db2", "until [ \"$(cl_status rscstatus)\" = local ]; do sleep 1; done")
+        self.until_failed_back()
         self.assertEqual("db1", self.owner())
         self.until_ordered()
         self.nothing_lost("db1")

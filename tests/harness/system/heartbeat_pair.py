@@ -1,10 +1,13 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """A pair of db1 and db2 that runs real Heartbeat, with MySQL replication, as guides of 2012 describe it."""
+import time
+
 from harness.system.shop import ADDRESS, ROUTER
 from harness.system.shop_case import PATIENCE, ShopCase
 from harness.waiting import wait_until
 
 PACKAGES = ("heartbeat", "net-tools", "netbase")
+FAILBACK_SECONDS = 45  # longer than a start of Heartbeat and a failback that succeeds
 HA_CF = f"""debugfile /var/log/ha-debug
 logfile /var/log/ha-log
 logfacility     local0
@@ -37,6 +40,24 @@ class HeartbeatPair(ShopCase):
 
     def until_owner(self, name):
         wait_until(lambda: self.owner() == name, PATIENCE, f"{name} to have the address", 0.2)
+
+    def until_failed_back(self):
+        """Waits until each Heartbeat holds its own resources. If requests of the two nodes cross, Heartbeat cancels
+        both and does not try again. So a node that is left with nothing asks by hand, as the guide says."""
+        def is_done():
+            nonlocal asked
+            held = {machine: machine.run("cl_status", "rscstatus", check=False).stdout.strip() for machine in pair}
+            for machine in pair:
+                if held[machine] == "none" and time.monotonic() > asked + FAILBACK_SECONDS:
+                    machine.run("/usr/share/heartbeat/hb_takeover", "local")
+                    asked = time.monotonic()
+            return set(held.values()) == {"local"}
+
+        def logs():
+            return "".join(f"\n-- {machine.name}\n{machine.run('tail', '-n', '40', '/var/log/ha-log').stdout}"
+                           for machine in pair)
+        pair, asked = [self.shop.machine(name) for name in ("db1", "db2")], time.monotonic()
+        wait_until(is_done, PATIENCE, "each Heartbeat to hold its own resources", 1, logs)
 
     def start_heartbeat(self):
         """The customer begins to order as soon as the address is there."""
