@@ -116,4 +116,4 @@ class Faults(HeartbeatPair):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2, argv=[sys.argv[0], *sys.argv[2:]])
+    unittest.main(verbosity=2)
