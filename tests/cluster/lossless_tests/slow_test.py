@@ -74,7 +74,7 @@ class Slow(unittest.TestCase):
         self.pair.signal_server(self.primary, signal.SIGKILL)
         self.assertEqual(self.wait(self.pair.redundant, "a failover and a rejoin"), self.replica)
 
-    def test_a_write_that_was_given_up_does_not_reach_the_next_scenario(self):
+    def test_an_abandoned_write_does_not_reach_the_next_scenario(self):
         self.begin(CrmdGrounds, "witness", 3000, 2)
         session = Session(self.pair, self.primary, "app", port=3306)
         self.pair.rig.block("cl", self.primary)
