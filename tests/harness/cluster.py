@@ -346,7 +346,7 @@ class Cluster(Machines):
         found = self.sql(node, "SELECT id FROM information_schema.processlist WHERE user = 'app'")
         return found and [number for number, in found]
 
-    def empty_ledger(self, primary, seconds):
+    def empty_ledger(self, primary, seconds, truncate_seconds=10):
         """Removes all traces of writers that have ended, so that the next ones can use the same keys.
 
         Their sessions are ended first. If a writer gave up a statement behind a cut link, its kernel keeps sending it
@@ -358,7 +358,7 @@ class Cluster(Machines):
             return found == []
 
         wait_until(lambda: all(map(has_no_session, self.names)), seconds, "the end of earlier writers' sessions", 0.2)
-        if self.sql(primary, "TRUNCATE TABLE demo.ledger", seconds) is None:
+        if self.sql(primary, "TRUNCATE TABLE demo.ledger", truncate_seconds) is None:
             raise Failure(f"{primary}'s database did not empty the ledger's table")
         wait_until(lambda: all(self.sql(node, "SELECT COUNT(*) FROM demo.ledger") == [["0"]] for node in self.names),
                    seconds, "an empty table on all nodes", 0.2)

@@ -107,7 +107,7 @@ class UnknownTest(unittest.TestCase):
         self.assertEqual(self.restore(), node)
 
     def start_writers(self):
-        self.pair.empty_ledger(self.restore(), PATIENCE)
+        self.pair.empty_ledger(self.restore(), PATIENCE, truncate_seconds=60)
         self.pair.start_writers(writers=2, rate=10)
         wait_until(self.pair.acknowledged, PATIENCE, "a write", 0.5)
 
