@@ -1118,7 +1118,10 @@ void Core::Impl::leave_alone(Now now) {
 
 void Core::Impl::check_reexec(Now now) {
   if (!reexec.is_pending()) return;
-  const bool is_led = led_by_another(now), runs_agents = !runner.idle() || !device_calls.empty();
+  // A witness cannot be the successor: it would hand the lead back at once.
+  const auto may_succeed = [this](NodeId id) { return id != config.membership.self && !is_witness(id); };
+  const bool is_led = (leader && std::ranges::none_of(members.up(), may_succeed)) || led_by_another(now);
+  const bool runs_agents = !runner.idle() || !device_calls.empty();
   run(now, reexec, Reexec::Check{members.up(), is_led, runs_agents, !runner.active().empty()});
   if (reexec.is_pending()) settle(now);
 }

@@ -149,7 +149,7 @@ struct Guard {
 struct RenewLease {
   Time until{};
 };
-/// The process may re-exec: no agent runs, and this node does not lead. This is the last effect.
+/// The process may re-exec: no agent runs, and this node leads only if no other node can. This is the last effect.
 struct ReplaceProcess {
   std::uint64_t client = 0;
 };

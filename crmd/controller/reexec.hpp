@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Finds the moment at which crmd can be replaced by the installed version while its resources keep running. First
-// another node takes the lead, so that the cluster has a leader. Then no agent may run, because its result would be
-// lost; that moment comes soon, unless an agent hangs. Then the other members agree to wait for this node.
+// another node takes the lead, if one is up, so that the cluster has a leader. Then no agent may run, because its
+// result would be lost; that moment comes soon, unless an agent hangs. Then the members agree to wait for this node.
 #pragma once
 
 #include <optional>
@@ -21,8 +21,9 @@ class Reexec : public StateMachine<Reexec> {
   };
   /// The state of the node, after each of its steps while is_pending().
   struct Check {
-    std::set<NodeId> up;  // including this node
-    bool is_led_by_another, runs_agents, has_active_resources;
+    std::set<NodeId> up;     // including this node
+    bool is_led_by_another;  // or it has no successor to wait for
+    bool runs_agents, has_active_resources;
   };
   /// A member has agreed, in this node's term.
   struct Agreed {

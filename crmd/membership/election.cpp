@@ -43,7 +43,7 @@ Election::Election(const Config& config, Vote stored, Stamp document, Dice dice,
       started_(now),
       store_damaged_(config.may_have_forgotten),
       ask_for_help_at_(now + config.initdead),
-      promised_until_(now + lost_after_) {
+      promised_until_(now + 2 * lost_after_) {  // the last process may have agreed to a leader's restart
   reconfigure(config);
   if (is_blank_store(stored, document)) blank_.insert(self_);
   // A stored document of a later term than the stored vote: this node learned of that term, but did not vote in it.
@@ -118,7 +118,7 @@ void Election::heard(Time now, NodeId peer, Term term, Role role) {
       return;
     }
     if (leader_ != peer) follow(peer);
-    promised_until_ = now + lost_after_;
+    promised_until_ = std::max(promised_until_, now + lost_after_);
     return;
   }
   if (leader_ == peer) leaderless();
@@ -323,6 +323,7 @@ void Election::follow(NodeId leader) {
   std::erase_if(blank_, [this](NodeId id) { return id != self_; });
   leader_ = leader;
   served_ = term();
+  quiet_until_ = Time::min();  // it has a successor, which may fail or hand the lead back
   if (is_blank() && !vote_.voted_for) set_vote({vote_.number, leader});  // it may have voted in this term before
 }
 

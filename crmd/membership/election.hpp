@@ -170,7 +170,7 @@ class Election {
   std::optional<wire::Ballot> granted_request_;  // granted, but our vote for it is not yet on disk
   Time campaign_at_ = never;                     // next attempt while there is no leader
   Time ask_again_at_ = never;                    // when a running election repeats its requests
-  Time quiet_until_ = Time::min();               // after resign(): do not campaign before
+  Time quiet_until_ = Time::min();               // after resign(): no campaign before, unless another has led
   bool resigned_ = false;                        // resign() does not know the time, so tick() sets quiet_until_
   bool announce_ = false;
   std::map<NodeId, std::vector<wire::Ballot>> ballots_;

@@ -32,7 +32,8 @@
 // it as lost no earlier than 2 × (deadtime + takeover_delay) from then, and until then to vote only for candidates that
 // have promised the same. Then the lease is extended once by 0.98 × (deadtime + takeover_delay). A member that forgets
 // its promise because its own daemon restarts does no harm: it votes deadtime + takeover_delay after its start at the
-// earliest, and the leader that it elects waits as long again for leases that the previous one may have granted.
+// earliest, and the leader that it elects waits as long again for leases that the previous one may have granted. The
+// restarting node may be that previous leader, so a new process vouches for the end of no lease until twice that time.
 #pragma once
 
 #include <map>

@@ -234,5 +234,37 @@ TEST_F(SlowAction, keeps_its_node_from_leaving_without_a_decision) {
   EXPECT_FALSE(cores.ended.contains(follower));
 }
 
+/// The leader's re-exec waits for a monitor. The other node dies that long after the request: before it, or soon after
+/// it has taken the lead.
+struct SlowReexec : SlowAction, testing::WithParamInterface<int> {};
+INSTANTIATE_TEST_SUITE_P(Milliseconds, SlowReexec, testing::Values(-3000, 300, 1000));
+
+TEST_P(SlowReexec, keeps_the_resources_if_only_the_witness_is_left) {
+  prefer("db", leader);
+  configure({plain("db")});
+  calls.clear();
+  const Duration death = GetParam() * 1ms;
+  if (death < 0ms) cores.kill(follower), cores.run(-death);
+  bool is_monitoring = false;
+  cores.agent_time = [&](const executor::RunAgent& run) {
+    return is_recurring(run) && !std::exchange(is_monitoring, true) ? Duration(6s) : Duration(1ms);
+  };
+  for (int i = 0; i < 200 && !is_monitoring; ++i) cores.run(10ms);
+  ASSERT_TRUE(is_monitoring);
+  cores.step(leader, ClientRequest{2, wire::ipc::Reexec{}, "root"});
+  if (death >= 0ms) cores.run(death), cores.kill(follower);
+  Time until{};
+  for (int i = 0; i < 1000 && !cores.reexecuted.contains(leader); ++i) {
+    cores.run(10ms);
+    until = cores.core(leader).membership().lease_until();
+    ASSERT_GT(until, cores.now) << cores.reported[leader];
+  }
+  ASSERT_TRUE(cores.reexecuted.contains(leader)) << cores.reported[leader];
+  cores.start(leader);
+  cores.step(leader, Inherited{{{ResourceId{"db"}, {}}}, until});
+  cores.run(10s);
+  EXPECT_EQ(count("stop") + count("start"), 0) << cores.reported[leader];
+}
+
 }  // namespace
 }  // namespace systole::controller

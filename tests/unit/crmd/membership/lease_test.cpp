@@ -459,6 +459,28 @@ TEST(Lease, a_node_unaware_of_an_agreed_restart_is_not_elected) {
   }
 }
 
+/// One voter has never heard of the promise, and the other one has forgotten it.
+TEST(Lease, extended_for_a_leader_is_awaited_after_a_voters_restart) {
+  Cluster cluster(3);
+  cluster.documents[1] = cluster.documents[2] = {Term{1, NodeId{1}}, 5};  // so that node 3 is never elected
+  cluster.start_all();
+  cluster.run(3s);
+  const std::uint32_t leader = cluster.leader(), next = 3 - leader;
+  ASSERT_TRUE(leader == 1 || leader == 2);
+  cluster.cut(leader, next), cluster.cut(next, leader);
+  cluster.run(2s);
+  ASSERT_TRUE(cluster.node(leader).leads());
+  cluster.node(3).set_restarting({cluster.now, 0}, NodeId{leader});
+  cluster.node(leader).agreed_restart(cluster.now);
+  const Time until = cluster.node(leader).lease_until();
+  cluster.power_off(leader);
+  cluster.start(3);
+  for (int i = 0; i < 2000 && !cluster.node(next).leads(); ++i) cluster.run(1ms);
+  ASSERT_TRUE(cluster.node(next).leads());
+  ASSERT_LT(cluster.now, until);
+  EXPECT_GE(cluster.node(next).released_at(NodeId{leader}), until);
+}
+
 TEST(PingMode, a_lone_node_leads_only_while_just_the_target_answers) {
   Cluster cluster(2, Mode::ping);
   cluster.start_all();
