@@ -207,15 +207,23 @@ TEST(Lease, from_the_previous_leader_is_awaited_for_newly_lost_nodes) {
                   .has_value());
 }
 
+/// The leader and the only node that can succeed it no longer hear each other. Node 3 hears both.
+struct LeadersLease : testing::Test {
+  void SetUp() override {
+    cluster.documents[1] = cluster.documents[2] = {Term{1, NodeId{1}}, 5};  // so that node 3 is never elected
+    cluster.start_all();
+    cluster.run(3s);
+    leader = cluster.leader(), next = 3 - leader;
+    ASSERT_TRUE(leader == 1 || leader == 2);
+    cluster.cut(leader, next), cluster.cut(next, leader);
+  }
+
+  Cluster cluster{3};
+  std::uint32_t leader = 0, next = 0;
+};
+
 /// No node has waited for the lease of a leader that resigns, so the next leader must wait for it as for all others.
-TEST(Lease, of_a_leader_that_resigned_is_awaited_too) {
-  Cluster cluster(3);
-  cluster.documents[1] = cluster.documents[2] = {Term{1, NodeId{1}}, 5};  // so that node 3 is never elected
-  cluster.start_all();
-  cluster.run(3s);
-  const std::uint32_t leader = cluster.leader(), next = 3 - leader;
-  ASSERT_TRUE(leader == 1 || leader == 2);
-  cluster.cut(leader, next), cluster.cut(next, leader);
+TEST_F(LeadersLease, is_awaited_after_it_resigned) {
   cluster.run(800ms);
   cluster.node(leader).resign();
   cluster.step(leader, Tick{});
@@ -460,14 +468,7 @@ TEST(Lease, a_node_unaware_of_an_agreed_restart_is_not_elected) {
 }
 
 /// One voter has never heard of the promise, and the other one has forgotten it.
-TEST(Lease, extended_for_a_leader_is_awaited_after_a_voters_restart) {
-  Cluster cluster(3);
-  cluster.documents[1] = cluster.documents[2] = {Term{1, NodeId{1}}, 5};  // so that node 3 is never elected
-  cluster.start_all();
-  cluster.run(3s);
-  const std::uint32_t leader = cluster.leader(), next = 3 - leader;
-  ASSERT_TRUE(leader == 1 || leader == 2);
-  cluster.cut(leader, next), cluster.cut(next, leader);
+TEST_F(LeadersLease, if_extended_is_awaited_after_a_voters_restart) {
   cluster.run(2s);
   ASSERT_TRUE(cluster.node(leader).leads());
   cluster.node(3).set_restarting({cluster.now, 0}, NodeId{leader});
