@@ -1,18 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Numbers are big-endian, as nf_tables requires.
 #include "guardian/process/filter_rules.hpp"
 
-#include <arpa/inet.h>
-#include <endian.h>
 #include <linux/netfilter.h>
 #include <linux/netfilter/nf_tables.h>
-#include <linux/netfilter/nfnetlink.h>
 #include <linux/netfilter_arp.h>
 #include <linux/netlink.h>
 
-#include <algorithm>
 #include <string_view>
-#include "common/net/netlink.hpp"
+#include <utility>
 
 namespace systole::guardian {
 namespace {
@@ -44,50 +39,7 @@ Layout layout_of(FilterFamily family) {
   return {NFPROTO_ARP, ipv4_addr, 4, {{"output", NF_ARP_OUT, 14}}};  // the sender's address, on Ethernet
 }
 
-class Batch {
- public:
-  Batch(std::uint8_t family, std::size_t addresses) : bytes_max_(1024 + 64 * addresses), family_(family) {
-    add_mark(NFNL_MSG_BATCH_BEGIN);
-  }
-
-  /// `fill` adds the attributes with the functions below.
-  void command(std::uint16_t type, std::uint16_t flags, const std::function<void()>& fill) {
-    add(static_cast<std::uint16_t>(NFNL_SUBSYS_NFTABLES << 8 | type), flags, {family_, NFNETLINK_V0, 0});
-    fill();
-  }
-  void put(int type, const void* data, std::size_t size) { messages_.back().attribute(type, data, size); }
-  void put(int type, std::string_view text) { messages_.back().attribute(type, text); }
-  void put(int type, std::uint32_t number) { messages_.back().attribute(type, htonl(number)); }
-  void put_ms(int type, Duration duration) {
-    const std::uint64_t big = htobe64(static_cast<std::uint64_t>(std::max<std::int64_t>(to_ms(duration), 1)));
-    put(type, &big, sizeof big);
-  }
-  void nest(int type, const std::function<void()>& fill) { messages_.back().nest(type, fill); }
-
-  /// Completes the batch. The last command is marked so that the kernel answers it even if it succeeds.
-  FilterBatch finish() && {
-    FilterBatch batch{{}, static_cast<std::uint32_t>(messages_.size())};
-    nlmsg_hdr(messages_.back().message())->nlmsg_flags |= NLM_F_ACK;
-    add_mark(NFNL_MSG_BATCH_END);
-    for (const net::Request& each : messages_) {
-      const nlmsghdr* const head = nlmsg_hdr(each.message());
-      const auto* const begin = reinterpret_cast<const std::byte*>(head);
-      batch.bytes.insert(batch.bytes.end(), begin, begin + head->nlmsg_len);
-    }
-    return batch;
-  }
-
- private:
-  void add(std::uint16_t type, std::uint16_t flags, nfgenmsg head) {
-    nl_msg* const message = messages_.emplace_back(type, flags, bytes_max_).fixed(head).message();
-    nlmsg_hdr(message)->nlmsg_seq = static_cast<std::uint32_t>(messages_.size());
-  }
-  void add_mark(std::uint16_t type) { add(type, 0, {AF_UNSPEC, NFNETLINK_V0, htons(NFNL_SUBSYS_NFTABLES)}); }
-
-  const std::size_t bytes_max_;
-  const std::uint8_t family_;
-  std::vector<net::Request> messages_;
-};
+using Batch = net::FilterCommands;
 
 void name_table(Batch& batch, std::uint16_t type, std::uint16_t flags) {
   batch.command(type, flags, [&] { batch.put(NFTA_TABLE_NAME, table); });
@@ -127,62 +79,17 @@ void fill_set(Batch& batch, const Layout& layout, std::string_view set, const st
   });
 }
 
-void make_chain(Batch& batch, const Direction& direction) {
-  batch.command(NFT_MSG_NEWCHAIN, NLM_F_CREATE, [&] {
-    batch.put(NFTA_CHAIN_TABLE, table);
-    batch.put(NFTA_CHAIN_NAME, direction.chain);
-    batch.nest(NFTA_CHAIN_HOOK, [&] {
-      batch.put(NFTA_HOOK_HOOKNUM, direction.hook);
-      batch.put(NFTA_HOOK_PRIORITY, std::uint32_t{0});
-    });
-    batch.put(NFTA_CHAIN_TYPE, "filter");
-    batch.put(NFTA_CHAIN_POLICY, std::uint32_t{NF_ACCEPT});
-  });
-}
-
-template <class Body>
-void add_expression(Batch& batch, std::string_view name, const Body& body) {
-  batch.nest(NFTA_LIST_ELEM, [&] {
-    batch.put(NFTA_EXPR_NAME, name);
-    batch.nest(NFTA_EXPR_DATA, body);
-  });
-}
-
 void look_up(Batch& batch, std::string_view set, std::uint32_t flags) {
-  add_expression(batch, "lookup", [&] {
+  batch.expression("lookup", [&] {
     batch.put(NFTA_LOOKUP_SET, set);
     batch.put(NFTA_LOOKUP_SREG, std::uint32_t{NFT_REG_1});
     if (flags != 0) batch.put(NFTA_LOOKUP_FLAGS, flags);
   });
 }
 
-void make_rule(Batch& batch, const Layout& layout, const Direction& direction) {
-  batch.command(NFT_MSG_NEWRULE, NLM_F_CREATE | NLM_F_APPEND, [&] {
-    batch.put(NFTA_RULE_TABLE, table);
-    batch.put(NFTA_RULE_CHAIN, direction.chain);
-    batch.nest(NFTA_RULE_EXPRESSIONS, [&] {
-      add_expression(batch, "payload", [&] {
-        batch.put(NFTA_PAYLOAD_DREG, std::uint32_t{NFT_REG_1});
-        batch.put(NFTA_PAYLOAD_BASE, std::uint32_t{NFT_PAYLOAD_NETWORK_HEADER});
-        batch.put(NFTA_PAYLOAD_OFFSET, direction.offset);
-        batch.put(NFTA_PAYLOAD_LEN, layout.key_bytes);
-      });
-      look_up(batch, held_set, 0);
-      look_up(batch, leased_set, NFT_LOOKUP_F_INV);
-      batch.nest(NFTA_LIST_ELEM, [&] { batch.put(NFTA_EXPR_NAME, "counter"); });
-      add_expression(batch, "immediate", [&] {
-        batch.put(NFTA_IMMEDIATE_DREG, std::uint32_t{NFT_REG_VERDICT});
-        batch.nest(NFTA_IMMEDIATE_DATA, [&] {
-          batch.nest(NFTA_DATA_VERDICT, [&] { batch.put(NFTA_VERDICT_CODE, std::uint32_t{NF_DROP}); });
-        });
-      });
-    });
-  });
-}
-
 }  // namespace
 
-FilterBatch make_filter(FilterFamily family, const std::vector<Ip>& active, Duration left) {
+net::FilterBatch make_filter(FilterFamily family, const std::vector<Ip>& active, Duration left) {
   const Layout layout = layout_of(family);
   Batch batch(layout.family, active.size());
   remove_table(batch);
@@ -192,13 +99,17 @@ FilterBatch make_filter(FilterFamily family, const std::vector<Ip>& active, Dura
   fill_set(batch, layout, held_set, active, {});
   if (left > Duration{}) fill_set(batch, layout, leased_set, active, left);
   for (const Direction& direction : layout.directions) {
-    make_chain(batch, direction);
-    make_rule(batch, layout, direction);
+    batch.make_chain(table, direction.chain, direction.hook);
+    batch.make_drop_rule(table, direction.chain, [&] {
+      batch.load(NFT_PAYLOAD_NETWORK_HEADER, direction.offset, layout.key_bytes);
+      look_up(batch, held_set, 0);
+      look_up(batch, leased_set, NFT_LOOKUP_F_INV);
+    });
   }
   return std::move(batch).finish();
 }
 
-FilterBatch renew_filter(FilterFamily family, const std::vector<Ip>& active, Duration left) {
+net::FilterBatch renew_filter(FilterFamily family, const std::vector<Ip>& active, Duration left) {
   const Layout layout = layout_of(family);
   Batch batch(layout.family, active.size());
   batch.command(NFT_MSG_DELSETELEM, 0, [&] {  // no list: removes all; naming an expired element would fail
@@ -209,7 +120,7 @@ FilterBatch renew_filter(FilterFamily family, const std::vector<Ip>& active, Dur
   return std::move(batch).finish();
 }
 
-FilterBatch remove_filter(FilterFamily family) {
+net::FilterBatch remove_filter(FilterFamily family) {
   Batch batch(layout_of(family).family, 0);
   remove_table(batch);
   return std::move(batch).finish();

@@ -13,29 +13,22 @@
 // replies.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <vector>
 
 #include "common/base/ip.hpp"
 #include "common/base/time.hpp"
+#include "common/net/nftables.hpp"
 
 namespace systole::guardian {
 
 enum class FilterFamily : std::uint8_t { ip, ip6, arp };
 
-/// One transaction, of which the kernel applies everything or nothing. The kernel answers the last command with the
-/// number `last`, and each failed command with its own number.
-struct FilterBatch {
-  std::vector<std::byte> bytes;
-  std::uint32_t last = 0;
-};
-
 /// Creates the family's table, and replaces an existing one. `left` is the remaining time of the lease.
-FilterBatch make_filter(FilterFamily family, const std::vector<Ip>& active, Duration left);
+net::FilterBatch make_filter(FilterFamily family, const std::vector<Ip>& active, Duration left);
 /// Sets the remaining time of the lease. Fails with ENOENT if the table was removed by others.
-FilterBatch renew_filter(FilterFamily family, const std::vector<Ip>& active, Duration left);
+net::FilterBatch renew_filter(FilterFamily family, const std::vector<Ip>& active, Duration left);
 /// Removes the table; a missing table is not an error.
-FilterBatch remove_filter(FilterFamily family);
+net::FilterBatch remove_filter(FilterFamily family);
 
 }  // namespace systole::guardian

@@ -1,15 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "guardian/process/lease_filter.hpp"
 
-#include <linux/netlink.h>
 #include <sched.h>
-#include <sys/socket.h>
 
 #include <algorithm>
-#include <cerrno>
 #include <utility>
 
-#include "common/base/bytes.hpp"
 #include "common/os/clock.hpp"
 #include "guardian/core/protocol.hpp"
 
@@ -110,7 +106,7 @@ Result<void> LeaseFilter::update(FilterFamily which, const std::vector<Ip>& acti
     const auto until = until_();
     if (active.empty() || !until) {
       if (!family.active.empty())
-        if (const auto removed = send(remove_filter(which)); !removed) return removed;
+        if (const auto removed = net::send_filter(socket_, remove_filter(which)); !removed) return removed;
       family.active.clear();
       return {};
     }
@@ -118,7 +114,7 @@ Result<void> LeaseFilter::update(FilterFamily which, const std::vector<Ip>& acti
     const Duration left = *until - began;
     const bool known = family.active == active;
     if (known && left <= Duration{}) return {};  // the kernel's entries have expired
-    auto done = send(known ? renew_filter(which, active, left) : make_filter(which, active, left));
+    auto done = net::send_filter(socket_, known ? renew_filter(which, active, left) : make_filter(which, active, left));
     if (!done && known &&
         done.error().code == Errc::not_found) {  // a firewall was loaded, and began with `flush ruleset`
       family.active.clear();
@@ -128,32 +124,6 @@ Result<void> LeaseFilter::update(FilterFamily which, const std::vector<Ip>& acti
     family.active = active;
     if (boot_time() - began < slow_command) return {};
   }
-  return {};
-}
-
-Result<void> LeaseFilter::send(const FilterBatch& batch) {
-  if (!socket_) socket_ = Fd(::socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_NETFILTER));
-  if (!socket_) return errno_error("the kernel has no packet filter (nftables)");
-  // When send() returns, the kernel has processed all commands and has answered.
-  if (::send(socket_.get(), batch.bytes.data(), batch.bytes.size(), 0) < 0)
-    return errno_error("the kernel's packet filter does not accept commands");
-  std::array<std::byte, 8192> buffer;
-  int problem = 0;
-  bool answered = false;
-  for (;;) {
-    const ssize_t got = ::recv(socket_.get(), buffer.data(), buffer.size(), MSG_DONTWAIT);
-    if (got < 0 && errno == EINTR) continue;
-    if (got <= 0) break;
-    const Bytes answer(buffer.data(), std::min(static_cast<std::size_t>(got), buffer.size()));
-    const auto head = peek<nlmsghdr>(answer);
-    if (!head || head->nlmsg_type != NLMSG_ERROR) continue;
-    const int code = -peek<int>(answer.subspan(sizeof(nlmsghdr))).value_or(-EIO);
-    if (code != 0 && problem == 0) problem = code;
-    answered = answered || head->nlmsg_seq == batch.last;
-  }
-  if (problem == ENOENT) return Error{Errc::not_found, "the rules have been removed"};
-  if (problem != 0 || !answered)
-    return errno_error("the kernel's packet filter rejected the rules", problem != 0 ? problem : EIO);
   return {};
 }
 

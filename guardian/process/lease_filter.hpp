@@ -42,7 +42,6 @@ class LeaseFilter {
   void run();
   Duration bring_up_to_date(const std::vector<Ip>& active);
   Result<void> update(FilterFamily which, const std::vector<Ip>& active);
-  Result<void> send(const FilterBatch& batch);
 
   const std::function<std::optional<Time>()> until_;
   std::mutex mutex_;  // protects the five members below

@@ -3,17 +3,26 @@
 #include "agents/ocf/IPaddr/connections.hpp"
 
 #include <arpa/inet.h>
+#include <fmt/format.h>
 #include <linux/inet_diag.h>
+#include <linux/netfilter.h>
+#include <linux/netfilter/nf_tables.h>
 #include <linux/netlink.h>
 #include <linux/sock_diag.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
+#include <algorithm>
 #include <cstring>
+#include <string>
+#include <utility>
 #include <vector>
 
 #include "common/base/text.hpp"
 #include "common/net/netlink.hpp"
+#include "common/net/nftables.hpp"
+#include "common/os/clock.hpp"
 
 namespace systole::agents::ipaddr {
 
@@ -21,7 +30,8 @@ namespace {
 
 constexpr std::uint32_t all_states = 0xffff;
 // From linux/tcp_states.h, which is not exported.
-constexpr std::uint32_t tcp_established = 1, tcp_time_wait = 6, tcp_close = 7, tcp_close_wait = 8, tcp_listen = 10;
+constexpr std::uint32_t tcp_established = 1, tcp_syn_recv = 3, tcp_time_wait = 6, tcp_close = 7, tcp_close_wait = 8,
+                        tcp_listen = 10;
 constexpr std::uint32_t with_a_peer = all_states & ~(1U << tcp_listen) & ~(1U << tcp_close) & ~(1U << tcp_time_wait);
 constexpr std::uint32_t with_a_client = 1U << tcp_established | 1U << tcp_close_wait;
 
@@ -88,7 +98,72 @@ Result<std::size_t> reset_connections(const Ip& ip, Time deadline) {
   return reset;
 }
 
+/// `nft list ruleset` shows it as: ip daddr ADDRESS tcp flags & (syn | ack) == syn drop
+net::FilterBatch rule_against_connections(const Ip& ip) {
+  constexpr std::uint32_t owned_by_socket = 2;  // NFT_TABLE_F_OWNER, since Linux 5.12
+  constexpr std::uint32_t tcp_flags_offset = 13;
+  static constexpr std::uint8_t tcp = IPPROTO_TCP, syn = 0x02, syn_and_ack = 0x12, none = 0;
+  const std::string table = fmt::format("systole_stop_{}", ::getpid());
+  net::FilterCommands batch(ip.is_v6() ? NFPROTO_IPV6 : NFPROTO_IPV4);
+  const auto put_data = [&](int type, const void* data, std::size_t size) {
+    batch.nest(type, [&] { batch.put(NFTA_DATA_VALUE, data, size); });
+  };
+  const auto equals = [&](const void* data, std::size_t size) {
+    batch.expression("cmp", [&] {
+      batch.put(NFTA_CMP_SREG, std::uint32_t{NFT_REG_1});
+      batch.put(NFTA_CMP_OP, std::uint32_t{NFT_CMP_EQ});
+      put_data(NFTA_CMP_DATA, data, size);
+    });
+  };
+  batch.command(NFT_MSG_NEWTABLE, NLM_F_CREATE | NLM_F_EXCL, [&] {
+    batch.put(NFTA_TABLE_NAME, table);
+    batch.put(NFTA_TABLE_FLAGS, owned_by_socket);
+  });
+  batch.make_chain(table, "input", NF_INET_LOCAL_IN);
+  batch.make_drop_rule(table, "input", [&] {
+    batch.load(NFT_PAYLOAD_NETWORK_HEADER, ip.is_v6() ? 24 : 16, static_cast<std::uint32_t>(ip.size()));
+    equals(ip.bytes.data(), ip.size());
+    batch.expression("meta", [&] {
+      batch.put(NFTA_META_DREG, std::uint32_t{NFT_REG_1});
+      batch.put(NFTA_META_KEY, std::uint32_t{NFT_META_L4PROTO});
+    });
+    equals(&tcp, 1);
+    batch.load(NFT_PAYLOAD_TRANSPORT_HEADER, tcp_flags_offset, 1);
+    batch.expression("bitwise", [&] {
+      batch.put(NFTA_BITWISE_SREG, std::uint32_t{NFT_REG_1});
+      batch.put(NFTA_BITWISE_DREG, std::uint32_t{NFT_REG_1});
+      batch.put(NFTA_BITWISE_LEN, std::uint32_t{1});
+      put_data(NFTA_BITWISE_MASK, &syn_and_ack, 1);
+      put_data(NFTA_BITWISE_XOR, &none, 1);
+    });
+    equals(&syn, 1);
+  });
+  return std::move(batch).finish();
+}
+
+/// The kernel sends no reset for a handshake that is incomplete here, although the client may have completed it.
+Result<void> await_handshakes(const Ip& ip, Time deadline) {
+  constexpr Duration longest_round_trip = 300ms;
+  auto diag = net::Netlink::open(NETLINK_SOCK_DIAG, deadline);
+  if (!diag) return diag.error();
+  for (const Time end = std::min(deadline, boot_time() + longest_round_trip);;) {
+    const auto open = find_all(*diag, 1U << tcp_syn_recv, ip);
+    if (!open) return open.error();
+    if (open->empty() || !pause_for(1ms, end)) return {};
+  }
+}
+
 }  // namespace
+
+Fd hold_new_clients(Call& call, const Ip& ip) {
+  Fd filter;
+  auto held = net::send_filter(filter, rule_against_connections(ip));
+  if (held) held = await_handshakes(ip, call.deadline());
+  if (!held)
+    call.log().notice("{}: a client that connects to {} right now may have to wait for its own timeout",
+                      held.error().what, to_text(ip));
+  return filter;
+}
 
 void reset_clients(Call& call, const Ip& ip) {
   const auto reset = reset_connections(ip, call.deadline());

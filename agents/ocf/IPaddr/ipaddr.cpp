@@ -279,6 +279,7 @@ OcfCode stop_address(const Place& place) {
     call.log().info("{} is not on this node, nothing to stop", to_text(options.ip));
     return OcfCode::ok;
   }
+  const Fd held = options.lvs ? Fd() : hold_new_clients(call, options.ip);
   if (!options.lvs) reset_clients(call, options.ip);
   for (const Address& entry : there) {
     if (const auto off = take_off(call, *route, entry, *facts); !off) {
@@ -292,7 +293,7 @@ OcfCode stop_address(const Place& place) {
   if (const auto left = served(options, *after); !left.empty())
     return call.fail(OcfCode::error, "{} is still on '{}' after it was deleted: remove it with 'ip address del'",
                      to_text(options.ip), after->interface(left.front().index)->name);
-  if (!options.lvs) reset_clients(call, options.ip);
+  if (!options.lvs) reset_clients(call, options.ip);  // this machine's programs may have connected from the address
   if (options.addrlabel) static_cast<void>(delete_address_label(*route, options.ip, *options.addrlabel));
   if (options.flush_routes) {
     for (const char* const family : {"ipv4", "ipv6"})

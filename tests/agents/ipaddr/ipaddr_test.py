@@ -264,6 +264,19 @@ class IPaddr(Case):
                 how = self.hold_while(server, lambda: self.assertEqual(self.agent("a", "stop"), 0), PATIENCE)
                 self.assertEqual(how, "reset")
 
+    def test_clients_that_reconnect_at_once_are_not_accepted_again(self):
+        self.part("a", "serve", "a", "::")
+        for ip in (VIP, "2001:db8:77::100"):
+            with self.subTest(ip=ip):
+                self.assertEqual(self.agent("a", "start", ip=ip), 0)
+                self.part("client", "pool", ip, 50)
+                # Each request to the kernel takes 10 ms, so that the clients are faster than the agent.
+                slowly = ["strace", "-o", "/dev/null", "-e", "inject=sendmsg:delay_exit=10000", self.AGENT, "stop"]
+                self.assertEqual(self.net.run("a", slowly, env=self.environment("a", {}, {"ip": ip})).returncode, 0)
+                left = ["ss", "-Htn", "state", "established", "dst", f"[{ip}]"]
+                wait_until(lambda: not self.net.run("client", left, check=True).stdout, PATIENCE, "the last reset")
+                self.assertEqual(self.net.run("a", ["nft", "list", "ruleset"], check=True).stdout, "")
+
     def test_control_without_a_reset_the_client_hangs(self):
         leave = lambda: self.net.ip(self.net.name("a"), "addr", "del", f"{VIP}/24", "dev", "eth0")
         self.assertEqual(self.hold_while("0.0.0.0", leave, 1.5), "hung")

@@ -8,10 +8,12 @@ not touched. As a program, this file is the part of a test that must run inside 
     net.py interrupt WHAT MAC IP   sends it once, as soon as another machine probes for IP
     net.py serve NAME ADDRESS      answers each TCP connection to port 7000 with NAME and keeps it open
     net.py reach IP WANTED LIMIT   connects again and again until WANTED answers; prints "reached" or "never"
-    net.py hold IP LIMIT           connects, prints "ready", and then how the connection ended"""
+    net.py hold IP LIMIT           connects, prints "ready", and then how the connection ended
+    net.py pool IP COUNT           keeps COUNT connections, and replaces each at once; prints "ready"; see pool()"""
 import atexit
 import json
 import os
+import select
 import signal
 import socket
 import struct
@@ -216,6 +218,27 @@ def hold(ip, limit):
     print(how)
 
 
+def pool(ip, count):
+    """Connects again the moment that a connection ends, and never sends anything, like a driver's pool."""
+    def connect():
+        client = socket.socket(socket.AF_INET6 if ":" in ip else socket.AF_INET)
+        client.setblocking(False)
+        client.connect_ex((ip, 7000))
+        return client
+
+    clients, greeted = {connect() for _ in range(int(count))}, 0
+    while True:
+        for client in select.select(clients, [], [])[0]:
+            try:
+                client.recv(100)
+                greeted += 1
+                if greeted == int(count):
+                    print("ready")
+            except OSError:
+                clients ^= {client, connect()}
+                client.close()
+
+
 if __name__ == "__main__":
-    parts = {part.__name__: part for part in (sniff, forge, interrupt, serve, reach, hold)}
+    parts = {part.__name__: part for part in (sniff, forge, interrupt, serve, reach, hold, pool)}
     parts[sys.argv[1]](*sys.argv[2:])
