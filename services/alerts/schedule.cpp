@@ -29,8 +29,8 @@ constexpr std::int64_t minute_ms = 60'000, hour_ms = 60 * minute_ms, day_ms = 24
 constexpr std::array reminder_pauses_ms{10 * minute_ms, 20 * minute_ms, 40 * minute_ms, hour_ms};
 /// By how often the same thing was reported in the last day.
 constexpr std::array repetition_pauses_ms{minute_ms, 5 * minute_ms, 25 * minute_ms, 2 * hour_ms, 6 * hour_ms};
-/// The same if the recipient believes that the cluster is in a better state than it is.
-constexpr std::int64_t worse_pause_max_ms = 25 * minute_ms;
+/// The same for the end of a bad state that keeps returning. Its beginning is never delayed.
+constexpr std::int64_t better_pause_max_ms = 25 * minute_ms;
 /// After so many messages in an hour, outages that were over within seconds are collected for a while.
 constexpr std::ptrdiff_t flood_messages = 10;
 constexpr std::int64_t flood_pause_ms = 10 * minute_ms;
@@ -77,7 +77,7 @@ class Repetitions {
   }
 
   bool delays(const ChronicleEntry& alarm) const { return delays(kind_of(alarm), day_ms); }
-  bool delays(const Condition& worse) const { return delays(kind_of(worse.health, worse.topic), worse_pause_max_ms); }
+  bool delays_end_of(const Informed& bad) const { return delays(kind_of(bad.health, bad.topic), better_pause_max_ms); }
 
  private:
   using Kind = std::tuple<Happened, std::string, std::string>;
@@ -221,10 +221,13 @@ bool AlertSchedule::is_incident_due(const Entries& entries, const std::string& r
   const auto is_recent = [&](const auto& entry) {
     return is_reported(entry, recipient) && entry.at_ms > now_ms_ - hour_ms;
   };
-  const bool floods =
-      std::ranges::count_if(all, is_recent) >= flood_messages && std::ranges::none_of(news, is_recorded_outage);
+  const bool is_worse = now_.health > known.health;
+  const bool is_other_fault =
+      now_.health == known.health && now_.health != health::Health::well && now_.topic != known.topic;
+  const bool floods = std::ranges::count_if(all, is_recent) >= flood_messages &&
+                      std::ranges::none_of(news, is_recorded_outage) && !is_other_fault;
   const bool outage = known.health != health::Health::out_of_service && had_outage(entries, known.until_ms);
-  if (now_ms_ < known.until_ms + (!outage ? minute_ms : floods ? flood_pause_ms : 0)) return false;
+  if (!is_worse && now_ms_ < known.until_ms + (!outage ? minute_ms : floods ? flood_pause_ms : 0)) return false;
   // Until the repair, the cluster keeps retrying, and each attempt can fail in a new way.
   const bool awaits_repair = known.health >= health::Health::no_redundancy && now_.health == known.health;
   std::optional<std::int64_t> first;
@@ -232,14 +235,14 @@ bool AlertSchedule::is_incident_due(const Entries& entries, const std::string& r
   for (const ChronicleEntry& entry : news) {
     if (entry.what == Happened::reported && entry.resource != outage_record) continue;
     last = std::max(last, entry.at_ms);
-    const bool is_news = is_alarm(entry) && !is_over(entry, news) && !repetitions.delays(entry) &&
+    const bool is_news = is_alarm(entry) && !is_over(entry, news) && (is_worse || !repetitions.delays(entry)) &&
                          !(awaits_repair && had_failed(entry, entries, recipient, known.until_ms));
     if (!first && (is_news || outage)) first = entry.at_ms;
   }
   const bool incident = first.has_value();
   if (now_.health != known.health) {
     const std::int64_t changed_ms = changed_ms_.try_emplace(recipient, now_ms_).first->second;
-    if (now_.health < known.health || !repetitions.delays(now_)) first = std::min(first.value_or(now_ms_), changed_ms);
+    if (is_worse || !repetitions.delays_end_of(known)) first = std::min(first.value_or(now_ms_), changed_ms);
   }
   if (!first) return false;
   // An operator who restarts a machine knows that it is missing.

@@ -28,6 +28,13 @@ class AlertScheduleTest : public testing::Test {
                         .rc = static_cast<std::int32_t>(health)});
   }
 
+  /// The primary's node is lost, and the service returns 2 s later.
+  void fail_over(std::int64_t at_s) {
+    happens(at_s, Happened::lost);
+    happens(at_s, Happened::out_of_service);
+    happens(at_s + 2, Happened::in_service);
+  }
+
   /// Looks each second, as the reporter does. Returns the first second at which a message is due; 0: none until then.
   std::int64_t due(std::int64_t from_s, std::int64_t until_s, const Condition& condition) {
     for (std::int64_t now_s = from_s; now_s <= until_s; ++now_s) {
@@ -115,6 +122,31 @@ TEST_F(AlertScheduleTest, a_repetition_does_not_delay_another_alarm) {
   EXPECT_EQ(due(500, 1000, well), 0);
   happens(1000, Happened::lost);
   EXPECT_EQ(due(1000, 1100, well), 1010);
+}
+
+TEST_F(AlertScheduleTest, a_flood_does_not_hold_back_a_worse_state) {
+  for (std::int64_t second = 100; second < 1200; second += 100) happens(second, Happened::reported);
+  fail_over(1110);
+  EXPECT_EQ(due(1113, 2000, lacking), 1123);
+}
+
+TEST_F(AlertScheduleTest, a_flood_does_not_hold_back_a_second_fault) {
+  for (std::int64_t second = 100; second < 1200; second += 100) happens(second, Happened::reported, lacking.health);
+  fail_over(1110);
+  EXPECT_EQ(due(1113, 2000, {.health = lacking.health, .topic = 7}), 1123);
+}
+
+TEST_F(AlertScheduleTest, only_the_end_of_a_returning_fault_is_delayed) {
+  std::int64_t now_s = 100;
+  for (const std::int64_t pause_s : {60, 300, 1500, 1500}) {
+    happens(now_s, Happened::lost);
+    ASSERT_EQ(due(now_s, now_s + 3000, lacking), now_s + 10);
+    happens(now_s += 10, Happened::reported, lacking.health);
+    ASSERT_EQ(due(now_s + 1, now_s + 3000, well), now_s + std::max<std::int64_t>(pause_s, 70));
+    happens(now_s += std::max<std::int64_t>(pause_s, 70), Happened::reported);
+    ASSERT_EQ(due(now_s, now_s + 4, well), 0);
+    now_s += 5;
+  }
 }
 
 TEST_F(AlertScheduleTest, each_recipient_has_its_own_news) {
