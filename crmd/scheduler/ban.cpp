@@ -65,7 +65,9 @@ void count_failures(Plan& plan, Item& item, int node) {
     if (plan.view.can.trust_history) item.cleared_on.try_emplace(node, failures_are_over(item));
     return;
   }
-  if (item.failure_timeout_s > 0 && last > 0) recheck(plan, last + item.failure_timeout_s);
+  // A failure that is older already awaits its recovery, after which the leader decides again anyway.
+  if (item.failure_timeout_s > 0 && last + item.failure_timeout_s > plan.view.epoch_s && last > 0)
+    recheck(plan, last + item.failure_timeout_s);
   if (item.migration_threshold == 0 || item.failure_ignored) return;
   if (count.points >= item.migration_threshold) ban(plan, item, node, count);
 }

@@ -228,12 +228,36 @@ void take_pending(Replay& replay, const OperationResult& result, const Item& ite
   }
 }
 
+/// Returns whether the history has a failure for which the resource must still be stopped or demoted. If that failure
+/// expired, a dead resource would count as running again, and what depends on it would be started beside it. Pacemaker
+/// lets it expire.
+bool awaits_recovery(const Plan& plan, const Item& item, int node) {
+  const cib::NodeState* state = plan.nodes[std::size_t(node)].state;
+  if (!plan.view.can.trust_history || state == nullptr || !state->history.contains(item.history_id)) return false;
+  Replay replay;
+  for (const OperationResult* result : cib::in_order(state->history.at(item.history_id))) {
+    if (result->operation == "notify" || result->pending()) continue;
+    if (judge(*result, item) == Verdict::sound) {
+      take_success(replay, *result, item);
+    } else if ((is_probe(*result) && plain_rc(*result) == int(OcfCode::not_installed)) ||
+               (result->operation == "demote" && result->rc == int(OcfCode::not_running))) {
+      replay = Replay();
+    } else if (const OnFail asked = on_fail_of(plan, item, result->operation, result->interval);
+               asked != OnFail::ignore) {
+      replay.role = active_role(item);
+      replay.failure = result;
+      replay.on_fail = std::max(replay.on_fail, asked);
+    }
+  }
+  return replay.failure != nullptr && replay.role != Role::stopped;
+}
+
 /// Returns true if a failure is older than failure-timeout and must be ignored. ban_after_failures() has its fail count
 /// cleared.
 bool expired(const Plan& plan, const Item& item, int node, const OperationResult& result) {
   if (item.failure_timeout_s <= 0 || result.last_rc_change == 0) return false;
   if (plan.view.epoch_s < result.last_rc_change + item.failure_timeout_s) return false;
-  if (effective_fail_count(plan, item, node).points != 0) return false;
+  if (effective_fail_count(plan, item, node).points != 0 || awaits_recovery(plan, item, node)) return false;
   return on_fail_of(plan, item, result.operation, result.interval) != OnFail::block;
 }
 
@@ -658,7 +682,8 @@ Score effective_fail_count(const Plan& plan, const Item& item, int node) {
   const Score count = cib::fail_count(*state, item.history_id);
   if (count.points <= 0 || item.failure_timeout_s <= 0) return count;
   const std::int64_t last = cib::last_failure(*state, item.history_id);
-  return last > 0 && plan.view.epoch_s >= last + item.failure_timeout_s && !item.blocked ? Score{} : count;
+  const bool is_old = last > 0 && plan.view.epoch_s >= last + item.failure_timeout_s;
+  return is_old && !item.blocked && !awaits_recovery(plan, item, node) ? Score{} : count;
 }
 
 std::string failures_are_over(const Item& item) {

@@ -22,6 +22,7 @@ struct Capabilities {
   /// The leader admits and dismisses nodes itself: no shutdown actions, and a node counts before it is in the CIB.
   bool manage_nodes = true;
   /// The history is exact, and the leader removes obsolete entries itself: no actions to clear it, and no guesses.
+  /// So a failure does not expire before the history shows its recovery.
   bool trust_history = true;
   /// No instance is promoted before all nodes are probed, or while the demotion of another one is blocked.
   bool guard_promotion = true;

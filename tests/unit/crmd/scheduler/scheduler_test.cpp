@@ -364,6 +364,30 @@ TEST(Failures, expire_after_failure_timeout_with_a_scheduled_recheck) {
   EXPECT_EQ(after.transition().recheck_at, std::nullopt);
 }
 
+/// The address has been stopped, but a service beside it needs longer for that than the failure-timeout.
+TEST(Failures, do_not_expire_before_their_recovery) {
+  const auto after = [](const std::string& history) {
+    return Outcome(
+        mysql("rsc-default failure-timeout=60s\ntime 2000\nattribute n2 master-db=9\n"
+              "attribute n1 master-db=5 fail-count-db#monitor_10000=1 last-failure-db#monitor_10000=1000\n"
+              "history n1 vip start=0 stop=0\nhistory n2 vip probe=7\n"
+              "history n2 db probe=7 start=0 monitor/11000=0\n"
+              "history n1 db start=0 promote=0 monitor/10000@1000!8=7 " +
+              history + "\n"));
+  };
+  for (const char* const so_far : {"", "demote=0", "demote@1001=1"}) {
+    const Outcome waiting = after(so_far);
+    EXPECT_TRUE(waiting.does("stop db:0 n1")) << waiting.all();
+    EXPECT_FALSE(waiting.does("clear failures of db:0 n1")) << waiting.all();
+    EXPECT_FALSE(waiting.does("start vip n1")) << waiting.all();
+    EXPECT_EQ(waiting.transition().recheck_at, std::nullopt) << "a time in the past would wake the leader in a loop";
+  }
+  for (const char* const done : {"demote=0 stop=0", "demote@1001=7"}) {
+    const Outcome recovered = after(done);
+    EXPECT_NE(recovered.all().find("clear failures of db"), std::string::npos) << recovered.all();
+  }
+}
+
 TEST(Failures, a_failed_stop_without_fencing_blocks_and_suggests_a_cleanup) {
   const Outcome outcome(std::string(two_nodes) + "primitive a" + dummy + "history n1 a start=0 stop=1\n");
   EXPECT_FALSE(outcome.does("start a n2"));
