@@ -23,28 +23,39 @@ namespace {
 struct Leaving : SetupState {
   bool listed = false;  // the cluster may run an instance here
   bool events = false;  // scheduled events run on the cluster's primary
-  bool last = false;    // no other node with a copy is online
+  bool last = false;    // no other node of the cluster has a copy, whether it is online or not
 };
+
+/// Returns the other nodes with a copy. Only its removal from the cluster says that a silent node will not return.
+std::vector<std::string> other_copies(const ClusterSeen& cluster) {
+  std::vector<std::string> nodes = cluster.cib.databases;
+  std::erase_if(nodes, [&](const std::string& node) { return node == cluster.self || !has(cluster.cib.nodes, node); });
+  return nodes;
+}
 
 /// Another node must have the data before this copy leaves.
 void check_others(Leaving& it) {
-  const mysql::Record& record = it.cluster.view.record;
-  if (record.primary == it.cluster.self)
+  const MysqlView& view = it.cluster.view;
+  if (view.record.primary == it.cluster.self)
     it.faults.push_back(fmt::format("{} is the primary: 'systole mysql switch {}' makes another node the primary",
                                     it.cluster.self, it.names.resource));
-  else if (!is_primary(it.cluster.view))
+  else if (!is_primary(view))
     it.faults.push_back(
         fmt::format("there is no primary now, and this node's copy may be needed: see 'systole mysql status {}'",
                     it.names.resource));
+  if (it.faults.empty()) return;
+  for (const std::string& node : other_copies(it.cluster))
+    if (!view.notices.contains(node))
+      it.faults.push_back(fmt::format(
+          "{0} has a copy, too, but does not report: switch it on. If it is gone for good, remove it from the cluster "
+          "first, with '{1} {0}'",
+          node, it.cluster.crmd ? "systole node remove" : "crm_node --remove"));
 }
 
 Leaving prepare_leaving(const SetupOptions& options, Log& log) {
   Leaving it{check_setup(options, log)};
-  const std::vector<std::string>& databases = it.cluster.cib.databases;
-  it.listed = has(databases, it.cluster.self);
-  it.last = it.listed && std::ranges::none_of(databases, [&](const std::string& node) {
-              return node != it.cluster.self && it.cluster.view.notices.contains(node);  // the node is online
-            });
+  it.listed = has(it.cluster.cib.databases, it.cluster.self);
+  it.last = it.listed && other_copies(it.cluster).empty();
   const Environment env = process_environment();  // the attributes refer to it
   const auto events =
       agents::Attributes(env).property(mysql::events_property(it.names.resource),

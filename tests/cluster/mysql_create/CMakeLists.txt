@@ -20,3 +20,5 @@ add_test(NAME one_command_modes COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/o
 set_tests_properties(one_command_modes PROPERTIES COST 150 LABELS full TIMEOUT 1800)
 add_test(NAME one_command_killed COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/one_command_test.py ${product} Killed)
 set_tests_properties(one_command_killed PROPERTIES COST 400 LABELS full TIMEOUT 3600)
+add_test(NAME mysql_leave COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/leave_test.py ${product})
+set_tests_properties(mysql_leave PROPERTIES COST 70 LABELS cluster TIMEOUT 900)
