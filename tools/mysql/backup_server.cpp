@@ -86,7 +86,7 @@ Result<SideServer> rebuild(const OwnServer& server, const RestorePlan& plan, con
   auto side = SideServer::start(server, datadir, purpose);
   if (!side || plan.logs.empty()) return side;
   say(fmt::format("  - applying {}\n", plural(plan.transactions, "transaction")));
-  if (const auto applied = mysql::replay_logs(server.settings, option_file(side->login), plan.logs); !applied)
+  if (const auto applied = mysql::replay_logs(server.settings, side->login, plan.logs); !applied)
     return Error{applied.error().code, "the archived transactions could not be applied: " + applied.error().what};
   if (!server.is_mysql()) return side;  // without a binary log, MariaDB keeps no position
   const auto executed = MysqlClient(side->login).value("SELECT @@global.gtid_executed", tool_timeout);

@@ -3,8 +3,6 @@
 
 #include <fmt/format.h>
 
-#include "agents/mysql/server/credentials.hpp"
-#include "agents/mysql/sql/connection.hpp"
 #include "common/base/text.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/subprocess.hpp"
@@ -52,15 +50,6 @@ std::string plain(std::string_view cell) {
 
 }  // namespace
 
-std::string option_file(const Login& login) {
-  return mysql::client_options({.socket = login.socket,
-                                .host = login.host,
-                                .port = login.port,
-                                .tls = login.tls,
-                                .is_mysql = login.product == mysql::Product::mysql},
-                               {.user = login.user, .password = login.password});
-}
-
 std::string sql_literal(std::string_view text) {
   std::string literal = "'";
   for (const char c : text) {
@@ -71,19 +60,10 @@ std::string sql_literal(std::string_view text) {
 }
 
 Result<Rows> MysqlClient::ask(std::string_view statements, Duration timeout) const {
-  const auto options = SecretText::of(option_file(login_), login_.as);
-  if (!options) return options.error();
   const std::string where = login_.socket.empty() ? fmt::format("{}:{}", login_.host, login_.port) : login_.socket;
-  Environment env = without_secrets(process_environment());
-  env["MYSQL_TEST_LOGIN_FILE"] = "/dev/null";  // else MySQL's client prefers ~/.mylogin.cnf to our options
-  // With --binary-mode, the client runs no command such as \! that the name of a table may contain.
-  const Command command{.argv = {program_of(login_.product, mysql::Tool::client), "--defaults-file=" + options->path(),
-                                 "--batch", "--binary-mode", "--skip-column-names", "--connect-timeout=10",
-                                 fmt::format("--init-command={}", sql::session_settings)},
-                        .inherits = {options->fd()},
-                        .environment = assignments(env),
-                        .as = login_.as};
-  const auto ran = run_child(command, boot_time() + timeout, statements);
+  auto program = mysql::ClientProgram::prepare(login_);
+  if (program) program->command.argv.emplace_back("--skip-column-names");
+  const auto ran = program ? run_child(program->command, boot_time() + timeout, statements) : program.error();
   if (!ran) return Error{ran.error().code, fmt::format("asking the server at {}: {}", where, ran.error().what)};
   if (ran->code != 0)
     return Error{code_of(ran->err),

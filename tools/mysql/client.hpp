@@ -3,30 +3,15 @@
 // not linked with a client library. Passwords are passed by a file descriptor, and statements by standard input.
 #pragma once
 
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "agents/mysql/server/dialect.hpp"
-#include "agents/mysql/sql/connection.hpp"
-#include "common/os/launch.hpp"
+#include "agents/mysql/copy/client_program.hpp"
 
 namespace systole::tools {
 
-struct Login {
-  std::string socket = {};  // if set, replaces host and port
-  std::string host = {};
-  unsigned port = 3306;
-  std::string user = "root", password = {};
-  /// The user that runs the client. It reads data from another machine and needs no privileges.
-  std::optional<ProcessUser> as = {};
-  sql::Tls tls = {};
-  mysql::Product product = mysql::Product::mariadb;  // of the server and the client
-};
-
-/// Returns an option file that contains only this login.
-std::string option_file(const Login& login);
+using mysql::Login;
 
 std::string sql_literal(std::string_view text);
 

@@ -177,6 +177,7 @@ Login control_login(const OwnServer& server) {
   return {.socket = server.settings.socket,
           .user = server.settings.control.user,
           .password = server.settings.control.password,
+          .server_user = server.settings.user,
           .product = server.settings.product};
 }
 

@@ -171,8 +171,8 @@ Result<Login> login_at(const std::string& node, const SetupNames& names, const O
   Login login{.host = address && !address->empty() ? *address : node,
               .port = server.settings.replication_port,
               .user = std::string(replication_user),
+              .server_user = server.settings.user,
               .product = server.settings.product};
-  if (const auto user = mysql::Owner(server.settings).user()) login.as = *user;
   const mysql::PeerTls peers(agents::paths_from(env), names.resource);
   // A node that was lost for a moment announces its certificate again when it has rejoined.
   const Time until = boot_time() + tool_timeout;

@@ -1,15 +1,17 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Lets the tools that copy a database log in with the agent's account, although they run as the server's user. If the
+// Lets the vendor's programs log in with the agent's account, although they run as the server's user. If the
 // account uses the plugin unix_socket, the server checks which user is at the other end of the connection. So the tools
 // connect to a socket of the agent, which passes everything on to the server.
 #pragma once
 
 #include <string>
 #include <thread>
+#include <utility>
 
 #include "agents/mysql/server/settings.hpp"
 #include "common/base/handles.hpp"
 #include "common/base/result.hpp"
+#include "common/os/launch.hpp"
 
 namespace systole::mysql {
 
@@ -25,11 +27,17 @@ class LoginRelay {
   /// anyway.
   static Result<LoginRelay> open(const Settings& settings, const std::string& folder,
                                  Sessions sessions = Sessions::any);
+  /// Relays one session, for a program that runs as `user` and inherits descriptor(). The socket has no name in the
+  /// file system, so nothing is left behind. Errc::not_connected: no server of that user listens at `server`.
+  static Result<LoginRelay> for_one_session(const std::string& server, const ProcessUser& user);
   const std::string& socket() const { return path_; }
+  int descriptor() const { return place_.get(); }
 
  private:
-  LoginRelay(Fd listener, std::string path, const std::string& server, pid_t process, Sessions sessions);
+  LoginRelay(std::string path, Fd place, std::jthread accepting)
+      : path_(std::move(path)), place_(std::move(place)), accepting_(std::move(accepting)) {}
   std::string path_;
+  Fd place_;
   std::jthread accepting_;  // ends all connections when it is destroyed
 };
 

@@ -65,23 +65,17 @@ Result<Command> delimiter_changer(const Settings& settings) {
 
 }  // namespace
 
-Result<void> replay_logs(const Settings& settings, const std::string& login, const std::vector<ReplayedLog>& logs) {
-  const auto options = SecretText::of(login);
-  if (!options) return options.error();
+Result<void> replay_logs(const Settings& settings, const Login& login, const std::vector<ReplayedLog>& logs) {
+  auto program = ClientProgram::prepare(login);
+  if (!program) return program.error();
+  Command& command = program->command;
+  command.argv.insert(command.argv.end(), {"--comments", "--max-allowed-packet=1G"});
   auto pipe = make_pipe(), changed = make_pipe();
   if (!pipe || !changed) return (pipe ? changed : pipe).error();
   const auto change = delimiter_changer(settings);
   if (!change) return change.error();
   const Fd null(::open("/dev/null", O_WRONLY | O_CLOEXEC)), messages(::memfd_create("messages", MFD_CLOEXEC));
   if (!null || !messages) return errno_error("cannot open a file for the client's messages");
-  Environment env = without_secrets(process_environment());
-  env["MYSQL_TEST_LOGIN_FILE"] = "/dev/null";
-  const std::string program = program_of(settings.product, Tool::client);
-  const Command command{.argv = {program, "--defaults-file=" + options->path(), "--batch", "--binary-mode",
-                                 "--skip-reconnect", "--comments", "--local-infile=0", "--max-allowed-packet=1G",
-                                 fmt::format("--init-command={}", sql::session_settings)},
-                        .inherits = {options->fd()},
-                        .environment = assignments(env)};
   Child client, changer;
   if (auto begun = client.begin(command, {changed->read.get(), null.get(), messages.get()}); !begun) return begun;
   if (auto begun = changer.begin(*change, {pipe->read.get(), changed->write.get(), messages.get()}); !begun)
@@ -93,7 +87,7 @@ Result<void> replay_logs(const Settings& settings, const std::string& login, con
     decoded = decode_log(settings, *log, pipe->write, deadline);
   pipe->write.reset();
   // If the client has failed, the decoder fails, too.
-  const auto applied = await_program(client, program, messages, deadline);
+  const auto applied = await_program(client, command.argv.front(), messages, deadline);
   if (!applied) return applied;
   return decoded ? await_program(changer, "sed", messages, deadline) : decoded;
 }

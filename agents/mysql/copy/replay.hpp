@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "agents/mysql/copy/client_program.hpp"
 #include "agents/mysql/server/settings.hpp"
 #include "common/base/result.hpp"
 
@@ -16,8 +17,8 @@ struct ReplayedLog {
   std::uint64_t end = 0;  // the offset after the last transaction to apply
 };
 
-/// `login` is the text of the client's option file. All logs go through one session, which stays open if a transaction
+/// All logs go through one session, which stays open if a transaction
 /// changes its account. The first statement that fails ends the replay, and so does Ctrl-C (InterruptMark).
-Result<void> replay_logs(const Settings& settings, const std::string& login, const std::vector<ReplayedLog>& logs);
+Result<void> replay_logs(const Settings& settings, const Login& login, const std::vector<ReplayedLog>& logs);
 
 }  // namespace systole::mysql

@@ -18,3 +18,6 @@ set_tests_properties(ports PROPERTIES LABELS full TIMEOUT 900)
 
 add_test(NAME mail_password COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/mail_test.py ${CMAKE_BINARY_DIR})
 set_tests_properties(mail_password PROPERTIES LABELS full TIMEOUT 900)
+
+add_test(NAME server_user COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/server_user_test.py ${product})
+set_tests_properties(server_user PROPERTIES LABELS cluster TIMEOUT 900)

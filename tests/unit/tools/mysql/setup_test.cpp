@@ -319,9 +319,9 @@ TEST(MysqlCompare, names_the_settings_that_clients_would_notice) {
 }
 
 TEST(MysqlClient, a_password_of_any_characters_comes_through_the_option_file) {
-  EXPECT_EQ(option_file({.socket = "/run/s", .user = "a", .password = "x\"#\\"}),
+  EXPECT_EQ(mysql::option_file({.socket = "/run/s", .user = "a", .password = "x\"#\\"}),
             "[client]\nprotocol=socket\nsocket=\"/run/s\"\nuser=\"a\"\npassword=\"x\\\"#\\\\\"\n");
-  EXPECT_EQ(option_file({.host = "h", .port = 3307}),
+  EXPECT_EQ(mysql::option_file({.host = "h", .port = 3307}),
             "[client]\nprotocol=tcp\nhost=\"h\"\nport=3307\nplugin-dir=/"
             "nonexistent\nssl-verify-server-cert=0\nuser=\"root\"\n");
 }
