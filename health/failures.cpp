@@ -46,6 +46,7 @@ bool is_still_failing(const cib::ResourceHistory& history, const cib::OperationR
 
 Cause cause_of(std::string_view reason) {
   if (reason.starts_with(mysql::planned_restart)) return Cause::planned_restart;
+  if (reason.starts_with(mysql::promotion_postponed)) return Cause::postponed;
   if (reason.starts_with(mysql::not_joined)) return Cause::not_joined;
   if (reason.starts_with(mysql::server_disk_full) || reason.starts_with(mysql::no_space_condition))
     return Cause::disk_full;
@@ -80,14 +81,15 @@ std::vector<Failure> failures_in(const cib::Configuration& configuration, const 
       const bool lasts = is_still_failing(history, result);
       const bool is_probe = result.operation == "monitor" && result.interval == Duration{};  // it has no fail count
       if (is_probe ? !lasts : cib::fail_count(state, resource).points <= 0) continue;
-      if (cause_of(result.exit_reason) == Cause::planned_restart) continue;
+      const Cause cause = cause_of(result.exit_reason);
+      if (cause == Cause::planned_restart || cause == Cause::postponed) continue;
       Failure failure{.resource = resource.value,
                       .node = node.value,
                       .operation = result.operation,
                       .when = clock_words(result.last_rc_change, now_s),
                       .why = why(result),
                       .text = {},
-                      .cause = cause_of(result.exit_reason),
+                      .cause = cause,
                       .was_not_running = result.rc == int(OcfCode::not_running),
                       .lasts = lasts};
       failure.text = fmt::format("{} {} on {}{}: {}", failure.resource, what_failed(result), failure.node, failure.when,

@@ -15,6 +15,7 @@ namespace systole::health {
 enum class Cause {
   other,
   planned_restart,  // a database restarts with its new copy
+  postponed,        // a database is promoted as soon as its server is ready
   not_joined,       // `systole mysql join` has not been run on the node
   disk_full,
   refused_to_start,  // a database server gave up, for example because of an invalid option

@@ -89,6 +89,8 @@ std::string sentence(const ChronicleEntry& entry) {
       if (cause_of(entry.why) == Cause::planned_restart)
         return fmt::format("{} on {} has received a new copy of the database, and restarts with it", entry.resource,
                            entry.node);
+      if (cause_of(entry.why) == Cause::postponed)
+        return fmt::format("{} on {}: {}", entry.resource, entry.node, entry.why);
       return fmt::format("{} failed on {} ({}){}", entry.resource, entry.node, entry.operation, because(entry.why));
     case Happened::degraded:
       return fmt::format("{} on {} reports a problem{}", entry.resource, entry.node, because(entry.why));
@@ -198,7 +200,8 @@ std::optional<std::pair<Fact, std::string>> fact_in(const ChronicleEntry& entry)
     case Happened::shuts_down:
       return std::pair(Fact::left, entry.node);
     case Happened::failed:
-      if (cause_of(entry.why) == Cause::planned_restart) return std::nullopt;
+      if (const Cause cause = cause_of(entry.why); cause == Cause::planned_restart || cause == Cause::postponed)
+        return std::nullopt;
       return std::pair(Fact::failed, fmt::format("{} on {}", entry.resource, entry.node));
     case Happened::degraded:
       return std::pair(Fact::problem, fmt::format("{} on {}", entry.resource, entry.node));

@@ -114,6 +114,13 @@ void fill_instances(std::vector<ResourceView>& resources, const scheduler::View&
 /// A database first applies all writes that it has received, which takes long after a long ALTER TABLE.
 Finding not_promoted(const Situation& situation, const std::string& id) {
   const std::string node = wire::node_under_way(situation.cluster.under_way, "promote", id);
+  if (const auto database = situation.databases.find(id); node.empty() && database != situation.databases.end())
+    for (const std::string& holder : mysql::holders(database->second))
+      if (const auto notice = database->second.notices.find(holder);
+          notice != database->second.notices.end() && !notice->second.progress.empty())
+        return {Kind::not_promoted, holder, id,
+                fmt::format("{} is not promoted yet, because {} {}; no action is needed", id, holder,
+                            notice->second.progress)};
   return {Kind::not_promoted, node, id,
           node.empty() ? fmt::format("{} is promoted nowhere", id)
                        : fmt::format("{} is being promoted on {}, so no action is needed for it", id, node)};
@@ -186,14 +193,6 @@ void explain_missing_primary(const std::string& id, const mysql::DatabaseFacts& 
 void judge_promoted(const std::string& id, const mysql::DatabaseFacts& facts, StatusView& view) {
   const auto resource = std::ranges::find(view.resources, id, &ResourceView::id);
   if (resource == view.resources.end() || resource->promoted_running == 0) return;
-  for (const InstanceView& each : resource->instances)
-    if (const auto notice = facts.notices.find(each.node);
-        each.role == "Promoted" && notice != facts.notices.end() && !notice->second.progress.empty()) {
-      view.findings.add({Kind::not_promoted, each.node, id,
-                         fmt::format("{} is being promoted on {}, which {}; no action is needed", id, each.node,
-                                     notice->second.progress)});
-      return;
-    }
   const std::string& primary = facts.record.primary;
   const auto reported = facts.notices.find(primary);
   const auto kind = reported == facts.notices.end() ? mysql::Notice::Kind::down : reported->second.kind;

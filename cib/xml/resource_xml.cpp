@@ -17,6 +17,7 @@ std::string operations_xml(std::string_view resource, const std::vector<WantedOp
     const std::string_view suffix = each.role == "Promoted" ? "-promoted" : "";
     text += fmt::format(R"(<op id="{}-{}{}" name="{}" interval="{}" timeout="{}")", resource, each.name, suffix,
                         each.name, each.interval, each.timeout);
+    if (!each.on_fail.empty()) text += fmt::format(R"( on-fail="{}")", each.on_fail);
     text += each.role.empty() ? "/>" : fmt::format(R"( role="{}"/>)", each.role);
   }
   return text + "</operations>";

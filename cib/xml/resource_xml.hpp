@@ -12,7 +12,7 @@ namespace systole {
 
 struct WantedOperation {
   std::string_view name, interval, timeout;
-  std::string_view role = {};
+  std::string_view role = {}, on_fail = {};
 };
 std::string operations_xml(std::string_view resource, const std::vector<WantedOperation>& operations);
 

@@ -32,7 +32,7 @@
         <operations>
           <op id="db-start" name="start" interval="0" timeout="60s"/>
           <op id="db-stop" name="stop" interval="0" timeout="60s"/>
-          <op id="db-promote" name="promote" interval="0" timeout="60s"/>
+          <op id="db-promote" name="promote" interval="0" timeout="60s" on-fail="demote"/>
           <op id="db-demote" name="demote" interval="0" timeout="60s"/>
           <op id="db-monitor-promoted" name="monitor" interval="1s" timeout="20s" role="Promoted"/>
           <op id="db-monitor" name="monitor" interval="2s" timeout="20s" role="Unpromoted"/>

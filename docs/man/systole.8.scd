@@ -410,7 +410,7 @@ in sync.
 ## systole mysql force [RESOURCE]
 
 Confirms that the other node in the primary record is gone for good, so that this node can continue without it. Writes that only the other
-node has are lost. Without *--yes*, the command only prints what would be lost.
+node has are lost. Writes that this node has received but fails to apply are archived and given up, too. Without *--yes*, the command only prints what would be lost.
 
 If the database on this node is not the one that the record refers to, for example because the disk was replaced, the command requires
 *--restored*.
@@ -444,8 +444,9 @@ the previous backup. Run it on the replica; it also works on the primary.
 *--to* _DIR_
 	The directory of the backups. Only root must be able to write to it. It is created if it is missing.
 
-*--keep* _NUMBER_
-	Remove older backups when the new one is complete, so that this many remain. Default: 7.
+*--keep* _DAYS_
+	Keep the backups that are needed to restore any moment of the last _DAYS_ days, and at least _DAYS_ of them. The directory remembers
+	this; at first it is 7. Only a run with *--keep* or *--daily* removes older backups, and a new backup never does.
 
 *--daily*
 	Take a backup only if the newest one is a day old or its archive has ended, and install the timer *systole-backup-*_RESOURCE_, which
@@ -552,8 +553,8 @@ _/usr/share/doc/systole/upgrading.md_ in the package _systole-doc_ shows all ste
 ## systole mysql leave [RESOURCE]
 
 Removes this node's database server from the cluster. The server keeps its data, and its own systemd service starts it again. The other
-nodes continue without it. If no other node has a copy, the command also removes the database and its address from the cluster. On the
-primary's node, run *systole mysql switch* first.
+nodes continue without it. If no other node has a copy, the command also removes the database and its address from the cluster. A node
+that is offline counts as one with a copy until it is removed from the cluster. On the primary's node, run *systole mysql switch* first.
 
 At the end the command names the directories that it leaves behind: old databases and archived transactions.
 

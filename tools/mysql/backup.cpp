@@ -57,11 +57,13 @@ class BackupRun {
     if (!lock) return lock.error();
     if (auto gone = remove_tree(next_); !gone) return gone;
     if (auto found = find_newest(); !found) return found;
-    Result<void> archived = continue_archive(std::nullopt);  // its failure must not prevent a backup
+    // Neither a failure here nor one of the archive must prevent a backup.
+    if (const auto removed = options_.daily || options_.keep != 0 ? remove_expired() : Result<void>(); !removed)
+      say(fmt::format("Note: old backups stay: {}.\n", removed.error().what));
+    Result<void> archived = continue_archive(std::nullopt);
     const std::int64_t age_s = newest_ ? std::time(nullptr) - newest_->time_s : -1;
     if (!options_.daily || age_s < 0 || age_s >= backup_every_s || newest_->series != product_series(server_)) {
-      auto taken = take();
-      if (taken) taken = remove_old();
+      const auto taken = take();
       const auto gone = remove_tree(next_);
       if (!taken || !gone) return taken ? gone : taken;
       if (!archived) say(fmt::format("Note: {}.\n", std::exchange(archived, {}).error().what));
@@ -75,14 +77,25 @@ class BackupRun {
     auto all = backups_in(folder_);
     if (!all) return all.error();
     all_ = std::move(*all);
-    if (all_.empty()) return {};
+    if (auto found = find_keep_days(); !found || all_.empty()) return found;
     auto newest = read_backup(all_.back());
     if (!newest && newest.error().code != Errc::corrupt) return newest.error();
     if (!newest) say(fmt::format("Note: {}\n", newest.error().what));
     if (newest && newest->resource != view_.resource)
       return Error{Errc::refused, fmt::format("'{}' has the backups of '{}': use another directory for '{}'", folder_,
                                               newest->resource, view_.resource)};
-    if (newest) newest_ = std::move(*newest);
+    if (!newest) return {};
+    newest_ = std::move(*newest);
+    return std::exchange(newest_->keep_days, keep_days_) == keep_days_ ? Result<void>() : write_manifest(*newest_);
+  }
+
+  Result<void> find_keep_days() {
+    for (auto path = all_.rbegin(); keep_days_ == 0 && path != all_.rend(); ++path) {
+      const auto backup = read_backup(*path);
+      if (!backup && backup.error().code != Errc::corrupt) return backup.error();
+      if (backup) keep_days_ = backup->keep_days;
+    }
+    if (keep_days_ == 0) keep_days_ = Backup().keep_days;
     return {};
   }
 
@@ -110,6 +123,7 @@ class BackupRun {
     Backup backup{.path = next_ + "/backup",
                   .resource = view_.resource,
                   .series = product_series(server_),
+                  .keep_days = keep_days_,
                   .rewinds = view_.record.rewinds};
     say(fmt::format("  - copying the database on {}\n", view_.self));
     if (auto copied = server_.is_mysql() ? clone_mysql(backup) : copy_mariadb(backup); !copied) return copied;
@@ -219,15 +233,18 @@ class BackupRun {
     return owner_.remove_file(data_ + "/auto.cnf");
   }
 
+  /// Only age removes a backup. A new backup must not, because an account in the server can cause as many as it likes.
   /// A backup loses its name first, so that a part of it is never taken for a backup.
-  Result<void> remove_old() const {
-    for (std::size_t number = 0; number + options_.keep <= all_.size(); ++number) {
-      const std::string& old = all_[number];
-      const std::string leaving = fmt::format("{}/old-{}", next_, number);
-      if (::rename(old.c_str(), leaving.c_str()) != 0) return errno_error(fmt::format("cannot remove '{}'", old));
-      say(fmt::format("  - removed the old backup '{}'\n", old));
+  Result<void> remove_expired() const {
+    const auto expired = expired_backups(all_, keep_days_, std::time(nullptr));
+    if (!expired) return expired.error();
+    for (const std::string& old : *expired) {
+      if (::rename(old.c_str(), next_.c_str()) != 0) return errno_error(fmt::format("cannot remove '{}'", old));
+      const auto flushed = flush_folder(folder_);
+      if (auto gone = flushed ? remove_tree(next_) : flushed; !gone) return gone;
+      say(fmt::format("  - removed '{}', which the last {} do not need\n", old, plural(keep_days_, "day")));
     }
-    return flush_folder(folder_);
+    return {};
   }
 
   /// Makes the status watch the age of the backups, and systemd repeat this command.
@@ -256,8 +273,8 @@ class BackupRun {
                     view_.resource);
     const std::string service = fmt::format(
         "{0}After=systole.service pacemaker.service\nRequiresMountsFor={1}\n\n[Service]\nType=oneshot\n"
-        "ExecStart={2} mysql backup --to {1} --keep {3} --daily {4}\n",
-        head, folder_, std::filesystem::read_symlink("/proc/self/exe", none).string(), options_.keep, view_.resource);
+        "ExecStart={2} mysql backup --to {1} --daily {3}\n",
+        head, folder_, std::filesystem::read_symlink("/proc/self/exe", none).string(), view_.resource);
     const std::string timer = head + "\n[Timer]\nOnCalendar=*:0/5\n\n[Install]\nWantedBy=timers.target\n";
     const auto present = read_file(path + ".service");
     const bool is_enabled = ::access(("/etc/systemd/system/timers.target.wants/" + unit + ".timer").c_str(), F_OK) == 0;
@@ -278,6 +295,7 @@ class BackupRun {
   const std::string purpose_ = "backup-" + view_.resource;
   std::vector<std::string> all_;  // before this run
   std::optional<Backup> newest_;
+  unsigned keep_days_ = options_.keep;
 };
 
 }  // namespace

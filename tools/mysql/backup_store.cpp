@@ -141,6 +141,7 @@ std::optional<Backup> backup_from(const Json& json) {
   Backup backup{.resource = json.at("resource").get<std::string>(),
                 .series = json.at("series").get<std::string>(),
                 .time_s = json.at("time").get<std::int64_t>(),
+                .keep_days = json.at("keep_days").get<unsigned>(),
                 .rewinds = json.at("rewinds").get<std::uint64_t>(),
                 .position = *position,
                 .archived = *archived,
@@ -183,6 +184,7 @@ Result<void> write_manifest(const Backup& backup) {
                                     {"resource", backup.resource},
                                     {"series", backup.series},
                                     {"time", backup.time_s},
+                                    {"keep_days", backup.keep_days},
                                     {"rewinds", backup.rewinds},
                                     {"position", to_string(backup.position)},
                                     {"archived", to_string(backup.archived)},
@@ -191,6 +193,19 @@ Result<void> write_manifest(const Backup& backup) {
                                     {"files", to_json(backup.files)},
                                     {"logs", to_json(backup.logs)}});
   return write_file(backup.path + "/manifest", Sha256().add(body).finish() + "\n" + body, true, 0600);
+}
+
+Result<std::vector<std::string>> expired_backups(const std::vector<std::string>& all, unsigned days,
+                                                 std::int64_t now_s) {
+  const std::int64_t oldest_moment_s = now_s - std::int64_t{days} * 24 * 3600;
+  auto first_kept = all.begin();
+  for (auto each = all.begin(); all.end() - each >= std::max<std::ptrdiff_t>(days, 1); ++each) {
+    const auto backup = read_backup(*each);
+    if (!backup && backup.error().code != Errc::corrupt) return backup.error();
+    if (backup && backup->time_s > oldest_moment_s) break;
+    if (backup) first_kept = each;
+  }
+  return std::vector(all.begin(), first_kept);
 }
 
 bool is_backup_name(std::string_view name) {

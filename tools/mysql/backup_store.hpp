@@ -32,6 +32,7 @@ struct Backup {
   std::string resource = {};
   std::string series = {};       // of the server, such as "MariaDB 10.11"
   std::int64_t time_s = 0;       // the data has no later transaction
+  unsigned keep_days = 7;        // the setting of the directory; the newest readable backup has the valid one
   std::uint64_t rewinds = 0;     // of the primary record
   mysql::History position = {};  // of the data
   mysql::History archived = {};  // the position after the logs
@@ -52,6 +53,11 @@ Result<std::vector<std::string>> backups_in(const std::string& folder);
 bool is_backup_name(std::string_view name);
 /// Returns the name of the backup that follows `all`.
 std::string next_backup_name(const std::vector<std::string>& all, std::int64_t time_s);
+
+/// Returns those of `all` that are not needed to restore any moment of the last `days` days. At least `days` backups
+/// stay in any case, so that neither a wrong clock nor a long pause removes the history.
+Result<std::vector<std::string>> expired_backups(const std::vector<std::string>& all, unsigned days,
+                                                 std::int64_t now_s);
 
 /// Locks the directory with flock(2) for as long as the result lives, and waits a while for other holders. Only root
 /// must be able to change the directory: the digests protect against damage, not against an intruder.

@@ -130,11 +130,12 @@ std::string doubt_about(const MysqlView& view, const std::string& node) {
 
 /// For the time without a primary: which node has every acknowledged write, and what to do.
 std::string who_has_all(const MysqlView& view) {
-  for (const auto& [node, notice] : view.notices)
-    if (notice.kind == mysql::Notice::Kind::replica && !notice.progress.empty())
-      return fmt::format("NO PRIMARY yet: {} is being promoted, and {}. No action is needed.", node, notice.progress);
   const mysql::Record& record = view.record;
   const std::vector<std::string> all = mysql::holders(facts_of(view));
+  for (const std::string& node : all)
+    if (const std::string progress = view.notice_of(node).progress;
+        !progress.empty() && judge_promotion(view, node).granted())
+      return fmt::format("NO PRIMARY yet: {} {}. No action is needed.", node, progress);
   if (all.empty())
     return fmt::format(
         "NO PRIMARY: no known database has every acknowledged write. The database on {} is not the one in the "
@@ -326,8 +327,7 @@ void describe_backups(CLI::App& verb, MysqlOptions& options) {
   BackupOptions& own = options.backup;
   auto* const backup = verb.add_subcommand("backup", "back up this node's database, and archive its binary logs");
   backup->add_option("--to", own.folder, "the directory of the backups")->required();
-  backup->add_option("--keep", own.keep, "how many backups to keep")
-      ->capture_default_str()
+  backup->add_option("--keep", own.keep, "for how many days backups are kept from now on (at first: 7)")
       ->check(CLI::Range(1U, 10000U));
   backup->add_flag("--daily", own.daily, "from now on, take a backup every day and archive the logs every 5 minutes");
   auto* const restore = verb.add_subcommand("restore", "bring the database on all nodes back to an earlier moment");
@@ -460,14 +460,15 @@ Result<std::string> meaning_of_force(const MysqlView& view, bool restored) {
   if (!other.empty())
     return fmt::format(
         "With this command, you confirm that {0} is switched off and stays off. If it still runs, everything that was "
-        "written there is lost.{1}{2}",
+        "written there is lost. Writes that {3} has received, but fails to apply, are archived and given up.{1}{2}",
         other,
         judge_promotion(view, view.self).granted()
             ? ""
             : fmt::format(" {} If you continue, they are lost.", doubt_about(view, view.self)),
         view.cut_off
             ? fmt::format(" {} is cut off, so {} may be serving the clients: look there first.", view.self, other)
-            : "");
+            : "",
+        view.self);
   if (record.exists() && record.primary != view.self)
     return fmt::format(
         "{0} MAY LACK acknowledged writes. If you continue, every write that {1} acknowledged but {0} never received "

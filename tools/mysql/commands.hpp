@@ -44,7 +44,7 @@ struct SetupOptions {
 /// For `backup` and `restore`; see backup.hpp.
 struct BackupOptions {
   std::string folder;
-  unsigned keep = 7;    // backup: how many backups stay
+  unsigned keep = 0;    // backup: for how many days backups stay; 0: as the directory says
   bool daily = false;   // backup
   std::string until;    // restore: a time or a GTID; "" is the end of the archive
   bool beside = false;  // restore

@@ -36,7 +36,7 @@ std::string database_xml(const SetupNames& names, unsigned extra_port) {
          pairs_xml("instance_attributes", names.resource + "-params", parameters) +
          operations_xml(names.resource, {{"start", "0", "120s"},
                                          {"stop", "0", "120s"},
-                                         {"promote", "0", "120s"},
+                                         {.name = "promote", .interval = "0", .timeout = "120s", .on_fail = "demote"},
                                          {"demote", "0", "120s"},
                                          {"notify", "0", "90s"},
                                          {"monitor", "1s", "30s", "Promoted"},

@@ -41,6 +41,7 @@ std::string_view words_of(Fate fate) {
     case Fate::replaced:
       return "lost with the old database, which a copy replaces";
     case Fate::dropped:
+    case Fate::abandoned:
       return "received, but never applied, and discarded";
   }
   return "";

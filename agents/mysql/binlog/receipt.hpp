@@ -29,10 +29,11 @@ RowCounts count_rows(std::istream& readable_tail);
 
 /// What became of transactions that the primary does not have.
 enum class Fate {
-  undone,    // row by row; the rest of the database was kept
-  cut,       // from the binary log, so that crash recovery has rolled them back
-  replaced,  // together with the whole database, by a copy of the primary's
-  dropped,   // received but never applied; the relay log was given up
+  undone,     // row by row; the rest of the database was kept
+  cut,        // from the binary log, so that crash recovery has rolled them back
+  replaced,   // together with the whole database, by a copy of the primary's
+  dropped,    // received but never applied; the relay log was given up
+  abandoned,  // the same by `force`, although this node may have acknowledged them
 };
 
 struct Receipt {

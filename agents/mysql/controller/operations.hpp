@@ -4,6 +4,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "agents/mysql/controller/ports.hpp"
@@ -17,7 +18,7 @@ struct Request {
   std::vector<std::string> live = {};      // they run an instance that is not being stopped
   std::vector<std::string> promoted = {};  // their instance is promoted, and is neither being demoted nor stopped
   std::string primary = {};                // it is promoted and not being demoted, or this transition promotes it
-  bool continues = false;                  // the last call has returned Reply::continues
+  bool continues = false;                  // the last call of start() has returned Reply::continues
 };
 
 namespace operations {
@@ -27,11 +28,15 @@ Reply start(const Instance& it, const Request& request);
 /// Never reports a running server as stopped, and acknowledges no commit that waits.
 Reply stop(const Instance& it, const Request& request);
 /// Makes the server writable, if the record and the evidence allow it, and after it has applied all that it received.
+/// It succeeds only if the server is writable, because the manager then starts the clients' address.
 Reply promote(const Instance& it, const Request& request);
+/// Returns the failure of a promotion that only needs more time, and withdraws the promotion score. The helper
+/// publishes it again when the server is ready, so the manager neither repeats the promotion nor disturbs the work.
+Reply postpone_promotion(const Instance& it, std::string_view why, Time deadline);
 /// Stops writes, and gives the replicas some seconds to apply the last one, so that a switchover is short.
 Reply demote(const Instance& it, const Request& request);
 
-/// Adds to this node's notice how far an operation is that continues in the background.
+/// Adds to this node's notice how far a start is that continues in the background.
 void publish_progress(const Instance& it, const std::string& text);
 
 /// Runs on every node before the promotion of any, and after the fencing that the promotion needs.

@@ -23,7 +23,7 @@ namespace systole::mysql {
 struct Reply {
   OcfCode code = OcfCode::ok;
   std::string reason = {};  // why it failed
-  /// The time is over, but the server is working on what the operation waits for. The manager is told that it has
+  /// Only of a start: the time is over, but the server is still recovering. The manager is told that the start has
   /// succeeded, because it would restart the server, and the operation is repeated in the background (ADR 62).
   bool continues = false;
   bool is_ok() const { return code == OcfCode::ok; }
@@ -108,6 +108,8 @@ class Server {
   /// Stops the receiver, applies everything received, and returns the position. Errc::corrupt: that will never be
   /// possible. Nothing is deleted in any case.
   virtual Result<History> drain(Time deadline) = 0;
+  /// Stops the applier, archives what it has not applied as far as that is possible, and returns the position.
+  virtual Result<History> abandon_received(Time deadline) = 0;
   /// Restarts the receiver, so that it acknowledges on the new connection only, or not at all.
   virtual Result<void> acknowledge(bool on, Time deadline) = 0;
   virtual Result<void> revoke_acknowledgement_on_reconnect(Time deadline) = 0;
@@ -228,6 +230,7 @@ class Manifest {
   virtual Result<std::string> why_incomplete() const = 0;
   /// The first reason stays.
   virtual Result<void> mark_incomplete(const std::string& why) const = 0;
+  /// Also ends is_rejoining() and must_follow().
   virtual Result<void> mark_complete() const = 0;
   /// Returns why the database cannot follow a primary, whatever its position; "": it can.
   virtual std::string why_copy_is_needed() const = 0;

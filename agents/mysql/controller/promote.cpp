@@ -8,6 +8,7 @@
 
 #include "agents/mysql/controller/operations.hpp"
 #include "agents/mysql/controller/records.hpp"
+#include "agents/mysql/failover/exit_reasons.hpp"
 #include "agents/mysql/failover/facts.hpp"
 #include "common/base/probe.hpp"
 #include "common/base/text.hpp"
@@ -30,16 +31,11 @@ class Promotion {
       if (!*closed) return {};  // it is promoted already
       it_.warn(std::string(opened_replica_closed));
     }
-    if (it_.manifest.is_rejoining())
-      return failure(
-          "not promoted: the errant transactions of this database are being rolled back, and it must follow a primary "
-          "before it can be promoted");
     if (!status->gap.empty())
       if (const auto marked = it_.manifest.mark_incomplete(status->gap); !marked) return refusal(marked.error());
     // A helper that still ran could restart the receiver after the drain.
     const auto ended = retried([&] { return it_.host.end_helper(); });
     Reply reply = !ended ? failure("the resident helper: " + ended.error().what) : take_over();
-    if (reply.continues) return reply;
     it_.host.start_helper();
     if (reply.is_ok()) it_.server.take_over_events(deadline_);
     return reply;
@@ -55,13 +51,13 @@ class Promotion {
     if (const auto ended = it_.host.end_following(); !ended) return failure(ended.error().what);
     const auto grant = await_permission(may_promote);
     if (!grant) return refusal(grant.error());
-    if (Reply compared = compare_histories(*grant); !compared.is_ok() || compared.continues) return compared;
-    // The rest of the promotion needs time, too.
-    const auto position = drain(grant->facts.operator_confirmed, within(it_.left_until(deadline_) * 2 / 3));
-    if (!position && position.error().code == Errc::timeout && it_.server.is_working(within(2s)))
-      return {.continues = true};
-    if (!position) return failure("not promoted, as data would be lost: " + position.error().what);
+    if (Reply compared = compare_histories(*grant); !compared.is_ok()) return compared;
     Record next = grant->permission.next;
+    if (const auto ended = end_rejoin(grant->facts, next); !ended) return refusal(ended.error());
+    const auto position = drain(grant->facts.operator_confirmed);
+    if (!position && position.error().code == Errc::timeout)
+      return postpone_promotion(it_, position.error().what, deadline_);
+    if (!position) return failure("not promoted, as data would be lost: " + position.error().what);
     if (const auto written = write_record(grant->facts, next); !written) return refusal(written.error());
     it_.state.clear_override();
     if (const auto settled = settle_with_replica(*position, next); !settled) return refusal(settled.error());
@@ -100,9 +96,9 @@ class Promotion {
     const Record& record = record_of(grant.facts);
     std::vector<std::string> rivals = request_.live;
     if (record_decides)
-      std::erase_if(rivals, [&](const auto& node) { return record.primary != it_.self() || node != record.in_sync; });
+      std::erase_if(rivals, [&](const auto& node) { return !may_have_more(record, it_.self(), node); });
     if (rivals.empty()) return {};
-    if (Reply awaited = await_starts(rivals); !awaited.is_ok() || awaited.continues) return awaited;
+    if (Reply awaited = await_starts(rivals); !awaited.is_ok()) return awaited;
     const auto election = hold_election(rivals);
     if (!election) return failure(election.error().what);
     if (!election->better.empty()) return yield_to(*election, record.exists() && !record_decides);
@@ -117,11 +113,11 @@ class Promotion {
     for (const Time end = end_of_waiting();;) {
       const auto notices = retried([&] { return it_.manager.notices(within(tool_timeout)); });
       if (!notices) return failure(notices.error().what);
-      const auto is_starting = [&](const auto& each) {
-        return has(rivals, each.first) && each.second.kind == Notice::Kind::down && !each.second.progress.empty();
-      };
-      if (std::ranges::none_of(*notices, is_starting)) return {};
-      if (!it_.host.pause(retry_pause, end)) return {.continues = true};
+      const auto starting = std::ranges::find_if(
+          *notices, [&](const auto& each) { return has(rivals, each.first) && is_starting(each.second); });
+      if (starting == notices->end()) return {};
+      if (!it_.host.pause(retry_pause, end))
+        return postpone_promotion(it_, starting->first + ", which may have more, is still starting", deadline_);
     }
   }
 
@@ -159,14 +155,44 @@ class Promotion {
                     needs_force ? ", by 'systole mysql force' there" : ""));
   }
 
-  /// `may_lose`: the operator has given up what cannot be applied.
-  Result<History> drain(bool may_lose, Time deadline) {
-    const auto drained = it_.server.drain(deadline);
-    if (drained || drained.error().code != Errc::corrupt) return drained;
+  /// A rejoin needs a primary to complete. If the operator cuts it short, the binary log may have transactions that
+  /// were rolled back, so no replica may continue from it.
+  Result<void> end_rejoin(const PromotionFacts& facts, Record& next) {
+    if (!it_.manifest.is_rejoining()) return {};
+    if (!facts.operator_confirmed)
+      return Error{
+          Errc::refused,
+          "the errant transactions of this database are being rolled back, and it must follow a primary first"};
+    next.rewinds += 1;
+    return it_.host.end_rejoin();
+  }
+
+  /// Errc::timeout: the server is still working. The rest of the promotion needs time, too.
+  Result<History> try_to_drain() {
+    const auto drained = it_.server.drain(within(it_.left_until(deadline_) * 2 / 3));
+    if (drained || drained.error().code != Errc::timeout) return drained;
+    if (!it_.server.is_working(within(2s))) return Error{Errc::refused, drained.error().what};
+    return Error{Errc::timeout, "the server is still applying the writes that it has received"};
+  }
+
+  /// `may_lose`: the operator has given up what cannot be applied. A failure that may pass must happen twice for that.
+  Result<History> drain(bool may_lose) {
+    auto drained = try_to_drain();
+    const auto has_failed = [&] { return !drained && drained.error().code != Errc::timeout; };
+    if (may_lose && has_failed() && it_.host.pause(1s, deadline_)) drained = try_to_drain();
+    if (!has_failed() || drained.error().code == Errc::not_connected) return drained;
+    const Error& why = drained.error();
     // The restart after a failed promotion would forget what was received, and the next attempt would succeed.
-    if (const auto marked = it_.manifest.mark_incomplete(drained.error().what); !marked)
-      return Error{Errc::io, fmt::format("{}; {}", drained.error().what, marked.error().what)};
-    return may_lose ? it_.server.applied(deadline_) : drained;
+    if (const auto marked = why.code == Errc::corrupt ? it_.manifest.mark_incomplete(why.what) : Result<void>();
+        !marked)
+      return Error{Errc::io, fmt::format("{}; {}", why.what, marked.error().what)};
+    if (!may_lose) return Error{why.code, why.what + ". If the primary is gone for good, run 'systole mysql force'"};
+    const auto position = it_.server.abandon_received(deadline_);
+    if (!position) return Error{Errc::io, fmt::format("{}; {}", why.what, position.error().what)};
+    it_.host.report_loss(fmt::format(
+        "{} is promoted by force, and gives up writes that it has received: {}; see 'systole mysql receipts'",
+        it_.self(), why.what));
+    return position;
   }
 
   /// If no answer arrives, the record is written again until a write is answered. Reading it back proves nothing,
@@ -301,6 +327,13 @@ void note_fencing(const Instance& it, const Request& request) {
 
 Reply promote(const Instance& it, const Request& request) {
   return Promotion(it, request).run();
+}
+
+Reply postpone_promotion(const Instance& it, std::string_view why, Time deadline) {
+  probe("promotion postponed");
+  it.warn_unless(it.manager.set_score(score_never, it.within(tool_timeout, deadline)),
+                 "the promotion score could not be set");
+  return failure(fmt::format("{}: {}", promotion_postponed, why));
 }
 
 void publish_progress(const Instance& it, const std::string& text) {

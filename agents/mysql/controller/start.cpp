@@ -78,11 +78,10 @@ Reply prepare(const Instance& it, const StartPlan& plan, Time deadline) {
   return {};
 }
 
-/// The manager takes this server for started from now on. But the in-sync replica need not wait for it, and an election
-/// must.
-Reply continue_start(const Instance& it, const Record& record, const Request& request) {
+/// The manager takes this server for started from now on. It must not promote it yet, and an election must wait for it.
+Reply continue_start(const Instance& it, const Request& request) {
   if (request.continues) return {.continues = true};
-  if (record.primary == it.self() && !record.in_sync.empty()) set_score(it, score_lagging, request.deadline);
+  set_score(it, score_never, request.deadline);
   publish_progress(it, "is starting its server");
   return {.continues = true};
 }
@@ -117,7 +116,7 @@ Reply launch(const Instance& it, const StartPlan& plan, const Request& request) 
     launched = it.server.launch(whole, end);
   }
   if (!launched && launched.error().code == Errc::timeout) {
-    if (it.server.is_working(it.within(2s, request.deadline))) return continue_start(it, plan.record, request);
+    if (it.server.is_working(it.within(2s, request.deadline))) return continue_start(it, request);
     launched = await_server(it, request.deadline);
   }
   return launched ? Reply{} : failure(launched.error().what);

@@ -14,6 +14,7 @@ namespace systole::mysql {
 namespace {
 
 constexpr Duration score_again = 5min, after_failure = 1s, takeover_timeout = 3s, return_again = 10s;
+constexpr Duration work_check_every = 10s, work_check_lasts = 1s;
 
 SyncRules with_identity(SyncRules rules, const std::string& identity) {
   rules.identity = identity;
@@ -25,13 +26,19 @@ SyncRules with_identity(SyncRules rules, const std::string& identity) {
 Supervisor::Supervisor(const Instance& it, std::string identity, Record own)
     : it_(it),
       identity_(std::move(identity)),
-      sync_(with_identity(it.rules, identity_), std::move(own), it.host.time()) {}
+      sync_(with_identity(it.rules, identity_), std::move(own), it.host.time()),
+      next_work_check_(it.within(work_check_every)) {}
 
-Supervisor::Outcomes Supervisor::step(const SeenServer& seen) {
+Supervisor::Outcomes Supervisor::step(SeenServer seen) {
   // The disk may have been full. An old copy names an old primary, from which this node would fetch its data.
   if (not_kept_ && it_.host.time() >= next_keeping_) {
     next_keeping_ = it_.within(after_failure);
     if (keep_own(it_, *not_kept_)) not_kept_.reset();
+  }
+  // An applier that hangs must not postpone the promotion for ever.
+  if (sync_.is_draining() && seen.applies && it_.host.time() >= next_work_check_) {
+    next_work_check_ = it_.within(work_check_every);
+    seen.applies = it_.server.is_working(it_.within(work_check_lasts));
   }
   feed(seen);
   if (std::exchange(has_new_confirmation_, false)) feed(OperatorConfirmation{*confirmation_});
@@ -213,6 +220,7 @@ void Supervisor::publish_score(const std::string& why_incomplete, bool gives_way
   facts.why_incomplete = why_incomplete;
   // Without any score, a constraint from a manual move could win, and the primary would be demoted in vain.
   const int score = gives_way ? score_never : promotion_score(facts).value_or(score_never);
+  if (score != score_never && sync_.would_promotion_wait()) return;  // see operations::postpone_promotion()
   if (it_.host.time() < next_score_ && (!score_ || *score_ == score)) return;
   const auto sent = it_.manager.set_score(score, soon());
   score_ = sent ? std::optional(score) : std::nullopt;

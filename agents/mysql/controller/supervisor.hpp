@@ -23,7 +23,7 @@ class Supervisor {
     std::string undone = {};                  // a change by hand that was reverted
   };
   /// Call this after each sample, about ten times a second.
-  Outcomes step(const SeenServer& seen);
+  Outcomes step(SeenServer seen);
 
   /// Publishes the promotion score if it has changed, and now and then again, because the cluster may have lost it.
   /// `gives_way`: another node should be promoted, because this one cannot write.
@@ -66,6 +66,7 @@ class Supervisor {
   const Instance& it_;
   std::string identity_;
   SyncCoordinator sync_;
+  Time next_work_check_;
   Outcomes outcomes_;
   History barrier_;
   std::optional<Fault> not_asked_;

@@ -10,6 +10,8 @@ namespace systole::mysql {
 
 /// A monitor finds no server while a new copy takes the place of the database.
 inline constexpr std::string_view planned_restart = "it restarts with its new copy";
+/// A promotion has failed only because it needs more time. It is repeated when the server is ready.
+inline constexpr std::string_view promotion_postponed = "the promotion is postponed";
 /// `systole mysql join` has not prepared this machine, which may have been replaced.
 inline constexpr std::string_view not_joined = "this node has not joined the database yet";
 /// The file system of the database has no free space.

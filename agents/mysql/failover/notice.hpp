@@ -76,7 +76,7 @@ struct Notice {
   unsigned failover_s = 0;          // replica: how long it would need to take over after a power failure; 0: unknown
   bool is_too_slow = false;         // replica: that is longer than max_failover_time
   std::uint64_t receiving = 0;      // replica: the bytes that have arrived of an incomplete transaction
-  std::string progress = {};        // of a start or a promotion that continues in the background
+  std::string progress = {};        // of a long start, or of a replica that cannot be promoted yet
   bool stalled = false;             // primary: writers wait, and the in-sync replica should give up its place
   std::string invites = {};         // primary: the replica that should acknowledge; "": none
   bool wants_copy = false;          // replica: it waits for a copy of the database (copy_request.hpp)
@@ -116,6 +116,10 @@ std::optional<Notice> parse_notice(std::string_view text);
 std::string words_for_notice(std::string_view text);
 /// Returns the notice of a node on which no server runs.
 Notice down_notice(const Record& own, const std::string& identity);
+/// Returns whether the node's start continues in the background, so that it has not published its history yet.
+inline bool is_starting(const Notice& notice) {
+  return notice.kind == Notice::Kind::down && !notice.progress.empty();
+}
 /// Returns whether the notice doubts the in-sync replica of this version of the record.
 bool casts_doubt(const Notice& notice, const Record& record);
 /// Returns whether a node with this copy of the record must repeat the doubt of its own last notice. The notice can be

@@ -171,7 +171,7 @@ Permission may_promote(const PromotionFacts& promotion_facts) {
   if (!promotion_facts.shared)
     return {.by = Evidence::none, .why = "the cluster's primary record cannot be read", .next = {}, .passing = true};
   const Record& record = record_of(promotion_facts);
-  if (promotion_facts.must_follow)
+  if (promotion_facts.must_follow && !promotion_facts.operator_confirmed)
     return {.by = Evidence::none,
             .why =
                 "this server was started as a replica and has not caught up with a primary since, so it may lack "
@@ -237,7 +237,8 @@ Evidence may_release(const PromotionFacts& promotion_facts) {
 
 bool is_eligible(const PromotionFacts& promotion_facts) {
   const Record& record = record_of(promotion_facts);
-  if (promotion_facts.must_follow || !why_incomplete(promotion_facts).empty() || !promotion_facts.shared) return false;
+  if (promotion_facts.must_follow && !promotion_facts.operator_confirmed) return false;
+  if (!why_incomplete(promotion_facts).empty() || !promotion_facts.shared) return false;
   if (!record.exists()) return may_promote(promotion_facts).granted();
   if (is_alone_in_the_dark(promotion_facts)) return false;
   return is_primary(record, promotion_facts.self, promotion_facts.identity) ||

@@ -110,6 +110,11 @@ Permission may_go_on(const PromotionFacts& before, PromotionFacts now);
 /// Returns the evidence by which this node, the primary, may continue without its in-sync replica; none: writers wait.
 Evidence may_release(const PromotionFacts& promotion_facts);
 
+/// Returns whether the other node may have more than the record shows: it is the in-sync replica of `self`, whose disk
+/// may have been restored from a snapshot.
+inline bool may_have_more(const Record& record, const std::string& self, const std::string& other) {
+  return record.primary == self && record.in_sync == other;
+}
 /// Returns whether this node gets a promotion score. That follows from the record; the evidence is checked when the
 /// node is promoted. But a node that was started alone gets no score until it has heard from the other one: its
 /// promotion would fail, and the manager would restart its server again and again.

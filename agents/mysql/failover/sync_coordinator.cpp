@@ -93,6 +93,15 @@ PromotionFacts SyncCoordinator::promotion_facts() const {
   return promotion_facts;
 }
 
+bool SyncCoordinator::would_promotion_wait() const {
+  if (leads()) return false;
+  const bool record_decides = record().exists() && override_ != record();
+  return is_draining() || std::ranges::any_of(cluster_.notices, [&](const auto& each) {
+           return each.first != rules_.self && is_member(each.first) && is_starting(each.second) &&
+                  (!record_decides || may_have_more(record(), rules_.self, each.first));
+         });
+}
+
 // ---- Events ---------------------------------------------------------------------------------------------------------
 
 void SyncCoordinator::on(Time now, const SeenServer& seen, Effects& out) {
@@ -100,6 +109,7 @@ void SyncCoordinator::on(Time now, const SeenServer& seen, Effects& out) {
   if (seen.answers && !seen.acknowledges && server_.acknowledges) without_right_at_ = now;
   server_ = seen;
   confirm_due_ = true;
+  if (seen.answers && (!seen.applies || seen.streams)) is_draining_ = false;
   if (seen.answers || !seen.alive) note_role(now, seen.alive && seen.writable);
   prove(now, out);
   note_received();
@@ -501,6 +511,9 @@ Notice SyncCoordinator::notice() const {
   if (!leads()) notice.omitted = words_for_notice(server_.omitted);
   notice.behind_s = leads() ? 0 : behind_in_steps();
   notice.failover_s = leads() ? 0 : failover_s_;
+  if (is_draining() && server_.answers)
+    notice.progress =
+        fmt::format("is applying the writes that it has received, which needs {} s or more", std::max(failover_s_, 1U));
   notice.is_too_slow =
       rules_.failover_time_max > 0s && std::chrono::seconds(notice.failover_s) > rules_.failover_time_max;
   notice.receiving = leads() ? 0 : receiving_;

@@ -33,6 +33,7 @@ struct SeenServer {
   std::uint64_t alone = 0;           // commits acknowledged without a replica while the source was on (no_tx)
   bool streams = false;              // replication runs, and something has arrived recently
   bool applier_failed = false;       // the applier stopped with an error
+  bool applies = false;              // the applier runs, and has not applied everything that was received
   Duration behind = {};              // how far the applier is behind the primary
   Duration apply_time = {};          // how long it would need for what it has received, see ApplyEstimate
   std::uint64_t receiving = 0;       // as a replica: the bytes that have arrived of an incomplete transaction
@@ -212,6 +213,11 @@ class SyncCoordinator {
   Time since() const { return since_; }
   /// Input for may_promote() and is_eligible(). The caller must add must_follow and lacks, which depend on the datadir.
   PromotionFacts promotion_facts() const;
+  /// Returns whether the server has been applying a backlog, without a primary, ever since this helper began. That is
+  /// the case after a postponed promotion, and may be after a start.
+  bool is_draining() const { return is_draining_ && record().primary != rules_.self; }
+  /// Returns whether a promotion would have to wait for that, or for the start of a node that may have more.
+  bool would_promotion_wait() const;
 
  private:
   using Effects = std::vector<SyncEffect>;
@@ -327,6 +333,7 @@ class SyncCoordinator {
   std::uint64_t rewinds_ = 0;  // the record must count at least so many
 
   // State of a replica.
+  bool is_draining_ = true;  // unknown until the server has answered
   unsigned failover_s_ = 0;  // these two are in the notice, and change less often than the samples
   std::uint64_t receiving_ = 0;
   Time next_receiving_{};

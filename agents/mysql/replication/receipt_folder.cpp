@@ -106,7 +106,7 @@ Result<void> write_readable(const ReceiptPlace& at, const std::string& folder, c
 }
 
 bool was_acknowledged(const ReceiptPlace& at, const ErrantToArchive& what) {
-  return what.fate != Fate::dropped && at.was_primary_alone();
+  return what.fate == Fate::abandoned || (what.fate != Fate::dropped && at.was_primary_alone());
 }
 
 /// Always the same for the same tail, so that it is saved only once: 2026-11-29T14:05:59Z-0-1041-7[-received|-lost]-db.

@@ -470,7 +470,7 @@ Result<GtidList> drain_received(LocalServer& server, const Settings& settings, D
 
 Result<std::optional<std::string>> keep_received(LocalServer& server, const Settings& settings, const PeerHistory& peer,
                                                  const std::string& primary, const ReceiptPlace& receipts,
-                                                 Deadline deadline) {
+                                                 Deadline deadline, Fate fate) {
   const auto variables = server.variables(deadline);
   if (!variables) return variables.error();
   const auto logs = map_relay_logs(*variables, settings);
@@ -480,8 +480,7 @@ Result<std::optional<std::string>> keep_received(LocalServer& server, const Sett
   if (!errant) return errant.error();
   if (!errant->begin) return std::optional<std::string>{};
   const auto folder = archive_errant_once(
-      receipts,
-      {.settings = settings, .errant = *errant, .files = logs->files, .primary = primary, .fate = Fate::dropped},
+      receipts, {.settings = settings, .errant = *errant, .files = logs->files, .primary = primary, .fate = fate},
       deadline);
   if (!folder) return folder.error();
   return std::optional<std::string>{*folder};

@@ -116,7 +116,7 @@ Result<GtidList> follow(LocalServer& server, const Settings& settings, const Pri
 /// if there are none.
 Result<std::optional<std::string>> keep_received(LocalServer& server, const Settings& settings, const PeerHistory& peer,
                                                  const std::string& primary, const ReceiptPlace& receipts,
-                                                 Deadline deadline);
+                                                 Deadline deadline, Fate fate = Fate::dropped);
 
 /// Returns the statement CHANGE MASTER TO, or its equivalent on this server, with the replication account. `position`
 /// is the part that says where to begin. `proxy` leads to the primary.

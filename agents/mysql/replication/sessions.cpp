@@ -6,7 +6,6 @@
 
 #include <ctime>
 #include <map>
-#include <tuple>
 
 #include "common/base/text.hpp"
 
@@ -23,10 +22,6 @@ std::string is_user(const std::string& user) {
   std::string digits;
   for (const char c : user + "@") digits += fmt::format("{:02X}", static_cast<unsigned char>(c));
   return fmt::format("HEX(USER()) LIKE '{}%'", digits);
-}
-
-std::string is_client(const Settings& settings) {
-  return "NOT " + is_user(settings.replication.user);
 }
 
 Session::Kind kind_of_thread(const std::string& command) {
@@ -162,7 +157,6 @@ Result<void> SessionGuard::clear_the_way_for_writers(LocalServer& server, Deadli
 
 void SessionGuard::refuse(LocalServer& server, const std::vector<std::string>& users, Deadline deadline) {
   if (users == refused_ && (users.empty() || boot_time() < renew_refusal_at_)) return;
-  if (const auto all = refuses_all(server, deadline); !all || *all) return;
   std::vector<std::string> tests;
   for (const std::string& user : users) tests.push_back(is_user(user));
   if (users != refused_ && !users.empty())
@@ -172,28 +166,6 @@ void SessionGuard::refuse(LocalServer& server, const std::vector<std::string>& u
     log_.warning("cannot change which users are refused: {}", written.error().what);
   refused_ = users;
   renew_refusal_at_ = boot_time() + refusal_lasts / 3;
-}
-
-Result<bool> SessionGuard::refuses_all(LocalServer& server, Deadline deadline) const {
-  const auto present = server.ask("SELECT @@global.init_connect", deadline);
-  if (!present) return present.error();
-  return present->value().find(is_client(settings_)) != std::string::npos;
-}
-
-Result<void> SessionGuard::refuse_all(LocalServer& server, Duration span, Deadline deadline) {
-  if (span <= 0s) return write_refusal(server, {}, {}, deadline);
-  const auto is_renewal = refuses_all(server, deadline);
-  if (!is_renewal) return is_renewal.error();
-  if (const auto written = write_refusal(server, is_client(settings_), span, deadline); !written || *is_renewal)
-    return written;
-  auto seen = read(server, deadline);
-  if (!seen) return seen.error();
-  // A session that is still logging in (on MySQL it has no user) may be ours. If not, it will meet the refusal.
-  for (const Session& session : seen->all)
-    if (session.kind == Session::Kind::client && !session.like_ours &&
-        !has({"system user", "unauthenticated user", ""}, session.user))
-      std::ignore = server.run(fmt::format("KILL CONNECTION {}", session.id), deadline);  // it may have ended already
-  return {};
 }
 
 /// The server has no switch that refuses logins, so init_connect fails for these users. The condition includes the

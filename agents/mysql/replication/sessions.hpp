@@ -26,9 +26,6 @@ class SessionGuard {
   void end(LocalServer& server, const std::vector<Session>& sessions, Deadline deadline);
   /// Ends the sessions whose locks would keep clients from writing.
   Result<void> clear_the_way_for_writers(LocalServer& server, Deadline deadline);
-  /// Disconnects all clients, and refuses their logins for this time, or until clear_the_way_for_writers(). Zero lets
-  /// them in again.
-  Result<void> refuse_all(LocalServer& server, Duration span, Deadline deadline);
   /// Lets the users in again that enforce() has refused.
   void admit_all(LocalServer& server, Deadline deadline) { refuse(server, {}, deadline); }
   /// Begins a new piece of work, with its whole grace.
@@ -38,7 +35,6 @@ class SessionGuard {
  private:
   Result<void> read_transactions(LocalServer& server, SeenSessions& seen, Deadline deadline);
   void refuse(LocalServer& server, const std::vector<std::string>& users, Deadline deadline);
-  Result<bool> refuses_all(LocalServer& server, Deadline deadline) const;
   Result<void> write_refusal(LocalServer& server, const std::string& condition, Duration span, Deadline deadline);
 
   const Settings& settings_;

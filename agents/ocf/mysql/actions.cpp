@@ -10,7 +10,7 @@
 #include "agents/mysql/server/same_data.hpp"
 #include "agents/ocf/mysql/helper.hpp"
 #include "agents/ocf/mysql/instance.hpp"
-#include "agents/ocf/mysql/long_operation.hpp"
+#include "agents/ocf/mysql/long_start.hpp"
 #include "agents/ocf/mysql/mysql_agent.hpp"
 #include "agents/ocf/mysql/rejoin_process.hpp"
 #include "common/base/text.hpp"
@@ -58,23 +58,13 @@ void after_start(LocalInstance& here, Deadline deadline) {
   if (server) warn_of_dangers(*server, here.settings, here.call, deadline);
 }
 
-void end_long_operations(Call& call) {
-  for (const auto kind : {LongOperation::Kind::promote, LongOperation::Kind::start})
-    if (const auto ended = LongOperation(call, kind).end(); !ended) call.log().warning("{}", ended.error().what);
+void end_long_start(Call& call) {
+  if (const auto ended = LongStart(call).end(); !ended) call.log().warning("{}", ended.error().what);
 }
 
 Reply attempt_start(LocalInstance& here, const Request& request) {
   const Reply reply = operations::start(here.ports(), request);
   if (reply.is_ok() && !reply.continues) after_start(here, Deadline(request.deadline));
-  return reply;
-}
-
-Reply attempt_promotion(LocalInstance& here, const Request& request) {
-  const Time soon = here.ports().within(here.settings.sql_timeout, request.deadline);
-  if (const auto taken = here.server.take_precedence("the promotion", promotion_grace, soon); !taken)
-    return failure(taken.error().what);
-  const Reply reply = operations::promote(here.ports(), request);
-  here.server.give_up_precedence();
   return reply;
 }
 
@@ -126,9 +116,9 @@ OcfCode MysqlAgent::start(Call& call) {
   if (!settings.promotable) return answer(call, start_single(here));
   for (const std::string& overruled : overruled_options(program_.options, settings.product))
     call.log().warning("{}", overruled);
-  const LongOperation start(call, LongOperation::Kind::start);
+  const LongStart start(call);
   if (start.runs()) return OcfCode::ok;
-  end_long_operations(call);
+  end_long_start(call);
   const Reply reply = attempt_start(here, here.request());
   disk_hung_ = here.server.has_disk_hung();
   if (!reply.continues) return answer(call, reply);
@@ -141,7 +131,7 @@ OcfCode MysqlAgent::start(Call& call) {
 OcfCode MysqlAgent::stop(Call& call) {
   const Settings settings = settings_of(call);
   LocalInstance here(call, settings, program_);
-  end_long_operations(call);
+  end_long_start(call);
   // When a deleted resource is stopped, the manager may not say that it was promotable.
   if (const auto own = here.cluster.own_copy(); !settings.promotable && own && !own->exists()) {
     for (const auto& helpers : {end_rejoin(call), end_helper(call)})
@@ -158,20 +148,25 @@ OcfCode MysqlAgent::promote(Call& call) {
   const Settings settings = settings_of(call);
   if (const auto process = find_server(settings, program_); !process) return without_server(call, process);
   LocalInstance here(call, settings, program_);
-  const LongOperation promotion(call, LongOperation::Kind::promote);
-  if (promotion.runs()) return OcfCode::ok;
-  const Reply reply = LongOperation(call, LongOperation::Kind::start).is_unfinished()
-                          ? Reply{.continues = true}
-                          : attempt_promotion(here, here.request());
-  return answer(call, reply.continues ? promotion.launch(here, program_, attempt_promotion) : reply);
+  const Instance& it = here.ports();
+  const Request request = here.request();
+  const LongStart start(call);
+  for (const Time end = it.within(it.left_until(request.deadline) / 2); start.runs();)
+    if (!pause_for(20ms, end))
+      return answer(call, operations::postpone_promotion(it, "the server is still starting", request.deadline));
+  if (start.is_unfinished()) return call.explain(OcfCode::error, "the start has failed");
+  const Time soon = it.within(settings.sql_timeout, request.deadline);
+  if (const auto taken = here.server.take_precedence("the promotion", promotion_grace, soon); !taken)
+    return call.explain(OcfCode::error, taken.error().what);
+  const Reply reply = operations::promote(it, request);
+  here.server.give_up_precedence();
+  return answer(call, reply);
 }
 
 OcfCode MysqlAgent::demote(Call& call) {
   const Settings settings = settings_of(call);
   LocalInstance here(call, settings, program_);
-  if (const auto ended = LongOperation(call, LongOperation::Kind::promote).end(); !ended)
-    return call.explain(OcfCode::error, ended.error().what);
-  if (LongOperation(call, LongOperation::Kind::start).runs()) return OcfCode::ok;
+  if (LongStart(call).runs()) return OcfCode::ok;
   if (const auto process = find_server(settings, program_); !process) {
     if (is_absent(process)) {
       operations::withdraw_score(here.ports(), call.deadline());
@@ -195,7 +190,7 @@ OcfCode MysqlAgent::demote(Call& call) {
 OcfCode MysqlAgent::notify(Call& call) {
   const Settings settings = settings_of(call);
   if (call.meta().notify_operation() != "promote" || is_absent(find_server(settings, program_))) return OcfCode::ok;
-  if (LongOperation(call, LongOperation::Kind::start).is_unfinished()) return OcfCode::ok;
+  if (LongStart(call).is_unfinished()) return OcfCode::ok;
   LocalInstance here(call, settings, program_);
   if (call.meta().notify_type() == "pre") {
     Request request = here.request();

@@ -44,6 +44,8 @@ Result<void> DatadirManifest::mark_incomplete(const std::string& why) const {
 }
 
 Result<void> DatadirManifest::mark_complete() const {
+  if (const auto removed = RejoinMark(settings_).remove(); !removed) return removed;
+  if (const auto removed = MustFollow(settings_).remove(); !removed) return removed;
   return IncompleteMark(settings_).remove();
 }
 

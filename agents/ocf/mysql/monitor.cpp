@@ -13,7 +13,7 @@
 #include "agents/ocf/mysql/cluster.hpp"
 #include "agents/ocf/mysql/helper.hpp"
 #include "agents/ocf/mysql/instance.hpp"
-#include "agents/ocf/mysql/long_operation.hpp"
+#include "agents/ocf/mysql/long_start.hpp"
 #include "agents/ocf/mysql/mysql_agent.hpp"
 #include "agents/ocf/mysql/rejoin_process.hpp"
 #include "agents/ocf/mysql/server_tls.hpp"
@@ -324,7 +324,7 @@ class RoutineMonitor : public MysqlAgent {
     std::optional<LocalServer> server;
     Facts facts = gather(settings, Deadline(call.deadline()), process.has_value(), &server);
     LocalInstance here(call, settings, program_);
-    if (server && !LongOperation::monitor(call)) result = routine_result(here, *process, *server, std::move(facts));
+    if (server && !LongStart(call).monitor()) result = routine_result(here, *process, *server, std::move(facts));
     return OcfCode::ok;
   }
   std::optional<OcfCode> result;
@@ -350,7 +350,7 @@ OcfCode MysqlAgent::monitor(Call& call) {
   if (!process) return is_absent(process) ? no_server(here) : without_server(call, process);
   take_from_other_manager(call, *process);
   if (const std::string why = process->halted(); !why.empty()) return call.explain(OcfCode::error, why);
-  if (const auto code = LongOperation::monitor(call)) return *code;
+  if (const auto code = LongStart(call).monitor()) return *code;
   std::optional<LocalServer> server;
   Facts facts = gather(settings, deadline, true, &server);
   if (facts.refused) return refused(call, settings, cluster, *process, facts.silence);

@@ -236,6 +236,7 @@ void Sampler::measure_backlog(Time now, const Replication& status, SeenServer& s
   const History received = status.all_received(), applied = merged(seen.logged, History(status.replicated));
   lag_ = std::max(seen.behind, lag_meter_.step(now, received, applied));
   seen.apply_time = estimate_.step(now, {status.applied_to, status.unapplied_bytes(), missing(applied, received)});
+  seen.applies = status.sql_running && !contains(applied, received);
   const Coordinates& end = status.received_to;
   if (std::exchange(whole_, received) != received || end.file != whole_to_.file) whole_to_ = end;
   seen.receiving = end.position - std::min(end.position, whole_to_.position);
@@ -265,6 +266,11 @@ Result<void> Sampler::replica_facts(LocalServer& server, SeenServer& seen, Deadl
   seen.applier_failed = status.sql_errno != 0;
   seen.behind = std::chrono::seconds(std::clamp<long>(status.behind_s.value_or(0), 0, INT32_MAX));
   measure_backlog(now, status, seen);
+  if (status.sql_running && status.drain_interrupted()) {  // MariaDB no longer knows what it has received
+    const auto busy = server.threads("COMMAND = 'Slave_worker' AND STATE NOT LIKE 'Waiting for work%'", deadline);
+    if (!busy) return busy.error();
+    seen.applies = !status.all_read || !busy->empty();
+  }
   for (std::size_t row = 0; row < answer->rows.size() && seen.why_incomplete.empty(); ++row)
     seen.why_incomplete = gap_in([&](std::string_view column) { return answer->text(row, column); });
   if (status.by_gtid && seen.why_incomplete.empty() && lacks_the_first(seen.logged.set, status.primary_uuid))

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include <tuple>
 #include <utility>
 
 #include "agents/mysql/failover/judge.hpp"
@@ -106,6 +107,22 @@ Result<History> SqlServer::drain(Time deadline) {
     std::optional<Precedence> precedence;
     if (!precedence_) precedence.emplace(server, settings_, guard, rejoin_grace);
     return program_.drain != nullptr ? program_.drain(server, settings_, end) : flavor_.drain(server, settings_, end);
+  });
+}
+
+Result<History> SqlServer::abandon_received(Time deadline) {
+  return with_connection(deadline, [&](LocalServer& server, Deadline end) -> Result<History> {
+    const auto appliers = server.threads("COMMAND IN ('Slave_SQL', 'Slave_worker')", end);
+    if (!appliers) return appliers.error();
+    // STOP SLAVE would wait for one that hangs. They may have ended already.
+    for (const std::string& id : *appliers) std::ignore = server.run("KILL " + id, end);
+    if (const auto stopped = flavor_.stop_replication(server, end); !stopped) return stopped.error();
+    const auto own = server.variables(end);
+    if (!own) return own.error();
+    const auto kept = keep_received(server, settings_, {.state = {own->history(), own->executed}}, cluster_.self(),
+                                    cluster_.receipts(), end.within(end.left() / 2), Fate::abandoned);
+    if (!kept) call_.log().error("the writes that are given up cannot be archived: {}", kept.error().what);
+    return own->position();
   });
 }
 

@@ -237,7 +237,7 @@ TEST(MysqlFailover, refuses_a_former_primary_whose_history_differs) {
   EXPECT_EQ(rig.slave("n1", "Slave_IO_Running"), "");
 }
 
-TEST(MysqlFailover, does_not_promote_a_returning_server_before_it_catches_up) {
+TEST(MysqlFailover, promotes_a_returning_server_only_by_force) {
   Rig rig({"n1", "n2"});
   ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
   rig.kill_server("n1");
@@ -246,11 +246,14 @@ TEST(MysqlFailover, does_not_promote_a_returning_server_before_it_catches_up) {
   rig.kill_server("n2");
   ASSERT_EQ(rig.call("n1", "start", joining("n2")).code, 0) << "n2 is promoted, says the cluster, but does not answer";
   EXPECT_TRUE(rig.gets_score("n1", ""));
-  rig.force("n1");
   const Answer promoted = rig.call("n1", "promote", Rig::promotion("n1", "n1"));
   EXPECT_EQ(promoted.code, 1);
   EXPECT_NE(promoted.err.find("has not caught up"), std::string::npos) << promoted.err;
   EXPECT_EQ(rig.sql("n1", "SELECT @@read_only"), "1");
+  rig.force("n1");
+  ASSERT_TRUE(rig.gets_score("n1", "100"));
+  ASSERT_EQ(rig.call("n1", "promote", Rig::promotion("n1", "n1")).code, 0);
+  EXPECT_TRUE(rig.gets_score("n1", "1000"));
 }
 
 TEST(MysqlFailover, makes_a_crashed_primary_wait_for_its_successors_promotion) {

@@ -2,34 +2,25 @@
 // Work that takes longer than the timeouts. A stored function keeps a read-only server busy until the test lets it go.
 #include <fmt/format.h>
 #include <gtest/gtest.h>
-#include <sys/socket.h>
-#include <sys/un.h>
 
 #include <filesystem>
 #include <fstream>
 
+#include "agents/mysql/failover/exit_reasons.hpp"
 #include "agents/mysql/failover/notice.hpp"
-#include "common/base/handles.hpp"
-#include "common/os/child.hpp"
+#include "agents/mysql/record/receipts.hpp"
 #include "common/os/clock.hpp"
+#include "common/os/files.hpp"
 #include "tests/agents/mysql/rig.hpp"
 
 namespace systole::mysql {
 namespace {
 
-constexpr int degraded = 190, degraded_promoted = 191, promoted = 8;
+constexpr int degraded = 190, promoted = 8;
 
 auto connect_as(Rig& rig, const std::string& user, const std::string& node) {
   return sql::Connection::open({.socket = rig.folder(node) + "/run/socket", .host = {}, .port = 0, .tls = {}},
                                {.user = user, .password = {}}, Deadline::in(2min));
-}
-
-Fd connect_without_login(const std::string& path) {
-  Fd socket(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
-  sockaddr_un address{.sun_family = AF_UNIX, .sun_path = {}};
-  path.copy(address.sun_path, sizeof address.sun_path - 1);
-  EXPECT_EQ(::connect(socket.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address), 0);
-  return socket;
 }
 
 class Slow : public testing::TestWithParam<Product> {
@@ -74,29 +65,43 @@ class Slow : public testing::TestWithParam<Product> {
     ASSERT_EQ(rig->call("n1", "stop").code, 0);
   }
 
-  int hurried(const std::string& node, const std::string& action) {
-    Extra extra = action == "promote" ? Rig::promotion(node, node) : Extra{};
-    extra["CRM_meta_timeout"] = "9000";
-    const Answer answer = rig->call(node, action, extra);
-    EXPECT_EQ(answer.code, 0) << answer.err;
-    return answer.code;
+  void start_in_a_hurry(const std::string& node) {
+    const Answer answer = rig->call(node, "start", {{"CRM_meta_timeout", "9000"}});
+    ASSERT_EQ(answer.code, 0) << answer.err;
+  }
+  /// The manager must not be told of a success, and must not try again before the server is ready.
+  void expect_postponed_promotion(const std::string& node, const std::string& live) {
+    Extra extra = Rig::promotion(node, live);
+    extra["CRM_meta_timeout"] = "15000";
+    const Answer answer = rig->call(node, "promote", extra);
+    ASSERT_EQ(answer.code, 1) << answer.err;
+    EXPECT_NE(answer.err.find(promotion_postponed), std::string::npos) << answer.err;
+    EXPECT_TRUE(rig->gets_score(node, ""));
+    ASSERT_EQ(rig->call(node, "demote").code, 0);
+  }
+  /// The helper decides about the score before it publishes the progress for the second time.
+  void expect_no_score_while_it_applies() {
+    ASSERT_TRUE(eventually([&] { return progress("n2").starts_with("is applying"); }));
+    rig->set_attribute("n2", "db-lineage", "");
+    ASSERT_TRUE(eventually([&] { return progress("n2").starts_with("is applying"); }));
+    EXPECT_TRUE(rig->gets_score("n2", ""));
   }
   int monitor(const std::string& node) { return rig->call(node, "monitor", {{"CRM_meta_interval", "1000"}}).code; }
   std::string progress(const std::string& node) {
     return parse_notice(rig->attribute(node, "db-lineage")).value_or(Notice{}).progress;
   }
 
-  /// Lets the server finish, and checks that it was not restarted, and that the manager sees no failure.
+  /// Lets the server finish, and checks that it asks for its promotion then, without having been restarted.
   void expect_to_serve_both_rows() {
     const pid_t server = rig->server("n2").value().pid();
     let_go();
-    int code = 0;
-    EXPECT_TRUE(eventually([&] { return (code = monitor("n2")) != degraded_promoted; }));
-    EXPECT_EQ(code, promoted);
+    ASSERT_TRUE(rig->gets_score("n2", "100"));
+    ASSERT_EQ(rig->call("n2", "promote", Rig::promotion("n2", "n2")).code, 0);
+    EXPECT_EQ(monitor("n2"), promoted);
     EXPECT_EQ(rig->server("n2").value().pid(), server);
     EXPECT_TRUE(as("app", "n2", {"INSERT INTO d.t VALUES (3)"}));
     EXPECT_EQ(rig->sql("n2", "SELECT k FROM d.t ORDER BY k"), "1 2 3");
-    EXPECT_EQ(progress("n2"), "");
+    EXPECT_TRUE(eventually([&] { return progress("n2").empty(); }));
   }
 
   std::optional<Rig> rig;
@@ -105,57 +110,43 @@ class Slow : public testing::TestWithParam<Product> {
 INSTANTIATE_TEST_SUITE_P(, Slow, testing::Values(Product::mariadb, Product::mysql),
                          [](const auto& each) { return std::string(to_string(each.param)); });
 
-TEST_P(Slow, a_promotion_outlasts_its_action_and_keeps_clients_out) {
+TEST_P(Slow, a_drain_that_outlasts_the_promotion_postpones_it) {
   ASSERT_NO_FATAL_FAILURE(lose_primary_after_slow_write());
-  auto early = connect_as(*rig, "app", "n2");
-  ASSERT_TRUE(early);
-  ASSERT_EQ(rig->sql("n2", "SET GLOBAL connect_timeout=3600"), "");
-  const Fd logs_in = connect_without_login(rig->folder("n2") + "/run/socket");
-  const auto logins = [&] {
-    return rig->sql("n2", "SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE USER = 'unauthenticated user'");
-  };
-  ASSERT_TRUE(eventually([&] { return logins() == "1"; }));
-  ASSERT_EQ(hurried("n2", "promote"), 0);
-  EXPECT_NE(logins(), "0") << "it may be a process of the agent";
-  EXPECT_EQ(monitor("n2"), degraded_promoted);
-  EXPECT_FALSE(early->query("SELECT COUNT(*) FROM d.t", Deadline::in(2min)));
-  EXPECT_FALSE(as("app", "n2", {"SELECT COUNT(*) FROM d.t"})) << "it lacks acknowledged rows";
+  ASSERT_NO_FATAL_FAILURE(expect_postponed_promotion("n2", "n2"));
+  EXPECT_EQ(monitor("n2"), 0);
   EXPECT_EQ(rig->record().primary, "n1");
-  EXPECT_TRUE(eventually([&] { return progress("n2").find("are left") != std::string::npos; }));
+  expect_no_score_while_it_applies();
   expect_to_serve_both_rows();
 }
 
-TEST_P(Slow, a_promotion_completes_the_drain_that_a_start_began) {
+/// Without on-fail=demote, the manager restarts the server after a postponed promotion.
+TEST_P(Slow, a_restarted_replica_gets_its_score_after_the_drain) {
   ASSERT_NO_FATAL_FAILURE(lose_primary_after_slow_write());
   rig->kill_server("n2");
   ASSERT_EQ(rig->call("n2", "stop").code, 0);
-  ASSERT_EQ(hurried("n2", "start"), 0);
-  ASSERT_EQ(hurried("n2", "promote"), 0);
-  ASSERT_EQ(rig->sql("n2", "SELECT @@read_only"), "1");
+  ASSERT_NO_FATAL_FAILURE(start_in_a_hurry("n2"));
+  expect_no_score_while_it_applies();
   expect_to_serve_both_rows();
 }
 
-TEST_P(Slow, a_demotion_ends_the_promotion_and_lets_clients_in) {
+TEST_P(Slow, force_archives_what_the_drain_cannot_apply) {
   ASSERT_NO_FATAL_FAILURE(lose_primary_after_slow_write());
-  ASSERT_EQ(hurried("n2", "promote"), 0);
-  ASSERT_EQ(rig->call("n2", "demote").code, 0);
+  if (GetParam() == Product::mysql) {
+    ASSERT_EQ(rig->sql("n2", "SET GLOBAL super_read_only=OFF"), "");
+  }
+  ASSERT_EQ(rig->sql("n2", "INSERT INTO d.t VALUES (2)"), "");
   let_go();
-  EXPECT_TRUE(eventually([&] { return rig->sql("n2", "SELECT COUNT(*) FROM d.t") == "2"; }));
-  EXPECT_TRUE(as("app", "n2", {"SELECT COUNT(*) FROM d.t"}));
-  EXPECT_EQ(monitor("n2"), 0);
-  EXPECT_EQ(rig->record().primary, "n1");
-}
-
-TEST_P(Slow, the_monitor_fails_if_the_promotion_is_killed) {
-  ASSERT_NO_FATAL_FAILURE(lose_primary_after_slow_write());
-  ASSERT_EQ(hurried("n2", "promote"), 0);
-  ASSERT_TRUE(
-      kill_process(find_background(rig->folder("n2") + "/state/systole-mysql-db.promotion.pid").value(), SIGKILL));
-  EXPECT_EQ(monitor("n2"), 1);
-  let_go();
-  EXPECT_EQ(rig->call("n2", "stop").code, 0);
-  ASSERT_EQ(rig->call("n2", "start").code, 0);
-  EXPECT_EQ(monitor("n2"), 0);
+  const Answer refused = rig->call("n2", "promote", Rig::promotion("n2", "n2"));
+  ASSERT_EQ(refused.code, 1);
+  EXPECT_NE(refused.err.find("systole mysql force"), std::string::npos) << refused.err;
+  rig->force("n2");
+  const Answer forced = rig->call("n2", "promote", Rig::promotion("n2", "n2"));
+  ASSERT_EQ(forced.code, 0) << forced.err;
+  EXPECT_TRUE(as("app", "n2", {"INSERT INTO d.t VALUES (3)"}));
+  const std::string folder = receipts_folder(agents::paths_from(rig->environment("n2", "promote")));
+  ASSERT_EQ(unread_receipts(folder, "db"), Receipts::lost) << forced.err;
+  const auto saved = read_file(folder + "/" + *receipts_in(folder, "db").begin() + "/tail.binlog");
+  EXPECT_NE(saved.value().find("INSERT INTO d.t VALUES (2)"), std::string::npos);
 }
 
 TEST_P(Slow, a_start_outlasts_its_action_and_a_promotion_waits) {
@@ -165,11 +156,11 @@ TEST_P(Slow, a_start_outlasts_its_action_and_a_promotion_waits) {
   for (const char* const node : {"n1", "n2"}) ASSERT_EQ(rig->call(node, "stop").code, 0);
   std::ofstream(rig->folder("n2") + "/recovery.sql") << "DO d.slow(0);\n";
   configure("n2", fmt::format("init-file={}/recovery.sql\n", rig->folder("n2")));
-  ASSERT_EQ(hurried("n2", "start"), 0);
+  ASSERT_NO_FATAL_FAILURE(start_in_a_hurry("n2"));
   EXPECT_EQ(monitor("n2"), degraded);
   EXPECT_TRUE(eventually([&] { return progress("n2").starts_with("is starting"); }));
-  ASSERT_EQ(hurried("n2", "promote"), 0);
-  EXPECT_EQ(monitor("n2"), degraded_promoted);
+  ASSERT_NO_FATAL_FAILURE(expect_postponed_promotion("n2", "n2"));
+  EXPECT_EQ(monitor("n2"), degraded);
   expect_to_serve_both_rows();
 }
 
@@ -179,14 +170,12 @@ TEST_P(Slow, a_resuming_primary_waits_for_its_starting_replica) {
   for (const char* const node : {"n1", "n2"}) ASSERT_EQ(rig->call(node, "stop").code, 0);
   std::ofstream(rig->folder("n2") + "/recovery.sql") << "DO d.slow(0);\n";
   configure("n2", fmt::format("init-file={}/recovery.sql\n", rig->folder("n2")));
-  ASSERT_EQ(hurried("n2", "start"), 0);
+  ASSERT_NO_FATAL_FAILURE(start_in_a_hurry("n2"));
   ASSERT_EQ(rig->call("n1", "start").code, 0);
-  Extra extra = Rig::promotion("n1", "n1 n2");
-  extra["CRM_meta_timeout"] = "9000";
-  ASSERT_EQ(rig->call("n1", "promote", extra).code, 0);
-  EXPECT_EQ(monitor("n1"), degraded_promoted);
+  ASSERT_NO_FATAL_FAILURE(expect_postponed_promotion("n1", "n1 n2"));
   let_go();
-  EXPECT_TRUE(eventually([&] { return monitor("n1") == promoted; }));
+  ASSERT_TRUE(rig->gets_score("n1", "1000"));
+  ASSERT_EQ(rig->call("n1", "promote", Rig::promotion("n1", "n1 n2")).code, 0);
   EXPECT_NE(rig->attribute("n2", "db-history"), "");
 }
 

@@ -3,6 +3,8 @@
 """Backs up a pair while clients write, drops their table, and restores it with `systole mysql restore`.
 
 usage: backup_test.py BUILD_FOLDER [unittest's arguments]"""
+import hashlib
+import json
 import os
 import secrets
 import shutil
@@ -15,12 +17,13 @@ from harness import mysql
 from harness.cluster import VIP
 from harness.debian import USER_SQL, DebianPair
 from harness.mariadb import MARIADB
-from harness.programs import build_folder
+from harness.programs import SOURCES, build_folder
 from harness.waiting import wait_until
 
 BUILD = build_folder()
 PATIENCE = 300  # s
 DIR = "/var/backups/db"
+LEDGER = "CREATE TABLE IF NOT EXISTS " + USER_SQL.split("CREATE TABLE ")[1].split(";")[0]
 JOURNAL = "/var/lib/systole/restore-db"
 SYSTEMCTL = """#!/bin/sh
 [ "$1" = enable ] || exit 0
@@ -63,7 +66,7 @@ class SmallPair(DebianPair):
 
 
 class Case(unittest.TestCase):
-    """The tests run in the order of their names. Each begins with the state that the previous one left."""
+    """The tests of a class share a pair. Each begins with n1 as the primary, an empty ledger, and no backups."""
     product, witness = "mariadb", None
 
     @classmethod
@@ -83,6 +86,16 @@ class Case(unittest.TestCase):
         except BaseException:
             cls.pair.stop()
             raise
+
+    def setUp(self):
+        self.pair.end_children(*self.pair.children, seconds=60)
+        if self.await_pair() != "n1":
+            self.pair.switch_over("systole", "n2", "n1")
+            self.await_pair()
+        self.sql("n1", LEDGER)
+        self.pair.empty_ledger("n1", PATIENCE, PATIENCE)
+        for node in self.pair.names:
+            self.pair.at(node, "rm", "-rf", DIR)
 
     def systole(self, node, *words, code=0):
         found, said = self.pair.systole(node, *words)
@@ -123,12 +136,11 @@ class Case(unittest.TestCase):
         wait_until(lambda: not self.sql(replica, "SHOW TABLES FROM demo LIKE 'ledger'"), PATIENCE, "the drop")
         lines = (line.split() for line in self.pair.ledger.read_text().splitlines())
         acknowledged = {(int(w[1]), int(w[2])): int(w[3]) / 1e9 for w in lines if w[0] == "A"}
-        cls = type(self)
-        cls.until = time.strftime("%Y-%m-%d %H:%M:%SZ", time.gmtime(second))
-        cls.earlier = {key for key, at in acknowledged.items() if at < moment}
-        cls.later = {(writer, seq + 1) for (writer, seq), at in acknowledged.items() if at > moment}
-        cls.written = set(acknowledged)
-        self.assertTrue(cls.earlier and cls.later & cls.written)
+        self.until = time.strftime("%Y-%m-%d %H:%M:%SZ", time.gmtime(second))
+        self.earlier = {key for key, at in acknowledged.items() if at < moment}
+        self.later = {(writer, seq + 1) for (writer, seq), at in acknowledged.items() if at > moment}
+        self.written = set(acknowledged)
+        self.assertTrue(self.earlier and self.later & self.written)
 
     def rows(self, node, *socket):
         said = self.pair.at(node, *MARIADB, *socket, "-BNe", "SELECT writer, seq FROM demo.ledger").stdout
@@ -152,6 +164,22 @@ class Case(unittest.TestCase):
         self.sql(primary, f"CREATE DATABASE {name}")
         wait_until(lambda: name in self.sql(self.pair.other(primary), "SHOW DATABASES"), PATIENCE, "replication")
 
+    def gtid_before(self, pattern):
+        """Returns the GTID of the first transaction in the newest archive that has a line with this pattern."""
+        logs = f"{DIR}/{self.backups()[-1].name}/logs"
+        decoder = "mysqlbinlog" if self.pair.is_mysql else "mariadb-binlog"
+        found = self.pair.at("n2", "sh", "-c", f"for log in {logs}/*; do {decoder} --no-defaults $log; done | grep -aE "
+                             f"'GTID [0-9]+-|GTID_NEXT= .[0-9a-f]|{pattern}' | grep -B1 -E '{pattern}'").stdout
+        return found.split("'")[1] if self.pair.is_mysql else found.split("GTID ")[1].split()[0]
+
+    def restore_up_to(self, line, *words):
+        """Starts a restore on n2, and returns its output when that has the line."""
+        self.pair.background("restore", "n2", "systole", "mysql", "restore", "--from", *words)
+        out, err = self.pair.logs / "restore.out", self.pair.logs / "restore.err"
+        wait_until(lambda: line in out.read_text() or err.read_text(), 300, line)
+        self.assertIn(line, out.read_text(), err.read_text())
+        return out.read_text()
+
 
 class Short(Case):
     def test_dropped_table_is_back_after_a_switchover(self):
@@ -164,25 +192,81 @@ class Short(Case):
 
     def test_no_statement_can_hide_its_end_from_the_client(self):
         """Only the server takes the quotes for comments. Between them, the client would see code in data."""
-        primary = self.await_pair()
-        self.systole(primary, "backup", "--to", DIR + "2")
+        self.systole("n1", "backup", "--to", DIR)
         for table in ("a", "b"):
-            self.sql(primary, f"EXECUTE IMMEDIATE CONCAT('CREATE TABLE demo.{table} (x INT) --', CHAR(1, 39))")
-        self.assertIn("No database was changed", self.systole(primary, "restore", "--from", DIR + "2", "--yes", code=1))
+            self.sql("n1", f"EXECUTE IMMEDIATE CONCAT('CREATE TABLE demo.{table} (x INT) --', CHAR(1, 39))")
+        self.assertIn("No database was changed", self.systole("n1", "restore", "--from", DIR, "--yes", code=1))
 
 
-class Story(Case):
-    witness = "n3"
+class Rows(Case):
+    def recipe(self):
+        """Returns the node and the command of the lines in the guide's section that follow the restore."""
+        section = (SOURCES / "docs/backups.md").read_text().split("## Fetch a few rows")[1].split("\n## ")[0]
+        lines = [line.strip().split("# ", 1) for line in section.splitlines() if line.startswith("    n")][1:]
+        if self.pair.is_mysql:
+            return [(node, line.replace("mariadb-dump", "mysqldump --set-gtid-purged=OFF").replace("mariadb", "mysql"))
+                    for node, line in lines]
+        return lines
 
-    def test_a_only_the_newest_backups_are_kept(self):
+    def test_fetching_rows_keeps_the_newer_ones(self):
+        self.sql("n1", "CREATE DATABASE shop; CREATE TABLE shop.orders LIKE demo.ledger; DROP TABLE demo.ledger; "
+                       "CREATE VIEW demo.ledger AS SELECT * FROM shop.orders")
+        self.addCleanup(self.sql, "n1", "DROP VIEW demo.ledger; DROP DATABASE shop")
         self.start_writers()
+        self.systole("n2", "backup", "--to", DIR)
+        self.sql("n1", "DELETE FROM shop.orders ORDER BY id LIMIT 10")
+        self.await_writes()
+        self.restore_up_to("--socket=", DIR, "--until", self.first_delete(), "--beside")
+        for node, line in self.recipe():
+            self.pair.at(node, "sh", "-c", f"cd /var/log && {line}")
+            shutil.copy(self.pair.rig.disk("n2", "var/log/orders.sql"), self.pair.rig.disk("n1", "var/log"))
+        self.await_writes()
+        self.pair.end_children("writers")
+        counts = self.pair.verify(PATIENCE)
+        self.assertEqual({node: (each["lost"], each["duplicated"]) for node, each in counts.items()},
+                         {"n1": (0, 0), "n2": (0, 0)})
+
+    def first_delete(self):
+        self.pair.at("n2", "systole", "mysql", "restore", "--from", DIR, check=False)  # archives the newest writes
+        return self.gtid_before("Delete_rows")
+
+
+class Age(Case):
+    def make_older(self, backup, days):
+        manifest = json.loads((backup / "manifest").read_text().partition("\n")[2])
+        body = json.dumps(manifest | {"time": manifest["time"] - days * 86400})
+        (backup / "manifest").write_text(hashlib.sha256(body.encode()).hexdigest() + "\n" + body)
+
+    def test_only_their_age_removes_backups(self):
+        self.systole("n2", "backup", "--to", DIR, "--keep", "10")
+        first, = self.backups()
+        for number in range(2, 14):  # one for each of the last 13 days
+            subprocess.run(["cp", "-a", first, first.with_name(f"{number:06}{first.name[6:]}")], check=True)
+        for days, backup in enumerate(reversed(self.backups())):
+            self.make_older(backup, days)
+        before = self.backups()
+        self.systole("n2", "backup", "--to", DIR)
+        self.assertEqual(self.backups()[:-1], before)
+        self.systole("n2", "backup", "--to", DIR, "--daily")
+        self.assertEqual(self.backups()[:-1], before[2:], "the directory must remember the 10 days")
+        # An account that may only insert makes the replica rejoin, which ends the archive.
+        self.pair.at("n2", *MARIADB, "-uapp", "-papp", "-e", "ANALYZE TABLE demo.ledger PERSISTENT FOR ALL")
+
+        def has_taken_another():
+            self.pair.systole("n2", "backup", "--to", DIR, "--daily")
+            return len(self.backups()) != len(before[2:]) + 1
+        wait_until(has_taken_another, PATIENCE, "an unplanned backup", 1)
+        self.assertEqual(self.backups()[:-2], before[2:])
+
+
+class Directory(Case):
+    def test_only_complete_backups_count_and_only_root_reads_them(self):
         killed = self.pair.at("n2", "strace", "-o", "/dev/null", "-P", f"{DIR}/next/backup", "-e",
                               "inject=/^rename:signal=KILL", "systole", "mysql", "backup", "--to", DIR, check=False)
         self.assertIn("a server starts on the copy", killed.stdout)
         self.systole("n2", "restore", "--from", DIR, code=1)
-        for _ in range(3):
-            self.assertIn("a server starts on the copy", self.systole("n2", "backup", "--to", DIR, "--keep", "2"))
-        self.assertEqual([each.name[:6] for each in self.backups()], ["000002", "000003"])
+        self.assertIn("a server starts on the copy", self.systole("n2", "backup", "--to", DIR))
+        self.assertEqual([each.name[:6] for each in self.backups()], ["000001"])
         for user in ("mysql", "nobody"):
             for path in (DIR, f"{DIR}/{self.backups()[0].name}"):
                 done = self.pair.at("n2", "setpriv", "--reuid", user, "--clear-groups", "--regid", "65534", "ls", path,
@@ -190,7 +274,7 @@ class Story(Case):
                 self.assertEqual(done.returncode, 2, f"{user} can read {path}")
         self.systole("n2", "backup", "--to", "/var/lib/mysql/backups", code=1)
 
-    def test_aa_tables_outside_the_datadir_are_refused(self):
+    def test_tables_outside_the_datadir_are_refused(self):
         if self.pair.is_mysql:
             outside = "ENGINE=MyISAM"
         else:
@@ -200,7 +284,7 @@ class Story(Case):
         self.assertIn("odd", self.systole("n1", "backup", "--to", DIR, code=1))
         self.sql("n1", "SET sql_log_bin=0; DROP TABLE demo.odd")
 
-    def test_b_daily_installs_a_timer_and_watches_the_age(self):
+    def test_daily_installs_a_timer_and_watches_the_age(self):
         (self.pair.stage / "bin/systemctl").write_text(SYSTEMCTL)
         (self.pair.stage / "bin/systemctl").chmod(0o755)
         self.pair.at("n2", "mkdir", "-p", "/run/systemd/system", "/etc/systemd/system")
@@ -217,10 +301,27 @@ class Story(Case):
         wait_until(warns, PATIENCE, "the warning")
         self.assertNotIn("timer", self.pair.at("n2", *command).stdout)
         wait_until(lambda: not warns(), PATIENCE, "the end of the warning")
-        self.assertEqual(len(self.backups()), 2)
+        self.assertEqual(len(self.backups()), 1)
         self.pair.at("n2", "rm", "-r", "/run/systemd")
 
-    def test_c_the_archive_continues_across_power_failures(self):
+
+class Story(Case):
+    witness = "n3"
+
+    def test_a_dropped_table_is_restored_in_every_way(self):
+        self.start_writers()
+        for _ in range(2):
+            self.systole("n2", "backup", "--to", DIR)
+        self.the_archive_continues_across_power_failures()
+        self.without_yes_it_only_shows_the_plan()
+        self.damaged_or_incomplete_backups_are_refused()
+        self.beside_serves_an_older_backup_up_to_a_gtid()
+        self.restore_survives_a_kill_at_each_step()
+        self.after_a_restore_daily_takes_a_new_backup()
+        self.it_works_when_no_server_starts()
+        self.new_machines_get_the_database()
+
+    def the_archive_continues_across_power_failures(self):
         self.pair.rig.poweroff("n1")
         wait_until(lambda: self.pair.primary() == "n2", PATIENCE, "the failover", 0.3, self.pair.summary)
         self.await_writes()
@@ -235,13 +336,13 @@ class Story(Case):
         self.await_pair()
         self.drop_table()
 
-    def test_d_without_yes_it_only_shows_the_plan(self):
+    def without_yes_it_only_shows_the_plan(self):
         said = self.systole("n2", "restore", "--from", DIR, "--until", self.until, code=107)
         self.assertIn(self.backups()[-1].name, said)
         for until in ("2001-01-01 00:00:00", "2101-01-01 00:00:00", "0-7-99999999", "yesterday"):
             self.systole("n2", "restore", "--from", DIR, "--until", until, "--yes", code=1)
 
-    def test_e_damaged_or_incomplete_backups_are_refused(self):
+    def damaged_or_incomplete_backups_are_refused(self):
         servers = [self.pair.server(node) for node in self.pair.names]
         newest = self.backups()[-1]
         for file in (newest / "manifest", newest / "data/demo/ledger.ibd", newest / "logs/log.000001"):
@@ -256,20 +357,8 @@ class Story(Case):
         self.assertEqual([self.pair.server(node) for node in self.pair.names], servers)
         self.assertFalse(self.pair.rig.disk("n2", "var/lib/mysql.systole-restore").exists())
 
-    def restore_up_to(self, line, *words):
-        """Starts a restore on n2, and returns its output when that has the line."""
-        self.pair.background("restore", "n2", "systole", "mysql", "restore", "--from", *words)
-        out, err = self.pair.logs / "restore.out", self.pair.logs / "restore.err"
-        wait_until(lambda: line in out.read_text() or err.read_text(), 300, line)
-        self.assertIn(line, out.read_text(), err.read_text())
-        return out.read_text()
-
-    def test_f_beside_serves_an_older_backup_up_to_a_gtid(self):
-        logs = f"{DIR}/{self.backups()[-1].name}/logs"
-        decoder = "mysqlbinlog" if self.pair.is_mysql else "mariadb-binlog"
-        found = self.pair.at("n2", "sh", "-c", f"for log in {logs}/*; do {decoder} --no-defaults $log; done | "
-                             "grep -aE 'GTID [0-9]+-|GTID_NEXT= .[0-9a-f]|^DROP TABLE.*ledger' | grep -B1 ^DROP").stdout
-        gtid = found.split("'")[1] if self.pair.is_mysql else found.split("GTID ")[1].split()[0]
+    def beside_serves_an_older_backup_up_to_a_gtid(self):
+        gtid = self.gtid_before("^DROP TABLE.*ledger")
         said = self.restore_up_to("--socket=", f"{DIR}/{self.backups()[0].name}", "--until", gtid, "--beside")
         self.assertIn("DROP TABLE", said)
         socket = ("-S", said.split("--socket=")[1].split()[0])
@@ -291,7 +380,7 @@ class Story(Case):
         self.assertIn(done.returncode, (-signal.SIGKILL, 128 + signal.SIGKILL), f"{calls} {path}: {said}")
         return said
 
-    def test_g_restore_survives_a_kill_at_each_step(self):
+    def restore_survives_a_kill_at_each_step(self):
         renames, staged = "/^rename", "/var/lib/mysql.systole-restore"
         self.kill_at("n2", "fsync", f"{staged}/.new/data/demo/ledger.ibd")
         self.kill_at("n2", "sync", None)
@@ -312,11 +401,11 @@ class Story(Case):
         self.assert_restored("n2")
         self.assertIn("meanwhile", self.sql("n2", "SHOW DATABASES"), "the last run has restored the backup again")
 
-    def test_h_after_a_restore_daily_takes_a_new_backup(self):
+    def after_a_restore_daily_takes_a_new_backup(self):
         self.systole("n2", "backup", "--to", DIR, "--daily")
         self.assertEqual(len(self.backups()), 3)
 
-    def test_ha_it_works_when_no_server_starts(self):
+    def it_works_when_no_server_starts(self):
         for node in self.pair.names:
             self.pair.at(node, "sh", "-c", "head -c 100000 /dev/urandom >/var/lib/mysql/x; mv /var/lib/mysql/x "
                          "/var/lib/mysql/ibdata1")
@@ -328,7 +417,7 @@ class Story(Case):
         self.assertEqual(self.pair.children.pop("restore").wait(300), 0, (self.pair.logs / "restore.err").read_text())
         self.assert_restored("n2")
 
-    def test_i_new_machines_get_the_database(self):
+    def new_machines_get_the_database(self):
         saved = subprocess.run(["tar", "-cC", self.pair.rig.disk("n2", "var"), "backups/db"], capture_output=True,
                                check=True).stdout
         self.pair.stop()
@@ -341,9 +430,17 @@ class Story(Case):
         self.assertEqual(self.await_pair(), "n1")
 
 
-class OnMysql(Story):
+class DirectoryOnMysql(Directory):
+    product = "mysql"
+
+
+class RowsOnMysql(Rows):
+    product = "mysql"
+
+
+class StoryOnMysql(Story):
     product = "mysql"
 
 
 if __name__ == "__main__":
-    unittest.main(failfast=True, verbosity=2, warnings="ignore")
+    unittest.main(verbosity=2, warnings="ignore")

@@ -8,6 +8,7 @@ import signal
 import time
 import unittest
 
+from harness.cluster import VIP
 from harness.lossless.grounds import CrmdGrounds, PacemakerGrounds
 from harness.programs import build_folder
 from harness.sql_session import Session
@@ -36,22 +37,40 @@ class Slow(unittest.TestCase):
         self.primary = self.wait(self.pair.redundant, "a replica in sync")
         self.replica = self.pair.other(self.primary)
 
-    def promotion_outlasts_its_timeout(self):
+    def lose_primary_after_slow_write(self, on_fail="demote"):
+        """Returns when the promotion has run out of time."""
         self.pair.at(self.primary, "cibadmin", "--modify", "--xml-text",
-                     '<op id="db-promote" name="promote" interval="0" timeout="15s"/>')
-        self.assertIsNotNone(self.pair.sql(self.primary, SLOW, PATIENCE))
+                     f'<op id="db-promote" name="promote" interval="0" timeout="15s" on-fail="{on_fail}"/>')
         write = "SET binlog_format=STATEMENT; INSERT INTO demo.ledger VALUES (1, 1, 1, demo.slow())"
-        self.assertIsNotNone(self.pair.sql(self.primary, write, PATIENCE))
-        server = self.pair.server(self.replica)
+        for statements in ("GRANT ALL ON *.* TO app@'%'", SLOW, write):
+            self.assertIsNotNone(self.pair.sql(self.primary, statements, PATIENCE))
         self.pair.rig.poweroff(self.primary)
         notice = ("attrd_updater", "--query", "--name", "db-lineage", "--node", self.replica)
         self.wait(lambda: "is~applying" in self.pair.at(self.replica, *notice, check=False).stdout,
-                  "the promotion to continue in the background")
-        time.sleep(35)  # longer than the timeout, and than an attempt in the background
-        self.assertIsNone(self.pair.primary())
-        self.pair.sql(self.replica, "SET GLOBAL max_error_count=77", PATIENCE)
-        self.wait(self.pair.primary, "the promotion to end")
-        self.assertEqual(self.pair.sql(self.replica, "SELECT COUNT(*) FROM demo.ledger", PATIENCE), [["1"]])
+                  "the promotion to be postponed")
+
+    def through_address(self, statement):
+        return self.pair.at("cl", "mariadb", "--no-defaults", "--skip-ssl", "--connect-timeout=2", "-h", VIP, "-uapp",
+                            "-papp", "-BNe", statement, check=False)
+
+    def let_go(self):
+        self.assertIsNotNone(self.pair.sql(self.replica, "SET GLOBAL max_error_count=77", PATIENCE))
+
+    def promotion_outlasts_its_timeout(self, on_fail="demote"):
+        server = self.pair.server(self.replica)
+        self.lose_primary_after_slow_write(on_fail)
+        if on_fail == "restart":
+            self.wait(lambda: self.pair.server(self.replica) not in (server, None), "the restart")
+            server = self.pair.server(self.replica)
+        end = time.monotonic() + 30  # longer than the timeout, and than the helper takes to notice an idle server
+        while time.monotonic() < end:
+            self.assertNotEqual(self.through_address("SELECT 1").returncode, 0, "a client has reached the replica")
+            self.assertFalse(self.pair.holds_address(self.replica))
+        if self.pair.manager == "crmd":
+            self.wait(lambda: "no action is needed" in self.pair.words_of_manager(self.replica), "the status")
+        self.let_go()
+        self.wait(self.pair.primary, "the promotion")
+        self.assertEqual(self.through_address("SELECT COUNT(*) FROM demo.ledger").stdout, "1\n")
         self.pair.rig.poweron(self.primary)
         self.assertEqual(self.wait(self.pair.redundant, "a replica in sync"), self.replica)
         self.assertEqual(self.pair.server(self.replica), server)
@@ -63,6 +82,23 @@ class Slow(unittest.TestCase):
     def test_a_long_promotion_under_pacemaker(self):
         self.begin(PacemakerGrounds, 3000)
         self.promotion_outlasts_its_timeout()
+
+    def test_a_long_promotion_needs_one_restart_without_on_fail(self):
+        self.begin(PacemakerGrounds, 3000)
+        self.promotion_outlasts_its_timeout("restart")
+
+    def test_force_promotes_a_replica_that_a_client_has_changed(self):
+        self.begin(CrmdGrounds, "witness", 3000, 2)
+        self.lose_primary_after_slow_write()
+        self.assertIsNotNone(self.pair.sql(self.replica, "INSERT INTO demo.ledger VALUES (1, 2, 2, 2)", PATIENCE))
+        self.let_go()
+        self.wait(lambda: "systole mysql force" in self.pair.words_of_manager(self.replica), "the advice")
+        self.pair.at(self.replica, "systole", "mysql", "force", "--yes")
+        self.wait(self.pair.primary, "the promotion")
+        self.assertEqual(self.through_address("INSERT INTO demo.ledger VALUES (2, 2, 3, 3)").returncode, 0)
+        self.assertIn("-lost-", self.pair.at(self.replica, "systole", "mysql", "receipts", check=False).stdout)
+        self.pair.rig.poweron(self.primary)
+        self.assertEqual(self.wait(self.pair.redundant, "a replica in sync"), self.replica)
 
     def test_a_failover_does_not_wait_for_a_neighbour(self):
         self.begin(CrmdGrounds, "witness", 3000, 2)

@@ -50,20 +50,13 @@ mysql::Reply Process::act(const executor::RunAgent& run) {
   const Time deadline = time() + run.timeout - 500ms;
   if (run.action == "monitor") return monitor(deadline);
   const mysql::Request request = request_of(run, here().name, deadline);
-  if (run.action == "stop" || run.action == "demote") {
-    here().promoter.reset();
-    here().is_promotion_unfinished = false;
-  }
   if (run.action == "start") return operations::start(ports_, request);
   if (run.action == "stop") return operations::stop(ports_, request);
   if (!database().alive) {
     if (run.action == "demote") operations::withdraw_score(ports_, deadline);
     return {.code = run.action == "notify" ? OcfCode::ok : OcfCode::not_running};
   }
-  if (run.action == "promote") {
-    const Reply reply = here().promoter ? Reply{} : operations::promote(ports_, request);
-    return reply.continues ? continue_promotion(request) : reply;
-  }
+  if (run.action == "promote") return operations::promote(ports_, request);
   if (run.action == "demote") {
     if (!request.primary.empty()) world_.count(request.promoted.empty() ? "switchover" : "two promoted after a merge");
     return operations::demote(ports_, request);
@@ -84,31 +77,11 @@ mysql::Reply Process::act(const executor::RunAgent& run) {
   return {};
 }
 
-mysql::Reply Process::continue_promotion(mysql::Request request) {
-  world_.count("promotion continues in the background");
-  here().is_promotion_unfinished = request.continues = true;
-  Process& promoter = *(here().promoter = std::make_shared<Process>(world_, n_, "promoter"));
-  promoter.begin(
-      [&it = promoter.ports_, &node = here(), request]() mutable {
-        Reply reply{.continues = true};
-        while (reply.continues) {
-          operations::publish_progress(it, "is applying");
-          request.deadline = it.within(30s);
-          reply = operations::promote(it, request);
-        }
-        node.is_promotion_unfinished = !reply.is_ok();
-      },
-      [&node = here()] { node.promoter.reset(); });
-  return {};
-}
-
 mysql::Reply Process::monitor(Time deadline) {
   if (!database().alive) {
     (name_ == "probe" ? operations::probe_stopped : operations::step_aside)(ports_, deadline);
     return {.code = OcfCode::not_running};
   }
-  if (here().promoter) return {.code = OcfCode::promoted};
-  if (here().is_promotion_unfinished) return mysql::failure("the promotion was interrupted");
   if (!await([] { return true; }, ports_.within(3s))) return mysql::failure("the server does not answer");
   if (database().is_opened) close_opened();
   if (database().read_only) repair_replication();
@@ -165,6 +138,8 @@ void World::end_action(int n, const mysql::Reply& reply, cib::OpStatus status) {
   const bool changes_role = name != "notify" && name != "monitor" && name != "probe";
   if (changes_role || !reply.reason.empty())
     say(fmt::format("{}: {} ends with {} {}", here.name, name, static_cast<int>(reply.code), reply.reason));
+  if (name == "promote" && reply.is_ok() && here.server.alive && here.server.read_only)
+    fail(here.name + " gets the clients' address, but is not open", false);
   if (name != "notify") here.is_promoted = reply.code == OcfCode::promoted || (name == "promote" && reply.is_ok());
   if (name != "notify") here.is_stopped = name == "stop" ? reply.is_ok() : name == "probe" && !here.server.alive;
   if (name != "notify" && name != "probe") here.is_blocked = name == "stop" && !reply.is_ok();
@@ -200,7 +175,7 @@ void World::kill_helper(int n) {
 void World::kill_process(int n, const Process* process) {
   if (process == node(n).helper.get()) return kill_helper(n);
   if (process == node(n).action.get()) return kill_action(n);
-  (process == node(n).promoter.get() ? node(n).promoter : node(n).follower).reset();
+  node(n).follower.reset();
 }
 
 /// Kills all processes of the resource, as the guardian does when the lease has expired.
@@ -208,7 +183,6 @@ void World::tear_down(int n) {
   kill_server(n);
   kill_helper(n);
   node(n).follower.reset();
-  node(n).promoter.reset();
   node(n).is_promoted = node(n).is_stopped = false;
   kill_action(n);
 }
@@ -216,7 +190,7 @@ void World::tear_down(int n) {
 void World::lose_power(int n) {
   tear_down(n);
   Node& lost = node(n);
-  lost.up = lost.is_promotion_unfinished = false;
+  lost.up = false;
   lost.power += 1;
   lost.operator_confirmed.reset();
   lost.sightings.clear();

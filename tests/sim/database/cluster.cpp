@@ -39,11 +39,12 @@ sim::Factory daemon_for(const Plan& plan) {
       R"(<nvpair id="m4" name="resource-stickiness" value="100"/>)"
       R"(<nvpair id="m5" name="migration-threshold" value="3"/><nvpair id="m6" name="failure-timeout" value="{2}s"/>)"
       R"(</meta_attributes><primitive id="{0}" class="ocf" provider="systole" type="mysql"><operations>)"
+      R"(<op id="o0" name="promote" interval="0" on-fail="{3}"/>)"
       R"(<op id="o1" name="monitor" interval="1s" role="Promoted"/>)"
       R"(<op id="o2" name="monitor" interval="2s" role="Unpromoted"/></operations></primitive></clone></resources>)"
       R"(<constraints/><op_defaults><meta_attributes id="d"><nvpair id="d1" name="timeout" value="30s"/>)"
       R"(</meta_attributes></op_defaults>)",
-      resource, plan.nodes, to_ms(plan.failure_timeout) / 1000);
+      resource, plan.nodes, to_ms(plan.failure_timeout) / 1000, plan.restarts ? "restart" : "demote");
   return sim::core_machine(configuration, plan.watchdog_fencing        ? sim::Fencing::watchdogs
                                           : plan.mode == Mode::fencing ? sim::Fencing::devices
                                                                        : sim::Fencing::none);

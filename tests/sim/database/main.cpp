@@ -38,7 +38,7 @@ constexpr const char* rare_branches[] = {
     "promotion: the other node was fenced",
     "promotion: an administrator confirmed it",
     "promotion: the other node is silent",
-    "promotion continues in the background",
+    "promotion postponed",
     "release: a majority has stored the record",
     "release: the other node was fenced",
     "release: an administrator confirmed it",

@@ -211,7 +211,10 @@ Result<void> Process::mark_incomplete(const std::string& why) const {
 }
 
 Result<void> Process::mark_complete() const {
-  return perform(Port::disk, "mark_complete", never, [&] { database().why_incomplete.clear(); });
+  return perform(Port::disk, "mark_complete", never, [&] {
+    database().why_incomplete.clear();
+    database().must_follow = false;
+  });
 }
 
 Result<void> Process::require_following() const {

@@ -59,6 +59,7 @@ struct Plan {
   bool watchdog_fencing = false;  // mode majority: a node whose lease expires is reset
   bool loses_stores = false;      // voters lose their state directories
   bool has_myisam = false;        // a crash leaves a database incomplete
+  bool restarts = false;          // a failed promotion restarts the server: the CIB has no on-fail=demote
   bool is_mysql = false;          // the servers behave like MySQL, not like MariaDB
   mysql::Durability durability = mysql::Durability::lossless;
   Scenario scenario = Scenario::none;

@@ -71,7 +71,6 @@ class Process final : public std::enable_shared_from_this<Process>,
   Result<std::map<std::string, std::string>> everywhere(std::string_view name, const std::string& attribute,
                                                         Time deadline) const;
   Reply monitor(Time deadline);
-  Reply continue_promotion(mysql::Request request);
   void repair_replication();
   bool close_opened();
   void end_lock();
@@ -105,6 +104,7 @@ class Process final : public std::enable_shared_from_this<Process>,
   Result<void> acknowledge(bool on, Time deadline) override;
   Result<void> revoke_acknowledgement_on_reconnect(Time deadline) override;
   Result<void> flush_relay_log(bool on, Time deadline) override;
+  Result<mysql::History> abandon_received(Time deadline) override;
   Result<void> end_replication(Time deadline) override;
   Result<void> renew_server_id(Time deadline) override;
   Result<void> drop_lost_tables(Time deadline) override;

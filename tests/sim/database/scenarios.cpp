@@ -178,9 +178,10 @@ void World::play_slow_promotion(int n, int replica) {
   if (!applies) return;
   const std::uint64_t life = server.life;
   cluster_.power_off(n, ms(10'000, 80'000));
-  if (!run_until(40s, [&] { return node(replica).promoter != nullptr; }) || dice_.chance(1, 2)) return;
+  const auto is_promoting = [&] { return node(replica).action && node(replica).action->name() == "promote"; };
+  if (!run_until(40s, is_promoting) || !run_until(40s, std::not_fn(is_promoting)) || dice_.chance(1, 2)) return;
   if (!run_until(80s, [&] { return primary() >= 0; })) return fail("a slow promotion has not ended", false);
-  if (server.life != life) fail("a slow promotion was aborted by a restart", false);
+  if (server.life > life + (plan_.restarts ? 2 : 0)) fail("a slow promotion was aborted by a restart", false);
 }
 
 }  // namespace systole::sim_database

@@ -129,6 +129,7 @@ mysql::SeenServer Process::sample(Time deadline) {
           .alone = server.alone,
           .streams = world_.streams(n_) && server.applier,
           .applier_failed = server.applier_failed,
+          .applies = server.applier && !server.relay.empty(),
           .behind = server.apply_time * server.relay.size(),
           .acknowledges = server.receiver.acks,
           .flushes = server.flushes,
@@ -235,6 +236,13 @@ Result<mysql::History> Process::drain(Time deadline) {
     world_.count("drain from files");
     world_.apply_all(n_);
     return position_of(server);
+  });
+}
+
+Result<mysql::History> Process::abandon_received(Time deadline) {
+  return call(Port::server, "abandon_received", deadline, [&] {
+    database().applier = false;
+    return Result<mysql::History>(applied_by(database(), world_.plan_.is_mysql));
   });
 }
 

@@ -32,17 +32,17 @@ std::string Harm::text() const {
 }
 
 std::string Plan::text() const {
-  return fmt::format("seed {}: mode {}, {}, {} databases, {}, deadtime {}, failure-timeout {}{}{}{}{}{}, scenario {}",
+  return fmt::format("seed {}: mode {}, {}, {} databases, {}, deadtime {}, failure-timeout {}{}{}{}{}{}{}, scenario {}",
                      seed, to_string(mode), to_string(durability), nodes, cuts ? "links break" : "links hold",
                      to_text(deadtime), to_text(failure_timeout), waits_for_all ? ", waits for all" : "",
                      watchdog_fencing ? ", watchdog_fencing" : "", loses_stores ? ", stores are lost" : "",
-                     has_myisam ? ", MyISAM" : "", is_mysql ? ", MySQL" : "",
+                     has_myisam ? ", MyISAM" : "", is_mysql ? ", MySQL" : "", restarts ? "" : ", on-fail=demote",
                      scenario_names.at(static_cast<std::size_t>(scenario)));
 }
 
 Plan draw_plan(std::uint64_t seed, std::optional<Mode> mode, std::optional<Scenario> scenario) {
   Dice dice(seed * 7919 + 17);
-  Plan plan{.seed = seed};
+  Plan plan{.seed = seed, .restarts = seed % 7 < 3};
   const std::uint64_t drawn = dice.below(8);
   plan.mode = mode.value_or(drawn < 4 ? Mode::majority : drawn < 6 ? Mode::pair : Mode::fencing);
   plan.nodes = plan.mode == Mode::majority && dice.chance(1, 2) ? 3 : 2;
@@ -255,7 +255,7 @@ void World::check_successors() {
 
 bool World::changes_role(int n) const {
   const Node& here = node(n);
-  return here.promoter || (here.action && here.action->name() != "monitor" && here.action->name() != "probe");
+  return here.action && here.action->name() != "monitor" && here.action->name() != "probe";
 }
 
 /// Returns whether nothing keeps the node's helper from seeing the truth and publishing it.

@@ -117,8 +117,6 @@ struct Node {
   bool up = false;
   std::uint64_t power = 0;  // counts boots
   std::shared_ptr<Process> helper, action, follower;
-  std::shared_ptr<Process> promoter;  // continues a promotion after its action
-  bool is_promotion_unfinished = false;
   std::uint64_t call = 0;         // crmd's number for the action
   std::uint64_t helper_life = 0;  // counts its starts and ends
   int checks = 0;                 // samples of this helper since the last change that only it can undo

@@ -173,11 +173,14 @@ TEST(Promotion, is_refused_while_the_record_is_unreadable) {
   EXPECT_EQ(promotion_score(now), std::nullopt);
 }
 
-TEST(Promotion, a_server_that_must_follow_first_is_not_promoted) {
+TEST(Promotion, a_server_that_must_follow_first_needs_force) {
   PromotionFacts now = promotion_facts("e=3 q=1 p=n1 s=-");
   now.must_follow = true;
   EXPECT_FALSE(may_promote(now).granted());
   EXPECT_EQ(promotion_score(now), std::nullopt);
+  now.operator_confirmed = true;
+  EXPECT_TRUE(may_promote(now).granted());
+  EXPECT_TRUE(promotion_score(now));
 }
 
 TEST(Promotion, an_incomplete_copy_needs_an_operators_override) {

@@ -56,6 +56,27 @@ class MysqlArchive : public ::testing::Test {
   std::vector<std::string> all_, files_;
 };
 
+constexpr std::int64_t day_s = 24 * 3600;
+
+TEST_F(MysqlArchive, only_backups_that_the_last_days_do_not_need_expire) {
+  for (int day = 1; day <= 10; ++day) add_backup("0-1-2", day * day_s);
+  EXPECT_EQ(expired_backups(all_, 7, 10 * day_s + 60).value(), std::vector(all_.begin(), all_.begin() + 2));
+  EXPECT_TRUE(expired_backups(all_, 30, 10 * day_s).value().empty());
+  ASSERT_TRUE(write_file(all_[2] + "/manifest", "damaged"));
+  EXPECT_EQ(expired_backups(all_, 7, 10 * day_s + 60).value(), std::vector{all_[0]}) << "it replaces the damaged one";
+}
+
+TEST_F(MysqlArchive, many_new_backups_push_no_old_one_out) {
+  for (int day = 1; day <= 7; ++day) add_backup("0-1-2", day * day_s);
+  for (int minute = 1; minute <= 20; ++minute) add_backup("0-1-2", 7 * day_s + minute * 300);
+  EXPECT_TRUE(expired_backups(all_, 7, 8 * day_s).value().empty());
+}
+
+TEST_F(MysqlArchive, a_clock_far_ahead_leaves_as_many_backups_as_days) {
+  for (int day = 1; day <= 8; ++day) add_backup("0-1-2", day * day_s);
+  EXPECT_EQ(expired_backups(all_, 7, 9999 * day_s).value(), std::vector{all_[0]});
+}
+
 TEST_F(MysqlArchive, takes_each_committed_transaction_once) {
   Backup backup = add_backup("0-1-2", 50);
   add_log(1, 4);
