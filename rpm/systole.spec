@@ -311,4 +311,4 @@ fi
 
 %changelog
 * Wed Dec 30 2026 The Systole developers <systole@example.org> - 1.0.0-1
-- First packages.
+- First packages (unreleased).
