@@ -10,9 +10,14 @@ install(TARGETS systole_web RUNTIME DESTINATION lib/systole)
 install(FILES ${CMAKE_SOURCE_DIR}/system/systole.pam DESTINATION ${CMAKE_INSTALL_FULL_SYSCONFDIR}/pam.d RENAME systole)
 
 # The page: TypeScript with Preact, in one script. Preact comes from node_modules at the top of the sources, or else from the system.
+option(SYSTOLE_FETCH_PREACT "Download Preact to node_modules when the page is built (all presets)" OFF)
+if(SYSTOLE_FETCH_PREACT)
+  set(fetch_preact COMMAND ${CMAKE_COMMAND} -P ${CMAKE_SOURCE_DIR}/cmake/fetch_preact.cmake)
+endif()
 file(GLOB page_sources CONFIGURE_DEPENDS page/*.ts page/*.tsx)
 set(page ${CMAKE_BINARY_DIR}/lib/systole/web)
 add_custom_command(OUTPUT ${page}/app.js ${page}/index.html ${page}/app.css
+  ${fetch_preact}
   COMMAND ${CMAKE_COMMAND} -E env NODE_PATH=/usr/share/nodejs ${esbuild} main.tsx --bundle --minify --target=es2020
           --jsx-factory=h --jsx-fragment=h --log-level=warning --outfile=${page}/app.js
   COMMAND ${CMAKE_COMMAND} -E copy index.html app.css ${page}
