@@ -1,6 +1,6 @@
 # Precompiled headers, one set for each kind of systole_compile_as. A third of the time for a file is spent on the same headers of the
 # standard library, fmt, Boost and GoogleTest. Only the presets quick and sanitized use them. They contain no header of Systole, but
-# would hide a missing #include of a library: the test includes and the presets dev and release find it.
+# would hide a missing #include of a library: the test missing_includes and the presets dev and release find it.
 option(SYSTOLE_PCH "Precompile the headers that most files include" OFF)
 if(NOT SYSTOLE_PCH)
   return()

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Tests what waits for a slow action and what does not, in a cluster of two nodes and a witness.
+#include <gtest/gtest.h>
+
 #include "common/base/text.hpp"
 #include "tests/unit/crmd/controller/cores.hpp"
 

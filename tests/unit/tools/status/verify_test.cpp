@@ -9,6 +9,7 @@
 #include "tests/golden/facts.hpp"
 #include "tests/places/places.hpp"
 #include "tests/unit/common/client/fake_daemon.hpp"
+#include "tools/status/commands.hpp"
 
 namespace systole::tools {
 namespace {
